@@ -1,9 +1,13 @@
+import type { NeighborCommits } from "../core/report/promotion/decision.ts";
+
 /** The branches of a stack's repository that commits are promoted to. Every method but `close` throws `SourceError`. */
 export interface PromotionPort {
   /** Whether the branch contains the commit, or `undefined` if the branch does not exist. */
   contains(branch: string, commit: string): Promise<boolean | undefined>;
   /** The commit and those of its recent ancestors that the branch lacks. */
   listNewCommits(branch: string, commit: string): Promise<ReadonlySet<string>>;
+  /** @param tips Newest first. A commit has no neighbors unless one of them descends from it. */
+  findNeighbors(commits: readonly string[], tips: readonly string[]): Promise<NeighborCommits>;
   /**
    * Creates the branch or fast-forwards it to a commit that the repository has. It never removes a
    * commit from the branch.

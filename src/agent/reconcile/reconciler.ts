@@ -381,7 +381,7 @@ export class Reconciler {
     this.pullRequests.restore(live && content.offers);
     this.notifier.restore(content, status);
     this.commitStatuses.restore(content.revision, status);
-    this.promoter.restore(status?.promotion);
+    this.promoter.restore(status);
     this.#secretCollector.restore(
       (status?.drift.length ?? 0) + this.pullRequests.pullRequestState.proposals.length > 0 ||
         content.queue !== "",

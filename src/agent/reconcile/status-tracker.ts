@@ -48,7 +48,7 @@ interface Deps {
   readonly hotfixes: Pick<HotfixTracker, "status">;
   readonly failures: Pick<FailureResponder, "status">;
   readonly rollouts: Pick<RolloutRecorder, "lastChange" | "withManualRepairs">;
-  readonly promoter: Pick<Promoter, "status">;
+  readonly promoter: Pick<Promoter, "statusFields">;
   readonly pullRequests: Pick<PullRequestPublisher, "pullRequestState">;
 }
 
@@ -273,10 +273,9 @@ export class StatusTracker {
   }
 
   /** The fields that only a running agent knows. */
-  #describeOutputs(): Pick<StackStatus, "promotion" | "lastOwnChange"> {
-    const { status: promotion } = this.#deps.promoter;
+  #describeOutputs(): Pick<StackStatus, "promotion" | "rolledBackCommits" | "lastOwnChange"> {
     const { own: lastOwnChange } = this.#deps.rollouts.lastChange;
-    return { ...(promotion && { promotion }), ...(lastOwnChange && { lastOwnChange }) };
+    return { ...this.#deps.promoter.statusFields, ...(lastOwnChange && { lastOwnChange }) };
   }
 
   /** Whether nothing newer than this revision may be waiting, and no object had a slow request. */

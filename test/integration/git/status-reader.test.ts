@@ -80,7 +80,14 @@ test("with keys, a report counts only if its cluster's key has signed that text,
     const [report] = await reader.read({ ...ALL, keysFiles: new Map([["west", keysFile]]) });
     return report?.kind === "valid" ? "valid" : report?.message;
   }
-  expect(await check(text, await own.sign(text))).toBe("valid");
+  const files = new Map([[statusFilePath({ cluster: "west", stack: "apps" }), text]]);
+  const writer = fixture.openReportBranch(url, {
+    reportBranch: "lockstep/west/apps",
+    sign: own.sign,
+  });
+  await writer.commit({ files, message: "Report" });
+  const keysFiles = new Map([["west", own.file]]);
+  expect(await reader.read({ ...ALL, keysFiles })).toMatchObject([{ kind: "valid" }]);
   expect(await check(text)).toBe("is not signed");
   expect(await check(`${text} `, await own.sign(text))).toContain("does not match");
   expect(await check(text, await other.sign(text))).toContain("not signed by a valid key");

@@ -51,6 +51,7 @@ class WaveScenario {
       "release",
       "break",
       "readme",
+      "busy",
       "revert",
       "crash",
       "stop",
@@ -63,6 +64,7 @@ class WaveScenario {
     if (action === "release") this.#commit({ [app]: `1.${step + 1}.0` });
     if (action === "break") this.#commit({ [app]: `1.${step + 1}.9` });
     if (action === "readme") this.#commit({});
+    if (action === "busy") await this.#commitOften(app, step);
     if (action === "revert") this.#revert();
     if (action === "crash") {
       agent.crashing.add(app);
@@ -81,6 +83,16 @@ class WaveScenario {
     }
   }
 
+  /** The clusters take turns to fetch, so they see no tip in common. */
+  async #commitOften(app: string, step: number): Promise<void> {
+    for (let count = 0; count < 12; count += 1) {
+      const isRelease = this.#random.int(4) === 0;
+      this.#commit(isRelease ? { [app]: `1.${step + 1}${count + 10}.0` } : {}, count % 2);
+      await this.#wait(3);
+    }
+    for (const agent of this.#agents) agent.fetch();
+  }
+
   #revert(): void {
     const [before, last] = [this.#commits.at(-2), this.#commits.at(-1)];
     if (before === undefined || last === undefined) return;
@@ -90,13 +102,15 @@ class WaveScenario {
     this.#commit(before.versions);
   }
 
-  #commit(changes: Versions): void {
+  #commit(changes: Versions, fetching?: number): void {
     const versions = { ...this.#commits.at(-1)?.versions, ...changes };
     const files = Object.assign(
       { "README.md": String(this.#commits.length) },
       ...Object.entries(versions).map(([app, version]) => release(app, version)),
     );
-    const [id = ""] = this.#agents.map((agent) => agent.commit(files));
+    const [id = ""] = this.#agents.map((agent, index) =>
+      agent.commit(files, index === (fetching ?? index)),
+    );
     this.#commits.push({ id, versions, atSecond: this.#second });
   }
 

@@ -1,3 +1,4 @@
+import { TreeChanges } from "../../../src/core/manifests/files/footprint.ts";
 import { SourceError } from "../../../src/core/model/base/errors.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { Notification } from "../../../src/core/report/documents/notification.ts";
@@ -49,6 +50,19 @@ export async function runWaveAgent(
       new Set(
         history.slice(history.indexOf(promoted.at(-1) ?? "") + 1, history.indexOf(commit) + 1),
       ),
+    async findNeighbors(commits, tips) {
+      const neighbors = new Map<string, Map<string, TreeChanges>>();
+      for (const commit of commits) {
+        const count = tips.filter((each) => history.indexOf(each) > history.indexOf(commit)).length;
+        const changes = new Map<string, TreeChanges>();
+        for (const tip of count === 0 ? [] : tips.slice(count - 1, count + 1)) {
+          const tree = await source.readTree(commit);
+          changes.set(tip, new TreeChanges(tree, await source.readTree(tip)));
+        }
+        neighbors.set(commit, changes);
+      }
+      return neighbors;
+    },
     async fastForward(_, commit, mayPush) {
       if (source.error !== undefined) throw source.error;
       return mayPush() && promoted.push(commit) > 0;
@@ -83,9 +97,16 @@ export async function runWaveAgent(
     notifications,
     crashing,
     promotion: () => agent.statusOf("prod")?.promotion,
-    commit(changes: Parameters<typeof agent.commit>[0]): string {
-      history.push(agent.commit(changes, `change ${history.length}`));
-      return source.tip;
+    /** Unless `isFetched`, the agent does not see the commit before `fetch`. */
+    commit(changes: Parameters<typeof agent.commit>[0], isFetched = true): string {
+      const { tip } = source;
+      const commit = agent.commit(changes, `change ${history.length}`);
+      history.push(commit);
+      if (!isFetched) source.tip = tip;
+      return commit;
+    },
+    fetch(): void {
+      if (source.tip !== history.at(-1)) agent.commit({}, `change ${history.length - 1}`);
     },
     setGitDown(isDown: boolean): void {
       source.error = isDown ? new SourceError("unreachable", "Git is down") : undefined;

@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { openPromotion } from "../../../src/adapters/git/branches/promotion-branch.ts";
 import { openProposalBranch } from "../../../src/adapters/git/branches/proposal-branch.ts";
 import { openReportBranch } from "../../../src/adapters/git/branches/report-branch.ts";
 import { openStatusReader } from "../../../src/adapters/git/branches/status-reader.ts";
@@ -9,6 +10,7 @@ import { openSource } from "../../../src/adapters/git/source.ts";
 import type { SourcePool } from "../../../src/adapters/git/source-pool.ts";
 import type { SourceConfig } from "../../../src/core/config/agent-config.ts";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
+import type { PromotionPort } from "../../../src/ports/promotion-port.ts";
 import type { ProposalBranchPort } from "../../../src/ports/proposal-branch-port.ts";
 import type { ReportBranchPort } from "../../../src/ports/report-branch-port.ts";
 import type { SecretReader } from "../../../src/ports/secret-reader.ts";
@@ -34,6 +36,7 @@ interface OpenOptions {
   readonly clock?: ClockPort;
   readonly limits?: Partial<GitLimits>;
   readonly reportBranch?: string;
+  readonly sign?: (text: string) => Promise<string>;
 }
 
 /** A folder of repositories, and the adapters that access them. */
@@ -47,6 +50,7 @@ export interface GitFixture {
   openSource(url: string, options?: OpenOptions): SourcePort;
   openReportBranch(url: string, options?: OpenOptions): ReportBranchPort;
   openProposalBranch(url: string, options?: OpenOptions): ProposalBranchPort;
+  openPromotion(url: string): PromotionPort;
   openStatusReader(url: string, options?: OpenOptions): StatusReaderPort;
   close(): Promise<void>;
 }
@@ -125,6 +129,11 @@ export function makeFixture(hosting: {
   return {
     name,
     root,
+    openPromotion(url) {
+      const promotion = openPromotion(config(url, {}), connectionOptions({}));
+      openedAdapters.push(promotion);
+      return promotion;
+    },
     openStatusReader(url, options = {}) {
       const reader = openStatusReader(config(url, options), connectionOptions(options));
       openedAdapters.push(reader);
@@ -147,7 +156,7 @@ export function makeFixture(hosting: {
       const committer = { name: "Lockstep lockstep", email: "lockstep@demo" };
       const reportBranch = openReportBranch(
         config(url, options),
-        { branch, committer },
+        { branch, committer, sign: options.sign },
         connectionOptions(options),
       );
       openedAdapters.push(reportBranch);

@@ -1,4 +1,6 @@
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
+import { TreeChanges } from "../../../core/manifests/files/footprint.ts";
+import type { TreeEntry } from "../../../core/manifests/files/source-tree.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { shortCommit } from "../../../core/model/base/text.ts";
 import type { PromotionPort } from "../../../ports/promotion-port.ts";
@@ -26,7 +28,29 @@ export function openPromotion(config: SourceConfig, options: RepositoryOptions):
     return tip === undefined ? {} : { tip, relation: await repository.relate(tip, commit) };
   }
 
+  async function readTree(commit: string): Promise<readonly TreeEntry[]> {
+    return repository.read(commit, async (reader) => reader.readTree(commit, "."));
+  }
+
   return {
+    async findNeighbors(commits, tips) {
+      await repository.findTip();
+      const neighbors = new Map<string, Map<string, TreeChanges>>();
+      // Both lists are newest first, so each search goes on where the last one ended.
+      let count = 0;
+      for (const commit of commits) {
+        for (const tip of tips.slice(count)) {
+          if ((await repository.relate(commit, tip)) !== "ancestor") break;
+          count += 1;
+        }
+        const changes = new Map<string, TreeChanges>();
+        for (const tip of count === 0 ? [] : tips.slice(count - 1, count + 1)) {
+          changes.set(tip, new TreeChanges(await readTree(commit), await readTree(tip)));
+        }
+        neighbors.set(commit, changes);
+      }
+      return neighbors;
+    },
     async contains(branch, commit) {
       const { relation } = await compare(branch, commit);
       return relation && (relation === "same" || relation === "descendant");

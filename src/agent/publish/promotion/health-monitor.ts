@@ -22,6 +22,8 @@ export interface MonitorDeps extends Pick<PublisherContext, "setup"> {
   readonly elector: Pick<LeaderElector, "isLeader" | "term">;
   readonly registry: Pick<StackRegistry, "get" | "isInTransition" | "passListeners">;
   readonly otherStacks: Pick<OtherStacks, "readStatus">;
+  /** The commits that were rolled back, oldest first. */
+  readonly rolledBack: Set<string>;
 }
 
 /** The stacks at one moment. */
@@ -48,7 +50,7 @@ export class HealthMonitor {
     }
     return values;
   });
-  #log = new HealthLog();
+  #log: HealthLog;
   /** The leadership term and the top-level stacks that the log is valid for. */
   #scope: readonly unknown[] = [];
   #names: ReadonlySet<string> = new Set();
@@ -57,6 +59,7 @@ export class HealthMonitor {
   constructor(deps: MonitorDeps, listStacks: () => readonly StackConfig[]) {
     this.#deps = deps;
     this.#listStacks = listStacks;
+    this.#log = new HealthLog(deps.rolledBack);
   }
 
   get log(): HealthLog {
@@ -86,11 +89,12 @@ export class HealthMonitor {
 
   /** Adds a sample to the log. @returns `undefined` on a standby, or if there are no stacks. */
   sample(): FamilyHealth | undefined {
-    const { elector, setup } = this.#deps;
+    const { elector, rolledBack, setup } = this.#deps;
     const stacks = elector.isLeader ? this.#listStacks() : [];
     const topLevel = stacks.filter(({ parent }) => parent === undefined);
     const scope = [elector.term, ...topLevel];
-    if (!haveSameItems(scope, this.#scope)) [this.#scope, this.#log] = [scope, new HealthLog()];
+    if (!haveSameItems(scope, this.#scope)) this.#log = new HealthLog(rolledBack);
+    this.#scope = scope;
     this.#names = new Set(stacks.map(({ name }) => name));
     if (stacks.length === 0) return undefined;
     const { revision: commit, tip } = this.#statusOf(setup.config.name);
@@ -123,14 +127,15 @@ export class HealthMonitor {
   #sampleStack(name: string): StackSample {
     const local = this.#deps.registry.get(name);
     const status = local?.ownStatus ?? this.#statusOf(name);
-    const { desired, loader, tip = status.tip, tipRevision } = local?.source ?? {};
+    const { active, desired, loader, tip = status.tip, tipRevision } = local?.source ?? {};
     const isAssessed = local === undefined || desired?.revision === status.revision;
     return {
       name,
       // Without the objects, every commit counts as a change.
       content: (desired && loader?.digestContent(desired)) ?? status.revision,
       state: isAssessed ? this.#assess(status).state : "unknown",
-      isRolledBack: status.rollback !== undefined,
+      rolledBackFrom: status.rollback?.from,
+      footprint: active === undefined ? [] : (active.footprint ?? ["."]),
       isDeciding: tip !== status.tip,
       wantedContent: tipRevision && loader?.digestContent(tipRevision.desired),
       wantedValues: this.#listValues(status.objects, tipRevision),

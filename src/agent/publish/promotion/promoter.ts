@@ -6,11 +6,15 @@ import { AgentError, SourceError } from "../../../core/model/base/errors.ts";
 import { memoize } from "../../../core/model/base/memoize.ts";
 import { formatTime } from "../../../core/model/base/time.ts";
 import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
-import type { PromotionStatus } from "../../../core/report/documents/status-document.ts";
+import type {
+  PromotionStatus,
+  StackStatus,
+} from "../../../core/report/documents/status-document.ts";
 import {
   describePromotionEvent,
   describePromotionRequest,
   explainPromotion,
+  listChanges,
   type PromotedStack,
 } from "../../../core/report/messages/promotion.ts";
 import { listPromotedStacks } from "../../../core/report/promotion/changes.ts";
@@ -31,12 +35,15 @@ import { createHider, StatusPublisher } from "./status-publisher.ts";
 import { WaveReports } from "./wave-reports.ts";
 
 const BACKOFF: Backoff = { firstMs: 60_000 };
+const MERGE_CHECK_INTERVAL_MS = 30_000;
+/** A new leader has only the tip and the active commit as candidates, so a few are enough. */
+const STORED_ROLLBACKS_MAX = 5;
 
 interface Deps extends MonitorDeps, Pick<PublisherContext, "errors" | "queue"> {
   readonly notifier: Pick<Notifier, "announce">;
 }
 
-type Outcome = Omit<PromotionStatus, "branch" | "commit" | "reportBranches">;
+type Outcome = Omit<PromotionStatus, "branch" | "commit">;
 
 interface Target extends PromoteConfig {
   readonly git: PromotionPort;
@@ -54,29 +61,37 @@ export class Promoter {
   readonly #lostCommits = new Set<string>();
   #wave: WaveReports | undefined;
   #retryAtMs = 0;
+  #proposal: PromotionStatus["proposal"];
+  #mergeCheckAtMs = 0;
 
-  constructor(deps: Deps) {
+  constructor(deps: Omit<Deps, "rolledBack">) {
     const { config, ports } = deps.setup;
-    this.#deps = deps;
+    this.#deps = { ...deps, rolledBack: new Set() };
     this.#target = ports.promotion && config.promote && { ...config.promote, git: ports.promotion };
   }
 
-  get status(): PromotionStatus | undefined {
-    return this.#status;
+  get statusFields(): Pick<StackStatus, "promotion" | "rolledBackCommits"> {
+    const rolledBackCommits = [...this.#deps.rolledBack].slice(-STORED_ROLLBACKS_MAX);
+    return {
+      ...(this.#status && { promotion: this.#status }),
+      ...(rolledBackCommits.length > 0 && { rolledBackCommits }),
+    };
   }
 
   /**
-   * Restores a finished promotion, so that a restart does not promote the commit again after a user has
-   * reset the target branch. It also restores which report branches a wave has seen.
+   * Restores all but the healthy periods. A finished promotion is kept, so that a restart does not
+   * promote the commit again after a user has reset the target branch.
    */
-  restore(storedStatus: PromotionStatus | undefined): void {
+  restore({ promotion, rolledBackCommits = [] }: Partial<StackStatus> = {}): void {
+    for (const commit of rolledBackCommits) this.#deps.rolledBack.add(commit);
     const target = this.#target;
     if (target === undefined) return;
-    const stored = storedStatus?.branch === target.branch ? storedStatus : undefined;
+    const stored = promotion?.branch === target.branch ? promotion : undefined;
     this.#done = isDone(stored) ? stored : undefined;
+    this.#proposal = stored?.proposal;
     this.#wave = new WaveReports(target.clusters, this.#deps.setup.ports);
     this.#wave.knownBranches = stored?.reportBranches ?? [];
-    this.#status = stored?.reportBranches === undefined ? this.#done : stored;
+    this.#status = (stored?.reportBranches ?? stored?.proposal) ? stored : this.#done;
   }
 
   /** Also keeps the status file, in which the promoters of other clusters read this one's health. */
@@ -106,6 +121,7 @@ export class Promoter {
     while (!signal.aborted) {
       if (this.#requiredStacks.length === 0) this.#setStatus(undefined);
       else if (elector.isLeader && this.#wave !== undefined) {
+        if (setup.ports.clock.now() >= this.#mergeCheckAtMs) await this.#checkMerge(target);
         await this.#promoteIfDue(target, monitor, this.#wave);
       }
       await pause(setup.ports.clock, SAMPLE_INTERVAL_MS, signal);
@@ -117,7 +133,7 @@ export class Promoter {
     let decision = this.#decide(target, monitor, { reports });
     // The other clusters are read only for a commit that this one would promote.
     if (decision?.state === "due" && target.clusters.length > 0) {
-      reports = await wave.read();
+      reports = await wave.read(decision.ready);
       decision = this.#decide(target, monitor, { reports });
     }
     if (decision === undefined) {
@@ -133,9 +149,7 @@ export class Promoter {
         ? await this.#tryToPromote(target, commit, mayPush)
         : describeWait(decision);
     if (outcome === undefined) return;
-    const { knownBranches: reportBranches } = wave;
-    const known = reportBranches.length > 0 && { reportBranches };
-    const status = { branch: target.branch, commit, ...outcome, ...known };
+    const status = { branch: target.branch, commit, ...outcome };
     if (isDone(status)) {
       this.#done = status;
       this.#lostCommits.clear();
@@ -192,6 +206,7 @@ export class Promoter {
   ): Promise<Outcome | undefined> {
     const { branch, git, head } = target;
     const { notifier, setup } = this.#deps;
+    await this.#checkMerge(target);
     const isMerged = await git.contains(branch, commit);
     if (isMerged === true) return { state: "promoted" };
     if (isMerged === undefined && head !== undefined) {
@@ -202,12 +217,35 @@ export class Promoter {
     // untested commits.
     if (!(await git.fastForward(head ?? branch, commit, mayPush))) return undefined;
     if (head === undefined) {
-      notifier.announce(describePromotionEvent({ branch, commit, changes }));
+      notifier.announce(describePromotionEvent({ branch, commit, changes: listChanges(changes) }));
       return { state: "promoted" };
     }
     const forge = setup.ports.proposals?.forge;
     const url = forge && (await this.#propose(forge, { ...target, head }, { commit, changes }));
     return url === undefined ? undefined : { state: "proposed", url };
+  }
+
+  /** Announces the merge of the promotion's pull request. */
+  async #checkMerge({ branch, git, head }: Target): Promise<void> {
+    const { notifier, setup } = this.#deps;
+    const proposal = this.#proposal;
+    if (proposal === undefined || head === undefined) return;
+    const { commit } = proposal;
+    this.#mergeCheckAtMs = setup.ports.clock.now() + MERGE_CHECK_INTERVAL_MS;
+    try {
+      // After a squash, only the forge knows. After a push by hand, only Git does.
+      const pull = await setup.ports.proposals?.forge.findPullRequest({ head, base: branch });
+      const isMerged = pull?.state === "merged" || (await git.contains(branch, commit)) === true;
+      if (!isMerged && pull?.state === "open") return;
+      this.#proposal = undefined;
+      if (isMerged) notifier.announce(describePromotionEvent({ branch, ...proposal }));
+      const isShown = this.#status?.commit === commit;
+      if (isMerged) this.#done = { branch, commit, state: "promoted" };
+      this.#setStatus(isMerged && isShown ? this.#done : this.#status);
+    } catch (error) {
+      if (!(error instanceof AgentError)) throw error;
+      setup.ports.log.debug(error.message, { stack: setup.config.name });
+    }
   }
 
   #listChanges(commits: ReadonlySet<string>): readonly PromotedStack[] {
@@ -239,16 +277,31 @@ export class Promoter {
     const link = pageLink(linkTo(config.name));
     const content = { title: mask.apply(title), body: mask.apply(body + link) };
     const existing = await forge.findPullRequest({ head, base });
-    // Do not propose a commit twice, even if its pull request was closed.
-    if (existing?.body.includes(promotion.commit) === true) return existing.url;
+    const proposal = {
+      commit: promotion.commit,
+      changes: mask.apply(listChanges(promotion.changes)),
+    };
     const isOpen = existing?.state === "open";
+    // Do not propose a commit twice, even if its pull request was closed.
+    if (existing?.body.includes(promotion.commit) === true) {
+      if (isOpen) this.#proposal = proposal;
+      return existing.url;
+    }
     if (isOpen) await forge.updatePullRequest(existing.number, content);
     const { url } = isOpen ? existing : await forge.createPullRequest({ head, base, ...content });
-    notifier.announce(describePromotionEvent({ ...promotion, branch: base, url }));
+    this.#proposal = proposal;
+    notifier.announce(describePromotionEvent({ ...proposal, branch: base, url }));
     return url;
   }
 
-  #setStatus(status: PromotionStatus | undefined): void {
+  /** Sets the outcome, with what a restart must not forget. */
+  #setStatus(outcome: PromotionStatus | undefined): void {
+    const reportBranches = this.#wave?.knownBranches ?? [];
+    const status = outcome && {
+      ...withoutStoredFields(outcome),
+      ...(reportBranches.length > 0 && { reportBranches }),
+      ...(this.#proposal && { proposal: this.#proposal }),
+    };
     if (dequal(status, this.#status)) return;
     const { queue, setup } = this.#deps;
     this.#status = status;
@@ -281,6 +334,14 @@ function describeWait(decision: Exclude<PromotionDecision, { state: "due" }>): O
   return decision.state === "held"
     ? { state: "held", reason: decision.reason }
     : { state: "waiting", dueAt: formatTime(decision.dueAtMs) };
+}
+
+function withoutStoredFields({
+  proposal: _,
+  reportBranches: __,
+  ...outcome
+}: PromotionStatus): PromotionStatus {
+  return outcome;
 }
 
 function isDone(status: PromotionStatus | undefined): boolean {

@@ -17,6 +17,7 @@ import { commitUrl, linksOf } from "../../../core/report/messages/forge-urls.ts"
 import { statusFileMessage } from "../../../core/report/messages/report-commits.ts";
 import {
   toReportedCommit,
+  toReportedPaths,
   toReportedStack,
 } from "../../../core/report/promotion/status-entries.ts";
 import { pause } from "../../runtime/timers.ts";
@@ -134,7 +135,11 @@ export class StatusPublisher {
 
   #describeStack({ name, parent }: StackConfig): ReportedStack {
     const stack = this.#deps.registry.get(name);
-    if (stack !== undefined) return this.#describe(stack.status, stack);
+    if (stack !== undefined) {
+      const paths = parent?.sharesCommit === false ? [] : this.#monitor.log.pathsOf(name);
+      const reported = this.#describe(stack.status, stack);
+      return { ...reported, paths: toReportedPaths(paths, createHider(stack)) };
+    }
     const state = { verdict: "progressing", cause: "it has not started", unhealthy: true } as const;
     const parentField = parent && { parent: parent.name };
     return { name, ...parentField, commit: "", ...state, versions: [], drifted: 0 };

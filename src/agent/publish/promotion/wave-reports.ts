@@ -1,3 +1,4 @@
+import { LRUCache } from "lru-cache";
 import type { WaveCluster } from "../../../core/config/agent-config.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import {
@@ -5,7 +6,11 @@ import {
   clusterOfBranch,
   selectReportBranches,
 } from "../../../core/report/fleet/status-file.ts";
-import { estimateWriteTime, type WaveReport } from "../../../core/report/promotion/decision.ts";
+import {
+  estimateWriteTime,
+  type NeighborCommits,
+  type WaveReport,
+} from "../../../core/report/promotion/decision.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
 
 const READ_INTERVAL_MS = 5_000;
@@ -18,27 +23,29 @@ const VANISHED = {
 /** The reports of `promote.clusters`. */
 export class WaveReports {
   readonly #clusters: readonly WaveCluster[];
-  readonly #ports: Pick<StackPorts, "clock" | "statusReader">;
+  readonly #ports: StackPorts;
   #reports: readonly WaveReport[] = [];
   /** The last reports that Git gave, by cluster, stack and branch. */
   #previous = new Map<string, Parameters<typeof estimateWriteTime>[2]>();
+  readonly #neighbors = new LRUCache<string, NeighborCommits>({ max: 100 });
   #readAtMs = -Infinity;
   /** The branches `lockstep/<name>/*` that have had a report. The stack's status stores them. */
   knownBranches: readonly string[] = [];
 
-  constructor(clusters: readonly WaveCluster[], ports: Pick<StackPorts, "clock" | "statusReader">) {
+  constructor(clusters: readonly WaveCluster[], ports: StackPorts) {
     this.#clusters = clusters;
     this.#ports = ports;
   }
 
-  /** Every cluster has at least one result. A failed read is a result too. */
-  async read(): Promise<readonly WaveReport[]> {
+  /**
+   * Every cluster has at least one result. A failed read is a result too.
+   * @param candidates Newest first.
+   */
+  async read(candidates: readonly string[]): Promise<readonly WaveReport[]> {
     const { clock, statusReader } = this.#ports;
     const clusters = this.#clusters;
     const startedAtMs = clock.now();
-    if (clusters.length === 0 || startedAtMs - this.#readAtMs < READ_INTERVAL_MS) {
-      return this.#reports;
-    }
+    if (Math.abs(startedAtMs - this.#readAtMs) < READ_INTERVAL_MS) return this.#reports;
     try {
       const found = await statusReader?.read({
         prefix: clusters.some(({ branches }) => branches) ? "" : "lockstep/",
@@ -47,7 +54,11 @@ export class WaveReports {
           clusters.flatMap(({ keysFile, name }) => (keysFile ? [[name, keysFile]] : [])),
         ),
       });
-      this.#reports = this.#match(found ?? [], startedAtMs);
+      const reports: WaveReport[] = [];
+      for (const each of this.#match(found ?? [], startedAtMs)) {
+        reports.push({ ...each, neighbors: await this.#findNeighbors(each, candidates) });
+      }
+      this.#reports = reports;
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       const content = { kind: "unreadable", message: `cannot be read: ${error.message}` } as const;
@@ -59,6 +70,23 @@ export class WaveReports {
     }
     this.#readAtMs = clock.now();
     return this.#reports;
+  }
+
+  async #findNeighbors(
+    { content }: WaveReport,
+    candidates: readonly string[],
+  ): Promise<NeighborCommits | undefined> {
+    if (content.kind !== "valid") return undefined;
+    const { commits } = content.file;
+    // The report lists every stack of a commit that was healthy.
+    const tips = commits.flatMap(({ commit, healthy }) => (healthy ? commit : []));
+    const unfetched = candidates.filter((each) => commits.every(({ commit }) => commit !== each));
+    if (unfetched.length === 0) return undefined;
+    const key = [...unfetched, "in", ...tips].join();
+    const neighbors =
+      this.#neighbors.get(key) ?? (await this.#ports.promotion?.findNeighbors(unfetched, tips));
+    this.#neighbors.set(key, neighbors);
+    return neighbors;
   }
 
   #match(found: readonly BranchReport[], readAtMs: number): readonly WaveReport[] {

@@ -391,6 +391,8 @@ const promotion = z.object({
   url: z.string().exactOptional(),
   /** The branches of `promote.clusters` that have had a report. One that vanishes holds the wave. */
   reportBranches: z.array(z.string()).exactOptional(),
+  /** The commit of the pull request that is not merged yet, and what it moves. */
+  proposal: z.object({ commit: z.string(), changes: z.array(z.string()) }).exactOptional(),
 });
 export type PromotionStatus = ReadonlyOutput<typeof promotion>;
 
@@ -487,6 +489,8 @@ export const stackSchema = z.object({
   /** Only from `sync` and `wait`: the timeout passed while the stack was still making progress. */
   timedOut: z.literal(true).exactOptional(),
   promotion: promotion.exactOptional(),
+  /** With `promote` or `reports.status`: the last commits that were rolled back. None is promoted. */
+  rolledBackCommits: z.array(z.string()).exactOptional(),
   chart: chart.exactOptional(),
   /**
    * What the inputs that need `source.allowUnpinned` resolved to. A remote base is named `base` and has a

@@ -17,7 +17,7 @@ export interface FleetFilter {
   readonly stack: string | undefined;
 }
 
-export interface FleetStack extends Omit<ReportedStack, "verdict"> {
+export interface FleetStack extends Omit<ReportedStack, "paths" | "verdict"> {
   readonly verdict: FleetState;
 }
 
@@ -111,7 +111,7 @@ function describeStacks(
   nowMs: number,
 ): readonly FleetStack[] {
   const isUnknown = isStale(file, nowMs);
-  return selectStacks(file, filter.stack).map(({ commitUrl = "", ...stack }) => {
+  return selectStacks(file, filter.stack).map(({ commitUrl = "", paths: _, ...stack }) => {
     const url = webUrl(commitUrl);
     return { ...stack, ...(url && { commitUrl: url }), ...(isUnknown && { verdict: "unknown" }) };
   });
@@ -138,9 +138,10 @@ export async function runsCommit(
 ): Promise<boolean> {
   const stacks = selectStacks(file, wanted.stack);
   if (stacks.length === 0) return true;
-  const isUndone = file.commits.some((each) => each.commit === wanted.commit && each.skipped);
-  if (isUndone || stacks.some(({ unhealthy }) => unhealthy)) return false;
   const active = file.commits.find(({ commit }) => commit === file.stacks[0]?.commit);
+  // A commit that was rolled back is active again after `resume`.
+  const entry = file.commits.find((each) => each.commit === wanted.commit && each !== active);
+  if (entry?.skipped !== undefined || stacks.some(({ unhealthy }) => unhealthy)) return false;
   if (active?.healthy !== undefined) return includes(active.commit);
   if (wanted.stack === undefined) return false;
   for (const { commit } of stacks) if (!(await includes(commit))) return false;

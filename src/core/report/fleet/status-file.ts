@@ -35,11 +35,14 @@ const reportedStack = z.object({
   ),
   /** The number of objects with drift that is not reverted. */
   drifted: z.int().nonnegative(),
+  /** The files and folders of the repository that it reads. Absent means all. */
+  paths: z.array(z.string()).exactOptional(),
 });
 export type ReportedStack = ReadonlyOutput<typeof reportedStack>;
 
 const reportedCommit = z.object({
-  commit: z.string(),
+  // An artifact has a digest instead.
+  commit: z.string().regex(/^[\w:]+$/),
   fetchedAt: time,
   /**
    * The shortest of the periods for which each stack has run this commit's content healthy. Absent
@@ -64,7 +67,7 @@ const statusFileSchema = z.object({
   /** The top-level stack, then its descendants. */
   stacks: z.array(reportedStack).min(1),
   /** Recent tips of the top-level stack's source, newest first. */
-  commits: z.array(reportedCommit),
+  commits: z.array(reportedCommit).max(1_000),
 });
 
 /** What one top-level stack of one cluster reports. All of its text is untrusted. */

@@ -51,9 +51,6 @@ export function describePromotionRequest(facts: {
   const moreText =
     changes.length > names.length ? ` and ${changes.length - names.length} more` : "";
   const lines = listChanges(changes, markdownCode).map((each) => `- ${each}`);
-  if (lines.length > CHANGES_MAX) {
-    lines.splice(CHANGES_MAX, Infinity, `- and ${lines.length - CHANGES_MAX} more`);
-  }
   const healthyText = afterMs === 0 ? "" : ` and stayed healthy for ${durationText(afterMs)}`;
   return {
     title: `Promote ${shortCommit(commit)} from ${cluster}${names.length === 0 ? "" : `: ${names.join(", ")}${moreText}`}`,
@@ -66,31 +63,33 @@ export function describePromotionRequest(facts: {
   };
 }
 
-/** The notification of a push to the target branch or, with `url`, of a pull request for it. */
+/** The notification that the target branch has moved or, with `url`, of a pull request for it. */
 export function describePromotionEvent(facts: {
   readonly branch: string;
   readonly commit: string;
-  readonly changes: readonly PromotedStack[];
+  readonly changes: readonly string[];
   readonly url?: string;
 }): Change {
   const { branch, commit, changes, url } = facts;
   const subject = `commit ${shortCommit(commit)} to branch ${branch}`;
-  const fields = { commit, details: listChanges(changes, (text) => text) };
+  const fields = { commit, details: changes };
   if (url === undefined) return { event: "promoted", summary: `promoted ${subject}`, ...fields };
   const summary = `a pull request promotes ${subject}`;
   return { event: "promotion-proposed", summary, ...fields, url, next: "merge it" };
 }
 
 /** A line for each version that moves, and for each stack that changes without one. */
-function listChanges(
+export function listChanges(
   changes: readonly PromotedStack[],
-  quote: (text: string) => string,
+  quote: (text: string) => string = String,
 ): readonly string[] {
-  return changes.flatMap(({ name, versions }) =>
+  const lines = changes.flatMap(({ name, versions }) =>
     versions.length === 0
       ? `${quote(name)}: changed`
       : versions.map(
           (each) => `${quote(name)}: ${quote(each.id)} ${quote(describeVersionChange(each))}`,
         ),
   );
+  const more = lines.splice(CHANGES_MAX).length;
+  return more === 0 ? lines : [...lines, `and ${more} more`];
 }

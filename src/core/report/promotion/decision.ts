@@ -1,10 +1,19 @@
+import type { TreeChanges } from "../../manifests/files/footprint.ts";
 import { durationText, shortCommit, truncate } from "../../model/base/text.ts";
 import { parseTime } from "../../model/base/time.ts";
-import { isStale, type ParsedStatusFile, type StatusFile } from "../fleet/status-file.ts";
+import {
+  isStale,
+  type ParsedStatusFile,
+  type ReportedCommit,
+  type StatusFile,
+} from "../fleet/status-file.ts";
 import { lengthMsOf, type PromotionCandidate } from "./health-log.ts";
 
 /** A reason quotes other clusters' files. */
 const REASON_LENGTH_MAX = 500;
+
+/** By commit: the reported commits just after and before it, and how their files differ from its own. */
+export type NeighborCommits = ReadonlyMap<string, ReadonlyMap<string, TreeChanges>>;
 
 /** A report that a wave waits for. */
 export interface WaveReport {
@@ -14,6 +23,8 @@ export interface WaveReport {
   readonly content: ParsedStatusFile | { readonly kind: "missing"; readonly message: string };
   /** When it was written, by the reader's clock. */
   readonly writtenAtMs?: number | undefined;
+  /** For the candidates that the cluster has not fetched. */
+  readonly neighbors?: NeighborCommits | undefined;
 }
 
 export interface PromotionFacts {
@@ -31,7 +42,8 @@ export interface PromotionFacts {
 }
 
 export type PromotionDecision =
-  | { readonly state: "due"; readonly commit: string }
+  // `ready`: all candidates that qualify in this cluster, newest first.
+  | { readonly state: "due"; readonly commit: string; readonly ready: readonly string[] }
   | { readonly state: "waiting"; readonly commit: string; readonly dueAtMs: number }
   | { readonly state: "held"; readonly commit: string; readonly reason: string };
 
@@ -54,7 +66,7 @@ export function decidePromotion(facts: PromotionFacts): PromotionDecision | unde
   const chosen = checked.find(({ reason }) => reason === undefined) ?? checked[0];
   if (chosen !== undefined) {
     return chosen.reason === undefined
-      ? { state: "due", commit: chosen.commit }
+      ? { state: "due", commit: chosen.commit, ready: checked.map((each) => each.commit) }
       : { state: "held", commit: chosen.commit, reason: chosen.reason };
   }
   const [next] = usable.toSorted((a, b) => a.dueAtMs - b.dueAtMs);
@@ -63,7 +75,10 @@ export function decidePromotion(facts: PromotionFacts): PromotionDecision | unde
   return active && reason !== undefined ? { state: "held", commit, reason } : undefined;
 }
 
-const SKIP_TEXTS = { "rolled-back": "rolled back", reverted: "reverted by a later commit" };
+const SKIP_TEXTS = {
+  "rolled-back": "rolled back, so only a later commit can be promoted",
+  reverted: "reverted by a later commit",
+};
 
 /** `undefined` for a candidate that waiting does not help. */
 function findProgress(
@@ -90,8 +105,11 @@ function findWaveHold(
   // A fault needs a person, so it is named before a cluster that is only slow.
   const [reason] = [
     ...reports.flatMap((each) => findReportFault(each, nowMs) ?? []),
-    ...reports.flatMap(({ cluster, content }) => {
-      const wait = content.kind === "valid" ? findWait(commit, content.file, afterMs) : undefined;
+    ...reports.flatMap(({ cluster, content, neighbors }) => {
+      if (content.kind !== "valid") return [];
+      if (hasRunFiles(content.file, neighbors?.get(commit), afterMs)) return [];
+      const entry = content.file.commits.find((each) => each.commit === commit);
+      const wait = findWait(entry, content.file, afterMs);
       return wait === undefined ? [] : `cluster ${cluster} ${wait}`;
     }),
   ];
@@ -114,9 +132,32 @@ function findReportFault(report: WaveReport, nowMs: number): string | undefined 
   return failing && `in cluster ${cluster}, stack ${failing.name} is failing${causeSuffix}`;
 }
 
+/**
+ * Clusters that poll a busy branch may never fetch the same tip. A qualified neighbor stands in for
+ * each stack for which it has the same files, also in the ancestors that declare the stack.
+ */
+function hasRunFiles(
+  file: StatusFile,
+  neighbors: ReadonlyMap<string, TreeChanges> | undefined,
+  afterMs: number,
+): boolean {
+  const qualified = file.commits.flatMap((each) =>
+    findWait(each, file, afterMs) === undefined ? (neighbors?.get(each.commit) ?? []) : [],
+  );
+  const standIns = new Map<string | undefined, readonly TreeChanges[]>();
+  return file.stacks.every(({ name, parent, paths = ["."] }) => {
+    const same = (standIns.get(parent) ?? qualified).filter((each) => !each.touches(paths));
+    standIns.set(name, same);
+    return same.length > 0;
+  });
+}
+
 /** All times are the writer's, and none counts beyond the file's own. */
-function findWait(commit: string, file: StatusFile, afterMs: number): string | undefined {
-  const entry = file.commits.find((each) => each.commit === commit);
+function findWait(
+  entry: ReportedCommit | undefined,
+  file: StatusFile,
+  afterMs: number,
+): string | undefined {
   const inStack = `in stack ${file.stack}`;
   if (entry === undefined) {
     return `has not reported this commit ${inStack}, which is at ${shortCommit(file.stacks[0]?.commit ?? "")}`;

@@ -1,3 +1,4 @@
+import type { Footprint } from "../../manifests/files/footprint.ts";
 import type { ReportedCommit } from "../fleet/status-file.ts";
 import type { PromotionHealth } from "./obstacles.ts";
 
@@ -14,7 +15,9 @@ export interface StackSample {
   /** Identifies what the stack's own objects are rendered to. It is the same for all commits that do not change them. */
   readonly content: string;
   readonly state: PromotionHealth["state"];
-  readonly isRolledBack: boolean;
+  /** During a rollback, the commit that it undoes. */
+  readonly rolledBackFrom: string | undefined;
+  readonly footprint: Footprint;
   /** Whether it may not have seen what the newest commit changes. */
   readonly isDeciding: boolean;
   /** The content at the newest commit, even if a window or a rollback holds that. */
@@ -66,11 +69,15 @@ interface StackLog {
   readonly values: Map<string, { readonly value: string; readonly tipNumber: number }[]>;
   wantedValues: StackSample["wantedValues"] | undefined;
   decidedAtMs: number;
+  /** The number of the last tip whose content it has applied. */
+  appliedTipNumber: number;
+  /** The paths that it has read for any of the tips. */
+  readonly paths: Set<string>;
 }
 
 interface TipEntry extends Pick<PromotionCandidate, "commit" | "fetchedAtMs"> {
   readonly number: number;
-  skipped?: ReportedCommit["skipped"];
+  skipped?: "reverted";
   /** Set once all stacks were healthy together on the commit. */
   runs?: readonly ContentRun[];
 }
@@ -88,6 +95,12 @@ export class HealthLog {
   #tip = "";
   #isDeciding = false;
   readonly #stacks = new Map<string, StackLog>();
+  readonly #rolledBack: Set<string>;
+
+  /** @param rolledBack The commits that were rolled back, which outlive the log. It adds to them. */
+  constructor(rolledBack: Set<string>) {
+    this.#rolledBack = rolledBack;
+  }
 
   get version(): number {
     return this.#version;
@@ -103,9 +116,13 @@ export class HealthLog {
     return this.#entries.map(({ commit, fetchedAtMs, runs, skipped }) => ({
       commit,
       fetchedAtMs,
-      skipped,
+      skipped: this.#rolledBack.has(commit) ? "rolled-back" : skipped,
       periods: runs && findShortestPeriods(runs),
     }));
+  }
+
+  pathsOf(stack: string): Footprint {
+    return [...(this.#stacks.get(stack)?.paths ?? ["."])];
   }
 
   record({ commit, isHealthy, stacks, tip }: FamilySample, nowMs: number): void {
@@ -124,8 +141,6 @@ export class HealthLog {
     if (entry === undefined || !isHealthy || this.#isDeciding) return;
     if (entry.runs === undefined) this.#version += 1;
     entry.runs = logs.flatMap(({ current }) => current ?? []);
-    // The tip runs again, because a user has ended its rollback.
-    if (commit === this.#tip) entry.skipped = undefined;
   }
 
   /** Records one stack between two samples of all, so that a short failure is not missed. */
@@ -133,15 +148,16 @@ export class HealthLog {
     const log = this.#stacks.get(sample.name) ?? this.#addStack(sample, nowMs);
     if (!sample.isDeciding && sample.state !== "unknown") log.decidedAtMs = nowMs;
     this.#recordHealth(log, sample, nowMs);
+    for (const path of sample.footprint) log.paths.add(path);
     if (sample.wantedContent !== undefined) this.#recordValue(log, CONTENT, sample.wantedContent);
+    if (sample.rolledBackFrom !== undefined) {
+      this.#recordRollback(log, sample.content, sample.rolledBackFrom);
+      return log;
+    }
+    if (sample.wantedContent === sample.content) log.appliedTipNumber = this.#tipNumber;
     if (sample.wantedValues !== log.wantedValues) {
       for (const [key, value] of sample.wantedValues) this.#recordValue(log, key, value);
       log.wantedValues = sample.wantedValues;
-    }
-    if (sample.isRolledBack) {
-      const contents = log.values.get(CONTENT) ?? [];
-      const next = contents[contents.findLastIndex(({ value }) => value === sample.content) + 1];
-      if (next !== undefined) this.#skip(next.tipNumber, this.#tipNumber, "rolled-back");
     }
     return log;
   }
@@ -150,6 +166,20 @@ export class HealthLog {
   forgetBefore(commit: string): void {
     const index = this.#entries.findIndex((each) => each.commit === commit);
     if (index !== -1) this.#entries.length = index + 1;
+  }
+
+  /** A rollback undoes the tips that the stack had applied. A later one may be the fix. */
+  #recordRollback({ appliedTipNumber, values }: StackLog, content: string, from: string): void {
+    const contents = values.get(CONTENT) ?? [];
+    const next = contents[contents.findLastIndex(({ value }) => value === content) + 1];
+    const fromNumber = this.#entries.find(({ commit }) => commit === from)?.number;
+    const first = Math.min(next?.tipNumber ?? Infinity, fromNumber ?? Infinity);
+    for (const { commit, number } of this.#entries.toReversed()) {
+      const isUndone = commit === from || (number >= first && number <= appliedTipNumber);
+      if (!isUndone || this.#rolledBack.has(commit)) continue;
+      this.#rolledBack.add(commit);
+      this.#version += 1;
+    }
   }
 
   #recordTip({ commit, tip }: Pick<FamilySample, "commit" | "tip">, nowMs: number): void {
@@ -181,6 +211,8 @@ export class HealthLog {
       values: new Map([[CONTENT, contents.toReversed()]]),
       wantedValues: undefined,
       decidedAtMs: nowMs - 1,
+      appliedTipNumber: 0,
+      paths: new Set(),
     };
     this.#stacks.set(name, log);
     return log;
@@ -216,17 +248,13 @@ export class HealthLog {
     const earlier = values.get(key) ?? [];
     if (earlier.at(-1)?.value === value) return;
     const index = earlier.findLastIndex((each) => each.value === value);
-    const next = index === -1 ? undefined : earlier[index + 1];
-    if (next !== undefined) this.#skip(next.tipNumber, this.#tipNumber - 1, "reverted");
-    values.set(key, [...earlier.slice(-VALUES_MAX), { value, tipNumber: this.#tipNumber }]);
-  }
-
-  #skip(first: number, last: number, why: NonNullable<ReportedCommit["skipped"]>): void {
+    const first = (index === -1 ? undefined : earlier[index + 1]?.tipNumber) ?? Infinity;
     for (const entry of this.#entries) {
-      if (entry.number < first || entry.number > last || entry.skipped !== undefined) continue;
-      entry.skipped = why;
+      if (entry.number < first || entry.number === this.#tipNumber) continue;
+      entry.skipped = "reverted";
       this.#version += 1;
     }
+    values.set(key, [...earlier.slice(-VALUES_MAX), { value, tipNumber: this.#tipNumber }]);
   }
 }
 

@@ -1,4 +1,6 @@
 import { hideValues } from "../../drift/proposals/private-values.ts";
+import type { Footprint } from "../../manifests/files/footprint.ts";
+import { folderOf } from "../../manifests/files/source-tree.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { isOpenDrift } from "../documents/status-predicates.ts";
 import type { ReportedCommit, ReportedStack } from "../fleet/status-file.ts";
@@ -6,6 +8,7 @@ import { describeStack } from "../messages/overview.ts";
 import { type PromotionCandidate, shorterPeriod } from "./health-log.ts";
 
 const VERSIONS_MAX = 500;
+const PATHS_MAX = 10;
 
 /**
  * A stack's line in the status file. It has no value of a drifted field.
@@ -44,6 +47,15 @@ export function toReportedStack(
     versions,
     drifted: new Set(drift.map(({ id }) => id)).size,
   };
+}
+
+/** Folders stand in for a long list of paths, and for a path that must stay out of Git. */
+export function toReportedPaths(paths: Footprint, hide: (text: string) => string): Footprint {
+  const shown = paths.map((each) => (hide(each) === each ? each : "."));
+  if (shown.length <= PATHS_MAX) return shown;
+  const depth = Math.max(...shown.map((each) => each.split("/").length));
+  const shorter = shown.map((each) => (each.split("/").length === depth ? folderOf(each) : each));
+  return toReportedPaths([...new Set(shorter)], hide);
 }
 
 export function toReportedCommit(candidate: PromotionCandidate): ReportedCommit {

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { nextIntervalMs } from "../../../../../src/core/report/fleet/status-file.ts";
+import { requestRollback, setStateText } from "../../../../support/agent/pins.ts";
 import {
   readReports,
   release,
@@ -77,8 +78,49 @@ describe("in a busy repository", () => {
     });
     const events = agent.notifications.filter(({ event }) => event.startsWith("promot"));
     expect(events.map(({ event }) => event)).toEqual(["promotion-proposed", "promotion-proposed"]);
+
+    // The merge is announced once, even after a restart and while a later commit is held.
+    const commit = agent.source.tip;
+    agent.commit(release("mail", "1.1.9"));
+    await runSeconds(3, agent);
+    await agent.restart();
+    agent.forge.editPullRequest(1, { state: "merged" });
+    await agent.step(70_000);
+    expect(agent.notifications.filter(({ event }) => event === "promoted")).toMatchObject([
+      { commit, details: ["web: StatefulSet.apps/web/web 1.0.0 → 1.1.0"] },
+    ]);
   });
 });
+
+test.each(["web", "prod"])(
+  "after a rollback of %s, its commits stay skipped through resume and a restart, until a later one",
+  async (stack) => {
+    const agent = await runPromoted({ reports: REPORTS });
+    agent.commit(release("web", "1.1.0"));
+    await runSeconds(5, agent);
+    const tip = agent.commit({ "README.md": "" });
+    await runSeconds(3, agent);
+    requestRollback(agent.cluster, stack, agent.clock.now());
+    await runSeconds(5, agent);
+    setStateText(agent.cluster, stack, "rollback", "");
+    for (const _ of ["after resume", "after a restart"]) {
+      await runSeconds(26, agent);
+      expect(agent.promotion()).toMatchObject({
+        commit: tip,
+        reason: expect.stringMatching(/^it was rolled back/),
+      });
+      expect(agent.reportBranch.files.get(STATUS_PATH)).toMatch(
+        new RegExp(`${tip}.*"rolled-back"`),
+      );
+      agent.manager.setStacks([]);
+      await agent.step();
+      agent.declare({ prod: agent.prod });
+    }
+    const later = agent.commit({});
+    await runSeconds(26, agent);
+    expect(agent.promoted).toEqual([agent.firstCommit, later]);
+  },
+);
 
 async function runWave() {
   const north = await runWaveAgent({ reports: REPORTS }, { clockOffsetMs: 3_600_000 });
@@ -117,6 +159,35 @@ describe("a wave", () => {
     ]);
   });
 
+  test("goes on after a restart of either cluster, and counts the time again", async () => {
+    const { north, west, run, commit } = await runWave();
+    for (const agent of [west, north]) {
+      await run(12);
+      agent.manager.setStacks([]);
+      await run(1);
+      agent.declare({ prod: agent.prod });
+    }
+    await run(19);
+    expect(west.promoted).toHaveLength(1);
+    await run(25);
+    expect(west.promoted.at(-1)).toBe(commit);
+  });
+
+  test("goes on if the clusters never fetch the same tip, but not with files that one never ran", async () => {
+    const { north, west, run } = await runWave();
+    await run(3);
+    const commits = [];
+    for (let count = 0; count < 16; count += 1) {
+      // Only west fetches the first of these, and it keeps that version for 21 seconds.
+      const change = { 0: release("mail", "1.1.0"), 1: release("mail", "1.2.0") }[count] ?? {};
+      north.commit(change, count % 2 === 1);
+      commits.push(west.commit(change, count % 2 === 0));
+      await run(count === 0 ? 21 : 3);
+    }
+    expect(west.promoted).not.toContain(commits[0]);
+    expect(west.promoted).toContain(commits[4]);
+  });
+
   test("remembers a branch that has vanished, across a restart", async () => {
     const { north, west, run } = await runWave();
     await north.uninstall();
@@ -153,18 +224,19 @@ describe("the status file", () => {
     expect(text).not.toContain("7.7.7");
   });
 
-  test("is pushed at doubling intervals by an idle agent, up to an hour", async () => {
-    const agent = await runWaveAgent({ reports: REPORTS });
+  test("is pushed at doubling intervals by an idle agent, and then once an hour", async () => {
+    const agent = await runWaveAgent({
+      reports: { status: true, every: "15m" },
+      schedule: "0 0 1 1 *",
+    });
     await runSeconds(4, agent);
-    const intervals: number[] = [];
-    for (let second = 0, count = agent.reportBranch.commits.length; second < 70; second += 1) {
-      await agent.step();
-      if (agent.reportBranch.commits.length === count) continue;
-      count = agent.reportBranch.commits.length;
-      const [report] = readReports(agent.reportBranch);
-      if (report?.kind === "valid") intervals.push(report.file.nextWriteSeconds);
+    const pushes: number[] = [];
+    for (let quarter = 1; quarter <= 11; quarter += 1) {
+      const count = agent.reportBranch.commits.length;
+      await agent.step(15 * 60_000);
+      for (const _ of agent.reportBranch.commits.slice(count)) pushes.push(quarter * 15);
     }
-    expect(intervals).toEqual([8, 16, 32, 64]);
+    expect(pushes).toEqual([15, 45, 105, 165]);
     const minutes = [40, 60, 120].map((each) => nextIntervalMs(each * 60_000) / 60_000);
     expect(minutes).toEqual([60, 60, 120]);
   });

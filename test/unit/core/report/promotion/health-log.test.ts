@@ -15,7 +15,7 @@ interface Step {
 
 /** Each step lasts 20 seconds, in which one stack is healthy. */
 function play(steps: readonly Step[], earlierContents: readonly string[] = []): HealthLog {
-  const log = new HealthLog();
+  const log = new HealthLog(new Set());
   for (const [index, step] of steps.entries()) {
     const {
       tip,
@@ -29,7 +29,8 @@ function play(steps: readonly Step[], earlierContents: readonly string[] = []): 
       name: "web",
       content,
       state: isRolledBack ? "unhealthy" : "healthy",
-      isRolledBack,
+      rolledBackFrom: isRolledBack ? "c2" : undefined,
+      footprint: [],
       isDeciding: false,
       wantedContent: wanted,
       wantedValues: new Map([["Deployment", version]]),
@@ -79,7 +80,16 @@ test.each<[string, readonly Step[], readonly string[]]>([
     [ROLLBACK, { tip: "c3", content: "c", version: "3" }],
     ["c2 rolled-back"],
   ],
-  ["a rollback that is resumed", [ROLLBACK, SECOND], []],
+  ["a rollback that is resumed", [ROLLBACK, SECOND], ["c2 rolled-back"]],
+  [
+    "a fix that is fetched before the rollback has ended",
+    [
+      { ...SECOND, tip: "c3" },
+      { ...ROLLBACK, tip: "c4", wanted: "c" },
+      { tip: "c4", content: "c", version: "3" },
+    ],
+    ["c3 rolled-back", "c2 rolled-back"],
+  ],
 ])("after %s, the skipped commits are as expected", (_, steps, expected) => {
   const { candidates } = play([FIRST, SECOND, ...steps]);
   expect(
