@@ -60,32 +60,15 @@ export async function startFleetServer(
 }
 
 function renderFleet(document: FleetDocument): PageNode {
-  const tables = tabulateFleet(document).map(({ title, columns, rows }) =>
-    element(
-      "section",
-      // It scrolls on a narrow screen, so a keyboard must reach it.
-      { class: "fleet", "aria-label": title, tabindex: "0" },
-      element("h3", {}, title),
-      element(
-        "table",
-        {},
-        element(
-          "thead",
-          {},
-          element(
-            "tr",
-            {},
-            columns.map((each) => element("th", {}, each)),
-          ),
-        ),
-        element(
-          "tbody",
-          {},
-          rows.map((row) => element("tr", {}, row.map(renderCell))),
-        ),
-      ),
-    ),
-  );
+  const tables = tabulateFleet(document).map(({ title, columns, rows }) => {
+    const headings = columns.map((each) => element("th", {}, each));
+    const head = element("thead", {}, element("tr", {}, headings));
+    const lines = rows.map((row) => element("tr", {}, row.map(renderCell)));
+    const table = element("table", {}, head, element("tbody", {}, lines));
+    // It scrolls on a narrow screen, so a keyboard must reach it.
+    const attributes = { class: "fleet", "aria-label": title, tabindex: "0" };
+    return element("section", attributes, element("h3", {}, title), table);
+  });
   const heading = element("h2", {}, summarizeFleet(document));
   return element("main", { id: "main", tabindex: "-1" }, heading, tables);
 }

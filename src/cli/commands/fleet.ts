@@ -55,24 +55,21 @@ export async function showFleet(
   command: CommandOf<"fleet">,
   context: CommandContext,
 ): Promise<number> {
-  const { repository: url, tokenEnv, sshKeyFile, knownHostsFile } = command;
-  const source = withoutUnset({
-    url,
-    tokenEnv,
-    sshKeyFile: sshKeyFile && resolve(sshKeyFile),
-    knownHostsFile: knownHostsFile && resolve(knownHostsFile),
-  });
+  const { repository: url, tokenEnv } = command;
+  const [sshKeyFile, knownHostsFile] = [command.sshKeyFile, command.knownHostsFile].map(
+    (each) => each && resolve(each),
+  );
+  const source = withoutUnset({ url, tokenEnv, sshKeyFile, knownHostsFile });
   const workDir = await context.temporaryFolder();
   const config = await configure({ command, context, source, workDir });
   if (!config.ok) return showValidationErrors(command, config.problems, context);
   const reader = context.openStatusReader(...config.value);
   async function read(): Promise<readonly BranchReport[]> {
-    return reader
-      .read({ prefix: "lockstep/", select: selectReportBranches })
-      .catch((error: unknown) => {
-        if (!(error instanceof SourceError)) throw error;
-        throw new SourceError(error.code, withFlagNames(error.message), error);
-      });
+    const request = { prefix: "lockstep/", select: selectReportBranches };
+    return reader.read(request).catch((error: unknown) => {
+      if (!(error instanceof SourceError)) throw error;
+      throw new SourceError(error.code, withFlagNames(error.message), error);
+    });
   }
   const fleet = { command, context, source, workDir, read };
   try {
@@ -89,12 +86,8 @@ export async function showFleet(
 }
 
 /** A configuration with one stack, which has the repository as its source. */
-async function configure({
-  command,
-  context,
-  source,
-  workDir,
-}: Omit<Fleet, "read">): Promise<Parsed<readonly [AgentConfig, StackConfig]>> {
+async function configure(fleet: Omit<Fleet, "read">): Promise<Parsed<[AgentConfig, StackConfig]>> {
+  const { command, context, source, workDir } = fleet;
   const config = await buildAdHocConfig({ name: "fleet", source }, command, context, workDir);
   if (!config.ok) return config;
   const [stack] = config.value.stacks;
@@ -138,7 +131,7 @@ async function waitForCommit(
   const result = isDone(document)
     ? "runs on every selected cluster"
     : `does not run on ${missing.join(", ") || "any cluster"} after ${durationText(timeoutMs)}`;
-  show(fleet, document, [[`${shortCommit(commit)} ${result}`]]);
+  show(fleet, document, [`${shortCommit(commit)} ${result}`]);
   return isDone(document) ? EXIT_CODES.success : EXIT_CODES.notInSync;
 }
 
@@ -154,16 +147,12 @@ async function checkCommit(
   const { filter, stack } = command;
   const reports = await read();
   const { clusters } = describeFleet(reports, { ...filter, stack }, context.now());
-  const behind = new Set(
-    clusters.filter((each) => each.problems.length > 0).map(({ name }) => name),
-  );
-  for (const report of reports) {
-    const isOpen =
-      !behind.has(report.cluster) && clusters.some(({ name }) => name === report.cluster);
-    if (!isOpen || report.kind !== "valid") continue;
-    if (!(await runsCommit(report.file, { commit, stack }, includes))) behind.add(report.cluster);
+  const running = new Set(clusters.flatMap(({ name, problems }) => (problems[0] ? [] : name)));
+  for (const each of reports) {
+    if (!running.has(each.cluster) || each.kind !== "valid") continue;
+    if (!(await runsCommit(each.file, { commit, stack }, includes))) running.delete(each.cluster);
   }
-  return { clusters: clusters.map((each) => ({ ...each, runsCommit: !behind.has(each.name) })) };
+  return { clusters: clusters.map((each) => ({ ...each, runsCommit: running.has(each.name) })) };
 }
 
 /** Returns a function that tells whether a reported commit is `wanted` or descends from it. */
@@ -191,11 +180,7 @@ function openAncestry(fleet: Fleet, wanted: string): (commit: string) => Promise
   };
 }
 
-function show(
-  { command, context }: Fleet,
-  document: FleetDocument,
-  notes: readonly Line[] = [],
-): void {
+function show({ command, context }: Fleet, document: FleetDocument, ...notes: Line[]): void {
   showDocument(command, document, context, (_, view) =>
     command.isMarkdown
       ? renderFleetMarkdown(document)

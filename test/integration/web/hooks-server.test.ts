@@ -70,6 +70,7 @@ describe("a webhook with a valid signature", () => {
         "https://github.com/team/stack",
       ],
     ]);
+    expect(fixture.refs).toEqual([expect.stringMatching(/^refs\/heads\/./)]);
     // `rung` is the outcome label for an accepted webhook.
     expect([fixture.outcomes, fixture.logged]).toEqual([["rung"], []]);
   });

@@ -15,6 +15,8 @@ export interface WebhookFixture {
   readonly folder: string;
   /** The repository URLs of each accepted webhook. */
   readonly triggered: (readonly string[])[];
+  /** The ref that each accepted webhook names. */
+  readonly refs: (string | undefined)[];
   readonly outcomes: string[];
   /** The log lines, each with its fields as JSON. */
   readonly logged: string[];
@@ -39,6 +41,7 @@ export async function openWebhookFixture(
   const initialRecords = {
     folder,
     triggered: [],
+    refs: [],
     outcomes: [],
     logged: [],
     masked: [],
@@ -60,7 +63,8 @@ export async function openWebhookFixture(
   if (readSecret === undefined) throw new Error("a config with hooks has a secret");
   const server = await startWebhookServer(listen, {
     readSecret,
-    triggerFetch(repositories) {
+    triggerFetch(repositories, ref) {
+      records.refs.push(ref);
       records.triggered.push(repositories);
       return records.matchingStackCount;
     },

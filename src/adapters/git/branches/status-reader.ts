@@ -31,8 +31,6 @@ import { type GitRef, HEADS } from "../store/refs.ts";
 /** The number of branches in one fetch. It bounds the memory that a pack needs. */
 const BATCH_MAX = 50;
 
-type StatusSource = Partial<SourceConfig> & Pick<SourceConfig, "url">;
-
 interface Tips {
   list(prefix: string): Promise<readonly GitRef[]>;
   withStore(commits: readonly string[], work: (store: ObjectStore) => Promise<void>): Promise<void>;
@@ -46,7 +44,7 @@ interface ReadFile {
 
 /** Opens a remote or local repository. Sends no request, and keeps nothing on disk between reads. */
 export function openStatusReader(
-  source: StatusSource,
+  source: SourceConfig,
   options: RepositoryOptions,
 ): StatusReaderPort {
   const location = parseRepositoryUrl(source.url, options.configFolder);
@@ -128,7 +126,7 @@ async function readTip(
   store: ObjectStore,
   tip: GitRef,
   keepsSignatures: boolean,
-): Promise<readonly ReadFile[]> {
+): Promise<ReadFile[]> {
   const files: ReadFile[] = [];
   const root = await createEntryFinder(store)(tip.oid, [STATUS_FOLDER]);
   for (const [cluster, folder] of await readEntries(store, root)) {
@@ -156,7 +154,7 @@ function openLocalTips(folder: string): Tips {
   };
 }
 
-function openRemoteTips(source: StatusSource, url: string, options: RepositoryOptions): Tips {
+function openRemoteTips(source: SourceConfig, url: string, options: RepositoryOptions): Tips {
   const limits = { ...DEFAULT_GIT_LIMITS, ...options.limits };
   const transport = openTransport({ ...source, url }, options, limits, source.url);
   const remote = openRemote(url, transport, limits);

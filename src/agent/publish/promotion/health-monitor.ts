@@ -3,6 +3,7 @@ import { AgentError } from "../../../core/model/base/errors.ts";
 import { haveSameItems, memoize } from "../../../core/model/base/memoize.ts";
 import { followSameRef } from "../../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import type { FamilyHealth } from "../../../core/report/promotion/decision.ts";
 import { HealthLog, type StackSample } from "../../../core/report/promotion/health-log.ts";
 import { assessPromotionHealth, findLag } from "../../../core/report/promotion/obstacles.ts";
 import { emptyStatus } from "../../../core/report/status/empty-status.ts";
@@ -10,7 +11,7 @@ import { pause } from "../../runtime/timers.ts";
 import type { Checkout } from "../../source/checkout.ts";
 import { digestDeclarations } from "../../source/revision-content.ts";
 import type { OtherStacks } from "../../stacks/other-stacks.ts";
-import type { RegisteredStack, StackRegistry } from "../../stacks/registry.ts";
+import type { StackRegistry } from "../../stacks/registry.ts";
 import type { LeaderElector } from "../../state/leader-elector.ts";
 import type { PublisherContext } from "../context.ts";
 
@@ -24,15 +25,6 @@ export interface MonitorDeps extends Pick<PublisherContext, "setup"> {
   readonly otherStacks: Pick<OtherStacks, "readStatus">;
   /** The commits that were rolled back, oldest first. */
   readonly rolledBack: Set<string>;
-}
-
-/** The stacks at one moment. */
-export interface FamilyHealth {
-  readonly commit: string;
-  /** Why not all stacks are healthy on the active commit. */
-  readonly obstacle: string | undefined;
-  /** Why no commit may be promoted. */
-  readonly hold: string | undefined;
 }
 
 /** Samples a top-level stack and the stacks that count with it. Only time that this leader observes counts. */
@@ -50,7 +42,8 @@ export class HealthMonitor {
     }
     return values;
   });
-  #log: HealthLog;
+  /** It is replaced when the scope changes. */
+  log: HealthLog;
   /** The leadership term and the top-level stacks that the log is valid for. */
   #scope: readonly unknown[] = [];
   #names: ReadonlySet<string> = new Set();
@@ -59,11 +52,7 @@ export class HealthMonitor {
   constructor(deps: MonitorDeps, listStacks: () => readonly StackConfig[]) {
     this.#deps = deps;
     this.#listStacks = listStacks;
-    this.#log = new HealthLog(deps.rolledBack);
-  }
-
-  get log(): HealthLog {
-    return this.#log;
+    this.log = new HealthLog(deps.rolledBack);
   }
 
   /** Samples until aborted. It waits for no push, so that an outage of Git ends no healthy period. */
@@ -72,7 +61,7 @@ export class HealthMonitor {
     const { clock } = setup.ports;
     const onPassEnded = (name: string): void => {
       if (name === setup.config.name) this.sample();
-      else if (this.#names.has(name)) this.#log.recordStack(this.#sampleStack(name), clock.now());
+      else if (this.#names.has(name)) this.log.recordStack(this.#sampleStack(name), clock.now());
     };
     registry.passListeners.add(onPassEnded);
     try {
@@ -93,7 +82,7 @@ export class HealthMonitor {
     const stacks = elector.isLeader ? this.#listStacks() : [];
     const topLevel = stacks.filter(({ parent }) => parent === undefined);
     const scope = [elector.term, ...topLevel];
-    if (!haveSameItems(scope, this.#scope)) this.#log = new HealthLog(rolledBack);
+    if (!haveSameItems(scope, this.#scope)) this.log = new HealthLog(rolledBack);
     this.#scope = scope;
     this.#names = new Set(stacks.map(({ name }) => name));
     if (stacks.length === 0) return undefined;
@@ -110,13 +99,8 @@ export class HealthMonitor {
     const obstacle = hold ?? checks.find((each) => each.obstacle)?.obstacle;
     const isHealthy = obstacle === undefined && checks.every(({ state }) => state === "healthy");
     const samples = stacks.map(({ name }) => this.#sampleStack(name));
-    this.#log.record({ tip, commit, isHealthy, stacks: samples }, setup.ports.clock.now());
+    this.log.record({ tip, commit, isHealthy, stacks: samples }, setup.ports.clock.now());
     return { commit, obstacle, hold };
-  }
-
-  /** Whether a stack's own objects are healthy. */
-  isHealthy({ ownStatus }: RegisteredStack): boolean {
-    return this.#assess(ownStatus).state === "healthy";
   }
 
   #statusOf(name: string): StackStatus {

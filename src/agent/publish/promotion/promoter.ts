@@ -72,8 +72,14 @@ export class Promoter {
 
   get statusFields(): Pick<StackStatus, "promotion" | "rolledBackCommits"> {
     const rolledBackCommits = [...this.#deps.rolledBack].slice(-STORED_ROLLBACKS_MAX);
+    const reportBranches = this.#wave?.knownBranches ?? [];
+    const promotion = this.#status && {
+      ...this.#status,
+      ...(reportBranches.length > 0 && { reportBranches }),
+      ...(this.#proposal && { proposal: this.#proposal }),
+    };
     return {
-      ...(this.#status && { promotion: this.#status }),
+      ...(promotion && { promotion }),
       ...(rolledBackCommits.length > 0 && { rolledBackCommits }),
     };
   }
@@ -86,29 +92,25 @@ export class Promoter {
     for (const commit of rolledBackCommits) this.#deps.rolledBack.add(commit);
     const target = this.#target;
     if (target === undefined) return;
-    const stored = promotion?.branch === target.branch ? promotion : undefined;
-    this.#done = isDone(stored) ? stored : undefined;
-    this.#proposal = stored?.proposal;
     this.#wave = new WaveReports(target.clusters, this.#deps.setup.ports);
-    this.#wave.knownBranches = stored?.reportBranches ?? [];
-    this.#status = (stored?.reportBranches ?? stored?.proposal) ? stored : this.#done;
+    if (promotion?.branch !== target.branch) return;
+    const { proposal, reportBranches, ...stored } = promotion;
+    this.#done = isDone(stored) ? stored : undefined;
+    this.#proposal = proposal;
+    this.#wave.knownBranches = reportBranches ?? [];
+    this.#status = (reportBranches ?? proposal) ? stored : this.#done;
   }
 
   /** Also keeps the status file, in which the promoters of other clusters read this one's health. */
   async run(signal: AbortSignal): Promise<void> {
     const { parent, reports } = this.#deps.setup.config;
     const writesStatus = reports.status === true && parent === undefined;
+    const target = this.#target;
+    const monitor = new HealthMonitor(this.#deps, () => this.#requiredStacks);
     await Promise.all([
       writesStatus && new StatusPublisher(this.#deps).run(signal),
-      this.#runPromotion(signal),
+      target && Promise.all([monitor.run(signal), this.#promoteUntil(signal, target, monitor)]),
     ]);
-  }
-
-  async #runPromotion(signal: AbortSignal): Promise<void> {
-    const target = this.#target;
-    if (target === undefined) return;
-    const monitor = new HealthMonitor(this.#deps, () => this.#requiredStacks);
-    await Promise.all([monitor.run(signal), this.#promoteUntil(signal, target, monitor)]);
   }
 
   get #requiredStacks(): readonly StackConfig[] {
@@ -227,7 +229,7 @@ export class Promoter {
 
   /** Announces the merge of the promotion's pull request. */
   async #checkMerge({ branch, git, head }: Target): Promise<void> {
-    const { notifier, setup } = this.#deps;
+    const { notifier, queue, setup } = this.#deps;
     const proposal = this.#proposal;
     if (proposal === undefined || head === undefined) return;
     const { commit } = proposal;
@@ -238,10 +240,11 @@ export class Promoter {
       const isMerged = pull?.state === "merged" || (await git.contains(branch, commit)) === true;
       if (!isMerged && pull?.state === "open") return;
       this.#proposal = undefined;
-      if (isMerged) notifier.announce(describePromotionEvent({ branch, ...proposal }));
-      const isShown = this.#status?.commit === commit;
-      if (isMerged) this.#done = { branch, commit, state: "promoted" };
-      this.#setStatus(isMerged && isShown ? this.#done : this.#status);
+      if (!isMerged) return;
+      notifier.announce(describePromotionEvent({ branch, ...proposal }));
+      this.#done = { branch, commit, state: "promoted" };
+      if (this.#status?.commit === commit) this.#setStatus(this.#done);
+      queue.requestPass();
     } catch (error) {
       if (!(error instanceof AgentError)) throw error;
       setup.ports.log.debug(error.message, { stack: setup.config.name });
@@ -263,12 +266,12 @@ export class Promoter {
   async #propose(
     forge: ForgePort,
     { head, branch: base, afterMs, clusters }: Target & { readonly head: string },
-    promotion: { readonly commit: string; readonly changes: readonly PromotedStack[] },
+    { commit, changes }: { readonly commit: string; readonly changes: readonly PromotedStack[] },
   ): Promise<string> {
     const { notifier, setup } = this.#deps;
     const { clusterName: cluster, config, linkTo, mask } = setup;
     const { title, body } = describePromotionRequest({
-      ...mask.apply(promotion),
+      ...mask.apply({ commit, changes }),
       cluster,
       otherClusters: clusters.map(({ name }) => name).filter((name) => name !== cluster),
       stacks: this.#requiredStacks.flatMap(({ name, parent }) => (parent ? [] : name)),
@@ -277,13 +280,10 @@ export class Promoter {
     const link = pageLink(linkTo(config.name));
     const content = { title: mask.apply(title), body: mask.apply(body + link) };
     const existing = await forge.findPullRequest({ head, base });
-    const proposal = {
-      commit: promotion.commit,
-      changes: mask.apply(listChanges(promotion.changes)),
-    };
+    const proposal = { commit, changes: mask.apply(listChanges(changes)) };
     const isOpen = existing?.state === "open";
     // Do not propose a commit twice, even if its pull request was closed.
-    if (existing?.body.includes(promotion.commit) === true) {
+    if (existing?.body.includes(commit) === true) {
       if (isOpen) this.#proposal = proposal;
       return existing.url;
     }
@@ -294,14 +294,7 @@ export class Promoter {
     return url;
   }
 
-  /** Sets the outcome, with what a restart must not forget. */
-  #setStatus(outcome: PromotionStatus | undefined): void {
-    const reportBranches = this.#wave?.knownBranches ?? [];
-    const status = outcome && {
-      ...withoutStoredFields(outcome),
-      ...(reportBranches.length > 0 && { reportBranches }),
-      ...(this.#proposal && { proposal: this.#proposal }),
-    };
+  #setStatus(status: PromotionStatus | undefined): void {
     if (dequal(status, this.#status)) return;
     const { queue, setup } = this.#deps;
     this.#status = status;
@@ -334,14 +327,6 @@ function describeWait(decision: Exclude<PromotionDecision, { state: "due" }>): O
   return decision.state === "held"
     ? { state: "held", reason: decision.reason }
     : { state: "waiting", dueAt: formatTime(decision.dueAtMs) };
-}
-
-function withoutStoredFields({
-  proposal: _,
-  reportBranches: __,
-  ...outcome
-}: PromotionStatus): PromotionStatus {
-  return outcome;
 }
 
 function isDone(status: PromotionStatus | undefined): boolean {

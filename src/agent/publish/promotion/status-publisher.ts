@@ -15,6 +15,7 @@ import {
 } from "../../../core/report/fleet/status-file.ts";
 import { commitUrl, linksOf } from "../../../core/report/messages/forge-urls.ts";
 import { statusFileMessage } from "../../../core/report/messages/report-commits.ts";
+import { assessPromotionHealth } from "../../../core/report/promotion/obstacles.ts";
 import {
   toReportedCommit,
   toReportedPaths,
@@ -23,12 +24,7 @@ import {
 import { pause } from "../../runtime/timers.ts";
 import type { RegisteredStack } from "../../stacks/registry.ts";
 import type { PublisherContext } from "../context.ts";
-import {
-  type FamilyHealth,
-  HealthMonitor,
-  type MonitorDeps,
-  SAMPLE_INTERVAL_MS,
-} from "./health-monitor.ts";
+import { HealthMonitor, type MonitorDeps, SAMPLE_INTERVAL_MS } from "./health-monitor.ts";
 
 const RETRY_MS = 10_000;
 /** How long a new leader waits for its stacks to settle, so that a restart does not report them as unknown. */
@@ -55,14 +51,12 @@ export class StatusPublisher {
     const { config } = stack.setup;
     return toReportedStack(status, {
       mode: config.mode,
-      isHealthy: this.#monitor.isHealthy(stack),
+      isHealthy: assessPromotionHealth(stack.ownStatus).state === "healthy",
       commitUrl: commitUrl(linksOf(config, this.#deps.setup.config), status.revision),
       hide: createHider(stack),
     });
   });
-  #written:
-    | { readonly key: string; readonly atMs: number; readonly intervalMs: number }
-    | undefined;
+  #written: { key: string; atMs: number; intervalMs: number } | undefined;
   #startedAtMs = 0;
 
   constructor(deps: Deps) {
@@ -105,13 +99,20 @@ export class StatusPublisher {
     // The clock may have been set back.
     const sinceMs = Math.abs(nowMs - (written?.atMs ?? -Infinity));
     const health = sinceMs < everyMs ? undefined : this.#monitor.sample();
-    if (health === undefined || (written === undefined && this.#isStarting(health, nowMs))) return;
+    if (health === undefined) return;
+    const { candidates } = this.#monitor.log;
+    const isSettled = health.obstacle === undefined && candidates.some(({ periods }) => periods);
+    const isStarting = nowMs - this.#startedAtMs < Math.min(START_WAIT_MS, everyMs);
+    if (isStarting && !isSettled) return;
     const stacks = this.#family.map((each) => this.#describeStack(each));
-    const key = JSON.stringify([this.#monitor.log.version, health.hold, stacks]);
+    // A healthy period that only grows longer is no change.
+    const key = JSON.stringify([health.hold, stacks, candidates], (name, value: unknown) =>
+      name === "toMs" ? undefined : value,
+    );
     const isIdle = written?.key === key;
     if (isIdle && sinceMs < written.intervalMs && !errors.has("statusFile")) return;
     const intervalMs = isIdle ? nextIntervalMs(written.intervalMs) : everyMs;
-    await this.#commit({
+    const file: StatusFile = {
       version: STATUS_FILE_VERSION,
       cluster: setup.clusterName,
       labels: setup.clusterLabels,
@@ -120,17 +121,13 @@ export class StatusPublisher {
       nextWriteSeconds: intervalMs / 1_000,
       ...(health.hold !== undefined && { hold: health.hold }),
       stacks,
-      commits: this.#monitor.log.candidates.map(toReportedCommit),
-    });
+      commits: candidates.map(toReportedCommit),
+    };
+    const files = new Map([[statusFilePath(file), renderStatusFile(setup.mask.apply(file))]]);
+    const message = statusFileMessage(file.cluster, file.stack);
+    await setup.ports.reportBranch.commit(setup.mask.apply({ files, message }));
     this.#written = { key, atMs: nowMs, intervalMs };
     if (errors.clear("statusFile")) queue.requestPass();
-  }
-
-  #isStarting({ obstacle }: FamilyHealth, nowMs: number): boolean {
-    const { log } = this.#monitor;
-    const isSettled = obstacle === undefined && log.candidates.some(({ periods }) => periods);
-    const waitMs = Math.min(START_WAIT_MS, this.#deps.setup.config.reports.everyMs);
-    return !isSettled && nowMs - this.#startedAtMs < waitMs;
   }
 
   #describeStack({ name, parent }: StackConfig): ReportedStack {
@@ -143,13 +140,5 @@ export class StatusPublisher {
     const state = { verdict: "progressing", cause: "it has not started", unhealthy: true } as const;
     const parentField = parent && { parent: parent.name };
     return { name, ...parentField, commit: "", ...state, versions: [], drifted: 0 };
-  }
-
-  async #commit(file: StatusFile): Promise<void> {
-    const { mask, ports } = this.#deps.setup;
-    const files = new Map([[statusFilePath(file), renderStatusFile(mask.apply(file))]]);
-    await ports.reportBranch.commit(
-      mask.apply({ files, message: statusFileMessage(file.cluster, file.stack) }),
-    );
   }
 }

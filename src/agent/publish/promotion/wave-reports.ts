@@ -6,11 +6,7 @@ import {
   clusterOfBranch,
   selectReportBranches,
 } from "../../../core/report/fleet/status-file.ts";
-import {
-  estimateWriteTime,
-  type NeighborCommits,
-  type WaveReport,
-} from "../../../core/report/promotion/decision.ts";
+import { estimateWriteTime, type WaveReport } from "../../../core/report/promotion/decision.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
 
 const READ_INTERVAL_MS = 5_000;
@@ -27,7 +23,7 @@ export class WaveReports {
   #reports: readonly WaveReport[] = [];
   /** The last reports that Git gave, by cluster, stack and branch. */
   #previous = new Map<string, Parameters<typeof estimateWriteTime>[2]>();
-  readonly #neighbors = new LRUCache<string, NeighborCommits>({ max: 100 });
+  readonly #neighbors = new LRUCache<string, NonNullable<WaveReport["neighbors"]>>({ max: 100 });
   #readAtMs = -Infinity;
   /** The branches `lockstep/<name>/*` that have had a report. The stack's status stores them. */
   knownBranches: readonly string[] = [];
@@ -56,37 +52,30 @@ export class WaveReports {
       });
       const reports: WaveReport[] = [];
       for (const each of this.#match(found ?? [], startedAtMs)) {
-        reports.push({ ...each, neighbors: await this.#findNeighbors(each, candidates) });
+        reports.push(await this.#withNeighbors(each, candidates));
       }
       this.#reports = reports;
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       const content = { kind: "unreadable", message: `cannot be read: ${error.message}` } as const;
-      this.#reports = clusters.map((each) => ({
-        cluster: each.name,
-        branch: patternOf(each),
-        content,
-      }));
+      this.#reports = clusters.map((each) => ({ ...locate(each), content }));
     }
     this.#readAtMs = clock.now();
     return this.#reports;
   }
 
-  async #findNeighbors(
-    { content }: WaveReport,
-    candidates: readonly string[],
-  ): Promise<NeighborCommits | undefined> {
-    if (content.kind !== "valid") return undefined;
-    const { commits } = content.file;
+  async #withNeighbors(report: WaveReport, candidates: readonly string[]): Promise<WaveReport> {
+    if (report.content.kind !== "valid") return report;
+    const { commits } = report.content.file;
     // The report lists every stack of a commit that was healthy.
     const tips = commits.flatMap(({ commit, healthy }) => (healthy ? commit : []));
     const unfetched = candidates.filter((each) => commits.every(({ commit }) => commit !== each));
-    if (unfetched.length === 0) return undefined;
+    if (unfetched.length === 0) return report;
     const key = [...unfetched, "in", ...tips].join();
     const neighbors =
       this.#neighbors.get(key) ?? (await this.#ports.promotion?.findNeighbors(unfetched, tips));
     this.#neighbors.set(key, neighbors);
-    return neighbors;
+    return { ...report, neighbors };
   }
 
   #match(found: readonly BranchReport[], readAtMs: number): readonly WaveReport[] {
@@ -103,13 +92,10 @@ export class WaveReports {
       const present = own.map((content): WaveReport => {
         const { branch, stack } = content;
         const key = `${cluster} ${stack} ${branch}`;
-        const writtenAtMs =
-          content.kind === "valid"
-            ? estimateWriteTime(content.file, nowMs, previous.get(key))
-            : undefined;
-        const report = { cluster, branch, content, writtenAtMs };
-        this.#previous.set(key, { report, readAtMs });
-        return report;
+        if (content.kind !== "valid") return { cluster, branch, content };
+        const writtenAtMs = estimateWriteTime(content.file, nowMs, previous.get(key));
+        this.#previous.set(key, { file: content.file, writtenAtMs, readAtMs });
+        return { cluster, branch, content, writtenAtMs };
       });
       const expected = branches ?? selectBranches(settings, this.knownBranches);
       const absent = expected
@@ -117,22 +103,19 @@ export class WaveReports {
         .map((branch) => ({ cluster, branch, content: branches ? MISSING : VANISHED }));
       const all = [...present, ...absent];
       if (branches === undefined) for (const { branch } of all) known.add(branch);
-      return all.length > 0 ? all : [{ cluster, branch: patternOf(settings), content: MISSING }];
+      return all.length > 0 ? all : [{ ...locate(settings), content: MISSING }];
     });
     this.knownBranches = [...known].toSorted();
     return reports;
   }
 }
 
-function selectBranches(
-  { branches, name }: WaveCluster,
-  all: readonly string[],
-): readonly string[] {
+function selectBranches({ branches, name }: WaveCluster, all: readonly string[]): string[] {
   return branches === undefined
     ? selectReportBranches(all).filter((each) => clusterOfBranch(each) === name)
     : all.filter((each) => branches.includes(each));
 }
 
-function patternOf({ branches, name }: WaveCluster): string {
-  return branches?.join(", ") ?? `lockstep/${name}/*`;
+function locate({ branches, name }: WaveCluster): Pick<WaveReport, "branch" | "cluster"> {
+  return { cluster: name, branch: branches?.join(", ") ?? `lockstep/${name}/*` };
 }

@@ -1,7 +1,6 @@
 import { matchesGlob } from "../../model/base/glob.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { compareText, durationText } from "../../model/base/text.ts";
-import { parseTime } from "../../model/base/time.ts";
 import { webUrl } from "../messages/forge-urls.ts";
 import { STACK_GROUPS } from "../verdict/effects.ts";
 import { type BranchReport, isStale, type ReportedStack, type StatusFile } from "./status-file.ts";
@@ -101,15 +100,11 @@ function problemOf(report: BranchReport, nowMs: number): string | undefined {
   const subject = `the report of ${report.stack}`;
   if (report.kind !== "valid") return `${subject} ${report.message}`;
   if (!isStale(report.file, nowMs)) return undefined;
-  const age = durationText(nowMs - (parseTime(report.file.writtenAt) ?? 0));
+  const age = durationText(nowMs - Date.parse(report.file.writtenAt));
   return `${subject} is stale: it was written ${age} ago`;
 }
 
-function describeStacks(
-  file: StatusFile,
-  filter: FleetFilter,
-  nowMs: number,
-): readonly FleetStack[] {
+function describeStacks(file: StatusFile, filter: FleetFilter, nowMs: number): FleetStack[] {
   const isUnknown = isStale(file, nowMs);
   return selectStacks(file, filter.stack).map(({ commitUrl = "", paths: _, ...stack }) => {
     const url = webUrl(commitUrl);

@@ -1,5 +1,4 @@
 import { z } from "zod";
-import { parseTime } from "../../model/base/time.ts";
 import { parseJson, valueAt } from "../../model/object/json.ts";
 import type { ReadonlyOutput } from "../documents/schema-types.ts";
 import { STACK_GROUPS } from "../verdict/effects.ts";
@@ -16,10 +15,10 @@ const HOUR_MS = 3_600_000;
 const PUSH_MARGIN_MS = 15_000;
 
 /** RFC 3339, by the writer's clock. */
-const time = z.string().refine((text) => parseTime(text) !== undefined);
+const time = z.iso.datetime({ offset: true });
 
 const reportedStack = z.object({
-  name: z.string(),
+  name: z.string().max(253),
   parent: z.string().exactOptional(),
   /** The active commit; empty before the first one. A child stays at the last commit that touched it. */
   commit: z.string(),
@@ -130,7 +129,7 @@ export function nextIntervalMs(intervalMs: number): number {
 export function isStale(
   file: StatusFile,
   nowMs: number,
-  writtenAtMs = parseTime(file.writtenAt) ?? 0,
+  writtenAtMs = Date.parse(file.writtenAt),
 ): boolean {
   const intervalMs = file.nextWriteSeconds * 1_000;
   return nowMs > writtenAtMs + intervalMs + nextIntervalMs(intervalMs) + PUSH_MARGIN_MS;

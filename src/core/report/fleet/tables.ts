@@ -15,6 +15,7 @@ import {
 /** With more clusters, a column for each would be too wide, so those that agree share a row. */
 const COLUMNS_MAX = 6;
 const NAMES_MAX = 5;
+const CAUSE_LENGTH_MAX = 300;
 const VERSIONS_MAX = 3;
 const VERSION_LENGTH_MAX = 40;
 
@@ -46,7 +47,7 @@ export function tabulateFleet({ clusters }: FleetDocument): readonly FleetTable[
     stacks.flatMap((stack) => (stack.verdict === "unknown" ? [] : { cluster: name, stack })),
   );
   const applications = [...groupBy(placements, ({ stack }) => stack.name)]
-    .map(([name, places]) => ({ name, places, state: worstOf(places.map(stateOf)) }))
+    .map(([name, places]) => ({ name, places, state: stateOf(places) }))
     .toSorted((a, b) => compareStates(a.state, b.state) || compareText(a.name, b.name));
   const problems = {
     title: "Problems",
@@ -57,23 +58,18 @@ export function tabulateFleet({ clusters }: FleetDocument): readonly FleetTable[
     ],
   };
   const isMatrix = clusters.length <= COLUMNS_MAX;
-  const versions = {
-    title: "Applications",
-    columns: [
-      "Application",
-      ...(isMatrix ? clusters.map(({ name }) => name) : ["Runs", "Clusters"]),
-    ],
-    rows: applications.flatMap(({ name, places }) =>
-      isMatrix
-        ? [[{ text: name }, ...clusters.map((each) => cellOfCluster(each, places))]]
-        : listVariants(name, places),
-    ),
-  };
-  return [problems, versions].filter(({ rows }) => rows.length > 0);
+  const headings = isMatrix ? clusters.map(({ name }) => name) : ["Runs", "Clusters"];
+  const rows = applications.flatMap(({ name, places }) =>
+    isMatrix
+      ? [[{ text: name }, ...clusters.map((each) => cellOfCluster(each, places))]]
+      : listVariants(name, places),
+  );
+  const versions = { title: "Applications", columns: ["Application", ...headings], rows };
+  return [problems, versions].filter((each) => each.rows.length > 0);
 }
 
-function stateOf({ stack }: Placement): FleetState {
-  return stack.verdict;
+function stateOf(places: readonly Placement[]): FleetState {
+  return worstOf(places.map(({ stack }) => stack.verdict));
 }
 
 function listClusterProblems(clusters: readonly FleetCluster[]): FleetTable["rows"] {
@@ -90,12 +86,12 @@ function listClusterProblems(clusters: readonly FleetCluster[]): FleetTable["row
 
 function listStackProblems(name: string, places: readonly Placement[]): FleetTable["rows"] {
   const affected = places
-    .filter((each) => stateOf(each) !== "in-sync")
-    .toSorted((a, b) => compareStates(stateOf(a), stateOf(b)));
+    .filter(({ stack }) => stack.verdict !== "in-sync")
+    .toSorted((a, b) => compareStates(a.stack.verdict, b.stack.verdict));
   const groups = groupBy(affected, ({ stack }) => `${stack.verdict} ${stack.cause}`);
   return [...groups.values()].map((group) => {
-    const state = worstOf(group.map(stateOf));
-    const cause = { text: group[0]?.stack.cause ?? "" };
+    const state = stateOf(group);
+    const cause = { text: truncate(group[0]?.stack.cause ?? "", CAUSE_LENGTH_MAX) };
     return [{ text: name }, { text: STATE_NAMES[state], state }, listClusters(group), cause];
   });
 }
@@ -118,23 +114,20 @@ function listVariants(name: string, places: readonly Placement[]): FleetTable["r
 }
 
 /** `1.3.0 → 1.4.0 (failing)`. A stack without versions shows its commit. */
-function cellOf({
-  commit,
-  commitUrl,
-  drifted,
-  verdict,
-  versions,
-}: FleetStack): Required<FleetCell> {
+function cellOf(stack: FleetStack): Required<FleetCell> {
+  const { commit, commitUrl, drifted, verdict, versions } = stack;
   const changes = versions.map(({ running, wanted }) => {
     const isWanted = wanted === null || (running.length === 1 && running[0] === wanted);
-    const text = truncate(running.join("+"), VERSION_LENGTH_MAX) || "none";
+    const text = truncate(running.join(" + "), VERSION_LENGTH_MAX) || "none";
     return {
       isWanted,
       text: isWanted ? text : `${text} → ${truncate(wanted, VERSION_LENGTH_MAX)}`,
     };
   });
   const pendingFirst = changes.toSorted((a, b) => Number(a.isWanted) - Number(b.isWanted));
-  const runs = listSome([...new Set(pendingFirst.map(({ text }) => text))], VERSIONS_MAX);
+  const texts = [...new Set(pendingFirst.map(({ text }) => text))];
+  const more = texts.splice(VERSIONS_MAX).length;
+  const runs = texts.join(", ") + (more > 0 ? ` and ${more} more` : "");
   const notes = [
     ...(verdict === "in-sync" ? [] : [STATE_NAMES[verdict]]),
     ...(drifted > 0 ? [`${drifted} drifted`] : []),
@@ -144,17 +137,9 @@ function cellOf({
 }
 
 function listClusters(places: readonly Pick<Placement, "cluster">[]): FleetCell {
-  return {
-    text: listSome(
-      places.map(({ cluster }) => cluster),
-      NAMES_MAX,
-    ),
-  };
-}
-
-function listSome(items: readonly string[], countMax: number): string {
-  const shown = items.slice(0, countMax).join(", ");
-  return items.length > countMax ? `${shown} and ${items.length - countMax} more` : shown;
+  const names = places.map(({ cluster }) => cluster).toSorted(compareText);
+  if (names.length <= NAMES_MAX) return { text: names.join(", ") };
+  return { text: `${names.length} clusters: ${names[0]}, ${names[1]}, …` };
 }
 
 /** `3 clusters: 1 failing, 2 in sync`. */

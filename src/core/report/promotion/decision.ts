@@ -1,6 +1,5 @@
 import type { TreeChanges } from "../../manifests/files/footprint.ts";
 import { durationText, shortCommit, truncate } from "../../model/base/text.ts";
-import { parseTime } from "../../model/base/time.ts";
 import {
   isStale,
   type ParsedStatusFile,
@@ -27,16 +26,20 @@ export interface WaveReport {
   readonly neighbors?: NeighborCommits | undefined;
 }
 
-export interface PromotionFacts {
-  /** Newest first, and all newer than the last promoted commit. */
-  readonly candidates: readonly PromotionCandidate[];
-  readonly afterMs: number;
-  readonly nowMs: number;
+/** The stacks at one moment. */
+export interface FamilyHealth {
   /** The active commit, and why not all stacks are healthy on it. */
   readonly commit: string;
   readonly obstacle: string | undefined;
   /** Why no commit may be promoted. */
   readonly hold: string | undefined;
+}
+
+export interface PromotionFacts extends FamilyHealth {
+  /** Newest first, and all newer than the last promoted commit. */
+  readonly candidates: readonly PromotionCandidate[];
+  readonly afterMs: number;
+  readonly nowMs: number;
   /** The reports of `promote.clusters`. */
   readonly reports: readonly WaveReport[];
 }
@@ -53,7 +56,7 @@ export type PromotionDecision =
  * @returns `undefined` if there is nothing to promote, or nothing is known yet.
  */
 export function decidePromotion(facts: PromotionFacts): PromotionDecision | undefined {
-  const { afterMs, candidates, commit, hold, nowMs, obstacle, reports } = facts;
+  const { afterMs, candidates, commit, hold, nowMs, obstacle } = facts;
   const active = candidates.find((each) => each.commit === commit);
   if (hold !== undefined) {
     const held = active ?? candidates[0];
@@ -62,7 +65,7 @@ export function decidePromotion(facts: PromotionFacts): PromotionDecision | unde
   const usable = candidates.flatMap((each) => findProgress(each, afterMs, nowMs) ?? []);
   const checked = usable
     .filter(({ isReady }) => isReady)
-    .map((each) => ({ commit: each.commit, reason: findWaveHold(each.commit, reports, facts) }));
+    .map((each) => ({ commit: each.commit, reason: findWaveHold(each.commit, facts) }));
   const chosen = checked.find(({ reason }) => reason === undefined) ?? checked[0];
   if (chosen !== undefined) {
     return chosen.reason === undefined
@@ -97,11 +100,8 @@ function findProgress(
   };
 }
 
-function findWaveHold(
-  commit: string,
-  reports: readonly WaveReport[],
-  { afterMs, nowMs }: PromotionFacts,
-): string | undefined {
+function findWaveHold(commit: string, facts: PromotionFacts): string | undefined {
+  const { afterMs, nowMs, reports } = facts;
   // A fault needs a person, so it is named before a cluster that is only slow.
   const [reason] = [
     ...reports.flatMap((each) => findReportFault(each, nowMs) ?? []),
@@ -165,14 +165,9 @@ function findWait(
   const { fetchedAt, healthy, skipped } = entry;
   if (skipped !== undefined) return `reports that it was ${SKIP_TEXTS[skipped]}`;
   if (healthy === undefined) return `has not reported it healthy ${inStack}`;
-  const [writtenAtMs = 0, fetchedAtMs = 0, fromMs = 0, toMs = 0] = [
-    file.writtenAt,
-    fetchedAt,
-    healthy.from,
-    healthy.to,
-  ].map(parseTime);
-  const healthyMs = Math.min(Math.min(toMs, writtenAtMs) - fromMs, writtenAtMs - fetchedAtMs);
-  return healthyMs >= afterMs
+  const writtenAtMs = Date.parse(file.writtenAt);
+  const healthyMs = Math.min(Date.parse(healthy.to), writtenAtMs) - Date.parse(healthy.from);
+  return Math.min(healthyMs, writtenAtMs - Date.parse(fetchedAt)) >= afterMs
     ? undefined
     : `has not yet reported it healthy for ${durationText(afterMs)} ${inStack}`;
 }
@@ -184,12 +179,12 @@ function findWait(
 export function estimateWriteTime(
   file: StatusFile,
   nowMs: number,
-  previous?: { readonly report: WaveReport; readonly readAtMs: number },
+  previous?: { readonly file: StatusFile; readonly writtenAtMs: number; readonly readAtMs: number },
 ): number {
-  const claimedMs = parseTime(file.writtenAt) ?? 0;
-  if (previous?.report.content.kind !== "valid") return Math.min(claimedMs, nowMs);
-  const { report, readAtMs } = previous;
-  const earlierMs = parseTime(previous.report.content.file.writtenAt) ?? 0;
-  if (claimedMs === earlierMs) return report.writtenAtMs ?? claimedMs;
+  const claimedMs = Date.parse(file.writtenAt);
+  if (previous === undefined) return Math.min(claimedMs, nowMs);
+  const { readAtMs, writtenAtMs } = previous;
+  const earlierMs = Date.parse(previous.file.writtenAt);
+  if (claimedMs === earlierMs) return writtenAtMs;
   return Math.min(claimedMs > earlierMs ? Math.max(claimedMs, readAtMs) : claimedMs, nowMs);
 }

@@ -51,14 +51,12 @@ export interface PromotionCandidate {
    * The shortest healthy period among the stacks that still run this commit's content, and among
    * those that have moved on. `undefined` if the commit was never healthy, or its content fails.
    */
-  readonly periods:
-    | { readonly running?: HealthyPeriod | undefined; readonly ended?: HealthyPeriod | undefined }
-    | undefined;
+  readonly periods: Readonly<Record<"running" | "ended", HealthyPeriod | undefined>> | undefined;
 }
 
 /** The latest unbroken period in which a stack ran one content healthy. */
 interface ContentRun {
-  period: { fromMs: number; toMs: number } | undefined;
+  period: HealthyPeriod | undefined;
   isRunning: boolean;
 }
 
@@ -87,28 +85,18 @@ interface TipEntry extends Pick<PromotionCandidate, "commit" | "fetchedAtMs"> {
  * time counts: a period ends at its last healthy sample.
  */
 export class HealthLog {
-  /** Changes with everything but the end of a running period. */
-  #version = 0;
   /** Newest first. */
   #entries: TipEntry[] = [];
   #tipNumber = 0;
   #tip = "";
-  #isDeciding = false;
+  /** Whether a stack may be about to show a revert or a failure. It lasts a limited time. */
+  isDeciding = false;
   readonly #stacks = new Map<string, StackLog>();
   readonly #rolledBack: Set<string>;
 
   /** @param rolledBack The commits that were rolled back, which outlive the log. It adds to them. */
   constructor(rolledBack: Set<string>) {
     this.#rolledBack = rolledBack;
-  }
-
-  get version(): number {
-    return this.#version;
-  }
-
-  /** Whether a stack may be about to show a revert or a failure. It lasts a limited time. */
-  get isDeciding(): boolean {
-    return this.#isDeciding;
   }
 
   /** Newest first. */
@@ -134,12 +122,11 @@ export class HealthLog {
       this.#stacks.delete(name);
     }
     const logs = stacks.map((each) => this.recordStack(each, nowMs));
-    this.#isDeciding = logs.some(
+    this.isDeciding = logs.some(
       ({ decidedAtMs }) => decidedAtMs < nowMs && nowMs - decidedAtMs <= UNKNOWN_MS_MAX,
     );
     const entry = this.#entries.find((each) => each.commit === commit);
-    if (entry === undefined || !isHealthy || this.#isDeciding) return;
-    if (entry.runs === undefined) this.#version += 1;
+    if (entry === undefined || !isHealthy || this.isDeciding) return;
     entry.runs = logs.flatMap(({ current }) => current ?? []);
   }
 
@@ -176,9 +163,7 @@ export class HealthLog {
     const first = Math.min(next?.tipNumber ?? Infinity, fromNumber ?? Infinity);
     for (const { commit, number } of this.#entries.toReversed()) {
       const isUndone = commit === from || (number >= first && number <= appliedTipNumber);
-      if (!isUndone || this.#rolledBack.has(commit)) continue;
-      this.#rolledBack.add(commit);
-      this.#version += 1;
+      if (isUndone) this.#rolledBack.add(commit);
     }
   }
 
@@ -191,7 +176,6 @@ export class HealthLog {
       const entry = { commit: each, fetchedAtMs: nowMs, number: this.#tipNumber };
       this.#entries = [entry, ...this.#entries.filter((other) => other.commit !== each)];
     }
-    this.#version += 1;
     if (this.#entries.length <= CANDIDATES_MAX) return;
     // Dropping the oldest would starve a long `after` in a busy repository, so old tips are thinned
     // out. The commit's id decides, so that all clusters tend to keep the same ones.
@@ -221,7 +205,7 @@ export class HealthLog {
   #recordHealth(log: StackLog, { content, state }: StackSample, nowMs: number): void {
     const { current, runs } = log;
     if (current?.period !== undefined && nowMs - current.period.toMs > UNKNOWN_MS_MAX) {
-      this.#setPeriod(current, undefined);
+      current.period = undefined;
     }
     if (state === "unknown") return;
     const run = runs.get(content) ?? { period: undefined, isRunning: true };
@@ -231,16 +215,9 @@ export class HealthLog {
       runs.set(content, run);
       const [oldest = ""] = runs.keys();
       if (runs.size > VALUES_MAX) runs.delete(oldest);
-      this.#version += 1;
     }
-    if (state === "unhealthy") this.#setPeriod(run, undefined);
-    else if (run.period === undefined) this.#setPeriod(run, { fromMs: nowMs, toMs: nowMs });
-    else run.period.toMs = nowMs;
-  }
-
-  #setPeriod(run: ContentRun, period: ContentRun["period"]): void {
-    if (run.period !== period) this.#version += 1;
-    run.period = period;
+    const fromMs = run.period?.fromMs ?? nowMs;
+    run.period = state === "healthy" ? { fromMs, toMs: nowMs } : undefined;
   }
 
   /** A return to an earlier value reverts the tips that had any of the values in between. */
@@ -250,9 +227,7 @@ export class HealthLog {
     const index = earlier.findLastIndex((each) => each.value === value);
     const first = (index === -1 ? undefined : earlier[index + 1]?.tipNumber) ?? Infinity;
     for (const entry of this.#entries) {
-      if (entry.number < first || entry.number === this.#tipNumber) continue;
-      entry.skipped = "reverted";
-      this.#version += 1;
+      if (entry.number >= first && entry.number < this.#tipNumber) entry.skipped = "reverted";
     }
     values.set(key, [...earlier.slice(-VALUES_MAX), { value, tipNumber: this.#tipNumber }]);
   }
@@ -266,7 +241,7 @@ function findShortestPeriods(runs: readonly ContentRun[]): PromotionCandidate["p
     if (isRunning) running = shorterPeriod(running, period);
     else ended = shorterPeriod(ended, period);
   }
-  return { running: running && { ...running }, ended: ended && { ...ended } };
+  return { running, ended };
 }
 
 export function shorterPeriod(

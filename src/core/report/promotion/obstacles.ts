@@ -12,13 +12,10 @@ export interface PromotionHealth {
   readonly fault: string | undefined;
 }
 
-const FAULTS: Readonly<Record<Effects["promotion"], string | undefined>> = {
+const FAULTS: Readonly<Partial<Record<Effects["promotion"], string>>> = {
   declaration: "rejects a declaration",
   incomplete: "is not rolled out and healthy",
   pruning: "has not finished pruning",
-  rollback: undefined,
-  hotfix: undefined,
-  none: undefined,
 };
 
 export function assessPromotionHealth(status: StackStatus): PromotionHealth {

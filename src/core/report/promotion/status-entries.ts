@@ -1,3 +1,4 @@
+import type { StackConfig } from "../../config/agent-config.ts";
 import { hideValues } from "../../drift/proposals/private-values.ts";
 import type { Footprint } from "../../manifests/files/footprint.ts";
 import { folderOf } from "../../manifests/files/source-tree.ts";
@@ -17,7 +18,7 @@ const PATHS_MAX = 10;
 export function toReportedStack(
   status: StackStatus,
   facts: {
-    readonly mode: NonNullable<Parameters<typeof describeStack>[0]["mode"]>;
+    readonly mode: StackConfig["mode"];
     readonly isHealthy: boolean;
     readonly commitUrl: string | undefined;
     readonly hide: (text: string) => string;
@@ -30,11 +31,15 @@ export function toReportedStack(
   const versions = objects
     .filter(({ version }) => version.declared !== null || version.running.length > 0)
     .slice(0, VERSIONS_MAX)
-    .map(({ id, version: { declared, running } }) => {
+    .map(({ id, version: { declared, notStarted = [], running } }) => {
       const wanted = declared && hide(declared);
       // A private version may replace one that came from an earlier value of the same variable.
-      const isPrivate = wanted !== declared;
-      return { id, running: running.map((each) => (isPrivate ? `${wanted}` : hide(each))), wanted };
+      const show = wanted === declared ? hide : () => `${wanted}`;
+      return {
+        id,
+        running: running.filter((each) => !notStarted.includes(each)).map(show),
+        wanted,
+      };
     });
   return {
     name,
@@ -58,18 +63,17 @@ export function toReportedPaths(paths: Footprint, hide: (text: string) => string
   return toReportedPaths([...new Set(shorter)], hide);
 }
 
+function timeText(timeMs: number): string {
+  return new Date(timeMs).toISOString();
+}
+
 export function toReportedCommit(candidate: PromotionCandidate): ReportedCommit {
   const { commit, fetchedAtMs, periods, skipped } = candidate;
   const period = shorterPeriod(periods?.running, periods?.ended);
   return {
     commit,
-    fetchedAt: new Date(fetchedAtMs).toISOString(),
-    ...(period && {
-      healthy: {
-        from: new Date(period.fromMs).toISOString(),
-        to: new Date(period.toMs).toISOString(),
-      },
-    }),
+    fetchedAt: timeText(fetchedAtMs),
+    ...(period && { healthy: { from: timeText(period.fromMs), to: timeText(period.toMs) } }),
     ...(skipped && { skipped }),
   };
 }

@@ -4,6 +4,7 @@ import { ClusterError, SourceError } from "../../../../../src/core/model/base/er
 import { fakeLease } from "../../../../support/agent/fake-lease.ts";
 import { FakeSource } from "../../../../support/agent/fake-source.ts";
 import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";
+import { setStateText, stateText } from "../../../../support/agent/pins.ts";
 import { runFakeStack } from "../../../../support/agent/run-fake-stack.ts";
 
 function openPromotingStack({
@@ -44,6 +45,32 @@ test("a commit is promoted once it has been healthy for promote.after, and not a
   await fake.clock.advance(120_000);
   expect([next.promotedCommits, next.reconciler.status.promotion?.state]).toEqual([[], "promoted"]);
 });
+
+test.each([
+  [{ state: "promoted" }, 0],
+  [{ state: "proposed", url: "https://forge.example/pulls/1" }, 0],
+  [{ state: "waiting", dueAt: "2020-01-01T00:00:00Z" }, 1],
+  [{ state: "held", reason: "stack shop is suspended" }, 1],
+  [{ state: "failed", reason: "protected" }, 1],
+])(
+  "after an upgrade from a release that stored %j, it promotes %i times, and not early",
+  async (stored, count) => {
+    const fake = openPromotingStack();
+    const running = runFakeStack(fake);
+    await fake.clock.advance(5_000);
+    await running.stop();
+    // The builds e4b1e2e, 3eaf4ae and a0193d6 all store these fields.
+    const promotion = { branch: "production", commit: fake.commit, ...stored };
+    const status = { ...JSON.parse(stateText(fake.cluster, "shop", "status")), promotion };
+    setStateText(fake.cluster, "shop", "status", JSON.stringify(status));
+    const next = openPromotingStack({ reuseFrom: fake });
+    runFakeStack(next);
+    await fake.clock.advance(59_000);
+    expect(next.promotedCommits).toEqual([]);
+    await fake.clock.advance(5_000);
+    expect(next.promotedCommits).toHaveLength(count);
+  },
+);
 
 test.each(["a change", "a missing object", "a restart"])(
   "%s restarts the wait for promotion",

@@ -64,7 +64,7 @@ test("of many clusters, those that agree share a row", () => {
   expect(textsOf(fleetOf(files, { stack: "web" }))[1]).toEqual([
     "Application | Runs | Clusters",
     "web | 1.3.0 → 1.4.0 (failing) | c4",
-    "web | 1.4.0 | c0, c1, c2, c3, c5 and 3 more",
+    "web | 1.4.0 | 8 clusters: c0, c1, …",
   ]);
 });
 
