@@ -2,13 +2,15 @@ import { expect, onTestFinished, test } from "vitest";
 import { makeServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles } from "../../support/git/git-repository.ts";
 
+const FILES = ["0", "1", "2", "3", "4"];
+
 /** Five commits on `main`. Each adds the file that is named after its index. */
 async function openRepository() {
   const fixture = await makeServedFixture();
   onTestFinished(async () => fixture.close());
   const { folder, url } = await fixture.makeRepository();
   const commits: string[] = [];
-  for (const name of "01234") commits.push(await commitFiles(folder, { files: { [name]: name } }));
+  for (const name of FILES) commits.push(await commitFiles(folder, { files: { [name]: name } }));
   return { commits, promotion: fixture.openPromotion(url) };
 }
 
@@ -26,10 +28,7 @@ test("a commit's neighbors are the tips just after and before it, and it has non
   const [c0, c1, c2, c3, c4] = commits;
   const neighbors = await promotion.findNeighbors([c4, c2, c0], [c3, c1]);
   const changedFiles = [...neighbors.values()].map((each) =>
-    [...each].map(([tip, changes]) => [
-      tip,
-      [..."01234"].filter((path) => changes.touches([path])),
-    ]),
+    [...each].map(([tip, changes]) => [tip, FILES.filter((path) => changes.touches([path]))]),
   );
   expect(changedFiles).toEqual([
     [],

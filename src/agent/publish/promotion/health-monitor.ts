@@ -1,4 +1,5 @@
 import type { StackConfig } from "../../../core/config/agent-config.ts";
+import type { Footprint } from "../../../core/manifests/files/footprint.ts";
 import { AgentError } from "../../../core/model/base/errors.ts";
 import { haveSameItems, memoize } from "../../../core/model/base/memoize.ts";
 import { followSameRef } from "../../../core/plan/stacks/stack-set.ts";
@@ -119,7 +120,7 @@ export class HealthMonitor {
       content: (desired && loader?.digestContent(desired)) ?? status.revision,
       state: isAssessed ? this.#assess(status).state : "unknown",
       rolledBackFrom: status.rollback?.from,
-      footprint: active === undefined ? [] : (active.footprint ?? ["."]),
+      footprint: footprintOf(active),
       isDeciding: tip !== status.tip,
       wantedContent: tipRevision && loader?.digestContent(tipRevision.desired),
       wantedValues: this.#listValues(status.objects, tipRevision),
@@ -147,4 +148,8 @@ export class HealthMonitor {
     this.#readStatuses.clear();
     for (const status of statuses) this.#readStatuses.set(status.name, status);
   }
+}
+
+function footprintOf(checkout: Checkout | undefined): Footprint {
+  return checkout === undefined ? [] : (checkout.footprint ?? ["."]);
 }

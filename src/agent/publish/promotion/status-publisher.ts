@@ -85,6 +85,8 @@ export class StatusPublisher {
         const message = `the status file is not written: ${error.message}`;
         if (errors.set("statusFile", { code: error.code, message })) queue.requestPass();
         waitMs = RETRY_MS;
+        // The next attempt must write, even if the change has ended meanwhile.
+        this.#written = undefined;
       }
       await pause(clock, waitMs, signal);
     }
@@ -110,7 +112,7 @@ export class StatusPublisher {
       name === "toMs" ? undefined : value,
     );
     const isIdle = written?.key === key;
-    if (isIdle && sinceMs < written.intervalMs && !errors.has("statusFile")) return;
+    if (isIdle && sinceMs < written.intervalMs) return;
     const intervalMs = isIdle ? nextIntervalMs(written.intervalMs) : everyMs;
     const file: StatusFile = {
       version: STATUS_FILE_VERSION,

@@ -106,7 +106,8 @@ function problemOf(report: BranchReport, nowMs: number): string | undefined {
 
 function describeStacks(file: StatusFile, filter: FleetFilter, nowMs: number): FleetStack[] {
   const isUnknown = isStale(file, nowMs);
-  return selectStacks(file, filter.stack).map(({ commitUrl = "", paths: _, ...stack }) => {
+  return selectStacks(file, filter.stack).map((reported) => {
+    const { commitUrl = "", paths: _, ...stack } = reported;
     const url = webUrl(commitUrl);
     return { ...stack, ...(url && { commitUrl: url }), ...(isUnknown && { verdict: "unknown" }) };
   });

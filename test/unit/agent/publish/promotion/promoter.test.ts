@@ -59,10 +59,11 @@ test.each([
     const running = runFakeStack(fake);
     await fake.clock.advance(5_000);
     await running.stop();
-    // The builds e4b1e2e, 3eaf4ae and a0193d6 all store these fields.
+    // The builds 3eaf4ae and a0193d6 store these fields. Before them, there was no promotion.
     const promotion = { branch: "production", commit: fake.commit, ...stored };
-    const status = { ...JSON.parse(stateText(fake.cluster, "shop", "status")), promotion };
-    setStateText(fake.cluster, "shop", "status", JSON.stringify(status));
+    const document = JSON.parse(stateText(fake.cluster, "shop", "status.json"));
+    document.stacks[0].promotion = promotion;
+    setStateText(fake.cluster, "shop", "status.json", JSON.stringify(document));
     const next = openPromotingStack({ reuseFrom: fake });
     runFakeStack(next);
     await fake.clock.advance(59_000);
