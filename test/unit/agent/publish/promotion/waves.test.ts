@@ -86,6 +86,9 @@ describe("in a busy repository", () => {
     await agent.restart();
     agent.forge.editPullRequest(1, { state: "merged" });
     await agent.step(70_000);
+    expect(agent.notifications.filter(({ event }) => event === "promotion-proposed")).toEqual(
+      events,
+    );
     expect(agent.notifications.filter(({ event }) => event === "promoted")).toMatchObject([
       { commit, details: ["web: StatefulSet.apps/web/web 1.0.0 → 1.1.0"] },
     ]);

@@ -86,11 +86,6 @@ describe.each([false, true])("with an agent restart after each pass: %s", (resta
       ["", "rolled-out", "", "", "rolled-out"],
     ],
     [
-      "a promotion's pull request is reported once for each commit",
-      ["a", "a", "b"].map((commit) => ({ promotion: { state: "proposed", branch: "p", commit } })),
-      ["promotion-proposed", "", "promotion-proposed"],
-    ],
-    [
       "a stalled event is repeated only after the object was ready again",
       [STALLED, ROLLING, STALLED, READY, STALLED],
       ["stalled", "", "", "", "stalled"],
