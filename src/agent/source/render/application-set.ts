@@ -6,8 +6,8 @@ import {
   TemplateChart,
   type TemplateRequest,
 } from "../../../core/config/tools/argocd/application-set/go-templates.ts";
-import { matchesGeneratorSource } from "../../../core/config/tools/argocd/application-set/mapping.ts";
 import { GeneratorError } from "../../../core/config/tools/argocd/application-set/parameters.ts";
+import { matchesGeneratorSource } from "../../../core/config/tools/argocd/set-mapping.ts";
 import type { Footprint } from "../../../core/manifests/files/footprint.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
 import type { ParsedFile, Warning } from "../../../core/manifests/manifest.ts";

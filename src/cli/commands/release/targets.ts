@@ -148,10 +148,8 @@ async function readAsAnyStack(ref: ObjectRef, lookup: LookupContext): Promise<Ob
   const agentObservation = await readOrUnreadable(clusterClientOf(undefined, lookup), ref);
   if (agentObservation.kind !== "unreadable") return agentObservation;
   for (const { name, serviceAccount } of lookup.loaded.config.stacks) {
-    const observed =
-      serviceAccount === undefined
-        ? agentObservation
-        : await readOrUnreadable(clusterClientOf(name, lookup), ref);
+    if (serviceAccount === undefined) continue;
+    const observed = await readOrUnreadable(clusterClientOf(name, lookup), ref);
     if (observed.kind !== "unreadable") return observed;
   }
   return agentObservation;
@@ -269,11 +267,18 @@ type LiveOwner =
  * stack if it has Lockstep's managedFields entry.
  */
 function findLiveOwner(live: JsonObject, { loaded, opened }: LookupContext): LiveOwner {
-  const { stacks } = loaded.config;
+  const { agent, stacks } = loaded.config;
   const { applySetIdOf } = opened.stack.setup;
   const applySetId = labelOf(live, CONTROL_KEYS.partOf);
   const stackLabel = labelOf(live, CONTROL_KEYS.stack);
-  if (applySetId === undefined) return findOwnerWithoutPartOf(live, stackLabel, loaded);
+  if (applySetId === undefined) {
+    const names = [agent.name, ...agent.renamedFrom];
+    const isOurs = readManagerEntries(live).entries.some((entry) =>
+      names.some((name) => isOwnEntry(entry, name)),
+    );
+    if (!isOurs && stackLabel === undefined) return { kind: "none" };
+    return { kind: "stack", name: stackLabel ?? loaded.stacks[0]?.name ?? "" };
+  }
   const configured = stacks.find(({ name, renamedFrom }) =>
     [name, ...renamedFrom].some((each) => applySetIdOf(each) === applySetId),
   );
@@ -282,19 +287,6 @@ function findLiveOwner(live: JsonObject, { loaded, opened }: LookupContext): Liv
   return hasMatchingLabels
     ? { kind: "stack", name: stackLabel }
     : { kind: "other-agent", name: stackLabel ?? applySetId };
-}
-
-function findOwnerWithoutPartOf(
-  live: JsonObject,
-  stackLabel: string | undefined,
-  { config, stacks }: LoadedConfig,
-): LiveOwner {
-  const names = [config.agent.name, ...config.agent.renamedFrom];
-  const isOurs = readManagerEntries(live).entries.some((entry) =>
-    names.some((name) => isOwnEntry(entry, name)),
-  );
-  if (!isOurs && stackLabel === undefined) return { kind: "none" };
-  return { kind: "stack", name: stackLabel ?? stacks[0]?.name ?? "" };
 }
 
 /** Rejects an object that is still managed in Git, because the next pass would manage it again. */

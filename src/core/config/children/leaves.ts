@@ -1,4 +1,3 @@
-import type { StackConfig } from "../agent-config.ts";
 import type { Declarations } from "./declarations.ts";
 import { declaresChildren } from "./names.ts";
 import type { Children, StackTree, TreeInput } from "./tree.ts";
@@ -30,7 +29,9 @@ export function withLeaf(
   const after = stack && input.declarationsOf(stack);
   if (stack === undefined || after === undefined) return undefined;
   if (!isEmpty(after) || !isEmpty(before ?? after)) return undefined;
-  if (hasRecordedChildren(stack, input)) return undefined;
+  const names = new Set([stack.name, ...stack.renamedFrom]);
+  const states = [...(input.states?.values() ?? [])];
+  if (states.some((each) => each !== "foreign" && names.has(each.parent))) return undefined;
   // The last stack to start completes the index, which ends the wait of others for missing objects.
   const isIndexComplete = !tree.stacks.some(
     (each) =>
@@ -42,14 +43,6 @@ export function withLeaf(
   if (hasChildren || isIndexComplete !== tree.toolObjects?.isComplete) return undefined;
   if (tree.children.has(name) && before !== undefined) return tree;
   return { ...tree, children: new Map(tree.children).set(name, NO_CHILDREN) };
-}
-
-function hasRecordedChildren(
-  { name, renamedFrom }: StackConfig,
-  { states }: Pick<TreeInput, "states">,
-): boolean {
-  const names = new Set([name, ...renamedFrom]);
-  return [...(states?.values() ?? [])].some((each) => each !== "foreign" && names.has(each.parent));
 }
 
 /** Whether a stack is known to have no children, not even rejected ones. */

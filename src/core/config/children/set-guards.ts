@@ -27,20 +27,27 @@ export function guardApplicationSet(
   recordedChildren: readonly RecordedChild[],
   family: FamilyAge,
 ): ConvertedDeclarations {
+  function hold(phrase: string, expected: string): ConvertedDeclarations {
+    const what = `ApplicationSet ${set.parent?.tool?.id.name ?? set.name} ${phrase}`;
+    const problem = { where: set.parent?.file ?? "applicationSet", what, expected };
+    return { children: [], isComplete: false, problems: [problem] };
+  }
   const { name = LOCAL_CLUSTER.name } = declarations.generatedFor ?? {};
   if (!hasUnconfirmedName(declarations, recordedChildren, family)) {
-    return guardEmptiedApplicationSet(declarations, set, recordedChildren);
+    if (!set.applicationSet || !isEmptied(declarations, recordedChildren)) return declarations;
+    return hold(
+      "no longer yields any Application, so none is removed",
+      "at least one Application; to remove them all, remove the ApplicationSet",
+    );
   }
   const [earlier = LOCAL_CLUSTER.name] = recordedChildren.flatMap(
     (each) => recordedDeclarationOf(each).tool?.generatedFor ?? [],
   );
   const keep = earlier === name ? "" : `${earlier} to keep them, or `;
-  const problem = {
-    where: set.parent?.file ?? "applicationSet",
-    what: `ApplicationSet ${set.parent?.tool?.id.name ?? set.name} is held, because its Applications may change for the cluster ${name}`,
-    expected: `${keep}${name} as cluster.argocd.name, in the agent's configuration`,
-  };
-  return { children: [], isComplete: false, problems: [problem] };
+  return hold(
+    `is held, because its Applications may change for the cluster ${name}`,
+    `${keep}${name} as cluster.argocd.name, in the agent's configuration`,
+  );
 }
 
 function hasUnconfirmedName(
@@ -60,28 +67,19 @@ function hasUnconfirmedName(
 }
 
 /**
- * Marks the declarations as incomplete if an ApplicationSet that had children now generates none, so
- * that no child is removed. The cause is more likely a moved folder or a typo in a selector than a wish
- * to delete every child.
+ * Whether an ApplicationSet that had children now generates none. The cause is more likely a moved
+ * folder or a typo in a selector than a wish to delete every child.
  *
  * @param recordedChildren The children whose state ConfigMap names this parent. They are used
  * instead of the previous commit's declarations, because those are lost when the agent restarts.
  */
-function guardEmptiedApplicationSet(
+function isEmptied(
   declarations: ConvertedDeclarations,
-  { applicationSet, name, parent }: StackConfig,
   recordedChildren: readonly RecordedChild[],
-): ConvertedDeclarations {
-  const isEmptied =
-    applicationSet !== undefined &&
+): boolean {
+  return (
     declarations.isComplete &&
     declarations.children.length === 0 &&
-    recordedChildren.some((each) => !isLeftOut(recordedDeclarationOf(each).tool?.id, declarations));
-  if (!isEmptied) return declarations;
-  const problem = {
-    where: parent?.file ?? "applicationSet",
-    what: `ApplicationSet ${parent?.tool?.id.name ?? name} no longer yields any Application, so none is removed`,
-    expected: "at least one Application; to remove them all, remove the ApplicationSet",
-  };
-  return { children: [], isComplete: false, problems: [problem] };
+    recordedChildren.some((each) => !isLeftOut(recordedDeclarationOf(each).tool?.id, declarations))
+  );
 }

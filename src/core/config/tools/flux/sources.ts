@@ -58,8 +58,7 @@ export function refuseKind(
 export function locateFolder(request: SourceRequest, rawPath: string): Parsed<Folder> {
   const path = normalizeFolder(rawPath);
   const { kind } = request.reference;
-  if (kind === "GitRepository") return locateInGit(request, path);
-  if (kind === "OCIRepository") return locateInArtifact(request, path);
+  if (kind === "GitRepository" || kind === "OCIRepository") return locateInSource(request, path);
   if (kind !== "ExternalArtifact") return refuseKind(request, "a GitRepository or OCIRepository");
   const { context } = request;
   const generator = context.find(idOfSource(request));
@@ -67,7 +66,7 @@ export function locateFolder(request: SourceRequest, rawPath: string): Parsed<Fo
   const origin = findGitOrigin(generator, request.reference.name, path);
   if (!origin.ok) return origin;
   const { reference } = origin.value;
-  return locateInGit({ referrer: generator, reference, context }, origin.value.path);
+  return locateInSource({ referrer: generator, reference, context }, origin.value.path);
 }
 
 /**
@@ -79,18 +78,20 @@ function isImplicitSource(request: SourceRequest): boolean {
   return id.name === FLUX_SYSTEM && id.namespace === FLUX_SYSTEM && !request.context.find(id);
 }
 
-function locateAtTopLevel({ toSourceSettings }: MappingContext, path: string): Parsed<Folder> {
-  const source = { ...toSourceSettings({}), path, conventions: "flux" };
-  return { ok: true, value: { source, isSuspended: false } };
-}
-
-function locateInGit(request: SourceRequest, path: string): Parsed<Folder> {
-  const { context } = request;
-  const folder = { path, conventions: "flux" };
-  if (isImplicitSource(request)) return locateAtTopLevel(context, path);
+function locateInSource(request: SourceRequest, path: string): Parsed<Folder> {
+  const { context, reference } = request;
+  if (isImplicitSource(request)) {
+    const source = { ...context.toSourceSettings({}), path, conventions: "flux" };
+    return { ok: true, value: { source, isSuspended: false } };
+  }
   const found = findSource(request);
   if (!found.ok) return found;
-  const { object, spec } = found.value;
+  const locate = reference.kind === "GitRepository" ? locateInGit : locateInArtifact;
+  return locate(found.value, path, context);
+}
+
+function locateInGit(found: Source, path: string, context: MappingContext): Parsed<Folder> {
+  const { object, spec } = found;
   const ref = gitRefOf(spec);
   if (ref === undefined) {
     return refuse(object, "follows an unsupported spec.ref.name", "refs/heads/… or refs/tags/…");
@@ -107,9 +108,10 @@ function locateInGit(request: SourceRequest, path: string): Parsed<Folder> {
   );
   const source = withoutUnset({
     ...repositoryKeys,
-    ...folder,
+    path,
+    conventions: "flux",
     ignore: spec.ignore,
-    ...(!inheritsCredentials && secretRefsOf(found.value)),
+    ...(!inheritsCredentials && secretRefsOf(found)),
   });
   return { ok: true, value: { source, isSuspended: spec.suspend === true } };
 }
@@ -126,18 +128,15 @@ function gitRefOf({ ref }: SourceSpec): JsonObject | undefined {
   return semver === undefined ? { branch } : { semver };
 }
 
-function locateInArtifact(request: SourceRequest, path: string): Parsed<Folder> {
-  if (isImplicitSource(request)) return locateAtTopLevel(request.context, path);
-  const found = findSource(request);
-  if (!found.ok) return found;
-  const { spec } = found.value;
+function locateInArtifact(found: Source, path: string, context: MappingContext): Parsed<Folder> {
+  const { object, spec } = found;
   const artifact = withoutUnset({
     url: spec.url,
     ...ociRefOf(spec),
     mediaType: spec.layerSelector.mediaType,
     insecure: spec.insecure,
-    ...secretRefsOf(found.value),
-    verify: verifyKeysOf(spec.verify, found.value.object, request.context.parent),
+    ...secretRefsOf(found),
+    verify: verifyKeysOf(spec.verify, object, context.parent),
   });
   const source = withoutUnset({ artifact, path, conventions: "flux", ignore: spec.ignore });
   return { ok: true, value: { source, isSuspended: spec.suspend === true } };

@@ -1,56 +1,46 @@
-import { PROFILES } from "../../../../catalogue/profiles/profiles.ts";
-import type { Problem } from "../../../../model/base/problem.ts";
+import { PROFILES } from "../../../catalogue/profiles/profiles.ts";
+import type { Problem } from "../../../model/base/problem.ts";
 import {
   type Json,
   type JsonObject,
   listAt,
   objectAt,
   textAt,
-} from "../../../../model/object/json.ts";
-import type { StackConfig } from "../../../agent-config.ts";
-import { repositoryOrFolderKey } from "../../../values/git.ts";
-import { checkFields } from "../../fields.ts";
-import { sourceKeysOf } from "../../repositories.ts";
-import { baseNameOf, toStackName } from "../../stack-name.ts";
-import {
-  describeToolObject,
-  type Mapping,
-  type MappingContext,
-  type ToolObject,
-} from "../../tool.ts";
-import { APPLICATION_SET_FIELDS } from "./fields.ts";
-
-export function nameOfApplicationSet(set: ToolObject): string {
-  return toStackName(baseNameOf(set));
-}
+} from "../../../model/object/json.ts";
+import type { StackConfig } from "../../agent-config.ts";
+import { repositoryOrFolderKey } from "../../values/git.ts";
+import { checkFields } from "../fields.ts";
+import { sourceKeysOf } from "../repositories.ts";
+import { describeToolObject, type Mapping, type MappingContext, type ToolObject } from "../tool.ts";
+import { APPLICATION_SET_FIELDS } from "./application-set/fields.ts";
+import { Diagnostics } from "./diagnostics.ts";
+import { credentialsFor } from "./repository-access.ts";
+import { argoAnnotationOf } from "./sync-policy.ts";
+import { findPreviousWaveStacks } from "./waves.ts";
 
 /**
- * Converts an ApplicationSet to a stack that reads the repository of its Git generators.
- *
- * @param dependsOn The stacks of the previous sync wave.
+ * Converts an ApplicationSet to a stack that reads the repository of its Git generators, with the
+ * credentials of its template's project.
  */
-export function mapApplicationSet(
-  object: ToolObject,
-  { toSourceSettings }: MappingContext,
-  dependsOn: readonly string[],
-): Mapping {
+export function mapApplicationSet(object: ToolObject, context: MappingContext): Mapping {
   const spec = objectAt(object.body, "spec") ?? {};
   const problems = checkNestedGenerators(object);
   if (problems.length > 0) return { type: "invalid", problems };
-  const source = findSource(spec);
+  const diagnostics = new Diagnostics(object.where, describeToolObject(object.id));
+  const project = textAt(spec, "template", "spec", "project") ?? "";
+  const found = findSource(spec);
+  const addCredentials = credentialsFor(project, context, diagnostics);
+  const source = found && addCredentials(context.toSourceSettings(found), found.url);
+  if (diagnostics.problems.length > 0) return { type: "invalid", problems: diagnostics.problems };
+  const dependsOn = findPreviousWaveStacks(object, context);
   const policy = textAt(spec, "syncPolicy", "applicationsSync") || "sync";
   const mayDelete = ["sync", "create-delete"].includes(policy);
-  const syncOptions = textAt(
-    object.body,
-    "metadata",
-    "annotations",
-    "argocd.argoproj.io/sync-options",
-  );
-  const keepsChildrenOnRemoval = /\b(?:Prune|Delete)=(?:false|confirm)\b/.test(syncOptions ?? "");
+  const syncOptions = argoAnnotationOf(object.body, "sync-options");
+  const keepsChildrenOnRemoval = /\b(?:Prune|Delete)=(?:false|confirm)\b/.test(syncOptions);
   return {
     type: "stack",
     spec: {
-      source: { ...(source && toSourceSettings(source)), path: "." },
+      source: { ...source, path: "." },
       applicationSet: { namespace: object.id.namespace, spec },
       ...(dependsOn.length > 0 && { dependsOn }),
       // This stack has no objects of its own, so it prunes only child stacks. Each Application's
