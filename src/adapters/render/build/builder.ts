@@ -4,6 +4,10 @@ import pLimit from "p-limit";
 import { findUnencryptedSecrets } from "../../../core/manifests/inputs/secret-fields.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { type RenderedFile, withTexts } from "../../../core/manifests/render/rendered-file.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import { once } from "../../../core/model/base/memoize.ts";
+import type { Slots } from "../../../core/model/base/slots.ts";
+import { after } from "../../clock/system-clock.ts";
 import { readProgramVersion } from "../process/identity.ts";
 import { BUDGET_VARIABLE, memoryBudgetFor } from "../process/memory-budget.ts";
 import {
@@ -27,6 +31,11 @@ import { mayCallRandom } from "./random-calls.ts";
 const CONCURRENT_BUILDS_MAX = 2;
 /** Charts up to this size are small. See `Invocation.isSmall`. */
 const SMALL_CHART_BYTES_MAX = 2 * 2 ** 20;
+/**
+ * How long a pinned copy that started early waits for the lookups of the first run. It may hold memory
+ * that the first run needs.
+ */
+const EARLY_COPY_WAIT_MS = 2_000;
 const MESSAGE_LENGTH_MAX = 2_000;
 /**
  * A proxy that blocks a program's HTTP requests: port 0 accepts no connection. Remote inputs are
@@ -67,6 +76,11 @@ interface Build {
 export interface ClusterConnection {
   readonly args: readonly string[];
   readonly env: EnvironmentVariables;
+  /**
+   * Replaces `env` in the later runs of a build. Their lookups wait for `startReplay`, and get the
+   * responses of the first run. Any other lookup finds nothing.
+   */
+  readonly replayEnv: EnvironmentVariables;
   /** The values to mask, from the Secrets that the program has read. */
   readonly secrets: ReadonlySet<string>;
   /** Whether the program has read a Secret that does not belong to the chart's own release. */
@@ -78,8 +92,7 @@ export interface ClusterConnection {
   readonly error: Error | undefined;
   /** Whether a pinned copy has called a stand-in for a random function. */
   readonly hasSeenStandIn: boolean;
-  /** From now on, only repeats earlier responses. Any other lookup finds nothing. */
-  freeze(): void;
+  startReplay(): void;
   close(): Promise<void>;
 }
 
@@ -89,6 +102,13 @@ interface LoadedBuild extends Build {
   readonly files: Files;
   readonly hasPlaintext: boolean;
   readonly connection?: ClusterConnection | undefined;
+}
+
+interface Pinning {
+  readonly copies: readonly Files[];
+  readonly firstOutput: Buffer;
+  /** The result of the first copy, if it has already run. */
+  readonly early: ProgramResult | undefined;
 }
 
 /** Runs a program on a copy of its inputs, without the agent's environment. */
@@ -168,12 +188,11 @@ export class Builder {
     build: LoadedBuild,
     hidesSecrets: boolean,
   ): Promise<Pick<LoadedBuild, "connection"> & { readonly results: readonly ProgramResult[] }> {
-    const { buildSlots } = memoryBudgetFor(this.#host.variables[BUDGET_VARIABLE]);
-    return buildSlots.run(
+    return this.#slots.run(
       async () => {
         const connection = await build.connect?.(build.files, hidesSecrets);
         try {
-          return { results: await this.#runInScratchFolder({ ...build, connection }), connection };
+          return { results: await this.#runAll({ ...build, connection }), connection };
         } finally {
           await connection?.close();
         }
@@ -182,21 +201,75 @@ export class Builder {
     );
   }
 
-  async #runInScratchFolder(build: LoadedBuild): Promise<readonly ProgramResult[]> {
-    const { files, hasPlaintext } = build;
+  get #slots(): Slots {
+    return memoryBudgetFor(this.#host.variables[BUDGET_VARIABLE]).buildSlots;
+  }
+
+  /** Runs the build on its files, and then on their pinned copies if it may be random. */
+  async #runAll(build: LoadedBuild): Promise<readonly ProgramResult[]> {
+    const { args, connection, files, hasTemplates } = build;
+    const makeCopies = once(async () =>
+      hasTemplates && (args.some(mayCallRandom) || mayBeRandom(files))
+        ? makePinnedCopies(files)
+        : [],
+    );
+    return this.#withFiles(build, files, async (folder) => {
+      const firstRun = this.#run(build, folder, connection?.env).finally(() =>
+        connection?.startReplay(),
+      );
+      const earlyRun = this.#runFirstCopyEarly(build, makeCopies, firstRun);
+      await Promise.allSettled([firstRun, earlyRun]);
+      const [first, early] = await Promise.all([firstRun, earlyRun]);
+      if (!first.ok) return [first];
+      const pinning = { copies: await makeCopies(), firstOutput: first.output, early };
+      return [first, ...(await this.#runPinned(build, folder, pinning))];
+    });
+  }
+
+  async #withFiles<Result>(
+    build: LoadedBuild,
+    files: Files,
+    use: (folder: string) => Promise<Result>,
+  ): Promise<Result> {
     const { secretScratchParents, scratchParents } = this.#host;
     return withScratchFolder(
-      hasPlaintext || build.holdsSecrets === true ? secretScratchParents : scratchParents,
+      build.hasPlaintext || build.holdsSecrets === true ? secretScratchParents : scratchParents,
       async (folder) => {
         await build.inputs.write(folder, files);
         await mkdir(join(folder, "home"));
-        const result = await this.#run(build, folder);
-        const needsPinning =
-          result.ok && build.hasTemplates && (build.args.some(mayCallRandom) || mayBeRandom(files));
-        if (!needsPinning) return [result];
-        return [result, ...(await this.#runPinned(build, folder, result.output))];
+        return use(folder);
       },
     );
+  }
+
+  /**
+   * Runs the first pinned copy beside the first run if a core is idle, because Helm spends most of a
+   * small build on starting. @returns `undefined` if the copy must run afterwards.
+   */
+  async #runFirstCopyEarly(
+    build: LoadedBuild,
+    makeCopies: () => Promise<readonly Files[]>,
+    firstRun: Promise<unknown>,
+  ): Promise<ProgramResult | undefined> {
+    if (!isSmall(build) || !this.#slots.hasFreeSlot) return undefined;
+    const { connection } = build;
+    let hasAllResponses = true;
+    const cancelTimer = after(EARLY_COPY_WAIT_MS, () => {
+      hasAllResponses = false;
+      connection?.startReplay();
+    });
+    firstRun.then(cancelTimer, cancelTimer);
+    try {
+      const result = await this.#slots.run(async () => {
+        const [copy] = await makeCopies();
+        return copy && this.#withFiles(build, copy, async (folder) => this.#run(build, folder));
+      });
+      return hasAllResponses && result?.ok === true ? result : undefined;
+    } catch (error) {
+      // The run afterwards reports the error, unless it was caused by running two at once.
+      if (error instanceof RenderError || error instanceof SourceError) return undefined;
+      throw error;
+    }
   }
 
   /**
@@ -208,16 +281,18 @@ export class Builder {
   async #runPinned(
     build: LoadedBuild,
     folder: string,
-    firstOutput: Buffer,
+    { copies, firstOutput, early }: Pinning,
   ): Promise<readonly ProgramResult[]> {
     const { files } = build;
-    build.connection?.freeze();
     const results: ProgramResult[] = [];
     let writtenFiles = files;
-    for (const copy of await makePinnedCopies(files)) {
-      await build.inputs.write(folder, copy, writtenFiles);
-      writtenFiles = copy;
-      const result = await this.#run(build, folder);
+    for (const copy of copies) {
+      let result = results.length === 0 ? early : undefined;
+      if (result === undefined) {
+        await build.inputs.write(folder, copy, writtenFiles);
+        writtenFiles = copy;
+        result = await this.#run(build, folder);
+      }
       if (!result.ok) {
         await build.inputs.write(folder, files, writtenFiles);
         return [await this.#run(build, folder)];
@@ -229,17 +304,32 @@ export class Builder {
     return results;
   }
 
-  async #run(build: LoadedBuild, cwd: string): Promise<ProgramResult> {
+  async #run(
+    build: LoadedBuild,
+    cwd: string,
+    clusterEnv = build.connection?.replayEnv,
+  ): Promise<ProgramResult> {
     const { program: path, where, connection } = build;
-    const bytes = [...build.files.values()].reduce((sum, { length }) => sum + length, 0);
-    const isSmall = build.hasTemplates && bytes <= SMALL_CHART_BYTES_MAX;
     const args = [...build.args, ...(connection?.args ?? [])];
     const home = join(cwd, "home");
-    const env = { ...isolatedVariables(home, UNREACHABLE_PROXY), TZ: "UTC", ...connection?.env };
-    const invocation = { path, args, cwd, env, where, timeoutMs: this.#host.timeoutMs, isSmall };
+    const env = { ...isolatedVariables(home, UNREACHABLE_PROXY), TZ: "UTC", ...clusterEnv };
+    const invocation = {
+      path,
+      args,
+      cwd,
+      env,
+      where,
+      timeoutMs: this.#host.timeoutMs,
+      isSmall: isSmall(build),
+    };
     const result = await runProgram({ ...invocation, purpose: "build" }, this.#host);
     return result.ok ? result : { ok: false, stderr: normalizeStderr(result.stderr, cwd) };
   }
+}
+
+function isSmall({ files, hasTemplates }: LoadedBuild): boolean {
+  const bytes = [...files.values()].reduce((sum, { length }) => sum + length, 0);
+  return hasTemplates && bytes <= SMALL_CHART_BYTES_MAX;
 }
 
 /** An output that equals the first shares its string, because outputs can be large. */

@@ -21,6 +21,9 @@ const SECRET_LENGTH_MAX = 8 * 1024;
  */
 const AGGREGATED = /application\/json;g=apidiscovery\.k8s\.io;v=\w+;as=APIGroupDiscoveryList/;
 
+/** Follows the random prefix in the requests of a run that only repeats another. */
+const REPLAY_PREFIX = "/replay";
+
 const PLACEHOLDER = Buffer.from("placeholder").toString("base64");
 
 /** Matches a request's path: the API version, then optionally a namespace, resource and name. */
@@ -52,10 +55,14 @@ export class HelmApiServer implements ClusterConnection {
   hasForeignSecrets = false;
   hasSeenStandIn = false;
   env: ClusterConnection["env"] = {};
+  replayEnv: ClusterConnection["env"] = {};
   error: Error | undefined;
   readonly #options: Options;
   readonly #responsesByPath = new Map<string, JsonObject | undefined>();
-  #isFrozen = false;
+  startReplay: () => void = () => undefined;
+  readonly #replayStarted = new Promise<void>((resolve) => {
+    this.startReplay = resolve;
+  });
   readonly #kindsByVersion: ReadonlyMap<string, readonly string[]>;
   /**
    * A random path prefix that keeps out other local processes. A bearer token would not work,
@@ -70,7 +77,9 @@ export class HelmApiServer implements ClusterConnection {
       response.writeHead(status, { "content-type": type }).end(JSON.stringify(body));
     }
     if (!isAllowed) return send(403);
-    this.#respond(path.slice(this.#randomPathPrefix.length)).then(
+    const apiPath = path.slice(this.#randomPathPrefix.length);
+    const isReplay = apiPath.startsWith(`${REPLAY_PREFIX}/`);
+    this.#respond(isReplay ? apiPath.slice(REPLAY_PREFIX.length) : apiPath, isReplay).then(
       (body) => send(body === undefined ? 404 : 200, body),
       (error: Error) => {
         this.error ??= error;
@@ -84,8 +93,9 @@ export class HelmApiServer implements ClusterConnection {
     await once(api.#server.listen(0, "127.0.0.1"), "listening");
     const address = api.#server.address();
     const port = typeof address === "object" ? address?.port : undefined;
+    const url = `http://127.0.0.1:${port}${api.#randomPathPrefix}`;
     api.env = {
-      HELM_KUBEAPISERVER: `http://127.0.0.1:${port}${api.#randomPathPrefix}`,
+      HELM_KUBEAPISERVER: url,
       // Helm would write and sync a file for each API version. It ignores a cache that fails.
       KUBECACHEDIR: devNull,
       // Helm would throttle its requests.
@@ -96,6 +106,7 @@ export class HelmApiServer implements ClusterConnection {
       HELM_DRIVER: "memory",
       HELM_MEMORY_DRIVER_DATA: devNull,
     };
+    api.replayEnv = { ...api.env, HELM_KUBEAPISERVER: url + REPLAY_PREFIX };
     return api;
   }
 
@@ -105,10 +116,6 @@ export class HelmApiServer implements ClusterConnection {
     this.#kindsByVersion = indexKinds(options.capabilities.apiVersions);
   }
 
-  freeze(): void {
-    this.#isFrozen = true;
-  }
-
   async close(): Promise<void> {
     const closed = once(this.#server.close(), "close");
     this.#server.closeAllConnections();
@@ -116,18 +123,18 @@ export class HelmApiServer implements ClusterConnection {
   }
 
   /** The body of the response to a GET, or `undefined` for "not found". */
-  async #respond(path: string): Promise<JsonObject | undefined> {
+  async #respond(path: string, isReplay: boolean): Promise<JsonObject | undefined> {
     if (path === "/version") return versionResponse(this.#options.capabilities.kubeVersion);
     if (path === "/api" || path === "/apis") {
       return groupListResponse(this.#kindsByVersion, path === "/api");
     }
     const [, coreVersion, apiVersion = coreVersion ?? "", namespace = "", resource, name = ""] =
       API_PATH.exec(path) ?? [];
-    const kinds = this.#serveKinds(apiVersion);
+    const kinds = this.#serveKinds(apiVersion, isReplay);
     if (resource === undefined) return kinds && resourceListResponse(apiVersion, kinds);
     const kind = kinds?.find((each) => each.toLowerCase() === resource);
     if (kind === undefined) return undefined;
-    if (this.#isFrozen) return this.#responsesByPath.get(path);
+    if (isReplay) return this.#replayStarted.then(() => this.#responsesByPath.get(path));
     const objects = await this.#options.lookups.read({
       apiVersion,
       kind,
@@ -141,8 +148,8 @@ export class HelmApiServer implements ClusterConnection {
   }
 
   /** Returns the kinds of an API version, and records a request from a stand-in. */
-  #serveKinds(apiVersion: string): readonly string[] | undefined {
-    if (!this.#isFrozen || apiVersion !== STAND_IN_KIND.apiVersion) {
+  #serveKinds(apiVersion: string, isReplay: boolean): readonly string[] | undefined {
+    if (!isReplay || apiVersion !== STAND_IN_KIND.apiVersion) {
       return this.#kindsByVersion.get(apiVersion);
     }
     this.hasSeenStandIn = true;

@@ -1,3 +1,4 @@
+import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { packChart } from "../../../../src/adapters/render/build/archive.ts";
 import { pathWith } from "../../../support/real/programs.ts";
@@ -81,30 +82,37 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     ).toEqual(CALLS);
   });
 
-  test("pinned renders get the same lookups, and make no others", async () => {
-    const names: string[] = [];
-    const lookups = {
-      id: "test",
-      isOwn: () => true,
-      read: async ({ name }) => [{ apiVersion: "v1", kind: "Node", count: names.push(name) }],
-    };
-    const stack = await openRenderStack({
-      variables,
-      release: async () => ({ revision: 1, lookups }),
-    });
-    const { files } = await stack.render(
-      chartPrinting(
-        '(lookup "v1" "Node" "" "a").count',
-        'lookup "v1" "Node" "" (randAlpha 9) | len',
-      ),
-      { kubeVersion: "v1.33.2", apiVersions: ["v1", "v1/Node"] },
-    );
-    expect(names).toHaveLength(2);
-    expect(fieldsOf(files[0], 2)).toEqual([
-      ["1", "1", "1"],
-      ["3", "0", "0"],
-    ]);
-  });
+  // The first pinned render starts early. It waits for a slow lookup, and is repeated after a very slow one.
+  test.each([200, 2_100])(
+    "pinned renders get the same lookups of %i ms, and make no others",
+    async (delayMs) => {
+      const names: string[] = [];
+      const lookups = {
+        id: "test",
+        isOwn: () => true,
+        read: async ({ name }) =>
+          delay(name === "a" ? delayMs : 0, [
+            { apiVersion: "v1", kind: "Node", count: names.push(name) },
+          ]),
+      };
+      const stack = await openRenderStack({
+        variables,
+        release: async () => ({ revision: 1, lookups }),
+      });
+      const { files } = await stack.render(
+        chartPrinting(
+          '(lookup "v1" "Node" "" "a").count',
+          'lookup "v1" "Node" "" (randAlpha 9) | len',
+        ),
+        { kubeVersion: "v1.33.2", apiVersions: ["v1", "v1/Node"] },
+      );
+      expect(names).toHaveLength(2);
+      expect(fieldsOf(files[0], 2)).toEqual([
+        ["1", "1", "1"],
+        ["3", "0", "0"],
+      ]);
+    },
+  );
 });
 
 test("a hash is pinned to a word that changes with its arguments only", async () => {
