@@ -1,11 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Warning } from "../../core/manifests/manifest.ts";
 import { setMembership, setOrDelete } from "../../core/model/base/collections.ts";
-import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
-import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import { haveSameItems, Memos } from "../../core/model/base/memoize.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
-import { idOf, labelOf } from "../../core/model/object/live-object.ts";
+import { idOf } from "../../core/model/object/live-object.ts";
 import {
   apiVersionOf,
   kindKey,
@@ -35,8 +33,6 @@ import {
   isMemberSelection,
   isNewer,
   kindAndNamespaceOf,
-  kindKeyOf,
-  memberLabelSelector,
   namedSelection,
 } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -45,12 +41,13 @@ import type { StateStore } from "../state/store.ts";
 import { Autoscalers, indexReplicasPaths } from "./autoscalers.ts";
 import { DigestKeys } from "./digest-keys.ts";
 import { KindFactsCache } from "./kind-facts.ts";
-import { listMembers, MemberKinds, withoutUnservedKinds } from "./member-kinds.ts";
+import { MemberKinds, withoutUnservedKinds } from "./member-kinds.ts";
 import { isSameOwned, type OwnedLists } from "./owned-lists.ts";
 import { OwnedObjects } from "./owned-objects.ts";
 import { PodIndex, podSelectionsOfRef } from "./pod-index.ts";
 import { ReferencedObjects } from "./referenced-objects.ts";
 import { RelatedObjects } from "./related-objects.ts";
+import { RemainingMembers } from "./remaining-members.ts";
 import { ResponseCache } from "./response-cache.ts";
 import { haveSameIndex, indexRevision, type RevisionIndex } from "./revision-index.ts";
 import { WatchedPast } from "./watched-past.ts";
@@ -106,6 +103,7 @@ interface ObserveOptions {
 export class ClusterCache {
   readonly watches: Watches;
   readonly kinds: MemberKinds;
+  readonly remainingMembers: RemainingMembers;
   /**
    * Memoized results. They are shared with the planner, which checks the membership of the same
    * objects.
@@ -152,6 +150,9 @@ export class ClusterCache {
     this.watches = new Watches(setup.ports, queue);
     this.#agentWatches = new Watches({ ...setup.ports, cluster: setup.ports.agentCluster }, queue);
     this.kinds = new MemberKinds(setup.ports, state, this.watches);
+    const { kinds, watches } = this;
+    const [members, responses] = [this.#members, this.#responses];
+    this.remainingMembers = new RemainingMembers({ setup, watches, kinds, members, responses });
     this.#autoscalers = new Autoscalers(setup.ports.cluster, this.watches, setup.rules.autoscalers);
     this.#referencedObjects = new ReferencedObjects(setup, this.watches);
     this.#relatedObjects = new RelatedObjects(this.watches);
@@ -290,6 +291,19 @@ export class ClusterCache {
     return [...this.#setup.ports.cluster.findWarnings(), ...this.#ownedObjects.findWarnings()];
   }
 
+  /** Frees the memos, and the responses to writes that the watches have caught up with. */
+  release(): void {
+    this.memos.clear();
+    for (const key of this.#responses.writtenObjects.keys()) {
+      this.#dirtyKeys.add(key);
+      const watches = this.watches.covering(key);
+      this.#responses.findNewest(
+        key,
+        watches.filter(({ selection }) => isMemberSelection(selection)),
+      );
+    }
+  }
+
   relist(): void {
     this.#ownedObjects.relist();
     for (const watch of [...this.watches.all, ...this.#agentWatches.all]) watch.relist();
@@ -354,60 +368,6 @@ export class ClusterCache {
   recordReferenceRead(key: ObjectKey, sourceRead: ConfigSourceRead | undefined): void {
     this.#referencedObjects.recordRead(key, sourceRead);
     this.#dirtyKeys.add(key);
-  }
-
-  /**
-   * Whether the kind may still have members. Once a kind leaves the inventory, its objects are
-   * never pruned, so a fresh LIST must confirm that none is left.
-   */
-  async mayHaveMembers(kind: string): Promise<boolean> {
-    if (this.kinds.removedKinds.has(kind)) return false;
-    const { ports, rules } = this.#setup;
-    const memberWatches = this.watches.all.filter(
-      ({ selection }) => isMemberSelection(selection) && kindKeyOf(selection) === kind,
-    );
-    const hasUnsyncedWatch = memberWatches.some((each) => each.state().kind !== "synced");
-    if (memberWatches.length === 0 || hasUnsyncedWatch) return true;
-    if (
-      [...this.#members, ...this.#responses.writtenObjects.keys()].some(
-        (key) => kindAndNamespaceOf(key).kind === kind,
-      )
-    ) {
-      return true;
-    }
-    const listing = listMembers(ports.cluster.permittedView, rules, kind);
-    return (await listing.catch(tolerate(ClusterError)))?.length !== 0;
-  }
-
-  /** Whether any member may still be labelled with an earlier name of the stack. */
-  hasMembersWithEarlierName(): boolean {
-    const { rules } = this.#setup;
-    const earlierSelectors = [...rules.earlierApplySetIds].map((applySetId) =>
-      memberLabelSelector(applySetId),
-    );
-    return this.watches.all.some((watch) => {
-      const { kind, objects } = watch.state();
-      const isForEarlierName = earlierSelectors.includes(watch.selection.labelSelector);
-      if (!isForEarlierName || kind === "not-served") return false;
-      return (
-        kind !== "synced" ||
-        [...objects].some(([key, object]) => this.#isMember(object) && !this.#hasCurrentName(key))
-      );
-    });
-  }
-
-  /**
-   * Whether the object has the stack's current label. The watch for an earlier name may still show
-   * it after it was relabelled.
-   */
-  #hasCurrentName(key: ObjectKey): boolean {
-    const copies = [
-      this.#responses.writtenObjects.get(key),
-      ...this.watches.covering(key).map((each) => each.state().objects.get(key)),
-    ];
-    return copies.some(
-      (each) => each && labelOf(each, CONTROL_KEYS.partOf) === this.#setup.rules.applySetId,
-    );
   }
 
   #updateIndex(desired: DesiredState): RevisionIndex {
@@ -568,11 +528,9 @@ export class ClusterCache {
   #findMember(key: ObjectKey, memberWatches: readonly ResourceWatch[]): JsonObject | undefined {
     if (this.kinds.removedKinds.has(kindAndNamespaceOf(key).kind)) return undefined;
     const object = this.#responses.findNewest(key, memberWatches);
-    return object !== undefined && this.#isMember(object) ? object : undefined;
-  }
-
-  #isMember(object: JsonObject): boolean {
-    return this.memos.call(isMember, object, this.#setup.rules);
+    return object !== undefined && this.memos.call(isMember, object, this.#setup.rules)
+      ? object
+      : undefined;
   }
 
   readonly #findLive = (key: ObjectKey): JsonObject | undefined => {

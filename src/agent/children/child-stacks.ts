@@ -466,13 +466,16 @@ export class ChildStacks {
     return parent.isRemoved !== true && !this.#lookup.index().anyStackHasFormerChildren;
   }
 
+  stateOf(name: string, status: StackStatus | undefined): ChildState {
+    return status ? this.#stateOfStatus(status) : childStateOf(name, undefined);
+  }
+
   #childStateOf({ name, parent }: StackConfig): ChildState {
     const child = this.#lookup.running(name);
     const { window } = pinFor(this.#lookup.recordOf(parent?.name ?? ""), name);
     // A held child gets no new tip, so nothing else shows that its status is outdated.
-    const predatesWindow = child?.status.inSync === true && window?.stacks.has(name) === true;
-    const status = predatesWindow ? undefined : child && currentStatusOf(child);
-    const state = status ? this.#stateOfStatus(status) : childStateOf(name, undefined);
+    const predatesWindow = window?.stacks.has(name) === true && child?.status.inSync === true;
+    const state = this.stateOf(name, predatesWindow ? undefined : child && currentStatusOf(child));
     const isStopped = child === undefined && !this.#lookup.isInTransition(name);
     return isStopped ? { ...state, isProgressing: false } : state;
   }
@@ -482,13 +485,11 @@ export class ChildStacks {
  * The child's status, or `undefined` if it comes from a pass that began before the child's newest commit or
  * manual sync.
  */
-export function currentStatusOf(child: RunningStack): StackStatus | undefined {
-  return child.status.tip === child.source.tip && !statusPredatesSync(child)
-    ? child.status
-    : undefined;
+export function currentStatusOf({ source, state, status }: RunningStack): StackStatus | undefined {
+  return status.tip === source.tip && !statusPredatesSync({ state, status }) ? status : undefined;
 }
 
 /** Whether a manual stack's status is from before the sync that is now running. */
-function statusPredatesSync({ state, status }: RunningStack): boolean {
+function statusPredatesSync({ state, status }: Pick<RunningStack, "state" | "status">): boolean {
   return status.suspended?.manual === true && !state.awaitsSync;
 }

@@ -23,12 +23,14 @@ export function listChildRollouts(
     if (hasOwnSource && child === undefined && !registry.isInTransition(name)) return [];
     const records = child?.rollouts.records ?? [];
     const children = hasOwnSource ? [] : listChildRollouts(config, records, registry);
+    const status = child && statusOf(child, children.length > 0);
     return {
       name,
       hasOwnSource,
       isObserved: mode === "observe" || mode === "off",
       isStopped: child === undefined && !registry.isInTransition(name),
-      status: child && statusOf(child, children.length > 0),
+      status,
+      state: registry.children.stateOf(name, status),
       changedBy: child?.rollouts.lastChange.commit,
       records,
       parentRecords,

@@ -46,18 +46,12 @@ const RETRY_MS = 5_000;
 /** The maximum number of times that one pass activates and plans a revision. */
 const PLANS_MAX = 4;
 
-/**
- * A child of at most this many objects keeps no plan between passes. Planning it again takes
- * milliseconds, and an agent may have thousands of children.
- */
-const SMALL_CHILD_OBJECTS_MAX = 100;
-
 /** Components that pull request previews, tests and the simulation may replace. */
 interface Overrides {
   readonly checkOut?: typeof checkOut;
   readonly readManifests?: typeof readManifests;
   readonly planner?: Pick<Planner, "planInSteps">;
-  readonly summarizer?: Pick<StatusSummarizer, "summarize">;
+  readonly summarizer?: Pick<StatusSummarizer, "forgetPlans" | "summarize">;
 }
 
 type PassResult = Omit<PassOutcome, "status" | "startedAtMs" | "durationMs"> & {
@@ -227,10 +221,6 @@ export class Reconciler {
     );
   }
 
-  get #isSmallChild(): boolean {
-    return this.followsParent && this.ownStatus.objects.length <= SMALL_CHILD_OBJECTS_MAX;
-  }
-
   /** Whether no pass, slow write or report commit is running. */
   get isIdle(): boolean {
     return !this.#isInPass && this.executor.slowKeys.length === 0 && !this.reports.isDelivering;
@@ -261,6 +251,7 @@ export class Reconciler {
     const startedAtMs = clock.now();
     metrics.passStarted(stack);
     this.#isInPass = true;
+    this.#registry.recentPlans.delete(stack);
     if (this.elector.otherHolder !== undefined) this.errors.clearLeaderErrors();
     const { waits, ...result } = await this.watchdog
       .guard("reconcile", async () => this.#pass(options))
@@ -275,9 +266,9 @@ export class Reconciler {
         return this.#idleResult();
       });
     this.#isInPass = false;
-    if (this.#isSmallChild) this.planning.release();
     this.#restoredInSyncAt = undefined;
     const { status } = this;
+    if (this.followsParent) this.#registry.recentPlans.add(stack, this, status.objects.length);
     this.#passEndedAtMs = clock.now();
     const durationMs = this.#passEndedAtMs - startedAtMs;
     metrics.passEnded({
@@ -289,6 +280,12 @@ export class Reconciler {
     this.#registry.onPassEnded(stack, waits);
     this.#registry.children.onStatus(this.setup.config);
     return { ...result, status, startedAtMs, durationMs };
+  }
+
+  releasePlan(): void {
+    this.cache.release();
+    this.planning.release();
+    this.#status.forgetPlans();
   }
 
   /** Requests a pass if a change of the configured stacks may concern this one. */
@@ -312,18 +309,18 @@ export class Reconciler {
    * @returns whether the status changed.
    */
   clearInSyncIfChanged(): boolean {
-    const { tip } = this.source;
+    const wasClearedByChild = this.#status.takeClearedForChildren();
+    const isShownInSync = this.status.inSync || wasClearedByChild || this.#isRestoredStatusWrong;
+    if (!isShownInSync) return false;
     const hasChange =
       this.cache.hasQueuedChange ||
       this.cache.watches.needsResync ||
       this.planning.isQuerying ||
       this.executor.isWriting ||
       !this.source.isNewest(this.status.revision);
-    const wasClearedByChild = this.#status.takeClearedForChildren();
-    const isShownInSync = this.status.inSync || wasClearedByChild || this.#isRestoredStatusWrong;
-    if (!isShownInSync || !hasChange) return wasClearedByChild;
+    if (!hasChange) return wasClearedByChild;
     this.#restoredInSyncAt = undefined;
-    this.#status.markUnknown({ tip, reconciling: true });
+    this.#status.markUnknown({ tip: this.source.tip, reconciling: true });
     this.queue.requestPass();
     return true;
   }

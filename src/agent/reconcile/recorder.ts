@@ -1,3 +1,4 @@
+import { intern } from "../../core/model/base/text.ts";
 import { type ApplySetScope, scopeOf, unionScopes } from "../../core/plan/inventory/apply-set.ts";
 import {
   isSameStoredState,
@@ -39,7 +40,7 @@ const CONTESTED_MAX = 20;
 interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "queue"> {
   readonly state: StateStore;
   readonly source: Pick<SourceTracker, "pins">;
-  readonly cache: Pick<ClusterCache, "mayHaveMembers" | "hasMembersWithEarlierName" | "watches">;
+  readonly cache: Pick<ClusterCache, "remainingMembers" | "watches">;
   readonly planning: Pick<PlannerState, "history" | "receipts">;
   readonly executor: Pick<Executor, "slowKeys">;
   readonly requests: SlowRequests;
@@ -95,7 +96,12 @@ export class Recorder {
     if (isLeader()) await this.#store(pass, isLeader);
     if (status.inSync) await this.#deps.source.pins.upgradeHold.end();
     const isRenamed = state.applySetIds.length > 1;
-    if (isRenamed && status.inSync && state.allowsWrites && !cache.hasMembersWithEarlierName()) {
+    if (
+      isRenamed &&
+      status.inSync &&
+      state.allowsWrites &&
+      !cache.remainingMembers.mayHaveEarlierName()
+    ) {
       await state.deleteEarlierStates(isLeader);
     }
   }
@@ -199,7 +205,7 @@ export class Recorder {
     const { pullRequests, reports } = this.#deps;
     const status = this.#deps.currentStatus();
     if (this.#serializedStatus?.status !== status) {
-      this.#serializedStatus = { status, text: renderStatusText(status) };
+      this.#serializedStatus = { status, text: intern(renderStatusText(status)) };
     }
     return {
       status: this.#serializedStatus.text,
@@ -257,12 +263,12 @@ export class Recorder {
     const { cache, requests, setup } = this.#deps;
     // A removed child waits even for a slow list. Its removal needs the result, and it has no
     // drift to revert meanwhile.
-    if (setup.config.parent?.isRemoved === true) return cache.mayHaveMembers(kind);
+    if (setup.config.parent?.isRemoved === true) return cache.remainingMembers.mayExist(kind);
     const nowMs = setup.ports.clock.now();
     if (nowMs < (this.#slowKindsUntilMs.get(kind) ?? 0)) return true;
     const mayHaveMembers = await requests.run({
       keys: [],
-      send: async () => cache.mayHaveMembers(kind),
+      send: async () => cache.remainingMembers.mayExist(kind),
     });
     if (mayHaveMembers === undefined) this.#slowKindsUntilMs.set(kind, nowMs + SLOW_KIND_RETRY_MS);
     return mayHaveMembers ?? true;

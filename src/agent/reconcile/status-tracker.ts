@@ -59,7 +59,7 @@ interface Deps {
 export class StatusTracker {
   readonly #deps: Deps;
   readonly #children: Pick<ChildStacks, "findRemovalHold" | "summarize">;
-  readonly #summarizer: Pick<StatusSummarizer, "summarize">;
+  readonly #summarizer: Pick<StatusSummarizer, "forgetPlans" | "summarize">;
   #own: StackStatus;
   /**
    * The cached result of `#unmasked`: `status` is `own` with the stack's parent and children added.
@@ -73,7 +73,7 @@ export class StatusTracker {
   constructor(
     deps: Deps,
     children: Pick<ChildStacks, "findRemovalHold" | "summarize">,
-    summarizer: Pick<StatusSummarizer, "summarize"> = new StatusSummarizer(),
+    summarizer: Pick<StatusSummarizer, "forgetPlans" | "summarize"> = new StatusSummarizer(),
   ) {
     this.#summarizer = summarizer;
     this.#deps = deps;
@@ -154,6 +154,10 @@ export class StatusTracker {
       status.notEnforcing?.lastSeenAt ?? lastWriteTimeOf(state.current?.live, setup.rules.manager);
     // `refusals` is the public name for API errors, and `problems` for validation errors.
     this.#own = withVerdict({ ...storedFields, writes: 0, refusals: [], problems: [] }, false);
+  }
+
+  forgetPlans(): void {
+    this.#summarizer.forgetPlans();
   }
 
   /** Masks the known secrets in the drift that was restored. */

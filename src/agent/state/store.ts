@@ -1,7 +1,8 @@
 import { describeSourcePath } from "../../core/config/agent-config.ts";
 import { appliedSettingsKey, chooseRecord } from "../../core/config/children/record.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
-import type { JsonObject } from "../../core/model/object/json.ts";
+import { intern } from "../../core/model/base/text.ts";
+import { type JsonObject, textAt } from "../../core/model/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
 import {
   type ObjectId,
@@ -279,7 +280,10 @@ export class StateStore {
     try {
       const guardedBody = live === undefined ? body : withPreconditions(body, live);
       const request = { ref: this.ref, body: guardedBody, isDryRun: false, mayWrite };
-      return (await ports.agentCluster.apply(request)).object;
+      const { object } = await ports.agentCluster.apply(request);
+      // The watches hold the same text.
+      intern(textAt(object, "data", "status.json") ?? "");
+      return object;
     } catch (error) {
       if (error instanceof ClusterError && error.code === "conflict") return undefined;
       if (!(error instanceof ClusterError) || error.code !== "missing-namespace") throw error;

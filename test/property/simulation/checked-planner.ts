@@ -46,6 +46,10 @@ export class CheckedPlanner {
     return summary;
   }
 
+  forgetPlans(): void {
+    this.#summarizer.forgetPlans();
+  }
+
   /**
    * Finds an earlier revision's manifest for the full plan, if the incremental planner sent no
    * query because it has the manifest cached.

@@ -1,3 +1,4 @@
+import { intern } from "../../../core/model/base/text.ts";
 import {
   isJsonObject,
   type Json,
@@ -41,7 +42,7 @@ export function shareEqualParts(fresh: JsonObject, similar: JsonObject | undefin
 function shareValue(fresh: unknown, similar: unknown): unknown {
   // Return `similar`, because two equal strings may still be separate copies in memory.
   if (fresh === similar) return similar;
-  if (!isMapOrList(fresh)) return fresh;
+  if (!isMapOrList(fresh)) return isLongText(fresh) ? intern(fresh) : fresh;
   const keys = Object.keys(fresh);
   if (keys.length === 0 && !Array.isArray(fresh)) return EMPTY_OBJECT;
   const similarCollection =
@@ -59,6 +60,11 @@ function shareValue(fresh: unknown, similar: unknown): unknown {
   return isEqual && Object.keys(similarCollection ?? {}).length === keys.length
     ? similarCollection
     : fresh;
+}
+
+/** A long text, such as a stack's stored status, is kept once however many watches see it. */
+function isLongText(value: unknown): value is string {
+  return typeof value === "string" && value.length > 1_000;
 }
 
 function isMapOrList(value: unknown): value is Record<string, unknown> {

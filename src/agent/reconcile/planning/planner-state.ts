@@ -236,7 +236,6 @@ export class PlannerState {
   /** Frees what only speeds up the next plan. */
   release(): void {
     this.#planner = undefined;
-    this.#deps.cache.memos.clear();
   }
 
   /** Updates the history, receipts and watches from a complete plan and its steps' outcomes. */

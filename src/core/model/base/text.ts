@@ -116,3 +116,11 @@ export function withoutTrailing(text: string, characters: string): string {
   while (end > 0 && characters.includes(text.charAt(end - 1))) end -= 1;
   return text.slice(0, end);
 }
+
+/**
+ * Makes equal strings share their memory. V8 keeps one copy of each property name, and the garbage
+ * collector points every reference to an equal string that was used as a name at that copy.
+ */
+export function intern(text: string): string {
+  return Object.keys({ __proto__: null, [text]: true })[0] ?? text;
+}

@@ -6,7 +6,7 @@ import {
 import type { StackStatus } from "../documents/status-document.ts";
 import { withoutReady } from "../documents/status-predicates.ts";
 import { describeValidationError } from "../messages/errors.ts";
-import { type ChildState, childStateOf } from "../status/children.ts";
+import type { ChildState } from "../status/children.ts";
 import type { RolloutProgress } from "./observation.ts";
 
 export interface ChildRollout {
@@ -19,6 +19,8 @@ export interface ChildRollout {
   readonly isStopped?: boolean;
   /** Without the stacks in `children`. `undefined` while it is starting, or has not assessed its commit. */
   readonly status: StackStatus | undefined;
+  /** The summary of `status`. */
+  readonly state: ChildState;
   /** The commit of the parent that last changed it. `undefined` while that is unknown. */
   readonly changedBy: string | undefined;
   /** Newest first. */
@@ -238,19 +240,19 @@ function withChildProgress(
  * rollout, not the commits of its source.
  */
 function assessChildWithOwnSource(child: ChildRollout): RolloutProgress {
-  const { name, parentRecords, status } = child;
+  const { parentRecords, state, status } = child;
   const declarationsChangedAt = findDeclarationChangeTime(parentRecords);
   if (declarationsChangedAt === undefined || status?.suspended !== undefined) {
     return { isDone: true, held: [] };
   }
-  if (childStateOf(name, status).isProgressing) return { isDone: false, held: [] };
+  if (state.isProgressing) return { isDone: false, held: [] };
   const newest = findRolloutForChangedDeclaration(child, declarationsChangedAt);
   if (newest === undefined) return { isDone: true, held: [] };
   // The child records a changed declaration with the trigger `inputs`, which `assessChild` would ignore.
   return assessChild({ ...child, records: [{ ...newest, trigger: "commit" }] });
 }
 
-function assessChild({ name, status, records: [newest] }: ChildRollout): RolloutProgress {
+function assessChild({ name, state, status, records: [newest] }: ChildRollout): RolloutProgress {
   if (status === undefined) return { isDone: false, held: [] };
   if (status.suspended !== undefined) return { isDone: true, held: [] };
   const notAppliedReason = explainNotApplied(status);
@@ -260,13 +262,12 @@ function assessChild({ name, status, records: [newest] }: ChildRollout): Rollout
   // A rollout for changed inputs, such as a new chart version in a range, does not come from the parent's
   // commit.
   if (newest === undefined || newest.outcome === "succeeded" || newest.trigger === "inputs") {
-    return assessUnchanged(childStateOf(name, status), status);
+    return assessUnchanged(state, status);
   }
   const { outcome, cause, held = [] } = newest;
   if (outcome !== "failed") return { isDone: false, held: [] };
   // Until the child has assessed the new commit, a recorded failure may belong to the previous one.
-  const { isProgressing, isRolledOut } = childStateOf(name, status);
-  if (isProgressing || isRolledOut) return { isDone: false, held: [] };
+  if (state.isProgressing || state.isRolledOut) return { isDone: false, held: [] };
   return { isDone: false, cause: `stack ${name}: ${cause}`, held };
 }
 

@@ -79,3 +79,15 @@ test("eight children at a time begin to apply a new commit, and slow ones do not
   await agent.clock.advance(10_000);
   expect(agent.statusOf("prod")?.inSync).toBe(true);
 });
+
+test("a child that has released its plan still reverts an edit and applies a commit", async () => {
+  const agent = await runParent(appFilesWithValue("1", ["edited", "changed"]));
+  for (const name of ["edited", "changed"]) agent.stackOf(name).releasePlan();
+  agent.cluster.remove("ConfigMap/edited/x");
+  await agent.push(appFilesWithValue("2", ["changed"]));
+  expect(agent.cluster.writes().filter((line) => line.endsWith("/x"))).toEqual([
+    "apply ConfigMap/edited/x",
+    "apply ConfigMap/changed/x",
+  ]);
+  expect(agent.statusOf("prod")?.inSync).toBe(true);
+});

@@ -164,7 +164,7 @@ describe("a written object that no watch shows yet", () => {
     fake.cluster.isWatchBehind = true;
     await commitAndRunPasses(fake, WITH_SECRET);
     expect(fake.cluster.objects.has(keyFrom(SECRET))).toBe(true);
-    expect(await fake.reconciler.cache.mayHaveMembers("Secret")).toBe(true);
+    expect(await fake.reconciler.cache.remainingMembers.mayExist("Secret")).toBe(true);
     await commitAndRunPasses(fake, C_ONLY);
     expect(listDeleteRequests(fake)).toEqual([`delete ${SECRET}`]);
     expect(describeOrphans(fake)).toContain(

@@ -1,0 +1,86 @@
+import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
+import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
+import { labelOf } from "../../core/model/object/live-object.ts";
+import type { ObjectKey } from "../../core/model/object/object-id.ts";
+import { isMember } from "../../core/plan/inventory/membership.ts";
+import {
+  isMemberSelection,
+  kindAndNamespaceOf,
+  kindKeyOf,
+  memberLabelSelector,
+} from "../runtime/selections.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import { listMembers, type MemberKinds } from "./member-kinds.ts";
+import type { ResponseCache } from "./response-cache.ts";
+import type { Watches } from "./watches.ts";
+
+interface Deps {
+  readonly setup: StackSetup;
+  readonly watches: Watches;
+  readonly kinds: MemberKinds;
+  readonly members: ReadonlySet<ObjectKey>;
+  readonly responses: ResponseCache;
+}
+
+/** Tells whether members remain, before a stack forgets a kind or an earlier name. */
+export class RemainingMembers {
+  readonly #deps: Deps;
+
+  constructor(deps: Deps) {
+    this.#deps = deps;
+  }
+
+  /**
+   * Whether the kind may still have members. Once a kind leaves the inventory, its objects are
+   * never pruned, so a fresh LIST must confirm that none is left.
+   */
+  async mayExist(kind: string): Promise<boolean> {
+    if (this.#deps.kinds.removedKinds.has(kind)) return false;
+    const { ports, rules } = this.#deps.setup;
+    const memberWatches = this.#deps.watches.all.filter(
+      ({ selection }) => isMemberSelection(selection) && kindKeyOf(selection) === kind,
+    );
+    const hasUnsyncedWatch = memberWatches.some((each) => each.state().kind !== "synced");
+    if (memberWatches.length === 0 || hasUnsyncedWatch) return true;
+    if (
+      [...this.#deps.members, ...this.#deps.responses.writtenObjects.keys()].some(
+        (key) => kindAndNamespaceOf(key).kind === kind,
+      )
+    ) {
+      return true;
+    }
+    const listing = listMembers(ports.cluster.permittedView, rules, kind);
+    return (await listing.catch(tolerate(ClusterError)))?.length !== 0;
+  }
+
+  /** Whether any member may still be labelled with an earlier name of the stack. */
+  mayHaveEarlierName(): boolean {
+    const { rules } = this.#deps.setup;
+    const earlierSelectors = [...rules.earlierApplySetIds].map((applySetId) =>
+      memberLabelSelector(applySetId),
+    );
+    return this.#deps.watches.all.some((watch) => {
+      const { kind, objects } = watch.state();
+      const isForEarlierName = earlierSelectors.includes(watch.selection.labelSelector);
+      if (!isForEarlierName || kind === "not-served") return false;
+      return (
+        kind !== "synced" ||
+        [...objects].some(([key, object]) => isMember(object, rules) && !this.#hasCurrentName(key))
+      );
+    });
+  }
+
+  /**
+   * Whether the object has the stack's current label. The watch for an earlier name may still show
+   * it after it was relabelled.
+   */
+  #hasCurrentName(key: ObjectKey): boolean {
+    const copies = [
+      this.#deps.responses.writtenObjects.get(key),
+      ...this.#deps.watches.covering(key).map((each) => each.state().objects.get(key)),
+    ];
+    return copies.some(
+      (each) => each && labelOf(each, CONTROL_KEYS.partOf) === this.#deps.setup.rules.applySetId,
+    );
+  }
+}
