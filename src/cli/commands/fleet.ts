@@ -12,6 +12,7 @@ import {
   describeFleet,
   type FleetDocument,
   type FleetState,
+  isUndone,
   runsCommit,
 } from "../../core/report/fleet/fleet.ts";
 import { type BranchReport, selectReportBranches } from "../../core/report/fleet/status-file.ts";
@@ -148,9 +149,10 @@ async function checkCommit(
   const reports = await read();
   const { clusters } = describeFleet(reports, { ...filter, stack }, context.now());
   const running = new Set(clusters.flatMap(({ name, problems }) => (problems[0] ? [] : name)));
+  const keeps = isUndone(reports, commit) ? async (each: string) => each === commit : includes;
   for (const each of reports) {
     if (!running.has(each.cluster) || each.kind !== "valid") continue;
-    if (!(await runsCommit(each.file, { commit, stack }, includes))) running.delete(each.cluster);
+    if (!(await runsCommit(each.file, stack, keeps))) running.delete(each.cluster);
   }
   return { clusters: clusters.map((each) => ({ ...each, runsCommit: running.has(each.name) })) };
 }

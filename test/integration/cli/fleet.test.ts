@@ -45,7 +45,7 @@ test("fleet needs only read access to Git, and its exit code says whether all is
   expect(denied).toMatchObject({ code: 3, stderr: expect.stringContaining("--token-env") });
 });
 
-test("--wait counts a descendant, and ends once the last cluster runs the commit", async () => {
+test("--wait counts a descendant unless it reverts the commit, and ends once the last cluster runs the commit", async () => {
   const { command, commits, options, push } = await openFleet();
   const wait = [...command, "--wait", commits[1]];
   await push("west", commits[0]);
@@ -56,6 +56,12 @@ test("--wait counts a descendant, and ends once the last cluster runs the commit
   });
   await push("west", commits[1]);
   expect((await lockstep(wait, options)).code).toBe(0);
+
+  // Only another cluster has seen that the descendant, which east runs, reverts the commit.
+  const reverted = { commit: commits[1], fetchedAt: "2026-01-01T00:00:00Z", undone: true };
+  await push("canary", commits[2], { commits: [reverted] });
+  const east = await lockstep([...wait, "--cluster", "east", "--timeout", "1ms"], options);
+  expect(east).toMatchObject({ code: 1, stdout: expect.stringContaining("does not run on east") });
 });
 
 test("--serve shows a report's text as text, with links to the forge", async () => {

@@ -121,25 +121,29 @@ export function worstOf(states: readonly FleetState[]): FleetState {
   return FLEET_STATES.find((each) => states.includes(each)) ?? "in-sync";
 }
 
+/** Whether any cluster has seen the revert of a commit. Later waves may never fetch the commit. */
+export function isUndone(reports: readonly BranchReport[], commit: string): boolean {
+  const commits = reports.flatMap((each) => (each.kind === "valid" ? each.file.commits : []));
+  return commits.some((each) => each.commit === commit && each.undone);
+}
+
 /**
  * Whether the selected stacks of a report are healthy on a commit or a descendant of it. A child
  * stays at the last commit that touched it, so its top-level stack may vouch for it.
  *
- * @param includes Whether a commit is the wanted one, or descends from it.
+ * @param includes Whether a commit is the wanted one, or a descendant that keeps its change.
  */
 export async function runsCommit(
   file: StatusFile,
-  wanted: { readonly commit: string; readonly stack: string | undefined },
+  pattern: string | undefined,
   includes: (commit: string) => Promise<boolean>,
 ): Promise<boolean> {
-  const stacks = selectStacks(file, wanted.stack);
+  const stacks = selectStacks(file, pattern);
   if (stacks.length === 0) return true;
   const active = file.commits.find(({ commit }) => commit === file.stacks[0]?.commit);
-  // A commit that was rolled back is active again after `resume`.
-  const entry = file.commits.find((each) => each.commit === wanted.commit && each !== active);
-  if (entry?.skipped !== undefined || stacks.some(({ unhealthy }) => unhealthy)) return false;
+  if (stacks.some(({ unhealthy }) => unhealthy)) return false;
   if (active?.healthy !== undefined) return includes(active.commit);
-  if (wanted.stack === undefined) return false;
+  if (pattern === undefined) return false;
   for (const { commit } of stacks) if (!(await includes(commit))) return false;
   return true;
 }

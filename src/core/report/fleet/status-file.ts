@@ -49,6 +49,8 @@ const reportedCommit = z.object({
    */
   healthy: z.object({ from: time, to: time }).exactOptional(),
   skipped: z.enum(["rolled-back", "reverted"]).exactOptional(),
+  /** Its own change was reverted, and not only an earlier one that it includes. */
+  undone: z.literal(true).exactOptional(),
 });
 export type ReportedCommit = ReadonlyOutput<typeof reportedCommit>;
 

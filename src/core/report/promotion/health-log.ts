@@ -47,6 +47,7 @@ export interface PromotionCandidate {
   readonly commit: string;
   readonly fetchedAtMs: number;
   readonly skipped: ReportedCommit["skipped"];
+  readonly undone?: ReportedCommit["undone"];
   /**
    * The shortest healthy period among the stacks that still run this commit's content, and among
    * those that have moved on. `undefined` if the commit was never healthy, or its content fails.
@@ -76,6 +77,7 @@ interface StackLog {
 interface TipEntry extends Pick<PromotionCandidate, "commit" | "fetchedAtMs"> {
   readonly number: number;
   skipped?: "reverted";
+  undone?: true;
   /** Set once all stacks were healthy together on the commit. */
   runs?: readonly ContentRun[];
 }
@@ -101,9 +103,10 @@ export class HealthLog {
 
   /** Newest first. */
   get candidates(): readonly PromotionCandidate[] {
-    return this.#entries.map(({ commit, fetchedAtMs, runs, skipped }) => ({
+    return this.#entries.map(({ commit, fetchedAtMs, runs, skipped, undone }) => ({
       commit,
       fetchedAtMs,
+      undone,
       skipped: this.#rolledBack.has(commit) ? "rolled-back" : skipped,
       periods: runs && findShortestPeriods(runs),
     }));
@@ -179,11 +182,9 @@ export class HealthLog {
     if (this.#entries.length <= CANDIDATES_MAX) return;
     // Dropping the oldest would starve a long `after` in a busy repository, so old tips are thinned
     // out. The commit's id decides, so that all clusters tend to keep the same ones.
-    const scores = this.#entries.map((each) => {
-      const isUseless = each.skipped !== undefined || each.runs === undefined;
-      const score = (isUseless ? 2 : fractionOf(each.commit)) * (this.#tipNumber - each.number);
-      return each.commit === commit ? 0 : score;
-    });
+    const scores = this.#entries.map((each) =>
+      each.commit === commit ? 0 : weightOf(each) * (this.#tipNumber - each.number),
+    );
     this.#entries.splice(scores.indexOf(Math.max(...scores)), 1);
   }
 
@@ -225,9 +226,11 @@ export class HealthLog {
     const earlier = values.get(key) ?? [];
     if (earlier.at(-1)?.value === value) return;
     const index = earlier.findLastIndex((each) => each.value === value);
-    const first = (index === -1 ? undefined : earlier[index + 1]?.tipNumber) ?? Infinity;
+    const undone = index === -1 ? [] : earlier.slice(index + 1).map(({ tipNumber }) => tipNumber);
     for (const entry of this.#entries) {
-      if (entry.number >= first && entry.number < this.#tipNumber) entry.skipped = "reverted";
+      if (entry.number < (undone[0] ?? Infinity) || entry.number === this.#tipNumber) continue;
+      entry.skipped = "reverted";
+      if (undone.includes(entry.number)) entry.undone = true;
     }
     values.set(key, [...earlier.slice(-VALUES_MAX), { value, tipNumber: this.#tipNumber }]);
   }
@@ -255,7 +258,10 @@ export function lengthMsOf({ fromMs, toMs }: HealthyPeriod): number {
   return toMs - fromMs;
 }
 
-/** A number above 0 and up to 1, spread evenly over commit ids. */
-function fractionOf(commit: string): number {
+/** How soon a tip is thinned out. For a usable one, it is spread evenly from 0 to 1 by its id. */
+function weightOf({ commit, runs, skipped, undone }: TipEntry): number {
+  // `fleet --wait` may still ask for it.
+  if (undone) return 0.01;
+  if (skipped !== undefined || runs === undefined) return 2;
   return ((Number.parseInt(commit.slice(-4), 16) || 0) + 1) / 0x10000;
 }

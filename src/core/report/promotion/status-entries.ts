@@ -68,12 +68,13 @@ function timeText(timeMs: number): string {
 }
 
 export function toReportedCommit(candidate: PromotionCandidate): ReportedCommit {
-  const { commit, fetchedAtMs, periods, skipped } = candidate;
+  const { commit, fetchedAtMs, periods, skipped, undone } = candidate;
   const period = shorterPeriod(periods?.running, periods?.ended);
   return {
     commit,
     fetchedAt: timeText(fetchedAtMs),
     ...(period && { healthy: { from: timeText(period.fromMs), to: timeText(period.toMs) } }),
     ...(skipped && { skipped }),
+    ...(undone && { undone }),
   };
 }

@@ -101,15 +101,5 @@ test.each([
     false,
   ],
 ])("%s runs the commit: %#", async (_, file, stack, expected) => {
-  expect(await runsCommit(file, { commit: NEW, stack }, async (each) => each === NEW)).toBe(
-    expected,
-  );
-});
-
-test("a commit that was reverted does not run, though a descendant does", async () => {
-  const file = statusFile("a", NEW);
-  const commits = [...file.commits, { ...file.commits[0], commit: OLD, skipped: "reverted" }];
-  const wanted = { commit: OLD, stack: undefined };
-  expect(await runsCommit(file, wanted, async () => true)).toBe(true);
-  expect(await runsCommit({ ...file, commits }, wanted, async () => true)).toBe(false);
+  expect(await runsCommit(file, stack, async (each) => each === NEW)).toBe(expected);
 });

@@ -97,6 +97,15 @@ test.each<[string, readonly Step[], readonly string[]]>([
   ).toEqual(expected);
 });
 
+test("of the reverted commits, only the one that made the change is undone, and it outlasts many tips", () => {
+  const later = Array.from({ length: 500 }, (_, index) => ({
+    ...FIRST,
+    tip: createHash("sha1").update(String(index)).digest("hex"),
+  }));
+  const { candidates } = play([FIRST, SECOND, { ...SECOND, tip: "c3" }, ...later]);
+  expect(candidates.flatMap(({ commit, undone }) => (undone ? commit : []))).toEqual(["c2"]);
+});
+
 test("a revert to what ran before a restart is recognized from the rollout history", () => {
   const { candidates } = play([SECOND, { tip: "c3", content: "a" }], ["b", "a"]);
   expect(candidates.map(({ skipped }) => skipped)).toEqual([undefined, "reverted"]);
