@@ -409,7 +409,8 @@ export class ChildStacks {
 
   /** For a removed child, why its removal is held; `undefined` if it is not. */
   findRemovalHold(child: StackConfig): string | undefined {
-    return findRemovalHold(child, this.#lookup);
+    // A preview shows the removal as it goes once nothing holds it.
+    return this.runsChildren ? findRemovalHold(child, this.#lookup) : undefined;
   }
 
   /**

@@ -20,6 +20,8 @@ interface Deps extends FamilyStack {
 
 /** What a stack's pass needs to know about the rest of its family. */
 export class FamilyMember {
+  /** Stands in for the running family in a preview. */
+  previewedPrunes: FamilyPrunes | undefined;
   readonly #deps: Deps;
   readonly #findJobs = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter(isPlainJob),
@@ -27,6 +29,7 @@ export class FamilyMember {
 
   constructor(deps: Deps) {
     this.#deps = deps;
+    this.previewedPrunes = deps.setup.previewedPrunes;
   }
 
   /**
@@ -34,7 +37,8 @@ export class FamilyMember {
    * preview, `undefined` unless the stack has a family and either has orphans or is being removed.
    */
   familyPrunes(hasOrphans: boolean): FamilyPrunes | undefined {
-    const { config, previewedPrunes } = this.#deps.setup;
+    const { previewedPrunes } = this;
+    const { config } = this.#deps.setup;
     const { keptSecrets = [] } = this.#deps.stack.state.current?.content ?? {};
     const movedFrom = this.#movedFrom;
     if (previewedPrunes !== undefined) return { ...previewedPrunes, keptSecrets, movedFrom };

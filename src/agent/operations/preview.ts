@@ -1,14 +1,19 @@
+import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
 import { isAlreadyInGit } from "../../core/drift/adopt/eligibility.ts";
 import type { Drift } from "../../core/drift/drift.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
+import { groupBy } from "../../core/model/base/group-by.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
+import { countPlannedPrunes } from "../../core/plan/prune/limit.ts";
 import type { StackDifferences } from "../../core/report/documents/difference.ts";
 import type { ErrorStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { describeDifferences } from "../../core/report/messages/differences.ts";
 import type { PassOutcome } from "../reconcile/pass.ts";
 import { addDiffs } from "../reconcile/planning/diffs.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
+
+type PreviewOptions = Partial<Record<"isRefRequested" | "hasDiffs", boolean>>;
 
 /**
  * Plans the next pass without executing it. It sends dry runs, but writes to neither the cluster
@@ -19,10 +24,64 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
  */
 export async function previewStack(
   stack: Reconciler,
-  { isRefRequested, hasDiffs }: Partial<Record<"isRefRequested" | "hasDiffs", boolean>> = {},
+  options: PreviewOptions = {},
 ): Promise<StackStatus> {
   await stack.source.fetch();
-  const { status: previewStatus, planned } = await runPreviewPass(stack);
+  return describePreview(stack, await runPreviewPass(stack), options);
+}
+
+/**
+ * Like `previewStack`, for stacks that sync together. A parent and its descendants share one prune
+ * limit, so those that prune are planned again once the counts of the others are known.
+ */
+export async function previewStacks(
+  stacks: readonly Reconciler[],
+  options: PreviewOptions,
+): Promise<readonly { readonly stack: Reconciler; readonly status: StackStatus }[]> {
+  const previews = await Promise.all(
+    stacks.map(async (stack) => {
+      assumeFamily(stack, []);
+      await stack.source.fetch();
+      const outcome = await runPreviewPass(stack);
+      const { planned } = outcome;
+      const orphans = planned ? countPlannedPrunes(planned.plan, planned.snapshot) : 0;
+      return { stack, outcome, orphans, members: planned?.snapshot.members.size ?? 0 };
+    }),
+  );
+  const families = groupBy(previews, ({ stack }) => rootNameOf(stack.setup.config));
+  return Promise.all(
+    previews.map(async ({ stack, outcome, orphans }) => {
+      const family = orphans === 0 ? [] : (families.get(rootNameOf(stack.setup.config)) ?? []);
+      const others = family.filter((each) => each.stack !== stack);
+      assumeFamily(stack, others);
+      const last = others.length === 0 ? outcome : await runPreviewPass(stack);
+      return { stack, status: await describePreview(stack, last, options) };
+    }),
+  );
+}
+
+function assumeFamily(
+  { planning, setup: { config, stacks } }: Reconciler,
+  others: readonly Record<"orphans" | "members", number>[],
+): void {
+  if (config.parent === undefined && !declaresChildren(config)) return;
+  const names = [...(config.parent?.lineage ?? []), config.name];
+  planning.family.previewedPrunes = {
+    confirmingStack:
+      names.findLast((name) => stacks.current.get(name)?.parent?.sharesCommit !== true) ??
+      config.name,
+    otherOrphans: others.reduce((sum, { orphans }) => sum + orphans, 0),
+    otherMembers: others.reduce((sum, { members }) => sum + members, 0),
+    unplanned: undefined,
+    removal: config.parent?.isRemoved && { hold: undefined },
+  };
+}
+
+async function describePreview(
+  stack: Reconciler,
+  { status: previewStatus, planned }: Pick<PassOutcome, "status" | "planned">,
+  { isRefRequested, hasDiffs }: PreviewOptions,
+): Promise<StackStatus> {
   const { notEnforcing: _, ...status } = previewStatus;
   const isRefReadable = !isRefRequested || !stack.errors.has("source");
   if (planned === undefined || !isRefReadable) {

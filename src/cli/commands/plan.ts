@@ -1,4 +1,4 @@
-import { previewStack } from "../../agent/operations/preview.ts";
+import { previewStacks } from "../../agent/operations/preview.ts";
 import { findClosedWindow } from "../../agent/source/window-hold.ts";
 import { listConversionWarnings } from "../../core/config/children/conversion.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
@@ -33,15 +33,16 @@ export async function showPlan(invocation: InvocationOf<"plan">): Promise<number
   if (problems.length > 0) return invocation.reject(problems);
   await (await context.inspect(loaded.config)).requireSupportedVersion();
   const calendar = new WindowCalendar();
-  const results = await invocation.withEachStack(async ({ stack }) => {
-    stack.otherStacks.beginPreview();
-    const plan: StackStatus = {
-      ...(await previewStack(stack, { isRefRequested: command.ref !== undefined, hasDiffs: true })),
-      ...findClosedWindow(stack.setup, calendar, stack.source.active?.message),
-    };
-    // A stack that stays at an earlier commit may have objects that have since moved.
-    const desired = plan.revision === plan.tip ? stack.source.desired : undefined;
-    return { plan, rendered: desired && { config: stack.setup.config, desired } };
+  const results = await invocation.withAllStacks(async (opened) => {
+    const all = opened.map(({ stack }) => stack);
+    for (const stack of all) stack.otherStacks.beginPreview();
+    const options = { isRefRequested: command.ref !== undefined, hasDiffs: true };
+    return (await previewStacks(all, options)).map(({ stack: { setup, source }, status }) => {
+      const plan = { ...status, ...findClosedWindow(setup, calendar, source.active?.message) };
+      // A stack that stays at an earlier commit may have objects that have since moved.
+      const desired = plan.revision === plan.tip ? source.desired : undefined;
+      return { plan, rendered: desired && { config: setup.config, desired } };
+    });
   });
   const rendered = results.flatMap((each) => each.rendered ?? []);
   const { findings } = joinGraphs(rendered, rendered.length === loaded.config.stacks.length);

@@ -81,6 +81,27 @@ test("plan shows a removed child, and sync removes it once the prune is confirme
   expect(await runJson("status")).toMatchObject({ code: 0, names: ["db", "prod", "team", "web"] });
 }, 60_000);
 
+test.each([
+  [50, "prune"],
+  [1, "hold"],
+])(
+  "with a limit of %i percent of the whole family, plan says %s for a removed child, as sync does",
+  async (percent, action) => {
+    const { commit, run, runJson } = await openFamilyWorkspace({
+      prune: { limit: { objects: 0, percent } },
+    });
+    await run("sync");
+    await commit({ "apps/shop/settings.yaml": null });
+    const { shop } = (await runJson("plan")).stacks;
+    expect(shop.orphans).toContainEqual(
+      expect.objectContaining({ id: "ConfigMap/shop/settings", action }),
+    );
+    expect(shop.lints[0].what).toBe("the stack is no longer declared, and is being removed");
+    expect((await run("sync --timeout 20s")).code).toBe(action === "hold" ? 1 : 0);
+  },
+  60_000,
+);
+
 test("check fails for a child that has the name of an earlier stack, until children.allow.stacks lists that name", async () => {
   const { configure, run } = await openFamilyWorkspace({
     name: "web",
