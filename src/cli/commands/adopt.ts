@@ -209,7 +209,7 @@ function headlineOf(
   }
   const verb = dryRun ? "would be written" : "written";
   const unadoptedSuffix = refused.length === 0 ? "" : `, ${String(refused.length)} not adopted`;
-  return `${countText(edited.length, "difference")} ${verb} to ${countText(files.length, "file")} in ${folder}${unadoptedSuffix}`;
+  return `${countText(edited.length, "difference")} ${verb} to ${countText(files.length, "file")} in ${folder || "."}${unadoptedSuffix}`;
 }
 
 function diffLine(line: string): Line {
