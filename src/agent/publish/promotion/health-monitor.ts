@@ -96,7 +96,8 @@ export class HealthMonitor {
       const lag = findLag(status, followSameRef(stack, setup.config) ? commit : undefined);
       return { ...health, obstacle: lag ?? health.fault };
     });
-    const hold = checks.find((each) => each.hold)?.hold;
+    // Children inherit a hold, so the topmost stack is the one to resume.
+    const hold = checks.findLast((each) => each.hold)?.hold;
     const obstacle = hold ?? checks.find((each) => each.obstacle)?.obstacle;
     const isHealthy = obstacle === undefined && checks.every(({ state }) => state === "healthy");
     const samples = stacks.map(({ name }) => this.#sampleStack(name));

@@ -105,6 +105,7 @@ test.each(["web", "prod"])(
     await runSeconds(3, agent);
     requestRollback(agent.cluster, stack, agent.clock.now());
     await runSeconds(5, agent);
+    expect(agent.promotion()?.reason).toBe(`stack ${stack} is rolled back`);
     setStateText(agent.cluster, stack, "rollback", "");
     for (const _ of ["after resume", "after a restart"]) {
       await runSeconds(26, agent);
