@@ -28,14 +28,17 @@ FROM --platform=$BUILDPLATFORM node:22-bookworm-slim AS build
 WORKDIR /app
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts
-COPY LICENSE rolldown.config.ts tsconfig*.json ./
+COPY LICENSE README.md rolldown.config.ts tsconfig*.json ./
+COPY docs/reference/configuration.schema.json ./docs/reference/
 COPY charts ./charts
 COPY manifests-example ./manifests-example
 COPY simulator/src ./simulator/src
 COPY src ./src
-# The image holds the same files as the package, which `npm pack` builds.
+# The image holds the same files as the package, which `npm pack` builds. They have the checkout's modes, which may
+# let only their owner read them.
 RUN npm pack --pack-destination /tmp && tar -xzf /tmp/lockstep-*.tgz -C /tmp \
-    && npm prune --omit=dev --ignore-scripts
+    && npm prune --omit=dev --ignore-scripts \
+    && chmod -R u=rwX,go=rX /tmp/package node_modules
 
 # Runs unprivileged. The root file system may be read-only: /work and /dev/shm are enough.
 FROM node:22-bookworm-slim
