@@ -15,17 +15,22 @@ concurrency:
 
 jobs:
   tests:
-    name: ${{ matrix.kubernetes && format('Kubernetes {0}', matrix.kubernetes) || 'All checks' }}
+    name: ${{ matrix.kubernetes && format('Kubernetes {0}', matrix.kubernetes) || format('All checks on Node {0}', matrix.node) }}
     strategy:
       fail-fast: false
       matrix:
         # The default version runs every check, and the others only the real-server suites.
         kubernetes: ["", "1.22", "1.37"]
+        node: [20]
+        include:
+          # The Node version of the image.
+          - kubernetes: ""
+            node: 22
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # .ci/run expects Debian and root. The tests kill processes, which --init reaps.
     container:
-      image: node:20-bookworm
+      image: node:${{ matrix.node }}-bookworm
       options: --init
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
@@ -57,11 +62,4 @@ jobs:
 
   image:
     name: Image
-    runs-on: ubuntu-24.04
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with:
-          persist-credentials: false
-      - run: docker build --tag lockstep .
-      - run: .ci/release check-image lockstep linux/amd64
+    uses: ./.github/workflows/image.yml

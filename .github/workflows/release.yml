@@ -38,6 +38,7 @@ jobs:
       contents: read
     uses: ./.github/workflows/checks.yml
 
+  # Pushes the image without a tag, so that nobody gets it before its tests have passed.
   image:
     name: Image
     needs: checks
@@ -46,10 +47,10 @@ jobs:
     permissions:
       contents: read
       packages: write
-      id-token: write
-      attestations: write
     outputs:
-      reference: ${{ steps.image.outputs.name }}:${{ steps.image.outputs.version }}@${{ steps.push.outputs.digest }}
+      name: ${{ steps.image.outputs.name }}
+      version: ${{ steps.image.outputs.version }}
+      digest: ${{ steps.push.outputs.digest }}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -74,28 +75,61 @@ jobs:
         with:
           context: .
           platforms: linux/amd64,linux/arm64
-          tags: ${{ steps.image.outputs.name }}:${{ steps.image.outputs.version }}
+          outputs: type=image,name=${{ steps.image.outputs.name }},push-by-digest=true,name-canonical=true,push=true
           labels: |
             org.opencontainers.image.source=${{ github.server_url }}/${{ github.repository }}
             org.opencontainers.image.revision=${{ github.sha }}
             org.opencontainers.image.version=${{ steps.image.outputs.version }}
           sbom: true
           provenance: mode=max
-          push: true
-      - run: .ci/release check-image "$IMAGE" linux/amd64 linux/arm64
-        env:
-          IMAGE: ${{ steps.image.outputs.name }}:${{ steps.image.outputs.version }}
+
+  # This job also installs npm packages, so it may only read the registry.
+  image-tests:
+    name: Image tests
+    needs: image
+    strategy:
+      matrix:
+        platform: [linux/amd64, linux/arm64]
+    permissions:
+      contents: read
+      packages: read
+    uses: ./.github/workflows/image.yml
+    with:
+      image: ${{ needs.image.outputs.name }}@${{ needs.image.outputs.digest }}
+      platform: ${{ matrix.platform }}
+
+  image-tag:
+    name: Tag the image
+    needs: [image, image-tests]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      packages: write
+      id-token: write
+      attestations: write
+    steps:
+      - uses: docker/login-action@4907a6ddec9925e35a0a9e82d7399ccc52663121 # v4.1.0
+        with:
+          registry: ghcr.io
+          username: ${{ github.actor }}
+          password: ${{ github.token }}
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with:
-          subject-name: ${{ steps.image.outputs.name }}
-          subject-digest: ${{ steps.push.outputs.digest }}
+          subject-name: ${{ needs.image.outputs.name }}
+          subject-digest: ${{ needs.image.outputs.digest }}
           push-to-registry: true
           # A storage record needs another permission, and an organization.
           create-storage-record: false
+      # A single index is copied unchanged, so the tag gets the digest that was tested.
+      - run: docker buildx imagetools create --tag "$NAME:$VERSION" "$NAME@$DIGEST"
+        env:
+          NAME: ${{ needs.image.outputs.name }}
+          VERSION: ${{ needs.image.outputs.version }}
+          DIGEST: ${{ needs.image.outputs.digest }}
 
   publish:
     name: GitHub release
-    needs: image
+    needs: [image, image-tag]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
@@ -122,4 +156,4 @@ jobs:
       - run: .ci/release publish files "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" "$IMAGE"
         env:
           GH_TOKEN: ${{ github.token }}
-          IMAGE: ${{ needs.image.outputs.reference }}
+          IMAGE: ${{ needs.image.outputs.name }}:${{ needs.image.outputs.version }}@${{ needs.image.outputs.digest }}

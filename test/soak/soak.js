@@ -1,4 +1,4 @@
-// Entry point of `npm run soak`. It runs the TypeScript through Vite, because Node 20 cannot.
+// Entry point of `npm run soak:agent`. It runs the TypeScript through Vite, because Node 20 cannot.
 import { join } from "node:path";
 import { runnerImport } from "vite";
 

@@ -7,8 +7,8 @@ import { judgeRecording } from "./judge/judge.ts";
 import { play } from "./play/play.ts";
 import { RECORDING_FILES } from "./recording.ts";
 
-const USAGE = `Usage: npm run soak -- [--minutes 60] [--seed 1] [--children 50] [--program dist/main.js] [--keep]
-       npm run soak -- --judge <recording>`;
+const USAGE = `Usage: npm run soak:agent -- [--minutes 60] [--seed 1] [--children 50] [--program dist/main.js] [--keep]
+       npm run soak:agent -- --judge <recording>`;
 
 function print(text: string): void {
   process.stdout.write(`${text}\n`);
@@ -57,7 +57,7 @@ async function playAndJudge(options: ReturnType<typeof readOptions>): Promise<bo
   const isClean = (await judge(folder)) && problems.length === 0;
   for (const problem of problems) print(problem);
   if (isClean && !options.keep) await rm(folder, { recursive: true });
-  else print(`To judge the recording again: npm run soak -- --judge ${folder}`);
+  else print(`To judge the recording again: npm run soak:agent -- --judge ${folder}`);
   print(`Seed ${seed} ${isClean ? "passed" : "failed"}.`);
   return isClean;
 }

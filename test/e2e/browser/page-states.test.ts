@@ -33,7 +33,7 @@ const STATES: readonly (readonly [name: string, document: PageDocument, text: st
 ];
 
 /**
- * The default run covers each viewport and each colour scheme once. `npm run test:soak` covers all
+ * The default run covers each viewport and each colour scheme once. `npm run test:full` covers all
  * combinations.
  */
 const SCREENS = (

@@ -20,7 +20,7 @@ const fileList = await git(ROOT, ["ls-files", "-z", "--cached", "--others", "--e
 const sources = fileList.split("\0").filter((path) => path !== "" && existsSync(join(ROOT, path)));
 
 /**
- * The install methods. Only the soak run installs from Git, which also installs every development
+ * The install methods. Only `test:full` installs from Git, which also installs every development
  * dependency and builds.
  */
 const INSTALLS = IS_SOAK ? ["tarball", "git"] : ["tarball"];
@@ -101,7 +101,7 @@ test("the SBOM lists every bundled library, and no development tool", async () =
 
 type NodeVersion = "current" | "node-20" | "node-24" | "node-26";
 
-/** The soak run adds the oldest supported Node and the newer ones. */
+/** `test:full` adds the oldest supported Node and the newer ones. */
 const OTHER_NODES: readonly (readonly [install: string, node: NodeVersion])[] = IS_SOAK
   ? [
       ["tarball", "node-20"],

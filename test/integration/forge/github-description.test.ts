@@ -40,7 +40,7 @@ async function openGitHub() {
   return { server, commit, config, forge };
 }
 
-describe.runIf(isGitHubJudged())("GitHub's API description (needs npm run parts)", () => {
+describe.runIf(isGitHubJudged())("GitHub's API description (needs npm run test:setup)", () => {
   test("every method of the adapter is validated, and together they use every listed operation", async () => {
     const { server, commit, config, forge } = await openGitHub();
     onTestFinished(async () => server.close());

@@ -30,7 +30,7 @@ interface Parser<Value> {
   readonly length?: number;
   /** Inputs that are likely to make the parser slow or crash it. */
   readonly worstCases?: readonly (Repetition | string | (() => string))[];
-  /** Worst cases that take a second or more even in linear time, and so run only under `test:soak`. */
+  /** Worst cases that take a second or more even in linear time, and so run only under `test:full`. */
   readonly soakCases?: Parser<Value>["worstCases"];
 }
 

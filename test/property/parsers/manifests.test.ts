@@ -2,7 +2,7 @@
 //
 // `describeParser` fuzzes a parser with damaged copies of its valid `samples`. A worst case written
 // as `[start, unit, end]` repeats `unit` between `start` and `end`, up to `length` characters.
-// `soakCases` are slow worst cases, which run only under `test:soak`.
+// `soakCases` are slow worst cases, which run only under `test:full`.
 
 import { expect, test } from "vitest";
 import { matchFolders } from "../../../src/core/config/children/folders.ts";

@@ -25,7 +25,7 @@ const FAST_TIMINGS = {
 /** Masks the name of the embedded cluster's node. */
 const MASKED_NAMES = new Map([["embedded", "NODE"]]);
 
-/** Only the newest kubectl by default, and also the oldest under `test:soak`. */
+/** Only the newest kubectl by default, and also the oldest under `test:full`. */
 const programs = findKubectls().slice(suiteSize({ sample: -1, soak: 0 }));
 
 /**

@@ -51,7 +51,7 @@ export class ApiServer {
     const version = textAt((await this.#get("/version")).body, "gitVersion") ?? "";
     if (minorOf(version) === minorOf(KUBERNETES_RELEASE)) return;
     throw new Error(
-      `kube-apiserver is ${version}, not ${KUBERNETES_RELEASE}. Set LOCKSTEP_TEST_KUBERNETES, or run: npm run parts`,
+      `kube-apiserver is ${version}, not ${KUBERNETES_RELEASE}. Set LOCKSTEP_TEST_KUBERNETES, or run: npm run test:setup`,
     );
   }
 

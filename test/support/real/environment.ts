@@ -9,6 +9,8 @@ export const ENVIRONMENT = {
   path: variable("PATH") ?? "/usr/local/bin:/usr/bin:/bin",
   /** The minor version of the control plane, such as `1.34`. */
   kubernetes: variable("LOCKSTEP_TEST_KUBERNETES"),
+  /** A built image for `npm run test:image`, which otherwise builds one. */
+  image: variable("LOCKSTEP_TEST_IMAGE"),
 } as const;
 
 function variable(name: string): string | undefined {

@@ -1,4 +1,4 @@
-// Entry point of `npm run parts`. It runs the TypeScript through Vite, because Node 20 cannot.
+// Entry point of `npm run test:setup`. It runs the TypeScript through Vite, because Node 20 cannot.
 import { join } from "node:path";
 import { runnerImport } from "vite";
 

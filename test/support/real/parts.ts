@@ -1,7 +1,7 @@
 import { installGitHubDescription } from "../forge/github/download.ts";
 import { installPrograms } from "./programs.ts";
 
-// `npm run parts`: fills the cache folder with what `npm run test:real` needs, and lists everything
+// `npm run test:setup`: fills the cache folder with what `npm run test:real` needs, and lists everything
 // that is still missing.
 const missing = installPrograms();
 try {

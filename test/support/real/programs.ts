@@ -17,7 +17,7 @@ interface Program {
   readonly debian?: string;
   /** What `<file> version` must print for a program on the PATH to be accepted. */
   readonly version?: RegExp;
-  /** Installed and required only for `npm run test:soak`. */
+  /** Installed and required only for `npm run test:full`. */
   readonly isSoakOnly?: boolean;
 }
 
@@ -84,13 +84,13 @@ export function pathWith(...names: readonly ProgramName[]): string {
 
 /**
  * Builds the Go programs, and installs the pinned packages if micromamba is available. Returns one
- * message for each program that is still missing.
+ * message for each program that is still missing. `names` selects some of the programs.
  */
-export function installPrograms(): string[] {
+export function installPrograms(names?: readonly ProgramName[]): string[] {
   const [micromamba] = onPath("micromamba");
   return Object.entries<Program>(PROGRAMS).flatMap(([name, program]) => {
     const { conda, isSoakOnly = false } = program;
-    if (isSoakOnly && !IS_SOAK) return [];
+    if ((isSoakOnly && !IS_SOAK) || names?.every((each) => each !== name) === true) return [];
     if (micromamba !== undefined && conda !== undefined && !isInstalled(conda)) {
       installPackage(micromamba, conda);
     }
@@ -143,5 +143,5 @@ function isInstalled(conda: string): boolean {
 function missingMessage(name: string, { file = name, conda, debian }: Program): string {
   return conda === undefined
     ? `${file} is not on the PATH. On Debian, run: apt-get install ${debian}`
-    : `${file} (${conda}) was not found. Put it on the PATH, or install micromamba and run: npm run parts`;
+    : `${file} (${conda}) was not found. Put it on the PATH, or install micromamba and run: npm run test:setup`;
 }

@@ -3,7 +3,7 @@ import { suiteSize } from "../runner/soak.ts";
 /** Each seed generates a sequence of events. Several share a stack, and stacks run in parallel. */
 const SEEDS_PER_STACK = 5;
 /**
- * The default seeds; `soak` is for `npm run test:soak`. The sample covers two stacks that
+ * The default seeds; `soak` is for `npm run test:full`. The sample covers two stacks that
  * `generateScenario` sets up differently. In one, the agent runs continuously. In the other, the
  * test triggers each pass, and the agent watches all Secrets.
  */

@@ -2,7 +2,7 @@ import { suiteSize } from "./soak.ts";
 
 /**
  * The number of runs of a property test. A slow property passes a smaller `sample`, and gets its
- * `full` count only under `npm run test:soak`. `LOCKSTEP_PROPERTY_FACTOR` multiplies either count.
+ * `full` count only under `npm run test:full`. `LOCKSTEP_PROPERTY_FACTOR` multiplies either count.
  */
 export function propertyRuns(
   full: number,

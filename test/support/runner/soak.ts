@@ -1,16 +1,16 @@
-/** Whether this is `npm run test:soak`. */
+/** Whether this is `npm run test:full`. */
 // oxlint-disable-next-line node/no-process-env -- the npm script reaches the workers only through the environment
 export const IS_SOAK = process.env["LOCKSTEP_SOAK"] === "1";
 
 /**
  * Selects the size of a long random suite: a fixed sample, or the full count under
- * `npm run test:soak`.
+ * `npm run test:full`.
  */
 export function suiteSize<Size>(sizes: { readonly sample: Size; readonly soak: Size }): Size {
   return IS_SOAK ? sizes.soak : sizes.sample;
 }
 
-/** Selects the rows of a slow table: the representative ones, or all under `npm run test:soak`. */
+/** Selects the rows of a slow table: the representative ones, or all under `npm run test:full`. */
 export function sampleRows<Row>(
   rows: readonly Row[],
   isInSample: (row: Row) => boolean,

@@ -17,7 +17,7 @@ export const PRODUCTS = ["api.github.com", "ghes-3.17"] as const;
 export type Product = (typeof PRODUCTS)[number];
 
 /**
- * The ids of the operations that Lockstep uses. After a change, run `npm run parts` to download
+ * The ids of the operations that Lockstep uses. After a change, run `npm run test:setup` to download
  * their descriptions.
  */
 export const OPERATION_IDS: readonly string[] = [
@@ -76,5 +76,5 @@ export function isGitHubJudged(): boolean {
 export function readDescription(product: Product): Description {
   const file = descriptionFile(product);
   if (existsSync(file)) return JSON.parse(readFileSync(file, "utf8"));
-  throw new Error(`GitHub's API description is missing from ${file}. Run: npm run parts`);
+  throw new Error(`GitHub's API description is missing from ${file}. Run: npm run test:setup`);
 }

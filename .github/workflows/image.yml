@@ -1,0 +1,47 @@
+name: Image tests
+
+on:
+  workflow_call:
+    inputs:
+      image:
+        description: An image on ghcr.io. Without one, the checkout is built.
+        type: string
+        default: ""
+      platform:
+        type: string
+        default: linux/amd64
+
+jobs:
+  tests:
+    name: ${{ inputs.platform }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: 22
+          package-manager-cache: false
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version: "1.26"
+          cache-dependency-path: test/support/real/*/go.sum
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+        with:
+          init-shell: none
+      - if: inputs.platform != 'linux/amd64'
+        uses: docker/setup-qemu-action@96fe6ef7f33517b61c61be40b68a1882f3264fb8 # v4.2.0
+      - if: inputs.image != ''
+        uses: docker/login-action@4907a6ddec9925e35a0a9e82d7399ccc52663121 # v4.1.0
+        with:
+          registry: ghcr.io
+          username: ${{ github.actor }}
+          password: ${{ github.token }}
+      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends age
+      - run: npm ci
+      - run: npm run test:image
+        env:
+          LOCKSTEP_TEST_IMAGE: ${{ inputs.image }}
+          DOCKER_DEFAULT_PLATFORM: ${{ inputs.platform }}
