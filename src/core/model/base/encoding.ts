@@ -52,7 +52,12 @@ export function decodeBase64Bytes(encoded: string): string | undefined {
 export function decodeBase64Utf8(encoded: string): string | undefined {
   const bytes = decodeBase64Bytes(encoded);
   if (bytes === undefined) return undefined;
-  return new TextDecoder().decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)));
+  return decodeUtf8(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)));
+}
+
+/** Invalid bytes become U+FFFD. */
+export function decodeUtf8(bytes: Uint8Array): string {
+  return new TextDecoder().decode(bytes);
 }
 
 /** The inverse of `decodeBase64Bytes`. A string with characters above U+00FF is encoded as UTF-8. */

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { decodeUtf8 } from "../../model/base/encoding.ts";
 import { parseJson, valueAt } from "../../model/object/json.ts";
 import type { ReadonlyOutput } from "../documents/schema-types.ts";
 import { STACK_GROUPS } from "../verdict/effects.ts";
@@ -106,7 +107,7 @@ export function renderStatusFile({ stacks, commits, ...header }: StatusFile): st
 
 export function parseStatusFile(bytes: Uint8Array, location: StatusLocation): ParsedStatusFile {
   if (bytes.length > STATUS_FILE_BYTES_MAX) return OVERSIZED_FILE;
-  const json = parseJson(new TextDecoder().decode(bytes));
+  const json = parseJson(decodeUtf8(bytes));
   if (json === undefined) return { kind: "malformed", message: "is not valid JSON" };
   const version = valueAt(json, "version");
   if (typeof version === "number" && version > STATUS_FILE_VERSION) {
