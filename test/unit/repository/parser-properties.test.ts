@@ -15,6 +15,7 @@ const TESTED_THROUGH: Readonly<Record<string, string>> = {
   decodeIssueData: "parseConfig",
   decodeScalar: "handleCall",
   decodeTyped: "handleCall",
+  decodeUtf8: "parseStatusFile",
   decodeWriteRequest: "handleCall",
   parseApplyBody: "handleCall",
   parseAuthentic: "decodeObjects",
