@@ -26,8 +26,8 @@ const SECRETS = "/api/v1/secrets";
 /** One minute, so that the measurement includes one scheduled poll of the repository. */
 const IDLE_MS = 60_000;
 /**
- * The wait before idle use is measured. V8 compacts its heap once within 100 seconds of a first sync,
- * and that work must not count as idle use.
+ * The wait before idle use or status writes are measured. V8 compacts its heap once within 100 seconds
+ * of a burst of work, such as a first sync, and that must not count as their cost.
  */
 const SETTLE_MS = 110_000;
 const STATUS_INTERVAL_MS = 200;
@@ -53,10 +53,12 @@ export async function measureScenario(run: Run): Promise<void> {
     const activeRun = { ...run, cluster, agent };
     if (rows.has("status-rollout")) {
       await writeStatuses(activeRun, false);
+      await delay(SETTLE_MS);
       await measureRow(activeRun, "status-rollout", async () => measureStatus(activeRun, false));
     }
     await writeStatuses(activeRun, true);
     await agent.untilInSync(countStacks(size));
+    if (["idle", "idle-requests", "status"].some((row) => rows.has(row))) await delay(SETTLE_MS);
     if (rows.has("idle") || rows.has("idle-requests")) {
       await measureIdle(activeRun, await readRequests());
     }
@@ -150,7 +152,6 @@ async function measureIdle(
   earlierRequests: readonly LoggedRequest[],
 ): Promise<void> {
   await agent.untilIdle(2_000);
-  await delay(SETTLE_MS);
   await agent.restartProfile();
   const readRequests = await cluster.recordRequests();
   report("idle", await measureCpuShare(agent, async () => delay(IDLE_MS)));
