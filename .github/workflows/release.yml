@@ -38,7 +38,7 @@ jobs:
       contents: read
     uses: ./.github/workflows/checks.yml
 
-  # Pushes the image without a tag, so that nobody gets it before its tests have passed.
+  # Pushes the image without a tag, so that it is not pulled before its tests have passed.
   image:
     name: Image
     needs: checks
