@@ -409,7 +409,7 @@ export class ChildStacks {
 
   /** For a removed child, why its removal is held; `undefined` if it is not. */
   findRemovalHold(child: StackConfig): string | undefined {
-    // A preview shows the removal as it goes once nothing holds it.
+    // Holds come from the running family. `plan` runs none, and shows what the removal will do.
     return this.runsChildren ? findRemovalHold(child, this.#lookup) : undefined;
   }
 

@@ -8,7 +8,6 @@ import { countPlannedPrunes, exceedsLimit } from "../../core/plan/prune/limit.ts
 import { findMoves } from "../../core/plan/prune/removal.ts";
 import { explainKeptByRename } from "./predecessors.ts";
 import {
-  ancestorsOf,
   findKeptDependent,
   findRemovalHold,
   predatesRollback,
@@ -165,9 +164,8 @@ export class PruneTotals {
 
   #familyPrunesFromTotals(config: StackConfig, totals: Totals): FamilyPrunes {
     const ownCount = this.#countOf(config);
-    const lineage = [config, ...ancestorsOf(config, this.#lookup.tree())];
     return {
-      confirmingStack: (lineage.find(({ parent }) => parent?.sharesCommit !== true) ?? config).name,
+      confirmingStack: findConfirmingStack(config, this.#lookup.tree().byName),
       otherOrphans: totals.orphans - (ownCount?.orphans ?? 0),
       otherMembers: totals.members - (ownCount?.members ?? 0),
       unplanned: totals.unplanned.find((name) => name !== config.name),
@@ -221,4 +219,14 @@ function isBroken({ errors, source }: RunningStack): boolean {
     source.target.state === "failed" ||
     (clusterError !== undefined && !TRANSIENT_ERRORS.has(clusterError.code))
   );
+}
+
+/** The stack on which a user confirms a family's prunes: the highest ancestor at the same commit. */
+export function findConfirmingStack(
+  config: StackConfig,
+  stacks: Pick<ReadonlyMap<string, StackConfig>, "get">,
+): string {
+  const ancestors = (config.parent?.lineage ?? []).flatMap((name) => stacks.get(name) ?? []);
+  return ([...ancestors, config].findLast(({ parent }) => parent?.sharesCommit !== true) ?? config)
+    .name;
 }

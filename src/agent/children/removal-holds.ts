@@ -64,7 +64,7 @@ export function indexTree(tree: StackTree): TreeIndex {
 }
 
 /** From the parent up to the root. */
-export function ancestorsOf({ parent }: StackConfig, tree: StackTree): readonly StackConfig[] {
+function ancestorsOf({ parent }: StackConfig, tree: StackTree): readonly StackConfig[] {
   return (parent?.lineage ?? []).toReversed().flatMap((name) => tree.byName.get(name) ?? []);
 }
 

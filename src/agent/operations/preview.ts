@@ -9,6 +9,7 @@ import { countPlannedPrunes } from "../../core/plan/prune/limit.ts";
 import type { StackDifferences } from "../../core/report/documents/difference.ts";
 import type { ErrorStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { describeDifferences } from "../../core/report/messages/differences.ts";
+import { findConfirmingStack } from "../children/prune-totals.ts";
 import type { PassOutcome } from "../reconcile/pass.ts";
 import { addDiffs } from "../reconcile/planning/diffs.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
@@ -65,11 +66,8 @@ function assumeFamily(
   others: readonly Record<"orphans" | "members", number>[],
 ): void {
   if (config.parent === undefined && !declaresChildren(config)) return;
-  const names = [...(config.parent?.lineage ?? []), config.name];
   planning.family.previewedPrunes = {
-    confirmingStack:
-      names.findLast((name) => stacks.current.get(name)?.parent?.sharesCommit !== true) ??
-      config.name,
+    confirmingStack: findConfirmingStack(config, stacks.current),
     otherOrphans: others.reduce((sum, { orphans }) => sum + orphans, 0),
     otherMembers: others.reduce((sum, { members }) => sum + members, 0),
     unplanned: undefined,
