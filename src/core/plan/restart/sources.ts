@@ -88,11 +88,16 @@ function findState(
   const key = objectKey(id);
   const directRead = sources.read.get(key);
   // A source that is in Git is watched whatever its labels are.
-  const cached = sources.watched.get(key) ?? context.states.get(key)?.live;
+  const inGit = context.states.get(key);
+  const cached = sources.watched.get(key) ?? inGit?.live;
   // A failed read does not override the cache.
   const isFreshlyRead =
     directRead?.isFresh === true && directRead.observation.kind !== "unreadable";
   if (cached !== undefined && !isFreshlyRead) {
+    // The commit that adds the label may change the content too, so the baseline must precede it.
+    const isLabelledInGit =
+      inGit !== undefined && hasWatchLabel(inGit.manifest.body, rules.manager);
+    if (isLabelledInGit) return withoutQueries({ kind: "present", object: cached, isLive: true });
     return withoutQueries(stateOfObject(cached, consumer.item, context));
   }
   return directRead === undefined

@@ -1,6 +1,8 @@
+import { isDeepStrictEqual } from "node:util";
 import { describe, expect, test } from "vitest";
+import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import { Memos } from "../../../../../src/core/model/base/memoize.ts";
-import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import type { ObjectKey } from "../../../../../src/core/model/object/object-id.ts";
 import { buildDesiredObject } from "../../../../../src/core/plan/desired/desired-object.ts";
 import type {
@@ -22,6 +24,7 @@ import {
   keyFrom,
   NEW_COMMIT,
   NOW_MS,
+  OLD_COMMIT,
   rulesOf,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -96,7 +99,7 @@ function runPasses(
 const OBSERVE_MESSAGE = "its pods are not restarted in mode observe: Secret/shop/db changed";
 
 /** The applied workload, with the annotation that records the digest of this Secret content. */
-function liveWithContentDigest(content: string): JsonObject {
+function liveWithContentDigest(content: string, revision = NEW_COMMIT): JsonObject {
   // A slot is the suffix that identifies the Secret in the annotation's key.
   const slot = slotOf({ kind: "Secret", name: "db" }, digest);
   const marks = {
@@ -105,7 +108,7 @@ function liveWithContentDigest(content: string): JsonObject {
   };
   const { body } = buildDesiredObject(WEB, {
     rules: rulesOf(),
-    revision: NEW_COMMIT,
+    revision,
     digest,
     memos: new Memos(),
   });
@@ -219,5 +222,56 @@ describe("a changed Secret of a workload that is not written", () => {
       stepReason: "",
       restartMessage: "its pods are not restarted while it is skipped: Secret/shop/db changed",
     });
+  });
+});
+
+describe("a commit that changes a Secret, and whether it is watched", () => {
+  const WATCH_LABEL = { labels: { "lockstep.dev/watched-by": "lockstep" } };
+  // With a new label, the workload is written too, but keeps its pod template.
+  const NEW_LABEL = { labels: { team: "shop" } };
+  const ON = { annotations: { "lockstep.dev/restart": "on" }, ...NEW_LABEL };
+  const OFF = { annotations: { "lockstep.dev/restart": "off" }, ...NEW_LABEL };
+
+  function withMetadata(source: Manifest, metadata: JsonObject): Manifest {
+    const body = {
+      ...source.body,
+      metadata: { ...objectAt(source.body, "metadata"), ...metadata },
+    };
+    return { ...source, body };
+  }
+
+  function secret(content: string, metadata = {}): Manifest {
+    return withMetadata(manifest("Secret/shop/db", { extraFields: `data: ${content}` }), metadata);
+  }
+
+  /** Applies the steps of three passes, and returns whether the pod template has changed. */
+  function isRestarted(git: readonly Manifest[], web = appliedAt(WEB, OLD_COMMIT)): boolean {
+    const before = [WEB, secret("one")];
+    let live = [web, appliedAt(secret("one"), OLD_COMMIT)];
+    for (let pass = 0; pass < 3; pass += 1) {
+      const snapshot = snapshotOf({ git, before, live });
+      const sources = sourceViewOf("(unlabelled)");
+      const { plan } = planWithQueryResults({ ...snapshot, isSinglePass: true, sources }, { live });
+      live = live.map((each) => {
+        const step = plan.objects.find(({ ref }) => ref.id.kind === each["kind"])?.step;
+        return step ? applyObject(each, step.desired, "lockstep") : each;
+      });
+    }
+    return !isDeepStrictEqual(objectAt(live[0], "spec"), objectAt(web, "spec"));
+  }
+
+  test.each([
+    ["the label and new data", [WEB, secret("two", WATCH_LABEL)], true],
+    ["the annotation and new data", [withMetadata(WEB, ON), secret("two")], true],
+    ["only the label", [WEB, secret("one", WATCH_LABEL)], false],
+    ["only the annotation", [withMetadata(WEB, ON), secret("one")], false],
+    ["only new data", [WEB, secret("two")], false],
+  ])("adding %s", (_, git, expected) => {
+    expect(isRestarted(git)).toBe(expected);
+  });
+
+  test("turning restarts off wins over the label and new data", () => {
+    const git = [withMetadata(WEB, OFF), secret("two", WATCH_LABEL)];
+    expect(isRestarted(git, liveWithContentDigest("one", OLD_COMMIT))).toBe(false);
   });
 });
