@@ -153,6 +153,8 @@ function commitLines({ previous, next }: StatusTransition): readonly string[] {
   const previousRevision = previous?.revision ?? "";
   if (next.revision === "" || next.revision === previousRevision || isStackOff(next)) return [];
   if (next.rollback !== undefined) return [explainRollback(next.rollback, false)];
+  // A process starts at the stored revision while it renders the tip.
+  if (previousRevision === "" && next.reconciling && next.tip !== next.revision) return [];
   const previousSuffix =
     previousRevision === "" ? "" : ` (previously ${shortCommit(previousRevision)})`;
   return [`syncing commit ${shortCommit(next.revision)}${previousSuffix}`];

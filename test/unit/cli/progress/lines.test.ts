@@ -103,6 +103,11 @@ test("an upgrade is printed step by step", () => {
 });
 
 describe("at the start", () => {
+  test("the stored revision is not announced while a newer commit is rendered", () => {
+    const stored = stackStatus({ inSync: false, tip: NEXT_COMMIT, reconciling: true });
+    expect(lines(undefined, stored)).toEqual([]);
+  });
+
   test("only objects that are not ready are printed", () => {
     const stalled = api({
       phase: "Stalled",
