@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { existsSync, type Stats } from "node:fs";
 import { lstat, readdir, readFile, readlink, realpath, stat } from "node:fs/promises";
 import { dirname, join, posix, relative, sep } from "node:path";
@@ -33,12 +34,17 @@ export class WorkingTreeCache {
     { readonly file: string; readonly isSymlink: boolean }
   >();
   readonly limitConcurrency = pLimit(CONCURRENT_READS_MAX);
+  readonly idOf: (content: Uint8Array | string) => string;
+
+  constructor(idOf = sha256Hex) {
+    this.idOf = idOf;
+  }
 }
 
 /**
  * A source that reads a working tree instead of a commit, for `validate` and `plan` of uncommitted
  * changes. Untracked and ignored files are listed too, except in `node_modules` and in ignored
- * folders outside the stack's path. A file's id is the SHA-256 of its content.
+ * folders outside the stack's path. A file's id is a hash of its content.
  */
 export class FolderSource implements SourcePort {
   readonly #root: string;
@@ -123,7 +129,7 @@ export class FolderSource implements SourcePort {
       if (path === "." || stats.isDirectory()) return await this.#listFolder(path, ignoreFiles);
       if (!stats.isFile() && !stats.isSymbolicLink()) return [];
       const oid = await this.#cache.limitConcurrency(async () =>
-        sha256Hex(await hashInputOf(file, stats)),
+        this.#cache.idOf(await hashInputOf(file, stats)),
       );
       const entry: TreeEntry = { path, kind: stats.isFile() ? "file" : "symlink", oid };
       this.#cache.filesByBlobId.set(oid, { file, isSymlink: !stats.isFile() });
@@ -236,19 +242,22 @@ export function findGitRoot(folder: string): string | undefined {
   return dirname(folder) === folder ? undefined : findGitRoot(dirname(folder));
 }
 
-/**
- * The length of a Git object id (SHA-1). The ids of a working tree's files (SHA-256) are longer.
- */
 const GIT_ID_LENGTH = 40;
 
+function gitBlobIdOf(content: Uint8Array | string): string {
+  const header = `blob ${Buffer.byteLength(content)}\0`;
+  return createHash("sha1").update(header).update(content).digest("hex");
+}
+
 /**
- * Combines a working tree with its repository. The working tree (`folder`) serves as the tip, and
- * real commits are read from the repository (`source`).
+ * Combines a working tree with its repository (`source`). The working tree serves as the tip. Its files
+ * have the ids that Git would give them, so that an unchanged chart is not planned as an upgrade.
  */
-export function overlayFolder(source: SourcePort, folder: SourcePort): SourcePort {
-  /** Routes a commit or blob id: a Git object id to the repository, any other to the folder. */
-  function sourceFor(id: string): SourcePort {
-    return /^[0-9a-f]+$/.test(id) && id.length === GIT_ID_LENGTH ? source : folder;
+export function overlayFolder(source: SourcePort, root: string, stackPath: string): SourcePort {
+  const cache = new WorkingTreeCache(gitBlobIdOf);
+  const folder = new FolderSource(root, stackPath, cache);
+  function sourceFor(commit: string): SourcePort {
+    return /^[0-9a-f]+$/.test(commit) && commit.length === GIT_ID_LENGTH ? source : folder;
   }
   return {
     findTip: async () => folder.findTip(),
@@ -261,7 +270,7 @@ export function overlayFolder(source: SourcePort, folder: SourcePort): SourcePor
     readTree: async (id) => sourceFor(id).readTree(id),
     readRepositoryTree: async (id) => sourceFor(id).readRepositoryTree(id),
     findFile: async (id, path) => sourceFor(id).findFile(id, path),
-    readBytes: async (blob) => sourceFor(blob).readBytes(blob),
+    readBytes: async (blob) => (cache.filesByBlobId.has(blob) ? folder : source).readBytes(blob),
     readCommit: async (id) => sourceFor(id).readCommit(id),
     relate: async (id, other) =>
       sourceFor(id) === source && sourceFor(other) === source

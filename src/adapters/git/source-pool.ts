@@ -4,7 +4,7 @@ import pLimit from "p-limit";
 import type { SourceConfig } from "../../core/config/agent-config.ts";
 import { SharedPool } from "../../core/model/base/shared-pool.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import { FolderSource, overlayFolder } from "../files/folder-source.ts";
+import { overlayFolder } from "../files/folder-source.ts";
 import { openSource, type RepositorySource, type SourceOptions } from "./source.ts";
 
 const COMMIT = /^[0-9a-f]{40}$/;
@@ -98,7 +98,7 @@ export class SourcePool {
   ): SourcePort {
     const { ref, folder } = preview;
     if (folder !== undefined) {
-      return overlayFolder(this.open(config, options), new FolderSource(folder, config.path));
+      return overlayFolder(this.open(config, options), folder, config.path);
     }
     if (ref === undefined) return this.open(config, options);
     if (COMMIT.test(ref)) return this.open({ ...config, commit: ref }, options);

@@ -1,8 +1,10 @@
 import { existsSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { SourcePool } from "../../../src/adapters/git/source-pool.ts";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
-import { commitFiles } from "../../support/git/git-repository.ts";
+import { commitFiles, git } from "../../support/git/git-repository.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 const token = "s3cret";
@@ -33,6 +35,20 @@ test("two stacks send no more requests than one, and each reads its own path", a
   expect(await a.readTree(commit)).toMatchObject([{ path: "a/x" }]);
   expect(await b.readTree(commit)).toMatchObject([{ path: "b/y" }]);
   expect(requests).toEqual(singleStackRequests);
+});
+
+test("an unchanged file of a working tree has its id in Git, so a plan finds its chart unchanged", async () => {
+  const { folder: bare, url, commit, pool } = await openStacks();
+  const folder = `${bare}-checkout`;
+  await git(fixture.root, ["clone", "--branch", "main", bare, folder]);
+  await writeFile(join(folder, "b/y"), "edited");
+  const source = fixture.openSource(url, { pool, token, folder });
+  const committed = await source.readRepositoryTree(commit);
+  const [x, y] = committed.toSorted((a, b) => a.path.localeCompare(b.path));
+  const [unchanged, edited] = await source.readRepositoryTree(await source.findTip());
+  expect(unchanged).toEqual(x);
+  const contents = await Promise.all([y, edited].map(async ({ oid }) => source.readBytes(oid)));
+  expect(contents.map((each) => Buffer.from(each).toString())).toEqual(["2", "edited"]);
 });
 
 test.each([{}, { token: "wrong" }, { token, config: { username: "other" } }])(

@@ -26,6 +26,8 @@ interface OpenOptions {
   readonly pool?: SourcePool;
   /** With `pool`: opens the source as for a child stack that Git no longer declares. */
   readonly isRemoved?: boolean;
+  /** With `pool`: the working tree that replaces the tip, as for `plan --path`. */
+  readonly folder?: string;
   readonly workDir?: string;
   readonly token?: string;
   readonly readSecret?: SecretReader;
@@ -147,7 +149,10 @@ export function makeFixture(hosting: {
     openSource(url, options = {}) {
       const method = options.isRemoved === true ? "openForRemoval" : "open";
       const open = options.pool?.[method].bind(options.pool) ?? openSource;
-      const source = open(config(url, options), connectionOptions(options));
+      const settings = [config(url, options), connectionOptions(options)] as const;
+      const { folder, pool } = options;
+      const source =
+        pool && folder ? pool.openForPreview(...settings, { folder }) : open(...settings);
       openedAdapters.push(source);
       return source;
     },
