@@ -104,12 +104,14 @@ function mayTouch(stack: RunningStack | undefined, changes: CommitChanges | unde
  * Whether a child needs a commit that changes none of its files. It needs:
  * - every commit while it has orphans to prune or move (a confirmation names the parent's tip);
  * - a commit with a Lockstep trailer while it is out of sync;
+ * - the commit after one with a trailer while it is suspended, which cancels the trailer;
  * - the commit for which a manual sync was requested.
  */
-function needsCommit({ state, status }: RunningStack, changes: CommitChanges): boolean {
+function needsCommit({ source, state, status }: RunningStack, changes: CommitChanges): boolean {
   return (
     status.orphans.some((each) => each.action !== "keep" || each.movingTo !== undefined) ||
     (changes.hasTrailer && !status.inSync) ||
+    (state.suspension !== undefined && HAS_TRAILER.test(source.tipRevision?.message ?? "")) ||
     state.current?.content.requestedSync === changes.commit
   );
 }

@@ -15,6 +15,7 @@ import type {
   PinForChildren,
   WindowDecision,
 } from "../../core/target/facts.ts";
+import { isCommitBehindTip } from "../../core/target/inheritance.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import { type Comparer, isKnownUnchanged } from "./comparer.ts";
@@ -51,11 +52,6 @@ export async function decideWindow(candidate: Candidate, deps: Deps): Promise<Wi
   const { content } = await deps.state.read();
   const records = parseRollouts(content.rollouts);
   const [newestRollout] = records;
-  // An override trailer counts only for the commit's first rollout, not for a later change of inputs or a
-  // return to the commit after a rollback.
-  const message = records.some(({ commit }) => commit === candidate.commit)
-    ? ""
-    : candidate.message;
   // A released child is ahead of its ancestors, so its commit is part of none of their rollouts.
   const isAncestorRolloutPending =
     deps.parentPin()?.isReleased !== true &&
@@ -65,6 +61,12 @@ export async function decideWindow(candidate: Candidate, deps: Deps): Promise<Wi
   const wasSkipped = await wasSkippedByAncestorRollout(isAncestorRolloutPending, deps.state);
   const hasBegunInAncestor =
     candidate.areAncestorWindowsOverridden || (isAncestorRolloutPending && !wasSkipped);
+  // An override trailer counts only for the commit's first rollout, not for a later change of inputs or a
+  // return to the commit after a rollback. A later commit cancels it, unless its rollout has begun.
+  const isTrailerSpent =
+    records.some(({ commit }) => commit === candidate.commit) ||
+    (!hasBegunInAncestor && isCommitBehindTip({ stack: config, parent: deps.parentPin() }));
+  const message = isTrailerSpent ? "" : candidate.message;
   // An ancestor's rollout that has begun may finish, so the inherited windows do not apply to it.
   const windows = config.windows?.filter((each) => !hasBegunInAncestor || !each.inheritedFrom);
   const verdict = deps.calendar.assess({ ...config, windows }, nowMs, message);

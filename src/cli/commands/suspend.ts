@@ -148,11 +148,12 @@ function explainRollback(
 ): readonly string[] {
   const [target, origin] = [shortCommit(to), shortCommit(from)];
   if (isEnded) {
-    const warning = `warning: that deploys the change of ${origin} again, which failed: ${failure}`;
+    const cause = closedWindow ? "unless a held commit fixes it, the next rollout" : "that";
+    const warning = `warning: ${cause} deploys the change of ${origin} again, which failed: ${failure}`;
     const consequence =
       closedWindow === undefined
         ? "so the newest commit will be applied again"
-        : `but the stack stays at ${target}: ${explainClosedWindow(closedWindow)}`;
+        : `but without an override the stack stays at ${target}: ${explainClosedWindow(closedWindow)}`;
     return [
       `the rollback from ${origin} to ${target} has ended, ${consequence}`,
       ...(failure === undefined ? [] : [warning]),

@@ -61,6 +61,8 @@ export interface PinForChildren {
   };
   /** Whether a commit trailer let the revision roll out although the windows were closed. */
   readonly overrodeWindow?: boolean;
+  /** Set while a window holds a commit after the one that is passed on, even before it is compared. */
+  readonly isBehindTip?: true;
   /** Set for a child that a trailer has released from the window that holds its parent. */
   readonly isReleased?: true;
   readonly origin?: DeclarationsOrigin | undefined;

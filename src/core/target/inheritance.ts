@@ -20,12 +20,19 @@ export function findPinForChildren(
     ownRollback ?? (isAtTip ? inheritRollback(facts, commit) : findEndedRollback(rollouts, commit));
   const windowHold = window?.kind === "held" ? windowHoldOf(window) : inheritWindow(facts);
   const history = rolledBack && (rolledBack.history ?? splitAtTarget(rollouts, commit));
+  const isBehindTip = window?.kind === "held" || isCommitBehindTip(facts);
   return {
     ...(rolledBack && { ...rolledBack, history }),
+    ...(isBehindTip && { isBehindTip }),
     ...(windowHold && { window: windowHold }),
     overrodeWindow: window?.kind === "overridden",
     origin,
   };
+}
+
+/** Whether a child's commit is not the newest, because an ancestor's window holds a later one. */
+export function isCommitBehindTip({ stack, parent }: Pick<Facts, "stack" | "parent">): boolean {
+  return stack.parent?.sharesCommit === true && parent?.isBehindTip === true;
 }
 
 /**

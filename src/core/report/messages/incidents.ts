@@ -40,7 +40,7 @@ export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly 
     ...warnOfSecrets(rollback).map((text) => ({ label: "rollback", parts: [text] }) as const),
     ...listLeftoverHooks(stack).map(noteActiveHook),
     window
-      ? noteWindow(window, stack.name, nowMs)
+      ? noteWindow(window, stack, nowMs)
       : stack.closedWindow && {
           label: "window",
           parts: [explainClosedWindow(stack.closedWindow, nowMs)],
@@ -125,14 +125,15 @@ export function noteActiveHook(id: string): IncidentNote {
 
 function noteWindow(
   { mayOverride, opensAt }: WindowHoldStatus,
-  stackName: string,
+  { children, name }: StackStatus,
   nowMs?: number,
 ): IncidentNote {
   const opening =
     opensAt === "" ? "none opens within a year" : `opens at ${deadlineText(opensAt, nowMs)}`;
   const override = [
     "; to deploy now, push a commit with the trailer ",
-    { code: `${WINDOW_TRAILER}: ${stackName}` },
+    { code: `${WINDOW_TRAILER}: ${name}` },
+    ...(children ? [" for all held changes, or with a child's name for only that child"] : []),
   ];
   return {
     label: "window",

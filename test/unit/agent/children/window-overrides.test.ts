@@ -9,7 +9,7 @@ import {
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
-import { liveValue, requestRollback } from "../../../support/agent/pins.ts";
+import { liveValue, requestRollback, setStateText } from "../../../support/agent/pins.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 
 /** Denies rollouts from 00:17 to 00:22. The fake clock starts at 00:16:40. */
@@ -231,6 +231,41 @@ test("naming the parent releases every child once, and none of them from later c
   await agent.push(app("web", "later"));
   expect(agent.values()).toEqual(["2", "fix"]);
   expect(agent.statusOf("web")?.window?.inheritedFrom).toBe("prod");
+});
+
+test.each([
+  ["a held fix", app("web", "fix"), "fix"],
+  ["a commit that changes no stack", { "NOTES.md": "" }, "bad"],
+])("after %s, the parent's trailer does not deploy a resumed child", async (_, files, later) => {
+  const agent = await runFrozen();
+  await agent.push(app("web", "bad"), overriding("web"));
+  requestRollback(agent.cluster, "web", agent.clock.now());
+  await agent.clock.advance(5_000);
+  await agent.push({ "README.md": "" }, overriding("prod"));
+  await agent.push(files);
+  setStateText(agent.cluster, "web", "rollback", "");
+  await agent.clock.advance(10_000);
+  expect(agent.values()).toEqual(["2", "1"]);
+  await agent.restart();
+  expect([agent.values(), agent.statusOf("web")?.inSync]).toEqual([["2", "1"], false]);
+  await agent.openWindow();
+  expect(agent.values()).toEqual(["2", later]);
+});
+
+test.each([
+  ["deploys it", undefined, "2"],
+  ["is cancelled by a held commit", app("web", "later"), "1"],
+  ["is cancelled by a commit that changes no stack", { "NOTES.md": "" }, "1"],
+])("when a suspended child is resumed, the parent's trailer %s", async (_, files, expected) => {
+  const agent = await runFrozen();
+  setStateText(agent.cluster, "mail", "suspendedSince", new Date(agent.clock.now()).toISOString());
+  await agent.clock.advance(5_000);
+  await agent.push(app("web", "fix"), overriding("prod"));
+  if (files !== undefined) await agent.push(files);
+  expect(agent.values()).toEqual(["1", "fix"]);
+  setStateText(agent.cluster, "mail", "suspendedSince", "");
+  await agent.clock.advance(10_000);
+  expect(agent.values()).toEqual([expected, "fix"]);
 });
 
 test("a child whose held files are invalid reports the window", async () => {

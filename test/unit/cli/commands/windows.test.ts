@@ -41,7 +41,9 @@ test("in a closed window, resume says that the stack stays at the earlier commit
   const rollback = JSON.stringify({ to: "aaa", from: "bbb", since: "", reason: "" });
   await fake.reconciler.state.write(() => ({ rollback }));
   const { stdout } = await runFakeCommand(fake, "resume shop", FREEZE);
-  expect(stdout).toContain(`has ended, but the stack stays at aaa: ${CLOSED_WINDOW_TEXT}`);
+  expect(stdout).toContain(
+    `has ended, but without an override the stack stays at aaa: ${CLOSED_WINDOW_TEXT}`,
+  );
 });
 
 test("the overview of many stacks names a closed window and a rejected configuration", async () => {

@@ -152,6 +152,13 @@ test("a parent is on hold only while no child fails, and lists failing children 
   expect(parent.children?.notInSync.map(({ name }) => name)).toEqual(["child-1", "child-0"]);
 });
 
+test("a held parent's note says that its trailer deploys the changes of all children", () => {
+  const parent = parentOf({ window: WINDOW }, shop({ window: WINDOW }));
+  expect(listIncidentNotes(parent).map(noteText).join()).toContain(
+    "for all held changes, or with a child's name for only that child",
+  );
+});
+
 test("the notes of a rollback, a window and a hot-fix say why, until when, and what to do", () => {
   const status = shop({
     rollback: { ...ROLLBACK, inheritedFrom: "apps" },
