@@ -49,6 +49,7 @@ export interface SourcePort {
     readonly author: string;
     /** Absent for an artifact or a local folder. */
     readonly committedAtMs?: number;
+    readonly parents?: readonly string[];
   }>;
   /**
    * With `source.verify`: a commit with its signature, in base64, once that has been verified. For an

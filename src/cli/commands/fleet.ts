@@ -13,6 +13,7 @@ import {
   type FleetDocument,
   type FleetState,
   isUndone,
+  revertsFile,
   runsCommit,
 } from "../../core/report/fleet/fleet.ts";
 import { type BranchReport, selectReportBranches } from "../../core/report/fleet/status-file.ts";
@@ -157,7 +158,7 @@ async function checkCommit(
   return { clusters: clusters.map((each) => ({ ...each, runsCommit: running.has(each.name) })) };
 }
 
-/** Returns a function that tells whether a reported commit is `wanted` or descends from it. */
+/** Returns a function that tells whether a reported commit is `wanted`, or descends from it and keeps its change. */
 function openAncestry(fleet: Fleet, wanted: string): (commit: string) => Promise<boolean> {
   const results = new Map([[wanted, true]]);
   async function ask(commit: string): Promise<boolean> {
@@ -167,7 +168,13 @@ function openAncestry(fleet: Fleet, wanted: string): (commit: string) => Promise
     const repository = fleet.context.openSource(...config.value, { adHoc: "committed" });
     try {
       await repository.findTip();
-      return (await repository.relate(wanted, commit)) === "ancestor";
+      if ((await repository.relate(wanted, commit)) !== "ancestor") return false;
+      const [parent] = (await repository.readCommit(wanted)).parents ?? [];
+      return !revertsFile({
+        before: parent === undefined ? [] : await repository.readRepositoryTree(parent),
+        after: await repository.readRepositoryTree(wanted),
+        later: await repository.readRepositoryTree(commit),
+      });
     } catch (error) {
       // A child may follow another repository.
       if (error instanceof SourceError && error.code === "not-found") return false;

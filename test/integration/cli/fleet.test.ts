@@ -29,7 +29,7 @@ async function openFleet() {
   await push("west", commits[0], {}, [{ verdict: "failing", unhealthy: true, cause: HOSTILE }]);
   const options = { folder, env: { NODE_EXTRA_CA_CERTS: server.caFile, TOKEN: "read-token-1234" } };
   const command = ["fleet", `${server.url}/fleet.git`, "--token-env", "TOKEN"];
-  return { command, commits, options, push, server };
+  return { command, commits, options, push, repository };
 }
 
 test("fleet needs only read access to Git, and its exit code says whether all is in sync", async () => {
@@ -62,6 +62,15 @@ test("--wait counts a descendant unless it reverts the commit, and ends once the
   await push("canary", commits[2], { commits: [reverted] });
   const east = await lockstep([...wait, "--cluster", "east", "--timeout", "1ms"], options);
   expect(east).toMatchObject({ code: 1, stdout: expect.stringContaining("does not run on east") });
+});
+
+test("--wait finds a revert in Git that no cluster has reported", async () => {
+  const { command, commits, options, push, repository } = await openFleet();
+  const later = await commitFiles(repository, { files: { b: "1" } });
+  await push("east", await commitFiles(repository, { files: { a: "2" } }));
+  const wait = [...command, "--cluster", "east", "--timeout", "1ms", "--wait"];
+  expect((await lockstep([...wait, commits[2]], options)).code).toBe(1);
+  expect((await lockstep([...wait, later], options)).code).toBe(0);
 });
 
 test("--serve shows a report's text as text, with links to the forge", async () => {

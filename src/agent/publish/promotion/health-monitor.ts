@@ -48,6 +48,7 @@ export class HealthMonitor {
   /** The leadership term and the top-level stacks that the log is valid for. */
   #scope: readonly unknown[] = [];
   #names: ReadonlySet<string> = new Set();
+  #sampledTip = "";
 
   /** @param listStacks Each parent comes before its children. */
   constructor(deps: MonitorDeps, listStacks: () => readonly StackConfig[]) {
@@ -61,7 +62,8 @@ export class HealthMonitor {
     const { registry, setup } = this.#deps;
     const { clock } = setup.ports;
     const onPassEnded = (name: string): void => {
-      if (name === setup.config.name) this.sample();
+      // A child may finish a commit before its parent, and its change belongs to that commit.
+      if (name === setup.config.name || this.#fetchedTip !== this.#sampledTip) this.sample();
       else if (this.#names.has(name)) this.log.recordStack(this.#sampleStack(name), clock.now());
     };
     registry.passListeners.add(onPassEnded);
@@ -80,6 +82,8 @@ export class HealthMonitor {
   /** Adds a sample to the log. @returns `undefined` on a standby, or if there are no stacks. */
   sample(): FamilyHealth | undefined {
     const { elector, rolledBack, setup } = this.#deps;
+    const tip = this.#fetchedTip;
+    this.#sampledTip = tip;
     const stacks = elector.isLeader ? this.#listStacks() : [];
     const topLevel = stacks.filter(({ parent }) => parent === undefined);
     const scope = [elector.term, ...topLevel];
@@ -87,7 +91,7 @@ export class HealthMonitor {
     this.#scope = scope;
     this.#names = new Set(stacks.map(({ name }) => name));
     if (stacks.length === 0) return undefined;
-    const { revision: commit, tip } = this.#statusOf(setup.config.name);
+    const { revision: commit } = this.#statusOf(setup.config.name);
     // The deepest child comes first, because it is also what holds up its ancestors.
     const children = stacks.filter(({ parent }) => parent !== undefined).toReversed();
     const checks = [...children, ...topLevel].map((stack) => {
@@ -103,6 +107,11 @@ export class HealthMonitor {
     const samples = stacks.map(({ name }) => this.#sampleStack(name));
     this.log.record({ tip, commit, isHealthy, stacks: samples }, setup.ports.clock.now());
     return { commit, obstacle, hold };
+  }
+
+  get #fetchedTip(): string {
+    const { name } = this.#deps.setup.config;
+    return this.#deps.registry.get(name)?.source.tip || this.#statusOf(name).tip;
   }
 
   #statusOf(name: string): StackStatus {

@@ -1,3 +1,4 @@
+import type { TreeEntry } from "../../manifests/files/source-tree.ts";
 import { matchesGlob } from "../../model/base/glob.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { compareText, durationText } from "../../model/base/text.ts";
@@ -125,6 +126,18 @@ export function worstOf(states: readonly FleetState[]): FleetState {
 export function isUndone(reports: readonly BranchReport[], commit: string): boolean {
   const commits = reports.flatMap((each) => (each.kind === "valid" ? each.file.commits : []));
   return commits.some((each) => each.commit === commit && each.undone);
+}
+
+/** Whether a later tree has put back any file that a commit changed, added or removed. */
+export function revertsFile(
+  trees: Readonly<Record<"before" | "after" | "later", readonly TreeEntry[]>>,
+): boolean {
+  const [before, after, later] = [trees.before, trees.after, trees.later].map(
+    (tree) => new Map(tree.map(({ path, oid }) => [path, oid])),
+  );
+  return [...trees.before, ...trees.after].some(
+    ({ path }) => before?.get(path) !== after?.get(path) && before?.get(path) === later?.get(path),
+  );
 }
 
 /**

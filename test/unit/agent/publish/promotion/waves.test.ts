@@ -1,6 +1,8 @@
 import { describe, expect, test } from "vitest";
+import { pause } from "../../../../../src/agent/runtime/timers.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { nextIntervalMs } from "../../../../../src/core/report/fleet/status-file.ts";
+import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { requestRollback, setStateText } from "../../../../support/agent/pins.ts";
 import {
   readReports,
@@ -125,6 +127,20 @@ test.each(["web", "prod"])(
     expect(agent.promoted).toEqual([agent.firstCommit, later]);
   },
 );
+
+test("a revert undoes the right commit if the child is faster than its parent", async () => {
+  const agent = await runPromoted({ reports: REPORTS });
+  agent.cluster.onRequest = async (line) =>
+    line.includes("/slow") ? pause(agent.clock, 900, new AbortController().signal) : undefined;
+  const slow = { "clusters/prod/slow.yaml": configMapText("slow", "1") };
+  const bad = agent.commit({ ...release("web", "1.1.0"), ...slow });
+  await runSeconds(6, agent);
+  agent.commit(release("web", "1.0.0"));
+  await runSeconds(6, agent);
+  const [report] = readReports(agent.reportBranch);
+  const commits = report?.kind === "valid" ? report.file.commits : [];
+  expect(commits.filter(({ skipped }) => skipped)).toMatchObject([{ commit: bad, undone: true }]);
+});
 
 async function runWave() {
   const north = await runWaveAgent({ reports: REPORTS }, { clockOffsetMs: 3_600_000 });
