@@ -1,4 +1,4 @@
-import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { CONTROL_KEYS, CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import {
   isJsonEqual,
@@ -26,7 +26,7 @@ export function matchesManifest(
   const isEqual = acceptsNormalizedValues ? equalityOf(live) : isJsonEqual;
   const metadataValues = ["labels", "annotations"].flatMap((field) =>
     Object.entries(objectAt(metadata, field) ?? {})
-      .filter(([key]) => !CONTROL_KEY_NAMES.has(key))
+      .filter(([key]) => !isControlKey(key))
       .map(([key, value]) => ({ value, liveValue: valueAt(live, "metadata", field, key) })),
   );
   return (
@@ -35,8 +35,13 @@ export function matchesManifest(
   );
 }
 
-/** Lockstep's control keys are left out of the comparison. */
 const CONTROL_KEY_NAMES: ReadonlySet<string> = new Set(Object.values(CONTROL_KEYS));
+
+/** Lockstep's labels and annotations are left out of the comparison. */
+function isControlKey(key: string): boolean {
+  const { seen, source } = CONTROL_PREFIXES;
+  return CONTROL_KEY_NAMES.has(key) || key.startsWith(seen) || key.startsWith(source);
+}
 
 type Equality = (live: Json | undefined, wanted: Json, path: string) => boolean;
 

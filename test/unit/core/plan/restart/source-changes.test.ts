@@ -145,6 +145,16 @@ describe("a changed Secret of a workload that is not written", () => {
     ]);
   });
 
+  test("an observed workload that matches Git is not pending for want of Lockstep's marks", () => {
+    const snapshot = snapshotOf({
+      git: [WEB],
+      live: [createdByKubectl()],
+      rules: { mode: "observe" },
+    });
+    const { plan } = planWithQueryResults({ ...snapshot, sources: sourceViewOf("one") });
+    expect(plan.objects.map(({ phase }) => phase)).toEqual(["ApplyingChanges"]);
+  });
+
   test("a Secret that loses its watch label is still compared with its first content afterwards", () => {
     const outcomes = runPasses(["one", "(unlabelled)", "two", "three"], {
       live: appliedAt(WEB, NEW_COMMIT),
