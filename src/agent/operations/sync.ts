@@ -153,10 +153,11 @@ async function waitForHolder(
   const isInProgress =
     status?.tip === stack.source.tip && !status.inSync && status.notEnforcing === undefined;
   if (isInProgress && !options.signal.aborted) return { ...status, timedOut: true };
-  const advice = explainDelay(status) ?? "check its log, or stop it";
+  const advice = explainDelay(status) ?? 'see "lockstep status", and its log';
+  const ending = options.signal.aborted ? "stopped" : "timed out";
   throw new ClusterError(
     "conflict",
-    `stack ${stack.setup.config.name}: timed out waiting for the Lease holder ${holder} to finish the sync; ${advice}`,
+    `stack ${stack.setup.config.name}: ${ending} waiting for the Lease holder ${holder} to finish the sync; ${advice}`,
   );
 }
 

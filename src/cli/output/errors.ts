@@ -49,11 +49,11 @@ export function showApiError(
   return EXIT_CODES.requestFailed;
 }
 
-/** Renders an API, Git or forge error on one line. */
+/** Renders the API, Git or forge error of a command that ends, and so retries nothing. */
 export function renderApiError(
   error: ErrorStatus,
   palette: Palette,
-  text = describeApiError(error),
+  text = describeApiError(error).replace("; will retry", "; try again"),
 ): string {
   return paintLines([[{ text: `error: ${text}`, tone: "bad" }]], palette);
 }

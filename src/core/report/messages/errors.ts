@@ -23,7 +23,7 @@ export function describeValidationError({ where, what, expected, isSuggestion }:
  * error's own message must give it.
  */
 const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
-  conflict: "another client wrote at the same time; will retry",
+  conflict: "will retry",
   throttled: "will retry after a delay",
   unreachable: "check the address and the network; will retry",
   "timed-out": "check the address and the network; will retry",

@@ -38,7 +38,7 @@ describe("an API or Git error is one sentence with advice", () => {
       "",
       "unreachable",
       "no answer from https://git.example",
-      "no answer from https://git.example (unreachable); check the address and the network; will retry",
+      "no answer from https://git.example (unreachable); check the address and the network; try again",
     ],
     [
       "",
