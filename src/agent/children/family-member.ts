@@ -39,17 +39,11 @@ export class FamilyMember {
   familyPrunes(hasOrphans: boolean): FamilyPrunes | undefined {
     const { previewedPrunes } = this;
     const { config } = this.#deps.setup;
-    const { keptSecrets = [] } = this.#deps.stack.state.current?.content ?? {};
     const movedFrom = this.#movedFrom;
-    if (previewedPrunes !== undefined) return { ...previewedPrunes, keptSecrets, movedFrom };
+    if (previewedPrunes !== undefined) return { ...previewedPrunes, movedFrom };
     const mayPrune = hasOrphans || config.parent?.isRemoved === true;
     if (!mayPrune || !this.#hasFamily) return undefined;
-    return {
-      ...this.#deps.totals.familyPrunesOf(config),
-      keptSecrets,
-      movedFrom,
-      waitsUntilSecretsStored: true,
-    };
+    return { ...this.#deps.totals.familyPrunesOf(config), movedFrom };
   }
 
   isPruneConfirmed(revision: string): boolean {

@@ -346,6 +346,8 @@ export class PlannerState {
       sourcePaths: { first: content.firstPath ?? path, current: path },
       ...otherStacks.describeForPlan(cache.orphans),
       stackWaits: this.#deps.dependencies.beginPass(desired, isRollback),
+      keptSecrets: content.keptSecrets,
+      waitsUntilSecretsStored: options.mayWrite || !options.isSinglePass,
       family: family.familyPrunes(cache.orphans.size > 0),
       confirmedPrune:
         (!isRollback && confirmsPrune(active.message, rules.name)) ||

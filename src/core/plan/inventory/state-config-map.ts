@@ -87,8 +87,8 @@ export interface StoredState {
    */
   readonly firstPath?: string | undefined;
   /**
-   * The object keys of Secrets that must not be pruned. They may hold the passwords for data that a
-   * child has left in the cluster.
+   * The object keys of Secrets that must not be pruned. They may hold the passwords for data that
+   * the stack has left in the cluster.
    */
   readonly keptSecrets?: readonly string[] | undefined;
   /** Kinds and namespaces that stay in `scope`, because their list is incomplete (`findUnlisted`). */

@@ -18,13 +18,6 @@ export interface FamilyPrunes {
   readonly replacement?: AwaitedReplacement | undefined;
   /** The former parent of a child whose pruning was off until it moved. */
   readonly movedFrom?: string | undefined;
-  /**
-   * The Secrets that must not be pruned, as recorded in the state ConfigMap. They may hold the
-   * passwords for data that stays in the cluster.
-   */
-  readonly keptSecrets?: readonly string[];
-  /** Whether prunes wait until `keptSecrets` is stored. Not set in a preview, which stores nothing. */
-  readonly waitsUntilSecretsStored?: boolean;
 }
 
 /** Another stack of the family that seems to replace the orphans, and is not ready yet. */

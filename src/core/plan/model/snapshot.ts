@@ -298,6 +298,10 @@ export interface Snapshot {
   readonly dependents: ReadonlyMap<ObjectKey, FoundDependents>;
   /** The revision for which a user confirmed the prune, or empty. */
   readonly confirmedPrune: string;
+  /** The Secrets that the state ConfigMap records as kept, because they may hold the passwords of data. */
+  readonly keptSecrets?: readonly string[] | undefined;
+  /** Whether prunes wait until `keptSecrets` is stored. Not in a preview, which stores nothing. */
+  readonly waitsUntilSecretsStored?: boolean;
   /** Set for a parent or a child that has orphans or is removed. */
   readonly family?: FamilyPrunes | undefined;
   /** The rollout status of observed objects. A fresh read replaces the cached one. */

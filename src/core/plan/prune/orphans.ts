@@ -43,7 +43,7 @@ export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
     return [{ value: [{ ...orphan, keepReason }], queries }];
   });
   const { value: orphans, queries } = joinQueried(found);
-  return { value: keepRollbackData(keepPasswords(orphans, context.snapshot), context), queries };
+  return { value: keepRollbackData(keepPasswords(orphans, context), context), queries };
 }
 
 function selectUidInGit(key: ObjectKey, { states }: PlanContext): string | undefined {

@@ -5,10 +5,11 @@ import { claimTemplatesOf } from "../../model/object/claim-templates.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { createdAt } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import type { PlanContext } from "../context/plan-context.ts";
 import type { KeepReason, Plan } from "../model/plan.ts";
 import { findLive, findStackWithKey, type Snapshot } from "../model/snapshot.ts";
 import { findDataLoss, holdsData } from "../policy/data-loss.ts";
-import type { Orphan } from "./dependents.ts";
+import { findLiveDependents, type Orphan } from "./dependents.ts";
 
 /** Kinds that hold no data of their own, but whose deletion also deletes the objects in them. */
 export const ENCLOSING_KINDS: ReadonlySet<string> = new Set([
@@ -73,36 +74,55 @@ const PASSWORD_REASON: KeepReason = {
 };
 
 /**
- * Keeps the rendered Secrets of a child that leaves data behind. A generated password exists only
- * in its Secret, and a chart that is installed again would generate a password that does not match
- * the data.
+ * Keeps the rendered Secrets of a child that leaves data behind, and in any stack those that a user of
+ * such data refers to. A generated password exists only in its Secret, and a chart that is installed
+ * again would generate a password that does not match the data.
  */
-export function keepPasswords(orphans: readonly Orphan[], snapshot: Snapshot): readonly Orphan[] {
-  const recorded = new Set(snapshot.family?.keptSecrets);
+export function keepPasswords(orphans: readonly Orphan[], context: PlanContext): readonly Orphan[] {
+  const { snapshot } = context;
+  const secrets = orphans.filter(
+    ({ keepReason, object, ref }) =>
+      kindKey(ref.id) === "Secret" &&
+      appliedDigestOf(object) !== undefined &&
+      // `observed`: kept only while Flux or Argo CD still runs.
+      (keepReason === undefined || keepReason.keptAs === "observed"),
+  );
+  if (secrets.length === 0) return orphans;
   const isDataLeft = findAbandonedData(orphans, snapshot).some((each) =>
     leavesData(each, snapshot),
   );
-  if (!isDataLeft && recorded.size === 0) return orphans;
-  return orphans.map((each) => {
-    const isRendered =
-      kindKey(each.ref.id) === "Secret" && appliedDigestOf(each.object) !== undefined;
-    const isKept = isRendered && (isDataLeft || recorded.has(each.key));
-    // `observed`: kept only while Flux or Argo CD still runs.
-    const wouldBePruned = each.keepReason === undefined || each.keepReason.keptAs === "observed";
-    return isKept && wouldBePruned ? { ...each, keepReason: PASSWORD_REASON } : each;
-  });
+  const needed = new Set([...(snapshot.keptSecrets ?? []), ...findUsedWithData(orphans, context)]);
+  const kept = new Set(secrets.filter(({ key }) => isDataLeft || needed.has(key)));
+  return orphans.map((each) => (kept.has(each) ? { ...each, keepReason: PASSWORD_REASON } : each));
+}
+
+/** The orphans that are used by an orphan whose data stays, or by a workload that mounts one. */
+function findUsedWithData(orphans: readonly Orphan[], context: PlanContext): readonly ObjectKey[] {
+  const { snapshot } = context;
+  const holders = findDataHolders(orphans, snapshot).filter((each) => leavesData(each, snapshot));
+  // A rollback has rules of its own.
+  if (holders.length === 0 || snapshot.isRollback === true) return [];
+  const { byOrphan } = findLiveDependents(
+    context,
+    new Map(orphans.map((each) => [each.key, each])),
+  );
+  function dependentsOf(key: ObjectKey): readonly ObjectKey[] {
+    return (byOrphan.get(key) ?? []).map(({ id }) => objectKey(id));
+  }
+  const users = new Set(holders.flatMap(({ key }) => [key, ...dependentsOf(key)]));
+  return [...byOrphan.keys()].filter((key) => dependentsOf(key).some((each) => users.has(each)));
 }
 
 /**
  * Whether a kept Secret is not yet recorded in the state ConfigMap. Once the object with the data, such as a
  * StatefulSet, is deleted, only that record shows why the Secret is kept.
  */
-export function hasUnrecordedPassword(orphans: readonly Orphan[], { family }: Snapshot): boolean {
+export function hasUnrecordedPassword(orphans: readonly Orphan[], snapshot: Snapshot): boolean {
   return (
-    family?.waitsUntilSecretsStored === true &&
+    snapshot.waitsUntilSecretsStored === true &&
     orphans.some(
       ({ key, keepReason }) =>
-        keepReason?.keptAs === "possible-password" && family.keptSecrets?.includes(key) !== true,
+        keepReason?.keptAs === "possible-password" && snapshot.keptSecrets?.includes(key) !== true,
     )
   );
 }

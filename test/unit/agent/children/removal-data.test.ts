@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { describe, expect, test } from "vitest";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
@@ -283,4 +284,50 @@ describe("a child that stays declared", () => {
     expect(agent.statusOf("db")?.orphans).toMatchObject([{ action: "keep" }]);
     expect(agent.deletes()).toEqual(["ConfigMap/shop/db", "ConfigMap/shop/z"]);
   });
+});
+
+describe.each([
+  ["a stack without children", { children: undefined }],
+  ["a parent", {}],
+])("a chart that %s drops", (_, settings) => {
+  const container = { name: "db", image: "db", envFrom: [{ secretRef: { name: "db" } }] };
+  const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
+  const claim = "{ apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: data } }";
+
+  function workload(kind: string, spec: JsonObject, podSpec: JsonObject = {}): string {
+    const template = { spec: { containers: [container], ...podSpec } };
+    return manifest("apps/v1", kind, { ...spec, template });
+  }
+
+  test.each([
+    ["a kept claim", [workload("Deployment", {}, { volumes }), claim], true],
+    [
+      "a StatefulSet's claims",
+      [workload("StatefulSet", { volumeClaimTemplates: [{ metadata: { name: "data" } }] })],
+      true,
+    ],
+    ["a kept claim that its user does not mount", [workload("Deployment", {}), claim], false],
+  ])(
+    "keeps its password only if it belongs to data that stays: %s",
+    async (__, objects, isKept) => {
+      const chart = Object.fromEntries(
+        [PASSWORD_SECRET_TEXT, ...objects].map((text, index) => [
+          `clusters/prod/${index}.yaml`,
+          text,
+        ]),
+      );
+      const manager = runWithCreationTimes();
+      manager.hooks.renderers = [CHART_RENDERER];
+      const files = { ...chart, "clusters/prod/other.yaml": configMapText("other", "1") };
+      const agent = await runParent(files, { ...settings, namespace: "shop" }, manager);
+      const before = live(agent, SECRET_ID)?.["data"];
+      await agent.push(Object.fromEntries(Object.keys(chart).map((path) => [path, null])));
+      expect(agent.deletes().join()).toMatch(/Deployment|StatefulSet/);
+      await agent.restart();
+      await agent.clock.advance(60_000);
+      expect([agent.has(SECRET_ID), agent.statusOf("prod")?.inSync]).toEqual([isKept, true]);
+      await agent.push(chart);
+      expect(isDeepStrictEqual(live(agent, SECRET_ID)?.["data"], before)).toBe(isKept);
+    },
+  );
 });

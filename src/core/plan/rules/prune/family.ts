@@ -30,7 +30,7 @@ export function checkFamilyPlans({ orphan: { key, ref }, context }: PruneSubject
 
 /**
  * Holds the prunes of a removed child until its removal may proceed, for example until no stack
- * depends on it. Also holds any child's prunes until the state ConfigMap records the Secrets that
+ * depends on it. Also holds any stack's prunes until the state ConfigMap records the Secrets that
  * are kept because they may have the password of remaining data.
  */
 export function checkChildRemoval({ context, inputs }: PruneSubject): PruneCheck {
