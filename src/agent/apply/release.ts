@@ -19,8 +19,8 @@ interface ReleaseOptions {
   readonly isDryRun: boolean;
   /** Whether the object, as just read, belongs to the stack that is being released. */
   readonly belongsToStack: (live: JsonObject) => boolean;
-  /** The object of Flux or Argo CD that gets the fields and marks. */
-  readonly successor?: Successor | undefined;
+  /** The object of Flux or Argo CD that gets the fields and marks. With `none`, no tool may have it. */
+  readonly successor?: Successor | "none" | undefined;
 }
 
 /**
@@ -57,7 +57,7 @@ async function releaseOnce(ref: ObjectRef, options: ReleaseOptions): Promise<Out
   if (isDryRun) return RELEASED;
   let stored = live;
   // A successor's marks may need a patch of their own.
-  for (let patchesLeft = successor === undefined ? 1 : 2; patchesLeft > 0; patchesLeft -= 1) {
+  for (let patchesLeft = typeof successor === "object" ? 2 : 1; patchesLeft > 0; patchesLeft -= 1) {
     const patch = planObjectRelease({ ...input, live: stored });
     stored = await cluster.patchMetadata({ ref, patch });
     // A mutating webhook may have changed the object in the same request, so check what was stored.

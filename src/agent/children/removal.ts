@@ -58,7 +58,7 @@ export async function continueRemoval(
   if (!isPruned(stack) || !mayRelease(plan, snapshot, lookup)) return;
   // The orphans may be moving to a newly configured stack. If one is found, `mayWrite` fails.
   await setup.stacks.refresh();
-  for (const { ref } of plan.orphans) if (mayWrite()) await release(ref, setup);
+  for (const { ref } of plan.orphans) if (mayWrite()) await release(ref, setup, "none");
   if (plan.orphans.length === 0 && mayDeleteState(setup, stack)) {
     await deleteState(setup, stack, mayWrite);
   }
@@ -134,11 +134,13 @@ function mayDeleteState({ config }: StackSetup, { state }: RunningStack): boolea
 }
 
 /** @throws {ClusterError} */
-async function release(ref: ObjectRef, { config, ports, rules }: StackSetup): Promise<void> {
+async function release(ref: ObjectRef, setup: StackSetup, successor?: "none"): Promise<void> {
+  const { config, ports, rules } = setup;
   const { outcome, id, message } = await releaseObject(ref, {
     ...ports,
     managers: [rules.manager, ...rules.renamedFrom],
     isDryRun: false,
+    successor,
     belongsToStack: (live) => isMember(live, rules),
   });
   if (outcome === "refused") throw new ClusterError("invalid", `cannot release ${id}: ${message}`);

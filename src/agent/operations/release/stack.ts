@@ -78,12 +78,15 @@ export type SuccessorsByStack = ReadonlyMap<string, Successor>;
 export async function readSuccessorsOfMembers(
   stack: StackToRelease,
   successors: SuccessorsByStack,
-): Promise<(id: ObjectId) => Successor | undefined> {
-  const status = successors.size > 0 ? readStatus(await readStatusJson(stack)) : undefined;
+): Promise<(id: ObjectId) => Successor | "none" | undefined> {
+  const status = readStatus(await readStatusJson(stack));
   const stackNames = new Map(
     status?.orphans.filter(({ hook }) => !hook).map(({ id, movingTo = "" }) => [id, movingTo]),
   );
-  return (id) => successors.get(stackNames.get(objectKey(id)) ?? stack.name);
+  return (id) => {
+    const name = stackNames.get(objectKey(id)) ?? stack.name;
+    return name === "" ? "none" : successors.get(name);
+  };
 }
 
 /**

@@ -108,8 +108,8 @@ async function release(
       ...stack.ports,
       ...releaseOptionsOf(stack),
       isDryRun,
-      // An object of a running stack usually leaves Git next. With new marks, a tool would prune it.
-      successor: successor && { ...successor, needsMarks: revision !== undefined },
+      // An object of a running stack usually leaves Git next. With its marks, a tool would prune it.
+      successor: revision === undefined ? successor : "none",
     });
     return { objects: [object], mayHaveMoreMembers: false };
   }

@@ -48,6 +48,11 @@ export interface Applier {
 
 const TRACKING_ID = "argocd.argoproj.io/tracking-id";
 
+export const ARGO_MANAGER = "argocd-controller";
+
+/** By default, Argo CD 2 tracks its objects with this label. */
+export const ARGO_LABEL: MetadataKey = { field: "labels", key: "app.kubernetes.io/instance" };
+
 export const ARGO_SETTINGS_NAME = "argocd-cm";
 
 /** The controller that applies the objects of each kind of owner. */
@@ -64,7 +69,7 @@ export const APPLIERS: ReadonlyMap<string, Applier> = new Map([
   [
     "Application",
     {
-      manager: "argocd-controller",
+      manager: ARGO_MANAGER,
       keys: [{ field: "annotations", key: TRACKING_ID }],
       marksOf: argoMarksOf,
       isClientSide: true,
@@ -97,8 +102,7 @@ function argoMarksOf(
   const isInArgoNamespace =
     argoSettings === undefined || idOf(argoSettings).namespace === id.namespace;
   const instance = isInArgoNamespace ? id.name : `${id.namespace}_${id.name}`;
-  const labelKey =
-    textAt(argoSettings, "data", "application.instanceLabelKey") || "app.kubernetes.io/instance";
+  const labelKey = textAt(argoSettings, "data", "application.instanceLabelKey") || ARGO_LABEL.key;
   const label = { field: "labels", key: labelKey, value: instance } as const;
   // The default is `annotation` since Argo CD 3. An object that version 2 applied has only the label.
   const hasOnlyLabel = isSetByTool(label) && annotationOf(live, TRACKING_ID) === undefined;

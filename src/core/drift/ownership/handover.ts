@@ -2,6 +2,8 @@ import type { Operation } from "fast-json-patch";
 import {
   APPLIERS,
   type Applier,
+  ARGO_LABEL,
+  ARGO_MANAGER,
   appliesServerSide,
   type MetadataKey,
   type ToolOwner,
@@ -58,13 +60,14 @@ interface HandoverInput {
   readonly live: JsonObject;
   /** Lockstep's field manager, and its earlier names. */
   readonly managers: readonly string[];
-  readonly successor?: Successor | undefined;
+  readonly successor?: Successor | "none" | undefined;
 }
 
 /** Returns `undefined` if the successor must not get the object. */
 export function findHandover({ live, managers, successor }: HandoverInput): Handover | undefined {
-  const applier = APPLIERS.get(successor?.kind ?? "");
-  if (successor === undefined || applier === undefined) return undefined;
+  if (successor === undefined || successor === "none") return undefined;
+  const applier = APPLIERS.get(successor.kind);
+  if (applier === undefined) return undefined;
   if (annotationOf(live, CONTROL_KEYS.shared) !== undefined) return undefined;
   const { entries } = readManagerEntries(live);
   const ownEntries = entries.filter((entry) => managers.some((name) => isOwnEntry(entry, name)));
@@ -78,9 +81,7 @@ export function findHandover({ live, managers, successor }: HandoverInput): Hand
         .some((entry) => hasPath(entry.fields, pathOf(key))),
   };
   const marks = successor.owner ? applier.marksOf(successor.owner, object) : [];
-  const liveKeys = [...APPLIERS.values()]
-    .flatMap(({ keys }) => keys)
-    .filter((key) => textOf(live, key) !== undefined && !hasPath(fields, pathOf(key)));
+  const liveKeys = findToolKeys(live, fields);
   const needsMarks =
     successor.needsMarks === true || applier.untrackedKinds.includes(kindKey(idOf(live)));
   if (needsMarks && liveKeys.length === 0 && !marks.some(object.isSetByTool)) return undefined;
@@ -97,6 +98,31 @@ export function findHandover({ live, managers, successor }: HandoverInput): Hand
   );
   const handover = { live, managers, applier, fields, marks, keepMarks, staleKeys };
   return ownEntries.length === 0 ? handover : withLastApplied(handover, successor);
+}
+
+/** The keys on the object that name a tool's owner, unless Lockstep has applied them from Git. */
+function findToolKeys(live: JsonObject, ownFields: FieldSet): readonly MetadataKey[] {
+  return [...APPLIERS.values()]
+    .flatMap(({ keys }) => keys)
+    .filter((key) => textOf(live, key) !== undefined && !hasPath(ownFields, pathOf(key)));
+}
+
+/**
+ * The changes after which no tool deletes an object that has no successor. The marks from before a
+ * take-over would let the tool prune it when it is started again.
+ */
+export function planUntracking({ live, managers }: HandoverInput): readonly Operation[] {
+  const { entries } = readManagerEntries(live);
+  const ownEntries = entries.filter((entry) => managers.some((name) => isOwnEntry(entry, name)));
+  const staleKeys = findToolKeys(live, unionAll(ownEntries.map(({ fields }) => fields)));
+  const labelOwners = entries.filter(({ fields }) => hasPath(fields, pathOf(ARGO_LABEL)));
+  const isArgoLabel = labelOwners.map(({ manager }) => manager).join() === ARGO_MANAGER;
+  return planMarks({
+    live,
+    marks: [],
+    keepMarks: findKeepMarks(staleKeys, () => false),
+    staleKeys: isArgoLabel ? [...staleKeys, ARGO_LABEL] : staleKeys,
+  });
 }
 
 /** Replaces the manifest that an earlier client-side apply has left, or else removes it. */
@@ -139,7 +165,10 @@ function findKeepMarks(
 }
 
 /** The changes after which the object's marks name only its successor. */
-export function planMarks({ live, marks, keepMarks, staleKeys }: Handover): readonly Operation[] {
+export function planMarks(
+  changes: Pick<Handover, "live" | "marks" | "keepMarks" | "staleKeys">,
+): readonly Operation[] {
+  const { live, marks, keepMarks, staleKeys } = changes;
   const missingMarks = [...marks, ...keepMarks].filter((mark) => !hasMark(live, mark));
   const missingMaps = new Set(
     missingMarks

@@ -11,6 +11,7 @@ import {
   findHandover,
   type Handover,
   planMarks,
+  planUntracking,
   type Successor,
   withSuccessorEntry,
 } from "./handover.ts";
@@ -21,8 +22,8 @@ interface ReleaseInput {
   readonly managers: readonly string[];
   /** The time of the release, as RFC 3339 in whole seconds. */
   readonly time: string;
-  /** The object of Flux or Argo CD that applies the object next, if there is one. */
-  readonly successor?: Successor | undefined;
+  /** The object of Flux or Argo CD that applies the object next. `none` if it has left Git. */
+  readonly successor?: Successor | "none" | undefined;
 }
 
 /**
@@ -45,6 +46,7 @@ export function planObjectRelease(input: ReleaseInput): readonly Operation[] {
   if (operations.length === 0) return [];
   const resourceVersion = resourceVersionOf(live);
   return [
+    ...(input.successor === "none" ? planUntracking(input) : []),
     ...operations,
     { op: "replace", path: "/metadata/resourceVersion", value: resourceVersion },
   ];

@@ -7,6 +7,7 @@ import { labelOf } from "../../../../src/core/model/object/live-object.ts";
 import { readRecordedChild } from "../../../../src/core/plan/inventory/child-record.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { stackToRelease } from "../../../support/agent/stack-to-release.ts";
 import { fluxFiles, yamlOf } from "../../../support/agent/tool-repository.ts";
 import { configMapManifest } from "../../../support/manifests/kube-manifests.ts";
@@ -19,7 +20,7 @@ function configMapText(name: string): string {
   return yamlOf(configMapManifest(name, { a: "1" }, { namespace: "shop" }));
 }
 
-test("a released child gives each object to its owner in Git, and an orphan to nobody", async () => {
+test("a released child gives each object to its owner in Git, and an orphan to no tool", async () => {
   const agent = runFakeManager();
   const labels = {
     [OWNER_LABEL]: "earlier",
@@ -44,6 +45,9 @@ test("a released child gives each object to its owner in Git, and an orphan to n
     "held/moved.yaml": configMapText("moved"),
   });
   await agent.clock.advance(60_000);
+  // Flux had applied it before the take-over.
+  const dropped = agent.cluster.objects.get(keyFrom("ConfigMap/shop/dropped"));
+  agent.cluster.put(editObject(dropped, "kustomize-controller", { metadata: { labels } }));
   const reconciler = parent.stackOf("web");
   const stack = {
     ...stackToRelease({ reconciler, lease: { remove: async () => undefined } }),

@@ -75,7 +75,7 @@ function fieldsOf(map: JsonObject): JsonObject {
 }
 
 /** Applies patches until nothing of Lockstep is left, and checks that two are enough. */
-function release(object: JsonObject, next: Successor): JsonObject {
+function release(object: JsonObject, next: Successor | "none"): JsonObject {
   const input = { managers: ["lockstep"], time: "2030-01-01T00:00:00Z" };
   let live = object;
   for (const _ of [1, 2]) {
@@ -125,6 +125,21 @@ describe("the marks of a released object", () => {
       IN_OLD_KUSTOMIZATION,
       successor("HelmRelease", "new"),
       fluxLabels("helm", "new"),
+    ],
+    ["it left its Kustomization", IN_OLD_KUSTOMIZATION, "none", {}],
+    ["it left its chart", IN_OLD_RELEASE, "none", KEEP],
+    ["it left its Application", IN_OLD_APPLICATION, "none", {}],
+    [
+      "it left an Application that tracks by label",
+      member({ labels: { [INSTANCE]: "old" } }, "argocd-controller"),
+      "none",
+      {},
+    ],
+    [
+      "it left Git, and Helm had set its instance label",
+      member({ labels: { [INSTANCE]: "old" } }, "helm"),
+      "none",
+      { [INSTANCE]: "old" },
     ],
     [
       "it stayed in its chart",
