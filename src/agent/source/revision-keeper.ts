@@ -1,10 +1,11 @@
 import type { Manifest } from "../../core/manifests/manifest.ts";
-import { haveSameItems, memoize } from "../../core/model/base/memoize.ts";
+import { haveSameItems, memoizeScan } from "../../core/model/base/memoize.ts";
 import { compareText } from "../../core/model/base/text.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import { hasChanges } from "../../core/report/history/observation.ts";
 import { findEntry, PARTIAL, selectEntriesToKeep } from "../../core/target/stored-revisions.ts";
+import { AppliedCommits } from "../revisions/applied-commits.ts";
 import type { KeptValueStore } from "../revisions/kept-values.ts";
 import { digestRenderInputs } from "../revisions/render-digest.ts";
 import type { StoredRevision } from "../revisions/restoration.ts";
@@ -33,8 +34,8 @@ interface Deps {
 export class RevisionKeeper {
   readonly #setup: StackSetup;
   readonly #deps: Deps;
-  /** Each commit needs the keys of nearly all objects, and waits for them. */
-  readonly #keyOf = memoize(objectKey);
+  readonly #findHeld = memoizeScan(findHeldObjects);
+  readonly #commits = new AppliedCommits();
   /** What the last save depended on. */
   #savedKey: readonly unknown[] = [];
   /** Whether the last save left unused parts behind. */
@@ -75,8 +76,9 @@ export class RevisionKeeper {
     const rendered = this.#deps.earlierManifests.takeRendered();
     const { text: values } = keptValues;
     if (recordedCommit !== revision.commit && this.#isIdleRestart(revision, plan)) return;
-    const { held, carriedOver } = findAppliedObjects(plan);
-    const counts = [held.length, carriedOver.length];
+    const held = this.#findHeld(plan.objects);
+    this.#commits.update(plan);
+    const counts = [held.length, this.#commits.changeCount];
     const key = [revision, recordedCommit, rollouts, rollback, values, ...counts];
     const isDue = rendered.size > 0 || store.isRetryDue || (this.#wasUrgent && !isUrgent);
     if (haveSameItems(key, this.#savedKey) && !isDue) return;
@@ -94,11 +96,8 @@ export class RevisionKeeper {
       ancestorHistories: config.parent?.sharesCommit === true ? state.ancestorHistories : [],
       targetsMax: config.history.revisions,
     });
-    const commits = new Map(
-      carriedOver.map((each) => [this.#keyOf(each.ref.id), each.appliedRevision]),
-    );
     await store.save(stored, {
-      appliedAt: (each) => commits.get(each) ?? commit,
+      appliedAt: (each) => this.#commits.get(each) ?? commit,
       held,
       targets,
       values,
@@ -182,23 +181,13 @@ export class RevisionKeeper {
   }
 }
 
-/**
- * `carriedOver`: the objects that run this revision's manifest, but were written at an earlier
- * commit. `held`: those that may run another manifest.
- */
-function findAppliedObjects({ objects, revision }: Plan): {
-  readonly held: RevisionUse["held"];
-  readonly carriedOver: Plan["objects"];
-} {
-  const held = objects
+/** The objects that may run another manifest than the revision's. */
+function findHeldObjects(objects: Plan["objects"]): RevisionUse["held"] {
+  return objects
     .filter((each) => each.isAppliedAsDeclared !== true && each.appliedRevision !== "")
     .map(({ ref, appliedRevision, nextHistory }) => ({
       key: objectKey(ref.id),
       commit: appliedRevision,
       digest: nextHistory.appliedDigest,
     }));
-  const carriedOver = objects.filter(
-    (each) => each.isAppliedAsDeclared === true && each.appliedRevision !== revision,
-  );
-  return { held, carriedOver };
 }

@@ -13,10 +13,7 @@ import { migrateStatus } from "./status-migration.ts";
  */
 const STATUS_BYTES_MAX = 600_000;
 
-/**
- * The smallest size of one object's status. It is used to skip serializing a status that cannot
- * fit.
- */
+/** The smallest size of one object's status, without its id and commit. */
 const OBJECT_BYTES_MIN = 140;
 
 /**
@@ -25,7 +22,7 @@ const OBJECT_BYTES_MIN = 140;
  * recomputes what was dropped, except for the times at which each state began.
  */
 export function renderStatusText(status: Masked<StackStatus>): string {
-  if (status.objects.length * OBJECT_BYTES_MIN <= STATUS_BYTES_MAX) {
+  if (mayFit(status.objects)) {
     const fullText = serializeStatus(status);
     if (fitsLimit(fullText)) return fullText;
   }
@@ -38,6 +35,16 @@ export function renderStatusText(status: Masked<StackStatus>): string {
     { ...baseStatus, objects: [], drift: [], lints: [], orphans: [], refusals: [] },
   ];
   return reducedStatuses.map(serializeStatus).find(fitsLimit) ?? "";
+}
+
+/** It saves serializing a status that cannot fit. */
+function mayFit(objects: StackStatus["objects"]): boolean {
+  let bytes = objects.length * OBJECT_BYTES_MIN;
+  for (const { appliedRevision, id } of objects) {
+    bytes += id.length + appliedRevision.length;
+    if (bytes > STATUS_BYTES_MAX) return false;
+  }
+  return true;
 }
 
 function fitsLimit(text: string): boolean {
