@@ -23,6 +23,7 @@ import {
   childStateOf,
   summarizeChildren,
 } from "../../core/report/status/children.ts";
+import { awaitsOnlyRollouts } from "../../core/report/verdict/assessment.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -156,7 +157,8 @@ export class ChildStacks {
       const child =
         stack.parent?.lineage[0] === root ? this.#lookup.running(stack.name) : undefined;
       if (child === undefined) continue;
-      if (child.ownStatus.inSync && stack.parent?.isRemoved !== true) continue;
+      const isWatched = child.ownStatus.inSync || awaitsOnlyRollouts(child.ownStatus);
+      if (isWatched && stack.parent?.isRemoved !== true) continue;
       child.queue.requestPass();
       // Some source errors, such as a full disk, are cleared only by a fetch. A child that is held
       // by its parent needs no fetch here, because the parent wakes it.

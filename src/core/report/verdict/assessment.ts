@@ -1,7 +1,7 @@
 import type { Mode } from "../../model/base/mode.ts";
 import { HOLDS, type Hold } from "../documents/children-status.ts";
 import type { StackStatus } from "../documents/status-document.ts";
-import { isStackOff } from "../documents/status-predicates.ts";
+import { isSettled, isStackOff, withoutReady } from "../documents/status-predicates.ts";
 import { EFFECTS, type Effects, REASONS, type Reason, type StackGroup } from "./effects.ts";
 import { findReasons } from "./reasons.ts";
 
@@ -70,6 +70,17 @@ export function assess(status: StackStatus, mode?: Mode): StackVerdict {
 export function withVerdict(status: Omit<StackStatus, "inSync">, isVerified: boolean): StackStatus {
   const verified = { ...status, inSync: isVerified };
   return isVerified && findReasons(verified).size > 0 ? { ...status, inSync: false } : verified;
+}
+
+/** Whether all is applied, and only watch events or the progress deadline can change the status. */
+export function awaitsOnlyRollouts(status: StackStatus): boolean {
+  return (
+    assess(status).reasons.join() === "RollingOut" &&
+    status.lints.length === 0 &&
+    withoutReady(status.objects).every(
+      (each) => isSettled(each) || each.phase === "ApplyingChanges",
+    )
+  );
 }
 
 /** A suspension is no reason, because a suspended stack may match Git. It hides all but these reasons. */

@@ -4,6 +4,7 @@ import { textAt } from "../../../../src/core/model/object/json.ts";
 import { describeStack } from "../../../../src/core/report/messages/overview.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { workload } from "../../../support/agent/workload-parent.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 // `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
@@ -62,6 +63,14 @@ describe("a parent stack", () => {
     for (const tick of agent.schedules) tick();
     await agent.clock.advance(1_000);
     expect(new Set(agent.passes)).toEqual(new Set(["prod", "db"]));
+  });
+
+  test("runs no scheduled pass in a child that only waits for its pods", async () => {
+    const agent = await runParent({ "apps/web/web.yaml": workload("web", "1.0.0") });
+    expect(agent.statusOf("web")?.objects.at(-1)?.phase).toBe("ApplyingChanges");
+    for (const tick of agent.schedules) tick();
+    await agent.clock.advance(1_000);
+    expect(new Set(agent.passes)).toEqual(new Set(["prod"]));
   });
 
   test("reports its own last fetch and pass times as those of an idle child", async () => {
