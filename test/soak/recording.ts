@@ -63,6 +63,7 @@ export type FaultKind =
   | "compaction"
   | "git-outage"
   | "forge-outage"
+  | "withdrawn-charts"
   | "token-expiry"
   | "full-disk";
 

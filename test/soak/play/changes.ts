@@ -4,8 +4,9 @@ import { stringify } from "yaml";
 import type { Random } from "../../property/simulation/random.ts";
 import { KubeError } from "../../support/cluster/kube-client.ts";
 import { programPath } from "../../support/real/programs.ts";
+import type { ChartRepository } from "./charts.ts";
 import type { Cluster } from "./cluster.ts";
-import { type App, filesOf, firstApp } from "./fleet.ts";
+import { type App, filesOf, firstApp, folderOf } from "./fleet.ts";
 import type { Forge } from "./forge.ts";
 import { externalSecretOf } from "./installation.ts";
 import type { Recorder } from "./recorder.ts";
@@ -92,13 +93,14 @@ export const SEQUENCES: readonly (readonly Change[])[] = [
 
 /**
  * The changes that `pushOpening` makes, by child. The chart of `app-07` keeps its password with
- * Helm's `lookup`, and that of `app-06` does not.
+ * Helm's `lookup`, and that of `app-06` does not. That of `app-08` is published.
  */
 const FIRST_CHANGES = new Map<string, keyof typeof COMMITS>([
   ["app-02", "rename object"],
   ["app-03", "downgrade"],
   ["app-06", "upgrade chart"],
   ["app-07", "upgrade chart"],
+  ["app-08", "upgrade chart"],
 ]);
 
 function isDeclared(app: App): boolean {
@@ -110,6 +112,7 @@ function shiftMinorVersion(step: number): CommitKind["edit"] {
 }
 
 interface Deps {
+  readonly charts: ChartRepository;
   readonly cluster: Cluster;
   readonly forge: Forge;
   readonly recorder: Recorder;
@@ -213,8 +216,9 @@ export class Changes {
   }
 
   async #push(subject: string, apps: readonly App[]): Promise<void> {
-    const { forge } = this.#deps;
-    await forge.push(subject, filesOf(apps, forge.gitUrl));
+    const { forge, charts } = this.#deps;
+    for (const app of apps.filter((each) => each.isPublished)) await charts.publish(folderOf(app));
+    await forge.push(subject, filesOf(apps, forge.gitUrl, charts.url));
     this.#previous = { subject, apps: this.apps };
     this.apps = apps;
   }

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { FaultKind } from "../recording.ts";
+import type { ChartRepository } from "./charts.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Forge } from "./forge.ts";
 import type { Replica } from "./replica.ts";
@@ -21,6 +22,8 @@ export const REPLICA_FAULTS: Faults<Replica> = [
     "kill",
     async (replica) => {
       await replica.kill();
+      // Every other time, the pod is replaced rather than its container restarted.
+      if (replica.life.life % 2 === 1) await replica.disk.empty();
       await delay(RESTART_DELAY_MS);
       await replica.start();
     },
@@ -42,7 +45,11 @@ export const REPLICA_FAULTS: Faults<Replica> = [
   ],
 ];
 
-export const SERVER_FAULTS: Faults<{ readonly cluster: Cluster; readonly forge: Forge }> = [
+export const SERVER_FAULTS: Faults<{
+  readonly charts: ChartRepository;
+  readonly cluster: Cluster;
+  readonly forge: Forge;
+}> = [
   [
     "api-restart",
     async ({ cluster }) => {
@@ -54,6 +61,14 @@ export const SERVER_FAULTS: Faults<{ readonly cluster: Cluster; readonly forge: 
   ["compaction", async ({ cluster }) => cluster.send(async () => cluster.plane.compactEtcd())],
   ["git-outage", async ({ forge }) => interrupt(forge, "git")],
   ["forge-outage", async ({ forge }) => interrupt(forge, "api")],
+  [
+    "withdrawn-charts",
+    async ({ charts }) => {
+      charts.isWithdrawn = true;
+      await delay(OUTAGE_MS);
+      charts.isWithdrawn = false;
+    },
+  ],
 ];
 
 async function interrupt({ outages }: Forge, service: "git" | "api"): Promise<void> {

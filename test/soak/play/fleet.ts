@@ -2,6 +2,7 @@ import { stringify } from "yaml";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { fluxObject, kustomization } from "../../support/stack/flux-objects.ts";
 import { GENERATED_SECRET } from "../recording.ts";
+import { versionOf } from "./charts.ts";
 
 export const PARENT = { name: "fleet", path: "clusters/soak" };
 
@@ -11,6 +12,8 @@ export interface App {
   readonly renderer: "plain" | "kustomize" | "helm";
   /** Whether a Flux object declares the child, rather than a Stack document. */
   readonly isFlux: boolean;
+  /** Whether its chart comes from a Helm repository. The copy in Git is what the judge renders. */
+  readonly isPublished: boolean;
   readonly hasHooks: boolean;
   /** Whether it has a PersistentVolumeClaim. */
   readonly hasClaim: boolean;
@@ -40,6 +43,7 @@ export function firstApp(number: number): App {
     namespace: `app-${String(number).padStart(2, "0")}`,
     renderer: variant < 6 ? renderer : "helm",
     isFlux: [0, 5, 9].includes(variant),
+    isPublished: variant === 8,
     hasHooks: [1, 4].includes(variant) || variant >= 6,
     hasClaim: [2, 7].includes(variant),
     hasSops: [0, 1, 3].includes(variant),
@@ -54,11 +58,15 @@ export function firstApp(number: number): App {
 const INVALID_YAML = "kind: [ConfigMap\n";
 
 /** All files of the repository, by path. */
-export function filesOf(apps: readonly App[], url: string): Record<string, string> {
+export function filesOf(
+  apps: readonly App[],
+  url: string,
+  chartsUrl: string,
+): Record<string, string> {
   const source = fluxObject("GitRepository", "flux-system", { url, ref: { branch: "main" } });
   const files = { [`${PARENT.path}/source.yaml`]: yamlOf(source) };
   for (const app of apps.filter((each) => each.isDeclared)) {
-    files[`${PARENT.path}/${app.namespace}.yaml`] = yamlOf(declarationOf(app));
+    files[`${PARENT.path}/${app.namespace}.yaml`] = yamlOf(declarationOf(app, chartsUrl));
     if (app.defect === "invalid-parent") files[`${PARENT.path}/broken.yaml`] = INVALID_YAML;
     for (const [name, text] of Object.entries(folderOf(app))) {
       files[`apps/${app.namespace}/${name}`] = text;
@@ -73,15 +81,20 @@ function yamlOf(...objects: readonly JsonObject[]): string {
   return objects.map((each) => stringify(each, options)).join("---\n");
 }
 
-function declarationOf({ namespace, renderer, isFlux, hasSops, renames }: App): JsonObject {
+function declarationOf(app: App, chartsUrl: string): JsonObject {
+  const { namespace, renderer, isFlux, isPublished, hasSops, renames } = app;
   const path = `apps/${namespace}`;
   if (!isFlux) {
-    const helm = renderer === "helm" && { helm: { releaseName: namespace } };
+    const chart = isPublished && {
+      chart: { repository: chartsUrl, name: "app", version: versionOf(folderOf(app)) },
+    };
+    const helm = renderer === "helm" && { helm: { releaseName: namespace, ...chart } };
+    const source = { path: isPublished ? `${path}/values.yaml` : path };
     return {
       apiVersion: "lockstep.dev/v1",
       kind: "Stack",
       metadata: { name: renames === 0 ? namespace : `${namespace}-r${renames}` },
-      spec: { namespace, source: { path }, ...helm },
+      spec: { namespace, source, ...helm },
     };
   }
   if (renderer !== "helm") {
@@ -92,7 +105,7 @@ function declarationOf({ namespace, renderer, isFlux, hasSops, renames }: App): 
   return fluxObject("HelmRelease", `${namespace}/${namespace}`, spec);
 }
 
-function folderOf(app: App): Record<string, string> {
+export function folderOf(app: App): Record<string, string> {
   const version = `1.${app.minorVersion}.0`;
   const tag = { plain: version, kustomize: "0.0.0", helm: "{{ .Values.version }}" }[app.renderer];
   const manifests = {

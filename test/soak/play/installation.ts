@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { isJsonObject, type JsonObject, listAt } from "../../../src/core/model/object/json.ts";
 import { pathWith } from "../../support/real/programs.ts";
+import type { ChartRepository } from "./charts.ts";
 import type { Cluster } from "./cluster.ts";
 import { type App, PARENT } from "./fleet.ts";
 import type { Forge } from "./forge.ts";
@@ -26,7 +27,12 @@ export interface Installation {
  */
 export async function install(
   { folder, program }: Pick<Installation, "folder" | "program">,
-  { cluster, forge, recorder }: { cluster: Cluster; forge: Forge; recorder: Recorder },
+  {
+    charts,
+    cluster,
+    forge,
+    recorder,
+  }: { charts: ChartRepository; cluster: Cluster; forge: Forge; recorder: Recorder },
 ): Promise<Installation> {
   const variables = {
     PATH: pathWith("helm", "kustomize", "sops"),
@@ -37,7 +43,12 @@ export async function install(
   const stack = {
     name: PARENT.name,
     schedule: `*/${FETCH_INTERVAL_SECONDS} * * * * *`,
-    source: { url: forge.gitUrl, path: PARENT.path, tokenEnv: "FORGE_TOKEN" },
+    source: {
+      url: forge.gitUrl,
+      path: PARENT.path,
+      tokenEnv: "FORGE_TOKEN",
+      allowHosts: [new URL(charts.url).host],
+    },
     children: { from: ["lockstep", "flux"] },
     decryption: { ageKeyFile: recorder.pathOf("ageKey") },
     reports: {

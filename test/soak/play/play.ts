@@ -7,6 +7,7 @@ import { seededRandom } from "../../property/simulation/random.ts";
 import { startControlPlane } from "../../support/real/start-control-plane.ts";
 import { startGitea } from "../../support/real/start-gitea.ts";
 import { Changes } from "./changes.ts";
+import { ChartRepository } from "./charts.ts";
 import { AGENT, Cluster } from "./cluster.ts";
 import { PARENT } from "./fleet.ts";
 import { Forge } from "./forge.ts";
@@ -80,16 +81,17 @@ export async function play(options: PlayOptions): Promise<readonly string[]> {
 
 async function setUp(
   { seed, program, childCount }: PlayOptions,
-  deps: Pick<SoakSetup, "cluster" | "forge" | "recorder">,
+  servers: Pick<SoakSetup, "cluster" | "forge" | "recorder">,
 ): Promise<SoakSetup> {
-  const { cluster, forge, recorder } = deps;
+  const { cluster, forge, recorder } = servers;
   const folder = await mkdtemp(join(tmpdir(), "lockstep-replicas-"));
   const started: Replica[] = [];
   process.once("exit", () => {
     for (const replica of started) replica.disk.unmount();
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   });
-  await forge.open();
+  const deps = { ...servers, charts: new ChartRepository(join(folder, "charts")) };
+  await Promise.all([forge.open(), deps.charts.open()]);
   const changes = new Changes(seededRandom(seed), childCount, deps);
   await changes.pushAll();
   const installation = await install({ folder, program }, deps);

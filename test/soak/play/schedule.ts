@@ -2,6 +2,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { type Random, seededRandom } from "../../property/simulation/random.ts";
 import type { FaultKind } from "../recording.ts";
 import { type Changes, SEQUENCES } from "./changes.ts";
+import type { ChartRepository } from "./charts.ts";
 import type { Cluster } from "./cluster.ts";
 import { REPLICA_FAULTS, SERVER_FAULTS } from "./faults.ts";
 import type { Forge } from "./forge.ts";
@@ -9,6 +10,7 @@ import type { Recorder } from "./recorder.ts";
 import type { Replica } from "./replica.ts";
 
 export interface SoakSetup {
+  readonly charts: ChartRepository;
   readonly cluster: Cluster;
   readonly forge: Forge;
   readonly recorder: Recorder;

@@ -1,6 +1,6 @@
 import { execFile, spawnSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
-import { appendFile, rm } from "node:fs/promises";
+import { appendFile, mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
@@ -40,6 +40,13 @@ export class WorkDisk {
     });
     await wait();
     await rm(ballast);
+  }
+
+  async empty(): Promise<void> {
+    for (const name of await readdir(this.folder)) {
+      await rm(join(this.folder, name), { recursive: true, force: true, maxRetries: 5 });
+    }
+    await mkdir(join(this.folder, "tmp"));
   }
 
   async usedBytes(): Promise<number> {
