@@ -46,7 +46,7 @@ async function judge(folder: string): Promise<boolean> {
 async function playAndJudge(options: ReturnType<typeof readOptions>): Promise<boolean> {
   const [minutes, seed] = [Number(options.minutes), Number(options.seed)];
   const program = resolve(options.program);
-  if (!(minutes >= 2 && minutes <= 1440)) refuse("--minutes must be from 2 to 1440.");
+  if (!(minutes >= 1 && minutes <= 1440)) refuse("--minutes must be from 1 to 1440.");
   if (!/^\d{1,9}$/.test(options.seed)) refuse("--seed must be a whole number of up to 9 digits.");
   if (!/^[1-8]\d$/.test(options.children)) refuse("--children must be from 10 to 89.");
   if (!existsSync(program)) refuse(`${program} does not exist.`);
