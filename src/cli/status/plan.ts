@@ -238,7 +238,8 @@ function isRevertRequested({ conditions }: ObjectStatus): boolean {
 function writeVerbOf({ action, appliedRevision, writes = [] }: ObjectStatus): Verb {
   if (action === "revert" && appliedRevision !== "") return "revert";
   if (writes.includes("create")) return "create";
-  return appliedRevision === "" ? "create" : "change";
+  if (appliedRevision !== "") return "change";
+  return writes.includes("apply") ? "take over" : "create";
 }
 
 function listObject(object: ObjectStatus, view: PlanView): readonly Line[] {

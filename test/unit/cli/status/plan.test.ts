@@ -21,6 +21,12 @@ function render(...stacks: readonly StackStatus[]): string {
   return renderPlan({ stacks }, { nowMs: NOW_MS, palette: PLAIN });
 }
 
+test("a live object that moves from another stack is taken over, not created", () => {
+  const moved = { action: "apply", appliedRevision: "", writes: ["apply"] } as const;
+  const stack = stackStatus({ inSync: false, objects: [objectStatus("Secret/shop/db", moved)] });
+  expect(render(stack)).toContain("would take over Secret/shop/db\n");
+});
+
 test("a plan lists take-overs first, then the tiers, then the counts", () => {
   const upgrade = { declared: "9.1.0", running: ["8.19.2"] };
   const stack = stackStatus({
