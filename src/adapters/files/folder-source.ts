@@ -11,6 +11,7 @@ import {
 } from "../../core/manifests/files/source-tree.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
+import { compareText } from "../../core/model/base/text.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { CommitRelation, LocalPath, SourcePort } from "../../ports/source-port.ts";
 import { sha256Hex } from "../digest/digests.ts";
@@ -34,10 +35,11 @@ export class WorkingTreeCache {
     { readonly file: string; readonly isSymlink: boolean }
   >();
   readonly limitConcurrency = pLimit(CONCURRENT_READS_MAX);
-  readonly idOf: (content: Uint8Array | string) => string;
+  /** Whether files get the ids and the order that they would have in a commit. */
+  readonly isLikeCommit: boolean;
 
-  constructor(idOf = sha256Hex) {
-    this.idOf = idOf;
+  constructor({ isLikeCommit = false } = {}) {
+    this.isLikeCommit = isLikeCommit;
   }
 }
 
@@ -129,7 +131,7 @@ export class FolderSource implements SourcePort {
       if (path === "." || stats.isDirectory()) return await this.#listFolder(path, ignoreFiles);
       if (!stats.isFile() && !stats.isSymbolicLink()) return [];
       const oid = await this.#cache.limitConcurrency(async () =>
-        this.#cache.idOf(await hashInputOf(file, stats)),
+        (this.#cache.isLikeCommit ? gitBlobIdOf : sha256Hex)(await hashInputOf(file, stats)),
       );
       const entry: TreeEntry = { path, kind: stats.isFile() ? "file" : "symlink", oid };
       this.#cache.filesByBlobId.set(oid, { file, isSymlink: !stats.isFile() });
@@ -153,7 +155,8 @@ export class FolderSource implements SourcePort {
     const lists = names
       .filter((name) => !SKIPPED_FOLDERS.has(name))
       .map(async (name) => this.#list(posix.join(path, name), ignoreFiles));
-    return (await Promise.all(lists)).flat();
+    const entries = await Promise.all(lists);
+    return this.#cache.isLikeCommit ? orderAsInCommit(path, entries) : entries.flat();
   }
 
   /**
@@ -166,6 +169,18 @@ export class FolderSource implements SourcePort {
     const lines = existsSync(file) ? (await readFile(file, "utf8")).split("\n") : [];
     return lines.some((line) => line.trim() === `path = ${path}`);
   }
+}
+
+/** As a commit's tree is read: the folder's own files, then its subfolders in reverse. */
+function orderAsInCommit(
+  folder: string,
+  lists: readonly (readonly TreeEntry[])[],
+): readonly TreeEntry[] {
+  const files = lists.filter(([first]) => posix.dirname(first?.path ?? "") === folder);
+  const subfolders = lists
+    .filter(([first]) => posix.dirname(first?.path ?? "") !== folder)
+    .toSorted(([a], [b]) => compareText(b?.path ?? "", a?.path ?? ""));
+  return [...files, ...subfolders].flat();
 }
 
 /** Runs `read`, and turns a file system error into a `SourceError` that names the file. */
@@ -250,11 +265,11 @@ function gitBlobIdOf(content: Uint8Array | string): string {
 }
 
 /**
- * Combines a working tree with its repository (`source`). The working tree serves as the tip. Its files
- * have the ids that Git would give them, so that an unchanged chart is not planned as an upgrade.
+ * Combines a working tree with its repository (`source`). The working tree serves as the tip. It is
+ * listed like a commit, so that an unchanged chart is not planned as an upgrade.
  */
 export function overlayFolder(source: SourcePort, root: string, stackPath: string): SourcePort {
-  const cache = new WorkingTreeCache(gitBlobIdOf);
+  const cache = new WorkingTreeCache({ isLikeCommit: true });
   const folder = new FolderSource(root, stackPath, cache);
   function sourceFor(commit: string): SourcePort {
     return /^[0-9a-f]+$/.test(commit) && commit.length === GIT_ID_LENGTH ? source : folder;

@@ -37,18 +37,21 @@ test("two stacks send no more requests than one, and each reads its own path", a
   expect(requests).toEqual(singleStackRequests);
 });
 
-test("an unchanged file of a working tree has its id in Git, so a plan finds its chart unchanged", async () => {
-  const { folder: bare, url, commit, pool } = await openStacks();
+test("a working tree is listed like its commit, so a plan finds an unchanged chart unchanged", async () => {
+  const { folder: bare, url, pool } = await openStacks();
+  const files = { "a/b/c": "3", "a/b-c/d": "4", "a/b.yaml": "5", "a/z": "6", Z: "7" };
+  const commit = await commitFiles(bare, { files });
   const folder = `${bare}-checkout`;
   await git(fixture.root, ["clone", "--branch", "main", bare, folder]);
   await writeFile(join(folder, "b/y"), "edited");
-  const source = fixture.openSource(url, { pool, token, folder });
-  const committed = await source.readRepositoryTree(commit);
-  const [x, y] = committed.toSorted((a, b) => a.path.localeCompare(b.path));
-  const [unchanged, edited] = await source.readRepositoryTree(await source.findTip());
-  expect(unchanged).toEqual(x);
-  const contents = await Promise.all([y, edited].map(async ({ oid }) => source.readBytes(oid)));
-  expect(contents.map((each) => Buffer.from(each).toString())).toEqual(["2", "edited"]);
+  const source = fixture.openSource(url, { pool, token, folder, config: { path: "a" } });
+  const tip = await source.findTip();
+  expect(await source.readTree(tip)).toEqual(await source.readTree(commit));
+  const contents = [commit, tip].map(async (each) => {
+    const { oid } = await source.findFile(each, "b/y");
+    return Buffer.from(await source.readBytes(oid)).toString();
+  });
+  expect(await Promise.all(contents)).toEqual(["2", "edited"]);
 });
 
 test.each([{}, { token: "wrong" }, { token, config: { username: "other" } }])(
