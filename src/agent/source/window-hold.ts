@@ -61,12 +61,9 @@ export async function decideWindow(candidate: Candidate, deps: Deps): Promise<Wi
   const wasSkipped = await wasSkippedByAncestorRollout(isAncestorRolloutPending, deps.state);
   const hasBegunInAncestor =
     candidate.areAncestorWindowsOverridden || (isAncestorRolloutPending && !wasSkipped);
-  // An override trailer counts only for the commit's first rollout, not for a later change of inputs or a
-  // return to the commit after a rollback. A later commit cancels it, unless its rollout has begun.
-  const isTrailerSpent =
-    records.some(({ commit }) => commit === candidate.commit) ||
-    (!hasBegunInAncestor && isCommitBehindTip({ stack: config, parent: deps.parentPin() }));
-  const message = isTrailerSpent ? "" : candidate.message;
+  const message = isTrailerSpent(candidate, records, hasBegunInAncestor, deps)
+    ? ""
+    : candidate.message;
   // An ancestor's rollout that has begun may finish, so the inherited windows do not apply to it.
   const windows = config.windows?.filter((each) => !hasBegunInAncestor || !each.inheritedFrom);
   const verdict = deps.calendar.assess({ ...config, windows }, nowMs, message);
@@ -88,6 +85,20 @@ export async function decideWindow(candidate: Candidate, deps: Deps): Promise<Wi
     ...findIgnoredOverride(message, heldStacks, config),
   };
   return { kind: "held", begunRollout, difference, status };
+}
+
+/**
+ * An override trailer counts only for the commit's first rollout, not for a later change of inputs or a
+ * return to the commit after a rollback. A later commit cancels it, unless its rollout has begun.
+ */
+function isTrailerSpent(
+  candidate: Candidate,
+  records: readonly RolloutRecord[],
+  hasBegunInAncestor: boolean,
+  { parentPin, setup }: Deps,
+): boolean {
+  if (records.some(({ commit }) => commit === candidate.commit)) return true;
+  return !hasBegunInAncestor && isCommitBehindTip({ stack: setup.config, parent: parentPin() });
 }
 
 interface Comparison {

@@ -207,8 +207,7 @@ export class PlannerState {
             stackWaits: await this.#deps.dependencies.read(snapshot.desired, options.isSinglePass),
           };
         }
-        const isPreview = options.isSinglePass && !options.mayWrite;
-        if (isPreview && [...snapshot.dryRuns.values()].some(isNamespaceMissing)) {
+        if (isPreview(options) && [...snapshot.dryRuns.values()].some(isNamespaceMissing)) {
           const { ancestorNamespaces = await otherStacks.readAncestorNamespaces() } = snapshot;
           snapshot = { ...snapshot, ancestorNamespaces };
         }
@@ -347,7 +346,7 @@ export class PlannerState {
       ...otherStacks.describeForPlan(cache.orphans),
       stackWaits: this.#deps.dependencies.beginPass(desired, isRollback),
       keptSecrets: content.keptSecrets,
-      waitsUntilSecretsStored: options.mayWrite || !options.isSinglePass,
+      waitsUntilSecretsStored: !isPreview(options),
       family: family.familyPrunes(cache.orphans.size > 0),
       confirmedPrune:
         (!isRollback && confirmsPrune(active.message, rules.name)) ||
@@ -437,4 +436,8 @@ function findIncompleteLists(
         [kindAndNamespaceOf(key).kind, `a write to ${key} has not been answered yet`] as const,
     );
   return new Map([...listFailed, ...pendingCreates]);
+}
+
+function isPreview({ isSinglePass, mayWrite }: PlanOptions): boolean {
+  return isSinglePass && !mayWrite;
 }

@@ -235,20 +235,20 @@ describe("a changed Secret of a workload that is not written", () => {
   });
 });
 
+function withMetadata(source: Manifest, metadata: JsonObject): Manifest {
+  const body = {
+    ...source.body,
+    metadata: { ...objectAt(source.body, "metadata"), ...metadata },
+  };
+  return { ...source, body };
+}
+
 describe("a commit that changes a Secret, and whether it is watched", () => {
   const WATCH_LABEL = { labels: { "lockstep.dev/watched-by": "lockstep" } };
   // With a new label, the workload is written too, but keeps its pod template.
   const NEW_LABEL = { labels: { team: "shop" } };
   const ON = { annotations: { "lockstep.dev/restart": "on" }, ...NEW_LABEL };
   const OFF = { annotations: { "lockstep.dev/restart": "off" }, ...NEW_LABEL };
-
-  function withMetadata(source: Manifest, metadata: JsonObject): Manifest {
-    const body = {
-      ...source.body,
-      metadata: { ...objectAt(source.body, "metadata"), ...metadata },
-    };
-    return { ...source, body };
-  }
 
   function secret(content: string, metadata = {}): Manifest {
     return withMetadata(manifest("Secret/shop/db", { extraFields: `data: ${content}` }), metadata);
