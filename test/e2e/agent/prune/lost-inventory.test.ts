@@ -105,6 +105,10 @@ async function createUnavailableApi(
   await admin().create({ apiVersion: "v1", kind: "Service", metadata, spec: SERVICE_SPEC });
   await admin().create(api);
   onTestFinished(async () => admin().delete(objectAddressOf(api)));
+  await eventually("discovery has the group", async () => {
+    const { body } = await admin().request({ method: "GET", path: "/apis" });
+    return JSON.stringify(body).includes(group);
+  });
   return { group, api };
 }
 
