@@ -56,6 +56,8 @@ const CORE_LIBRARIES = [
 const MODULE_MEMOS = [
   // All stacks share it, because each TLS context holds a copy of the root certificates.
   "adapters/http/connections.ts: secureContextFor",
+  // Many stacks use the same chart.
+  "adapters/render/build/archive.ts: unpackedCharts",
   "core/report/documents/status-predicates.ts: withoutReady",
   "core/report/messages/objects.ts: findKinds",
   "core/drift/ownership/fields/manager-entry.ts: readManagerEntries",
@@ -185,7 +187,7 @@ test("no module outside the simulator keeps a memo at module level, except those
         // Split into top-level statements. In formatted code, only their first line starts with a
         // letter.
         .split(/^(?=[a-z])/m)
-        .filter((statement) => /\b(memoize\w*|new Memos)[(<]/.test(statement))
+        .filter((statement) => /\b(memoize\w*|new Memos|new LRUCache)[(<]/.test(statement))
         .flatMap((statement) => /^(?:export )?(?:const|let) (\w+)/.exec(statement)?.[1] ?? [])
         .map((name) => `${relative(SRC, file)}: ${name}`),
     );

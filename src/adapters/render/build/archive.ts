@@ -1,8 +1,10 @@
 import { constants, gunzipSync, gzipSync } from "node:zlib";
+import { LRUCache } from "lru-cache";
 import { Header } from "tar/header";
 import { Parser } from "tar/parse";
 import { Pax } from "tar/pax";
 import { RenderError } from "../../../core/manifests/render/error.ts";
+import { sha256Hex } from "../../digest/digests.ts";
 
 /** Helm's own limit for an unpacked chart. */
 const UNPACKED_MIB_MAX = 100;
@@ -92,11 +94,24 @@ export function packChart(files: ReadonlyMap<string, Buffer>): Buffer {
   return gzipSync(Buffer.concat([...blocks, Buffer.alloc(2 * BLOCK_BYTES)]));
 }
 
+/** By the archive's digest, so a stack gets only what it could download itself. An idle agent keeps none. */
+const unpackedCharts = new LRUCache<string, ReadonlyMap<string, Buffer>>({
+  maxSize: 16 * 2 ** 20,
+  sizeCalculation: (files) =>
+    [...files.values()].reduce((sum, { length }) => sum + BLOCK_BYTES + length, 1),
+  ttl: 30_000,
+  ttlAutopurge: true,
+});
+
 /** The regular files of a chart archive, by their path below its top folder. */
 export function unpackChart(archive: Buffer, where: string): ReadonlyMap<string, Buffer> {
+  const digest = sha256Hex(archive);
+  const known = unpackedCharts.get(digest);
+  if (known !== undefined) return known;
   try {
     const files = unpack(archive, "chart", (path) => path.split("/").slice(1));
     if (!files.has("Chart.yaml")) throw new Error("Chart.yaml is missing");
+    unpackedCharts.set(digest, files);
     return files;
   } catch (error) {
     throw archiveError(error, where, "chart", "helm package");
