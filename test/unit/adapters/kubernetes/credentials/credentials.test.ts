@@ -258,7 +258,7 @@ describe("an exec plugin beside the kubeconfig", () => {
     ["echo >&2; echo Enter code >&2; read code", /exited with 1: Enter code$/],
     ["echo secret", /did not print an ExecCredential as JSON$/],
     ["echo {}", /neither a token nor a certificate/],
-    [`exec node -p '"y".repeat(2e6)'`, /printed more than 1 MiB/],
+    ["exec head -c 2000000 /dev/zero", /printed more than 1 MiB/],
   ])("reports a failure when it runs `%s`", async (script, message) => {
     await expect((await setUpExecPlugin(script)).cache.get()).rejects.toThrow(message);
   });
