@@ -24,7 +24,7 @@ import {
   unionAll,
 } from "./fields/field-set.ts";
 import { formatFieldSet } from "./fields/fields-v1.ts";
-import { isOwnEntry, readManagerEntries } from "./fields/manager-entry.ts";
+import { isOwnEntry, type ManagerEntry, readManagerEntries } from "./fields/manager-entry.ts";
 import { type FieldPath, fieldPath } from "./fields/path.ts";
 import { renderLastApplied } from "./last-applied.ts";
 import { ownsValue } from "./transfer.ts";
@@ -70,7 +70,7 @@ export function findHandover({ live, managers, successor }: HandoverInput): Hand
   if (applier === undefined) return undefined;
   if (annotationOf(live, CONTROL_KEYS.shared) !== undefined) return undefined;
   const { entries } = readManagerEntries(live);
-  const ownEntries = entries.filter((entry) => managers.some((name) => isOwnEntry(entry, name)));
+  const ownEntries = findOwnEntries(entries, managers);
   const fields = filterSet(unionAll(ownEntries.map((entry) => entry.fields)), isFromGit);
   const object: TrackedObject = {
     live,
@@ -100,6 +100,13 @@ export function findHandover({ live, managers, successor }: HandoverInput): Hand
   return ownEntries.length === 0 ? handover : withLastApplied(handover, successor);
 }
 
+function findOwnEntries(
+  entries: readonly ManagerEntry[],
+  managers: readonly string[],
+): readonly ManagerEntry[] {
+  return entries.filter((entry) => managers.some((name) => isOwnEntry(entry, name)));
+}
+
 /** The keys on the object that name a tool's owner, unless Lockstep has applied them from Git. */
 function findToolKeys(live: JsonObject, ownFields: FieldSet): readonly MetadataKey[] {
   return [...APPLIERS.values()]
@@ -113,10 +120,11 @@ function findToolKeys(live: JsonObject, ownFields: FieldSet): readonly MetadataK
  */
 export function planUntracking({ live, managers }: HandoverInput): readonly Operation[] {
   const { entries } = readManagerEntries(live);
-  const ownEntries = entries.filter((entry) => managers.some((name) => isOwnEntry(entry, name)));
+  const ownEntries = findOwnEntries(entries, managers);
   const staleKeys = findToolKeys(live, unionAll(ownEntries.map(({ fields }) => fields)));
   const labelOwners = entries.filter(({ fields }) => hasPath(fields, pathOf(ARGO_LABEL)));
-  const isArgoLabel = labelOwners.map(({ manager }) => manager).join() === ARGO_MANAGER;
+  // Charts set this label too, so it is a tracking mark only if Argo CD alone owns it.
+  const isArgoLabel = labelOwners.length === 1 && labelOwners[0]?.manager === ARGO_MANAGER;
   return planMarks({
     live,
     marks: [],
