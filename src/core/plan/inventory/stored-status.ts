@@ -37,7 +37,7 @@ export function renderStatusText(status: Masked<StackStatus>): string {
   return reducedStatuses.map(serializeStatus).find(fitsLimit) ?? "";
 }
 
-/** It saves serializing a status that cannot fit. */
+/** A quick estimate, so that a status that cannot fit is not serialized. */
 function mayFit(objects: StackStatus["objects"]): boolean {
   let bytes = objects.length * OBJECT_BYTES_MIN;
   for (const { appliedRevision, id } of objects) {

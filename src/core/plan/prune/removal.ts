@@ -74,9 +74,9 @@ const PASSWORD_REASON: KeepReason = {
 };
 
 /**
- * Keeps the rendered Secrets of a child that leaves data behind, and in any stack those that a user of
- * such data refers to. A generated password exists only in its Secret, and a chart that is installed
- * again would generate a password that does not match the data.
+ * Keeps the rendered Secrets that may have the password of data that stays: all those of a removed or
+ * replaced child, and in any stack those that a workload uses together with the data. A generated
+ * password exists only in its Secret, and a chart that is installed again would generate another.
  */
 export function keepPasswords(orphans: readonly Orphan[], context: PlanContext): readonly Orphan[] {
   const { snapshot } = context;
