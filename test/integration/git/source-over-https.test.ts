@@ -129,6 +129,25 @@ describe("a source over HTTPS", () => {
     expect(await source.relate(thirdCommit, firstCommit)).toBe("descendant");
   });
 
+  // After a restart without files, every child may need its own earlier commit.
+  test("a poll for the tip does not wait for all queued fetches of earlier commits", async () => {
+    const { folder, url } = await fixture.makeRepository();
+    await git(folder, ["config", "uploadpack.allowAnySHA1InWant", "true"]);
+    const commits: string[] = [];
+    for (const text of "123456") commits.push(await commitFiles(folder, { files: { a: text } }));
+    const source = fixture.openSource(url);
+    await source.findTip();
+    let readCount = 0;
+    const reads = commits.slice(0, -1).map(async (commit) => {
+      await source.readCommit(commit);
+      readCount += 1;
+    });
+    await Promise.race(reads);
+    await source.findTip();
+    expect(readCount).toBeLessThan(4);
+    await Promise.all(reads);
+  });
+
   test("an unreferenced commit is fetched if the server allows fetching by id", async () => {
     const { folder, url } = await fixture.makeRepository();
     await git(folder, ["config", "uploadpack.allowAnySHA1InWant", "true"]);

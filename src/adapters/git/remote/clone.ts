@@ -73,6 +73,8 @@ export class RemoteClone {
   readonly #options: CloneOptions;
   readonly #remote: Remote;
   readonly #queue = pLimit(1);
+  /** Fetches of history enter `#queue` one at a time, so that a poll for the tip waits for at most one. */
+  readonly #historyQueue = pLimit(1);
   /**
    * Incremented for each new clone, so that two readers of a damaged clone replace it only once.
    */
@@ -165,7 +167,7 @@ export class RemoteClone {
    * either.
    */
   async fetchCommit(commit: string): Promise<void> {
-    await this.#exclusively(async () => await this.#fetchCommitWithFallbacks(commit));
+    await this.#fetchHistory(async () => this.#fetchCommitWithFallbacks(commit));
   }
 
   /**
@@ -173,7 +175,7 @@ export class RemoteClone {
    * deep, the ref is missing, or the history is too large.
    */
   async deepen(): Promise<boolean> {
-    return await this.#exclusively(async () => {
+    return await this.#fetchHistory(async () => {
       const depth = FETCH_DEPTHS[1] ?? 0;
       const found = this.#fetchedDepth < depth ? await this.#findRemoteRef() : undefined;
       if (found === undefined) return false;
@@ -236,6 +238,10 @@ export class RemoteClone {
         await this.#options.transport.release?.();
       }
     });
+  }
+
+  async #fetchHistory<Result>(work: () => Promise<Result>): Promise<Result> {
+    return await this.#historyQueue(async () => this.#exclusively(work));
   }
 
   async #findRemoteRef(): Promise<GitRef | undefined> {
