@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join, relative, sep } from "node:path";
 import { defineConfig, type Plugin } from "rolldown";
+import { Visitor } from "rolldown/utils";
 
 const ROOT = import.meta.dirname;
 
@@ -14,6 +15,23 @@ const sourceUrls: Plugin = {
       if (!/^(simulator\/)?src\//.test(path)) return undefined;
       return code.replaceAll("import.meta.url", `new URL("../${path}", import.meta.url).href`);
     },
+  },
+};
+
+/**
+ * Starts `{ ...a, b }` from an empty object. Node 20 otherwise gives each result a hidden class of its own,
+ * which takes more memory than the object, and slows down all code that reads it.
+ */
+const sharedShapes: Plugin = {
+  name: "shared-shapes",
+  renderChunk(code) {
+    const starts = [0];
+    new Visitor({
+      ObjectExpression({ properties: [first, second] }) {
+        if (first?.type === "SpreadElement" && second !== undefined) starts.push(first.start);
+      },
+    }).visit(this.parse(code));
+    return starts.map((start, index) => code.slice(start, starts[index + 1])).join("...null, ");
   },
 };
 
@@ -44,7 +62,7 @@ export default defineConfig({
   platform: "node",
   // Very large, and loaded only for a kubeconfig with an `auth-provider`.
   external: ["@kubernetes/client-node"],
-  plugins: [sourceUrls, licenses],
+  plugins: [sourceUrls, sharedShapes, licenses],
   output: {
     dir: "dist",
     cleanDir: true,
