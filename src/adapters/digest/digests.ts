@@ -19,7 +19,8 @@ interface Key {
    * the same key names.
    */
   readonly id: string;
-  readonly bytes: Buffer;
+  /** Not a Buffer, which would keep 8 KiB of Node's pool for each stack. */
+  readonly bytes: Uint8Array;
   /** The number in the key's name. Higher numbers are newer. */
   readonly number: number;
 }
@@ -45,7 +46,7 @@ function readKeys(secret: JsonObject): readonly Key[] {
   return Object.entries(objectAt(secret, "data") ?? {})
     .flatMap(([name, value]): Key[] => {
       const [, number] = KEY_NAME.exec(name) ?? [];
-      const bytes = Buffer.from(typeof value === "string" ? value : "", "base64");
+      const bytes = new Uint8Array(Buffer.from(typeof value === "string" ? value : "", "base64"));
       if (number === undefined || bytes.length < KEY_BYTES_MIN) return [];
       return [{ id: `${name}-${fingerprint(bytes)}`, bytes, number: Number(number) }];
     })
@@ -53,7 +54,7 @@ function readKeys(secret: JsonObject): readonly Key[] {
     .slice(0, KEYS_MAX);
 }
 
-function fingerprint(bytes: Buffer): string {
+function fingerprint(bytes: Uint8Array): string {
   return createHmac("sha256", bytes)
     .update("id")
     .digest()

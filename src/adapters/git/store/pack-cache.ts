@@ -46,8 +46,11 @@ export class PackCache {
   #offsetCacheFor(file: string): object {
     return new Proxy(this.#unpackedObjects, {
       get: (cache, offset: string) => cache.get(offset + file),
-      set: (cache, offset: string, value: UnpackedObject) =>
-        Boolean(cache.set(offset + file, value)),
+      set(cache, offset: string, value: UnpackedObject) {
+        // A small Buffer is a slice of Node's pool, and would keep 8 KiB of it. A copy does not.
+        const object = Buffer.from(new Uint8Array(value.object).buffer);
+        return Boolean(cache.set(offset + file, { ...value, object }));
+      },
     });
   }
 }
