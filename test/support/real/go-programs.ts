@@ -54,7 +54,13 @@ function kubernetesRecipe(name: string): Recipe {
  */
 export function goProgramPath(name: GoProgramName): string {
   const { module, source, target, ldflags = [], env }: Recipe = RECIPES[name];
-  const flags = ["-trimpath", "-ldflags", ["-s -w", ...ldflags].join(" ")];
+  // Debug information is stripped anyway, so the compiler need not produce it.
+  const flags = [
+    "-trimpath",
+    "-gcflags=all=-dwarf=false",
+    "-ldflags",
+    ["-s -w", ...ldflags].join(" "),
+  ];
   const cwd = join(import.meta.dirname, module);
   const hash = createHash("sha256").update(JSON.stringify([flags, target]));
   for (const file of ["go.mod", "go.sum", source ?? []].flat()) {
@@ -70,7 +76,7 @@ export function goProgramPath(name: GoProgramName): string {
   const { status, error } = spawnSync("go", ["build", ...flags, "-o", temporaryPath, target], {
     cwd,
     // oxlint-disable-next-line node/no-process-env -- the child only inherits the environment
-    env: { ...process.env, ...env },
+    env: { GOGC: "400", ...process.env, ...env },
     stdio: ["ignore", "inherit", "inherit"],
     timeout: BUILD_TIMEOUT_MS,
   });
