@@ -63,7 +63,7 @@ import { watchForOverrun } from "./cli/context/overrun.ts";
 import { maskScreen, openLogScreen, openScreen } from "./cli/context/screen.ts";
 import { openPinned, previewOfOtherStack } from "./cli/context/stacks.ts";
 import { runCommand } from "./cli/dispatch.ts";
-import { renderValidationErrors, showApiError, stackTraceOf } from "./cli/output/errors.ts";
+import { renderValidationErrors, showApiError } from "./cli/output/errors.ts";
 import { EXIT_CODES } from "./cli/output/exit-code.ts";
 import { choosePalette } from "./cli/terminal/palette.ts";
 import {
@@ -74,7 +74,7 @@ import {
   type StackConfig,
 } from "./core/config/agent-config.ts";
 import { urlOfListener } from "./core/config/values/network.ts";
-import { AgentError } from "./core/model/base/errors.ts";
+import { AgentError, stackTraceOf } from "./core/model/base/errors.ts";
 import type { Problem } from "./core/model/base/problem.ts";
 import { KnownCredentials } from "./core/model/masking/known-credentials.ts";
 import { OutputMask } from "./core/model/masking/output-mask.ts";
@@ -390,7 +390,8 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
     memos: registry.memos,
     credentials,
     clusterAs,
-    openRenderers: (each) => openRenderers(each, sourceOptionsOf(config, each), process.env),
+    openRenderers: (each) =>
+      openRenderers(each, each === stack ? options : sourceOptionsOf(config, each), process.env),
     openOtherSource: (other) =>
       sourceOf(other, sourceOptionsOf(config, other), previewOfOtherStack(other, request)),
   });

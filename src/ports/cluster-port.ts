@@ -105,8 +105,6 @@ export interface WatchState {
   readonly onlyNamespaces?: { readonly has: (namespace: string) => boolean };
   /** Increases with each change of `objects` or `kind`. */
   readonly version: number;
-  /** Epoch milliseconds of the newest event or list. */
-  readonly changedAtMs: number;
 }
 
 /** The result of `findKindsOf`. Each list is sorted, and has entries such as `Deployment.apps`. */

@@ -188,6 +188,23 @@ test("when one stack's list shows a rebuilt cluster, all stacks list again", asy
   expect(namesIn(stacks[1])).toEqual(["new"]);
 });
 
+test("a stack that stops gets no more events, and the others go on after the shared watch ends", async () => {
+  const { server, stacks, watch, sendEvent } = await startStacks();
+  const stopped = watch("stopped");
+  await eventually("the watch has synced", () => stopped.state().kind === "synced");
+  stopped.stop();
+  sendEvent("stopped", "x", "11");
+  server.version = "12";
+  server.watches[0].end(`${JSON.stringify({ type: "ERROR", object: { code: 410 } })}\n`);
+  await eventually("all have listed again", () =>
+    stacks.every((each) => each.state().resourceVersion === "12"),
+  );
+  sendEvent("a", "y", "13");
+  await eventually("the event has arrived", () => namesIn(stacks[0]).includes("y"));
+  expect([namesIn(stopped), stopped.state().resourceVersion]).toEqual([[], "10"]);
+  expect(server.watches).toHaveLength(2);
+});
+
 test("stacks watch separately if the shared watch is forbidden", async () => {
   const { server } = await startStacks({ isSharedWatchForbidden: true });
   await expect.poll(() => server.watches.length).toBe(6);

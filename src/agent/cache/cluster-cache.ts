@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Warning } from "../../core/manifests/manifest.ts";
 import { setMembership, setOrDelete } from "../../core/model/base/collections.ts";
-import { haveSameItems, Memos } from "../../core/model/base/memoize.ts";
+import { haveSameItems } from "../../core/model/base/memoize.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
 import {
@@ -104,11 +104,6 @@ export class ClusterCache {
   readonly watches: Watches;
   readonly kinds: MemberKinds;
   readonly remainingMembers: RemainingMembers;
-  /**
-   * Memoized results. They are shared with the planner, which checks the membership of the same
-   * objects.
-   */
-  readonly memos = new Memos();
   /**
    * Watches that use the agent's identity instead of the stack's. They are kept separate so that a
    * tenant's manifests cannot use them to read objects that the stack may not read.
@@ -291,9 +286,8 @@ export class ClusterCache {
     return [...this.#setup.ports.cluster.findWarnings(), ...this.#ownedObjects.findWarnings()];
   }
 
-  /** Frees the memos, and the responses to writes that the watches have caught up with. */
-  release(): void {
-    this.memos.clear();
+  /** Frees the responses to writes that the watches have caught up with. */
+  forgetConfirmedWrites(): void {
     for (const key of this.#responses.writtenObjects.keys()) {
       this.#dirtyKeys.add(key);
       const watches = this.watches.covering(key);
@@ -528,9 +522,8 @@ export class ClusterCache {
   #findMember(key: ObjectKey, memberWatches: readonly ResourceWatch[]): JsonObject | undefined {
     if (this.kinds.removedKinds.has(kindAndNamespaceOf(key).kind)) return undefined;
     const object = this.#responses.findNewest(key, memberWatches);
-    return object !== undefined && this.memos.call(isMember, object, this.#setup.rules)
-      ? object
-      : undefined;
+    const { rules, workingSet } = this.#setup;
+    return object !== undefined && workingSet.call(isMember, object, rules) ? object : undefined;
   }
 
   readonly #findLive = (key: ObjectKey): JsonObject | undefined => {

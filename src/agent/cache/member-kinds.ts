@@ -20,6 +20,7 @@ import {
   kindKeyOf,
   memberLabelSelector,
   memberSelection,
+  selectAll,
 } from "../runtime/selections.ts";
 import type { StackPorts } from "../runtime/setup.ts";
 import type { StateStore } from "../state/store.ts";
@@ -243,16 +244,14 @@ async function isKindRemoved(cluster: ClusterPort, kindName: string): Promise<bo
   const { group, kind } = parseKind(kindName);
   const isWildcard = kind === ANY_KIND;
   try {
-    const apiServices = await cluster.list(
-      clusterWideSelection("apiregistration.k8s.io/v1", "APIService"),
-    );
+    const apiServices = await cluster.list(selectAll("apiregistration.k8s.io/v1", "APIService"));
     const groupServices = apiServices.filter((each) => textAt(each, "spec", "group") === group);
     const isAggregated = groupServices.some(
       (each) => objectAt(each, "spec", "service") !== undefined,
     );
     if (isAggregated || (isWildcard && groupServices.length > 0)) return false;
     const crds = await cluster.list(
-      clusterWideSelection("apiextensions.k8s.io/v1", "CustomResourceDefinition"),
+      selectAll("apiextensions.k8s.io/v1", "CustomResourceDefinition"),
     );
     return !crds.some(
       (each) =>
@@ -263,10 +262,6 @@ async function isKindRemoved(cluster: ClusterPort, kindName: string): Promise<bo
     if (!(error instanceof ClusterError)) throw error;
     return false;
   }
-}
-
-function clusterWideSelection(apiVersion: string, kind: string): ObjectSelection {
-  return { apiVersion, kind, namespace: "", labelSelector: "", name: "" };
 }
 
 /** The members of one kind, from a fresh LIST. @throws {ClusterError} `unknown-kind` if it is not served. */

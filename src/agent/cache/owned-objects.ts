@@ -11,7 +11,7 @@ import { OWNED_KINDS, OwnerIndex } from "../../core/rollout/pods/owner-index.ts"
 import type { OwnedResources } from "../../core/rollout/rollout-status.ts";
 import type { ClusterPort, ObjectSelection } from "../../ports/cluster-port.ts";
 import { isForbidden } from "../runtime/access/fallback-watch.ts";
-import { isNewer, kindKeyOf, selectionKey } from "../runtime/selections.ts";
+import { isNewer, kindKeyOf, scopeKey, selectionKey } from "../runtime/selections.ts";
 import type { StackPorts } from "../runtime/setup.ts";
 import type { QueuedChange, WorkQueue } from "../runtime/work-queue.ts";
 import { type ListFailure, toOwnedResources } from "./owned-lists.ts";
@@ -87,7 +87,7 @@ export class OwnedObjects {
     const selections = new Map(
       [...this.#rootsByNamespace.keys()].map((each) => [each, [...workloadSelectionsIn(each)]]),
     );
-    for (const { apiVersion, kind, namespace } of uniqueBy(intermediateOwners, ownerKey)) {
+    for (const { apiVersion, kind, namespace } of uniqueBy(intermediateOwners, scopeKey)) {
       const scope = (await this.#isNamespacedKind(apiVersion, kind)) ? namespace : "";
       const selection = optionalSelection({ apiVersion, kind }, scope);
       // A cluster-scoped intermediate owner may own workloads in any namespace.
@@ -277,10 +277,6 @@ function optionalSelection(
   namespace: string,
 ): ObjectSelection {
   return { ...kind, namespace, labelSelector: "", name: "", isOptional: true };
-}
-
-function ownerKey(owner: Pick<ObjectSelection, "apiVersion" | "kind" | "namespace">): string {
-  return `${kindKeyOf(owner)} ${owner.namespace}`;
 }
 
 function rootOf(object: JsonObject, namespaces: readonly string[]): TrackedResource {

@@ -4,7 +4,7 @@ import type { JsonObject } from "../../core/model/object/json.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import type { RelatedReads } from "../../core/rollout/pods/related-reads.ts";
 import type { ClusterPort, ObjectSelection } from "../../ports/cluster-port.ts";
-import { kindAndNamespaceOf, kindKeyOf } from "../runtime/selections.ts";
+import { kindAndNamespaceOf, scopeKey } from "../runtime/selections.ts";
 import type { Watches } from "./watches.ts";
 
 /**
@@ -86,8 +86,4 @@ function selectionsOf({ sources }: RelatedReads): readonly ObjectSelection[] {
     name,
     labelSelector: "",
   }));
-}
-
-function scopeKey(selection: ObjectSelection): string {
-  return `${kindKeyOf(selection)} ${selection.namespace}`;
 }

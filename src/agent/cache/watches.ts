@@ -1,6 +1,6 @@
 import { Index } from "../../core/model/base/collections.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
-import { groupOf, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
+import { idOfSelection, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import { isStatusWrite } from "../../core/rollout/gates/status-update.ts";
 import type {
   ClusterPort,
@@ -8,7 +8,7 @@ import type {
   ResourceWatch,
   WatchState,
 } from "../../ports/cluster-port.ts";
-import { kindAndNamespaceOf, kindKeyOf, selectionKey } from "../runtime/selections.ts";
+import { kindAndNamespaceOf, scopeKey, selectionKey } from "../runtime/selections.ts";
 import type { StackPorts } from "../runtime/setup.ts";
 import { pause } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
@@ -26,7 +26,7 @@ export class Watches {
   readonly #ports: Ports;
   readonly #queue: Pick<WorkQueue, "add" | "requestPass">;
   readonly #watches = new Map<string, ResourceWatch>();
-  /** Keyed by `scopeKey`. */
+  /** Keyed by `coverageKey`. */
   readonly #byScope = new Index<ResourceWatch>();
   readonly #listTrigger = new Trigger();
   #needsResync = false;
@@ -67,7 +67,7 @@ export class Watches {
       if (wantedSelections.delete(key)) continue;
       watch.stop();
       this.#watches.delete(key);
-      this.#byScope.delete(scopeKey(watch.selection), watch);
+      this.#byScope.delete(coverageKey(watch.selection), watch);
       this.#needsResync = true;
     }
     for (const [key, selection] of wantedSelections) {
@@ -77,7 +77,7 @@ export class Watches {
           : this.#onObjectChange(selection, changedKey, previous),
       );
       this.#watches.set(key, watch);
-      this.#byScope.add(scopeKey(selection), watch);
+      this.#byScope.add(coverageKey(selection), watch);
       this.#needsResync = true;
     }
   }
@@ -112,7 +112,7 @@ export class Watches {
   /** The watch as a whole has listed or failed. */
   #onListChange(selection: ObjectSelection): void {
     this.#listTrigger.fire();
-    if (selection.name !== "") return this.#queue.add(keyOfNamedSelection(selection));
+    if (selection.name !== "") return this.#queue.add(objectKey(idOfSelection(selection)));
     this.#needsResync = true;
     this.#queue.requestPass();
   }
@@ -125,12 +125,7 @@ export class Watches {
   }
 }
 
-function scopeKey(selection: ObjectSelection): string {
-  return selection.name === ""
-    ? `${kindKeyOf(selection)} ${selection.namespace}`
-    : keyOfNamedSelection(selection);
-}
-
-function keyOfNamedSelection({ apiVersion, ...id }: ObjectSelection): ObjectKey {
-  return objectKey({ ...id, group: groupOf(apiVersion) });
+/** The key of the object that a selection names, or else its kind and namespace. */
+function coverageKey(selection: ObjectSelection): string {
+  return selection.name === "" ? scopeKey(selection) : objectKey(idOfSelection(selection));
 }

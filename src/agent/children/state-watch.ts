@@ -10,6 +10,7 @@ import { type RecordedChild, readRecordedChild } from "../../core/plan/inventory
 import { stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
 import { mayNeedDeclarations } from "../../core/plan/inventory/stored-upgrade.ts";
 import type { ResourceWatch } from "../../ports/cluster-port.ts";
+import { selectAll } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { pause } from "../runtime/timers.ts";
 import { EndedJobs } from "./ended-jobs.ts";
@@ -41,21 +42,12 @@ export class StateWatch {
   ) {
     this.endedJobs = new EndedJobs(ports.clock);
     this.#namespace = agentNamespace;
-    this.#watch = ports.agentCluster.watch(
-      {
-        apiVersion: "v1",
-        kind: "ConfigMap",
-        namespace: agentNamespace,
-        labelSelector: "",
-        name: "",
-      },
-      (key) => {
-        const name = key === undefined ? undefined : stackNameOf(key);
-        if (key === undefined) this.#updateAllOwners();
-        else if (name === undefined || !this.#updateOwner(name)) return;
-        onChange(name);
-      },
-    );
+    this.#watch = ports.agentCluster.watch(selectAll("v1", "ConfigMap", agentNamespace), (key) => {
+      const name = key === undefined ? undefined : stackNameOf(key);
+      if (key === undefined) this.#updateAllOwners();
+      else if (name === undefined || !this.#updateOwner(name)) return;
+      onChange(name);
+    });
     this.#updateAllOwners();
     this.initialList = pause(ports.clock, FIRST_LIST_MS, this.#initialListWait.signal);
   }

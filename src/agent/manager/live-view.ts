@@ -28,10 +28,13 @@ export interface LiveView {
   watch(onChange: () => void): () => void;
 }
 
+/** A stack with its graph, whose edges are described only when the page is read. */
+type StackView = Omit<PageStack, "edges"> & { readonly graph?: Graph | undefined };
+
 /** The live view, and the methods that update it. */
 export interface LiveViewStore {
   readonly view: LiveView;
-  get(name: string): PageStack | undefined;
+  get(name: string): StackView | undefined;
   /** Sets the stacks to show. A stack whose settings changed keeps only its history of passes. */
   setStacks(stacks: readonly StackConfig[]): void;
   showStartError(name: string, error: AgentError): void;
@@ -44,22 +47,26 @@ export function openLiveViewStore(
   mask: OutputMask,
   agentNamespace: string,
 ): LiveViewStore {
-  let views = new Map<string, PageStack>();
+  let views = new Map<string, StackView>();
   let configs: ReadonlyMap<string, StackConfig> = new Map();
   const inspector = new ObjectInspector();
   const listeners = new Set<() => void>();
   const edgesOf = memoize((graph: Graph) => describeGraph(graph).edges);
+  const toPage = memoize(({ graph, ...view }: StackView) => ({
+    ...view,
+    edges: graph === undefined ? [] : edgesOf(graph),
+  }));
   function notify(): void {
     for (const onChange of listeners) onChange();
   }
-  function viewOf(config: StackConfig, root: StackConfig): PageStack {
+  function viewOf(config: StackConfig, root: StackConfig): StackView {
     const previous = views.get(config.name);
     if (previous !== undefined && configs.get(config.name) === config) return previous;
     return { ...initialView(config, root, mask, agentNamespace), passes: previous?.passes ?? [] };
   }
   return {
     view: {
-      read: () => ({ cluster, stacks: [...views.values()] }),
+      read: () => ({ cluster, stacks: [...views.values()].map((each) => toPage(each)) }),
       watch(onChange) {
         listeners.add(onChange);
         return () => {
@@ -96,7 +103,7 @@ export function openLiveViewStore(
         ...(stack.state.current && {
           rollouts: stack.rollouts.historyToStore(stack.state.current.content),
         }),
-        edges: stack.source.desired === undefined ? [] : edgesOf(stack.source.desired.graph),
+        graph: stack.source.desired?.graph,
         ...(outcome && {
           lastPassAt: new Date(outcome.startedAtMs + outcome.durationMs).toISOString(),
           passes: recordHistory(previous.passes, outcome),
@@ -116,7 +123,7 @@ function initialView(
   root: StackConfig,
   mask: OutputMask,
   agentNamespace: string,
-): PageStack {
+): StackView {
   const { mode, source } = config;
   return {
     status: mask.apply(initialStatus(config)),
@@ -134,7 +141,6 @@ function initialView(
       path: source.path,
     },
     lastPassAt: "",
-    edges: [],
     passes: [],
   };
 }

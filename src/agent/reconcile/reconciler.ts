@@ -51,7 +51,7 @@ interface Overrides {
   readonly checkOut?: typeof checkOut;
   readonly readManifests?: typeof readManifests;
   readonly planner?: Pick<Planner, "planInSteps">;
-  readonly summarizer?: Pick<StatusSummarizer, "forgetPlans" | "summarize">;
+  readonly summarizer?: Pick<StatusSummarizer, "summarize">;
 }
 
 type PassResult = Omit<PassOutcome, "status" | "startedAtMs" | "durationMs"> & {
@@ -251,7 +251,7 @@ export class Reconciler {
     const startedAtMs = clock.now();
     metrics.passStarted(stack);
     this.#isInPass = true;
-    this.#registry.recentPlans.delete(stack);
+    this.#registry.workingSets.delete(stack);
     if (this.elector.otherHolder !== undefined) this.errors.clearLeaderErrors();
     const { waits, ...result } = await this.watchdog
       .guard("reconcile", async () => this.#pass(options))
@@ -268,7 +268,7 @@ export class Reconciler {
     this.#isInPass = false;
     this.#restoredInSyncAt = undefined;
     const { status } = this;
-    if (this.followsParent) this.#registry.recentPlans.add(stack, this, status.objects.length);
+    if (this.followsParent) this.#registry.workingSets.add(stack, this, status.objects.length);
     this.#passEndedAtMs = clock.now();
     const durationMs = this.#passEndedAtMs - startedAtMs;
     metrics.passEnded({
@@ -282,10 +282,11 @@ export class Reconciler {
     return { ...result, status, startedAtMs, durationMs };
   }
 
-  releasePlan(): void {
-    this.cache.release();
-    this.planning.release();
-    this.#status.forgetPlans();
+  /** Leaves an idle stack with its revision, its status and what its watches have seen. */
+  releaseWorkingSet(): void {
+    this.cache.forgetConfirmedWrites();
+    this.setup.workingSet.clear();
+    if (this.source.isCheapToRender) this.setup.renderSet.clear();
   }
 
   /** Requests a pass if a change of the configured stacks may concern this one. */

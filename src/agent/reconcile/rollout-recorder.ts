@@ -1,6 +1,5 @@
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
-import { Memos } from "../../core/model/base/memoize.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import {
   countUnreported,
@@ -81,7 +80,6 @@ export class RolloutRecorder {
     | undefined;
   /** The last commit that was fully rolled out. It may have no record if it changed nothing. */
   #rolledOutCommit = "";
-  readonly #memos = new Memos();
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -260,10 +258,11 @@ export class RolloutRecorder {
 
   /** What is being rolled out, and what triggered it. */
   #origin({ desired, isRollback }: Pick<Snapshot, "desired" | "isRollback">): RolloutOrigin {
-    const { digest } = this.#deps.setup.ports;
+    const { ports, workingSet } = this.#deps.setup;
     const { active, inputs, loader, target } = this.#deps.source;
     const declarations =
-      active?.declarations && this.#memos.call(digestDeclarations, active.declarations, digest);
+      active?.declarations &&
+      workingSet.call(digestDeclarations, active.declarations, ports.digest);
     const revision: Omit<RolloutOrigin, "trigger"> = {
       commit: desired.revision,
       ...(inputs.activeId !== undefined && { inputs: inputs.activeId }),

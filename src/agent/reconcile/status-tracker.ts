@@ -59,7 +59,7 @@ interface Deps {
 export class StatusTracker {
   readonly #deps: Deps;
   readonly #children: Pick<ChildStacks, "findRemovalHold" | "summarize">;
-  readonly #summarizer: Pick<StatusSummarizer, "forgetPlans" | "summarize">;
+  readonly #createSummarizer: () => Pick<StatusSummarizer, "summarize">;
   #own: StackStatus;
   /**
    * The cached result of `#unmasked`: `status` is `own` with the stack's parent and children added.
@@ -73,9 +73,9 @@ export class StatusTracker {
   constructor(
     deps: Deps,
     children: Pick<ChildStacks, "findRemovalHold" | "summarize">,
-    summarizer: Pick<StatusSummarizer, "forgetPlans" | "summarize"> = new StatusSummarizer(),
+    summarizer?: Pick<StatusSummarizer, "summarize">,
   ) {
-    this.#summarizer = summarizer;
+    this.#createSummarizer = () => summarizer ?? new StatusSummarizer();
     this.#deps = deps;
     this.#children = children;
     this.#own = emptyStatus(deps.setup.config.name);
@@ -156,10 +156,6 @@ export class StatusTracker {
     this.#own = withVerdict({ ...storedFields, writes: 0, refusals: [], problems: [] }, false);
   }
 
-  forgetPlans(): void {
-    this.#summarizer.forgetPlans();
-  }
-
   /** Masks the known secrets in the drift that was restored. */
   maskDrift(): void {
     const { secrets } = this.#deps.source.inputs;
@@ -210,7 +206,8 @@ export class StatusTracker {
     const staleWarnings = cache.kinds.findStaleWatchWarnings();
     const orphanWarnings = cache.kinds.findUnseenOrphanWarnings(snapshot);
     const hasCompleteLists = staleWarnings.length + orphanWarnings.length === 0;
-    const { status: summarized, ...summary } = this.#summarizer.summarize({
+    const summarizer = setup.workingSet.call(this.#createSummarizer, this);
+    const { status: summarized, ...summary } = summarizer.summarize({
       ...execution,
       isPreview,
       // A preview shows what would be done, not what was reverted earlier.

@@ -32,7 +32,6 @@ interface Deps {
 /** What one read of a stack's index found, and what has become of it since. Methods throw `ClusterError`. */
 export class RevisionArchive {
   readonly writer: IndexWriter;
-  readonly groups = new ObjectGroups();
   readonly #deps: Deps;
   /** The index under the stack's name before a rename. It is used until the stack has its own. */
   readonly #inherited: StoreIndex | undefined;
@@ -54,6 +53,10 @@ export class RevisionArchive {
     }
     const inherited = own.entries.length === 0 ? await readInheritedIndex(setup) : undefined;
     return new RevisionArchive(own, inherited, deps);
+  }
+
+  get groups(): ObjectGroups {
+    return this.#deps.setup.workingSet.call(createGroups, this);
   }
 
   get #index(): StoreIndex {
@@ -145,4 +148,8 @@ async function readInheritedIndex(setup: StackSetup): Promise<StoreIndex | undef
     if (index !== undefined && index.entries.length > 0) return index;
   }
   return undefined;
+}
+
+function createGroups(): ObjectGroups {
+  return new ObjectGroups();
 }

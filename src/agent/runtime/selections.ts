@@ -1,7 +1,10 @@
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
-import { compareText } from "../../core/model/base/text.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
-import { idOf, resourceVersionOf } from "../../core/model/object/live-object.ts";
+import {
+  idOf,
+  isNewerResourceVersion,
+  resourceVersionOf,
+} from "../../core/model/object/live-object.ts";
 import {
   groupOf,
   kindKey,
@@ -36,9 +39,13 @@ export function namedSelection({ id, apiVersion }: ObjectRef): ObjectSelection {
   return { apiVersion, kind: id.kind, namespace: id.namespace, labelSelector: "", name: id.name };
 }
 
-export function podSelection(kind: "Pod" | "ReplicaSet", namespace: string): ObjectSelection {
-  const apiVersion = kind === "Pod" ? "v1" : "apps/v1";
+/** All objects of a kind in a namespace or, without one, in the cluster. */
+export function selectAll(apiVersion: string, kind: string, namespace = ""): ObjectSelection {
   return { apiVersion, kind, namespace, labelSelector: "", name: "" };
+}
+
+export function podSelection(kind: "Pod" | "ReplicaSet", namespace: string): ObjectSelection {
+  return selectAll(kind === "Pod" ? "v1" : "apps/v1", kind, namespace);
 }
 
 /** The Warning Events in an object's namespace, or only those about the object with this uid. */
@@ -59,6 +66,10 @@ export function kindKeyOf({ apiVersion, kind }: KindAtVersion): string {
   return kindKey({ group: groupOf(apiVersion), kind });
 }
 
+export function scopeKey(selection: KindAtVersion & Pick<ObjectSelection, "namespace">): string {
+  return `${kindKeyOf(selection)} ${selection.namespace}`;
+}
+
 /** The kind key and namespace of an object key. */
 export function kindAndNamespaceOf(key: ObjectKey): Pick<ObjectId, "kind" | "namespace"> {
   const [kind = "", namespace = "", name] = key.split("/");
@@ -72,18 +83,9 @@ export function kindAndNamespaceOf(key: ObjectKey): Pick<ObjectId, "kind" | "nam
 export function hasCaughtUp(state: WatchState, object: JsonObject): boolean {
   if (state.kind !== "synced") return false;
   const reached = state.resourceVersionAt?.(idOf(object)) ?? state.resourceVersion;
-  return compareVersions(reached, resourceVersionOf(object)) >= 0;
+  return !isNewerResourceVersion(resourceVersionOf(object), reached);
 }
 
 export function isNewer(object: JsonObject, other: JsonObject): boolean {
-  return compareVersions(resourceVersionOf(object), resourceVersionOf(other)) > 0;
-}
-
-/**
- * Compares resource versions of one API server as decimal numbers of any length.
- * @see
- * https://github.com/kubernetes/enhancements/tree/master/keps/sig-api-machinery/5504-comparable-resource-version
- */
-function compareVersions(a: string, b: string): number {
-  return a.length - b.length || compareText(a, b);
+  return isNewerResourceVersion(resourceVersionOf(object), resourceVersionOf(other));
 }

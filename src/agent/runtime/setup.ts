@@ -14,7 +14,7 @@ import type { ProposalRules } from "../../core/drift/proposals/tracking.ts";
 import type { IgnoreRule } from "../../core/drift/unmanaged/unmanaged-path.ts";
 import type { Cryptography } from "../../core/model/base/cryptography.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
-import type { Memos } from "../../core/model/base/memoize.ts";
+import { Memos } from "../../core/model/base/memoize.ts";
 import { KnownCredentials } from "../../core/model/masking/known-credentials.ts";
 import { OutputMask } from "../../core/model/masking/output-mask.ts";
 import type { ObjectId } from "../../core/model/object/object-id.ts";
@@ -125,6 +125,10 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
     overrides?: Partial<Pick<SetupOptions, "stacks" | "openOtherSource" | "openRenderers">>,
   ) => StackSetup;
   readonly proposalRules: ProposalRules;
+  /** What only speeds up the next pass, such as the last plan. It may be cleared between any two passes. */
+  readonly workingSet: Memos;
+  /** The same for the next render: the renderers, and the files that they have parsed. */
+  readonly renderSet: Memos;
   readonly renderers: readonly Renderer[];
   /**
    * Whether this setup previews an unmerged pull request. If so, placeholders replace all secret
@@ -213,6 +217,7 @@ export function createSetup(
       stateId.namespace,
     ]);
   }
+  const renderSet = new Memos();
   return {
     config: stack,
     credentials,
@@ -252,7 +257,11 @@ export function createSetup(
     applySetIdOf: (name) =>
       applySetId(stateConfigMapId(name, config.agent.namespace), options.sha256),
     ports: { ...options.ports, cluster: clusterFor(stack), agentCluster: options.ports.cluster },
-    renderers: options.openRenderers(stack),
+    workingSet: new Memos(),
+    renderSet,
+    get renderers() {
+      return renderSet.call(options.openRenderers, stack);
+    },
   };
 }
 

@@ -1,7 +1,7 @@
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { PrivateValues } from "../../core/drift/proposals/private-values.ts";
 import type { SecretValues, StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
-import { haveSameItems, memoize, once } from "../../core/model/base/memoize.ts";
+import { haveSameItems, memoize } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
@@ -86,7 +86,7 @@ export class SourceTracker {
 
   constructor(setup: StackSetup, deps: Deps) {
     const { state } = deps;
-    const options = once(() => new StackRenderer(toRenderable(setup), { kind: "live" }).options);
+    const options = (): CheckOutOptions => this.#renderOptions;
     const store = new RevisionStore<Inputs>(setup, { mayWrite: deps.isLeader });
     const inputs = new StackInputs(setup, {
       onChange: () => deps.queue.requestPass(),
@@ -206,6 +206,18 @@ export class SourceTracker {
    */
   get rendersOnSchedule(): boolean {
     return this.#renderer.readsForeignObjects || (this.#allowsUnpinned && this.problems.length > 0);
+  }
+
+  /** Whether the tip is valid, declares no children, and needs no program or download. */
+  get isCheapToRender(): boolean {
+    const { rendered } = this.#tip;
+    const { children = [], toolObjects = [] } = rendered?.checkout.declarations ?? {};
+    if (rendered === undefined || children.length + toolObjects.length > 0) return false;
+    return !this.chart.isFollowing && this.#renderOptions.cache.renders.isEmpty;
+  }
+
+  get #renderOptions(): CheckOutOptions {
+    return this.#setup.renderSet.call(openRenderOptions, this.#setup);
   }
 
   /** Whether this commit is the target's, and may still be rolled out. */
@@ -450,4 +462,8 @@ export class SourceTracker {
       ...(pinned && { pinned: { ...pinned, revision: undefined } }),
     });
   }
+}
+
+function openRenderOptions(setup: StackSetup): CheckOutOptions {
+  return new StackRenderer(toRenderable(setup), { kind: "live" }).options;
 }

@@ -18,8 +18,8 @@ import type { LeaderElector } from "../state/leader-elector.ts";
 import type { AgentActivity } from "./agent-activity.ts";
 import { ObjectIndex } from "./object-index.ts";
 import { PossibleScopeReader } from "./possible-scope-reader.ts";
-import { RecentPlans } from "./recent-plans.ts";
 import { SecretCollector } from "./secrets.ts";
+import { WorkingSets } from "./working-sets.ts";
 
 /** What the stacks of one process see of each other. */
 export interface RegisteredStack extends RunningStack {
@@ -66,7 +66,7 @@ export class StackRegistry {
   /** Caches values that every stack needs about the others, such as their object keys. */
   readonly memos = new Memos();
   readonly secrets = new SecretCollector();
-  readonly recentPlans = new RecentPlans();
+  readonly workingSets = new WorkingSets();
   readonly calendar = new WindowCalendar();
   /** Whether the configuration file is invalid, so that the stacks run with an earlier version of it. */
   isConfigRejected = false;
@@ -135,7 +135,7 @@ export class StackRegistry {
       this.#notifiedProgress,
       this.#stacksWithNewSecrets,
       this.#referringStacks,
-      this.recentPlans,
+      this.workingSets,
     ]) {
       each.delete(name);
     }

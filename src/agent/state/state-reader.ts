@@ -4,6 +4,7 @@ import type { JsonObject } from "../../core/model/object/json.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
 import { type ObjectId } from "../../core/model/object/object-id.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
+import { selectAll } from "../runtime/selections.ts";
 
 /** The maximum number of concurrent requests. Further reads wait, and may then share a list. */
 const REQUESTS_MAX = 8;
@@ -59,13 +60,7 @@ class StateReader {
 
   /** The ConfigMaps by name. If the list fails, each read sends its own request and reports its own error. */
   async #list(namespace: string): Listing {
-    const selection = {
-      apiVersion: "v1",
-      kind: "ConfigMap",
-      namespace,
-      labelSelector: "",
-      name: "",
-    };
+    const selection = selectAll("v1", "ConfigMap", namespace);
     try {
       return new Map((await this.#cluster.list(selection)).map((each) => [idOf(each).name, each]));
     } catch (error) {

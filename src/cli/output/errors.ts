@@ -57,11 +57,3 @@ export function renderApiError(
 ): string {
   return paintLines([[{ text: `error: ${text}`, tone: "bad" }]], palette);
 }
-
-/**
- * The stack trace of an internal error. The error's other fields are left out, because they may
- * contain a cluster object, such as a Secret.
- */
-export function stackTraceOf(error: unknown): string {
-  return error instanceof Error ? (error.stack ?? error.message) : String(error);
-}

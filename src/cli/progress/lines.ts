@@ -1,6 +1,7 @@
 import type { PassStep } from "../../agent/apply/executor.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
+import { isBlocked } from "../../core/plan/model/plan.ts";
 import type {
   DriftStatus,
   ObjectStatus,
@@ -210,8 +211,8 @@ function tierLines(
     const wasSettled =
       replacedInTier.length === changedInTier.length && replacedInTier.every(isSettled);
     const isNoLongerHeld =
-      replacedInTier.some(isHeld) &&
-      !withoutReady(next.objects).some((each) => each.tier === tier && isHeld(each));
+      replacedInTier.some(isBlocked) &&
+      !withoutReady(next.objects).some((each) => each.tier === tier && isBlocked(each));
     const hasBecomeReady =
       previous !== undefined &&
       !wasSettled &&
@@ -259,10 +260,6 @@ function mergeSimilar(
     }
     return [`${first.name} and ${count - 1} more ${first.plural}`];
   });
-}
-
-function isHeld({ blockers }: ObjectStatus): boolean {
-  return blockers.length > 0;
 }
 
 function objectChanges(

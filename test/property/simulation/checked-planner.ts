@@ -46,10 +46,6 @@ export class CheckedPlanner {
     return summary;
   }
 
-  forgetPlans(): void {
-    this.#summarizer.forgetPlans();
-  }
-
   /**
    * Finds an earlier revision's manifest for the full plan, if the incremental planner sent no
    * query because it has the manifest cached.

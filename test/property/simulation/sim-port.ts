@@ -274,5 +274,4 @@ const EMPTY_WATCH_STATE: WatchState = {
   deletedJobs: new Map(),
   resourceVersion: "0",
   version: 0,
-  changedAtMs: 0,
 };

@@ -346,7 +346,6 @@ class FakeWatch implements ResourceWatch {
       deletedJobs: this.#deletedJobs,
       resourceVersion: this.#resourceVersion,
       version: this.#version,
-      changedAtMs: 0,
     };
   }
 

@@ -5,12 +5,7 @@ import type { LogPort } from "../../../ports/log-port.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
 import type { ApiClient } from "../http/client.ts";
 import { callWatchHandler, Informer } from "./informer.ts";
-import {
-  isSharedListWorthwhile,
-  type Partition,
-  partitionOf,
-  partitionValueOf,
-} from "./partitions.ts";
+import { isSharedListWorthwhile, partitionOf, partitionValueOf } from "./partitions.ts";
 import { SharedWatch } from "./shared-watch.ts";
 import { WATCH_TIMES } from "./watch-stream.ts";
 
@@ -25,7 +20,6 @@ interface PoolOptions {
 interface PooledInformer {
   readonly informer: Informer;
   readonly handlers: Set<{ readonly onChange: WatchHandler }>;
-  readonly stop: () => void;
 }
 
 /**
@@ -69,8 +63,8 @@ export class InformerPool {
   }
 
   watch(selection: ObjectSelection, onChange: WatchHandler): ResourceWatch {
-    const { informer, handlers, stop } =
-      this.#informersBySelection.get(keyOf(selection)) ?? this.#start(selection);
+    const pooled = this.#informersBySelection.get(keyOf(selection)) ?? this.#start(selection);
+    const { informer, handlers } = pooled;
     const handler = { onChange };
     handlers.add(handler);
     // An informer that is already running may have no event soon, so report its current state.
@@ -83,8 +77,8 @@ export class InformerPool {
       selection,
       state: () => informer.state(),
       relist: () => informer.relist(),
-      stop() {
-        if (handlers.delete(handler) && handlers.size === 0) stop();
+      stop: () => {
+        if (handlers.delete(handler) && handlers.size === 0) this.#stop(pooled);
       },
     };
   }
@@ -102,14 +96,13 @@ export class InformerPool {
   }
 
   stop(): void {
-    for (const { stop } of this.#informersBySelection.values()) stop();
+    for (const pooled of this.#informersBySelection.values()) this.#stop(pooled);
   }
 
   #start(selection: ObjectSelection): PooledInformer {
     const { client, findKind, log } = this.#options;
-    const partition = partitionOf(selection);
-    const { by, value, wideSelection } = partition;
-    const groupKey = `${by} ${keyOf(wideSelection)}`;
+    const { value, wideSelection } = partitionOf(selection);
+    const groupKey = groupKeyOf(selection);
     const group = this.#groups.get(groupKey) ?? {
       informerCount: 0,
       lastCached: {},
@@ -123,38 +116,42 @@ export class InformerPool {
       client,
       selection,
       log,
-      findKind: async () => findKind(selection),
-      findSharedWatch: async (kind) =>
-        this.#isWorthSharing(group, partition, kind)
-          ? this.#openSharedWatch(group, kind, selection)
-          : undefined,
-      partition: value,
+      findKind,
+      findSharedWatch: this.#findSharedWatch,
       lastCached: group.lastCached,
       onChange(key, previous) {
         for (const { onChange } of handlers) callWatchHandler(onChange, log, key, previous);
       },
     });
     this.#informersByPartition.add(`${selection.kind} ${value}`, informer);
-    const stop = (): void => {
-      this.#informersByPartition.delete(`${selection.kind} ${value}`, informer);
-      handlers.clear();
-      informer.stop();
-      this.#informersBySelection.delete(keyOf(selection));
-      group.informerCount -= 1;
-      if (group.informerCount > 0) return;
-      group.sharedWatch?.stop();
-      this.#groups.delete(groupKey);
-    };
-    const entry = { informer, handlers, stop };
-    this.#informersBySelection.set(keyOf(selection), entry);
-    return entry;
+    const pooled = { informer, handlers };
+    this.#informersBySelection.set(keyOf(selection), pooled);
+    return pooled;
+  }
+
+  #stop({ informer, handlers }: PooledInformer): void {
+    const { selection } = informer;
+    this.#informersByPartition.delete(
+      `${selection.kind} ${partitionOf(selection).value}`,
+      informer,
+    );
+    handlers.clear();
+    informer.stop();
+    this.#informersBySelection.delete(keyOf(selection));
+    const group = this.#groups.get(groupKeyOf(selection));
+    if (group === undefined) return;
+    group.informerCount -= 1;
+    if (group.informerCount > 0) return;
+    group.sharedWatch?.stop();
+    this.#groups.delete(groupKeyOf(selection));
   }
 
   #isWorthSharing(
     { informerCount, sharedWatch }: InformerGroup,
-    { by, value, wideSelection }: Partition,
+    selection: ObjectSelection,
     kind: DiscoveredKind,
   ): boolean {
+    const { by, value, wideSelection } = partitionOf(selection);
     if (by === "namespace" && (value === "" || !kind.isNamespaced)) return false;
     if (informerCount > SEPARATE_WATCHES_MAX[by] || sharedWatch?.isStopped === false) return true;
     if (
@@ -166,12 +163,12 @@ export class InformerPool {
     return (this.#options.countNamespaces?.() ?? 0) > SEPARATE_WATCHES_MAX.namespace;
   }
 
-  async #openSharedWatch(
-    group: InformerGroup,
-    kind: DiscoveredKind,
+  readonly #findSharedWatch = async (
     selection: ObjectSelection,
-  ): Promise<SharedWatch | undefined> {
-    if (!group.isShareable) return undefined;
+    kind: DiscoveredKind,
+  ): Promise<SharedWatch | undefined> => {
+    const group = this.#groups.get(groupKeyOf(selection));
+    if (!group?.isShareable || !this.#isWorthSharing(group, selection, kind)) return undefined;
     if (group.sharedWatch === undefined || group.sharedWatch.isStopped) {
       const { by, wideSelection } = partitionOf(selection);
       const { client } = this.#options;
@@ -181,7 +178,12 @@ export class InformerPool {
     const { sharedWatch } = group;
     group.isShareable = await sharedWatch.isAvailable;
     return group.isShareable ? sharedWatch : undefined;
-  }
+  };
+}
+
+function groupKeyOf(selection: ObjectSelection): string {
+  const { by, wideSelection } = partitionOf(selection);
+  return `${by} ${keyOf(wideSelection)}`;
 }
 
 function keyOf({ apiVersion, kind, namespace, labelSelector, name }: ObjectSelection): string {

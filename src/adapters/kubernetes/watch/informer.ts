@@ -1,8 +1,13 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { recordEdits, type WatchedEdit } from "../../../core/drift/watched-edits.ts";
-import { ClusterError } from "../../../core/model/base/errors.ts";
+import { ClusterError, stackTraceOf } from "../../../core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
-import { idOf, resourceVersionOf, uidOf } from "../../../core/model/object/live-object.ts";
+import {
+  idOf,
+  isNewerResourceVersion,
+  resourceVersionOf,
+  uidOf,
+} from "../../../core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type {
   ObjectSelection,
@@ -16,11 +21,12 @@ import { type ApiClient, RETRY_AFTER_MS_MAX } from "../http/client.ts";
 import { listAllObjects } from "../resources/list.ts";
 import { describeSelection, resourcePath, selectionQuery } from "../resources/paths.ts";
 import { shareEqualParts, trimForCache } from "./cached-object.ts";
-import type { SharedWatch, Subscriber } from "./shared-watch.ts";
+import { partitionOf } from "./partitions.ts";
+import type { SharedWatch, Subscriber, Subscription } from "./shared-watch.ts";
 import {
-  isNewerResourceVersion,
   WATCH_TIMES,
   type WatchEvent,
+  type WatchListener,
   WatchStream,
   type WatchTimes,
 } from "./watch-stream.ts";
@@ -36,23 +42,23 @@ const DELETED_JOBS_MAX = 100;
  */
 const TOLERATED_FAILURES = 1;
 
+const NO_JOBS: WatchState["deletedJobs"] = new Map();
+
 const SYNCED = { kind: "synced", reason: "", code: undefined } as const;
 
 interface InformerOptions {
   readonly client: ApiClient;
   readonly selection: ObjectSelection;
   /** Looks the kind up in discovery. Returns `undefined` while it is not served. */
-  readonly findKind: () => Promise<DiscoveredKind | undefined>;
+  readonly findKind: (selection: ObjectSelection) => Promise<DiscoveredKind | undefined>;
   readonly onChange: WatchHandler;
   readonly log: LogPort;
   readonly times?: WatchTimes;
-  /**
-   * Returns a watch that several informers share, if this informer should use it instead of opening
-   * its own.
-   */
-  readonly findSharedWatch?: (kind: DiscoveredKind) => Promise<SharedWatch | undefined>;
-  /** The ApplySet, name or namespace whose events this informer takes from the shared watch. */
-  readonly partition?: string;
+  /** Returns a watch that several informers share, if this one should use it instead of opening its own. */
+  readonly findSharedWatch?: (
+    selection: ObjectSelection,
+    kind: DiscoveredKind,
+  ) => Promise<SharedWatch | undefined>;
   /**
    * The object that this or a similar informer cached last. To save memory, the next object reuses the
    * parts that are equal in both.
@@ -60,13 +66,17 @@ interface InformerOptions {
   readonly lastCached?: { object?: JsonObject };
 }
 
-/** A selection kept up to date by list and watch. A failure is reported by `state`, and retried with a back-off. */
-export class Informer implements ResourceWatch {
+/**
+ * A selection kept up to date by list and watch. A failure is reported by `state`, and retried with a
+ * back-off. With a shared watch, the informer runs no loop of its own until that watch ends.
+ */
+export class Informer implements ResourceWatch, Subscriber {
   readonly selection: ObjectSelection;
   readonly #options: InformerOptions;
   readonly #times: WatchTimes;
   readonly #objects = new Map<ObjectKey, JsonObject>();
-  readonly #deletedJobs = new Map<ObjectKey, JsonObject>();
+  /** `undefined` unless Jobs are selected. */
+  readonly #deletedJobs: Map<ObjectKey, JsonObject> | undefined;
   /**
    * Which fields each write removed or applied, for the objects of one uninterrupted watch. The object
    * itself cannot tell, because a later write can erase that evidence.
@@ -74,11 +84,7 @@ export class Informer implements ResourceWatch {
   readonly #edits = new Map<ObjectKey, readonly WatchedEdit[]>();
   #state: WatchState;
   #resourceVersion = "";
-  /**
-   * Replaces `#resourceVersion` while a shared watch is used. That watch delivers only the events
-   * of our selection, so it may have reached a newer version than our last event.
-   */
-  #readSharedWatchVersion: (() => string) | undefined;
+  #subscription: Subscription | undefined;
   /**
    * Set by `relist`. The next list must then come from the server and not from a shared watch's
    * cache, because that watch may be dead.
@@ -87,8 +93,10 @@ export class Informer implements ResourceWatch {
   /** The resource version of our newest write to the selection since the last list. */
   #ownWriteVersion = "";
   #stream: WatchStream | undefined;
-  /** Aborts the current list, watch or backoff. */
-  #attemptController = new AbortController();
+  /** Aborts the current list, watch or backoff. `undefined` during a subscription. */
+  #attemptController: AbortController | undefined;
+  /** When the current watch opened. */
+  #openedAtMs = Infinity;
   #reconnectTimer: NodeJS.Timeout | undefined;
   /** When the cache was last current: at the end of a list, or of a watch that was not rejected. */
   #upToDateAtMs = Date.now();
@@ -102,35 +110,38 @@ export class Informer implements ResourceWatch {
     this.#times = options.times ?? WATCH_TIMES;
     this.#lastCached = options.lastCached ?? {};
     this.selection = options.selection;
+    const { apiVersion, kind } = this.selection;
+    this.#deletedJobs = kind === "Job" && apiVersion === "batch/v1" ? new Map() : undefined;
     this.#state = {
       kind: "syncing",
       reason: "the initial list has not completed",
       objects: this.#objects,
-      deletedJobs: this.#deletedJobs,
+      deletedJobs: this.#deletedJobs ?? NO_JOBS,
       edits: this.#edits,
       resourceVersion: "",
       version: 0,
-      changedAtMs: Date.now(),
     };
     // Deferred, so that no handler runs before the caller has the informer.
     setImmediate(() => void this.#run());
   }
 
   state(): WatchState {
-    const resourceVersion = this.#readSharedWatchVersion?.() ?? this.#resourceVersion;
+    // A shared watch delivers only the events of our selection, so it may be ahead of our last event.
+    const resourceVersion =
+      this.#subscription?.watch.versionOf(this.#subscription) ?? this.#resourceVersion;
     return { ...this.#state, resourceVersion };
   }
 
   relist(): void {
     this.#needsFreshList = true;
     this.#stream = undefined;
-    this.#attemptController.abort();
+    this.#interrupt();
     this.#markSyncing("the objects are being listed again");
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#attemptController.abort();
+    this.#interrupt();
   }
 
   /**
@@ -144,16 +155,40 @@ export class Informer implements ResourceWatch {
 
   /** Ends the back-off of a kind that was not served. */
   retryIfUnserved(): void {
-    if (this.#state.kind === "not-served") this.#attemptController.abort();
+    if (this.#state.kind === "not-served") this.#interrupt();
   }
 
-  async #run(): Promise<void> {
-    while (!this.#isStopped) {
+  onSubscribed(subscription: Subscription): void {
+    this.#subscription = subscription;
+    this.#attemptController = undefined;
+    this.#onWatchOpened();
+  }
+
+  onUnsubscribed(error: Error | undefined): void {
+    this.#resourceVersion = this.state().resourceVersion;
+    this.#subscription = undefined;
+    void this.#run(async () => {
+      const wasHealthy = this.#onWatchEnded();
+      if (error !== undefined) throw error;
+      return wasHealthy ? 0 : this.#nextBackoffMs();
+    });
+  }
+
+  #interrupt(): void {
+    // The end of a subscription starts a backoff, which is aborted too.
+    this.#subscription?.watch.unsubscribe(this.#subscription);
+    this.#attemptController?.abort();
+  }
+
+  /** Makes attempts until the informer is stopped or subscribed. */
+  async #run(firstAttempt?: () => Promise<number>): Promise<void> {
+    for (let attempt = firstAttempt; !this.#isStopped; attempt = undefined) {
       this.#attemptController = new AbortController();
       const { signal } = this.#attemptController;
-      const waitMs = await this.#listAndWatch(signal).catch((error: unknown) =>
+      const waitMs = await (attempt?.() ?? this.#listAndWatch(signal)).catch((error: unknown) =>
         signal.aborted ? 0 : this.#onFailure(error),
       );
+      if (waitMs === "subscribed") return;
       this.#markSyncingUnlessReconnected();
       if (waitMs > 0) await delay(waitMs, undefined, { signal, ref: false }).catch(() => undefined);
     }
@@ -161,49 +196,47 @@ export class Informer implements ResourceWatch {
   }
 
   /** Lists if needed, then watches until the watch ends. Returns how long to wait before the next attempt. */
-  async #listAndWatch(signal: AbortSignal): Promise<number> {
-    const { client, selection, findKind, findSharedWatch, partition = "" } = this.#options;
-    const kind = await findKind();
+  async #listAndWatch(signal: AbortSignal): Promise<number | "subscribed"> {
+    const { client, selection, findKind, findSharedWatch } = this.#options;
+    const kind = await findKind(selection);
     if (kind === undefined) return this.#onNotServed();
     if (this.#stream?.canResume === false) this.#stream = undefined;
-    const sharedWatch = this.#stream === undefined ? await findSharedWatch?.(kind) : undefined;
-    // A watch that stays open until this time resets the backoff.
-    let healthyAtMs = Infinity;
-    const onOpen = (): void => {
-      healthyAtMs = Date.now() + this.#times.shortWatchMs;
-      if (!signal.aborted) this.#onWatchOpened();
-    };
-    try {
-      if (sharedWatch === undefined) {
-        const stream =
-          this.#stream ??
-          new WatchStream(
-            { client, kind, selection, times: this.#times },
-            await this.#list(kind, signal),
-          );
-        signal.throwIfAborted();
-        this.#stream = stream;
-        await stream.watch({ onOpen, onEvent: (event) => this.#handleEvent(event, true) }, signal);
-      } else {
-        const subscriber: Subscriber = {
-          partition,
-          version: this.state().resourceVersion,
-          list: async () => this.#list(kind, signal),
-          onSharedList: this.#needsFreshList ? undefined : (...list) => this.#replaceAll(...list),
-          onOpen: (readVersion) => {
-            this.#readSharedWatchVersion = readVersion;
-            onOpen();
-          },
-          onEvent: (event, isSelected) => this.#handleEvent(event, isSelected),
-        };
-        await sharedWatch.feed(subscriber, signal);
-      }
-    } finally {
-      const wasWatching = healthyAtMs !== Infinity && this.#stream?.wasRejected !== true;
-      if (wasWatching) this.#upToDateAtMs = Date.now();
-      if (Date.now() >= healthyAtMs) this.#backoffCount = 0;
+    const sharedWatch = this.#stream ? undefined : await findSharedWatch?.(selection, kind);
+    const list = async (): Promise<string> => this.#list(kind, signal);
+    if (sharedWatch !== undefined) {
+      const start = {
+        partition: partitionOf(selection).value,
+        version: this.#resourceVersion,
+        list,
+        onSharedList: this.#needsFreshList ? undefined : this.#replaceAll.bind(this),
+      };
+      return (await sharedWatch.subscribe(this, start, signal))
+        ? "subscribed"
+        : this.#nextBackoffMs();
     }
-    return Date.now() >= healthyAtMs ? 0 : this.#nextBackoffMs();
+    const target = { client, kind, selection, times: this.#times };
+    const stream = this.#stream ?? new WatchStream(target, await list());
+    signal.throwIfAborted();
+    this.#stream = stream;
+    const listener: WatchListener = {
+      onOpen: () => (signal.aborted ? undefined : this.#onWatchOpened()),
+      onEvent: (event) => this.onEvent(event, true),
+    };
+    let wasHealthy = false;
+    await stream.watch(listener, signal).finally(() => {
+      wasHealthy = this.#onWatchEnded();
+    });
+    return wasHealthy ? 0 : this.#nextBackoffMs();
+  }
+
+  /** @returns whether the watch was open for long enough to reset the backoff. */
+  #onWatchEnded(): boolean {
+    const openForMs = Date.now() - this.#openedAtMs;
+    const wasOpen = this.#openedAtMs !== Infinity;
+    this.#openedAtMs = Infinity;
+    if (wasOpen && this.#stream?.wasRejected !== true) this.#upToDateAtMs = Date.now();
+    if (openForMs >= this.#times.shortWatchMs) this.#backoffCount = 0;
+    return openForMs >= this.#times.shortWatchMs;
   }
 
   async #list(kind: DiscoveredKind, signal: AbortSignal): Promise<string> {
@@ -222,7 +255,6 @@ export class Informer implements ResourceWatch {
 
   #replaceAll(objects: ReadonlyMap<ObjectKey, JsonObject>, resourceVersion: string): void {
     const hasChanges = !this.#matchesCache(objects);
-    this.#readSharedWatchVersion = undefined;
     this.#resourceVersion = resourceVersion;
     this.#ownWriteVersion = "";
     this.#upToDateAtMs = Date.now();
@@ -272,17 +304,15 @@ export class Informer implements ResourceWatch {
   }
 
   #onWatchOpened(): void {
+    this.#openedAtMs = Date.now();
     clearTimeout(this.#reconnectTimer);
     this.#reconnectTimer = undefined;
     this.#consecutiveErrors = 0;
     if (this.#state.kind !== "synced") this.#updateState(SYNCED);
   }
 
-  /**
-   * @param isSelected False if the object has just left the selection. Only a shared watch reports
-   * this; the informer's own watch gets a `DELETED` event instead.
-   */
-  #handleEvent({ type, key, object, resourceVersion }: WatchEvent, isSelected: boolean): void {
+  /** Only a shared watch reports that an object has left the selection. Our own sends `DELETED` instead. */
+  onEvent({ type, key, object, resourceVersion }: WatchEvent, isSelected: boolean): void {
     this.#resourceVersion = resourceVersion;
     if (type === "BOOKMARK") return;
     const current = this.#objects.get(key);
@@ -291,7 +321,9 @@ export class Informer implements ResourceWatch {
       this.#recordEdit(key, type === "MODIFIED" ? current : undefined, cachedObject);
       this.#objects.set(key, cachedObject);
     } else {
-      if (isSelected) this.#rememberDeletedJob(key, object);
+      if (isSelected && this.#deletedJobs !== undefined) {
+        setNewest(this.#deletedJobs, key, object, DELETED_JOBS_MAX);
+      }
       // Ignore the deletion of an earlier object with the same name.
       if (current === undefined || uidOf(current) !== uidOf(object)) return;
       this.#objects.delete(key);
@@ -306,12 +338,6 @@ export class Informer implements ResourceWatch {
       this.#objects.get(key ?? objectKey(idOf(trimmedObject))) ?? this.#lastCached.object;
     this.#lastCached.object = shareEqualParts(trimmedObject, similar);
     return this.#lastCached.object;
-  }
-
-  #rememberDeletedJob(key: ObjectKey, object: JsonObject): void {
-    const { apiVersion, kind } = this.selection;
-    if (kind !== "Job" || apiVersion !== "batch/v1") return;
-    setNewest(this.#deletedJobs, key, object, DELETED_JOBS_MAX);
   }
 
   /** Records the edit between two consecutive versions of an object. */
@@ -341,7 +367,7 @@ export class Informer implements ResourceWatch {
     if (code === undefined) {
       this.#options.log.error("watch failed with an internal error; retrying", {
         kind: this.selection.kind,
-        error: stackOf(error),
+        error: stackTraceOf(error),
       });
     }
     if (code === "unknown-kind") return this.#onNotServed();
@@ -369,8 +395,7 @@ export class Informer implements ResourceWatch {
     key?: ObjectKey,
     previous?: JsonObject,
   ): void {
-    const version = this.#state.version + 1;
-    this.#state = { ...this.#state, ...changes, version, changedAtMs: Date.now() };
+    this.#state = { ...this.#state, ...changes, version: this.#state.version + 1 };
     const { onChange, log } = this.#options;
     if (!this.#isStopped) callWatchHandler(onChange, log, key, previous);
   }
@@ -386,7 +411,7 @@ export function callWatchHandler(
   try {
     handler(key, previous);
   } catch (error) {
-    log.error("a watch event handler failed; the watch continues", { error: stackOf(error) });
+    log.error("a watch event handler failed; the watch continues", { error: stackTraceOf(error) });
   }
 }
 
@@ -398,10 +423,6 @@ function isSameVersion(cachedObject: JsonObject | undefined, listedObject: JsonO
     resourceVersionOf(cachedObject) === version &&
     uidOf(cachedObject) === uidOf(listedObject)
   );
-}
-
-function stackOf(error: unknown): string {
-  return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 
 /** Edits are kept for this many objects. The least recently edited one is evicted. */

@@ -1,7 +1,7 @@
 import { Index } from "../../../core/model/base/collections.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import { type JsonObject, numberAt, textAt } from "../../../core/model/object/json.ts";
-import { idOf } from "../../../core/model/object/live-object.ts";
+import { idOf, isNewerResourceVersion } from "../../../core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type { ObjectSelection } from "../../../ports/cluster-port.ts";
 import { translateApiError } from "../http/api-errors.ts";
@@ -11,7 +11,6 @@ import { describeSelection, resourcePath, selectionQuery } from "../resources/pa
 import { isSharedListWorthwhile, type Partition, partitionValueOf } from "./partitions.ts";
 import { SharedList } from "./shared-list.ts";
 import {
-  isNewerResourceVersion,
   type WatchEvent,
   type WatchListener,
   WatchStream,
@@ -20,28 +19,36 @@ import {
 
 /** An informer that receives its events from a `SharedWatch`. */
 export interface Subscriber {
+  /** Called once the subscriber has its list. From then on, only the subscription keeps it up to date. */
+  onSubscribed(subscription: Subscription): void;
+  /** @param isSelected False if the object has just moved out of the subscriber's partition. */
+  onEvent(event: WatchEvent, isSelected: boolean): void;
+  /** Called once for each `onSubscribed`, with the error that ended the watch. */
+  onUnsubscribed(error: Error | undefined): void;
+}
+
+/** How a subscriber gets its first objects. */
+interface InitialList {
   /** The ApplySet, name or namespace that the subscriber selects. */
   readonly partition: string;
   /** The resource version that the subscriber has reached. A shared list that is older is not used. */
   readonly version: string;
   /** Lists the subscriber's own selection, and returns the resource version of the list. */
   readonly list: () => Promise<string>;
-  /**
-   * Receives the subscriber's part of the shared list, which saves a call of `list`. Absent if the
-   * subscriber needs a fresh list from the server.
-   */
-  readonly onSharedList?:
+  /** Takes its part of the shared list instead. Absent if it needs a fresh list from the server. */
+  readonly onSharedList:
     | ((objects: ReadonlyMap<ObjectKey, JsonObject>, version: string) => void)
     | undefined;
-  /** @param readVersion Returns the version up to which the subscriber has all its events. */
-  readonly onOpen: (readVersion: () => string) => void;
-  /** @param isSelected False if the object has just moved out of the subscriber's partition. */
-  readonly onEvent: (event: WatchEvent, isSelected: boolean) => void;
 }
 
-interface Subscription {
-  readonly onEvent: Subscriber["onEvent"];
-  readonly onEnd: () => void;
+/** All that an idle informer needs to stay up to date. It holds no request, timer or promise. */
+export interface Subscription {
+  readonly watch: SharedWatch;
+  readonly partition: string;
+  readonly subscriber: Subscriber;
+  listVersion: string;
+  /** The events that arrive while the subscriber lists. `undefined` afterwards. */
+  backlog: Parameters<Subscriber["onEvent"]>[] | undefined;
 }
 
 /** The most events that are buffered while a subscriber lists. Beyond this, it has to list again. */
@@ -67,7 +74,6 @@ export class SharedWatch {
   readonly isAvailable: Promise<boolean>;
   readonly #partitionBy: Partition["by"];
   readonly #subscriptionsByPartition = new Index<Subscription>();
-  readonly #allSubscriptions = new Set<Subscription>();
   /** The ApplySet of each object. Unlike a name or a namespace, it can change. */
   readonly #applySetByObject = new Map<ObjectKey, string>();
   readonly #stopController = new AbortController();
@@ -102,63 +108,63 @@ export class SharedWatch {
   stop(): void {
     this.#stopController.abort();
     this.#sharedList?.drop();
-    for (const { onEnd } of this.#allSubscriptions) onEnd();
+    for (const each of this.#subscriptionsByPartition.values()) this.unsubscribe(each);
   }
 
   /**
-   * Delivers events to the subscriber until the watch ends or the signal aborts.
+   * Gives the subscriber its objects, and subscribes it to the later events.
+   * @returns false if the watch has ended, the signal has aborted, or too many events came meanwhile.
    * @throws {ClusterError}
    */
-  async feed(subscriber: Subscriber, signal: AbortSignal): Promise<void> {
+  async subscribe(
+    subscriber: Subscriber,
+    { partition, version, list, onSharedList }: InitialList,
+    signal: AbortSignal,
+  ): Promise<boolean> {
     signal.throwIfAborted();
     const watchVersion = this.#deliveredVersion;
-    const backlog: Parameters<Subscriber["onEvent"]>[] = [];
-    let listVersion: string | undefined;
-    let endVersion: string | undefined;
-    let endFeed: (() => void) | undefined;
+    const backlog: Subscription["backlog"] = [];
     const subscription: Subscription = {
-      onEvent(event, isSelected) {
-        if (listVersion === undefined) {
-          if (backlog.length < BACKLOG_MAX) backlog.push([event, isSelected]);
-        } else if (isNewerResourceVersion(event.resourceVersion, listVersion) && !signal.aborted) {
-          subscriber.onEvent(event, isSelected);
-        }
-      },
-      onEnd: () => {
-        endVersion ??= this.#deliveredVersion;
-        endFeed?.();
-      },
+      watch: this,
+      partition,
+      subscriber,
+      listVersion: "",
+      backlog,
     };
-    this.#subscriptionsByPartition.add(subscriber.partition, subscription);
-    this.#allSubscriptions.add(subscription);
-    signal.addEventListener("abort", subscription.onEnd);
+    this.#subscriptionsByPartition.add(partition, subscription);
     try {
-      const objects = this.#sharedList?.take(subscriber.partition);
+      const objects = this.#sharedList?.take(partition);
       const usesSharedList =
         objects !== undefined &&
-        subscriber.onSharedList !== undefined &&
-        !isNewerResourceVersion(subscriber.version, watchVersion);
-      if (usesSharedList) subscriber.onSharedList(objects, watchVersion);
-      const startVersion = usesSharedList ? watchVersion : await subscriber.list();
-      listVersion = startVersion;
+        onSharedList !== undefined &&
+        !isNewerResourceVersion(version, watchVersion);
+      if (usesSharedList) onSharedList(objects, watchVersion);
+      subscription.listVersion = usesSharedList ? watchVersion : await list();
       // A fresh list that is older than the watch means that the cluster was rebuilt or restored.
-      if (isNewerResourceVersion(watchVersion, startVersion)) this.stop();
-      if (!this.isStopped && !signal.aborted && backlog.length < BACKLOG_MAX) {
-        await new Promise<void>((resolve) => {
-          endFeed = resolve;
-          for (const eventArgs of backlog.splice(0)) subscription.onEvent(...eventArgs);
-          subscriber.onOpen(() => {
-            const version = endVersion ?? this.#deliveredVersion;
-            return isNewerResourceVersion(version, startVersion) ? version : startVersion;
-          });
-        });
-      }
+      if (isNewerResourceVersion(watchVersion, subscription.listVersion)) this.stop();
       if (this.#error !== undefined) throw this.#error;
+      const mayGoOn = (): boolean =>
+        !this.isStopped && !signal.aborted && backlog.length < BACKLOG_MAX;
+      for (const args of backlog) if (mayGoOn()) deliverIfNew(subscription, ...args);
+      if (!mayGoOn()) return false;
+      subscription.backlog = undefined;
+      subscriber.onSubscribed(subscription);
+      return true;
     } finally {
-      this.#subscriptionsByPartition.delete(subscriber.partition, subscription);
-      this.#allSubscriptions.delete(subscription);
-      signal.removeEventListener("abort", subscription.onEnd);
+      if (subscription.backlog !== undefined) this.unsubscribe(subscription);
     }
+  }
+
+  unsubscribe(subscription: Subscription): void {
+    const { backlog, partition, subscriber } = subscription;
+    const wasSubscribed = this.#subscriptionsByPartition.delete(partition, subscription);
+    if (wasSubscribed && backlog === undefined) subscriber.onUnsubscribed(this.#error);
+  }
+
+  /** The resource version up to which a subscriber has all its events. */
+  versionOf({ listVersion }: Subscription): string {
+    const version = this.#deliveredVersion;
+    return isNewerResourceVersion(version, listVersion) ? version : listVersion;
   }
 
   async #run(
@@ -236,14 +242,17 @@ export class SharedWatch {
         this.#swapApplySet(key, type === "DELETED" ? undefined : partition) ?? partition;
       this.#sharedList?.delete(previousPartition, key);
       if (type !== "DELETED") this.#sharedList?.set(object);
-      if (previousPartition !== partition) {
-        for (const { onEvent } of this.#subscriptionsByPartition.get(previousPartition)) {
-          onEvent(event, false);
-        }
-      }
-      for (const { onEvent } of this.#subscriptionsByPartition.get(partition)) onEvent(event, true);
+      if (previousPartition !== partition) this.#deliverTo(previousPartition, event, false);
+      this.#deliverTo(partition, event, true);
     }
     this.#deliveredVersion = event.resourceVersion;
+  }
+
+  #deliverTo(partition: string, ...args: Parameters<Subscriber["onEvent"]>): void {
+    for (const each of this.#subscriptionsByPartition.get(partition)) {
+      if (each.backlog === undefined) deliverIfNew(each, ...args);
+      else if (each.backlog.length < BACKLOG_MAX) each.backlog.push(args);
+    }
   }
 
   /** Records an object's current ApplySet, and returns its previous one. */
@@ -253,6 +262,12 @@ export class SharedWatch {
     if (applySet === undefined) this.#applySetByObject.delete(key);
     else if (applySet !== previous) this.#applySetByObject.set(key, applySet);
     return previous;
+  }
+}
+
+function deliverIfNew(to: Subscription, event: WatchEvent, isSelected: boolean): void {
+  if (isNewerResourceVersion(event.resourceVersion, to.listVersion)) {
+    to.subscriber.onEvent(event, isSelected);
   }
 }
 

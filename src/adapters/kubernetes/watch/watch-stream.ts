@@ -155,11 +155,6 @@ export class WatchStream {
   }
 }
 
-/** Compares resource versions as decimal numbers of any length. */
-export function isNewerResourceVersion(version: string, other: string): boolean {
-  return version.length === other.length ? version > other : version.length > other.length;
-}
-
 function responseOf(status: JsonObject): ApiResponse {
   const retryAfterMs = (numberAt(status, "details", "retryAfterSeconds") ?? 0) * 1_000 || undefined;
   return { status: numberAt(status, "code") ?? 500, body: status, retryAfterMs };

@@ -1,10 +1,10 @@
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { Declarations } from "../../../core/config/children/declarations.ts";
 import { helmRecordSettingsOf } from "../../../core/config/helm-records.ts";
-import { type LookupRequest, lookupId } from "../../../core/manifests/render/lookup.ts";
+import type { LookupRequest } from "../../../core/manifests/render/lookup.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
-import { objectKey } from "../../../core/model/object/object-id.ts";
+import { idOfSelection, objectKey } from "../../../core/model/object/object-id.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import type { ScopedCluster } from "../../runtime/access/scoped-cluster.ts";
 import type { CheckOutOptions, CheckOutResult } from "../../source/checkout.ts";
@@ -61,7 +61,7 @@ export async function checkOutAsInstallAndUpgrade(
   if (first === undefined) return { ok: false, problems: install.ok ? [] : install.problems };
   const allowedLookups: LookupRequest[] = [];
   for (const call of lookups.responses) {
-    const id = lookupId(call);
+    const id = idOfSelection(call);
     const isNamespaced = (await cluster.findKind(id))?.isNamespaced === true;
     const scopedId = isNamespaced ? id : { ...id, namespace: "" };
     if (cluster.policy.denyLookup(scopedId, isNamespaced) === undefined) allowedLookups.push(call);
@@ -83,7 +83,9 @@ export function chartAccess(
   const reads = hasHelmRecords ? ["list"] : [];
   const verbs = writes ? [...WATCH, ...APPLY, "delete"] : reads;
   return [
-    ...lookups.map(lookupId).map((id) => ({ ...id, verbs: [id.name === "" ? "list" : "get"] })),
+    ...lookups
+      .map(idOfSelection)
+      .map((id) => ({ ...id, verbs: [id.name === "" ? "list" : "get"] })),
     { ...SECRET, namespace: recordLocationOf(stack).namespace, verbs, isOptional: true },
   ];
 }

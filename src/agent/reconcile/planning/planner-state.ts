@@ -99,6 +99,8 @@ interface PlanOptions {
  */
 export class PlannerState {
   readonly external: ExternalTargets;
+  readonly family: FamilyMember;
+  readonly otherAgent: OtherAgent;
   /** Stored digests of earlier checks, so that a restart needs no dry run of unchanged objects. */
   readonly receipts: Receipts;
   /** The manifests of the last plan, with the generated values that it applies. */
@@ -125,7 +127,6 @@ export class PlannerState {
   #blockerRefs: readonly ObjectRef[] = [];
   /** Objects that changed since `updateHistory` last ran. */
   readonly #changedKeys = new Set<ObjectKey>();
-  #planner: Pick<Planner, "planInSteps"> | undefined;
   #needsFullPlan = true;
   #isQuerying = false;
   #lastRevision = "";
@@ -143,14 +144,8 @@ export class PlannerState {
     );
     this.receipts = new Receipts(setup.ports.digest, [setup.version, setup.rules]);
     this.external = new ExternalTargets(setup);
-  }
-
-  get family(): FamilyMember {
-    return this.#deps.family;
-  }
-
-  get otherAgent(): OtherAgent {
-    return this.#deps.otherAgent;
+    this.family = deps.family;
+    this.otherAgent = deps.otherAgent;
   }
 
   get history(): ObjectHistoryStore {
@@ -230,11 +225,6 @@ export class PlannerState {
     ];
     if (warnings.length > 0) plan = { ...plan, warnings: [...plan.warnings, ...warnings] };
     return { plan, snapshot, index };
-  }
-
-  /** Frees what only speeds up the next plan. */
-  release(): void {
-    this.#planner = undefined;
   }
 
   /** Updates the history, receipts and watches from a complete plan and its steps' outcomes. */
@@ -330,7 +320,7 @@ export class PlannerState {
       nowMs,
       rules,
       digest: ports.digest,
-      memos: cache.memos,
+      memos: this.#setup.workingSet,
       desired,
       // Files that could not be parsed (`fault` is the reason), so their objects are unknown.
       unparsed: active.skippedInputs.flatMap(({ where, fault }) => (fault === null ? [] : [where])),
@@ -407,8 +397,8 @@ export class PlannerState {
     for (const key of changed) this.#changedKeys.add(key);
     const isFull = this.#needsFullPlan;
     this.#needsFullPlan = false;
-    this.#planner ??= this.#deps.createPlanner();
-    const steps = this.#planner.planInSteps(input, isFull ? "all" : changed);
+    const planner = this.#setup.workingSet.call(this.#deps.createPlanner, this);
+    const steps = planner.planInSteps(input, isFull ? "all" : changed);
     for (let count = 1; ; count += 1) {
       const step = steps.next();
       if (step.done === true) return step.value;

@@ -68,7 +68,6 @@ export class FallbackWatch implements ResourceWatch {
     return {
       kind: "synced",
       reason: "",
-      changedAtMs: 0,
       ...this.#worstPartState,
       objects: this.#objects,
       deletedJobs: this.#deletedJobs,

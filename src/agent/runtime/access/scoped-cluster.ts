@@ -4,6 +4,7 @@ import { ClusterError } from "../../../core/model/base/errors.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import {
   groupOf,
+  idOfSelection,
   kindKey,
   type ObjectId,
   type ObjectKey,
@@ -349,10 +350,6 @@ function isClusterWide({ namespace, name }: ObjectSelection): boolean {
   return namespace === "" && name === "";
 }
 
-function idOfSelection({ apiVersion, kind, namespace, name }: ObjectSelection): ObjectId {
-  return { group: groupOf(apiVersion), kind, namespace, name };
-}
-
 function describeDenial(id: ObjectId, reason: string): string {
   return `${objectKey(id)}: denied by the configuration: ${reason}`;
 }
@@ -371,7 +368,6 @@ function deniedWatch(selection: ObjectSelection, reason: string): ResourceWatch 
     deletedJobs: new Map(),
     resourceVersion: "",
     version: 0,
-    changedAtMs: 0,
   };
   return { selection, state: () => state, relist: () => undefined, stop: () => undefined };
 }

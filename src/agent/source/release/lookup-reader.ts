@@ -4,14 +4,13 @@ import {
   describeLookup,
   type Lookup,
   type LookupRequest,
-  lookupId,
 } from "../../../core/manifests/render/lookup.ts";
 import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
 import { ClusterError, SourceError, tolerate } from "../../../core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import { isSecret } from "../../../core/model/object/kind-family.ts";
 import { annotationOf, idOf, labelOf } from "../../../core/model/object/live-object.ts";
-import { versionOfApiVersion } from "../../../core/model/object/object-id.ts";
+import { idOfSelection, versionOfApiVersion } from "../../../core/model/object/object-id.ts";
 import { isInputsSecret } from "../../../core/plan/inventory/inputs-secret.ts";
 import { isRevisionSecret } from "../../../core/plan/inventory/revision-secret.ts";
 import type { ServedKind } from "../../../ports/cluster-port.ts";
@@ -79,7 +78,7 @@ export class LookupReader {
   /** @returns the objects, or the reason for a denial. */
   async #read(request: LookupRequest): Promise<readonly JsonObject[] | string> {
     const { apiVersion } = request;
-    const { group, kind, name } = lookupId(request);
+    const { group, kind, name } = idOfSelection(request);
     const version = versionOfApiVersion(apiVersion);
     const servedKind = await this.#cluster.findKind({ group, kind, version });
     if (servedKind === undefined) return [];

@@ -93,6 +93,10 @@ class VersionCache<Value> {
     this.#sizeOf = sizeOf;
   }
 
+  get isEmpty(): boolean {
+    return this.#byPath.size === 0;
+  }
+
   find(path: string, key: string): Value | undefined {
     const versions = this.#byPath.get(path) ?? [];
     const version = versions.find((each) => each.key === key);

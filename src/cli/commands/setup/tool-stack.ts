@@ -1,3 +1,4 @@
+import { selectAll } from "../../../agent/runtime/selections.ts";
 import { TOOLS } from "../../../core/config/children/tools.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
 import { withAutomation } from "../../../core/config/init/automation.ts";
@@ -162,13 +163,7 @@ export async function listToolObjects(
     const served = await cluster.findKind(parseKind(kind));
     if (served === undefined) return [];
     // List all namespaces, because an object may use a source from another namespace.
-    return cluster.list({
-      apiVersion: apiVersionOf(served),
-      kind: served.kind,
-      namespace: "",
-      labelSelector: "",
-      name: "",
-    });
+    return cluster.list(selectAll(apiVersionOf(served), served.kind));
   });
   const objects = (await Promise.all(lists)).flat();
   return {

@@ -1,7 +1,7 @@
 import { ancestorsOf, normalizeFolder, type TreeEntry } from "../../manifests/files/source-tree.ts";
 import { setField } from "../../manifests/inputs/generated/generated-fields.ts";
 import { gitUrlOf } from "../../manifests/render/published-chart.ts";
-import { uniqueBy } from "../../model/base/collections.ts";
+import { sortedUnique, uniqueBy } from "../../model/base/collections.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import {
   isJsonEqual,
@@ -193,8 +193,4 @@ function collectPathValues(value: Json): readonly string[] {
 function hostOf(url: string): string {
   const authority = /^(?:https?|oci):\/\/([^/@]+)(?:\/|$)/.exec(url.toLowerCase())?.[1];
   return authority ?? repositoryKey(url)?.split("/")[0] ?? "";
-}
-
-function sortedUnique(values: readonly string[]): readonly string[] {
-  return [...new Set(values)].toSorted();
 }

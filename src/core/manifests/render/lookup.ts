@@ -1,5 +1,4 @@
 import { type JsonObject, objectAt, textAt } from "../../model/object/json.ts";
-import { groupOf, type ObjectId } from "../../model/object/object-id.ts";
 
 /** The arguments of Helm's template function `lookup`. */
 export interface LookupRequest {
@@ -16,10 +15,6 @@ export interface Lookup extends LookupRequest {
   readonly objects: readonly JsonObject[];
   /** Why the request was denied. A tolerated denial is treated as finding nothing. */
   readonly denial?: string | undefined;
-}
-
-export function lookupId({ apiVersion, kind, namespace, name }: LookupRequest): ObjectId {
-  return { group: groupOf(apiVersion), kind, namespace, name };
 }
 
 /** The request as a template writes it: `lookup "v1" "Secret" "shop" "db"`. */

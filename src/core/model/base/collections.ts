@@ -25,6 +25,10 @@ export function uniqueBy<Item>(items: readonly Item[], keyOf: (item: Item) => st
   return [...new Map(items.map((each) => [keyOf(each), each])).values()];
 }
 
+export function sortedUnique(texts: readonly string[]): readonly string[] {
+  return [...new Set(texts)].toSorted();
+}
+
 export function mapValues<Key, Value, Result>(
   map: ReadonlyMap<Key, Value>,
   transform: (value: Value) => Result,
@@ -43,21 +47,29 @@ export function findReachable<Item>(
   return found;
 }
 
+const NO_ITEMS: ReadonlySet<never> = new Set();
+
 /** Sets of items by key. Empty sets are removed. */
 export class Index<Item, Key = string> {
   readonly #sets = new Map<Key, Set<Item>>();
-  readonly #empty: ReadonlySet<Item> = new Set();
 
   get(key: Key): ReadonlySet<Item> {
-    return this.#sets.get(key) ?? this.#empty;
+    return this.#sets.get(key) ?? NO_ITEMS;
+  }
+
+  values(): readonly Item[] {
+    return [...this.#sets.values()].flatMap((set) => [...set]);
   }
 
   add(key: Key, item: Item): void {
     this.#sets.set(key, (this.#sets.get(key) ?? new Set<Item>()).add(item));
   }
 
-  delete(key: Key, item: Item): void {
+  /** @returns whether the item was there. */
+  delete(key: Key, item: Item): boolean {
     const set = this.#sets.get(key);
-    if (set?.delete(item) === true && set.size === 0) this.#sets.delete(key);
+    if (set?.delete(item) !== true) return false;
+    if (set.size === 0) this.#sets.delete(key);
+    return true;
   }
 }

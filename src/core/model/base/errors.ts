@@ -225,3 +225,11 @@ export class ListenError extends AgentError {
     this.retry = LISTEN_RETRY[code];
   }
 }
+
+/**
+ * The stack trace of an internal error. The error's other fields are left out, because they may
+ * contain a cluster object, such as a Secret.
+ */
+export function stackTraceOf(error: unknown): string {
+  return error instanceof Error ? (error.stack ?? error.message) : String(error);
+}

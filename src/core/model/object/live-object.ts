@@ -67,3 +67,11 @@ function entryOf(map: Json | undefined, key: string): string | undefined {
 function asText(value: Json | undefined): string | undefined {
   return typeof value === "string" ? value : undefined;
 }
+
+/**
+ * Compares resource versions of one API server as decimal numbers of any length.
+ * @see https://github.com/kubernetes/enhancements/tree/master/keps/sig-api-machinery/5504-comparable-resource-version
+ */
+export function isNewerResourceVersion(version: string, other: string): boolean {
+  return version.length === other.length ? version > other : version.length > other.length;
+}

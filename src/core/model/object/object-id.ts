@@ -78,3 +78,10 @@ export function isKindName({ kind, group }: Pick<ObjectId, "kind" | "group">): b
 /** Kind, group, namespace and name: `Kind[.group]/[namespace/]name`. */
 const OBJECT_ID =
   /^([A-Za-z][A-Za-z0-9]*)(?:\.([a-z0-9](?:[a-z0-9.-]*[a-z0-9])?))?\/(?:([^\s/]+)\/)?([^\s/]+)$/;
+
+/** The id of an object that is named with its `apiVersion`, as in a selection or a Helm `lookup`. */
+export function idOfSelection(
+  of: Omit<ObjectId, "group"> & Pick<ObjectRef, "apiVersion">,
+): ObjectId {
+  return { group: groupOf(of.apiVersion), kind: of.kind, namespace: of.namespace, name: of.name };
+}

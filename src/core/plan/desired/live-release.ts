@@ -2,10 +2,10 @@ import { setField } from "../../manifests/inputs/generated/generated-fields.ts";
 import { appliedDigestOf } from "../../manifests/inputs/render-digest.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { indexOfKey } from "../../manifests/parsing/reassembly.ts";
-import { dataEntriesOf, type Lookup, lookupId } from "../../manifests/render/lookup.ts";
+import { dataEntriesOf, type Lookup } from "../../manifests/render/lookup.ts";
 import { type JsonObject, objectAt, textAt } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
-import { objectKey } from "../../model/object/object-id.ts";
+import { groupOf, objectKey } from "../../model/object/object-id.ts";
 import { type EarlierManifest, findLive, type Snapshot } from "../model/snapshot.ts";
 import { isProtectedKind } from "../policy/keep.ts";
 import { provesInstall } from "./hook-runs.ts";
@@ -60,7 +60,7 @@ export function hasFixedFields(live: JsonObject, { body, rendering }: Manifest):
  */
 export function withLiveEdits(lookup: Lookup, snapshot: Snapshot): Lookup {
   const [lookedUp] = lookup.objects;
-  if (lookedUp === undefined || lookup.name === "" || lookupId(lookup).group !== "") return lookup;
+  if (lookedUp === undefined || !isForCoreObject(lookup)) return lookup;
   const key = objectKey(idOf(lookedUp));
   const manifest = snapshot.desired.manifests[indexOfKey(snapshot.desired.manifests, key)];
   const live = findLive(key, snapshot);
@@ -107,7 +107,7 @@ export function withEditedValues(
 export function withLookupValues(snapshot: Snapshot, lookups: readonly Lookup[]): Snapshot {
   const lookedUp = new Map(
     lookups
-      .filter((each) => each.name !== "" && lookupId(each).group === "")
+      .filter(isForCoreObject)
       .flatMap(({ objects }) => objects.map((each) => [objectKey(idOf(each)), each] as const)),
   );
   if (lookedUp.size === 0) return snapshot;
@@ -135,4 +135,8 @@ function withPreservedData(earlier: Manifest, current: Manifest, lookedUp: JsonO
 
 function withData(object: JsonObject, entries: readonly (readonly [string, string])[]): JsonObject {
   return { ...object, data: { ...objectAt(object, "data"), ...Object.fromEntries(entries) } };
+}
+
+function isForCoreObject({ apiVersion, name }: Lookup): boolean {
+  return name !== "" && groupOf(apiVersion) === "";
 }

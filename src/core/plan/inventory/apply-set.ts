@@ -1,3 +1,4 @@
+import { sortedUnique } from "../../model/base/collections.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 
@@ -34,8 +35,8 @@ export interface ApplySetScope {
 /** The smallest scope that contains these objects. */
 export function scopeOf(ids: readonly ObjectId[], parentNamespace: string): ApplySetScope {
   return {
-    kinds: sortedSet(ids.map(kindKey)),
-    namespaces: sortedSet(
+    kinds: sortedUnique(ids.map(kindKey)),
+    namespaces: sortedUnique(
       ids.map((id) => id.namespace).filter((each) => each !== "" && each !== parentNamespace),
     ),
   };
@@ -43,8 +44,8 @@ export function scopeOf(ids: readonly ObjectId[], parentNamespace: string): Appl
 
 export function unionScopes(a: ApplySetScope, b: ApplySetScope): ApplySetScope {
   return {
-    kinds: sortedSet([...a.kinds, ...b.kinds]),
-    namespaces: sortedSet([...a.namespaces, ...b.namespaces]),
+    kinds: sortedUnique([...a.kinds, ...b.kinds]),
+    namespaces: sortedUnique([...a.namespaces, ...b.namespaces]),
   };
 }
 
@@ -54,8 +55,4 @@ export function isWithinScope(part: ApplySetScope, whole: ApplySetScope): boolea
     part.kinds.every((each) => whole.kinds.includes(each)) &&
     part.namespaces.every((each) => whole.namespaces.includes(each))
   );
-}
-
-function sortedSet(texts: readonly string[]): readonly string[] {
-  return [...new Set(texts)].toSorted();
 }

@@ -327,7 +327,7 @@ export function isRevertOrBookkeeping({ why }: Pick<WriteStep, "why">): boolean 
   return why === "revert" || isBookkeeping({ why });
 }
 
-export function isBlocked({ blockers }: ObjectPlan): boolean {
+export function isBlocked({ blockers }: { readonly blockers: readonly unknown[] }): boolean {
   return blockers.length > 0;
 }
 

@@ -58,10 +58,6 @@ export class ObjectStatuses {
     return { objects: this.#objects, positions: this.#positions };
   }
 
-  forgetPlans(): void {
-    this.#plans = [];
-  }
-
   #replaceStatuses(changedByIndex: ReadonlyMap<number, ObjectStatus>, length: number): void {
     const objects = this.#objects.slice(0, length);
     let hasSameIds = length === this.#objects.length;

@@ -134,11 +134,6 @@ export class StatusSummarizer {
     );
     return summarizeStack(pass, objects);
   }
-
-  /** Frees the plans of the last pass. The next pass then summarizes every object. */
-  forgetPlans(): void {
-    this.#objects.forgetPlans();
-  }
 }
 
 function summarizeStack(

@@ -1,4 +1,5 @@
 import { fieldAt } from "../../catalogue/expression/expression.ts";
+import { sortedUnique } from "../../model/base/collections.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import { type JsonObject, listAt, numberAt, textAt } from "../../model/object/json.ts";
 import { podTemplateOrPodOf, workloadFamilyOf } from "../../model/object/kind-family.ts";
@@ -199,10 +200,6 @@ function podVersionsAt(pods: readonly JsonObject[], location: VersionLocation): 
 
 function listIfDefined(text: string | undefined): readonly string[] {
   return text === undefined ? [] : [text];
-}
-
-function sortedUnique(versions: readonly string[]): readonly string[] {
-  return [...new Set(versions)].toSorted();
 }
 
 /**

@@ -55,7 +55,6 @@ function stateOf({ kind, watchVersion = "0", cachedVersion }: Watch): WatchState
     deletedJobs: new Map(),
     resourceVersion: watchVersion,
     version: 1,
-    changedAtMs: 0,
   };
 }
 

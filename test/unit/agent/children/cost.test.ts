@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
@@ -80,9 +80,9 @@ test("eight children at a time begin to apply a new commit, and slow ones do not
   expect(agent.statusOf("prod")?.inSync).toBe(true);
 });
 
-test("a child that has released its plan still reverts an edit and applies a commit", async () => {
+test("a child that has released its working set still reverts an edit and applies a commit", async () => {
   const agent = await runParent(appFilesWithValue("1", ["edited", "changed"]));
-  for (const name of ["edited", "changed"]) agent.stackOf(name).releasePlan();
+  for (const name of ["edited", "changed"]) agent.stackOf(name).releaseWorkingSet();
   agent.cluster.remove("ConfigMap/edited/x");
   await agent.push(appFilesWithValue("2", ["changed"]));
   expect(agent.cluster.writes().filter((line) => line.endsWith("/x"))).toEqual([
@@ -90,4 +90,25 @@ test("a child that has released its plan still reverts an edit and applies a com
     "apply ConfigMap/changed/x",
   ]);
   expect(agent.statusOf("prod")?.inSync).toBe(true);
+});
+
+test("an idle child releases its parsed files, unless its tip is invalid or it has children", async () => {
+  const agent = await runParent(appFilesWithValue("1", ["valid", "invalid"]));
+  await agent.push({ "apps/invalid/x.yaml": "kind: [" });
+  const released = ["valid", "invalid", "prod"].filter((name) => {
+    const stack = agent.stackOf(name);
+    const clear = vi.spyOn(stack.setup.renderSet, "clear");
+    stack.releaseWorkingSet();
+    return clear.mock.calls.length > 0;
+  });
+  expect(released).toEqual(["valid"]);
+});
+
+test("a released working set costs the next pass no request", async () => {
+  const agent = await runParent(appFilesWithValue("1", ["idle"]));
+  const stack = agent.stackOf("idle");
+  stack.releaseWorkingSet();
+  agent.cluster.requests.splice(0);
+  expect((await stack.pass()).status.inSync).toBe(true);
+  expect(agent.cluster.requests).toEqual([]);
 });
