@@ -39,6 +39,8 @@ test("files that are stored as deltas are read whole", async () => {
 test("an unpacked object is cached", async () => {
   const { store, blobs } = await openPacks();
   const [{ oid }] = blobs;
+  // The first read opens the pack, and the second fills the cache.
+  await store.read(oid, "blob");
   await store.read(oid, "blob");
   expect(await store.read(oid, "blob")).toBe(await store.read(oid, "blob"));
 });
