@@ -390,6 +390,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
     memos: registry.memos,
     credentials,
     clusterAs,
+    // An idle child opens its renderers again, and must not register its credentials each time.
     openRenderers: (each) =>
       openRenderers(each, each === stack ? options : sourceOptionsOf(config, each), process.env),
     openOtherSource: (other) =>

@@ -180,7 +180,7 @@ export class Informer implements ResourceWatch, Subscriber {
     this.#attemptController?.abort();
   }
 
-  /** Makes attempts until the informer is stopped or subscribed. */
+  /** Lists and watches, with retries, until the informer is stopped or subscribes to a shared watch. */
   async #run(firstAttempt?: () => Promise<number>): Promise<void> {
     for (let attempt = firstAttempt; !this.#isStopped; attempt = undefined) {
       this.#attemptController = new AbortController();
