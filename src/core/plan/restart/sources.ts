@@ -1,4 +1,5 @@
 import type { JsonObject } from "../../model/object/json.ts";
+import { idOf } from "../../model/object/live-object.ts";
 import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import type { ConfigSource, ConfigSourceState } from "../../rollout/restart/decision.ts";
 import { ABSENT, NOT_WATCHED, type RestartMarks, slotOf } from "../../rollout/restart/marks.ts";
@@ -88,16 +89,11 @@ function findState(
   const key = objectKey(id);
   const directRead = sources.read.get(key);
   // A source that is in Git is watched whatever its labels are.
-  const inGit = context.states.get(key);
-  const cached = sources.watched.get(key) ?? inGit?.live;
+  const cached = sources.watched.get(key) ?? context.states.get(key)?.live;
   // A failed read does not override the cache.
   const isFreshlyRead =
     directRead?.isFresh === true && directRead.observation.kind !== "unreadable";
   if (cached !== undefined && !isFreshlyRead) {
-    // The commit that adds the label may change the content too, so the baseline must precede it.
-    const isLabelledInGit =
-      inGit !== undefined && hasWatchLabel(inGit.manifest.body, rules.manager);
-    if (isLabelledInGit) return withoutQueries({ kind: "present", object: cached, isLive: true });
     return withoutQueries(stateOfObject(cached, consumer.item, context));
   }
   return directRead === undefined
@@ -147,17 +143,19 @@ function stateOfObject(
 
 /**
  * Whether restarts are enabled for the source: by its label, by the workload's annotation, or for
- * the whole stack.
+ * the whole stack. A label in Git counts before it is applied, because the same commit may change the
+ * content, and the earlier content must be recorded first.
  */
 function triggersRestarts(
   object: JsonObject,
   item: ObjectState,
-  { snapshot }: PlanContext,
+  { snapshot, states }: PlanContext,
 ): boolean {
   return (
     snapshot.rules.restarts.watch === "all" ||
     restartSettingOf(item.manifest) === "on" ||
-    hasWatchLabel(object, snapshot.rules.manager)
+    hasWatchLabel(object, snapshot.rules.manager) ||
+    hasWatchLabel(states.get(objectKey(idOf(object)))?.manifest.body ?? {}, snapshot.rules.manager)
   );
 }
 

@@ -255,12 +255,20 @@ describe("a commit that changes a Secret, and whether it is watched", () => {
   }
 
   /** Applies the steps of three passes, and returns whether the pod template has changed. */
-  function isRestarted(git: readonly Manifest[], web = appliedAt(WEB, OLD_COMMIT)): boolean {
+  function isRestarted(
+    git: readonly Manifest[],
+    { web = appliedAt(WEB, OLD_COMMIT), isFreshlyRead = false } = {},
+  ): boolean {
     const before = [WEB, secret("one")];
     let live = [web, appliedAt(secret("one"), OLD_COMMIT)];
     for (let pass = 0; pass < 3; pass += 1) {
       const snapshot = snapshotOf({ git, before, live });
-      const sources = sourceViewOf("(unlabelled)");
+      const freshRead = {
+        isFresh: true,
+        observation: { kind: "present", object: live[1] },
+      } as const;
+      const read = new Map(isFreshlyRead ? [[SECRET_KEY, freshRead]] : []);
+      const sources = { ...sourceViewOf("(unlabelled)"), read };
       const { plan } = planWithQueryResults({ ...snapshot, isSinglePass: true, sources }, { live });
       live = live.map((each) => {
         const step = plan.objects.find(({ ref }) => ref.id.kind === each["kind"])?.step;
@@ -278,10 +286,11 @@ describe("a commit that changes a Secret, and whether it is watched", () => {
     ["only new data", [WEB, secret("two")], false],
   ])("adding %s", (_, git, expected) => {
     expect(isRestarted(git)).toBe(expected);
+    expect(isRestarted(git, { isFreshlyRead: true })).toBe(expected);
   });
 
   test("turning restarts off wins over the label and new data", () => {
     const git = [withMetadata(WEB, OFF), secret("two", WATCH_LABEL)];
-    expect(isRestarted(git, liveWithContentDigest("one", OLD_COMMIT))).toBe(false);
+    expect(isRestarted(git, { web: liveWithContentDigest("one", OLD_COMMIT) })).toBe(false);
   });
 });
