@@ -231,7 +231,7 @@ function restartLine({ at, consumers, source }: RestartStatus): string {
 
 function stateText({ state, action, class: driftClass, rollsPods }: ReportEntry): string {
   const actionSuffix = action === state ? "" : ` (${markdownCode(action)})`;
-  const restartSuffix = rollsPods === true ? ", which restarted its pods" : "";
+  const restartSuffix = rollsPods === true ? ", which may have restarted its pods" : "";
   return `${state}${actionSuffix}${restartSuffix}, ${markdownCode(driftClass)}`;
 }
 

@@ -239,7 +239,7 @@ export const driftSchema = z.object({
   rule: z.string().exactOptional(),
   /** With `observed`: the mode that prevented a revert. */
   mode: z.string().exactOptional(),
-  /** Reverting it changed the pod template, and so replaced pods. */
+  /** Reverting it changed the pod template, and so replaced any pods that had the edit. */
   rollsPods: z.literal(true).exactOptional(),
   /** With `contested`: when the next revert is due (RFC 3339). */
   nextRevertAt: z.string().exactOptional(),

@@ -23,7 +23,7 @@ export function explainAction(
 ): string {
   const { action, mode, rollsPods, rule } = drift;
   const actionText = ACTION_TEXTS.get(action) ?? action;
-  if (rollsPods === true) return `${actionText}, which restarted its pods`;
+  if (rollsPods === true) return `${actionText}, which may have restarted its pods`;
   if (rule !== undefined) return `${actionText} (${rule})`;
   return mode === undefined ? actionText : `${actionText} (mode ${mode})`;
 }

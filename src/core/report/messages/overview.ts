@@ -9,7 +9,7 @@ import {
 } from "../documents/status-predicates.ts";
 import { assess, type StackVerdict } from "../verdict/assessment.ts";
 import type { StackGroup } from "../verdict/effects.ts";
-import { findRequiredAction } from "../verdict/reasons.ts";
+import { findRequiredAction, reasonOfError } from "../verdict/reasons.ts";
 import { explainCause, explainHeld } from "./blockers.ts";
 import { explainDriftWithValues } from "./drift.ts";
 import { describeApiError, describeValidationError } from "./errors.ts";
@@ -101,9 +101,10 @@ export function describeSize(stacks: readonly StackStatus[]): string {
 /** Describes the most severe fault: an error, stall, deadlock or other failure. */
 function findFault(stack: StackStatus, nameOf: ObjectNamer): string | undefined {
   const { refusals, problems, cycles, promotion, notEnforcing } = stack;
-  // An error with an empty id affects the whole stack.
-  const stackWideError = refusals.find(({ id, code }) => id === "" && code !== "held-by-parent");
-  if (stackWideError !== undefined) return describeApiError(stackWideError);
+  // An error with an empty id affects the whole stack. One in publishing stops no sync, so it comes last.
+  const stackErrors = refusals.filter(({ id, code }) => id === "" && code !== "held-by-parent");
+  const syncError = stackErrors.find((each) => reasonOfError(each) !== "PublishFailed");
+  if (syncError !== undefined) return describeApiError(syncError);
   const [problem] = problems;
   if (problem !== undefined && isTipRejected(stack)) return describeValidationError(problem);
   const apiError = refusals.find(({ id }) => id !== "");
@@ -115,7 +116,8 @@ function findFault(stack: StackStatus, nameOf: ObjectNamer): string | undefined 
   const [cycle] = cycles;
   if (cycle !== undefined) return [...cycle, ...cycle.slice(0, 1)].map(nameOf).join(" waits for ");
   if (promotion?.state === "failed") return explainPromotion(promotion);
-  return refusals[0] && describeApiError(refusals[0]);
+  const otherError = stackErrors[0] ?? refusals[0];
+  return otherError && describeApiError(otherError);
 }
 
 function findObjectFault({ objects }: StackStatus, nameOf: ObjectNamer): string | undefined {

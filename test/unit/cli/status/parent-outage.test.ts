@@ -64,3 +64,19 @@ test.each([
   const child = storedChild("worker", WATCHED);
   expect(withParentStatus(child, parentStatus, sharesCommit)).toBe(child);
 });
+
+test.each([
+  ["its stalled object", "Stalled", /\n {2}worker +Deployment\/worker\/worker: stalled/],
+  ["that report, if it has no other fault", "Ready", /\n {2}worker +the drift report is queued/],
+] as const)("a child that cannot push its drift report is listed with %s", (_, phase, expected) => {
+  const child: StackStatus = {
+    ...storedChild("worker", WATCHED),
+    inSync: false,
+    objects: [objectStatus("Deployment.apps/worker/worker", { phase })],
+    refusals: [
+      { ...NO_GIT, code: "held-by-parent" },
+      { ...NO_GIT, service: "reports", message: "the drift report is queued" },
+    ],
+  };
+  expect(render([...family(WATCHED), child])).toMatch(expected);
+});

@@ -289,6 +289,6 @@ function outsideOfCode(text: string): string {
 test("a revert that replaced pods is marked", () => {
   const entries = [reportEntry("Deployment.apps/shop/web", { rollsPods: true })];
   expect(renderReportMarkdown(driftReport({ entries }), "")).toContain(
-    "| reverted, which restarted its pods, `changed` |",
+    "| reverted, which may have restarted its pods, `changed` |",
   );
 });
