@@ -115,9 +115,7 @@ export class FamilyMember {
     const { state, source } = this.#deps.stack;
     if (parent === undefined || (parent.isRemoved ?? parent.invalid) !== undefined) return;
     if (prune.isEnabled && this.#movedFrom !== undefined) {
-      const mayPrune = orphans.some(
-        ({ action, keptAs }) => action !== "keep" || keptAs === "observed",
-      );
+      const mayPrune = orphans.some(({ action }) => action !== "keep");
       if (mayPrune || revision !== source.tip || !this.#deps.stack.ownStatus.inSync) return;
     }
     const pruneOffUnder = prune.isEnabled ? undefined : parent.name;

@@ -67,7 +67,7 @@ function decideKeptOrTerminating(orphan: Orphan, context: PlanContext): OrphanPl
     return { ...plan, action: "prune", reason: describeTerminating(object), terminating: true };
   }
   if (keepReason === undefined) return undefined;
-  const action = keepReason.keptAs === "observed" ? "hold" : "keep";
+  const action = keepReason.keptAs === "held" ? "hold" : "keep";
   const { profile } = context.snapshot.rules;
   return { ...plan, action, ...keepReason, isActiveHook: isActiveHook(object, profile) };
 }

@@ -271,9 +271,9 @@ export interface OrphanPlan {
    *
    * - `possible-password`: a Secret that may hold the password of retained data. The agent records it.
    * - `flux-or-argo-cd-object`: it belongs to Flux or Argo CD, so the agent releases it instead.
-   * - `observed`: it is held, and is pruned once the stack is enforced again.
+   * - `held`: it stays only until the stack is enforced again, or its mode can be read.
    */
-  readonly keptAs?: "possible-password" | "flux-or-argo-cd-object" | "observed";
+  readonly keptAs?: "possible-password" | "flux-or-argo-cd-object" | "held";
   /** The revision to confirm, if it waits for confirmation. */
   readonly confirm?: string;
   /**

@@ -87,7 +87,7 @@ export function exceedsLimit(
 export function countPlannedPrunes({ orphans, revision }: Plan, snapshot: Snapshot): number {
   if (snapshot.confirmedPrune === revision) return 0;
   const prunable = orphans.flatMap(({ ref, action, hook, keptAs }) => {
-    const isKept = action === "keep" || keptAs === "observed";
+    const isKept = action === "keep" || keptAs === "held";
     const object = isKept || hook ? undefined : findLive(objectKey(ref.id), snapshot);
     return object === undefined ? [] : [{ ref, object }];
   });

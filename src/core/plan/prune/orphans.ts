@@ -30,16 +30,15 @@ export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
   const { modeOverride } = context.snapshot.rules;
   const observeOnlyKeepReason: KeepReason | undefined = modeOverride && {
     reason: modeOverride.reason,
-    keptAs: "observed",
+    keptAs: "held",
   };
   const found = orphanCandidates.flatMap(([key, object]) => {
     // Git has the same object under another API group.
     if (uidsInGit.has(uidOf(object))) return [];
     const orphan = { key, ref: refOf(object), object };
     const protection = findKeepReason(object, context.snapshot);
-    const { value: reason, queries } =
-      protection === undefined ? explainKeptByMode(orphan, context) : withoutQueries(undefined);
-    const keepReason = reason === undefined ? (protection ?? observeOnlyKeepReason) : { reason };
+    const { value: keepReason = observeOnlyKeepReason, queries } =
+      protection === undefined ? explainKeptByMode(orphan, context) : withoutQueries(protection);
     return [{ value: [{ ...orphan, keepReason }], queries }];
   });
   const { value: orphans, queries } = joinQueried(found);
@@ -63,7 +62,7 @@ function toSet(uids: ReadonlyMap<ObjectKey, string>): ReadonlySet<string> {
 function explainKeptByMode(
   orphan: Omit<Orphan, "keepReason">,
   context: PlanContext,
-): Queried<string | undefined> {
+): Queried<KeepReason | undefined> {
   const { history } = context.snapshot;
   const rules = configuredModesOf(context);
   const recordedMode = history.get(orphan.key)?.ownMode;
@@ -77,13 +76,13 @@ function explainKeptByMode(
 function explainModeAtAppliedCommit(
   { ref, object }: Omit<Orphan, "keepReason">,
   context: PlanContext,
-): Queried<string | undefined> {
+): Queried<KeepReason | undefined> {
   const commit = annotationOf(object, CONTROL_KEYS.revision);
   if (commit === undefined) return withoutQueries(undefined);
   const { value: manifest, queries } = findEarlierManifest(ref, commit, context);
   if (manifest === undefined || manifest === "unreachable") {
-    const value = `its mode at commit ${commit.slice(0, 10)} cannot be read from the repository`;
-    return { value, queries };
+    const reason = `its mode at commit ${commit.slice(0, 10)} cannot be read from the repository`;
+    return { value: { reason, keptAs: "held" }, queries };
   }
   // `lost`: the commit is gone or lacks the object.
   if (manifest === "lost") return withoutQueries(undefined);
@@ -97,9 +96,9 @@ function configuredModesOf({ snapshot: { rules } }: PlanContext): ModeRules {
   return rules.modeOverride?.configuredModes ?? rules;
 }
 
-function explainMode(chosen: ChosenMode): string | undefined {
+function explainMode(chosen: ChosenMode): KeepReason | undefined {
   if (chosen.mode === "enforce") return undefined;
-  return `mode ${chosen.mode}${originText(chosen)} disables pruning`;
+  return { reason: `mode ${chosen.mode}${originText(chosen)} disables pruning` };
 }
 
 /** Selects the applied objects that cannot be read, with the reason. */

@@ -84,8 +84,8 @@ export function keepPasswords(orphans: readonly Orphan[], context: PlanContext):
     ({ keepReason, object, ref }) =>
       kindKey(ref.id) === "Secret" &&
       appliedDigestOf(object) !== undefined &&
-      // `observed`: kept only while Flux or Argo CD still runs.
-      (keepReason === undefined || keepReason.keptAs === "observed"),
+      // A held Secret may be pruned later, when nothing shows any more that the data needs it.
+      (keepReason === undefined || keepReason.keptAs === "held"),
   );
   if (secrets.length === 0) return orphans;
   const isDataLeft = findAbandonedData(orphans, snapshot).some((each) =>

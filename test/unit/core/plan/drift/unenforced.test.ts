@@ -181,9 +181,9 @@ describe("orphans that are not enforced", () => {
       line: "delete orphan ConfigMap/shop/a: removed from Git",
     },
     {
-      title: "an orphan is kept while the repository is unreachable",
+      title: "an orphan is held, not kept, while its mode cannot be read",
       snapshot: { before: "unreachable", git: [manifestInGit] },
-      line: "keep orphan ConfigMap/shop/a: its mode at commit 1111111111 cannot be read from the repository",
+      line: "hold orphan ConfigMap/shop/a: its mode at commit 1111111111 cannot be read from the repository",
     },
     {
       title: "an orphan is kept if its kind has mode observe",
@@ -213,6 +213,24 @@ describe("orphans that are not enforced", () => {
         ? { ...baseSnapshot, earlierManifests: unreachable }
         : baseSnapshot;
     expect(planWithQueryResults(finalSnapshot).lines.at(-1)).toBe(line);
+  });
+
+  test("a password whose mode cannot be read is still kept with its data", () => {
+    const secret = editObject(appliedAt(manifest("Secret/shop/db")), "lockstep", {
+      metadata: { annotations: { "lockstep.dev/rendered": "digest" } },
+    });
+    const database = manifest("StatefulSet.apps/shop/db", {
+      spec: "{volumeClaimTemplates: [{metadata: {name: data}}], template: {spec: {containers: [{name: db, envFrom: [{secretRef: {name: db}}]}]}}}",
+    });
+    const snapshot = snapshotOf({
+      git: [manifestInGit],
+      live: [secret, appliedAt(database), liveObjectInGit],
+      history: historyOf({ "StatefulSet.apps/shop/db": { ownMode: "none" } }),
+    });
+    const earlierManifests = new Map([[`Secret/shop/db\n${OLD_COMMIT}`, "unreachable" as const]]);
+    expect(planWithQueryResults({ ...snapshot, earlierManifests }).lines).toContain(
+      "keep orphan Secret/shop/db: it may have the password of data that stays in the cluster",
+    );
   });
 
   test("a prune waits for a pending change in mode observe only if the live object refers to the orphan", () => {
