@@ -205,14 +205,24 @@ export function findFreshQueries(
   { snapshot }: PlanContext,
   refs: readonly ObjectRef[],
 ): readonly Query[] {
-  return refs.flatMap((ref): Query | [] => {
-    const key = objectKey(ref.id);
-    const isInOtherStack = findOtherStackStatus(snapshot, key) !== undefined;
-    const kind = isInOtherStack ? "present" : snapshot.observations.get(key)?.kind;
-    if (kind === "absent") return snapshot.freshlyRead.has(key) ? [] : { type: "object", ref };
-    const isCached = kind === "present" && snapshot.rollouts.get(key)?.freshness !== "fresh";
-    return isCached ? { type: "rollout", ref } : [];
-  });
+  return refs.flatMap((ref) => findFreshQuery(snapshot, ref) ?? []);
+}
+
+function findFreshQuery(snapshot: Snapshot, ref: ObjectRef): Query | undefined {
+  const key = objectKey(ref.id);
+  const isInOtherStack = findOtherStackStatus(snapshot, key) !== undefined;
+  switch (isInOtherStack ? "present" : snapshot.observations.get(key)?.kind) {
+    case "present":
+      return snapshot.rollouts.get(key)?.freshness === "fresh"
+        ? undefined
+        : { type: "rollout", ref };
+    case "absent":
+      return snapshot.freshlyRead.has(key) ? undefined : { type: "object", ref };
+    case "not-served":
+    case "unreadable":
+    case undefined:
+      return undefined;
+  }
 }
 
 /** Whether the object waits for a dependent to be downgraded or rolled back first. */

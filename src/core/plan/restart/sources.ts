@@ -125,10 +125,16 @@ function stateOfRead(
   item: ObjectState,
   context: PlanContext,
 ): ConfigSourceState {
-  if (observation.kind === "absent") return { kind: "absent" };
-  if (observation.kind === "unreadable") return { kind: "unknown" };
-  if (observation.object === undefined) return { kind: "unwatched" };
-  return stateOfObject(observation.object, item, context);
+  switch (observation.kind) {
+    case "absent":
+      return { kind: "absent" };
+    case "unreadable":
+      return { kind: "unknown" };
+    case "present":
+      return observation.object === undefined
+        ? { kind: "unwatched" }
+        : stateOfObject(observation.object, item, context);
+  }
 }
 
 function stateOfObject(

@@ -80,11 +80,18 @@ function checkDowngrade(
   if (running !== undefined && compareVersions(running, newVersion, edge.compare) > 0) {
     return closedGate(resolvedEdge, "VersionAhead", want, running.text);
   }
-  if (maxVersion.kind === "unbounded") return unboundedGate(resolvedEdge, want);
-  // A dependent that declares no valid version does not limit its target's version.
-  if (maxVersion.kind === "unknown" && versionIn(endpoint.rollout?.object ?? endpoint.desired)) {
-    const { detail, facts } = maxVersion;
-    return gateOfVerdict(resolvedEdge, waiting("VersionUnknown", detail, facts), want);
+  switch (maxVersion.kind) {
+    case "unbounded":
+      return unboundedGate(resolvedEdge, want);
+    case "unknown": {
+      // A dependent that declares no valid version does not limit its target's version.
+      if (versionIn(endpoint.rollout?.object ?? endpoint.desired) === undefined) break;
+      const { detail, facts } = maxVersion;
+      return gateOfVerdict(resolvedEdge, waiting("VersionUnknown", detail, facts), want);
+    }
+    case "absent":
+    case "version":
+      break;
   }
   return running !== undefined && mayExceed(running, newVersion, edge.compare)
     ? unknownVersionGate(resolvedEdge, want, { detail: explainMajorOnly(running, newVersion) })

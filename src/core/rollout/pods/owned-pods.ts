@@ -40,15 +40,21 @@ export function findAllOwnedPods(
   paths?: VersionPaths,
 ): readonly JsonObject[] {
   const { object, pods } = rollout;
-  const family = workloadFamilyOf(object);
-  if (family === undefined) return podsOfCustomKind(rollout, paths);
-  if (family === "Pod") return [object];
-  if (family === "CronJob") return pods.filter((pod) => belongsToCronJob(pod, object));
-  return selectedPods(rollout).filter((pod) =>
-    family === "Deployment"
-      ? isOwnedThroughReplicaSet(pod, rollout)
-      : controllerUidOf(pod) === uidOf(object),
-  );
+  switch (workloadFamilyOf(object)) {
+    case "Pod":
+      return [object];
+    case "CronJob":
+      return pods.filter((pod) => belongsToCronJob(pod, object));
+    case "Deployment":
+      return selectedPods(rollout).filter((pod) => isOwnedThroughReplicaSet(pod, rollout));
+    case "StatefulSet":
+    case "DaemonSet":
+    case "ReplicaSet":
+    case "Job":
+      return selectedPods(rollout).filter((pod) => controllerUidOf(pod) === uidOf(object));
+    case undefined:
+      return podsOfCustomKind(rollout, paths);
+  }
 }
 
 /** The pods that match the workload's selector. Without a selector there are none. */

@@ -107,11 +107,17 @@ function decideWithoutDigest(
   { state, isOptional }: ConfigSource,
   mark: RestartMark | undefined,
 ): RestartMark | undefined {
-  if (state.kind === "unwatched") return mark && withoutBaseline(mark);
-  // Pods start without an optional source, so creating it later is a change. They cannot start
-  // without a required one, so its creation needs no restart.
-  const isMissed = state.kind === "absent" && isOptional;
-  return mark ?? (isMissed ? { baseline: ABSENT, content: undefined } : undefined);
+  switch (state.kind) {
+    case "unwatched":
+      return mark && withoutBaseline(mark);
+    case "absent":
+      // Pods start without an optional source, so creating it later is a change. They cannot start
+      // without a required one, so its creation needs no restart.
+      return mark ?? (isOptional ? { baseline: ABSENT, content: undefined } : undefined);
+    case "present":
+    case "unknown":
+      return mark;
+  }
 }
 
 function isChanged(object: JsonObject, { baseline }: RestartMark, keys: ContentDigester): boolean {
