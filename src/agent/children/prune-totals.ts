@@ -4,10 +4,11 @@ import { confirmsPrune } from "../../core/plan/inventory/state-config-map.ts";
 import type { AwaitedReplacement, FamilyPrunes } from "../../core/plan/model/family.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
-import { countPlannedPrunes, exceedsLimit } from "../../core/plan/prune/limit.ts";
+import { countMembers, countPlannedPrunes, exceedsLimit } from "../../core/plan/prune/limit.ts";
 import { findMoves } from "../../core/plan/prune/removal.ts";
 import { explainKeptByRename } from "./predecessors.ts";
 import {
+  explainUndecidedRemoval,
   findKeptDependent,
   findRemovalHold,
   predatesRollback,
@@ -89,12 +90,12 @@ export class PruneTotals {
 
   /** Records a complete plan's counts, and whether the stack waits. Call it before execution. */
   onPlanned(config: StackConfig, stack: RunningStack, plan: Plan, snapshot: Snapshot): void {
-    const { family, confirmedPrune, members } = snapshot;
+    const { family, confirmedPrune } = snapshot;
     const { revision } = plan;
     const plannedCount = {
       revision,
       orphans: countPlannedPrunes(plan, snapshot),
-      members: members.size,
+      members: countMembers(snapshot),
     };
     this.#counts.set(stack, plannedCount);
     this.#retryReplacement(stack);
@@ -170,6 +171,7 @@ export class PruneTotals {
       otherMembers: totals.members - (ownCount?.members ?? 0),
       unplanned: totals.unplanned.find((name) => name !== config.name),
       removal: config.parent?.isRemoved && {
+        isUndecided: explainUndecidedRemoval(config, this.#lookup) !== undefined,
         keptDependent: findKeptDependent(config, this.#lookup),
         predatesRollback: predatesRollback(config, this.#lookup),
         hold: findRemovalHold(config, this.#lookup) ?? explainKeptByRename(config, this.#lookup),

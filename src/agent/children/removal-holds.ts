@@ -70,15 +70,23 @@ function ancestorsOf({ parent }: StackConfig, tree: StackTree): readonly StackCo
 
 /** Why nothing of a removed child may be deleted yet; `undefined` if its removal may proceed. */
 export function findRemovalHold(child: StackConfig, lookup: StackLookup): string | undefined {
-  const ancestors = ancestorsOf(child, lookup.tree());
   const dependent = findDependent(child, lookup);
+  return (
+    explainUndecidedRemoval(child, lookup) ??
+    (dependent && `waits for stack ${dependent}, which still depends on it`)
+  );
+}
+
+/** Why the child may yet stay, or be removed at another commit than the one that it has. */
+export function explainUndecidedRemoval(
+  child: StackConfig,
+  lookup: StackLookup,
+): string | undefined {
+  const ancestors = ancestorsOf(child, lookup.tree());
   return (
     explainPossibleDeclaration(child, ancestors, lookup) ??
     (isAtTip(lookup.running(child.name)) ? undefined : "waits for its parent's newest commit") ??
-    ancestors
-      .map((each) => explainReadOnly(each, child, lookup))
-      .find((each) => each !== undefined) ??
-    (dependent && `waits for stack ${dependent}, which still depends on it`)
+    ancestors.map((each) => explainReadOnly(each, child, lookup)).find((each) => each !== undefined)
   );
 }
 

@@ -2,7 +2,7 @@ import { dequal } from "dequal";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
-import type { ObjectRef } from "../../core/model/object/object-id.ts";
+import { type ObjectRef, objectKey } from "../../core/model/object/object-id.ts";
 import { inputsSecretId, isInputsSecret } from "../../core/plan/inventory/inputs-secret.ts";
 import { isMember } from "../../core/plan/inventory/membership.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
@@ -58,7 +58,11 @@ export async function continueRemoval(
   if (!isPruned(stack) || !mayRelease(plan, snapshot, lookup)) return;
   // The orphans may be moving to a newly configured stack. If one is found, `mayWrite` fails.
   await setup.stacks.refresh();
-  for (const { ref } of plan.orphans) if (mayWrite()) await release(ref, setup, "none");
+  // An orphan that keeps another is released in a later pass. Without it, the other would be pruned.
+  const keepers = new Set(plan.orphans.map(({ neededBy }) => neededBy));
+  for (const { ref } of plan.orphans) {
+    if (mayWrite() && !keepers.has(objectKey(ref.id))) await release(ref, setup, "none");
+  }
   if (plan.orphans.length === 0 && mayDeleteState(setup, stack)) {
     await deleteState(setup, stack, mayWrite);
   }

@@ -11,6 +11,7 @@ import type { PassOutcome } from "../reconcile/pass.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { pause } from "../runtime/timers.ts";
 import { isStatusOfTip } from "../state/child-progress.ts";
+import { asksForConfirmation, ConfirmationWait } from "./confirmation-wait.ts";
 
 /** How often the status is read while another agent holds the Lease. */
 const HOLDER_POLL_MS = 1_000;
@@ -68,21 +69,12 @@ function hideStaleConfirmationPrompts(stack: Reconciler, callerOptions: SyncOpti
     ...callerOptions,
     // Hide a status from before the prune confirmation, which would ask the user to confirm again.
     onStatus: (status, outcome) => {
-      if (outcome !== undefined || !stillAsksForConfirmation(stack, status, callerOptions)) {
+      const isStale = callerOptions.hasConfirmedPrune && asksForConfirmation(stack, status);
+      if (outcome !== undefined || !isStale) {
         callerOptions.onStatus(status, outcome);
       }
     },
   };
-}
-
-/** Whether the status asks for a prune confirmation that the user has already given. */
-function stillAsksForConfirmation(
-  { source, state }: Reconciler,
-  { orphans }: StackStatus,
-  { hasConfirmedPrune }: SyncOptions,
-): boolean {
-  const commit = state.current?.content.confirmedPrune || source.tip;
-  return hasConfirmedPrune && orphans.some(({ confirm }) => confirm === commit);
 }
 
 /** Runs exactly one pass on the current tip. */
@@ -132,6 +124,7 @@ async function waitForHolder(
 ): Promise<StackStatus | undefined> {
   const { clock } = stack.setup.ports;
   const deadlineMs = clock.now() + options.timeoutMs;
+  const confirmation = options.hasConfirmedPrune ? new ConfirmationWait(stack) : undefined;
   let holder = "";
   let firstExpiryMs = 0;
   while (holder === "" || (clock.now() < deadlineMs && !options.signal.aborted)) {
@@ -145,7 +138,7 @@ async function waitForHolder(
     }
     holder = leaseState.holder;
     const hasRenewedLease = leaseState.expiresAtMs > firstExpiryMs;
-    const finalStatus = await readHolderStatus(stack, options, hasRenewedLease);
+    const finalStatus = await readHolderStatus(stack, options, { hasRenewedLease, confirmation });
     if (finalStatus !== undefined) return finalStatus;
     await pause(clock, HOLDER_POLL_MS);
   }
@@ -191,6 +184,11 @@ export async function withTimeout<Result>(
   });
 }
 
+interface HolderWait {
+  readonly hasRenewedLease: boolean;
+  readonly confirmation: ConfirmationWait | undefined;
+}
+
 /**
  * Returns the Lease holder's status if it is final, or if this process cannot read the source. A
  * killed holder leaves a status too, so none is final until the Lease is renewed during the wait.
@@ -198,10 +196,9 @@ export async function withTimeout<Result>(
 async function readHolderStatus(
   stack: Reconciler,
   options: SyncOptions,
-  hasRenewedLease: boolean,
+  { hasRenewedLease, confirmation }: HolderWait,
 ): Promise<StackStatus | undefined> {
-  stack.state.invalidate();
-  const status = (await stack.state.readStatus()) ?? stack.status;
+  const status = await readNewStatus(stack);
   options.onStatus(status);
   if (stack.errors.has("source")) return withLocalErrors(stack, status);
   // After `--confirm-reset`, the status is outdated until the holder has seen the confirmation.
@@ -218,9 +215,21 @@ async function readHolderStatus(
     !isManualSyncPending &&
     !isResetPending &&
     assess(status).isQuiescent &&
-    !stillAsksForConfirmation(stack, status, options) &&
     (await isStatusOfTip(stack.setup, status, stack.source.tip));
-  return isDone ? status : undefined;
+  return isDone && (await confirmation?.isOutdated(status)) !== true ? status : undefined;
+}
+
+/** Fetches again if the holder has moved on to another commit, because it will not report on ours any more. */
+async function readNewStatus({
+  source,
+  state,
+  status: ownStatus,
+}: Reconciler): Promise<StackStatus> {
+  const previous = state.current && (await state.readStatus());
+  state.invalidate();
+  const status = (await state.readStatus()) ?? ownStatus;
+  if (previous && ![previous.tip, source.tip].includes(status.tip)) await source.fetch();
+  return status;
 }
 
 async function startWaiting(stack: Reconciler, holder: string): Promise<void> {

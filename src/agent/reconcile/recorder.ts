@@ -6,6 +6,7 @@ import {
   withRevision,
 } from "../../core/plan/inventory/state-config-map.ts";
 import { renderStatusText } from "../../core/plan/inventory/stored-status.ts";
+import { listConfirmedOrphans } from "../../core/plan/policy/confirmation.ts";
 import type { DriftStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import type { PassSummary } from "../../core/report/status/summary.ts";
@@ -141,6 +142,7 @@ export class Recorder {
     const urgentFields = pass && {
       ...(await this.#computeInventory(pass, content)),
       endedJobs: history.endedJobs,
+      confirmedOrphans: listConfirmedOrphans(pass.plan, pass.snapshot),
     };
     const fights = pass && history.fightsToStore;
     // The executor also writes the state, before a plan's steps (the write-ahead). For a child,

@@ -338,6 +338,7 @@ export class PlannerState {
       keptSecrets: content.keptSecrets,
       waitsUntilSecretsStored: !isPreview(options),
       family: family.familyPrunes(cache.orphans.size > 0),
+      confirmedOrphans: content.confirmedOrphans && new Set(content.confirmedOrphans),
       confirmedPrune:
         (!isRollback && confirmsPrune(active.message, rules.name)) ||
         family.isPruneConfirmed(desired.revision)

@@ -202,7 +202,7 @@ export function withoutForeignOrderAnnotations(
   };
 }
 
-const WAVE_KEY = "argocd.argoproj.io/sync-wave";
+export const WAVE_KEY = "argocd.argoproj.io/sync-wave";
 const KAPP_PREFIX = "kapp.k14s.io/";
 
 /**

@@ -11,6 +11,7 @@ import { findSkip } from "../model/skip.ts";
 import type { OrphanCycle } from "../prune/cycles.ts";
 import type { Orphan } from "../prune/dependents.ts";
 import { buildPruneInputs, type PruneInputs } from "../prune/inputs.ts";
+import { keepNeeded } from "../prune/kept-dependents.ts";
 import { findOrphans, selectUnreadable } from "../prune/orphans.ts";
 import { findOrphanWaits } from "../prune/waits.ts";
 import { OVERDUE_HOOK_RULES, PRUNE_RULES } from "../rules/prune/order.ts";
@@ -21,7 +22,8 @@ import { runRules } from "../rules/rule.ts";
  * unless something protects or holds them.
  */
 export function decidePrune(context: PlanContext): readonly OrphanPlan[] {
-  const { value: orphans, queries } = findOrphans(context);
+  const { value: found, queries } = findOrphans(context);
+  const orphans = keepNeeded(found, context);
   requestQueries(context, queries);
   const plans = decideOrphans(orphans, new Set(), context);
   // If a prune waits for an orphan that pods still use, plan again without that orphan's ordering

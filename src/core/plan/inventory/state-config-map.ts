@@ -43,6 +43,8 @@ export interface StoredState {
    * The revision for which a user confirmed a prune above the limit. It is empty if there is none.
    */
   readonly confirmedPrune: string;
+  /** The orphans that stay confirmed at later revisions (`listConfirmedOrphans`). */
+  readonly confirmedOrphans?: readonly string[] | undefined;
   /**
    * For a manually synced stack, the commit that `lockstep sync` asked the leader to apply. It is
    * cleared when that sync ends.
@@ -167,6 +169,7 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     status: { ...requiredText("status.json"), isSame: isSameStatusText, damage: "tolerated" },
     // A damaged permission permits nothing.
     confirmedPrune: { ...text("confirmedPrune"), damage: "tolerated" },
+    confirmedOrphans: { ...optionalList("confirmedOrphans"), damage: "tolerated" },
     requestedSync: { ...optionalText("requestedSync"), damage: "tolerated" },
     // Any start time suspends the stack, and an invalid end time never comes.
     suspension: { ...SUSPENSION_KEYS, damage: "tolerated" },

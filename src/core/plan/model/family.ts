@@ -30,6 +30,8 @@ export interface AwaitedReplacement {
 interface ChildRemoval {
   /** The reason why none of the child's objects is deleted yet. */
   readonly hold: string | undefined;
+  /** The child may yet stay, or be removed at another commit. */
+  readonly isUndecided?: boolean;
   /** The name of a stack that depends on the removed child, and that a rollback does not remove. */
   readonly keptDependent?: string | undefined;
   /**

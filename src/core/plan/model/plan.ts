@@ -274,6 +274,8 @@ export interface OrphanPlan {
    * - `held`: it stays only until the stack is enforced again, or its mode can be read.
    */
   readonly keptAs?: "possible-password" | "flux-or-argo-cd-object" | "held";
+  /** The kept orphan for whose sake this one is kept. */
+  readonly neededBy?: ObjectKey;
   /** The revision to confirm, if it waits for confirmation. */
   readonly confirm?: string;
   /**
@@ -312,7 +314,7 @@ export interface OrphanPlan {
   readonly step: DeleteStep | undefined;
 }
 
-export type KeepReason = Pick<OrphanPlan, "reason" | "movingTo" | "keptAs">;
+export type KeepReason = Pick<OrphanPlan, "reason" | "movingTo" | "keptAs" | "neededBy">;
 
 /** Stored as `desiredHash` in the history of a rejected delete, which has no desired object. */
 export const DELETE_HASH = "delete";

@@ -298,6 +298,8 @@ export interface Snapshot {
   readonly dependents: ReadonlyMap<ObjectKey, FoundDependents>;
   /** The revision for which a user confirmed the prune, or empty. */
   readonly confirmedPrune: string;
+  /** The orphans that stay confirmed at later revisions (`listConfirmedOrphans`). */
+  readonly confirmedOrphans?: ReadonlySet<string> | undefined;
   /** The Secrets that the state ConfigMap records as kept, because they may hold the passwords of data. */
   readonly keptSecrets?: readonly string[] | undefined;
   /** Whether prunes wait until `keptSecrets` is stored. Not in a preview, which stores nothing. */

@@ -1,18 +1,61 @@
 import { describeMark, findProtection } from "../../catalogue/protections/matching.ts";
 import type { JsonObject } from "../../model/object/json.ts";
+import { uidOf } from "../../model/object/live-object.ts";
+import { objectKey } from "../../model/object/object-id.ts";
 import { PRUNE_TRAILER } from "../inventory/state-config-map.ts";
-import type { Snapshot } from "../model/snapshot.ts";
+import type { Plan } from "../model/plan.ts";
+import { findLive, type Snapshot } from "../model/snapshot.ts";
+
+/** They take 65 kB of the state ConfigMap. Further orphans are confirmed only at their commit. */
+const CONFIRMED_ORPHANS_MAX = 5_000;
+
+/** The last group of a UUID has 48 random bits, which is enough within one stack. */
+function shortUidOf(object: JsonObject): string {
+  return uidOf(object).slice(-12);
+}
+
+/** Whether a user confirmed the orphan's prune, at this commit or an earlier one. */
+export function isConfirmed(
+  object: JsonObject,
+  { confirmedOrphans, confirmedPrune, desired }: Snapshot,
+): boolean {
+  return confirmedPrune === desired.revision || confirmedOrphans?.has(shortUidOf(object)) === true;
+}
+
+/**
+ * The orphans to record as confirmed, so that the next commit does not interrupt their prune. An object
+ * leaves the list when it is gone, kept or back in Git. A stack adds none while it may not write, or
+ * is unsure of its orphans.
+ */
+export function listConfirmedOrphans(
+  plan: Plan,
+  snapshot: Snapshot,
+): readonly string[] | undefined {
+  const isPaused =
+    snapshot.family?.removal?.isUndecided === true ||
+    snapshot.isSourceUnread === true ||
+    snapshot.unparsed.length > 0 ||
+    snapshot.isSuspended === true ||
+    snapshot.rules.modeOverride !== undefined;
+  const confirmations = isPaused ? { ...snapshot, confirmedPrune: "" } : snapshot;
+  const uids = plan.orphans
+    .filter(({ action, hook }) => action !== "keep" && !hook)
+    .map(({ ref }) => findLive(objectKey(ref.id), snapshot))
+    .flatMap((object) => (object && isConfirmed(object, confirmations) ? shortUidOf(object) : []));
+  return uids.length === 0 ? undefined : uids.toSorted().slice(0, CONFIRMED_ORPHANS_MAX);
+}
 
 /**
  * Describes the label or annotation that requires a confirmation before the object is pruned.
- * `undefined` if there is none, or if the prune of this commit is already confirmed.
+ * `undefined` if there is none, or if the prune is already confirmed.
  */
 export function findMissingConfirmation(
   object: JsonObject,
-  { confirmedPrune, desired, isRollback, rules }: Snapshot,
+  snapshot: Snapshot,
 ): string | undefined {
+  const { isRollback, rules } = snapshot;
   const protection = findProtection(object, ["confirm"]);
-  if (protection === undefined || confirmedPrune === desired.revision) return undefined;
+  if (protection === undefined || isConfirmed(object, snapshot)) return undefined;
   const cause = `${describeMark(protection)}: ${protection.value} asks for confirmation`;
   if (isRollback === true) return cause;
   return `${cause}: add the commit trailer "${PRUNE_TRAILER}: ${rules.name}"`;

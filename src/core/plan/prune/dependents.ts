@@ -19,7 +19,8 @@ import { findEdges } from "../../rollout/graph/edges.ts";
 import { edgeKey } from "../../rollout/graph/model/edge.ts";
 import type { ObjectProblem } from "../../rollout/graph/model/findings.ts";
 import { type GraphObject, indexObjects } from "../../rollout/graph/model/object-set.ts";
-import { isOrderOnly, withoutForeignOrderAnnotations } from "../context/live-edges.ts";
+import { isFoundByLabels } from "../../rollout/graph/structure/edges.ts";
+import { isOrderOnly, WAVE_KEY, withoutForeignOrderAnnotations } from "../context/live-edges.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { KeepReason } from "../model/plan.ts";
 import { findLive, keysOf } from "../model/snapshot.ts";
@@ -31,6 +32,11 @@ export interface Orphan {
   readonly object: JsonObject;
   /** Why it is kept; `undefined` if it may be pruned. */
   readonly keepReason: KeepReason | undefined;
+}
+
+/** Whether the orphan is to be deleted, or may be once its mode is known or enforced again. */
+export function mayBePruned({ keepReason }: Orphan): boolean {
+  return keepReason === undefined || keepReason.keptAs === "held";
 }
 
 /** An object that depends on an orphan. */
@@ -121,6 +127,36 @@ function indexDependents(
   addDependents(orphanObjects, rules.associations);
   const orphanProblem = problems.find(({ object }) => orphans.has(objectKey(object.id)));
   return { byOrphan, problem: orphanProblem?.problem.what };
+}
+
+/** For each orphan, the other orphans that it needs in order to work. A finished Job needs none. */
+export function findOrphanNeeds(
+  context: PlanContext,
+  orphans: readonly Orphan[],
+): ReadonlyMap<ObjectKey, readonly ObjectKey[]> {
+  const { rules } = context.snapshot;
+  const live = context.select(selectLive);
+  const objects = orphans.flatMap(({ key }) => live.get(key) ?? []);
+  return context.reuse(findOrphanNeeds, [rules, ...objects], () => {
+    const set = indexObjects(objects.map(withoutWave), undefined, {
+      templates: rules.restarts.templates,
+    });
+    const needs = new Map<ObjectKey, ObjectKey[]>();
+    for (const edge of findEdges(set, indexAssociations(rules.associations)).edges) {
+      const key = objectKey(edge.dependent);
+      const isBudget = edge.dependent.kind === "PodDisruptionBudget" && isFoundByLabels(edge);
+      if (edge.informational || isBudget || live.get(key)?.isFinished === true) continue;
+      addTo(needs, key, objectKey(edge.target));
+    }
+    return needs;
+  });
+}
+
+/** Two objects have one merged edge, so that of their sync waves could hide a reference. */
+function withoutWave(object: GraphObject): GraphObject {
+  const metadata = objectAt(object.body, "metadata");
+  const { [WAVE_KEY]: _, ...annotations } = objectAt(metadata, "annotations") ?? {};
+  return { ...object, body: { ...object.body, metadata: { ...metadata, annotations } } };
 }
 
 function toGraphObject({ id, body }: Manifest): GraphObject {

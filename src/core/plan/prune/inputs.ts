@@ -13,6 +13,7 @@ import {
   withoutOrderingEdgesOf,
 } from "./dependents.ts";
 import { findUnreadySuccessor } from "./handover.ts";
+import { withoutKeptDependents } from "./kept-dependents.ts";
 import { type ConfirmationRequest, findConfirmationRequest } from "./limit.ts";
 import { findOtherStackUses } from "./other-stacks.ts";
 import { hasUnrecordedPassword } from "./removal.ts";
@@ -53,7 +54,10 @@ export function buildPruneInputs(
   const { value: addressSuccessors, queries } = findAddressSuccessors(prunable, context);
   const blockingDependents = withFinalizerWaits(
     withoutDependentsAwaitingSuccessor(
-      withoutOrderingEdgesOf(orphansUsedByPods, dependents.byOrphan),
+      withoutOrderingEdgesOf(
+        orphansUsedByPods,
+        withoutKeptDependents(dependents.byOrphan, orphansByKey, context.snapshot),
+      ),
       addressSuccessors,
       context,
     ),

@@ -7,8 +7,8 @@ import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.
 import { PRUNE_TRAILER } from "../inventory/state-config-map.ts";
 import type { Plan } from "../model/plan.ts";
 import { findLive, type Snapshot, type StackRules } from "../model/snapshot.ts";
-import { findMissingConfirmation } from "../policy/confirmation.ts";
-import type { Orphan } from "./dependents.ts";
+import { findMissingConfirmation, isConfirmed } from "../policy/confirmation.ts";
+import { mayBePruned, type Orphan } from "./dependents.ts";
 import { findAbandonedData, isAbsentOrNewer } from "./removal.ts";
 
 type CountedOrphan = Pick<Orphan, "ref" | "object">;
@@ -31,19 +31,18 @@ export function findConfirmationRequest(
   orphans: readonly Orphan[],
   snapshot: Snapshot,
 ): ConfirmationRequest | undefined {
-  const { confirmedPrune, desired, family, members, rules } = snapshot;
+  const { confirmedPrune, desired, family, rules } = snapshot;
   if (confirmedPrune === desired.revision) return undefined;
   const isRemovedChild = family?.removal !== undefined;
   const ownCause = explainOwnCause(orphans, snapshot);
   if (ownCause !== undefined) return requestFor(ownCause, rules.name, snapshot);
-  const prunable = orphans.filter(({ keepReason }) => keepReason === undefined);
-  const ownCount = countPrunes(prunable, snapshot);
+  const ownCount = countPrunes(orphans.filter(mayBePruned), snapshot);
   if (ownCount === 0) return undefined;
   if (desired.manifests.length === 0 && desired.hasChildren !== true && !isRemovedChild) {
     return requestFor("Git contains no objects", rules.name, snapshot);
   }
   const count = ownCount + (family?.otherOrphans ?? 0);
-  const total = members.size + (family?.otherMembers ?? 0);
+  const total = countMembers(snapshot) + (family?.otherMembers ?? 0);
   if (!exceedsLimit(count, total, rules.prune)) return undefined;
   const cause = `prune limit exceeded (${countText(count, "object")} of ${total})`;
   const hasOtherOrphans = family !== undefined && family.otherOrphans > 0;
@@ -72,6 +71,11 @@ function explainAbandonedData(orphans: readonly Orphan[], snapshot: Snapshot): s
     : `stack ${snapshot.rules.name} was removed, and ${holder.key} holds data`;
 }
 
+/** The members on which the limit's percentage is based. Confirmed orphans are as good as gone. */
+export function countMembers({ confirmedOrphans, members }: Snapshot): number {
+  return Math.max(0, members.size - (confirmedOrphans?.size ?? 0));
+}
+
 export function exceedsLimit(
   count: number,
   members: number,
@@ -82,16 +86,17 @@ export function exceedsLimit(
 
 /**
  * How many of a plan's orphans count towards the prune limit that the stack shares with its parent, children
- * and siblings. None count once the prune is confirmed.
+ * and siblings. None count once the prune is confirmed, or while Git suspends the stack.
  */
 export function countPlannedPrunes({ orphans, revision }: Plan, snapshot: Snapshot): number {
-  if (snapshot.confirmedPrune === revision) return 0;
-  const prunable = orphans.flatMap(({ ref, action, hook, keptAs }) => {
-    const isKept = action === "keep" || keptAs === "held";
-    const object = isKept || hook ? undefined : findLive(objectKey(ref.id), snapshot);
+  if (snapshot.confirmedPrune === revision || snapshot.rules.suspendedInGit !== undefined) return 0;
+  const prunable = orphans.filter(({ action, hook }) => action !== "keep" && !hook);
+  const readable = prunable.flatMap(({ ref }) => {
+    const object = findLive(objectKey(ref.id), snapshot);
     return object === undefined ? [] : [{ ref, object }];
   });
-  return countPrunes(prunable, snapshot);
+  const unreadableCount = prunable.length - readable.length;
+  return countPrunes(readable, snapshot) + unreadableCount;
 }
 
 /**
@@ -102,6 +107,7 @@ function countPrunes(prunable: readonly CountedOrphan[], snapshot: Snapshot): nu
   const toDelete = prunable.filter(
     ({ object }) =>
       !isTerminating(object) &&
+      !isConfirmed(object, snapshot) &&
       retentionOf(object, snapshot.rules.profile) !== "disposable" &&
       findMissingConfirmation(object, snapshot) === undefined,
   );

@@ -1,5 +1,5 @@
 import type { ObjectKey } from "../../../model/object/object-id.ts";
-import { findMissingConfirmation } from "../../policy/confirmation.ts";
+import { findMissingConfirmation, isConfirmed } from "../../policy/confirmation.ts";
 import { findCycleMembers, type PruneInputs } from "../../prune/inputs.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { PruneCheck, PruneSubject } from "./subject.ts";
@@ -14,6 +14,8 @@ export function checkConfirmation({ orphan, inputs, context }: PruneSubject): Pr
   const trailerRequest =
     inputs.confirmationRequest?.text ?? explainMissingConfirmation(key, inputs);
   if (trailerRequest === undefined) return PASS;
+  const prunedTogether = findCycleMembers(key, inputs);
+  if (prunedTogether.every(({ object }) => isConfirmed(object, context.snapshot))) return PASS;
   const { otherStacks, stackChecks, desired, family, isRollback, rules } = context.snapshot;
   // A removed child cannot be synced by itself, so the command names an ancestor.
   const stack = family?.removal

@@ -1,10 +1,12 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { countPlannedPrunes } from "../../../../../src/core/plan/prune/limit.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   NEW_COMMIT,
+  OLD_COMMIT,
   type SnapshotOptions,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -51,6 +53,21 @@ describe("the prune limit", () => {
       );
     },
   );
+
+  test.each([
+    [10, 5],
+    [11, 0],
+  ])("counts orphans whose mode cannot be read: of %i, it deletes %i", (count, deleted) => {
+    const live = [
+      ...liveObjectsOf(manifestInGit, ...removable.slice(0, 5)),
+      ...removable.slice(5, count).map((each) => appliedAt(each, OLD_COMMIT)),
+    ];
+    const { earlierManifests } = snapshotOf({ git: removable, before: "unreachable" });
+    const unread = { ...snapshotOf({ git: [manifestInGit], live }), earlierManifests };
+    const { plan, snapshot } = planWithQueryResults(unread);
+    expect(plan.orphans.filter(({ step }) => step)).toHaveLength(deleted);
+    expect(countPlannedPrunes(plan, snapshot)).toBe(count);
+  });
 
   test("holds even a single prune if Git has no objects", () => {
     expect(orphanLines({ git: [], live: liveObjectsOf(settings) })).toEqual([
