@@ -16,12 +16,14 @@ import type { Cryptography } from "../../../core/model/base/cryptography.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { memoizeScan, once } from "../../../core/model/base/memoize.ts";
 import { isJsonEqual } from "../../../core/model/object/json.ts";
-import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
+import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/model/object/object-id.ts";
+import { type EarlierUse, findEarlierUse } from "../../../core/plan/desired/earlier-use.ts";
 import {
   findEarlierDigest,
   findWriter,
   toRenderedObject,
 } from "../../../core/plan/desired/rendered-object.ts";
+import type { Query } from "../../../core/plan/model/plan.ts";
 import {
   type DesiredState,
   type EarlierManifest,
@@ -29,17 +31,26 @@ import {
 } from "../../../core/plan/model/snapshot.ts";
 import type { KeptValueStore } from "../../revisions/kept-values.ts";
 
+/** The delay before an unreadable workload or claim is read again. */
+const RETRY_MS = 5_000;
+
 /**
  * Copies live values into the fields that a chart generates, such as random passwords. This is done
  * per plan, not per render, so that the copied values come from the same resourceVersion that a
  * write uses as its precondition.
  */
 export class GeneratedValues {
+  /** What must be read before the last choice of values counts. */
+  queries: readonly Query[] = [];
+  /** The objects whose creation or deletion may end a hold. They need not have the stack's label. */
+  awaitedRefs: readonly ObjectRef[] = [];
+  retryAtMs = 0;
   readonly #cryptography: Cryptography;
   readonly #store: KeptValueStore;
   readonly #matchesRecord: (commit: string) => Promise<boolean | undefined>;
   /** The outcome of the last call of `withLiveValues`. */
   #chosen: KeptValues | undefined;
+  readonly #earlierUses = new Map<Manifest, EarlierUse>();
   /** Each manifest's copy with live values. It is reused because the planner caches by identity. */
   readonly #copiesWithLiveValues = new WeakMap<Manifest, Manifest>();
   readonly #findWithGeneratedFields = memoizeScan((manifests: readonly Manifest[]) =>
@@ -69,12 +80,18 @@ export class GeneratedValues {
 
   /**
    * Updates the second copy of the values. Call it only for a complete plan, which knows the applied manifests.
+   * @param willWrite Until the stack writes, a restore may still show that a new value is wrong, so none is kept.
    * @returns warnings about stale fields.
    */
-  commit(): readonly Warning[] {
+  commit(willWrite = true): readonly Warning[] {
     const { objects = [], warnings = [] } = this.#chosen ?? {};
     this.#store.update(
-      [...objects].map(([{ manifest }, { kept }]) => [objectKey(manifest.id), kept]),
+      [...objects]
+        .filter(([{ manifest }]) => {
+          const use = this.#earlierUses.get(manifest);
+          return use === undefined || use.kind === "added" || (use.kind === "none" && willWrite);
+        })
+        .map(([{ manifest }, { kept }]) => [objectKey(manifest.id), kept]),
     );
     return warnings;
   }
@@ -103,12 +120,14 @@ export class GeneratedValues {
       if (snapshot.earlierManifests.get(key) !== each) this.#earlierManifests.delete(key);
     }
     const earlier = [...this.#earlierManifests.values()];
+    this.#earlierUses.clear();
     const current = active.manifestsWithGeneratedFields.map((each) =>
-      this.#toRenderedObject(each, snapshot),
+      this.#checkEarlierUse(this.#toRenderedObject(each, snapshot), snapshot),
     );
-    this.#chosen = undefined;
-    if (earlier.length + current.length === 0) return snapshot;
-    this.#chosen = await this.#keepValues(current, snapshot);
+    const isEmpty = earlier.length + current.length === 0;
+    this.#chosen = isEmpty ? undefined : await this.#keepValues(current, snapshot);
+    this.#updateReads(current, snapshot);
+    if (this.#chosen === undefined) return snapshot;
     const { objects, held } = this.#chosen;
     const copies = new Map([
       ...earlier.map((each) => [each, this.#toEarlierCopy(each, snapshot)] as const),
@@ -146,6 +165,34 @@ export class GeneratedValues {
       desired: active.desiredWithLiveValues,
       earlierManifests: { get, keys: () => snapshot.earlierManifests.keys() },
     };
+  }
+
+  #checkEarlierUse(object: RenderedObject, snapshot: Snapshot): RenderedObject {
+    const use = findEarlierUse(object, snapshot);
+    if (use === undefined) return object;
+    this.#earlierUses.set(object.manifest, use);
+    if (!("ref" in use)) return object;
+    const earlierUser = { key: objectKey(use.ref.id), isCertain: use.kind === "found" };
+    return { ...object, earlierUser };
+  }
+
+  #updateReads(objects: readonly RenderedObject[], { freshlyRead, nowMs }: Snapshot): void {
+    const uses = [...this.#earlierUses.values()];
+    const missing = objects
+      .filter(({ live, manifest }) => !live && this.#chosen?.held.has(objectKey(manifest.id)))
+      .map(({ manifest: { id, apiVersion } }) => ({ id, apiVersion }));
+    this.queries = [
+      ...uses.flatMap((use) => (use.kind === "unread" ? use.queries : [])),
+      // The cache cannot tell an absent object from one without the stack's label.
+      ...missing
+        .filter(({ id }) => !freshlyRead.has(objectKey(id)))
+        .map((ref): Query => ({ type: "object", ref })),
+    ];
+    this.awaitedRefs = [
+      ...missing,
+      ...uses.flatMap((use) => (use.kind === "found" ? use.ref : [])),
+    ];
+    this.retryAtMs = uses.some(({ kind }) => kind === "unreadable") ? nowMs + RETRY_MS : 0;
   }
 
   async #keepValues(

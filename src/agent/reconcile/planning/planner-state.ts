@@ -8,6 +8,7 @@ import { memoizeScan } from "../../../core/model/base/memoize.ts";
 import { annotationOf, labelOf } from "../../../core/model/object/live-object.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/model/object/object-id.ts";
 import { isNamespaceMissing } from "../../../core/plan/apply/preflight.ts";
+import { queryKey } from "../../../core/plan/context/plan-context.ts";
 import { withLookupValues } from "../../../core/plan/desired/live-release.ts";
 import { findHistoryUpdates } from "../../../core/plan/history.ts";
 import { Receipts } from "../../../core/plan/inventory/receipts.ts";
@@ -168,7 +169,11 @@ export class PlannerState {
 
   /** When the failed writes and reads are due again. */
   get retryTimesMs(): readonly number[] {
-    return [...this.history.retryTimesMs, this.#builder.commitRetryAtMs];
+    return [
+      ...this.history.retryTimesMs,
+      this.#builder.commitRetryAtMs,
+      this.#generatedValues.retryAtMs,
+    ];
   }
 
   restore(status: StackStatus | undefined, stored: StoredState): void {
@@ -219,8 +224,9 @@ export class PlannerState {
     }
     if (plan.queries.length > 0) return { plan, snapshot, index };
     this.#deps.family.onPlanned(plan, snapshot);
+    const willWrite = options.mayWrite && plan.active.some(({ step }) => step !== undefined);
     const warnings = [
-      ...this.#generatedValues.commit(),
+      ...this.#generatedValues.commit(willWrite),
       ...(await this.otherAgent.readWarnings(snapshot, otherStacks)),
     ];
     if (warnings.length > 0) plan = { ...plan, warnings: [...plan.warnings, ...warnings] };
@@ -261,7 +267,10 @@ export class PlannerState {
       if (ref === undefined && !snapshot.members.has(key)) this.#builder.forget(key);
     }
     this.#changedKeys.clear();
-    this.#blockerRefs = findUnmanagedBlockers(plan, snapshot);
+    this.#blockerRefs = [
+      ...findUnmanagedBlockers(plan, snapshot),
+      ...this.#generatedValues.awaitedRefs,
+    ];
     // Requeue for a new watch: the object may change before the watch starts, and no event would
     // report that.
     if (this.#watchedByName().some(({ id }) => !watchedKeys.has(objectKey(id)))) {
@@ -402,7 +411,7 @@ export class PlannerState {
     const steps = planner.planInSteps(input, isFull ? "all" : changed);
     for (let count = 1; ; count += 1) {
       const step = steps.next();
-      if (step.done === true) return step.value;
+      if (step.done === true) return withQueries(step.value, this.#generatedValues.queries);
       if (count % OBJECTS_PER_YIELD === 0) await setImmediate();
     }
   }
@@ -427,6 +436,12 @@ function findIncompleteLists(
         [kindAndNamespaceOf(key).kind, `a write to ${key} has not been answered yet`] as const,
     );
   return new Map([...listFailed, ...pendingCreates]);
+}
+
+function withQueries(plan: Plan, added: Plan["queries"]): Plan {
+  if (added.length === 0) return plan;
+  const byKey = new Map([...added, ...plan.queries].map((each) => [queryKey(each), each]));
+  return { ...plan, queries: [...byKey.values()] };
 }
 
 function isPreview({ isSinglePass, mayWrite }: PlanOptions): boolean {

@@ -119,7 +119,7 @@ export function findEarlierManifest(
   return { value, queries: value === undefined ? [{ type: "manifest-at", ref, commit }] : [] };
 }
 
-function queryKey(query: Query): string {
+export function queryKey(query: Query): string {
   if ("key" in query) return `${query.type}\n${query.key}`;
   if (query.type === "external") return `${query.type}\n${externalKey(query)}`;
   const key = `${query.type}\n${objectKey(query.ref.id)}`;

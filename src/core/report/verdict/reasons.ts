@@ -34,7 +34,8 @@ export function findReasons(status: StackStatus): ReadonlySet<Reason> {
   const openDrift = status.drift.filter((each) => isOpenDrift(each) || each.action === "open");
   const hasDrift = openDrift.some((each) => isOpenDrift(each) && each.action !== "contested");
   if (status.inSync && reasons.size === 0 && !hasDrift) return reasons;
-  for (const drift of openDrift) reasons.add(reasonOfDrift(drift, status));
+  const isRollingOut = reasons.has("RollingOut");
+  for (const drift of openDrift) reasons.add(reasonOfDrift(drift, status, isRollingOut));
   for (const reason of findUnlistedReasons(status, reasons)) reasons.add(reason);
   return reasons.size === 0 ? reasons.add("Unverified") : reasons;
 }
@@ -142,14 +143,22 @@ function reasonOfOrphan(orphan: OrphanStatus, status: StackStatus, keepsOrphans:
   return (status.otherAgent ?? status.suspendedInGit) === undefined ? "PruneHeld" : "PruneObserved";
 }
 
-function reasonOfDrift({ action, id }: DriftStatus, status: StackStatus): Reason {
+function reasonOfDrift(drift: DriftStatus, status: StackStatus, isRollingOut: boolean): Reason {
+  const { action, id } = drift;
   if (isHotfixed(id, status)) return "Hotfixed";
   if (action !== "open") return action === "observed" ? "DriftObserved" : "Drifted";
-  // An object whose first write was rejected has no applied state to revert to.
-  const cannotRevert =
-    status.refusals.some((each) => each.id === id) &&
-    status.objects.find((each) => each.id === id)?.appliedRevision === "";
-  return cannotRevert ? "Drifted" : "Reverting";
+  // A held manifest stops every write of its object. One whose first write was rejected has no state to revert to.
+  const cannotRevert = status.refusals.some(
+    (error) =>
+      error.id === id &&
+      (error.code === "refused-component" ||
+        status.objects.find((each) => each.id === id)?.appliedRevision === ""),
+  );
+  const isGatedForGood =
+    drift.class === "missing" &&
+    !isRollingOut &&
+    status.objects.some((each) => each.id === id && each.blockers.length > 0);
+  return cannotRevert || isGatedForGood ? "Drifted" : "Reverting";
 }
 
 function isHotfixed(id: string, { hotfixes = [] }: StackStatus): boolean {

@@ -247,6 +247,21 @@ const HOLD_REASONS: Readonly<Record<HoldReason, readonly [what: string, expected
   ],
 };
 
+function explainHold(
+  reason: HoldReason,
+  { earlierUser }: RenderedObject,
+): readonly [what: string, expected: string] {
+  const [what, expected] = HOLD_REASONS[reason];
+  if (reason !== "lost" || earlierUser === undefined) return [what, expected];
+  const { key, isCertain } = earlierUser;
+  return isCertain
+    ? [`${what}, and ${key} is from an earlier install`, expected]
+    : [
+        `is not generated while it is unknown whether ${key} has used an earlier value`,
+        "the cluster and Git to answer; Lockstep tries again",
+      ];
+}
+
 function describeHoldReason(
   generated: GeneratedText,
 ): readonly { key: ObjectKey; problem: Problem }[] {
@@ -256,7 +271,7 @@ function describeHoldReason(
     access === "optional" ? manifest.hook === undefined : access.endsWith("-only");
   if (isNeverWritten && !generated.holdReason.startsWith("certificate")) return [];
   const { id, location } = manifest;
-  const [what, expected] = HOLD_REASONS[generated.holdReason];
+  const [what, expected] = explainHold(generated.holdReason, generated.object);
   const evidence = generated.evidence ?? [];
   const evidenceFields = evidence.map(
     ({ object, path }) => `${objectKey(object.manifest.id)} ${pathText(path)}`,

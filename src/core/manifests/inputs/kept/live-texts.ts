@@ -163,6 +163,14 @@ function wasRemovedToReplace({ object, field, pattern }: GeneratedText): boolean
   );
 }
 
+/** Nothing is locked with an annotation, or with a time in a ConfigMap. */
+function mayBeCredential({ object, path, holes }: GeneratedText): boolean {
+  return (
+    !path.includes("metadata") &&
+    (object.manifest.id.kind === "Secret" || holes.some(({ pinned }) => isRandom(pinned)))
+  );
+}
+
 /** Holds each field that was applied before, and whose value is neither in the cluster nor in a second copy. */
 export function holdLostValues(texts: readonly GeneratedText[]): readonly GeneratedText[] {
   function isLost({ rendered, value }: GeneratedText["holes"][number]): boolean {
@@ -179,6 +187,7 @@ export function holdLostValues(texts: readonly GeneratedText[]): readonly Genera
     if (text.live !== undefined || isTask(object) || isPodMetadata(field)) return text;
     const wasApplied =
       findAppliedField(object, field) !== undefined ||
+      (object.earlierUser !== undefined && mayBeCredential(text)) ||
       (object.applied === "unknown" && object.live === undefined);
     return wasApplied && !wasRemovedToReplace(text) && text.holes.some(isLost)
       ? withHold(text, "lost")

@@ -34,6 +34,8 @@ export interface RenderedObject {
   /** Whether an earlier version of Lockstep applied it, and the stack has not changed since. */
   readonly isUnchangedSinceUpgrade: boolean;
   readonly isRollback?: boolean | undefined;
+  /** A workload or claim that has used its values, or may have, although the stack remembers no apply. */
+  readonly earlierUser?: { readonly key: string; readonly isCertain: boolean };
   /**
    * Whether a change to the object's generated values would be applied.
    *
