@@ -31,7 +31,7 @@ export class StackCheckout {
   readonly #setup: StackSetup;
   readonly #stack: StackConfig;
   readonly #tools: Pick<RenderableStack, "renderers" | "cache">;
-  readonly #secrets: SecretCollector;
+  readonly #secrets: Pick<SecretCollector, "collect">;
   #hasUnpinned = false;
   #checkout: Checkout | undefined;
   #tip = "";
@@ -39,7 +39,7 @@ export class StackCheckout {
   #inputs: StackInputs | undefined;
   #lastWarning = "";
 
-  constructor(setup: StackSetup, stack: StackConfig, secrets: SecretCollector) {
+  constructor(setup: StackSetup, stack: StackConfig, secrets: Pick<SecretCollector, "collect">) {
     this.#setup = setup;
     this.#secrets = secrets;
     this.#stack = stack;
@@ -66,7 +66,8 @@ export class StackCheckout {
     this.#checkout = undefined;
   }
 
-  async refresh(openSource: () => SourcePort): Promise<void> {
+  /** @param commit Is read in place of the tip, after the fetch. */
+  async refresh(openSource: () => SourcePort, commit = ""): Promise<void> {
     const previous = this.#checkout;
     this.invalidate();
     const previewContent = this.#setup.mergedCheckoutOf?.(this.#stack);
@@ -77,7 +78,8 @@ export class StackCheckout {
     }
     try {
       const source = openSource();
-      const tip = await source.findTip();
+      const fetched = await source.findTip();
+      const tip = commit || fetched;
       this.#tip = tip;
       const isReusable =
         previous?.desired.revision === tip &&

@@ -194,6 +194,8 @@ export interface ChildInfo {
    * a sentence that names the suspending field.
    */
   readonly suspendedInGit?: string;
+  /** For a child that has no valid settings: the namespace that it asks for, if its parent allows that. */
+  readonly declaredNamespace?: string;
   /** What the state ConfigMap records about the child. */
   readonly record?: ChildRecord;
   /** Set once no parent declares the child. It has no manifests, and ends by deleting its state. */

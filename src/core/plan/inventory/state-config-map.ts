@@ -105,6 +105,8 @@ export interface StoredState {
   readonly failure?: string | undefined;
   /** The stack's hot-fixes (`parseHotfixes`). */
   readonly hotfixes?: string | undefined;
+  /** The sequence of the newest signed report of each stack of `promote.clusters` (`ReplayGuard`). */
+  readonly waveReports?: readonly string[] | undefined;
   /** Who acted on the page (`parseActions`). */
   readonly actions?: string | undefined;
   /** What notifications have already reported, so that no message is sent twice. */
@@ -220,6 +222,8 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     unlisted: { ...optionalList("unlisted"), damage: "tolerated" },
     // The inputs Secret and the live objects also show the release.
     release: { ...text("release"), damage: "tolerated" },
+    // The next report that is read takes the place of a forgotten one.
+    waveReports: { ...optionalList("waveReports"), damage: "tolerated" },
     // Forgotten records are left in place.
     helmRecords: { ...optionalList("helmRecords"), damage: "tolerated" },
     // Losing these costs a dry run, a count, an entry of the history or a repeated message.
