@@ -1,6 +1,7 @@
 import { escapePathComponent } from "fast-json-patch";
 import pLimit from "p-limit";
 import { ClusterError } from "../../core/model/base/errors.ts";
+import { hasOperatorFinalizer } from "../../core/model/object/finalizers.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { annotationOf, resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
@@ -110,7 +111,15 @@ async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<
   if (why === "recreate" && live !== undefined) {
     const preconditions = { uid: uidOf(live), resourceVersion: resourceVersionOf(live), mayWrite };
     const propagation = step.keepsPods === true ? { keepsDependents: true } : {};
-    return remove({ ref, ...preconditions, ...propagation }, cluster);
+    return remove(
+      {
+        ref,
+        ...preconditions,
+        ...propagation,
+        ...(hasOperatorFinalizer(live) && { isBackground: true }),
+      },
+      cluster,
+    );
   }
   // True once the ownership transfer is written and only the apply remains.
   let isOwnershipTransferred = false;

@@ -1,3 +1,4 @@
+import { type ObjectExemptions } from "../../core/drift/ownership/rules/allow-rules.ts";
 import { findUnmanagedPaths } from "../../core/drift/unmanaged/detection.ts";
 import { withLiveValues } from "../../core/manifests/inputs/kept/kept-values.ts";
 import { appliedDigestOf } from "../../core/manifests/inputs/render-digest.ts";
@@ -79,7 +80,14 @@ async function blameLive(
   const isManaged = manifest !== undefined || isMember(live, rules);
   if (!isManaged) return isGitUnreadable ? unknown : { kind: "unmanaged", id: objectKey(id) };
   const git = manifest && (await readDesired(stack, live, manifest));
-  const input = { id, live, manifest, git, rules, secrets: stack.source.inputs.secrets };
+  const input = {
+    id,
+    live,
+    manifest,
+    git,
+    rules: { ...rules, ...git?.exemptions },
+    secrets: stack.source.inputs.secrets,
+  };
   // Describe once to learn whether any value needs masking, and again once the secrets are known.
   const { fields } = describeBlame(input);
   if (fields.some((each) => !each.setByGit || each.desired !== undefined)) {
@@ -110,7 +118,7 @@ async function readDesired(
   stack: Reconciler,
   live: JsonObject,
   manifest: Manifest,
-): Promise<BlameInput["git"]> {
+): Promise<BlameInput["git"] & { readonly exemptions: ObjectExemptions | undefined }> {
   const { ports, rules } = stack.setup;
   const { applied, revision } = await readApplied(stack, live, manifest);
   const autoscalers = await listAutoscalers(ports.cluster, live, rules.autoscalers);
@@ -118,11 +126,16 @@ async function readDesired(
   const inputs = findUnmanagedPathInputs({ autoscalers, desired, nowMs: ports.clock.now(), rules });
   const past = { applied, kept: new Map(), isUnchangedSinceUpgrade: false };
   const body = withLiveValues({ manifest: applied, live, access: "frozen", ...past });
+  const { paths, exemptions } = findUnmanagedPaths(
+    { id: manifest.id, body: manifest.body, live },
+    inputs,
+  );
   const buildOptions = { rules, revision, digest: ports.digest, memos: new Memos() };
   return {
     desired: buildDesiredObject({ ...applied, body }, buildOptions).body,
     revision,
-    unmanaged: findUnmanagedPaths({ id: manifest.id, body: manifest.body, live }, inputs).paths,
+    unmanaged: paths,
+    exemptions,
   };
 }
 

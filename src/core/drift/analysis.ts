@@ -8,6 +8,7 @@ import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
 import {
   inferAllowance,
   isAllowedByRule,
+  isInRevertPaths,
   managerRoleOf,
   type OwnershipRules,
 } from "./ownership/rules/allow-rules.ts";
@@ -120,8 +121,10 @@ export function startAnalysis(input: DriftInput): DriftAnalysis {
 
 /** Whether an addition at this path is kept, whichever manager owns it. */
 export function isExemptPath(analysis: DriftAnalysis, path: string): boolean {
+  const { rules } = analysis.input;
   return (
     isUnmanaged(analysis, path) ||
+    (rules.platform !== undefined && !isInRevertPaths(path, rules)) ||
     isPreservedPath(analysis.input.id, path, analysis.input.preservedPaths)
   );
 }

@@ -1,4 +1,5 @@
 import { rolloutFactsOf } from "../catalogue/rollouts.ts";
+import { findSyncedGeneration } from "../catalogue/security/secret-producers.ts";
 import { type Json, type JsonObject, listAt, textAt, valueAt } from "../model/object/json.ts";
 import { isBuiltInKind, workloadFamilyOf } from "../model/object/kind-family.ts";
 import { generationOf, idOf } from "../model/object/live-object.ts";
@@ -29,7 +30,7 @@ export function isGenerationObserved(rollout: RolloutStatus): boolean {
   if (setting === "ignored") return true;
   const isRequired =
     setting === undefined ? requiresObservedGeneration(rollout) : setting === "required";
-  const observedGeneration = observedGenerationOf(valueAt(object, "status"));
+  const observedGeneration = statusGenerationOf(object);
   const isAbsent = (valueAt(object, "status", "observedGeneration") ?? "") === "";
   const isCurrent =
     observedGeneration === undefined ? isAbsent && !isRequired : observedGeneration >= generation;
@@ -90,6 +91,10 @@ function areConditionsCurrent(body: JsonObject, generation: number): boolean {
   );
 }
 
+function statusGenerationOf(object: JsonObject): number | undefined {
+  return observedGenerationOf(valueAt(object, "status")) ?? findSyncedGeneration(object);
+}
+
 /** Reads `observedGeneration`. Some kinds, such as Argo's Rollout, write it as a string. */
 function observedGenerationOf(value: Json | undefined): number | undefined {
   const observedGeneration = valueAt(value, "observedGeneration");
@@ -101,7 +106,7 @@ function observedGenerationOf(value: Json | undefined): number | undefined {
 
 /** Describes a generation that is not observed yet: `generation 3 of the Kibana, observed 2`. */
 export function describeUnobservedGeneration(body: JsonObject): string {
-  const observedGeneration = observedGenerationOf(valueAt(body, "status")) ?? "none";
+  const observedGeneration = statusGenerationOf(body) ?? "none";
   const staleSuffix = observedGeneration === generationOf(body) ? ", with older conditions" : "";
   const kind = textAt(body, "kind") ?? "object";
   return `generation ${generationOf(body)} of the ${kind}, observed ${observedGeneration}${staleSuffix}`;

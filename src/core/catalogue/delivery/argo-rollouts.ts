@@ -1,4 +1,5 @@
 import type { AssociationEntry, Integration } from "../schema/integration.ts";
+import type { Operator, OperatorTarget } from "../schema/operator.ts";
 import { POD_CONFIG_MAP_FIELDS } from "../schema/pod-fields.ts";
 
 const ANALYSIS_HEALTH = {
@@ -56,6 +57,24 @@ const TEMPLATE_FIELDS = {
 function rolloutAssociation(field: string, target: string): AssociationEntry {
   return { kind: "Rollout.argoproj.io", field, target, gate: "exists", optional: true };
 }
+
+export const ROLLOUTS_OPERATOR: Operator = {
+  name: "Argo Rollouts",
+  manager: "rollouts-controller",
+  kind: "Rollout.argoproj.io",
+  version: "v1alpha1",
+  targets: new Map<string, OperatorTarget>([
+    ["Deployment.apps", { fields: ["spec.workloadRef"] }],
+    ...Object.entries(REFERENCE_FIELDS).map(([kind, fields]) => [kind, { fields }] as const),
+    [
+      "VirtualService.networking.istio.io",
+      {
+        fields: [`${ROUTING}.istio.virtualService`, `${ROUTING}.istio.virtualServices[]`],
+        crossesNamespaces: true,
+      },
+    ],
+  ]),
+};
 
 export const ARGO_ROLLOUTS: Integration = {
   name: "Argo Rollouts",

@@ -1,4 +1,35 @@
 import type { Integration } from "../schema/integration.ts";
+import type { Operator, OperatorTarget } from "../schema/operator.ts";
+
+const SERVICE_NAME = { fields: ["spec.service.name"], defaultField: "spec.targetRef" };
+const ROUTE = { ...SERVICE_NAME, takesOver: [{ path: ["spec"] }] };
+
+/** @see https://github.com/fluxcd/flagger/tree/HEAD/pkg/router */
+export const FLAGGER_OPERATOR: Operator = {
+  name: "Flagger",
+  manager: "flagger",
+  kind: "Canary.flagger.app",
+  version: "v1beta1",
+  suffixes: ["-primary", "-canary"],
+  marks: ["kustomize.toolkit.fluxcd.io/reconcile", "helm.toolkit.fluxcd.io/driftDetection"],
+  targets: new Map<string, OperatorTarget>([
+    ["Deployment.apps", { fields: ["spec.targetRef"] }],
+    ["DaemonSet.apps", { fields: ["spec.targetRef"] }],
+    ["ScaledObject.keda.sh", { fields: ["spec.autoscalerRef"] }],
+    [
+      "Service",
+      {
+        ...SERVICE_NAME,
+        takesOver: [
+          { path: ["spec", "selector"] },
+          { path: ["spec", "ports"], advice: "give the Service the ports of its Canary" },
+        ],
+      },
+    ],
+    ["HTTPRoute.gateway.networking.k8s.io", ROUTE],
+    ["VirtualService.networking.istio.io", ROUTE],
+  ]),
+};
 
 export const FLAGGER: Integration = {
   name: "Flagger",
@@ -47,12 +78,6 @@ export const FLAGGER: Integration = {
         kinds: ["Deployment.apps"],
         paths: ["/spec/replicas"],
         reason: "it scales the canary to zero between analyses",
-      },
-      {
-        manager: "flagger",
-        kinds: ["Service"],
-        paths: ["/spec/selector", "/spec/ports"],
-        reason: "it points the Service at the primary pods and the Canary's ports",
       },
       {
         manager: "flagger",

@@ -1,5 +1,6 @@
 import { groupBy } from "../../model/base/group-by.ts";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
+import { isOperatorMark } from "../delivery/operators.ts";
 import { type Effect, PROTECTIONS, type Protection } from "./protections.ts";
 
 /**
@@ -29,7 +30,7 @@ export function findProtections(object: JsonObject): readonly ProtectionMark[] {
       }
     }
   }
-  return marks;
+  return marks.filter(({ field, key }) => field === "labels" || !isOperatorMark(object, key));
 }
 
 /** The first protection on the object that has one of these effects. */

@@ -21,20 +21,26 @@ import { shapeOf } from "../ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
 import { matchesPattern, matchesSegment } from "../ownership/fields/pattern.ts";
 import { valueIn } from "../ownership/fields/resolution.ts";
-import { canOwnManifestFields, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
+import {
+  canOwnManifestFields,
+  type ObjectExemptions,
+  type OwnershipRules,
+} from "../ownership/rules/allow-rules.ts";
 import { matchesManager } from "../ownership/rules/field-managers.ts";
 import { findAutoscaledPaths, type Scaler } from "./autoscalers.ts";
-import { findPortsReplacedByFlagger } from "./flagger-ports.ts";
 import { isSuspendedByGitChange, resolvePointer, selectsObject } from "./ignore-scope.ts";
 import { findProtectedPaths } from "./live-protections.ts";
+import { findTakenOverPaths, isLeftAtZero } from "./operator-fields.ts";
 import {
   type DesiredAndLive,
   findFilledPlaceholders,
   findInjectedCaPaths,
 } from "./placeholders.ts";
+import { findPlatformEntry, findSharedList, type SharedList } from "./platform-objects.ts";
 import {
   controllerPath,
   describeIgnoreRule,
+  findUnmanaged,
   type IgnoreRule,
   type UnmanagedPath,
 } from "./unmanaged-path.ts";
@@ -75,6 +81,8 @@ export interface UnmanagedPaths {
   readonly ignoresAllDrift?: true;
   /** Autoscaled paths that Lockstep reverts anyway, because `ownership.strict` is set. */
   readonly revertedInStrictMode?: readonly UnmanagedPath[];
+  readonly exemptions?: ObjectExemptions;
+  readonly sharedList?: SharedList | undefined;
 }
 
 const NO_UNMANAGED_PATHS: UnmanagedPaths = { paths: [], atomicAncestors: [] };
@@ -89,6 +97,8 @@ interface DesiredLiveAndApplied extends DesiredAndLive {
   readonly id: ObjectId;
   /** The manifest that was last applied, if it is known. */
   readonly appliedBody?: JsonObject | undefined;
+  /** From `findFormerOperators`. */
+  readonly formerOperators?: readonly string[];
 }
 
 /**
@@ -99,6 +109,26 @@ export function findUnmanagedPaths(
   inputs: UnmanagedPathInputs,
   memos?: Memos,
 ): UnmanagedPaths {
+  const { live, appliedBody, formerOperators = [] } = object;
+  const { ownership } = inputs;
+  const found = findPaths(object, inputs, memos);
+  if (live === undefined || ownership === undefined) return found;
+  const entry = findPlatformEntry(live, ownership);
+  if (entry === undefined || (ownership.isStrict === true && entry.overridesStrict !== true)) {
+    return formerOperators.length === 0 ? found : { ...found, exemptions: { formerOperators } };
+  }
+  const sharedList = findSharedList(entry, { live, appliedBody }, ownership);
+  const isListIgnored = sharedList && findUnmanaged(found.paths, `/${sharedList.path.join("/")}`);
+  const exemptions = { platform: entry.platform, formerOperators };
+  return { ...found, exemptions, sharedList: isListIgnored ? undefined : sharedList };
+}
+
+function findPaths(
+  object: DesiredLiveAndApplied,
+  inputs: UnmanagedPathInputs,
+  memos: Memos | undefined,
+): UnmanagedPaths {
+  const { live, formerOperators = [] } = object;
   const rules = inputs.ignore.filter(
     (rule) =>
       inputs.nowMs < (rule.untilMs ?? Infinity) &&
@@ -110,9 +140,9 @@ export function findUnmanagedPaths(
     ...findInjectedCaPaths(object.id, object.body),
     ...findFilledPlaceholders(object, inputs.ownership),
     ...findProtectedPaths(object, inputs.ownership),
-    ...(isStrict ? [] : findPortsReplacedByFlagger(object.id, object)),
+    ...findTakenOverPaths(object, formerOperators, inputs.ownership),
   ];
-  const autoscaled = findAutoscaled(object, inputs);
+  const autoscaled = isLeftAtZero(live, formerOperators) ? [] : findAutoscaled(object, inputs);
   if (rules.length + autoscaled.length + controllerPaths.length === 0) return NO_UNMANAGED_PATHS;
 
   const ignored = findIgnored(object, rules);

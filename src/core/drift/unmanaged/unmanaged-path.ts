@@ -27,6 +27,8 @@ export interface UnmanagedPath {
    * The controller's description, the autoscaler's id, or the rule's name from `describeIgnoreRule`.
    */
   readonly controllerOrRule: string;
+  /** Git's value is needed once the controller is gone, so it causes no warning. */
+  readonly isExpectedInGit?: true;
   /** Git sets only an empty value, which the API server may require, so no warning is shown. */
   readonly isPlaceholder?: true;
   /** The ignore rule is `driftOnly`: a change in Git is still applied, so no warning is shown. */

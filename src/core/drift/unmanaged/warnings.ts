@@ -24,7 +24,10 @@ export function warnOfUnmanagedPaths(
   // `driftOnly` rule, under which changes in Git are still applied.
   const createOnlyMessages = unmanagedValues
     .filter(
-      ({ unmanagedPath }) => (unmanagedPath.isPlaceholder ?? unmanagedPath.isDriftOnly) !== true,
+      ({ unmanagedPath }) =>
+        (unmanagedPath.isPlaceholder ??
+          unmanagedPath.isDriftOnly ??
+          unmanagedPath.isExpectedInGit) !== true,
     )
     .map(({ path, unmanagedPath }) => {
       const subject = `${readablePath(formatPath(path))} of ${object}`;

@@ -1,4 +1,5 @@
 import { hasForceMark } from "../../catalogue/protections/force-marks.ts";
+import { findPlatformEntry } from "../../drift/unmanaged/platform-objects.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { isJsonEqual, objectAt } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
@@ -43,6 +44,8 @@ function findProtection(
   if (isProtectedKind(manifest.id)) {
     return `deleting a ${manifest.id.kind} also deletes other objects or data`;
   }
+  const platformEntry = live && findPlatformEntry(live, rules);
+  if (platformEntry !== undefined) return `it belongs to ${platformEntry.platform}`;
   const liveProtection = live && (findDeleteProtection(live) ?? findDataLoss(live, rules));
   return findDeleteProtection(manifest.body) ?? liveProtection;
 }

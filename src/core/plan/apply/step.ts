@@ -146,7 +146,7 @@ function planOwnershipTransfers(
     entries,
     removed,
     emptiedCollections,
-    rules: snapshot.rules,
+    rules: { ...snapshot.rules, ...item.unmanaged.exemptions },
     object,
   });
   const previousToolTransfers =

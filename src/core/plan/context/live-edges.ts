@@ -14,6 +14,7 @@ import {
   type AssociationIndex,
   indexAssociations,
 } from "../../rollout/graph/associations/association-index.ts";
+import { TAKEOVER_ORIGIN } from "../../rollout/graph/associations/takeover-edges.ts";
 import { findLiveEdges } from "../../rollout/graph/edges.ts";
 import { type GraphInput, indexManifests } from "../../rollout/graph/input.ts";
 import { type Edge, edgeKey } from "../../rollout/graph/model/edge.ts";
@@ -215,6 +216,7 @@ export function isOrderOnly(edge: Edge): boolean {
   return (
     origin === `annotation:${WAVE_KEY}` ||
     origin.startsWith(`annotation:${KAPP_PREFIX}`) ||
+    origin === TAKEOVER_ORIGIN ||
     isFoundByLabels(edge) ||
     isPodSetupEdge(edge)
   );

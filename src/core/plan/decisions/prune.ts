@@ -1,6 +1,7 @@
 import { isHookTask } from "../../manifests/hook-annotations.ts";
 import { isActiveHook } from "../../manifests/hooks/task.ts";
 import { once } from "../../model/base/memoize.ts";
+import { hasOperatorFinalizer } from "../../model/object/finalizers.ts";
 import { type JsonObject, listAt } from "../../model/object/json.ts";
 import { isTerminating, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
 import { type ObjectKey, objectKey, parseObjectId } from "../../model/object/object-id.ts";
@@ -13,8 +14,9 @@ import type { Orphan } from "../prune/dependents.ts";
 import { buildPruneInputs, type PruneInputs } from "../prune/inputs.ts";
 import { keepNeeded } from "../prune/kept-dependents.ts";
 import { findOrphans, selectUnreadable } from "../prune/orphans.ts";
+import { findSecretSuccessor } from "../prune/secret-successors.ts";
 import { findOrphanWaits } from "../prune/waits.ts";
-import { OVERDUE_HOOK_RULES, PRUNE_RULES } from "../rules/prune/order.ts";
+import { OVERDUE_HOOK_RULES, PRUNE_RULES, SECRET_HANDOVER_RULES } from "../rules/prune/order.ts";
 import { runRules } from "../rules/rule.ts";
 
 /**
@@ -79,7 +81,9 @@ function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {
   const plan = { ref, blockingStacks: [], ...carryOverHistory(orphan, inputs.context) };
   const { snapshot } = inputs.context;
   const isOverdueHook = isHookTask(object, snapshot.rules.profile) && isOverdue(object, snapshot);
-  const rules = isOverdueHook ? OVERDUE_HOOK_RULES : PRUNE_RULES;
+  const successor = findSecretSuccessor(orphan, snapshot);
+  const usualRules = successor === undefined ? PRUNE_RULES : SECRET_HANDOVER_RULES;
+  const rules = isOverdueHook ? OVERDUE_HOOK_RULES : usualRules;
   const { holds, untilMs } = runRules(rules, { orphan, inputs, context: inputs.context });
   const [hold] = holds;
   if (hold !== undefined) {
@@ -87,11 +91,20 @@ function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {
   }
   const cycle = inputs.cyclicComponents.get(key);
   const after = cycle === undefined ? [] : findEarlierInCycle(key, cycle, inputs);
+  const notes =
+    successor === undefined ? explainCycles(orphan, inputs) : [`its Secret stays for ${successor}`];
   return {
     ...plan,
     action: "prune",
-    reason: ["removed from Git", ...explainCycles(orphan, inputs)].join("; "),
-    step: { ref, uid: uidOf(object), resourceVersion: resourceVersionOf(object), after },
+    reason: ["removed from Git", ...notes].join("; "),
+    step: {
+      ref,
+      uid: uidOf(object),
+      resourceVersion: resourceVersionOf(object),
+      after,
+      ...(hasOperatorFinalizer(object) && { isBackground: true }),
+      ...(successor !== undefined && { keepsDependents: true }),
+    },
   };
 }
 

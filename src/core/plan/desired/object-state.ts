@@ -6,6 +6,7 @@ import {
   type UnmanagedPathInputs,
   type UnmanagedPaths,
 } from "../../drift/unmanaged/detection.ts";
+import { findFormerOperators } from "../../drift/unmanaged/operator-fields.ts";
 import { findFilledPlaceholders } from "../../drift/unmanaged/placeholders.ts";
 import type { WatchedEdit } from "../../drift/watched-edits.ts";
 import { appliedDigestOf, isAnyDigestSensitive } from "../../manifests/inputs/render-digest.ts";
@@ -312,7 +313,8 @@ function buildDesiredObjects(
     rules,
   );
   const subject = { id: manifest.id, body: manifest.body, appliedBody, live, dataWriters };
-  const unmanaged = findUnmanagedPaths(subject, inputs, memos);
+  const formerOperators = findFormerOperators(live, snapshot);
+  const unmanaged = findUnmanagedPaths({ ...subject, formerOperators }, inputs, memos);
   function withMarks(
     desired: DesiredObject,
     of: Manifest,

@@ -5,6 +5,7 @@ import { valueIn } from "../../drift/ownership/fields/resolution.ts";
 import { indexAutoscalers } from "../../drift/unmanaged/autoscalers.ts";
 import type { UnmanagedPathInputs, UnmanagedPaths } from "../../drift/unmanaged/detection.ts";
 import { withLiveValues, withoutCopiedValues } from "../../drift/unmanaged/live-values.ts";
+import { withSharedItems } from "../../drift/unmanaged/platform-objects.ts";
 import { replaceUnmanaged } from "../../drift/unmanaged/replacement.ts";
 import { filterUnmanaged } from "../../drift/unmanaged/unmanaged-path.ts";
 import { warnOfUnmanagedPaths } from "../../drift/unmanaged/warnings.ts";
@@ -49,6 +50,7 @@ export function withoutUnmanagedPaths(
   if (
     unmanaged.paths.length === 0 &&
     unmanaged.atomicAncestors.length === 0 &&
+    unmanaged.sharedList === undefined &&
     unmanaged.revertedInStrictMode === undefined
   ) {
     return { desired: fullDesired, warnings: [], ownsUnmanagedPaths: false };
@@ -77,8 +79,15 @@ export function withoutUnmanagedPaths(
   }
   const desired: DesiredObject = {
     ...fullDesired,
-    body: withRevisionAnnotations(applyBody, fullDesired.revision, manifest.digest),
-    expected: live === undefined ? fullDesired.created : expectedOn(live),
+    body: withRevisionAnnotations(
+      withSharedItems(applyBody, unmanaged.sharedList),
+      fullDesired.revision,
+      manifest.digest,
+    ),
+    expected:
+      live === undefined
+        ? fullDesired.created
+        : withSharedItems(expectedOn(live), unmanaged.sharedList),
     hash: inputs.digest(canonicalText(withoutCopiedValues(labelledBody, unmanaged.paths))),
   };
   const ownEntry = entries.find((each) => isOwnEntry(each, inputs.rules.manager));

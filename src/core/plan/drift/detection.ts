@@ -264,13 +264,14 @@ function findConfirmedDrift(
 ): Pick<DriftDecision, "found" | "ignored" | "allowedPaths" | "byVersion"> | PendingQueries {
   const { item, baseline, live, context } = subject;
   const { rules, dryRunCreates } = context.snapshot;
+  const { exemptions } = item.unmanaged;
   const input: DriftInput = {
     id: item.manifest.id,
     live,
     desired: item.lastApplied.kind === "lost" ? "unknown" : baseline.body,
     dryRunApplied,
     pending: item.wanted.body,
-    rules,
+    rules: exemptions === undefined ? rules : { ...rules, ...exemptions },
     preservedPaths: preservedPathOptionsOf(rules),
     unmanaged: item.unmanaged.paths,
     fullDesired: item.wanted.created,

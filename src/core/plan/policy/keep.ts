@@ -1,16 +1,19 @@
+import { findOperators } from "../../catalogue/delivery/operators.ts";
 import { describeMark, findProtection } from "../../catalogue/protections/matching.ts";
 import type { Effect } from "../../catalogue/protections/protections.ts";
+import { findPlatformEntry } from "../../drift/unmanaged/platform-objects.ts";
 import { retentionOf } from "../../manifests/hooks/retention.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { maskedExcerpt } from "../../model/base/masking.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { isCrd } from "../../model/object/kind-family.ts";
 import { annotationOf, idOf } from "../../model/object/live-object.ts";
-import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { explainSkip } from "../../report/messages/outcomes.ts";
+import { namespaceId } from "../../rollout/graph/model/object-set.ts";
 import type { KeepReason } from "../model/plan.ts";
 import { findSkip } from "../model/skip.ts";
-import { findStackWithKey, type Snapshot } from "../model/snapshot.ts";
+import { findLive, findStackWithKey, keysOf, type Snapshot } from "../model/snapshot.ts";
 import { DATA_LOSS_BY_KIND } from "./data-loss.ts";
 import { findOtherGitOpsTool } from "./owner.ts";
 
@@ -33,8 +36,39 @@ export function findKeepReason(object: JsonObject, snapshot: Snapshot): KeepReas
   if (exclusion !== undefined) {
     return { reason: `${exclusion}, so it is released instead`, keptAs: "flux-or-argo-cd-object" };
   }
-  const reason = explainProtection(object, snapshot);
+  const reason =
+    explainPlatformOwner(object, snapshot) ??
+    explainProtection(object, snapshot) ??
+    explainOperatorUse(object, snapshot);
   return reason === undefined ? undefined : { reason };
+}
+
+function explainPlatformOwner(object: JsonObject, snapshot: Snapshot): string | undefined {
+  const entry = findPlatformEntry(object, snapshot.rules);
+  const { namespace } = idOf(object);
+  if (entry === undefined || isPrunedToo(objectKey(namespaceId(namespace)), snapshot))
+    return undefined;
+  return `it belongs to ${entry.platform}, and Git only amended it; undo the amendment by hand, and run lockstep release`;
+}
+
+/** An object that an operator has taken over carries the traffic of that operator's resource. */
+function explainOperatorUse(object: JsonObject, snapshot: Snapshot): string | undefined {
+  const id = idOf(object);
+  for (const { name, kind, manager, targets } of findOperators(object)) {
+    if (targets.get(kindKey(id))?.takesOver === undefined) continue;
+    const resources = snapshot.operatorResources?.get(manager)?.get(objectKey(id));
+    if (resources === undefined) return `${name} may use it, and ${kind} cannot be listed`;
+    const user = resources.find((key) => !isPrunedToo(key, snapshot));
+    if (user !== undefined) return `${name} uses it for ${user}`;
+  }
+  return undefined;
+}
+
+function isPrunedToo(key: ObjectKey, snapshot: Snapshot): boolean {
+  const isOrphan =
+    snapshot.members.has(key) && !snapshot.memos.call(keysOf, snapshot.desired.manifests).has(key);
+  const live = isOrphan ? findLive(key, snapshot) : undefined;
+  return live !== undefined && findKeepReason(live, snapshot) === undefined;
 }
 
 /** Describes what forbids the prune, such as a skip, hot-fix, annotation or setting. */

@@ -1,7 +1,8 @@
 import { isFinishedTask } from "../../manifests/hooks/task.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { addTo } from "../../model/base/group-by.ts";
-import { type Json, type JsonObject, listAt, objectAt } from "../../model/object/json.ts";
+import { hasOperatorFinalizer } from "../../model/object/finalizers.ts";
+import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { isBuiltInKind, workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import {
@@ -203,9 +204,6 @@ export function withoutOrderingEdgesOf(
   );
 }
 
-/** Finalizers that the garbage collector removes. */
-const COLLECTOR_FINALIZERS: ReadonlySet<Json> = new Set(["foregroundDeletion", "orphan"]);
-
 /** What an operator may use in its own namespace without naming it in its pod template. */
 const SUPPORT_KINDS: ReadonlySet<string> = new Set([
   "ConfigMap",
@@ -261,7 +259,7 @@ export function withFinalizerWaits(
  */
 function needsOperatorToDelete(object: JsonObject): boolean {
   if (isBuiltInKind(object)) return idOf(object).kind === "CustomResourceDefinition";
-  return listAt(object, "metadata", "finalizers").some((each) => !COLLECTOR_FINALIZERS.has(each));
+  return hasOperatorFinalizer(object);
 }
 
 function isLongRunning(object: JsonObject): boolean {

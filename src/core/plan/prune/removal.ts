@@ -1,3 +1,4 @@
+import { mayHoldPassword } from "../../catalogue/security/secret-producers.ts";
 import { appliedDigestOf } from "../../manifests/inputs/render-digest.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { groupBy } from "../../model/base/group-by.ts";
@@ -82,7 +83,7 @@ export function keepPasswords(orphans: readonly Orphan[], context: PlanContext):
   const { snapshot } = context;
   const secrets = orphans.filter(
     ({ keepReason, object, ref }) =>
-      kindKey(ref.id) === "Secret" &&
+      mayHoldPassword(ref.id) &&
       appliedDigestOf(object) !== undefined &&
       // A held Secret may be pruned later, when nothing shows any more that the data needs it.
       (keepReason === undefined || keepReason.keptAs === "held"),

@@ -1,3 +1,4 @@
+import { mayHoldPassword } from "../../catalogue/security/secret-producers.ts";
 import { retentionOf } from "../../manifests/hooks/retention.ts";
 import { isActiveHook } from "../../manifests/hooks/task.ts";
 import { textAt } from "../../model/object/json.ts";
@@ -35,7 +36,7 @@ export function keepRollbackData(
     // A generated password exists only in its Secret, and may be read without any visible reference. So any
     // Secret may be a password.
     const mayBePassword =
-      kindKey(ref.id) === "Secret" && retentionOf(object, snapshot.rules.profile) !== "disposable";
+      mayHoldPassword(ref.id) && retentionOf(object, snapshot.rules.profile) !== "disposable";
     if (keptDependent !== undefined) {
       keepReasons.set(key, `stack ${keptDependent} needs it, and a rollback keeps that`);
     } else if (predatesRollback === true) {

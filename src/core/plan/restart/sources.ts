@@ -1,6 +1,7 @@
+import { findProducedSecret, SECRET_PRODUCERS } from "../../catalogue/security/secret-producers.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
-import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import type { ConfigSource, ConfigSourceState } from "../../rollout/restart/decision.ts";
 import { ABSENT, NOT_WATCHED, type RestartMarks, slotOf } from "../../rollout/restart/marks.ts";
 import {
@@ -189,12 +190,24 @@ function needsDirectRead(
  * them, and adding the label later must not restart the pods again.
  */
 export function findSourceQueries(
-  { mode, restart }: ObjectState,
+  { key, mode, restart }: ObjectState,
   context: PlanContext,
 ): readonly Query[] {
   // A restart that is only reported may rely on the cache.
   if (mode.mode !== "enforce") return [];
-  return [...(restart.isDue ? restart.changedLiveSources : []), ...restart.missingSources]
+  // The watch of a produced Secret may lag behind its producer's status, and the pods would roll twice.
+  const produced = (context.edgesFrom.get(key) ?? [])
+    .filter(({ target }) => SECRET_PRODUCERS.has(kindKey(target)))
+    .flatMap(
+      ({ target }) =>
+        findProducedSecret(target, context.states.get(objectKey(target))?.live ?? {}) ?? [],
+    )
+    .filter((id) => context.snapshot.sources?.watched.has(objectKey(id)) === true);
+  return [
+    ...(restart.isDue ? restart.changedLiveSources : []),
+    ...restart.missingSources,
+    ...produced,
+  ]
     .filter((id) => context.snapshot.sources?.read.get(objectKey(id))?.isFresh !== true)
     .map((id) => ({ type: "config-source", ref: { id, apiVersion: "v1" } }));
 }

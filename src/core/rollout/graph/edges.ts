@@ -16,6 +16,8 @@ import {
   indexAssociations,
 } from "./associations/association-index.ts";
 import { findAssociationEdges } from "./associations/edges.ts";
+import { findProducerEdges } from "./associations/producer-edges.ts";
+import { findTakeoverEdges } from "./associations/takeover-edges.ts";
 import { type GraphInput, indexManifests } from "./input.ts";
 import { type Edge, edgeKey, type Graph, mergeEdges } from "./model/edge.ts";
 import { Findings } from "./model/findings.ts";
@@ -33,7 +35,13 @@ export function findEdges(
     for (const problem of problems) findings.problems.push({ object, problem });
     return edges;
   });
-  const builtIn = [...associationEdges, ...findStructureEdges(set), ...findPodSetupEdges(set)];
+  const builtIn = [
+    ...associationEdges,
+    ...findStructureEdges(set),
+    ...findPodSetupEdges(set),
+    ...findProducerEdges(set, associationIndex, associationEdges),
+    ...findTakeoverEdges(set),
+  ];
   const userEdges = findUserEdges(set, findings);
   const { after, disabled, thirdParty, waves } = userEdges;
   // `lockstep.dev/after` replaces or disables the edges from other tools' annotations.

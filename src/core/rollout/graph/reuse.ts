@@ -2,6 +2,8 @@ import { formatLocation, type Manifest } from "../../manifests/manifest.ts";
 import { valueAt } from "../../model/object/json.ts";
 import { podTemplateOf } from "../../model/object/live-object.ts";
 import { kindKey, objectKey } from "../../model/object/object-id.ts";
+import { findConfigReferences } from "../references/config-references.ts";
+import { findPodSpecs } from "../references/pod-references.ts";
 import { type AssociationIndex, indexAssociations } from "./associations/association-index.ts";
 import { declaredVersion } from "./declared-version.ts";
 import type { GraphInput } from "./input.ts";
@@ -55,6 +57,9 @@ function graphInputsOf(
     // any kind.
     ["selector", "group", "names"].map((field) => valueAt(body, "spec", field)),
     findPrerequisites({ id, body, where: "" }, templates),
+    findPodSpecs({ id, body }, templates)
+      .flatMap(findConfigReferences)
+      .map(({ isOptional, isImagePullSecret }) => [isOptional, isImagePullSecret]),
     declaredVersion(body, versionPaths) === undefined,
   ]);
 }

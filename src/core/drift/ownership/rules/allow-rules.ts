@@ -38,8 +38,16 @@ export interface AllowRule {
   readonly integration?: string;
 }
 
+/** How the rules differ for one live object. */
+export interface ObjectExemptions {
+  /** The platform that the object belongs to. Anyone may then add fields. */
+  readonly platform?: string | undefined;
+  /** Field managers whose catalogue rules have ended, because the resource that they acted for is gone. */
+  readonly formerOperators?: readonly string[];
+}
+
 /** Lockstep's field manager names, and the user's ownership settings. */
-export interface OwnershipRules extends KnownManagers {
+export interface OwnershipRules extends KnownManagers, ObjectExemptions {
   readonly allow: readonly AllowRule[];
   /**
    * `ownership.strict`: disables most catalogue rules, and `inferAllowance`, which allows a
@@ -111,11 +119,16 @@ export function findAllowRule(
   if (userRule !== undefined || entry.subresource !== "") return userRule;
   const builtInRule = BUILT_IN_RULES.find((rule) => matchesRule(rule, entry, target));
   if (builtInRule !== undefined || isInRevertPaths(target.path, rules)) return builtInRule;
-  return (rules.isStrict === true ? STRICT_RULES : CATALOGUE_RULES).find(
+  if (rules.formerOperators?.includes(entry.manager) === true) return undefined;
+  const catalogueRule = (rules.isStrict === true ? STRICT_RULES : CATALOGUE_RULES).find(
     (rule) =>
       matchesRule(rule, entry, target) &&
       (formatManagerPattern(rule.manager) !== "*" || isAutomatedManager(entry, rules)),
   );
+  if (catalogueRule !== undefined || target.isSetByGit === true || rules.platform === undefined)
+    return catalogueRule;
+  const reason = "Git only amends this object";
+  return { ...controllerRule(entry.manager), integration: rules.platform, reason };
 }
 
 /** The user's rule that lets a manager write the path without further conditions. */
@@ -156,7 +169,7 @@ export function mayInferAllowance(
   return isAutomatedManager(entry, rules) && !isInRevertPaths(path, rules);
 }
 
-function isInRevertPaths(path: string, { revertPaths = [] }: OwnershipRules): boolean {
+export function isInRevertPaths(path: string, { revertPaths = [] }: OwnershipRules): boolean {
   return revertPaths.some((pattern) => matchesPattern(pattern, path));
 }
 

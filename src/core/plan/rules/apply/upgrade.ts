@@ -18,6 +18,10 @@ export function checkUpgradeHold({ item, write, context }: WriteSubject): ApplyC
     const isRestored = item.lastApplied.kind !== "none" || item.hook?.isInstall === true;
     return isRestored && !wasDone ? PASS : blockWith([upgradeBlocker(item, "create it")], "event");
   }
+  // Earlier rules left what an operator had set, even after its resource was gone.
+  if ((item.unmanaged.exemptions?.formerOperators ?? []).length > 0) {
+    return blockWith([upgradeBlocker(item, "change it")], "event");
+  }
   // After a pre-hook, drift is undone by applying the unchanged manifest.
   if (write.kind === "revert" || write.why === "restart" || isDesiredApplied(item)) return PASS;
   return blockWith([upgradeBlocker(item, "change it")], "event");

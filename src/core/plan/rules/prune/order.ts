@@ -49,6 +49,22 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
   ],
 };
 
+const USE_RULES: ReadonlySet<unknown> = new Set([
+  checkDependents,
+  checkStackRollouts,
+  checkPodUse,
+  checkRollouts,
+]);
+
+/**
+ * Checked instead of `PRUNE_RULES` for a producer that leaves its Secret to a successor. Consumers lose
+ * nothing, and may be waiting for that successor, which cannot take a Secret that has another owner.
+ */
+export const SECRET_HANDOVER_RULES: RuleList<PruneSubject, PruneHold> = {
+  ...PRUNE_RULES,
+  rules: PRUNE_RULES.rules.filter((rule) => !USE_RULES.has(rule)),
+};
+
 /**
  * Checked instead of `PRUNE_RULES` for an orphaned hook that runs past the progress deadline. The
  * list is shorter because newer hooks wait for its delete.

@@ -1,3 +1,4 @@
+import { findProducedSecret } from "../../../catalogue/security/secret-producers.ts";
 import { idOf } from "../../../model/object/live-object.ts";
 import {
   kindKey,
@@ -65,6 +66,8 @@ function findUsedIds(
   orphans: ReadonlyMap<ObjectKey, Orphan>,
 ): readonly ObjectId[] {
   if (USED_BY_PODS.has(kindKey(id))) return [id];
+  const secret = findProducedSecret(id, object);
+  if (secret !== undefined) return [secret];
   if (id.group !== "rbac.authorization.k8s.io") return [];
   return findPrerequisites({ id, body: object, where: "" }, new Map())
     .map((prerequisite) => prerequisite.id)
