@@ -99,6 +99,15 @@ export const REASONS = {
     becomesStalled: true,
     message: summaryWithDetail("it is not ready"),
   },
+  NoReadyPods: {
+    cause: "A Service's new selector matches no ready pod, while its old one does.",
+    nextStep: "Wait, or fix the workload.",
+    endsBy: "unknown",
+    failsPreview: "never",
+    becomesStalled: false,
+    isPublic: true,
+    message: () => "the new selector matches no ready pod yet, so the old one stays",
+  },
   VersionUnknown: {
     cause: "The target's running version is unknown, or the held object's version is invalid.",
     nextStep: "Declare a version, or set `gates.unknownVersion: allow`.",

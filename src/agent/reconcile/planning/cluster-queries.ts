@@ -106,7 +106,7 @@ export async function queryCluster(
         type,
         object,
         key: query.key,
-        value: await listPodsAndControllers(query.key, cluster),
+        value: await listPodsAndControllers(query, cluster),
       };
     case "warning":
       return { type, object, key: query.key, value: await readWarning(query, cluster, scope) };

@@ -3,7 +3,7 @@ import type { JsonObject } from "../../../core/model/object/json.ts";
 import { POD_CONTROLLERS } from "../../../core/model/object/kind-family.ts";
 import { isTerminating, uidOf } from "../../../core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
-import type { Plan } from "../../../core/plan/model/plan.ts";
+import type { Plan, Query } from "../../../core/plan/model/plan.ts";
 import type { ListedPods, PodUser } from "../../../core/plan/model/snapshot.ts";
 import { POD_USE_RECHECK_MS } from "../../../core/plan/prune/pod-use.ts";
 import { isPodFinished } from "../../../core/rollout/pods/owned-pods.ts";
@@ -13,11 +13,12 @@ import { kindAndNamespaceOf, podSelection } from "../../runtime/selections.ts";
 
 /** Lists the pods of a namespace, followed by the pod controllers that we are permitted to list. */
 export async function listPodsAndControllers(
-  namespace: string,
+  { key, podsOnlyIn }: Extract<Query, { readonly type: "pods" }>,
   cluster: ClusterPort,
 ): Promise<ListedPods> {
-  const selection = podSelection("Pod", namespace);
+  const selection = podSelection("Pod", podsOnlyIn ?? key);
   try {
+    if (podsOnlyIn !== undefined) return await cluster.list(selection);
     // List controllers first, so that a pod that is created in between appears in the pod list.
     const controllers = await Promise.all(
       POD_CONTROLLERS.map(async (kind) =>

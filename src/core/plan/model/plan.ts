@@ -37,7 +37,13 @@ export type Query =
   /** A fresh GET of the object, and a fresh LIST of its pods. */
   | { readonly type: "rollout"; readonly ref: ObjectRef }
   /** A fresh LIST of the pods in the namespace `key`, and of their controllers. */
-  | { readonly type: "pods"; readonly ref: ObjectRef; readonly key: string }
+  | {
+      readonly type: "pods";
+      readonly ref: ObjectRef;
+      readonly key: string;
+      /** Lists this namespace instead, and no controllers. */
+      readonly podsOnlyIn?: string;
+    }
   /** The last Warning Event about a stalled custom resource, or about a failing pod of `ref`. */
   | {
       readonly type: "warning";

@@ -2,16 +2,12 @@ import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { isJsonEqual, type JsonObject, listAt, objectAt, textAt } from "../../model/object/json.ts";
-import {
-  isBuiltInKind,
-  podTemplateOrPodOf,
-  workloadFamilyOf,
-} from "../../model/object/kind-family.ts";
-import { matchesLabelSelector } from "../../model/object/label-index.ts";
-import { annotationOf, idOf, podTemplateOf } from "../../model/object/live-object.ts";
+import { workloadFamilyOf } from "../../model/object/kind-family.ts";
+import { annotationOf, idOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { graphObjectOf } from "../../rollout/graph/model/object-set.ts";
 import { findPrerequisites } from "../../rollout/graph/structure/prerequisites.ts";
+import { podLabelsOf, selectorOf, selects } from "../../rollout/pods/service-selector.ts";
 import { statusCount } from "../../rollout/status-fields.ts";
 import { findStatusQueries, isLiveRolledOut } from "../context/endpoints.ts";
 import {
@@ -181,14 +177,22 @@ function findSuccessors(
  * that workload was last applied. One commit may both remove a workload and change the selector.
  */
 function findBehindSameService(
-  { id, body }: Manifest,
+  service: Manifest,
   workload: JsonObject,
   { manifests, context }: TrafficObjects,
 ): Queried<readonly Manifest[]> {
+  const { id, body } = service;
   if (kindKey(id) !== "Service") return withoutQueries([]);
   const live = findLive(objectKey(id), context.snapshot);
   if ([body, live].some((each) => selects(selectorOf(each), workload))) {
-    return withoutQueries(findSelected(body, manifests));
+    const backends = findSelected(body, manifests);
+    const backendPlans = backends.flatMap((each) => context.decided.get(objectKey(each.id)) ?? []);
+    // The traffic moves only with the selector, but that waits for pods that may need the orphan gone.
+    const awaitsSelector =
+      !selects(selectorOf(body), workload) &&
+      backendPlans.length > 0 &&
+      !backendPlans.some((plan) => needsResourceOf(plan, workload, context));
+    return withoutQueries(awaitsSelector ? [...backends, service] : backends);
   }
   const commit = annotationOf(workload, CONTROL_KEYS.revision);
   const plans = context.snapshot.memos
@@ -231,28 +235,6 @@ function isNewLoadBalancer(
 
 function findSelected(service: JsonObject, manifests: readonly Manifest[]): readonly Manifest[] {
   return manifests.filter(({ body }) => selects(selectorOf(service), body));
-}
-
-function selectorOf(service: JsonObject | undefined): JsonObject | undefined {
-  return objectAt(service, "spec", "selector");
-}
-
-function selects(matchLabels: JsonObject | undefined, workload: JsonObject): boolean {
-  if (matchLabels === undefined || Object.keys(matchLabels).length === 0) return false;
-  return matchesLabelSelector(podLabelsOf(workload), { matchLabels });
-}
-
-/**
- * The labels of a workload's long-running pods. A custom resource with `spec.workloadRef` has no
- * pod template of its own, so its selector is used.
- */
-function podLabelsOf(body: JsonObject): JsonObject | undefined {
-  const family = workloadFamilyOf(body);
-  if (family === "Job" || family === "CronJob") return undefined;
-  if (isBuiltInKind(body)) return objectAt(podTemplateOrPodOf(body), "metadata", "labels");
-  const selectorLabels =
-    objectAt(body, "spec", "workloadRef") && objectAt(body, "spec", "selector", "matchLabels");
-  return objectAt(podTemplateOf(body), "metadata", "labels") ?? selectorLabels;
 }
 
 function hostsOf(ingress: JsonObject): readonly string[] {

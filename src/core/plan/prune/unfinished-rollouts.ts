@@ -82,7 +82,7 @@ export function createUnfinishedRolloutFinder(
       (USED_BY_PODS.has(kindKey(id)) && context.snapshot.pods?.get(id.namespace) !== "forbidden");
     const firstRollingOut = canRuleOutUse
       ? undefined
-      : rollingOut.find((plan) => !needsResourceOf(plan, orphan, context));
+      : findFirstIndependentOf(orphan, rollingOut, context);
     if (firstRollingOut !== undefined) return withoutQueries(firstRollingOut);
     // All candidates are checked, so that their queries are sent in one round.
     const users = [...(canRuleOutUse ? rollingOut : []), ...unreadyResources].flatMap((plan) => {
@@ -92,6 +92,25 @@ export function createUnfinishedRolloutFinder(
     if (users.length === 0) return findAwaitingReadOnce();
     return { value: users[0]?.plan, queries: users.flatMap(({ queries }) => queries) };
   }
+}
+
+/** The first rollout that neither needs the orphan's volume or port, nor is held behind one that does. */
+function findFirstIndependentOf(
+  orphan: JsonObject,
+  plans: readonly ObjectPlan[],
+  context: PlanContext,
+): ObjectPlan | undefined {
+  const heldBehind = once(() => {
+    const contenders = plans.filter((plan) => needsResourceOf(plan, orphan, context));
+    return findHeldBehind(
+      context,
+      contenders.map(({ ref }) => objectKey(ref.id)),
+    );
+  });
+  return plans.find(
+    (plan) =>
+      !needsResourceOf(plan, orphan, context) && !(isBlocked(plan) && heldBehind().has(plan)),
+  );
 }
 
 /** Kinds that only restrict pods. A rollout may be waiting for their removal. */

@@ -18,6 +18,7 @@ import { checkReadable } from "./readable.ts";
 import { checkReplacement } from "./replacement.ts";
 import { checkRestartLimit } from "./restart-limit.ts";
 import { checkRevertibleDrift } from "./revertible-drift.ts";
+import { checkServiceSelector } from "./service-selector.ts";
 import { checkCrdRevert, checkSharedObject } from "./shared-object.ts";
 import { checkStackDependencies } from "./stack-dependencies.ts";
 import type {
@@ -89,7 +90,12 @@ export const GATE_RULES: RuleList<GateSubject, ApplyHold> = {
  */
 export const FRESH_READ_RULES: RuleList<GateSubject, ApplyHold> = {
   stopAt: ["hold", "needs"],
-  rules: [checkFreshReads, recheckDependentsRolledBack, checkUnknownDependents],
+  rules: [
+    checkFreshReads,
+    recheckDependentsRolledBack,
+    checkUnknownDependents,
+    checkServiceSelector,
+  ],
 };
 
 /** Checked before an object is deleted to be recreated, once the gates of its create are open. */
