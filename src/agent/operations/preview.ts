@@ -5,6 +5,7 @@ import type { Manifest } from "../../core/manifests/manifest.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
+import { hasJustDroppedChange } from "../../core/plan/desired/rollback.ts";
 import { countPlannedPrunes } from "../../core/plan/prune/limit.ts";
 import type { StackDifferences } from "../../core/report/documents/difference.ts";
 import type { ErrorStatus, StackStatus } from "../../core/report/documents/status-document.ts";
@@ -89,6 +90,7 @@ async function describePreview(
 }
 
 const PREVIEW_PASSES_MAX = 3;
+const ROLLBACK_PASSES_MAX = 8;
 
 const UNFINISHED: ErrorStatus = {
   id: "",
@@ -104,11 +106,12 @@ const UNFINISHED: ErrorStatus = {
 async function runPreviewPass(stack: Reconciler): Promise<Pick<PassOutcome, "status" | "planned">> {
   for (let count = 1; ; count += 1) {
     const { status, planned } = await stack.pass({ isPreview: true });
+    if (count < ROLLBACK_PASSES_MAX && planned?.plan.active.some(hasJustDroppedChange)) continue;
     const isExplained =
       stack.errors.list().length + status.problems.length > 0 ||
       stack.source.target.state === "failed";
     if (planned !== undefined || isExplained) return { status, planned };
-    if (count === PREVIEW_PASSES_MAX) return { status: { ...status, refusals: [UNFINISHED] } };
+    if (count >= PREVIEW_PASSES_MAX) return { status: { ...status, refusals: [UNFINISHED] } };
   }
 }
 

@@ -1,5 +1,6 @@
 import { describeDeclined } from "../../core/drift/proposals/tracking.ts";
 import type { Masked } from "../../core/model/masking/output-mask.ts";
+import { hasJustDroppedChange } from "../../core/plan/desired/rollback.ts";
 import { withHotfixes } from "../../core/plan/hotfixes/lifecycle.ts";
 import { lastWriteTimeOf } from "../../core/plan/inventory/agent-liveness.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
@@ -259,7 +260,7 @@ export class StatusTracker {
       ...status,
       refusals,
       ...changeField,
-      ...this.#describeProgress(rollout, isFullyObserved),
+      ...this.#describeProgress(rollout, isFullyObserved, plan.active.some(hasJustDroppedChange)),
       ...this.#otherAgent,
       ...(source.movedCommits.length > 0 && { movedCommits: source.movedCommits }),
       ...(suspendedInGit !== undefined && { suspendedInGit }),
@@ -335,6 +336,7 @@ export class StatusTracker {
   #describeProgress(
     rollout: StackVerdict["rollout"],
     isFullyObserved: boolean,
+    isProvisional: boolean,
   ): Pick<StackStatus, "rollout" | "reconciling" | "chart" | "unpinned" | "helmRevision"> {
     const { source } = this.#deps;
     const { helm } = source.inputs.activeOptions;
@@ -347,7 +349,7 @@ export class StatusTracker {
       ...(release && { helmRevision: release.revision }),
     };
     const { freshness, kind } = source.target;
-    if (freshness === "deciding") return { ...fields, reconciling: true };
+    if (freshness === "deciding" || isProvisional) return { ...fields, reconciling: true };
     // A new chart version needs no commit, so report the rollout as incomplete until it is applied.
     // Dependent stacks must wait for it.
     const isPending = [chart, ...unpinned].some((each) => each?.pending !== undefined);

@@ -170,7 +170,7 @@ const ACTIONS: Readonly<Record<ActionVerb, (run: ActionRun) => Promise<ActionRes
       ...commandOf(request),
       name: "rollback",
       to: request.to,
-      isDryRun: false,
+      isDryRun: true,
     } as const;
     const invocation = new Invocation(command, { config, stacks: [stack.setup.config] }, context);
     const prepared = await prepareRollback(stack, invocation, request.user);

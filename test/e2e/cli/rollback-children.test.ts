@@ -4,6 +4,7 @@ import { textAt } from "../../../src/core/model/object/json.ts";
 import { stackDocument } from "../../support/agent/child-stacks.ts";
 import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace } from "../../support/cli/workspace.ts";
+import { denyForbiddenConfigMaps } from "../../support/cluster/admission-policies.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
 import { configMapManifest } from "../../support/manifests/kube-manifests.ts";
@@ -67,6 +68,32 @@ describeReal("a rollback of a parent", () => {
     await run("rollback shop --timeout 20s");
     await eventually("the rollback is applied", async () => (await readLogin())[1] !== "2 bad");
     expect(await readLogin()).toEqual([password, "3 good"]);
+  }, 120_000);
+
+  test("has a dry run that plans a grandchild, and fails once that would be refused", async () => {
+    const workspace = await openWorkspace();
+    onTestFinished(async () => workspace.close());
+    const { folder, namespace } = workspace;
+    const children = { from: ["lockstep"] };
+    await workspace.configure({ source: { path: "prod" }, stack: { children } });
+    for (const key of ["forbidden", "allowed"]) {
+      await workspace.commit({
+        "prod/team.yaml": stackDocument("team", { source: { path: "team" }, children }),
+        "team/sky.yaml": stackDocument("sky", { source: { path: "sky" } }),
+        "sky/sky.yaml": JSON.stringify(configMapManifest("sky", { [key]: "1" })),
+      });
+      expect(await lockstep(["sync", "--timeout", "30s"], { folder })).toMatchObject({ code: 0 });
+    }
+    const dryRun = ["rollback", "shop", "--dry-run"];
+    expect(await lockstep(dryRun, { folder })).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/sky: what the rollback.*would change ConfigMap/s),
+    });
+    await denyForbiddenConfigMaps(namespace);
+    expect(await lockstep(dryRun, { folder })).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining("denied request"),
+    });
   }, 120_000);
 
   test("undoes a child's change of path, which a rollback of the child alone refuses if no revision is stored", async () => {

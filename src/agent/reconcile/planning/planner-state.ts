@@ -291,7 +291,7 @@ export class PlannerState {
   ): Promise<Snapshot & Pick<PlannedPass, "index">> {
     const { cache, family, otherStacks, requests, state } = this.#deps;
     const { config, ports, stacks } = this.#setup;
-    const { isRollback, mayPrune, revision } = this.#deps.source.target;
+    const { isRollback, mayPrune, pin, revision } = this.#deps.source.target;
     const path = revision?.location.path ?? describeSourcePath(config);
     const rules = await this.otherAgent.beginPass();
     const { unknownKinds } = active;
@@ -339,6 +339,7 @@ export class PlannerState {
       isSuspended: state.suspension !== undefined,
       hotfixes: this.#deps.hotfixes.beginPlan(liveOrphans),
       isRollback,
+      isManualRollback: pin.rollback !== undefined && pin.rollback.automatic !== true,
       upgrade: this.#deps.source.pins.upgradeHold.forPlanner,
       earlierDigests,
       sourcePaths: { first: content.firstPath ?? path, current: path },

@@ -5,8 +5,10 @@ import { sharesCommitOf } from "../../../core/config/children/record.ts";
 import { buildStackTree, declaresChildren } from "../../../core/config/children/tree.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import { Memos } from "../../../core/model/base/memoize.ts";
+import { reverseVersions } from "../../../core/plan/inventory/rollback-target.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import { readStoredState } from "../../../core/plan/inventory/state-config-map.ts";
+import type { StoredRollback } from "../../../core/plan/inventory/stored-rollback.ts";
 import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
@@ -17,9 +19,9 @@ import {
   listChildStates,
 } from "../../context/children/recorded.ts";
 import type { Invocation } from "../../invocation/invocation.ts";
-import { describeActiveHooks, reverseVersions } from "./output.ts";
+import { describeActiveHooks } from "./output.ts";
 
-type ChildStates = ReadonlyMap<string, ChildStateConfigMap>;
+export type ChildStates = ReadonlyMap<string, ChildStateConfigMap>;
 
 /** The state ConfigMaps of a stack's descendants. A failure is only logged, because it must not stop a rollback. */
 export async function readDescendantStates(
@@ -109,4 +111,30 @@ export function findChildrenToRollBack(
     };
   });
   return { children };
+}
+
+/** The rollout that each of the document's children returns to, and those of the parents in between. */
+export function findChildRollbacks(
+  { children = [], rollback, target, undone }: RollbackDocument,
+  states: ChildStates | undefined,
+): ReadonlyMap<string, StoredRollback> {
+  const rollbacks = new Map<string, StoredRollback>();
+  const names = new Set(children.flatMap(({ name, isNew }) => (isNew ? [] : name)));
+  for (const name of names) {
+    const state = states?.get(name);
+    if (state === undefined || target === undefined) continue;
+    names.add(state.parent);
+    const records = parseRollouts(readStoredState(state.live).rollouts);
+    const { commit = target.commit, inputs } =
+      records.find((each) => !isUndone(each, target, undone)) ?? {};
+    const { from, reason, since } = rollback;
+    rollbacks.set(name, {
+      from,
+      reason,
+      since,
+      to: commit,
+      ...(inputs !== undefined && { toInputs: inputs }),
+    });
+  }
+  return rollbacks;
 }

@@ -1,4 +1,3 @@
-import { previewStack } from "../../../agent/operations/preview.ts";
 import {
   followRollback,
   type RollbackProgress,
@@ -27,17 +26,12 @@ import {
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../../core/report/status/empty-status.ts";
-import { rollbackPlanTimeoutMs } from "../../context/overrun.ts";
 import type { InvocationOf } from "../../invocation/invocation.ts";
 import { EXIT_CODES, hasStackError } from "../../output/exit-code.ts";
 import { startProgress } from "../../progress/display.ts";
-import {
-  findChildrenToRollBack,
-  findRestoredChildren,
-  listStatuses,
-  readDescendantStates,
-} from "./children.ts";
+import { findChildrenToRollBack, listStatuses, readDescendantStates } from "./children.ts";
 import { describeActiveHooks, describeChoice, renderOutcome, renderPreview } from "./output.ts";
+import { addPlans, withStoredObstacles } from "./plans.ts";
 import { readUnappliedCommit } from "./unapplied.ts";
 
 /**
@@ -110,7 +104,7 @@ async function rollBack(stack: Reconciler, invocation: InvocationOf<"rollback">)
     return findChildrenToRollBack(stack.setup.config, plannedDocument, states);
   }
   if (command.isDryRun || command.output === "text") invocation.show(preview, renderPreview);
-  if (command.isDryRun) return EXIT_CODES.success;
+  if (command.isDryRun) return preview.obstacles ? EXIT_CODES.notInSync : EXIT_CODES.success;
   if (context.signal.aborted) return EXIT_CODES.notInSync;
   if (choice.kind === "chosen") await requestRollback(stack, request, rollback);
   const { outcome, status, descendantStatuses } = await waitForRollback(
@@ -130,20 +124,19 @@ async function describeRollback(
   storedStatus: StackStatus | undefined,
   invocation: InvocationOf<"rollback">,
 ): Promise<RollbackDocument> {
-  const { setup, source } = stack;
+  const { setup } = stack;
   const document = describeChoice(setup.config.name, choice);
   const states = await readDescendantStates(setup.config, invocation);
   const statuses = storedStatus === undefined ? [] : [storedStatus, ...listStatuses(states)];
-  // Planning needs Git, which is not read if the configuration came from the installed agent.
-  const needsPlan = choice.kind === "chosen" && invocation.loaded.config.installed === undefined;
-  const planned = needsPlan ? await planRollback(stack, choice.rollback, invocation) : {};
-  return {
+  const described = {
     ...document,
     ...(await readUnappliedCommit(setup, document, statuses)),
     ...findChildrenToRollBack(setup.config, document, states),
-    ...(planned.plan && findRestoredChildren(setup, source.active?.declarations, states)),
-    ...planned,
   };
+  if (choice.kind !== "chosen") return withStoredObstacles(described, statuses);
+  // Planning needs Git, which is not read if the configuration came from the installed agent.
+  if (invocation.loaded.config.installed !== undefined) return described;
+  return addPlans(described, { stack, rollback: choice.rollback, states }, invocation);
 }
 
 /** The hooks that are active at the end of the command. Some may have finished since the plan. */
@@ -205,26 +198,6 @@ function findTargetProblem(
     what: `stack ${name} cannot be rolled back, because ${settingChange}; ${advice}`,
     expected: "",
   };
-}
-
-/**
- * Plans the rollback on this machine. A failure is returned as `planError` and does not stop the
- * rollback, because the agent may be able to read a commit that this machine cannot.
- */
-async function planRollback(
-  stack: Reconciler,
-  rollback: StoredRollback,
-  { command, context }: InvocationOf<"rollback">,
-): Promise<Pick<RollbackDocument, "plan" | "planError">> {
-  stack.source.pins.setPreviewRollback(rollback);
-  const limit = { timeoutMs: rollbackPlanTimeoutMs(command.timeoutMs), signal: context.signal };
-  const plan = await withDeadline(stack.setup.ports.clock, limit, async () =>
-    previewStack(stack, { hasDiffs: true }),
-  );
-  if (plan === undefined) return { planError: "planning took too long" };
-  if (plan.revision === rollback.to && plan.rollback !== undefined) return { plan };
-  const cause = plan.refusals[0]?.message ?? plan.problems[0]?.what;
-  return { planError: cause ?? "the commit cannot be rendered here" };
 }
 
 async function waitForRollback(

@@ -1,5 +1,9 @@
-import { shortCommit } from "../../../core/model/base/text.ts";
-import type { RollbackChoice } from "../../../core/plan/inventory/rollback-target.ts";
+import { listText, shortCommit } from "../../../core/model/base/text.ts";
+import {
+  type RollbackChoice,
+  reverseVersions,
+} from "../../../core/plan/inventory/rollback-target.ts";
+import { isDatabaseDowngrade, warnOfDowngrade } from "../../../core/plan/policy/downgrade.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
@@ -18,6 +22,7 @@ import { type Line, paintLines } from "../../terminal/line.ts";
 import type { View } from "../../terminal/palette.ts";
 
 const CHILDREN_SHOWN_MAX = 50;
+const OBSTACLES_SHOWN_MAX = 10;
 
 /** The initial document for a new or already active rollback. It omits the internal fields. */
 export function describeChoice(
@@ -35,23 +40,6 @@ export function describeChoice(
     versions: reverseVersions(undone),
     stacks: [],
   };
-}
-
-/**
- * The version changes that undo these rollouts (newest first). Each object goes from its version after
- * the newest rollout back to its version before the oldest.
- */
-export function reverseVersions(undone: readonly RolloutRecord[]): RolloutRecord["versions"] {
-  const byId = new Map<string, RolloutRecord["versions"][number]>();
-  for (const { id, before, after } of undone.flatMap(({ versions }) => versions)) {
-    const changeSoFar = byId.get(id);
-    byId.set(id, {
-      id,
-      before: changeSoFar === undefined ? after : changeSoFar.before,
-      after: before,
-    });
-  }
-  return [...byId.values()].filter(({ before, after }) => before !== after);
 }
 
 export function describeActiveHooks(
@@ -98,7 +86,10 @@ export function renderPreview(document: RollbackDocument, view: View): string {
   const head = [{ text: name, tone: "strong" }, ": "] as const;
   if (target === undefined) {
     const text = `a rollback to ${shortCommit(rollback.to)} was already requested at ${rollback.since}; to go further back, use --to`;
-    return paintLines([[...head, text], ...warnOfActiveHooks(document)], view.palette);
+    return paintLines(
+      [[...head, text], ...warnOfActiveHooks(document), ...listObstacles(document)],
+      view.palette,
+    );
   }
   const rolloutsWithHooks = undone.filter(({ startedHooks }) => startedHooks === true);
   const commitsWithHooks = [
@@ -110,20 +101,47 @@ export function renderPreview(document: RollbackDocument, view: View): string {
     ...undone.map((each): Line => [`  undoes ${describeRollout(each)}`]),
     ...warnOfUnappliedCommit(document),
     ...warnOfRestoredChildren(document),
+    ...warnOfDowngrades(document),
     ...(commitsWithHooks === "" ? [] : [findingLine("warning", warning, "wait")]),
     ...warnOfActiveHooks(document),
     ...warnOfSecrets(rollback).map((text) => findingLine("warning", text, "wait")),
     // The plan of a parent does not cover its children.
     ...(plan === undefined || document.children !== undefined ? listVersions(document) : []),
   ];
+  const stacks = listPlans(document);
+  const planText = stacks.length === 0 ? "" : renderPlan({ stacks }, view);
+  const obstacles = document.obstacles ? paintLines(listObstacles(document), view.palette) : "";
+  return paintLines(lines, view.palette) + planText + obstacles;
+}
+
+function listPlans({ children, plan }: RollbackDocument): readonly StackStatus[] {
+  const childPlans = (children ?? [])
+    .slice(0, CHILDREN_SHOWN_MAX)
+    .flatMap((each) => each.plan ?? []);
   // "Nothing to do" would be wrong for a parent that only has children.
-  const hasOnlyChildren =
-    document.children !== undefined &&
-    plan !== undefined &&
-    plan.objects.length + plan.orphans.length + plan.refusals.length + plan.problems.length === 0;
-  const planText =
-    plan === undefined || hasOnlyChildren ? "" : renderPlan({ stacks: [plan] }, view);
-  return paintLines(lines, view.palette) + planText;
+  return [...(plan ? [plan] : []), ...childPlans].filter(
+    ({ objects, orphans, problems, refusals }) =>
+      children === undefined ||
+      objects.length + orphans.length + refusals.length + problems.length > 0,
+  );
+}
+
+/** A plan has its own warnings, so only the history of the other objects is searched. */
+function warnOfDowngrades(document: RollbackDocument): readonly Line[] {
+  const planned = new Set(
+    listPlans(document).flatMap(({ objects }) => objects.map(({ id }) => id)),
+  );
+  const texts = [document, ...(document.children ?? [])]
+    .flatMap(({ versions }) => versions)
+    .filter((each) => !planned.has(each.id) && isDatabaseDowngrade(each))
+    .map((each) => `${each.id}: unless that is refused, ${warnOfDowngrade(each)}`);
+  return [...new Set(texts)].map((text) => findingLine("warning", text, "wait"));
+}
+
+function listObstacles({ name, obstacles = [] }: RollbackDocument): readonly Line[] {
+  if (obstacles.length === 0) return [];
+  const texts = obstacles.map(({ stack, id, code }) => `${id || `stack ${stack}`} (${code})`);
+  return [[`${name}: not everything can go back: ${listText(texts, OBSTACLES_SHOWN_MAX)}`]];
 }
 
 function describeRollout(record: RolloutRecord): string {
@@ -171,6 +189,7 @@ function describeChild(
   return [
     `    stack ${child.name} goes back too`,
     ...child.versions.map((each) => `      ${each.id}  ${describeVersionChange(each)}`),
+    ...(child.planError === undefined ? [] : [`      no full plan: ${child.planError}`]),
   ];
 }
 

@@ -49,7 +49,7 @@ import { decideGates, type GateDecision } from "./gates.ts";
  * state. A closed gate holds the whole pending change, but not the revert.
  */
 export function decideObject(item: ObjectState, context: PlanContext): ObjectPlan {
-  return decideWithRollbackProtection(item, (each) => planObject(each, context));
+  return decideWithRollbackProtection(item, context, (each) => planObject(each, context));
 }
 
 function planObject(item: ObjectState, context: PlanContext): ObjectPlan {

@@ -7,11 +7,13 @@ import {
   type ChosenRollback,
   chooseRollback,
   explainNamespaceOrPathChange,
+  reverseVersions,
 } from "../inventory/rollback-target.ts";
 import type { StoredFailure, UnresolvedFailure } from "../inventory/stored-failure.ts";
 import type { StoredRollback } from "../inventory/stored-rollback.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import { findDataLoss } from "../policy/data-loss.ts";
+import { isDatabaseDowngrade } from "../policy/downgrade.ts";
 
 const NO_GOOD_ROLLOUT = "no earlier rollout succeeded";
 const STALLED_MAX = 5;
@@ -63,6 +65,7 @@ export function decideFailureResponse(
     ...description,
     ...describeChange(target, undone),
     ...changedSecretsField(undone),
+    ...findDowngrades(records, target),
     newData: findNewData(snapshot, target, undone),
   };
   const { rolledBack = [] } = stored;
@@ -109,6 +112,20 @@ function describeChange(
     ...(isInputsOnly && { isInputsOnly }),
     ...(startedHooks && { startedHooks }),
   };
+}
+
+/** Looks past earlier rollbacks to the same commit, because they may have kept a newer database. */
+function findDowngrades(
+  records: readonly RolloutRecord[],
+  lastGood: RolloutRecord,
+): Pick<UnresolvedFailure, "downgrades"> {
+  const original = records.find(
+    ({ number, commit, trigger }) =>
+      number <= lastGood.number && commit === lastGood.commit && trigger !== "rollback",
+  );
+  const later = records.filter(({ number }) => number > (original ?? lastGood).number);
+  const downgrades = reverseVersions(later).filter(isDatabaseDowngrade).slice(0, NEW_DATA_MAX);
+  return downgrades.length === 0 ? {} : { downgrades };
 }
 
 /** Identifies what a rollout applies, so that the same change is recognised at another commit. */

@@ -172,3 +172,20 @@ function isSameRevision(a: Revision, b: Revision): boolean {
 function refuse(code: Refusal["code"], message: string): Refusal {
   return { kind: "refused", code, message };
 }
+
+/**
+ * The version changes that undo these rollouts (newest first). Each object goes from its version after
+ * the newest rollout back to its version before the oldest.
+ */
+export function reverseVersions(undone: readonly RolloutRecord[]): RolloutRecord["versions"] {
+  const byId = new Map<string, RolloutRecord["versions"][number]>();
+  for (const { id, before, after } of undone.flatMap(({ versions }) => versions)) {
+    const changeSoFar = byId.get(id);
+    byId.set(id, {
+      id,
+      before: changeSoFar === undefined ? after : changeSoFar.before,
+      after: before,
+    });
+  }
+  return [...byId.values()].filter(({ before, after }) => before !== after);
+}

@@ -19,6 +19,8 @@ const failureSchema = rolloutRecordSchema
     secrets: z.array(z.string()).exactOptional(),
     /** The objects that hold data and were created since the last good rollout. */
     newData: z.array(z.object({ id: z.string(), loss: z.string() })),
+    /** The databases that a return to the last good commit in Git would downgrade. */
+    downgrades: rolloutRecordSchema.shape.versions.exactOptional(),
     /** Why the stack was not rolled back. */
     noRollback: z.string().exactOptional(),
   });

@@ -216,7 +216,7 @@ export interface Snapshot {
   readonly deletedJobs: ReadonlyMap<ObjectKey, JsonObject>;
   /** The individual edits that the watch observed. */
   readonly edits?: ReadonlyMap<ObjectKey, WatchedHistory>;
-  /** Results of `pods` queries, by namespace. Only pruning reads them. */
+  /** Results of `pods` queries, by key. */
   readonly pods?: ReadonlyMap<string, ListedPods>;
   /** For each orphan, a pod or workload that used it in an earlier pass and still exists. */
   readonly podUsers?: ReadonlyMap<ObjectKey, PodUser>;
@@ -260,6 +260,8 @@ export interface Snapshot {
   readonly isSuspended?: boolean;
   /** The revision is a rollback: it runs no hooks, and deletes nothing that holds data. */
   readonly isRollback?: boolean;
+  /** A person asked for the rollback and it has not ended, so it may downgrade a database. */
+  readonly isManualRollback?: boolean;
   /** Set from an upgrade of the agent until the stack is in sync. See `StoredHold`. */
   readonly upgrade?:
     | {
@@ -433,8 +435,12 @@ export interface ObjectHistory {
     | undefined;
   /** The active rollback cannot apply this object's change, so the object's targets do not wait for it. */
   readonly isRollbackStuck?: true;
-  /** The uid, revision and digest of a rollback's change that failed on an immutable field. */
-  readonly immutableChangeId?: string;
+  /** A change that the active rollback has given up. `id` has the object's uid, revision and digest. */
+  readonly droppedChange?: {
+    readonly id: string;
+    readonly reason: string;
+    readonly isRefusedDowngrade?: true;
+  };
   /** How a Job ended, and for which manifest. */
   readonly ended: JobResult | undefined;
   /**

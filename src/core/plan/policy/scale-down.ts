@@ -15,7 +15,7 @@ import { isBuiltInKind } from "../../model/object/kind-family.ts";
  */
 const COUNT_FIELD = /^(?:replicas|instances|numberOfInstances|count|size|members|shards|nodes)$/;
 
-interface Change {
+export interface Change {
   readonly live: JsonObject;
   readonly wanted: JsonObject;
   /** `undefined` if the last applied state is unknown. */

@@ -45,6 +45,9 @@ export const rollbackDocumentSchema = z.object({
         /** Set if the child was added by one of the rollouts that are undone. */
         isNew: z.literal(true).exactOptional(),
         activeHooks,
+        /** Only a dry run plans the children. */
+        plan: stackSchema.exactOptional(),
+        planError: z.string().exactOptional(),
       }),
     )
     .exactOptional(),
@@ -54,6 +57,10 @@ export const rollbackDocumentSchema = z.object({
   plan: stackSchema.exactOptional(),
   /** Why there is no plan, although the configuration names the repository. */
   planError: z.string().exactOptional(),
+  /** The refusals and lasting holds in the plans. With any, a dry run exits with 1. `id` is empty for a whole stack. */
+  obstacles: z
+    .array(z.object({ stack: z.string(), id: z.string(), code: z.string(), message: z.string() }))
+    .exactOptional(),
   /** The stack's last status and, after a failure, that of up to five unfinished descendants. */
   stacks: z.array(stackSchema),
 });

@@ -48,14 +48,18 @@ function partsOf(id: string): ReturnType<typeof parseKind> & { readonly suffix: 
  *
  * @param isRollback Whether the declared version comes from a rollback instead of the tip.
  */
-export function describeVersion({ phase, version }: ObjectStatus, isRollback = false): string {
+export function describeVersion(
+  { mode, phase, version }: ObjectStatus,
+  isRollback = false,
+): string {
   const { declared, notStarted = [] } = version;
   const running = version.running.filter((each) => !notStarted.includes(each));
   const declaredText = `${isRollback ? "going back to" : "Git says"} ${declared}`;
   const runningText = running.length === 0 ? "" : `runs ${running.join(" and ")}`;
   if (declared === null) return runningText;
-  // Avoid "going back to" if nothing runs, or for a `Done` Job, which a rollback does not rerun.
-  if (isRollback && phase === "Done" && runningText !== "") return runningText;
+  // Avoid "going back to" if nothing runs, or if the rollback leaves the object as it is.
+  const stays = phase === "Done" || mode === "create-only";
+  if (isRollback && stays && runningText !== "") return runningText;
   if (runningText === "") return isRollback ? `declares ${declared}` : declaredText;
   return running.every((each) => each === declared) ? declared : `${runningText}, ${declaredText}`;
 }

@@ -93,10 +93,14 @@ function summarize(failed: RevertedStack, cluster: string): string {
 }
 
 function warningsOf(failed: RevertedStack, includesStackName: boolean): string[] {
-  const { stack, newData, secrets, startedHooks } = failed;
+  const { stack, downgrades = [], newData, secrets, startedHooks } = failed;
   const where = includesStackName ? ` in ${stack}` : "";
   const hooksWarning = `- **Hooks have run${where}.** Merging does not undo their work, such as a migration, and runs the hooks of the restored version.`;
   return [
+    ...downgrades.map(
+      ({ id, before, after }) =>
+        `- **Merging downgrades a database.** ${markdownCode(id)} would go from ${markdownCode(before ?? "")} to ${markdownCode(after ?? "")}, which may be unable to read the newer data. To keep its version, edit this branch first.`,
+    ),
     ...(secrets === undefined
       ? []
       : [`- **Secrets go back to earlier values**, which may be revoked: ${listAsCode(secrets)}.`]),

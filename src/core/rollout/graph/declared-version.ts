@@ -192,6 +192,11 @@ function versionStringAt(body: JsonObject, path: ExpressionPath): string | undef
   if (typeof value === "number" && Number.isInteger(value) && path !== DEFAULT_RULE.declared) {
     return String(value);
   }
+  return versionInField(value);
+}
+
+/** The version in a field that holds either a version or an image. */
+export function versionInField(value: Json | undefined): string | undefined {
   if (typeof value !== "string") return undefined;
   const isImage = value.includes(":") && !value.startsWith("sha256:");
   return (isImage ? (imageVersion(value) ?? value) : value) || undefined;

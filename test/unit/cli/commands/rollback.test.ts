@@ -2,7 +2,7 @@ import { assert, expect, test } from "vitest";
 import { renderOutcome, renderPreview } from "../../../../src/cli/commands/rollback/output.ts";
 import { readUnappliedCommit } from "../../../../src/cli/commands/rollback/unapplied.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
-import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { readStatus } from "../../../../src/core/plan/inventory/stored-status.ts";
@@ -44,6 +44,17 @@ test("a dry run shows the plan and writes nothing", async () => {
   const { code, stdout } = await run("rollback shop --dry-run");
   expect(stdout).toMatch(/what the rollback to \w+ would do[^]*would change ConfigMap\/shop\/a/);
   expect([code, writes()]).toEqual([0, []]);
+});
+
+test("a dry run exits with 1 if a change would be refused", async () => {
+  const { fake, run } = await openAfterTwoCommits();
+  fake.cluster.apply = async () => {
+    throw new ClusterError("invalid", "denied by a policy");
+  };
+  expect(await run("rollback shop --dry-run")).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining("not everything can go back: ConfigMap/shop/a (invalid)"),
+  });
 });
 
 test("a parent's plan lists the versions of its children, in the published schema", async () => {

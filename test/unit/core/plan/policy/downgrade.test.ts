@@ -1,0 +1,146 @@
+import { expect, test } from "vitest";
+import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
+import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
+import type { Snapshot } from "../../../../../src/core/plan/model/snapshot.ts";
+import { withStatus } from "../../../../support/agent/server-side-apply.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
+import { appliedAt, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
+
+const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/shop/es";
+const KIBANA = "Kibana.kibana.k8s.elastic.co/shop/ui";
+const BEAT = "Beat.beat.k8s.elastic.co/shop/beat";
+const CLIENT = "Deployment.apps/shop/client";
+const POSTGRES = "Cluster.postgresql.cnpg.io";
+const AUTOMATIC = { isRollback: true };
+const MANUAL = { isRollback: true, isManualRollback: true };
+const STATUS = { observedGeneration: 1, health: "green", phase: "Ready", version: "8.16.0" };
+
+/** Plans three passes from 8.16.0 to 8.15.0. `written` has the names with a step in any of them. */
+function goBack(
+  at: (version: string) => readonly Manifest[],
+  flags: Partial<Snapshot>,
+  refused: Record<string, string> = {},
+) {
+  const before = at("8.16.0");
+  const live = before.map((each) => withStatus(appliedAt(each), STATUS));
+  const snapshot = {
+    ...snapshotOf({ git: at("8.15.0"), before, live, rules: { isPreflighted: true } }),
+    ...flags,
+  };
+  const rejections = Object.fromEntries(
+    Object.entries(refused).map(([id, code]) => [
+      `query preflight ${id.replace(/\.\w+\.k8s\.elastic\.co/, "")}`,
+      code,
+    ]),
+  );
+  let { history } = snapshot;
+  const plans = [1, 2, 3].map(() => {
+    const { plan } = planWithQueryResults({ ...snapshot, history }, { rejections });
+    history = new Map(plan.objects.map((each) => [objectKey(each.ref.id), each.nextHistory]));
+    return plan;
+  });
+  const steps = plans.flatMap((plan) =>
+    plan.objects.flatMap(({ step }) => step?.ref.id.name ?? []),
+  );
+  const { objects = [], warnings = [] } = plans.at(-1) ?? {};
+  return {
+    history,
+    written: [...new Set(steps)].toSorted(),
+    held: objects.flatMap(({ action, ref }) => (action === "hold" ? ref.id.name : [])),
+    warnings: warnings.map(({ what }) => what).join("\n"),
+  };
+}
+
+function search(version: string, gate = ""): readonly Manifest[] {
+  const spec = `{version: ${version}, elasticsearchRef: {name: es}}`;
+  const template = `{spec: {containers: [{name: main, image: "client:${version}"}]}}`;
+  return [
+    manifest(ES, { spec: `{version: ${version}}` }),
+    manifest(KIBANA, { spec }),
+    manifest(BEAT, { spec }),
+    manifest(CLIENT, { after: ES + gate, spec: `{template: ${template}}` }),
+  ];
+}
+
+function database(kind: string, newer: string, older: string) {
+  return (version: string) => [
+    manifest(`${kind}/shop/db`, { spec: `{${version === "8.16.0" ? newer : older}}` }),
+  ];
+}
+
+test.each([
+  ["CephCluster.ceph.rook.io", "cephVersion: {image: 'ceph:v#.2.0'}"],
+  [POSTGRES, "imageName: 'pg:16.#-bookworm'"],
+  [POSTGRES, "imageName: 'pg@sha256:ab#'"],
+  [POSTGRES, "imageCatalogRef: {name: a, major: #}"],
+  ["ImageCatalog.postgresql.cnpg.io", "images: [{image: 'pg:16.#'}]"],
+  ["Elasticsearch.elasticsearch.k8s.elastic.co", "version: 8.#.0"],
+  ["Kafka.kafka.strimzi.io", "kafka: {version: 3.#.0}"],
+  ["MariaDB.k8s.mariadb.com", "image: 'mariadb:11.#'"],
+  ["PerconaServerMongoDB.psmdb.percona.com", "image: 'mongo:7.0.#-8'"],
+  ["PerconaXtraDBCluster.pxc.percona.com", "pxc: {image: 'pxc:8.0.#-28.1'}"],
+  ["postgresql.acid.zalan.do", "postgresql: {version: '#'}, maintenanceWindows: [a]"],
+  ["RabbitmqCluster.rabbitmq.com", "image: 'rabbitmq:3.#.0-management'"],
+])("only a person or Git downgrades a %s with %s", (kind, spec) => {
+  const at = database(kind, spec.replace("#", "17"), spec.replace("#", "16"));
+  expect([AUTOMATIC, MANUAL, {}].map((flags) => goBack(at, flags))).toMatchObject([
+    { written: [], held: [], warnings: expect.stringMatching(/keeps it.*17.* to .*16/) },
+    { written: ["db"], warnings: expect.stringContaining("the rollback downgrades it") },
+    { written: ["db"], warnings: "" },
+  ]);
+});
+
+test.each([
+  ["imageName: 'pg:17.1'", "a: 1", []],
+  ["imageName: 'pg:16.1'", "imageName: 'pg:16.2'", ["db"]],
+  ["imageName: 'typo:16.1', a: 2", "imageName: 'pg:16.1', a: 1", ["db"]],
+])("an automatic rollback from {%s} to {%s} writes %j", (newer, older, written) => {
+  expect(goBack(database(POSTGRES, newer, older), AUTOMATIC).written).toEqual(written);
+});
+
+test.each(["", "@lockstep", "@>=8"])(
+  "a client with the gate '%s' goes back without its database",
+  (gate) => {
+    expect(goBack((version) => search(version, gate), AUTOMATIC)).toMatchObject({
+      written: ["beat", "client"],
+      held: [],
+    });
+  },
+);
+
+test("a client whose range excludes the kept version stays held", () => {
+  expect(goBack((version) => search(version, `@~${version}`), AUTOMATIC).held).toEqual(["client"]);
+});
+
+test.each([
+  [ES, ["beat", "client"]],
+  [KIBANA, ["beat", "client"]],
+])("Elasticsearch and Kibana stay together if the downgrade of %s is refused", (id, written) => {
+  expect(goBack(search, MANUAL, { [id]: "invalid" })).toMatchObject({
+    written,
+    held: [],
+    warnings: expect.stringContaining("from 8.16.0 to 8.15.0 was refused: invalid by the test"),
+  });
+});
+
+test("a refused downgrade of any custom resource is given up", () => {
+  expect(goBack(search, AUTOMATIC, { [BEAT]: "invalid" })).toMatchObject({
+    written: ["client"],
+    held: [],
+  });
+});
+
+test.each([
+  ["a missing permission", MANUAL, ES, "forbidden", "es"],
+  ["a refused Deployment", AUTOMATIC, CLIENT, "invalid", "client"],
+  ["a refused downgrade in Git", {}, ES, "invalid", "es"],
+])("%s stays an error", (...[, flags, id, code, name]) => {
+  expect(goBack(search, flags, { [id]: code }).held).toContain(name);
+});
+
+test("a refusal is forgotten when the rollback ends", () => {
+  const refused = goBack(search, MANUAL, { [ES]: "invalid" });
+  const { history } = goBack(search, { history: refused.history });
+  expect(goBack(search, { ...MANUAL, history }).written).toContain("ui");
+});
