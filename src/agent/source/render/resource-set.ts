@@ -19,6 +19,7 @@ import {
 import { runTemplates } from "./application-set.ts";
 import type { RenderOptions } from "./outputs.ts";
 import { parseFileAsync, parseRendered, type ReadingOptions } from "./parsing.ts";
+import { Checksums } from "./resource-set-checksums.ts";
 
 /** The most templates times inputs. One run of Helm renders them all. */
 const RENDERS_MAX = 20_000;
@@ -68,13 +69,16 @@ export async function renderResourceSet(
   const secrets = objectsWhere(true)
     .flatMap((each) => Object.values(dataOf(each, "Secret")))
     .filter(Boolean);
+  const checksums = new Checksums(where, [...objectsWhere(false), ...objectsWhere(true)], copies);
   // The copies are a file of their own, so that a value such as `admin` marks no other object as secret.
   const files = await Promise.all(
     [false, true].map(async (isCopies) => {
       const text = objectsWhere(isCopies)
-        .map((each) => JSON.stringify(each))
+        .map((each) => JSON.stringify(checksums.addTo(each)))
         .join("\n---\n");
-      const fileSecrets = isCopies ? secrets : options.secrets;
+      const given = isCopies ? secrets : options.secrets;
+      const fileSecrets =
+        checksums.secrets.size > 0 ? [...(given ?? []), ...checksums.secrets] : given;
       const output = {
         path: where,
         text,
@@ -91,6 +95,7 @@ export async function renderResourceSet(
     }),
   );
   const problems = [
+    ...checksums.problems,
     ...parsed.value.skippedInputs.flatMap(({ fault }) =>
       fault === null ? [] : { where, what: fault, expected: "Kubernetes objects" },
     ),

@@ -1,7 +1,9 @@
+import { hash } from "node:crypto";
 import { expect, test } from "vitest";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { deployment } from "../../../support/manifests/kube-manifests.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 import { fluxObject, kustomization } from "../../../support/stack/flux-objects.ts";
 
@@ -22,6 +24,12 @@ function set(spec, metadata = {}) {
 
 function copy(kind, source) {
   return object(kind, "copy", {}, { [`${OPERATOR}/copyFrom`]: source });
+}
+
+function reader(sources) {
+  const web = deployment("web", { metadata: { namespace: "shop" } });
+  web.spec.template.metadata.annotations = { [`${OPERATOR}/checksumFrom`]: sources };
+  return web;
 }
 
 async function run(objects, { live = [], settings = {}, files = {} } = {}) {
@@ -63,6 +71,8 @@ test.each([
     set({ resources: [object("ConfigMap", "a", {}, { [`${OPERATOR}/checksumFrom`]: "x" })] }),
     "checksumFrom",
   ],
+  [set({ resources: [reader("Secret/shop/none")] }), "Secret/shop/none does not exist"],
+  [set({ resources: [reader("Secret/agents/token")] }), "may not read the Secret token"],
   [set({ steps: [{ name: "a" }] }), "spec.steps"],
   [set({ resources: [], serviceAccountName: "admin" }), "flux-system/admin is not allowed"],
   [set({ resources: [copy("Secret", "agents/token")] }), "may not read the Secret token"],
@@ -102,6 +112,32 @@ test("copyFrom takes a Secret from Git while the parent has yet to create it", a
     type: "example/login",
     data: { a: "/+8=", b: btoa("password") },
   });
+});
+
+test("checksumFrom on a pod template follows its sources in the set and in the cluster", async () => {
+  const web = reader("ConfigMap/shop/c,\nSecret/shop/login\n");
+  function setWith(b) {
+    return set({ resources: [object("ConfigMap", "c", { data: { b, a: "é" } }), web] });
+  }
+  const agent = await run([setWith("1")], {
+    live: [object("Secret", "login", { data: { k: "/w==" } })],
+  });
+  function checksum() {
+    return agent.get("Deployment.apps/shop/web").spec.template.metadata.annotations[
+      `${OPERATOR}/checksum`
+    ];
+  }
+  function expected(b, byte) {
+    const text = Buffer.from(`ConfigMap/shop/c\0a\0é\0b\0${b}\0Secret/shop/login\0k\0`);
+    return `sha256:${hash("sha256", Buffer.concat([text, Buffer.of(byte, 0)]))}`;
+  }
+  expect(checksum()).toBe(expected("1", 0xff));
+  expect(agent.configOf("team-set").resourceSet.copyFrom).toMatchObject([{ name: "login" }]);
+  await agent.push({ [SET_FILE]: documents(setWith("2")) });
+  expect(checksum()).toBe(expected("2", 0xff));
+  agent.cluster.put({ ...agent.get("Secret/shop/login"), data: { k: "/g==" } });
+  await agent.clock.advance(10_000);
+  expect(checksum()).toBe(expected("2", 0xfe));
 });
 
 test("copyFrom may not read outside the stack's allow", async () => {

@@ -1,9 +1,8 @@
 // Source: internal/controller/resourceset_controller.go in github.com/controlplaneio-fluxcd/flux-operator.
 
 import { stringify } from "yaml";
-import { uniqueBy } from "../../../model/base/collections.ts";
 import { groupBy } from "../../../model/base/group-by.ts";
-import { type JsonObject, listAt, textAt } from "../../../model/object/json.ts";
+import { listAt, textAt } from "../../../model/object/json.ts";
 import { annotationOf } from "../../../model/object/live-object.ts";
 import { groupOf, kindKey } from "../../../model/object/object-id.ts";
 import { withoutUnset } from "../../values/settings.ts";
@@ -21,6 +20,7 @@ import { refuse, trueIfAny } from "./keys.ts";
 import { GROUPS, isFluxGroup, stackNameOf } from "./names.ts";
 import { combineInputs } from "./resource-set-inputs.ts";
 import { findUnsupportedAnnotation, isMarked } from "./resource-set-objects.ts";
+import { findClusterSources } from "./resource-set-sources.ts";
 import { RESOURCE_SET_SPEC, type ResourceSetSpec, readSpec } from "./specs.ts";
 
 /** As Go's YAML encoder writes. That decides which templates are quoted, and the depth for `nindent`. */
@@ -88,7 +88,7 @@ export function mapResourceSet(object: ToolObject, name: string, context: Mappin
     },
   );
   const timeout = annotationOf(body, `${GROUPS.operator}/reconcileTimeout`);
-  const copyFrom = findCopySources(templates, inputs.value).filter(
+  const copyFrom = findClusterSources(templates, inputs.value).filter(
     (each) => !object.secrets?.some((secret) => JSON.stringify(each).includes(secret)),
   );
   const suspension = suspend ? `${GROUPS.operator}/reconcile: disabled` : undefined;
@@ -146,30 +146,4 @@ function mapNeeds(object: ToolObject, { dependsOn }: ResourceSetSpec): Mapping {
     },
     prunesOnRemoval: true,
   };
-}
-
-/**
- * The objects that `copyFrom` names. They are read before the templates are rendered, so only plain
- * inputs are filled in. The render reports any source that is missed here.
- */
-function findCopySources(
-  templates: readonly string[],
-  inputs: readonly JsonObject[],
-): readonly JsonObject[] {
-  const sources = templates
-    .flatMap((each) => each.split(/^---/m))
-    .flatMap((text) => {
-      const kind = /^kind: *["']?(ConfigMap|Secret)\b/m.exec(text)?.[1];
-      const source = /fluxcd\.controlplane\.io\/copyFrom["']?: *["']?([^"'\n,}#]+)/.exec(text)?.[1];
-      if (kind === undefined || source === undefined) return [];
-      return [{}, ...inputs].flatMap((input) => {
-        const filled = source.replaceAll(
-          /<<-? *inputs\.([\w.]+) *-?>>/g,
-          (action, path: string) => textAt(input, ...path.split(".")) ?? action,
-        );
-        const [, namespace, name] = /^([a-z\d-]+)\/([a-z\d.-]+)$/.exec(filled.trim()) ?? [];
-        return namespace === undefined || name === undefined ? [] : { kind, namespace, name };
-      });
-    });
-  return uniqueBy(sources, (each) => JSON.stringify(each));
 }

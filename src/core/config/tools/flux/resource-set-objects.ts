@@ -11,7 +11,7 @@ import { GROUPS } from "./names.ts";
 
 const PREFIX = `${GROUPS.operator}/`;
 const KNOWN_ANNOTATION =
-  /\/(?:reconcile(?:Every|ArtifactEvery|Timeout)?|prune|force|copyFrom|suspendedBy|createdBy)$/;
+  /\/(?:reconcile(?:Every|ArtifactEvery|Timeout)?|prune|force|copyFrom|checksum(?:From)?|suspendedBy|createdBy)$/;
 
 export function isMarked(body: JsonObject, name: string, value: string): boolean {
   return annotationOf(body, PREFIX + name)?.toLowerCase() === value;
@@ -38,28 +38,50 @@ export function copySourceOf({ id, body }: ParsedManifest): string | undefined {
   return canCopy && source !== undefined ? `${id.kind}/${source}` : undefined;
 }
 
+/** The content of a ConfigMap or Secret that an annotation names. @param sources See `withCopies`. */
+export function findSource(
+  annotation: "copyFrom" | "checksumFrom",
+  key: string,
+  sources: JsonObject,
+  where: string,
+): Parsed<JsonObject> {
+  const value = objectAt(sources, key);
+  if (value === undefined) {
+    const form =
+      annotation === "copyFrom"
+        ? "namespace/name"
+        : "ConfigMap/namespace/name or Secret/namespace/name";
+    return fail(
+      where,
+      `${annotation} cannot name ${key}`,
+      `${form}, with no template action but << inputs.name >>`,
+    );
+  }
+  const fault = textAt(value, "fault");
+  if (fault === undefined) return { ok: true, value };
+  return fail(
+    where,
+    `${annotation}: ${key} ${fault}`,
+    "an object that the stack may get, list and watch",
+  );
+}
+
+function fail(where: string, what: string, expected: string): Parsed<never> {
+  return { ok: false, problems: [{ where, what, expected }] };
+}
+
 /** Acts on the operator's annotations of one object. @param copies See `withCopies`. */
 export function completeObject(manifest: ParsedManifest, copies: JsonObject): Parsed<JsonObject> {
   const { body, location } = manifest;
-  function fail(what: string, expected: string): Parsed<never> {
-    return { ok: false, problems: [{ where: formatLocation(location), what, expected }] };
-  }
+  const where = formatLocation(location);
   const annotation = findUnsupportedAnnotation(body);
   if (annotation !== undefined) {
-    return fail(`the annotation ${annotation} is not supported`, "it to be removed");
+    return fail(where, `the annotation ${annotation} is not supported`, "it to be removed");
   }
   const source = copySourceOf(manifest);
-  const copy = source === undefined ? {} : objectAt(copies, source);
-  if (copy === undefined) {
-    return fail(
-      `copyFrom cannot name ${source}`,
-      "namespace/name, with no template action but << inputs.name >>",
-    );
-  }
-  const fault = textAt(copy, "fault");
-  if (fault !== undefined) {
-    return fail(`copyFrom: ${source} ${fault}`, "an object that the stack may get, list and watch");
-  }
+  const found = source === undefined ? undefined : findSource("copyFrom", source, copies, where);
+  if (found?.ok === false) return found;
+  const copy = found?.value ?? {};
   const annotations = {
     [CONTROL_KEYS.recreate]: "allowed",
     ...objectAt(body, "metadata", "annotations"),
