@@ -71,6 +71,10 @@ export interface ArgoSettings {
   /** In the form of an Application's `ignoreDifferences`. */
   readonly ignoreDifferences: readonly JsonObject[];
   readonly kindFilter?: KindFilter | undefined;
+  readonly globalProjects?: readonly {
+    readonly projectName: string;
+    readonly labelSelector?: JsonObject | null | undefined;
+  }[];
   readonly warnings: readonly Warning[];
   /** Set if the settings are not known. */
   readonly problem?: Problem | undefined;

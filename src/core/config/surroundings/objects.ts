@@ -30,7 +30,7 @@ export interface ArgoObject {
 
 /** What the cluster has in Argo CD's namespace. */
 export interface LiveArgo {
-  /** The `spec` of each AppProject, by name. */
+  /** The labels and the `spec` of each AppProject, by name. */
   readonly projects: ReadonlyMap<string, JsonObject>;
   readonly objects: readonly ArgoObject[];
   /** Why a kind could not be listed. */
@@ -60,7 +60,7 @@ export function readArgoObject(
   where: string,
 ): ArgoObject | undefined {
   if (kindKey(id) === "ConfigMap" && id.name === "argocd-cm") {
-    const data = pick(dataOf(body, id.kind), /^(?:resource|kustomize)\./);
+    const data = pick(dataOf(body, id.kind), /^(?:resource\.|kustomize\.|globalProjects$)/);
     return { type: "settings", id, where, data };
   }
   const type = kindKey(id) === "Secret" ? labelOf(body, SECRET_TYPE_LABEL) : undefined;
@@ -105,7 +105,13 @@ export function toLiveArgo(namespace: string, lists: readonly LiveList[]): LiveA
     projects: new Map(
       found
         .filter(({ id }) => id.kind === "AppProject")
-        .map(({ id, body }) => [id.name, objectAt(body, "spec") ?? {}]),
+        .map(({ id, body }) => [
+          id.name,
+          {
+            metadata: { labels: objectAt(body, "metadata", "labels") ?? {} },
+            spec: objectAt(body, "spec") ?? {},
+          },
+        ]),
     ),
     objects: found.flatMap(
       ({ id, body }) => readArgoObject(id, body, `${id.kind} ${namespace}/${id.name}`) ?? [],

@@ -1,5 +1,6 @@
 // Source: pkg/apis/application/v1alpha1/app_project_types.go in github.com/argoproj/argo-cd.
 
+import { uniqueBy } from "../../../model/base/collections.ts";
 import { matchesGlob } from "../../../model/base/glob.ts";
 import {
   type Json,
@@ -24,6 +25,7 @@ import { checkFields, problemOfFinding } from "../fields.ts";
 import { describeToolObject, type MappingContext, type ToolObject } from "../tool.ts";
 import type { Diagnostics } from "./diagnostics.ts";
 import { PROJECT_FIELDS } from "./fields.ts";
+import { inheritLists, selectGlobalProjects } from "./global-projects.ts";
 import { sourcesOf } from "./sources.ts";
 import { namespaceIn } from "./surroundings.ts";
 import { nonEmptyAt } from "./values.ts";
@@ -42,20 +44,69 @@ export function projectNameOf({ body }: ToolObject): string {
 /** One definition of an Application's project. */
 export type Project = Pick<ToolObject, "id" | "body" | "where"> & { readonly isLive?: true };
 
-/**
- * The definitions of an Application's project, whose limits all hold: the one in the configuration, or
- * else those in Git and in the cluster.
- */
+/** The project `default` as Argo CD creates it. */
+const DEFAULT_PROJECT = {
+  spec: {
+    sourceRepos: ["*"],
+    destinations: [{ server: "*", namespace: "*" }],
+    clusterResourceWhitelist: [{ group: "*", kind: "*" }],
+  },
+};
+
+/** The definitions of an Application's project, whose limits all hold, each with its global projects. */
 export function findProjects(
   application: ToolObject,
   context: MappingContext,
   diagnostics: Diagnostics,
 ): readonly Project[] {
-  const { argo, parent, find } = context;
+  const { argo, find } = context;
   const name = projectNameOf(application);
   const id = { ...projectId(name), namespace: argo.namespace };
+  const own = findDefinitions(name, context, diagnostics);
+  if (own === undefined) return [];
+  if (own.length === 0) reportMissingProject(id, find(projectId(name)), diagnostics);
+  const [first = { id, body: DEFAULT_PROJECT, where: "argocd-cm" }, last = first] = own;
+  const selected = [first, last].map(({ body }) => selectGlobalProjects(name, body, argo.settings));
+  const globals = new Map(
+    Array.from(new Set(selected.flat()), (each) => [
+      each,
+      findDefinitions(each, context, diagnostics),
+    ]),
+  );
+  if (globals.size === 0) return own;
+  for (const [global, definitions] of globals) {
+    if (definitions?.length !== 0) continue;
+    diagnostics.fail(
+      `is in project ${name}, to which globalProjects in argocd-cm adds the unknown project ${global}`,
+      describePlaces(argo.namespace),
+    );
+  }
+  // A global project may be in both Git and the cluster too. The cluster's definition is the last.
+  const merged = [first, last].map((project, index) => {
+    const bodies = (selected[index] ?? []).flatMap(
+      (each) => globals.get(each)?.at(-index)?.body ?? [],
+    );
+    return { ...project, body: { ...project.body, spec: inheritLists(project.body, bodies) } };
+  });
+  return uniqueBy(merged, (each) => JSON.stringify(each.body));
+}
+
+/**
+ * The project in the configuration, or else those in Git and in the cluster. `undefined` if the cluster's
+ * cannot be read.
+ */
+function findDefinitions(
+  name: string,
+  { argo, parent, find }: MappingContext,
+  diagnostics: Diagnostics,
+): readonly Project[] | undefined {
+  const id = { ...projectId(name), namespace: argo.namespace };
+  const found = find(id) ?? find(projectId(name));
+  const inGit = found && ["", id.namespace].includes(namespaceIn(found.body)) ? [found] : [];
+  const live = argo.live?.projects.get(name);
   function define(spec: JsonObject, where: string): Project {
-    const body = { metadata: { namespace: id.namespace }, spec };
+    const labels = objectAt(live ?? inGit[0]?.body, "metadata", "labels") ?? {};
+    const body = { metadata: { namespace: id.namespace, labels }, spec };
     for (const finding of checkFields(id.kind, body, PROJECT_FIELDS)) {
       if (parent.children?.accept?.includes(finding.field) === true) continue;
       diagnostics.problems.push(problemOfFinding(finding, id, where));
@@ -67,18 +118,16 @@ export function findProjects(
   const unreadable = argo.live?.unreadable.AppProject;
   if (unreadable !== undefined) {
     diagnostics.fail(`is in project ${name}, but ${unreadable}`, UNREADABLE_ADVICE);
-    return [];
+    return undefined;
   }
-  const liveSpec = argo.live?.projects.get(name);
-  const live = liveSpec
-    ? [{ ...define(liveSpec, describeToolObject(id)), isLive: true as const }]
-    : [];
-  const inGit = find(id) ?? find(projectId(name));
-  if (inGit !== undefined && ["", id.namespace].includes(namespaceIn(inGit.body))) {
-    return [inGit, ...live];
-  }
-  if (live.length === 0) reportMissingProject(id, inGit, diagnostics);
-  return live;
+  const liveSpec = objectAt(live, "spec");
+  return liveSpec
+    ? [...inGit, { ...define(liveSpec, describeToolObject(id)), isLive: true }]
+    : inGit;
+}
+
+function describePlaces(namespace: string): string {
+  return `an AppProject of this name in Git, in the cluster's namespace ${namespace}, or in cluster.argocd.projects`;
 }
 
 /** `default` need not be defined. One in another namespace is reported, because it was meant as a limit. */
@@ -93,10 +142,7 @@ function reportMissingProject(
       `the AppProject in that namespace, or ${misplaced.id.namespace} as cluster.argocd.namespace`,
     );
   } else if (name !== "default") {
-    diagnostics.fail(
-      `is in project ${name}, which no stack declares`,
-      `an AppProject of this name in Git, in the cluster's namespace ${namespace}, or in cluster.argocd.projects`,
-    );
+    diagnostics.fail(`is in project ${name}, which no stack declares`, describePlaces(namespace));
   }
 }
 

@@ -19,6 +19,9 @@ const ignoreSchema = z.object({
   jqPathExpressions: texts,
   managedFieldsManagers: texts,
 });
+const globalProjectsSchema = z.array(
+  z.object({ projectName: z.string(), labelSelector: z.record(z.string(), z.json()).nullish() }),
+);
 const customizationsSchema = z.record(z.string(), z.record(z.string(), z.json()).nullable());
 
 /** @param what Why `argocd-cm` is not known, unless it is absent. */
@@ -68,6 +71,7 @@ export function readSettings({ data, where }: ArgoObject, server: string): ArgoS
     ];
     return {
       ignoreDifferences,
+      globalProjects: parse(globalProjectsSchema, "globalProjects", []),
       kindFilter:
         excluded.length + included.length > 0 ? { excluded, included, reason } : undefined,
       warnings: notes.map((what) => ({ where, what })),

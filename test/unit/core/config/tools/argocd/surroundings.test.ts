@@ -529,3 +529,42 @@ describe("Applications of one name in two namespaces", () => {
     expect(agent.configOf("argocd-web")?.parent?.isRemoved).toBeUndefined();
   });
 });
+
+describe.each(["Git", "the cluster"])("globalProjects in %s", (place) => {
+  const globalProjects = "- { projectName: global, labelSelector: { matchLabels: { env: prod } } }";
+  const FREEZE = { kind: "deny", schedule: "* * * * *", duration: "1h", applications: ["*"] };
+
+  async function runWith(own, global, env = "prod") {
+    const objects = [
+      settings({ globalProjects }),
+      argoObject("AppProject", "shop", own, { labels: { env } }),
+      ...(global ? [argoObject("AppProject", "global", global)] : []),
+    ];
+    const web = application("web", { project: "shop" });
+    return place === "Git" ? run([web, ...objects]) : run([web], { live: objects });
+  }
+
+  test.each([
+    ["a deny window", { syncWindows: [FREEZE] }],
+    ["a forbidden kind", { namespaceResourceBlacklist: [{ group: "", kind: "ConfigMap" }] }],
+    [
+      "a list of the only allowed kinds",
+      { namespaceResourceWhitelist: [{ group: "", kind: "Pod" }] },
+    ],
+  ])("%s holds for the selected projects only", async (_, global) => {
+    const agents = [
+      await runWith(OPEN_PROJECT, global),
+      await runWith(OPEN_PROJECT, global, "test"),
+    ];
+    expect(agents.map((each) => each.has("ConfigMap/shop/web"))).toEqual([false, true]);
+  });
+
+  test("may have the only sources and destinations", async () => {
+    expect((await runWith({}, OPEN_PROJECT)).has("ConfigMap/shop/web")).toBe(true);
+  });
+
+  test("a missing one holds the Application, and the error names the key", async () => {
+    const agent = await runWith(OPEN_PROJECT, undefined);
+    expect(agent.statusOf("web").problems[0]?.what).toContain("globalProjects");
+  });
+});
