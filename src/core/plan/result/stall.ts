@@ -1,12 +1,20 @@
+import { parseTime } from "../../model/base/time.ts";
+import type { JsonObject } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
-import { generationOf, uidOf } from "../../model/object/live-object.ts";
+import { generationOf, idOf, uidOf } from "../../model/object/live-object.ts";
+import { objectKey } from "../../model/object/object-id.ts";
 import { findStallCause, findUnreadyPod } from "../../rollout/health/stall-cause.ts";
+import { findTemplateWorkload } from "../../rollout/owned/template-workload.ts";
 import { quoteWarning } from "../../rollout/owned/warning-event.ts";
+import { configSourceId } from "../../rollout/restart/source-view.ts";
+import { findConfigSources } from "../../rollout/restart/sources.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import type { StallCause, Verdict } from "../../rollout/verdict.ts";
 import { findWriteTime } from "../../rollout/write-times.ts";
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
+import { ownEntryOf } from "../inventory/membership.ts";
+import { findLive, type Snapshot } from "../model/snapshot.ts";
 
 /**
  * How long the failure of a custom resource must last before the resource is `Stalled`. Operators
@@ -34,7 +42,7 @@ export function findFailureTime(
   return previousFailsAtMs ?? sinceMs + ERROR_GRACE_MS;
 }
 
-/** The cause of a stall. For a custom resource it quotes the last Warning Event. */
+/** The cause of a stall. For a custom resource it quotes the last Warning Event since its last change. */
 export function explainStall(
   { ref }: ObjectState,
   verdict: Unready,
@@ -46,11 +54,28 @@ export function explainStall(
   const { warnings } = context.snapshot;
   if (isBuiltInKind(object) || warnings === undefined) return withoutQueries(cause);
   const uid = uidOf(object);
-  const key = [uid, generationOf(object), cause.reason].join("\n");
+  const sinceMs = findLastApplyTime(object, context.snapshot);
+  const key = [uid, generationOf(object), sinceMs, cause.reason].join("\n");
   const warning = warnings.get(key);
   if (warning === undefined) return { value: cause, queries: [{ type: "warning", ref, key, uid }] };
-  if (warning === null) return withoutQueries(cause);
+  if (warning === null || (parseTime(warning.at) ?? sinceMs) < sinceMs)
+    return withoutQueries(cause);
   return withoutQueries({ ...cause, message: `${cause.message}; ${quoteWarning(warning)}` });
+}
+
+/** A resource also changes with the workload that has its pod template, and with what those pods read. */
+function findLastApplyTime(object: JsonObject, snapshot: Snapshot): number {
+  const workloadKey = findTemplateWorkload(object);
+  const workload = (workloadKey && findLive(workloadKey, snapshot)) ?? object;
+  const sources = findConfigSources(workload, ["spec", "template"], {
+    imagePullSecrets: false,
+  }).flatMap(
+    (each) => findLive(objectKey(configSourceId(each, idOf(object).namespace)), snapshot) ?? [],
+  );
+  const times = [object, workload, ...sources].map(
+    (each) => parseTime(ownEntryOf(each, snapshot.rules.manager)?.time ?? "") ?? 0,
+  );
+  return Math.max(...times);
 }
 
 function findCause(verdict: Unready, rollout: RolloutStatus): StallCause {
