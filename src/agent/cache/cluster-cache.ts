@@ -94,6 +94,10 @@ interface ObserveOptions {
   readonly watchByName: readonly ObjectRef[];
   /** Whether to create the Secret `lockstep-digest-keys` if it is missing. */
   readonly mayWrite: boolean;
+  /** Gets the objects that have the stack's marks and are not in Git. Returns those that are no members. */
+  readonly findCopies?: (
+    marked: ReadonlyMap<ObjectKey, JsonObject>,
+  ) => Promise<ReadonlySet<ObjectKey>>;
 }
 
 /**
@@ -126,6 +130,8 @@ export class ClusterCache {
   readonly #past = new WatchedPast();
   readonly #members = new Set<ObjectKey>();
   readonly #orphans = new Set<ObjectKey>();
+  readonly #markedOutsideGit = new Map<ObjectKey, JsonObject>();
+  readonly #copies = new Set<ObjectKey>();
   readonly #kindFacts: KindFactsCache;
   /**
    * Keys to refresh at the next observation. Unlike the work queue, adding a key requests no pass.
@@ -146,8 +152,8 @@ export class ClusterCache {
     this.#agentWatches = new Watches({ ...setup.ports, cluster: setup.ports.agentCluster }, queue);
     this.kinds = new MemberKinds(setup.ports, state, this.watches);
     const { kinds, watches } = this;
-    const [members, responses] = [this.#members, this.#responses];
-    this.remainingMembers = new RemainingMembers({ setup, watches, kinds, members, responses });
+    const known = { members: this.#members, copies: this.#copies, responses: this.#responses };
+    this.remainingMembers = new RemainingMembers({ setup, watches, kinds, ...known });
     this.#autoscalers = new Autoscalers(setup.ports.cluster, this.watches, setup.rules.autoscalers);
     this.#referencedObjects = new ReferencedObjects(setup, this.watches);
     this.#relatedObjects = new RelatedObjects(this.watches);
@@ -206,6 +212,11 @@ export class ClusterCache {
         ? undefined
         : await this.#digestKeys.read(this.#agentWatches, options.mayWrite);
     // A refresh follows every `await` below, so the result is consistent.
+    this.#refresh(index);
+    const copies = (await options.findCopies?.(new Map(this.#markedOutsideGit))) ?? this.#copies;
+    for (const key of [...this.#copies, ...copies]) {
+      if (setMembership(this.#copies, key, copies.has(key))) this.#dirtyKeys.add(key);
+    }
     this.#refresh(index);
     if (this.#relatedObjects.needsNewWatch) {
       // The related objects to watch depend on the live objects, so their watches start only now.
@@ -445,6 +456,7 @@ export class ClusterCache {
         index.refs.keys(),
         this.#namedRefs.keys(),
         this.#observations.keys(),
+        this.#copies,
         this.#past.edits.keys(),
         this.#podIndex.keys,
         this.#referencedObjects.keys,
@@ -503,7 +515,7 @@ export class ClusterCache {
           ({ selection }) => selection.apiVersion === ref.apiVersion,
         ),
       );
-    const member = this.#findMember(key, memberWatches);
+    const member = this.#trackMember(key, gitRef !== undefined, memberWatches);
     const isOrphan = member !== undefined && gitRef === undefined;
     const observation: Observation | undefined = isOrphan
       ? { kind: "present", object: member }
@@ -519,7 +531,17 @@ export class ClusterCache {
     return setMembership(this.#members, key, member !== undefined) || !isSame;
   }
 
-  #findMember(key: ObjectKey, memberWatches: readonly ResourceWatch[]): JsonObject | undefined {
+  #trackMember(
+    key: ObjectKey,
+    isInGit: boolean,
+    memberWatches: readonly ResourceWatch[],
+  ): JsonObject | undefined {
+    const marked = this.#findMarked(key, memberWatches);
+    setOrDelete(this.#markedOutsideGit, key, isInGit ? undefined : marked);
+    return isInGit || !this.#copies.has(key) ? marked : undefined;
+  }
+
+  #findMarked(key: ObjectKey, memberWatches: readonly ResourceWatch[]): JsonObject | undefined {
     if (this.kinds.removedKinds.has(kindAndNamespaceOf(key).kind)) return undefined;
     const object = this.#responses.findNewest(key, memberWatches);
     const { rules, workingSet } = this.#setup;

@@ -1,7 +1,7 @@
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import { labelOf } from "../../core/model/object/live-object.ts";
-import type { ObjectKey } from "../../core/model/object/object-id.ts";
+import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import { isMember } from "../../core/plan/inventory/membership.ts";
 import {
   isMemberSelection,
@@ -19,6 +19,8 @@ interface Deps {
   readonly watches: Watches;
   readonly kinds: MemberKinds;
   readonly members: ReadonlySet<ObjectKey>;
+  /** Objects that have the stack's marks, but are no members. */
+  readonly copies: ReadonlySet<ObjectKey>;
   readonly responses: ResponseCache;
 }
 
@@ -36,21 +38,25 @@ export class RemainingMembers {
    */
   async mayExist(kind: string): Promise<boolean> {
     if (this.#deps.kinds.removedKinds.has(kind)) return false;
-    const { ports, rules } = this.#deps.setup;
+    const { copies, members, responses } = this.#deps;
+    const { config, ports, rules } = this.#deps.setup;
     const memberWatches = this.#deps.watches.all.filter(
       ({ selection }) => isMemberSelection(selection) && kindKeyOf(selection) === kind,
     );
     const hasUnsyncedWatch = memberWatches.some((each) => each.state().kind !== "synced");
     if (memberWatches.length === 0 || hasUnsyncedWatch) return true;
+    // Copies stay watched, so that the status names them, but they do not delay a child's removal.
+    const namedCopies = config.parent?.isRemoved === true ? [] : copies;
     if (
-      [...this.#deps.members, ...this.#deps.responses.writtenObjects.keys()].some(
+      [...members, ...namedCopies, ...responses.writtenObjects.keys()].some(
         (key) => kindAndNamespaceOf(key).kind === kind,
       )
     ) {
       return true;
     }
     const listing = listMembers(ports.cluster.permittedView, rules, kind);
-    return (await listing.catch(tolerate(ClusterError)))?.length !== 0;
+    const listed = await listing.catch(tolerate(ClusterError));
+    return listed?.some(({ id }) => !copies.has(objectKey(id))) ?? true;
   }
 
   /** Whether any member may still be labelled with an earlier name of the stack. */
@@ -65,7 +71,10 @@ export class RemainingMembers {
       if (!isForEarlierName || kind === "not-served") return false;
       return (
         kind !== "synced" ||
-        [...objects].some(([key, object]) => isMember(object, rules) && !this.#hasCurrentName(key))
+        [...objects].some(
+          ([key, object]) =>
+            isMember(object, rules) && !this.#deps.copies.has(key) && !this.#hasCurrentName(key),
+        )
       );
     });
   }

@@ -13,6 +13,7 @@ import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
 import type { PruneTotals } from "./prune-totals.ts";
 import { continueRemoval, type FamilyStack } from "./removal.ts";
+import type { RunningStack } from "./running-stack.ts";
 
 interface Deps extends FamilyStack {
   readonly totals: PruneTotals;
@@ -49,6 +50,33 @@ export class FamilyMember {
   isPruneConfirmed(revision: string): boolean {
     const { setup, totals } = this.#deps;
     return setup.config.parent !== undefined && totals.isConfirmed(setup.config, revision);
+  }
+
+  /** Whether the stack and its ancestors all run their rendered tips. */
+  get isLineageAtTip(): boolean {
+    const { lookup, setup, stack } = this.#deps;
+    const ancestors = (setup.config.parent?.lineage ?? []).flatMap(
+      (name) => lookup.running(name) ?? [],
+    );
+    return [...ancestors, stack].every(
+      ({ source: { target } }) => target.kind === "tip" && target.freshness === "newest",
+    );
+  }
+
+  /** What the family knows about the age of its states. A stack that cannot plan is not waited for. */
+  findStateAges(): readonly RunningStack["planning"]["stateAge"][] {
+    const { lookup, setup } = this.#deps;
+    return (lookup.index().byRoot.get(rootNameOf(setup.config)) ?? []).map(({ name }) => {
+      const stack = lookup.running(name);
+      if (stack === undefined) return { isUnchecked: lookup.isInTransition(name) };
+      const { isUnchecked, newerCommit } = stack.planning.stateAge;
+      const hasNoRevision = isUnchecked && stack.isIdle && stack.source.active === undefined;
+      const cannotPlan =
+        hasNoRevision &&
+        stack.health.passEndedAtMs !== undefined &&
+        stack.source.target.state === "failed";
+      return { isUnchecked: isUnchecked && !cannotPlan, newerCommit };
+    });
   }
 
   onPlanned(plan: Plan, snapshot: Snapshot): void {

@@ -13,7 +13,10 @@ export interface RunningStack {
   readonly errors: Pick<StackErrors, "has" | "get">;
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly state: InheritingStateStore;
-  readonly planning: { readonly history: { endBackoffs(): void } };
+  readonly planning: {
+    readonly history: { endBackoffs(): void };
+    readonly stateAge: { readonly isUnchecked: boolean; readonly newerCommit?: string | undefined };
+  };
   readonly cache: Pick<ClusterCache, "orphans" | "rollouts">;
   /** The method starts deleting the drift report, and returns whether the attempt has ended. */
   readonly reports: { removeReportInBackground(): boolean };

@@ -42,7 +42,7 @@ interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "elect
   readonly state: StateStore;
   readonly source: Pick<SourceTracker, "pins">;
   readonly cache: Pick<ClusterCache, "remainingMembers" | "watches">;
-  readonly planning: Pick<PlannerState, "history" | "receipts">;
+  readonly planning: Pick<PlannerState, "history" | "receipts" | "stateAge">;
   readonly executor: Pick<Executor, "slowKeys">;
   readonly requests: SlowRequests;
   readonly reports: ReportPublisher;
@@ -211,6 +211,7 @@ export class Recorder {
     }
     return {
       status: this.#serializedStatus.text,
+      newerCommit: this.#deps.planning.stateAge.newerCommit,
       receipts: this.#deps.planning.receipts.text,
       offers: pullRequests.proposalsToStore,
       queue: reports.queueToStore,

@@ -60,6 +60,12 @@ export class EarlierManifests {
     return results;
   }
 
+  /** Whether a stored revision has one of the objects at this commit. @throws {ClusterError} */
+  async isAnyStored(commit: string, keys: readonly ObjectKey[]): Promise<boolean> {
+    const wanted = new Map(keys.map((key) => [key, undefined]));
+    return (await this.#deps.store.findManifests(commit, wanted)).size > 0;
+  }
+
   /** The manifests that the store lacked since the last call, by commit. */
   takeRendered(): ReadonlyMap<string, ReadonlyMap<ObjectKey, Manifest>> {
     const rendered = this.#rendered;

@@ -237,6 +237,16 @@ export const REASONS = {
     isWholeSentence: true,
     message: ({ have, want }) => `belongs to ${have}; managing it here requires ${want}`,
   },
+  StaleState: {
+    cause: "The stored state may be older than the live objects, as after a restore.",
+    nextStep: "Let the stack reach its newest commit: repair Git, or end the rollback.",
+    endsBy: "unknown",
+    failsPreview: "never",
+    becomesStalled: false,
+    isPublic: true,
+    isWholeSentence: true,
+    message: ({ have }) => `is held: ${have}`,
+  },
   HeldAfterUpgrade: {
     cause: "The agent was upgraded, and its new rules would change, create or run the object.",
     nextStep: "Read `lockstep plan`. The stack's next change in Git applies the difference.",

@@ -96,8 +96,8 @@ export class ObjectHistoryStore {
           unappliedMark: object.unappliedMark,
         }));
       }
-      for (const { id, mode, unappliedMark } of status.orphans) {
-        this.#update(id, () => ({ ownMode: mode, unappliedMark }));
+      for (const { id, mode, unappliedMark, unproven } of status.orphans) {
+        if (unproven !== true) this.#update(id, () => ({ ownMode: mode, unappliedMark }));
       }
       this.#lastStored = EMPTY_STORED_STATE;
     }

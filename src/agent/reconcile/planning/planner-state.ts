@@ -37,8 +37,10 @@ import { ExternalTargets } from "./external-targets.ts";
 import { GeneratedValues } from "./generated-values.ts";
 import type { ObjectHistoryStore } from "./history-store.ts";
 import { PodUsers } from "./pod-users.ts";
+import { Provenance } from "./provenance.ts";
 import { ofType, type QueryDeps, QueryRunner } from "./query-runner.ts";
 import { SnapshotBuilder } from "./snapshot-builder.ts";
+import { StateAge } from "./state-age.ts";
 
 /**
  * The maximum number of query rounds per pass. Reads, earlier commits, dry-run applies, dry-run
@@ -100,6 +102,7 @@ interface PlanOptions {
  */
 export class PlannerState {
   readonly external: ExternalTargets;
+  readonly stateAge: StateAge;
   readonly family: FamilyMember;
   readonly otherAgent: OtherAgent;
   /** Stored digests of earlier checks, so that a restart needs no dry run of unchanged objects. */
@@ -111,6 +114,7 @@ export class PlannerState {
   readonly #queries: QueryRunner;
   readonly #builder = new SnapshotBuilder();
   readonly #generatedValues: GeneratedValues;
+  readonly #provenance: Provenance;
   readonly #podUsers = new PodUsers();
   /**
    * Objects in Git that exist in the cluster without the stack's ApplySet label, so the
@@ -138,6 +142,7 @@ export class PlannerState {
     this.#setup = setup;
     this.#deps = deps;
     this.#queries = new QueryRunner(setup, deps);
+    this.#provenance = new Provenance(setup, { ...deps, history: this.history.entries });
     this.#generatedValues = new GeneratedValues(
       setup.cryptography,
       deps.source.keptValues,
@@ -145,6 +150,7 @@ export class PlannerState {
     );
     this.receipts = new Receipts(setup.ports.digest, [setup.version, setup.rules]);
     this.external = new ExternalTargets(setup);
+    this.stateAge = new StateAge(setup, deps);
     this.family = deps.family;
     this.otherAgent = deps.otherAgent;
   }
@@ -162,9 +168,9 @@ export class PlannerState {
     return this.#isQuerying;
   }
 
-  /** Whether the last plan saw an object as unreadable because of a slow request. */
+  /** Whether the last plan held an object because of a slow request. */
   get hasSlowObjects(): boolean {
-    return this.#builder.slowKeys.size > 0;
+    return this.#builder.slowKeys.size > 0 || this.#provenance.isLookingUp;
   }
 
   /** When the failed writes and reads are due again. */
@@ -172,12 +178,16 @@ export class PlannerState {
     return [
       ...this.history.retryTimesMs,
       this.#builder.commitRetryAtMs,
+      this.#provenance.retryAtMs,
+      this.stateAge.retryAtMs,
       this.#generatedValues.retryAtMs,
     ];
   }
 
   restore(status: StackStatus | undefined, stored: StoredState): void {
     this.history.restore(status, stored);
+    this.#provenance.restore(status);
+    this.stateAge.restore(stored);
     this.receipts.restore(stored.receipts);
     this.#needsFullPlan = true;
   }
@@ -226,6 +236,7 @@ export class PlannerState {
     this.#deps.family.onPlanned(plan, snapshot);
     const willWrite = options.mayWrite && plan.active.some(({ step }) => step !== undefined);
     const warnings = [
+      ...this.#provenance.warnings,
       ...this.#generatedValues.commit(willWrite),
       ...(await this.otherAgent.readWarnings(snapshot, otherStacks)),
     ];
@@ -285,29 +296,34 @@ export class PlannerState {
     return [...implicitNamespaces, ...this.#unmanagedRefs.values(), ...this.#blockerRefs];
   }
 
+  async #forgetOtherStacksIfOutdated(revision: string): Promise<void> {
+    const { current } = this.#setup.stacks;
+    if (revision === this.#lastRevision && current === this.#lastStackSet) return;
+    this.#lastRevision = revision;
+    this.#lastStackSet = current;
+    this.#builder.forgetStackChecks();
+    this.#deps.otherStacks.invalidate();
+    await this.#deps.otherStacks.closeOutdated();
+  }
+
   async #observe(
     active: ActiveRevision,
     options: PlanOptions,
   ): Promise<Snapshot & Pick<PlannedPass, "index">> {
     const { cache, family, otherStacks, requests, state } = this.#deps;
-    const { config, ports, stacks } = this.#setup;
+    const { config, ports } = this.#setup;
     const { isRollback, mayPrune, pin, revision } = this.#deps.source.target;
     const path = revision?.location.path ?? describeSourcePath(config);
     const rules = await this.otherAgent.beginPass();
     const { unknownKinds } = active;
-    if (active.desired.revision !== this.#lastRevision || stacks.current !== this.#lastStackSet) {
-      this.#lastRevision = active.desired.revision;
-      this.#lastStackSet = stacks.current;
-      this.#builder.forgetStackChecks();
-      otherStacks.invalidate();
-      await otherStacks.closeOutdated();
-    }
+    await this.#forgetOtherStacksIfOutdated(active.desired.revision);
     const earlierDigests = await this.#deps.source.readGeneratedState();
     const desired = await this.#deps.dependencies.overrides.apply(active.desired);
     const observed = await cache.observe(desired, {
       unknownKinds,
       watchByName: this.#watchedByName(),
       mayWrite: options.mayWrite,
+      findCopies: async (marked) => this.#provenance.findCopies(marked, desired.revision),
     });
     const nowMs = ports.clock.now();
     const { slowWriteKeys = [] } = options;
@@ -333,6 +349,8 @@ export class PlannerState {
       desired,
       // Files that could not be parsed (`fault` is the reason), so their objects are unknown.
       unparsed: active.skippedInputs.flatMap(({ where, fault }) => (fault === null ? [] : [where])),
+      unprovenOrphans: this.#provenance.deferUnproven(cache.orphans),
+      staleState: await this.stateAge.review(content, observed, options.isSinglePass),
       isSourceUnread: !mayPrune,
       podUsers: this.#podUsers.read(cache.watches, changedKeys.size > 0, nowMs),
       isSinglePass: options.isSinglePass,

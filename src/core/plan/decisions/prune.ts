@@ -138,11 +138,12 @@ function findEarlierInCycle(
 function carryOverHistory(
   { key, object }: Orphan,
   { snapshot }: PlanContext,
-): Pick<OrphanPlan, "requeueAtMs" | "ownMode" | "unappliedMark"> {
+): Pick<OrphanPlan, "requeueAtMs" | "ownMode" | "unappliedMark" | "unproven"> {
   const { ownMode, unappliedMark } = snapshot.history.get(key) ?? {};
   return {
     ...(unappliedMark === undefined ? {} : { unappliedMark }),
     ...(ownMode === undefined ? {} : { ownMode }),
+    ...(snapshot.unprovenOrphans?.has(key) === true && { unproven: true }),
     requeueAtMs: findSkip(object, snapshot.rules, snapshot.nowMs).skip?.endsAtMs,
   };
 }

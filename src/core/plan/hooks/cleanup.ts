@@ -14,7 +14,8 @@ import { findDeleteProtection } from "../policy/keep.ts";
  * prune limit, because Git still has the objects.
  */
 export function planHookDeletes(context: PlanContext): readonly OrphanPlan[] {
-  const { nowMs } = context.snapshot;
+  const { nowMs, staleState } = context.snapshot;
+  if (staleState !== undefined) return [];
   return listHooks(context).flatMap((item): OrphanPlan[] => {
     const { ref, live, hook } = item;
     const { refused } = item.history;

@@ -95,6 +95,8 @@ export interface StoredState {
   readonly keptSecrets?: readonly string[] | undefined;
   /** Kinds and namespaces that stay in `scope`, because their list is incomplete (`findUnlisted`). */
   readonly unlisted?: readonly string[] | undefined;
+  /** Set while the state is older than the live objects: a commit of theirs that it did not know. */
+  readonly newerCommit?: string | undefined;
   /** The latest rollouts (`parseRollouts`). */
   readonly rollouts?: string | undefined;
   /** The newest rollout that the report branch has (`reportedRolloutsMarkerOf`). */
@@ -218,6 +220,8 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     upgrade: { ...UPGRADE_KEY, damage: "tolerated" },
     // The record is built again, from the revision and the status.
     digests: { ...optionalText("digests"), damage: "tolerated" },
+    // Any text holds the stack until it runs its tip.
+    newerCommit: { ...optionalText("newerCommit"), damage: "tolerated" },
     // A forgotten orphan is left in place.
     unlisted: { ...optionalList("unlisted"), damage: "tolerated" },
     // The inputs Secret and the live objects also show the release.

@@ -282,6 +282,8 @@ export interface OrphanPlan {
   readonly keptAs?: "possible-password" | "flux-or-argo-cd-object" | "held";
   /** The kept orphan for whose sake this one is kept. */
   readonly neededBy?: ObjectKey;
+  /** It may be a copy. See `Snapshot.unprovenOrphans`. */
+  readonly unproven?: true;
   /** The revision to confirm, if it waits for confirmation. */
   readonly confirm?: string;
   /**

@@ -225,8 +225,12 @@ export interface Snapshot {
    * are read.
    */
   readonly warnings?: ReadonlyMap<string, WarningEvent | null>;
-  /** Keys of objects that carry our part-of label, owned by our own Apply entry. */
+  /** Keys of objects that carry our part-of label, owned by our own Apply entry. Copies are left out. */
   readonly members: ReadonlySet<ObjectKey>;
+  /** Orphans that may be copies. Only their commit can tell, and it has not been read yet. */
+  readonly unprovenOrphans?: ReadonlySet<ObjectKey>;
+  /** Why the stored state, which chose the revision, may be older than the live objects. */
+  readonly staleState?: string | undefined;
   /** Kinds of the stack's members that cannot be listed now, with the reason. */
   readonly listFailed: ReadonlyMap<string, string>;
   /**

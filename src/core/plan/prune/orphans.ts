@@ -36,13 +36,23 @@ export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
     // Git has the same object under another API group.
     if (uidsInGit.has(uidOf(object))) return [];
     const orphan = { key, ref: refOf(object), object };
-    const protection = findKeepReason(object, context.snapshot);
+    const protection = findKeepReason(object, context.snapshot) ?? explainUnproven(orphan, context);
     const { value: keepReason = observeOnlyKeepReason, queries } =
       protection === undefined ? explainKeptByMode(orphan, context) : withoutQueries(protection);
     return [{ value: [{ ...orphan, keepReason }], queries }];
   });
   const { value: orphans, queries } = joinQueried(found);
   return { value: keepRollbackData(keepPasswords(orphans, context), context), queries };
+}
+
+function explainUnproven(
+  { key, object }: Omit<Orphan, "keepReason">,
+  { snapshot }: PlanContext,
+): KeepReason | undefined {
+  if (snapshot.unprovenOrphans?.has(key) !== true) return undefined;
+  const commit = annotationOf(object, CONTROL_KEYS.revision)?.slice(0, 10) ?? "";
+  const reason = `it may be a copy: its commit ${commit} cannot be read from the repository`;
+  return { reason, keptAs: "held" };
 }
 
 function selectUidInGit(key: ObjectKey, { states }: PlanContext): string | undefined {

@@ -316,6 +316,8 @@ export const orphanSchema = z.object({
    * The revision to pass to `lockstep sync --confirm-prune`, if only the confirmation is missing.
    */
   confirm: z.string().exactOptional(),
+  /** It may be a copy. Only its commit can tell, and that cannot be read at present. */
+  unproven: z.literal(true).exactOptional(),
   /** It is kept because this other stack has it in Git. */
   movingTo: z.string().exactOptional(),
   /** The pod that blocks the prune is about to end, so `sync` waits. */

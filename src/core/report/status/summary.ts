@@ -205,6 +205,7 @@ function summarizeOrphan(orphan: OrphanPlan, pass: PassSummaryInput): OrphanStat
   const id = objectKey(ref.id);
   const facts = {
     ...(ownMode !== undefined && ownMode !== "none" && { mode: ownMode }),
+    ...(orphan.unproven && { unproven: orphan.unproven }),
     ...(orphan.hook === true && { hook: orphan.hook }),
     ...(dataLoss !== undefined && { dataLoss }),
   };

@@ -21,6 +21,7 @@ import { checkRevertibleDrift } from "./revertible-drift.ts";
 import { checkServiceSelector } from "./service-selector.ts";
 import { checkCrdRevert, checkSharedObject } from "./shared-object.ts";
 import { checkStackDependencies } from "./stack-dependencies.ts";
+import { checkStaleState, checkStaleWrite } from "./stale-state.ts";
 import type {
   ApplyHold,
   GateSubject,
@@ -52,13 +53,20 @@ export const OBJECT_RULES: RuleList<ObjectSubject, ApplyHold> = {
 /** Checked before a hook Job or Pod runs. */
 export const HOOK_RULES: RuleList<ObjectSubject, ApplyHold> = {
   stopAt: ["hold"],
-  rules: [...OBJECT_RULES.rules, checkHookSkipped, checkHookName, checkEarlierRuns],
+  rules: [
+    ...OBJECT_RULES.rules,
+    checkHookSkipped,
+    checkStaleState,
+    checkHookName,
+    checkEarlierRuns,
+  ],
 };
 
 /** Checked for each change or revert, before its gates. */
 export const WRITE_RULES: RuleList<WriteSubject, ApplyHold> = {
   stopAt: ["hold"],
   rules: [
+    checkStaleWrite,
     checkUpgradeHold,
     checkCycleAcrossStacks,
     checkClaimTemplates,
@@ -101,5 +109,5 @@ export const FRESH_READ_RULES: RuleList<GateSubject, ApplyHold> = {
 /** Checked before an object is deleted to be recreated, once the gates of its create are open. */
 export const RECREATE_RULES: RuleList<RecreateSubject, ApplyHold> = {
   stopAt: ["hold"],
-  rules: [checkRevertibleDrift, checkReplacement],
+  rules: [checkStaleState, checkRevertibleDrift, checkReplacement],
 };

@@ -13,6 +13,7 @@ import { checkRollouts } from "./rollouts.ts";
 import { checkRunningHook } from "./running-hook.ts";
 import { checkRunningJob } from "./running-job.ts";
 import { checkStackRollouts } from "./stack-rollouts.ts";
+import { checkStaleState } from "./stale-state.ts";
 import type { PruneHold, PruneSubject } from "./subject.ts";
 import { checkUnparsedFiles } from "./unparsed-files.ts";
 import { checkUnreadSource } from "./unread-source.ts";
@@ -28,6 +29,7 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
   rules: [
     checkUpgradeHold,
     checkUnreadSource,
+    checkStaleState,
     checkFailedLists,
     checkUnparsedFiles,
     checkUnreadableObjects,
@@ -72,6 +74,7 @@ export const SECRET_HANDOVER_RULES: RuleList<PruneSubject, PruneHold> = {
 export const OVERDUE_HOOK_RULES: RuleList<PruneSubject, PruneHold> = {
   stopAt: ["hold"],
   rules: [
+    checkStaleState,
     checkFailedLists,
     checkUnparsedFiles,
     checkFamilyPlans,

@@ -1,0 +1,91 @@
+import { groupBy } from "../../../core/model/base/group-by.ts";
+import { shortCommit } from "../../../core/model/base/text.ts";
+import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
+import { findUnrecordedWrites } from "../../../core/plan/inventory/unrecorded-writes.ts";
+import type { ObservedState } from "../../cache/cluster-cache.ts";
+import type { FamilyMember } from "../../children/family-member.ts";
+import type { StackSetup } from "../../runtime/setup.ts";
+import type { SourceTracker } from "../../source/tracker.ts";
+
+/** The longest wait for the rest of the family to compare their states with their objects. */
+const FAMILY_WAIT_MS = 30_000;
+
+/** How often to look at the family again. What happens in another stack requests no pass. */
+const RECHECK_MS = { waiting: 1_000, stale: 5_000 } as const;
+
+interface Deps {
+  readonly source: Pick<SourceTracker, "earlierManifests">;
+  readonly family: Pick<FamilyMember, "isLineageAtTip" | "findStateAges">;
+}
+
+/**
+ * Finds out whether the state that a leader starts from is older than the live objects. That matters
+ * until the stack runs its tip, because the state chooses every other revision. A family's states
+ * are restored together, and a child that was removed since has no objects to show it, so what one
+ * stack finds counts for all.
+ */
+export class StateAge {
+  /** A live object's commit that the state did not know. It is stored, because the next status knows it. */
+  newerCommit: string | undefined;
+  retryAtMs = 0;
+  readonly #setup: StackSetup;
+  readonly #deps: Deps;
+  #stage: "unchecked" | "partly-checked" | "checked" | "current" = "unchecked";
+  #waitsUntilMs: number | undefined;
+
+  constructor(setup: StackSetup, deps: Deps) {
+    this.#setup = setup;
+    this.#deps = deps;
+  }
+
+  get isUnchecked(): boolean {
+    return this.#stage === "unchecked";
+  }
+
+  restore({ newerCommit, revision }: StoredState): void {
+    this.newerCommit = newerCommit;
+    this.#stage = revision === "" ? "current" : "unchecked";
+    this.#waitsUntilMs = undefined;
+  }
+
+  /** @returns why the state may be stale, if it may. @throws {ClusterError} */
+  async review(
+    state: StoredState,
+    observed: ObservedState,
+    isSinglePass: boolean,
+  ): Promise<string | undefined> {
+    const { family } = this.#deps;
+    if (this.#stage === "current" || family.isLineageAtTip) {
+      this.#stage = "current";
+      this.newerCommit = undefined;
+      return undefined;
+    }
+    if (this.#stage !== "checked") {
+      this.newerCommit ??= await this.#findNewerCommit(state, observed);
+      this.#stage = observed.listFailed.size === 0 ? "checked" : "partly-checked";
+    }
+    const nowMs = this.#setup.ports.clock.now();
+    const ages = family.findStateAges();
+    this.newerCommit ??= ages.find((each) => each.newerCommit !== undefined)?.newerCommit;
+    if (this.newerCommit !== undefined) {
+      this.retryAtMs = nowMs + RECHECK_MS.stale;
+      return `the stored state is older than objects from commit ${shortCommit(this.newerCommit)}, so only the newest commit may be applied`;
+    }
+    this.#waitsUntilMs ??= nowMs + FAMILY_WAIT_MS;
+    if (isSinglePass || !ages.some((each) => each.isUnchecked)) this.#waitsUntilMs = 0;
+    if (nowMs >= this.#waitsUntilMs) return undefined;
+    this.retryAtMs = nowMs + RECHECK_MS.waiting;
+    return "related stacks are still comparing the stored state with their objects";
+  }
+
+  async #findNewerCommit(state: StoredState, observed: ObservedState): Promise<string | undefined> {
+    const { ports, rules } = this.#setup;
+    const writes = findUnrecordedWrites(state, { ...observed, rules, nowMs: ports.clock.now() });
+    for (const [commit, group] of groupBy(writes, (each) => each.commit)) {
+      if (group.some((each) => each.contradictsStatus)) return commit;
+      const keys = group.map(({ key }) => key);
+      if (!(await this.#deps.source.earlierManifests.isAnyStored(commit, keys))) return commit;
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,123 @@
+import { expect, test } from "vitest";
+import { SourceError } from "../../../../../src/core/model/base/errors.ts";
+import { backUp, emptyNamespace, restore } from "../../../../support/agent/backups.ts";
+import { live } from "../../../../support/agent/child-removal.ts";
+import { runParent } from "../../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import { liveValue, requestRollback, stateText } from "../../../../support/agent/pins.ts";
+
+const VERSION_1 = {
+  "clusters/prod/keep.yaml": configMapText("keep", "1"),
+  "clusters/prod/own.yaml": configMapText("own", "1"),
+  "apps/cron/a.yaml": configMapText("a", "1"),
+  "apps/web/db.yaml": configMapText("db", "1"),
+  "apps/web/worker.yaml": configMapText("worker", "1"),
+};
+/** Only the child `web` has objects of this commit. The child `cron` is removed. */
+const VERSION_2 = {
+  "clusters/prod/own.yaml": null,
+  "apps/cron/a.yaml": null,
+  "apps/web/db.yaml": configMapText("db", "2"),
+  "apps/web/worker.yaml": null,
+  "apps/web/new.yaml": configMapText("new", "2"),
+};
+const OUTAGE = new SourceError("unreachable", "Git is down");
+
+async function run() {
+  const agent = await runParent(VERSION_1);
+  await agent.clock.advance(10_000);
+  return {
+    ...agent,
+    git: agent.repository("prod"),
+    /** Backs up the agent's namespace, lets something happen, and restores the backup. */
+    async restoreStateAfter(action) {
+      const backup = backUp(agent.cluster, "agents");
+      await action();
+      await agent.clock.advance(30_000);
+      await agent.uninstall();
+      emptyNamespace(agent.cluster, "agents");
+      restore(agent.cluster, backup);
+    },
+    /** @returns the writes to managed objects. */
+    async start(changes = {}) {
+      const writes = [];
+      agent.cluster.onRequest = (line) => {
+        if (/^(apply|delete) ConfigMap\/(?!agents)/.test(line)) writes.push(line);
+      };
+      await agent.restart(changes);
+      await agent.clock.advance(60_000);
+      return writes;
+    },
+  };
+}
+
+test.each([
+  ["Git is down", { error: OUTAGE }, {}],
+  ["the tip is invalid", {}, { "clusters/prod/bad.yaml": "{ apiVersion: v1, kind: Secret }" }],
+])("a stale state writes nothing while %s, even after a restart", async (_, fault, files) => {
+  const agent = await run();
+  await agent.editState("web", { confirmedPrune: agent.firstCommit });
+  await agent.restoreStateAfter(async () => agent.push(VERSION_2));
+  Object.assign(agent.git, fault);
+  expect(await agent.start(files)).toEqual([]);
+  expect(agent.statusOf("cron").objects.at(-1).blockers).toMatchObject([{ reason: "StaleState" }]);
+  expect(await agent.start()).toEqual([]);
+});
+
+test("a stale state writes nothing while Git is slow", async () => {
+  const agent = await run();
+  await agent.restoreStateAfter(async () => agent.push(VERSION_2));
+  const answers = [];
+  agent.git.onRequest = async () => new Promise((resolve) => void answers.push(resolve));
+  const writes = await agent.start();
+  agent.git.onRequest = () => undefined;
+  for (const answer of answers) answer();
+  await agent.clock.advance(60_000);
+  expect([writes, agent.statusOf("prod").inSync]).toEqual([[], true]);
+});
+
+test("the hold ends with the tip, and does not return in the next outage", async () => {
+  const agent = await run();
+  await agent.restoreStateAfter(async () => agent.push(VERSION_2));
+  agent.git.error = OUTAGE;
+  const writes = await agent.start();
+  agent.git.error = undefined;
+  await agent.push({});
+  await agent.clock.advance(60_000);
+  expect([writes, agent.statusOf("prod").inSync]).toEqual([[], true]);
+
+  await agent.uninstall();
+  agent.git.error = OUTAGE;
+  agent.cluster.remove("ConfigMap/web/new");
+  expect(await agent.start()).toEqual(["apply ConfigMap/web/new"]);
+});
+
+test.each(["prod", "web"])(
+  "a rollback of %s that has since ended is not repeated",
+  async (name) => {
+    const agent = await run();
+    await agent.push({ "apps/web/db.yaml": configMapText("db", "bad") });
+    requestRollback(agent.cluster, name, agent.clock.now());
+    await agent.clock.advance(30_000);
+    expect(liveValue(agent.cluster, "web/db")).toBe("1");
+    await agent.restoreStateAfter(async () => agent.push(VERSION_2));
+    agent.git.error = OUTAGE;
+    expect(await agent.start()).toEqual([]);
+    agent.git.error = undefined;
+    expect(await agent.start()).toEqual([]);
+    expect(stateText(agent.cluster, name, "rollback")).toBe("");
+    expect(agent.statusOf("prod").inSync).toBe(true);
+  },
+);
+
+test("a current state creates deleted objects without Git, even beside older ones", async () => {
+  const agent = await run();
+  const older = live(agent, "ConfigMap/web/db");
+  await agent.push(VERSION_2);
+  await agent.clock.advance(30_000);
+  await agent.restoreStateAfter(() => undefined);
+  emptyNamespace(agent.cluster, "web");
+  restore(agent.cluster, [older]);
+  agent.git.error = OUTAGE;
+  expect(await agent.start()).toContain("apply ConfigMap/web/new");
+});
