@@ -4,6 +4,7 @@ import { LRUCache } from "lru-cache";
 import type { Cryptography } from "../../core/model/base/cryptography.ts";
 import { once } from "../../core/model/base/memoize.ts";
 import { isIssuedBy, issue, publicKeyOf, readCertificate } from "./certificates.ts";
+import { findHashedParts } from "./hashed-parts.ts";
 
 /** The number of results that each function remembers. */
 const CACHED_RESULTS_MAX = 10_000;
@@ -27,6 +28,7 @@ export function createCryptography(): Cryptography {
     publicKeyOf: cached(publicKeyOf),
     isIssuedBy: (certificate, issuer) => cachedIsIssuedBy(certificate, issuer) === true,
     issue: cached(issue),
+    findHashedParts: cached(findHashedParts),
     matchesHash: async (password, existingHash) =>
       (await cachedMatchesHash(password, existingHash)) === true,
     hashWithSaltOf: async (password, existingHash) =>

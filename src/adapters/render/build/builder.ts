@@ -164,6 +164,7 @@ export class Builder {
             files,
             secretUsage?.areSecretsGenerated === true ? [] : (secretUsage?.secrets ?? []),
             file.text,
+            file.pinnedTexts[0],
           ),
         }),
         ...secretUsage,

@@ -11,7 +11,7 @@ export interface RenderedFile extends SourceFile, ChartOrigin {
    * only from `text` is random as a whole.
    */
   readonly pinnedTexts?: readonly [string, string];
-  /** If the output has a salted password hash: the chart's strings that may be the password. */
+  /** If the output has a generated hash: the chart's strings that it may be made from. */
   readonly hashInputs?: readonly HashInput[] | undefined;
   /** Whether the file at `path` is itself encrypted, so that all of its objects are sensitive. */
   readonly isEncrypted?: boolean;

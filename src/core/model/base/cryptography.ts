@@ -31,6 +31,15 @@ export interface Cryptography {
   isIssuedBy(certificate: string, issuer: string): boolean;
   /** Returns `undefined` if the issuer's key cannot sign. */
   issue(request: CertificateRequest): string | undefined;
+  /**
+   * The passwords and texts that were joined to make a hexadecimal SHA-1 or SHA-2 hash. `undefined` if a
+   * limited search does not find them.
+   */
+  findHashedParts(
+    hash: string,
+    passwords: readonly string[],
+    texts: readonly string[],
+  ): readonly string[] | undefined;
   matchesHash(password: string, hash: string): Promise<boolean>;
   /** Hashes a password with the cost and salt of another bcrypt hash. */
   hashWithSaltOf(password: string, hash: string): Promise<string>;

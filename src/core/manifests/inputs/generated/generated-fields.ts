@@ -23,7 +23,7 @@ export interface GeneratedField {
   /** How the field's value is turned into text. A value that is not a string is written as JSON. */
   readonly encoding?: "base64" | "json";
   /**
-   * The render's input strings, which may include the password of a salted hash. Set only if the
+   * The render's input strings, which may include the parts of a generated hash. Set only if the
    * output has such a hash.
    */
   readonly hashInputs?: readonly HashInput[] | undefined;

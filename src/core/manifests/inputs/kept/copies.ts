@@ -1,3 +1,4 @@
+import type { Cryptography } from "../../../model/base/cryptography.ts";
 import type { Digest } from "../../../model/base/digest.ts";
 import { base64Of, decodeBase64Bytes, encodeBase64Bytes } from "../../../model/base/encoding.ts";
 import { groupBy } from "../../../model/base/group-by.ts";
@@ -7,6 +8,7 @@ import { isPodMetadata } from "../generated/generated-fields.ts";
 import { fillPattern, findPattern, isBlock, isRandom, readPattern } from "../generated/pattern.ts";
 import {
   type FilledHole,
+  findFixedTexts,
   type GeneratedText,
   type ObjectText,
   withHold,
@@ -146,34 +148,50 @@ export function checkNewHoles(
 }
 
 /**
- * A hash of several parts may include another field's password, and cannot be computed for the one in use. So
- * a new one is held once any password differs from the render's, and a live one once any password is rotated.
+ * A hash of several parts may include another field's password. So a new one is held if that password differs
+ * from the render's, and a live one once it is rotated. If the parts are not found, every password counts.
  */
 export function holdSharedHashes(
   texts: readonly GeneratedText[],
-  digest: Digest,
+  { cryptography, digest }: { readonly cryptography: Cryptography; readonly digest: Digest },
 ): readonly GeneratedText[] {
-  const keptPasswords = texts.flatMap((field) =>
+  const passwords = texts.flatMap((field) =>
     field.holes.flatMap(({ pinned, rendered, value = rendered }) =>
-      isRandom(pinned) && value !== rendered && !isPodMetadata(field.field) ? { field, value } : [],
+      isRandom(pinned) && !isPodMetadata(field.field) ? { field, rendered, value } : [],
     ),
   );
-  const wasRotated = keptPasswords.some(
+  const replaced = passwords.filter(({ rendered, value }) => value !== rendered);
+  const rotated = replaced.filter(
     ({ field, value }) =>
       field.live?.includes(value) === true && findSecondCopy(field)?.text.includes(value) === false,
   );
+  function mayInclude(field: GeneratedText, hole: FilledHole, suspects: typeof passwords): boolean {
+    if (suspects.length === 0 || !isHashOfParts(hole.pinned[0], digest)) return false;
+    const candidates = [...new Set(passwords.map(({ rendered }) => rendered))];
+    const parts = cryptography.findHashedParts(hole.rendered, candidates, listFixedParts(field));
+    return suspects.some(({ rendered }) => parts?.includes(rendered) ?? true);
+  }
   return texts.map((field) => {
-    const kept = findSecondCopy(field);
-    const isOutdated = kept?.text === field.text && (wasRotated || kept.heldFor === "shared-hash");
-    const isWrong = field.holes.some(
-      ({ pinned: [low], rendered, value }) =>
-        (value === undefined
-          ? keptPasswords.length > 0 && field.text.includes(rendered)
-          : isOutdated) && isHashOfParts(low, digest),
-    );
     const isChecksum = field.path.includes("metadata");
-    return isWrong && !isChecksum ? withHold(field, "shared-hash") : field;
+    if (isChecksum) return field;
+    const kept = findSecondCopy(field);
+    const isWrong = field.holes.some((hole) => {
+      if (hole.value === undefined) {
+        return field.text.includes(hole.rendered) && mayInclude(field, hole, replaced);
+      }
+      if (kept?.text !== field.text) return false;
+      return kept.heldFor === "shared-hash"
+        ? isHashOfParts(hole.pinned[0], digest)
+        : mayInclude(field, hole, rotated);
+    });
+    return isWrong ? withHold(field, "shared-hash") : field;
   });
+}
+
+/** The strings of the field's object and chart that a hash may include, such as a user name. */
+function listFixedParts({ field, object }: GeneratedText): readonly string[] {
+  const own = findFixedTexts(object.manifest).short.map(({ rendered }) => rendered);
+  return [...new Set([...own, ...(field.hashInputs ?? []).map(([, text]) => text)])];
 }
 
 /**

@@ -219,6 +219,34 @@ test.each([
   },
 );
 
+describe.each([
+  ["sha256", "%ann"],
+  ["sha1", "ann:%"],
+  ["sha512", "ann:realm:%"],
+  ["sha256", "user=ann;password=%"],
+])("the %s of %s", (algorithm, input) => {
+  const texts = ["ann", "realm", "user=%s;password=%s"];
+  const options = { hashInputs: texts.map((text) => ["", text] as const) };
+  function chart(): ReturnType<Chart> {
+    const password = randomPassword();
+    const text = createHash(algorithm).update(input.replace("%", password)).digest("hex");
+    return { app: { password, text }, mail: { password: randomPassword() } };
+  }
+
+  test("is held only when its own password is rotated", async () => {
+    const release = await install(chart, { storesValues: true });
+    release.edit("mail", "password", "rotated");
+    expect(await release.sync(chart, options)).toEqual(UNCHANGED);
+    release.edit("app", "password", "rotated");
+    expect(await release.sync(chart, options)).toEqual(heldFor("may be a hash"));
+  });
+
+  test("is added with its new password beside a kept one", async () => {
+    const release = await install(() => ({ mail: { password: randomPassword() } }));
+    expect(await release.sync(chart, options)).toEqual(WRITTEN);
+  });
+});
+
 test.each([true, false])(
   "whether a removed user gets the old password back, if isRollback is %s",
   async (isRollback) => {
