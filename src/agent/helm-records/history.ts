@@ -29,10 +29,16 @@ export interface RecordStatus {
   readonly description?: string;
 }
 
+export interface NewRecord {
+  readonly release: JsonObject & { readonly version: number; readonly info: RecordStatus };
+  /** The record whose custom labels carry over, such as those of `helm install --labels`. */
+  readonly labelSource: ReleaseSecret | undefined;
+}
+
 export async function createRecord(
   { cluster, mayWrite, nowMs }: RecordWriter,
   { namespace, name }: RecordLocation,
-  release: JsonObject & { readonly version: number; readonly info: RecordStatus },
+  { release, labelSource }: NewRecord,
   origin: RecordOrigin,
 ): Promise<void> {
   const { version, info } = release;
@@ -40,7 +46,9 @@ export async function createRecord(
   if (data.release.length > ENCODED_LENGTH_MAX) {
     throw new ClusterError("too-large", "the record needs more than the 1 MiB of a Secret");
   }
+  const { createdAt: _, ...inherited } = objectAt(labelSource?.secret, "metadata", "labels") ?? {};
   const labels = {
+    ...inherited,
     name,
     owner: "helm",
     status: info.status,

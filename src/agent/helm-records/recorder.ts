@@ -6,14 +6,14 @@ import type { Digest } from "../../core/model/base/digest.ts";
 import { AgentError, ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import { canonicalText, textAt } from "../../core/model/object/json.ts";
-import { createdAt } from "../../core/model/object/live-object.ts";
+import { createdAt, uidOf } from "../../core/model/object/live-object.ts";
+import type { ObjectId } from "../../core/model/object/object-id.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { assessProgress } from "../../core/report/history/observation.ts";
 import type { ResourceWatch } from "../../ports/cluster-port.ts";
 import type { Execution } from "../apply/executor.ts";
-import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import { warnOfDroppedObjects } from "../source/release/helm-records.ts";
 import {
@@ -26,6 +26,7 @@ import {
 } from "../source/release/helm-storage.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
+import { type AdoptionDeps, adoptRevivedObjects } from "./adoption.ts";
 import { hasObjects, selectReleaseObjects } from "./content.ts";
 import { createRecord, isUnfinished, type RecordWriter, retireRecords } from "./history.ts";
 import { buildRelease, type EndedRollout } from "./release.ts";
@@ -44,8 +45,7 @@ const RUNNING_SELECTOR =
 /** The most releases that a stack remembers until their objects are pruned. */
 const RELEASES_MAX = 5;
 
-interface Deps {
-  readonly setup: StackSetup;
+interface Deps extends AdoptionDeps {
   readonly source: SourceTracker;
   readonly state: Pick<StateStore, "allowsWrites" | "current" | "rollouts" | "write">;
   readonly queue: Pick<WorkQueue, "requestPass">;
@@ -75,6 +75,8 @@ export class HelmRecorder {
   #manualChange: { readonly id: string; readonly what: string } | undefined;
   /** Set while Helm's newest record stays, because its changes have not been reverted. */
   #awaitsRevert = false;
+  /** The last of Helm's records that brought back objects, and the orphans that were made of them. */
+  #adoption: { readonly uid: string; readonly ids: readonly ObjectId[] } | undefined;
   #watch: ResourceWatch | undefined;
 
   constructor(deps: Deps) {
@@ -97,26 +99,38 @@ export class HelmRecorder {
     this.#checked = undefined;
   }
 
+  /** Call it if the cluster may have gone back in time. */
+  relist(): void {
+    this.reset();
+    this.#watch?.relist();
+  }
+
   close(): void {
     this.#watch?.stop();
   }
 
   /**
    * Call it in each pass of the leader, before the status is stored.
+   * @returns whether the stack has gained orphans that the plan lacks.
    * @throws {ClusterError} if the records of a pruned release may still have to be deleted.
    */
-  async update(pass: Pass): Promise<void> {
+  async update(pass: Pass): Promise<boolean> {
     const { setup, source, state } = this.#deps;
     function mayWrite(): boolean {
       return pass.isLeader() && state.allowsWrites && source.isCurrent(pass.plan.revision);
     }
-    if (["observe", "off"].includes(pass.snapshot.rules.mode) || !mayWrite()) return;
+    if (["observe", "off"].includes(pass.snapshot.rules.mode) || !mayWrite()) return false;
+    // Whatever deleted an object may have deleted the records too, which no watch shows.
+    if (this.#watch !== undefined && recreatesObjects(pass.plan)) this.reset();
+    const adoption = this.#adoption;
     const before = JSON.stringify(this.warnings);
     const writer = { cluster: setup.ports.cluster, mayWrite, nowMs: setup.ports.clock.now() };
     const rollout = this.#findUnrecordedRollout(pass);
-    if (rollout !== undefined) await this.#tryToRecord(writer, rollout, pass.plan);
+    if (rollout !== undefined) await this.#tryToRecord(writer, rollout, pass);
     await this.#forgetPrunedReleases(writer, pass);
-    if (JSON.stringify(this.warnings) !== before) this.#deps.queue.requestPass();
+    const hasAdopted = this.#adoption !== adoption;
+    if (hasAdopted || JSON.stringify(this.warnings) !== before) this.#deps.queue.requestPass();
+    return hasAdopted;
   }
 
   #findUnrecordedRollout(pass: Pass): EndedRollout | undefined {
@@ -146,14 +160,14 @@ export class HelmRecorder {
     return isDue ? rollout : undefined;
   }
 
-  async #tryToRecord(writer: RecordWriter, rollout: EndedRollout, plan: Plan): Promise<void> {
+  async #tryToRecord(writer: RecordWriter, rollout: EndedRollout, pass: Pass): Promise<void> {
     const { config, ports } = this.#deps.setup;
     const id = idOf(rollout);
     this.#checked = { id, isDeployed: rollout.isDone };
     this.#awaitsRevert = false;
     if (this.#manualChange?.id !== id) this.#manualChange = undefined;
     try {
-      await this.#record(writer, rollout, plan);
+      await this.#record(writer, rollout, pass);
       this.#failure = undefined;
     } catch (error) {
       if (!(error instanceof AgentError || error instanceof RenderError)) throw error;
@@ -165,7 +179,7 @@ export class HelmRecorder {
     }
   }
 
-  async #record(writer: RecordWriter, rollout: EndedRollout, plan: Plan): Promise<void> {
+  async #record(writer: RecordWriter, rollout: EndedRollout, pass: Pass): Promise<void> {
     const { config } = this.#deps.setup;
     const location = recordLocationOf(config);
     const current = await this.#listIfRecorded(writer);
@@ -174,7 +188,9 @@ export class HelmRecorder {
     if (current.length === 1 && this.#isRecordOf(current[0], rollout)) return;
     const records = await listRecords(writer.cluster, location, "all");
     const [newest] = records;
-    if (newest !== undefined && this.#mustWaitFor(newest, rollout, plan)) return;
+    if (newest !== undefined && this.#mustWaitFor(newest, rollout, pass.plan)) return;
+    // Helm's record stays the newest for one more pass, so that a crash meanwhile repeats the search.
+    if (await this.#adopt(writer, records, pass.snapshot)) return this.reset();
     const isRecorded = this.#isRecordOf(newest, rollout);
     if (!isRecorded) {
       const release = await buildRelease(this.#deps, rollout, records);
@@ -184,6 +200,19 @@ export class HelmRecorder {
       isNewestDeployed: isRecorded ? newest?.status === "deployed" : rollout.isDone,
       countMax: helmRecordSettingsOf(config).maxHistory,
     });
+  }
+
+  /** @returns whether it made any orphans. */
+  async #adopt(
+    writer: RecordWriter,
+    records: readonly ReleaseSecret[],
+    snapshot: Snapshot,
+  ): Promise<boolean> {
+    const uid = uidOf(records[0]?.secret ?? {});
+    if (uid === this.#adoption?.uid) return false;
+    const ids = await adoptRevivedObjects(this.#deps, writer, records, snapshot);
+    if (ids.length > 0) this.#adoption = { uid, ids };
+    return ids.length > 0;
   }
 
   /** The current records. `undefined` if `helm.record` is unset, and the release has none. */
@@ -221,9 +250,13 @@ export class HelmRecorder {
   #mustWaitFor(record: ReleaseSecret, rollout: EndedRollout, plan: Plan): boolean {
     if (record.origin !== undefined || !this.#isAfterRollout(record, -1)) return false;
     const { config, ports } = this.#deps.setup;
-    const what = describeManualChange(record, rollout.manifests);
-    if (what !== this.#manualChange?.what) ports.log.warn(what, { stack: config.name });
-    this.#manualChange = { id: idOf(rollout), what };
+    const adopted = this.#adoption?.ids.map((id) => ({ id })) ?? [];
+    const what = describeManualChange(record);
+    if (!this.#manualChange?.what.startsWith(what)) ports.log.warn(what, { stack: config.name });
+    const ids = readObjects(decodeRelease(record)).map(({ id }) => id);
+    const dropped = warnOfDroppedObjects(ids, [...rollout.manifests, ...adopted]);
+    const sentences = [what, ...dropped.map((each) => each.what)];
+    this.#manualChange = { id: idOf(rollout), what: sentences.join(". ") };
     const ageMs = ports.clock.now() - Date.parse(createdAt(record.secret));
     if (isUnfinished(record) && ageMs < HELM_TIMEOUT_MS) {
       throw new ClusterError("conflict", `Helm's revision ${record.number} is ${record.status}`);
@@ -239,17 +272,25 @@ export class HelmRecorder {
   }
 
   #watchHelm(): void {
+    if (this.#watch !== undefined) return;
     const { queue, setup } = this.#deps;
     const { namespace, name } = recordLocationOf(setup.config);
     const selection = { apiVersion: "v1", kind: "Secret", namespace, name: "", isOptional: true };
-    this.#watch ??= setup.ports.cluster.watch(
+    let hasListed = false;
+    this.#watch = setup.ports.cluster.watch(
       { ...selection, labelSelector: RUNNING_SELECTOR },
       (key) => {
-        if (key?.includes(`/${recordNameOf(name, "")}`) !== true) return;
+        // A watch that had to list again may have missed an operation.
+        const isSynced = this.#watch?.state().kind === "synced";
+        const mayHaveChanged =
+          key?.includes(`/${recordNameOf(name, "")}`) ?? (isSynced && hasListed);
+        hasListed ||= isSynced;
+        if (!mayHaveChanged) return;
         this.reset();
         queue.requestPass();
       },
     );
+    hasListed = this.#watch.state().kind === "synced";
   }
 
   async #forgetPrunedReleases(
@@ -299,6 +340,12 @@ function idOf({ origin }: EndedRollout): string {
   return `${origin.revision} ${origin.key} ${origin.content}`;
 }
 
+function recreatesObjects({ active }: Plan): boolean {
+  return active.some(({ drifts }) =>
+    drifts.some(({ action, drift }) => action === "reverted" && drift.class === "missing"),
+  );
+}
+
 /** Whether a live value differs from Git. Helm's share in the ownership of a field does not count. */
 function hasDrift({ active }: Plan): boolean {
   return active
@@ -308,16 +355,12 @@ function hasDrift({ active }: Plan): boolean {
     );
 }
 
-function describeManualChange(record: ReleaseSecret, manifests: readonly Manifest[]): string {
+function describeManualChange(record: ReleaseSecret): string {
   const release = decodeRelease(record);
   const isRollback = textAt(release, "info", "description")?.startsWith("Rollback") === true;
   const upgrade = record.status.startsWith("uninstall") ? "uninstall" : "upgrade";
   const command = isRollback || record.status === "pending-rollback" ? "rollback" : upgrade;
-  const ids = readObjects(release).map(({ id }) => id);
-  return [
-    `helm ${command} was run outside Git (revision ${record.number} in helm history), and its changes are drift`,
-    ...warnOfDroppedObjects(ids, manifests).map(({ what }) => what),
-  ].join(". ");
+  return `helm ${command} was run outside Git (revision ${record.number} in helm history), and its changes are drift`;
 }
 
 function explain(error: Error): string {

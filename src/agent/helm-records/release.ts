@@ -5,7 +5,7 @@ import type { RenderedFile } from "../../core/manifests/render/rendered-file.ts"
 import type { Digest } from "../../core/model/base/digest.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
-import { type JsonObject, objectAt, textAt } from "../../core/model/object/json.ts";
+import { objectAt, textAt } from "../../core/model/object/json.ts";
 import type { ChartContent, RenderJob } from "../../ports/renderer.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import {
@@ -23,7 +23,7 @@ import {
   readHooks,
   selectReleaseObjects,
 } from "./content.ts";
-import type { RecordStatus } from "./history.ts";
+import type { NewRecord, RecordStatus } from "./history.ts";
 
 /** A rollout that has ended. */
 export interface EndedRollout {
@@ -49,7 +49,7 @@ export async function buildRelease(
   { setup, source }: { readonly setup: StackSetup; readonly source: SourceTracker },
   rollout: EndedRollout,
   earlier: readonly ReleaseSecret[],
-): Promise<JsonObject & { readonly version: number; readonly info: RecordStatus }> {
+): Promise<NewRecord> {
   const { config, ports } = setup;
   const objects = selectReleaseObjects(rollout.manifests);
   const target = earlier.find(
@@ -74,7 +74,7 @@ export async function buildRelease(
   // fields of other managers. Without it, Flux does not update `crds/`.
   const hasCrds = rollout.manifests.some(({ rendering }) => rendering?.isChartCrd === true);
   const fluxMethod = hasCrds && previous === undefined ? "ssa" : textAt(previous, "apply_method");
-  return {
+  const release = {
     name: config.helm.releaseName,
     namespace: config.namespace,
     version: (earlier[0]?.number ?? 0) + 1,
@@ -84,6 +84,7 @@ export async function buildRelease(
     hooks: hooks.map((each) => formatHook(each, rollout.manifests)),
     apply_method: (profileOf(config).crdsFollowApplyMethod ? fluxMethod : undefined) ?? "csa",
   };
+  return { release, labelSource: target ?? earlier[0] };
 }
 
 function statusOf(

@@ -101,7 +101,7 @@ export class Reconciler {
     this.errors = new StackErrors(setup);
     this.watchdog = new Watchdog(setup.ports.clock);
     this.requests = new SlowRequests(setup, queue, this.watchdog);
-    this.state = new InheritingStateStore(setup, registry, () => this.cache.relist());
+    this.state = new InheritingStateStore(setup, registry, () => this.relist());
     this.source = new SourceTracker(setup, {
       requests: this.requests,
       state: this.state,
@@ -148,7 +148,7 @@ export class Reconciler {
     const publishers = { commitStatuses, notifier, promoter: this.promoter, pullRequests, reports };
     this.recorder = new Recorder({ ...deps, ...publishers, executor, planning, rollouts });
     this.#manualSync = new ManualSync({ ...deps, recorder: this.recorder });
-    this.#helmRecords = new HelmRecorder(deps);
+    this.#helmRecords = new HelmRecorder({ ...deps, history: planning.history });
     const trackers = { healthChecks: this.#healthChecks, helmRecords: this.#helmRecords, hotfixes };
     this.#status = new StatusTracker(
       { ...deps, ...publishers, ...trackers, failures: this.failures, planning, rollouts },
@@ -161,14 +161,14 @@ export class Reconciler {
   }
 
   #createElector(): LeaderElector {
-    const { cache, queue, setup, source, state } = this;
+    const { queue, setup, source, state } = this;
     return new LeaderElector({
       ...setup.ports,
       stack: setup.config,
       onHolderChanged: () => queue.requestPass(),
-      onReset() {
+      onReset: () => {
         state.invalidate();
-        cache.relist();
+        this.relist();
         queue.requestPass();
       },
       onChange: (change) => {
@@ -280,6 +280,12 @@ export class Reconciler {
     this.#registry.onPassEnded(stack, waits);
     this.#registry.children.onStatus(this.setup.config);
     return { ...result, status, startedAtMs, durationMs };
+  }
+
+  /** Reads the cluster anew, because it may have been restored from a backup. */
+  relist(): void {
+    this.cache.relist();
+    this.#helmRecords.relist();
   }
 
   /** Leaves an idle stack with its revision, its status and what its watches have seen. */
@@ -465,7 +471,8 @@ export class Reconciler {
     const summary = this.#status.summarize(planned.snapshot, executionToReport, isPreview);
     if (mayWrite) {
       const ended = { manifests: planning.plannedManifests, status: this.ownStatus, isLeader };
-      await this.#helmRecords.update({ ...planned, ...execution, ...ended });
+      const hasNewOrphans = await this.#helmRecords.update({ ...planned, ...execution, ...ended });
+      if (hasNewOrphans) this.#status.markUnknown({ reconciling: true });
       await this.rollouts.recordOutcome(planned.snapshot, execution, this.ownStatus);
       await this.recorder.record({ ...summary, ...planned, plan, previous }, isLeader);
       await source.storeRevision(planned.plan);

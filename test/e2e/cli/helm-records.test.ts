@@ -8,6 +8,7 @@ function chartAt(version: string) {
     "Chart.yaml": `apiVersion: v2\nname: db\nversion: ${version}\nappVersion: 1.10\ndeprecated: false\n`,
     "values.yaml": "answer: default\nsize: 1\n",
     "templates/map.yaml": configMap("db", '"{{ .Chart.Version }}"'),
+    "templates/old.yaml": version === "1.0.0" ? configMap("old", "a") : "",
     "templates/answer.yaml": configMap("answer", "{{ .Values.answer | quote }}"),
     "templates/secret.yaml": `{{- $old := lookup "v1" "Secret" .Release.Namespace "db" }}
 apiVersion: v1
@@ -50,6 +51,7 @@ describeReal("helm.record under the generated roles", () => {
     await agent.restart();
     await agent.waitUntilInSync(first);
     const password = await field("secret db", ".data.password");
+    await agent.kubectl("label", "secret", "sh.helm.release.v1.shop.v1", "team=cart");
     await agent.waitUntilInSync(await workspace.commit(chartAt("2.0.0")));
     await agent.waitUntilInSync(await workspace.commit(chartAt("3.0.0")));
     for (const program of ["helm", "helm3"] as const) {
@@ -64,6 +66,8 @@ describeReal("helm.record under the generated roles", () => {
       expect(await helm(program, "get hooks shop")).toContain("name: check");
     }
 
+    expect(await helm("helm", "list -l team=cart")).toContain("db-3.0.0");
+
     await helm("helm3", "rollback shop 1");
     await agent.until("the rollback is reverted", async () => {
       const { lints = [], inSync } = (await agent.statusOf()) ?? {};
@@ -73,6 +77,7 @@ describeReal("helm.record under the generated roles", () => {
       (await history("helm")).includes("5 deployed db-3.0.0 1.10"),
     );
     expect(await field("configmap db", ".data.value")).toBe("3.0.0");
+    expect(await field("configmap old --ignore-not-found", ".metadata.name")).toBe("");
     expect(agent.output()).not.toMatch(/forbidden/);
 
     await agent.stop();

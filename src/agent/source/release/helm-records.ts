@@ -59,7 +59,7 @@ export async function readHelmRecord(
  */
 export function warnOfDroppedObjects(
   recordedIds: readonly ObjectId[],
-  manifests: readonly Manifest[],
+  manifests: readonly Pick<Manifest, "id">[],
 ): readonly Warning[] {
   if (recordedIds.length === 0) return [];
   const renderedNames = new Set(manifests.map(({ id }) => kindAndNameOf(id)));

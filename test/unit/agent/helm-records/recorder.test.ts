@@ -16,11 +16,17 @@ import { FLUX_PARENT, FLUX_SOURCES, helmRelease } from "../../../support/agent/f
 import { requestRollback } from "../../../support/agent/pins.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { applyObject } from "../../../support/agent/server-side-apply.ts";
-import { configMapManifest } from "../../../support/manifests/kube-manifests.ts";
+import { configMapManifest, withMetadata } from "../../../support/manifests/kube-manifests.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const FILE = "clusters/prod/db.yaml";
 const CHILD = "shop-db-helm";
+const POLLER = {
+  apiVersion: "v1",
+  kind: "ServiceAccount",
+  metadata: { name: "poller", namespace: "shop" },
+};
+const POLLER_TEXT = `\n---\n${JSON.stringify(POLLER)}`;
 
 function releaseAt(x: string, spec: JsonObject = {}): Record<string, string> {
   return { [FILE]: helmRelease("db", { values: { x }, ...spec }) };
@@ -30,7 +36,12 @@ function releaseAt(x: string, spec: JsonObject = {}): Record<string, string> {
 function helmsRecord(version: number, x: string, status = "deployed"): JsonObject {
   const labels = { owner: "helm", name: "db", status, version: String(version) };
   const metadata = { name: `sh.helm.release.v1.db.v${version}`, namespace: "shop", labels };
-  const release = { manifest: configMapText("db", x), chart: {}, config: { x }, info: { status } };
+  const release = {
+    manifest: configMapText("db", x) + (x === "polling" ? POLLER_TEXT : ""),
+    chart: {},
+    config: { x },
+    info: { status },
+  };
   const data = { release: encodeRelease({ ...release, namespace: "shop" }) };
   return applyObject(undefined, { apiVersion: "v1", kind: "Secret", metadata, data }, "helm");
 }
@@ -46,7 +57,12 @@ async function runRelease(files: Record<string, string>, records: readonly JsonO
       return {
         ...job,
         chartKey: job.key,
-        run: async () => (await job.run()).map((each) => ({ ...each, isInRelease: true })),
+        run: async () =>
+          (await job.run()).map((each) => ({
+            ...each,
+            text: each.text + (context.helm.values["x"] === "polling" ? POLLER_TEXT : ""),
+            isInRelease: true,
+          })),
         readChart: async () => ({ chart: {}, config: context.helm.values }),
       };
     },
@@ -188,6 +204,59 @@ test.each([
     expect(await agent.history()).toEqual(history);
   },
 );
+
+test.each([
+  ["is pruned", "polling", {}, false],
+  ["stays if Lockstep never recorded it", "a", {}, true],
+  ["stays if it is another release's", "polling", { "meta.helm.sh/release-name": "other" }, true],
+  ["stays if it is protected", "polling", { "helm.sh/resource-policy": "keep" }, true],
+])("an object that Helm brings back during a suspension %s", async (_, first, marks, stays) => {
+  const agent = await runRelease(releaseAt(first));
+  await agent.push(releaseAt("b"));
+  await agent.push(releaseAt("b", { suspend: true }));
+  const annotations = {
+    "meta.helm.sh/release-name": "db",
+    "meta.helm.sh/release-namespace": "shop",
+    ...marks,
+  };
+  agent.cluster.put(helmsRecord(3, "polling"));
+  agent.cluster.put(applyObject(undefined, withMetadata(POLLER, { annotations }), "helm"));
+  await agent.clock.advance(10_000);
+  expect(agent.has("ServiceAccount/shop/poller")).toBe(true);
+  await agent.push(releaseAt("c"));
+  expect(agent.has("ServiceAccount/shop/poller")).toBe(stays);
+  expect(agent.statusOf(CHILD)?.inSync).toBe(true);
+  expect((await agent.history()).at(-1)).toBe("4 deployed c");
+});
+
+test.each(["the watches list again", "the stack asks for new lists", "an object is deleted too"])(
+  "a record that a restore has lost is written again when %s",
+  async (cause) => {
+    const agent = await runRelease(releaseAt("a"));
+    await agent.push(releaseAt("b"));
+    agent.cluster.remove("Secret/shop/sh.helm.release.v1.db.v2");
+    if (cause.startsWith("the watches")) agent.cluster.catchUp();
+    else if (cause.startsWith("the stack")) agent.stackOf(CHILD)?.relist();
+    else agent.cluster.remove("ConfigMap/shop/db");
+    await agent.clock.advance(10_000);
+    expect(await agent.history()).toEqual(["1 superseded a", "2 deployed b"]);
+  },
+);
+
+test("an upgrade takes the custom labels of the newest record, and a rollback those of its target", async () => {
+  const first = withMetadata(helmsRecord(1, "a"), { labels: { team: "cart", createdAt: "1" } });
+  const agent = await runRelease(releaseAt("a"), [first]);
+  function record(number: number): JsonObject {
+    return agent.cluster.objects.get(keyFrom(`Secret/shop/sh.helm.release.v1.db.v${number}`)) ?? {};
+  }
+  await agent.push(releaseAt("b"));
+  expect(record(2)).toHaveProperty("metadata.labels.team", "cart");
+  expect(record(2)).not.toHaveProperty("metadata.labels.createdAt");
+  agent.cluster.put(withMetadata(record(2), { labels: { team: "search" } }));
+  requestRollback(agent.cluster, CHILD, agent.clock.now());
+  await agent.clock.advance(10_000);
+  expect(record(3)).toHaveProperty("metadata.labels.team", "cart");
+});
 
 test("a denied record is a warning, and is written once the right is granted", async () => {
   const agent = await runRelease(releaseAt("a"));
