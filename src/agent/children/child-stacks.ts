@@ -40,6 +40,7 @@ import { PruneTotals } from "./prune-totals.ts";
 import { findRemovalHold, indexTree, type StackLookup } from "./removal-holds.ts";
 import type { RunningStack } from "./running-stack.ts";
 import { StateWatch } from "./state-watch.ts";
+import { createUpgradeLink } from "./upgrade-link.ts";
 
 /**
  * How many children render and plan a new commit at once. More would only use more memory, and make
@@ -270,14 +271,7 @@ export class ChildStacks {
               pinFor(this.#lookup.recordOf(name), lineage[index + 1] ?? config.name),
             )
           : undefined,
-      compareDeclarations: () => {
-        const results = lineage.map((name, index) => {
-          const { changedSinceUpgrade: changed = [] } = this.#lookup.recordOf(name);
-          if (changed === "unknown") return changed;
-          return changed.includes(lineage[index + 1] ?? config.name) ? "changed" : "same";
-        });
-        return (["changed", "unknown"] as const).find((each) => results.includes(each)) ?? "same";
-      },
+      ...createUpgradeLink(config, this.#lookup.recordOf),
       compareChildren: async (before, after, options) =>
         declaresChildren(config)
           ? compareChildren(

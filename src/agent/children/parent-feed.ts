@@ -166,7 +166,12 @@ export class ParentFeed {
       staysAt: untouched ?? previous.staysAt,
       overrides: findWindowOverrides(this.#name, parent, this.#family),
     });
-    this.#record = { ...record, changedSinceUpgrade, state: this.#record.state };
+    this.#record = {
+      ...record,
+      changedSinceUpgrade,
+      exemptFromUpgradeHold: pins.upgradeHold.exemptChildren,
+      state: this.#record.state,
+    };
     const keys = ["declarations", "hasFirstResult", "isStalled"] as const;
     if (keys.some((key) => record[key] !== previous[key])) this.#onDeclarationsChanged(previous);
     // A pin that ends before Git has ever been read leaves each child at a commit that is not the tip.

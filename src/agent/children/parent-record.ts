@@ -46,6 +46,8 @@ export interface ParentRecord {
     | undefined;
   /** The children whose declaration Git has changed since the agent was upgraded. */
   readonly changedSinceUpgrade?: readonly string[] | "unknown" | undefined;
+  /** See `UpgradeHold.exemptChildren`. */
+  readonly exemptFromUpgradeHold?: readonly string[] | "all" | undefined;
 }
 
 const NOT_READ = "has not read its newest commit yet";

@@ -95,7 +95,7 @@ export class Recorder {
       });
     }
     if (isLeader()) await this.#store(pass, isLeader);
-    if (status.inSync) await this.#deps.source.pins.upgradeHold.end();
+    await this.#deps.source.pins.upgradeHold.onStatus(status);
     const isRenamed = state.applySetIds.length > 1;
     if (
       isRenamed &&

@@ -251,7 +251,9 @@ export class StatusTracker {
       markServiceAccountDenial(each, setup.config.serviceAccount),
     );
     const { promotion, ...changeField } = isPreview ? {} : this.#describeOutputs();
-    const rollout = assessOwnRollout(status, orphanWarnings.length > 0);
+    const rollout = source.pins.upgradeHold.holdsRollout(status)
+      ? "incomplete"
+      : assessOwnRollout(status, orphanWarnings.length > 0);
     const isFullyObserved =
       staleWarnings.length + cacheErrors.length === 0 &&
       !planning.hasSlowObjects &&

@@ -6,7 +6,7 @@ import { memoize } from "../../core/model/base/memoize.ts";
 import { parseJson } from "../../core/model/object/json.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
-import { findProgress } from "../../core/plan/inventory/stored-upgrade.ts";
+import { findUnfinishedWork } from "../../core/plan/inventory/unfinished-work.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { StateStore } from "../state/store.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
@@ -102,10 +102,9 @@ export class EarlierDigests {
     const record: DigestRecord = { version: 2, commits: [[revision, inputsId], ...earlier] };
     const status = readStatus(statusText);
     // The revision is stored before the first write of its rollout, and the status only afterwards.
-    const pending =
-      status && [revision, ""].includes(status.revision) && findProgress(status)?.pending;
-    if (!pending) return record;
-    const unchanged = { pending: [...pending] };
+    const work = status && [revision, ""].includes(status.revision) && findUnfinishedWork(status);
+    if (!work) return record;
+    const unchanged = { pending: [...work.pending, ...work.refused] };
     if (active.commit === revision && active.inputsId === inputsId) return { ...record, unchanged };
     const manifests = await readManifests(revision, options).catch(tolerate(SourceError));
     const content = manifests && loader.digestContent({ ...active.checkout.desired, manifests });

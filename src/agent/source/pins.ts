@@ -76,7 +76,7 @@ export class Pins {
     this.#parts = parts;
     this.comparer = new Comparer(setup, { ...parts, compareChildren: deps.compareChildren });
     const reviewDeps = { ...deps, inputs: parts.inputs, comparer: this.comparer };
-    this.upgradeHold = new UpgradeHold(setup, reviewDeps);
+    this.upgradeHold = new UpgradeHold(setup, { ...reviewDeps, loader: parts.loader });
     this.#rollbackReview = new RollbackReview(setup, reviewDeps);
   }
 

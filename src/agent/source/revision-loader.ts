@@ -93,7 +93,7 @@ export class RevisionLoader {
     const { inputs, restorer, state } = this.#deps;
     const { content } = await state.read();
     if (!mayRunLastGood(this.#setup.config, content)) return undefined;
-    const entry = await this.#findLastGood();
+    const entry = await this.findLastGood();
     const restored = entry && (await restorer.restore(entry, { isRollback: false }));
     if (restored?.isOutdated === false) return { ok: true, value: restored.revision };
     const options = await findFallbackInputs(this.#setup.config, content, { inputs, tip });
@@ -107,7 +107,7 @@ export class RevisionLoader {
 
   /** Whether the revision that the cluster records is stored. */
   async hasLastGood(): Promise<boolean> {
-    return (await this.#findLastGood()) !== undefined;
+    return (await this.findLastGood()) !== undefined;
   }
 
   /** An earlier revision. As with `helm rollback`, a rollback gives the release a new Helm revision. */
@@ -238,7 +238,8 @@ export class RevisionLoader {
     return this.render(commit, inputs, isRecheck ? "recheck" : "fresh");
   }
 
-  async #findLastGood(): Promise<RevisionEntry | undefined> {
+  /** The stored revision that the cluster records. */
+  async findLastGood(): Promise<RevisionEntry | undefined> {
     const { content } = await this.#deps.state.read();
     if (!mayRunLastGood(this.#setup.config, content)) return undefined;
     return findRecordedEntry(await this.#deps.restorer.list(), content.revision, this.history);

@@ -34,7 +34,10 @@ import { type TipDeps, TipTracker } from "./tip-tracker.ts";
 
 /** How a stack's source is connected to its parent and its children. */
 export interface SourceLink
-  extends Pick<PinDeps, "parentPin" | "ancestorPins" | "compareChildren" | "compareDeclarations">,
+  extends Pick<
+      PinDeps,
+      "parentPin" | "ancestorPins" | "compareChildren" | "compareDeclarations" | "isHeldByParent"
+    >,
     Pick<TipDeps, "findTip" | "onTipMoved"> {
   readonly awaitsParentCommit: () => boolean;
   /** Called after each activation, before the next one begins. */

@@ -1,45 +1,54 @@
 import { dequal } from "dequal";
-import type { StackConfig } from "../../core/config/agent-config.ts";
 import { declaredSettingsOf } from "../../core/config/children/record.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
-import { describeRef, hasVersionRange } from "../../core/config/git/ref.ts";
-import { hasFloatingVersion } from "../../core/manifests/render/published-chart.ts";
+import { describeRef } from "../../core/config/git/ref.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
 import type { StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import {
+  describeRejection,
+  EDITION,
   findReinstallTime,
   parseUpgrade,
   type StoredHold,
   type StoredUpgrade,
 } from "../../core/plan/inventory/stored-upgrade.ts";
+import { findRefused, UNFINISHED_MAX } from "../../core/plan/inventory/unfinished-work.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { hasUpgradeHold, isTipRejected } from "../../core/report/documents/status-predicates.ts";
+import type { RevisionEntry } from "../../core/revisions/entry.ts";
 import { reuseIfEqual } from "../runtime/reuse.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StateStore } from "../state/store.ts";
 import type { Checkout } from "./checkout.ts";
 import type { Comparer } from "./comparer.ts";
-import type { RenderedInputs, StackInputs } from "./inputs.ts";
+import { mayDiffer } from "./editions.ts";
+import type { StackInputs } from "./inputs.ts";
+import type { LoadedRevision } from "./revision.ts";
 import { findChildrenWithChangedDeclaration, haveSameContent } from "./revision-content.ts";
+import type { RevisionLoader } from "./revision-loader.ts";
 
 export interface UpgradeHoldDeps {
   readonly state: Pick<StateStore, "current" | "write">;
   readonly isLeader: () => boolean;
   /** Whether Git has changed the declaration of the stack, or of an ancestor, since the upgrade. */
   readonly compareDeclarations: () => Comparison;
+  /** Whether the parent's hold covers this child's install or removal. `undefined` until it is known. */
+  readonly isHeldByParent: () => boolean | undefined;
 }
 
 interface Deps extends UpgradeHoldDeps {
   readonly inputs: Pick<StackInputs, "current">;
   readonly comparer: Pick<Comparer, "render">;
+  readonly loader: Pick<RevisionLoader, "findLastGood" | "readToCompare">;
 }
 
 type Setup = Pick<StackSetup, "config" | "ports">;
 
-type Revision = RenderedInputs & { readonly commit: string };
-
 /** A rollback or a window that keeps the stack from the tip. */
 interface Pin {
-  readonly loaded: Revision | undefined;
+  readonly loaded: LoadedRevision | undefined;
   readonly isWindow: boolean;
 }
 
@@ -59,7 +68,7 @@ export class UpgradeHold {
   /** The record after the last review. Only the leader stores it. */
   #record: StoredUpgrade | undefined;
   /** The revision for which `#record` is up to date. */
-  #reviewed: Revision | undefined;
+  #reviewed: LoadedRevision | undefined;
   #changedChildren: { readonly commit: string; readonly names: readonly string[] } | undefined;
 
   constructor(setup: Setup, deps: Deps) {
@@ -78,12 +87,34 @@ export class UpgradeHold {
   }
 
   /**
+   * The children that may be installed or removed even if Git has not changed their declaration. For the
+   * others, only the new rules would ask for that. `undefined` until the stack has been reviewed.
+   */
+  get exemptChildren(): StoredHold["busyChildren"] {
+    const [hold, revision] = [this.#record?.hold, this.#reviewed];
+    if (hold === undefined) return this.#record && "all";
+    if (revision === undefined) return undefined;
+    const isAsFound =
+      hold.commit === revision.commit && hold.settings === this.#digestSettings(revision);
+    return isAsFound ? (hold.busyChildren ?? []) : "all";
+  }
+
+  /** Whether what is held is a change from Git, for which dependent stacks must go on waiting. */
+  holdsRollout({ objects }: StackStatus): boolean {
+    const { hold } = this.#record ?? {};
+    if (hold === undefined || hold.isReleased === true) return false;
+    const { refused, wasRejected } = this.#toSnapshot(hold);
+    if (wasRejected && hold.runs !== undefined) return true;
+    return objects.some((each) => hasUpgradeHold(each) && (wasRejected || refused.has(each.id)));
+  }
+
+  /**
    * Ends the hold if the revision to apply changes the stack.
    * @param tip `undefined` while the tip and its inputs are not known for certain.
    */
-  async review(tip: Revision | undefined, pin: Pin | undefined): Promise<void> {
+  async review(tip: LoadedRevision | undefined, pin: Pin | undefined): Promise<void> {
     this.#readStored();
-    const record = this.#record;
+    const record = this.#withParentHold(tip);
     if (record?.hold !== undefined) {
       const hold = this.#update(record.hold, tip);
       const isTip =
@@ -102,7 +133,10 @@ export class UpgradeHold {
    * The rollback as its next review must see it. The new rules may give the tip other inputs or
    * another commit, which is no fix in Git. `undefined` if it cannot be reviewed yet.
    */
-  adjustRollback(rollback: StoredRollback, tip: Revision | undefined): StoredRollback | undefined {
+  adjustRollback(
+    rollback: StoredRollback,
+    tip: LoadedRevision | undefined,
+  ): StoredRollback | undefined {
     const { hold } = this.#record ?? {};
     if (hold?.waitedFor !== "rollback" || rollback.seen === undefined) return rollback;
     const comparison = tip && this.#deps.compareDeclarations();
@@ -120,10 +154,14 @@ export class UpgradeHold {
     await this.#store();
   }
 
-  /** Call it when the stack is in sync: there is no difference left to hold. */
-  async end(): Promise<void> {
-    if (this.#record?.hold === undefined || this.#reviewed === undefined) return;
-    this.#record = withHold(this.#record, undefined);
+  /** Call it after each pass. A stack that is in sync has no difference left to hold. */
+  async onStatus(status: StackStatus): Promise<void> {
+    const record = this.#record;
+    if (record?.hold === undefined) return;
+    const isOver = status.inSync && this.#reviewed !== undefined;
+    const running = this.#deps.state.current?.content.revision ?? "";
+    const hold = isOver ? undefined : withoutRepeatedRefusals(record.hold, status, running);
+    this.#record = reuseIfEqual(record, withHold(record, hold));
     await this.#store();
   }
 
@@ -140,7 +178,8 @@ export class UpgradeHold {
     if (from === commit) return [];
     if (this.#changedChildren?.commit !== commit) {
       const { comparer, inputs } = this.#deps;
-      const before = mayRender ? await comparer.render(from, inputs.current) : "unknown";
+      const isNeeded = mayRender || typeof this.exemptChildren === "object";
+      const before = isNeeded ? await comparer.render(from, inputs.current) : "unknown";
       if (before === "unknown") return before;
       const names =
         typeof before === "string" ? [] : findChildrenWithChangedDeclaration(before, active);
@@ -169,29 +208,43 @@ export class UpgradeHold {
     this.#readStored();
   }
 
-  /**
-   * Drops what the changed rules cannot affect. For a configured stack, they only change how
-   * version ranges are read, and which of the objects around Flux are applied.
-   */
+  /** Drops what the changed rules cannot affect. */
   #narrow({ runs, ...hold }: StoredHold): StoredHold | undefined {
-    const { children, helm, parent } = this.#setup.config;
-    if (parent?.isRemoved === true) return undefined;
-    if (runs !== undefined && mayResolveDifferently(this.#setup.config, hold)) {
+    const { config } = this.#setup;
+    // Only a pin keeps a commit from the children.
+    const isNewToChildren = hold.rejection !== undefined && hold.busyChildren !== undefined;
+    const needsPin = isNewToChildren || mayDiffer("ref", config, hold);
+    if (runs !== undefined && needsPin && config.parent?.isRemoved !== true)
       return { ...hold, runs };
-    }
-    const readsFlux = children?.from.includes("flux") === true;
-    return parent !== undefined || readsFlux || hasFloatingVersion(helm.chart) ? hold : undefined;
+    return hold.isCarried === true || mayDiffer("writes", config, hold) ? hold : undefined;
+  }
+
+  /** The record, with a hold if this is a child that only the new rules find in its parent's commit. */
+  #withParentHold(tip: LoadedRevision | undefined): StoredUpgrade | undefined {
+    const { compareDeclarations, isHeldByParent, state } = this.#deps;
+    const record = this.#record;
+    const isNew = record?.from === undefined && state.current?.content.revision === "";
+    if (!isNew || tip === undefined || isHeldByParent() !== true) return record;
+    if (compareDeclarations() === "changed") return record;
+    const { commit } = tip;
+    const hold = { commit, rejection: "", sharedCommit: false, pending: [], done: [] };
+    return { edition: EDITION, from: commit, hold };
+  }
+
+  get #isRemovalHeld(): boolean {
+    return this.#deps.isHeldByParent() !== false && this.#deps.compareDeclarations() !== "changed";
   }
 
   /** The hold after what is known without rendering a commit. */
-  #update(hold: StoredHold, tip: Revision | undefined): StoredHold {
+  #update(hold: StoredHold, tip: LoadedRevision | undefined): StoredHold {
     const { runs, ...unpinned } = hold;
     const hooks = this.#deps.state.current?.content.hooks ?? "";
     // A stack that is installed again has no running objects to protect.
     if ((findReinstallTime(hooks) ?? 0) > (hold.reinstalledAtMs ?? 0)) return release(hold);
-    // The earlier rules had chosen the same commit.
-    const isPinned = runs !== undefined && (tip === undefined || tip.commit !== hold.tip);
-    if (isPinned) return hold;
+    // A removed child has no content of its own that could change.
+    if (this.#setup.config.parent?.isRemoved === true && !this.#isRemovalHeld) return release(hold);
+    const wasChosenBefore = tip?.commit === hold.tip && hold.rejection === undefined;
+    if (runs !== undefined && (tip === undefined || !wasChosenBefore)) return hold;
     // The stack's next change in Git is there already, and must not roll out without its hooks.
     return hold.waitedFor === "resume" ? release(hold) : unpinned;
   }
@@ -199,34 +252,88 @@ export class UpgradeHold {
   /** The hold after this revision; `undefined` if that cannot be decided yet. */
   async #assess(
     hold: StoredHold,
-    revision: Revision,
+    revision: LoadedRevision,
     isTip: boolean,
   ): Promise<StoredHold | undefined> {
-    const { runs, ...unpinned } = hold;
-    const { commit } = revision;
-    // The new rules may change a child's settings too. So those of the first render are the
-    // baseline, unless Git has changed them since the upgrade.
-    const isFirst = hold.settings === undefined;
-    const { config, ports } = this.#setup;
-    const declared = declaredSettingsOf(config) ?? describeRef(config.source);
-    const settings = ports.digest(`${revision.inputsId} ${declared}`).slice(-16);
-    const declaration = isFirst ? this.#deps.compareDeclarations() : "same";
-    if (declaration === "unknown") return undefined;
-    if (declaration === "changed" || (hold.settings ?? settings) !== settings) return release(hold);
-    const comparison = await this.#compare(hold.commit, revision, runs !== undefined);
+    const seen = { commit: revision.commit, settings: this.#digestSettings(revision) };
+    if (this.#setup.config.parent?.isRemoved === true) return { ...hold, ...seen };
+    if (hold.settings === undefined) return this.#assessFirst(hold, revision, isTip);
+    if (hold.settings !== seen.settings) return release(hold);
+    const comparison = await this.#compare(hold, revision);
     if (comparison === "unknown") return undefined;
-    // The first commit that such a ref resolves to may be the choice of the new rules.
-    if (isFirst && isTip && runs !== undefined) {
-      return { ...(comparison === "same" ? unpinned : hold), commit, settings };
-    }
-    return comparison === "same" ? { ...hold, commit, settings } : release(hold);
+    return comparison === "same" ? { ...hold, ...seen } : release(hold);
   }
 
-  async #compare(earlier: string, revision: Revision, isPinned: boolean): Promise<Comparison> {
-    if (earlier === revision.commit) return "same";
+  /**
+   * The new rules may change a stack's settings too. So those of the first render are the baseline, unless a
+   * user has changed them since the upgrade.
+   */
+  async #assessFirst(
+    hold: StoredHold,
+    revision: LoadedRevision,
+    isTip: boolean,
+  ): Promise<StoredHold | undefined> {
+    const declaration = this.#deps.compareDeclarations();
+    if (declaration === "unknown") return undefined;
+    const stored =
+      hold.rejection === undefined ? await this.#deps.loader.findLastGood() : undefined;
+    const hasSameSettings =
+      stored === undefined ||
+      hold.isCarried === true ||
+      mayDiffer("inputs", this.#setup.config, hold) ||
+      (stored.inputsId === revision.inputsId && dequal(stored.location, revision.location));
+    if (declaration === "changed" || !hasSameSettings) return release(hold);
+    const comparison = await this.#compare(hold, revision);
+    if (comparison === "unknown") return undefined;
+    const next = { ...hold, commit: revision.commit, settings: this.#digestSettings(revision) };
+    const { runs, ...unpinned } = next;
+    // The first commit that such a ref resolves to may be the choice of the new rules.
+    const mayBeNewChoice = isTip && runs !== undefined && hold.rejection === undefined;
+    if (comparison === "changed") return mayBeNewChoice ? next : release(next);
+    return this.#withDiffering(mayBeNewChoice ? unpinned : next, stored, revision);
+  }
+
+  /** Compares what the previous version stored with the new render, which will replace it. */
+  async #withDiffering(
+    hold: StoredHold,
+    stored: RevisionEntry | undefined,
+    { checkout }: LoadedRevision,
+  ): Promise<StoredHold> {
+    const at = stored && { commit: stored.commit, inputs: stored.inputsId };
+    const before = at && (await this.#deps.loader.readToCompare(at));
+    const bodies = new Map(before?.desired.manifests.map(({ id, body }) => [objectKey(id), body]));
+    const differing = new Set(hold.differing);
+    for (const { id, body, digest } of checkout.desired.manifests) {
+      // A digest on the live object already shows which manifest was applied.
+      if (digest !== undefined || dequal(bodies.get(objectKey(id)) ?? body, body)) continue;
+      differing.add(objectKey(id));
+    }
+    for (const key of [...hold.pending, ...(hold.refused ?? [])]) differing.delete(key);
+    return { ...hold, differing: [...differing].slice(0, UNFINISHED_MAX) };
+  }
+
+  #digestSettings({ inputsId, location }: LoadedRevision): string {
+    const { config, ports } = this.#setup;
+    const { children, mode, prune, source } = config;
+    const declared =
+      declaredSettingsOf(config) ??
+      JSON.stringify([
+        describeRef(source),
+        location.namespace,
+        location.path,
+        mode,
+        prune,
+        children,
+      ]);
+    return ports.digest(`${inputsId} ${declared}`).slice(-16);
+  }
+
+  async #compare({ commit, runs }: StoredHold, revision: LoadedRevision): Promise<Comparison> {
+    // A child whose declaration was never valid had no commit.
+    if (commit === revision.commit || commit === "") return "same";
     // The pin also keeps the children at their commit, and any commit may change one of them.
-    if (isPinned && declaresChildren(this.#setup.config)) return "changed";
-    const before = await this.#deps.comparer.render(earlier, revision.inputs);
+    if (runs !== undefined && declaresChildren(this.#setup.config)) return "changed";
+    const before = await this.#deps.comparer.render(commit, revision.inputs);
     const after = await this.#deps.comparer.render(revision.commit, revision.inputs);
     if (typeof before === "string") return before === "unknown" ? before : "changed";
     if (typeof after === "string") return after === "unknown" ? after : "changed";
@@ -234,21 +341,42 @@ export class UpgradeHold {
   }
 }
 
-/** Whether the ref is a version range, or a `HEAD` that no longer means the parent's branch. */
-function mayResolveDifferently(
-  { source, parent }: StackConfig,
-  { sharedCommit }: Pick<StoredHold, "sharedCommit">,
-): boolean {
-  if (parent?.sharesCommit === true) return false;
-  if (source.revision === "HEAD") return sharedCommit;
-  return hasVersionRange(source);
+/**
+ * What the new rules refuse too is no longer held. Only a user can end that refusal, and need not commit to
+ * do so: a missing Secret may be all that is wrong.
+ * @param running The recorded commit. Empty if the stack has never run.
+ */
+function withoutRepeatedRefusals(
+  hold: StoredHold,
+  status: StackStatus,
+  running: string,
+): StoredHold | undefined {
+  const { rejection, refused = [] } = hold;
+  if (
+    hold.settings === undefined &&
+    isTipRejected(status) &&
+    describeRejection(status) === rejection
+  ) {
+    const { rejection: _, runs: __, ...others } = hold;
+    return running === "" ? undefined : { ...others, commit: running };
+  }
+  if (refused.length === 0 || status.rollout === undefined) return hold;
+  const again = findRefused(status);
+  return {
+    ...hold,
+    pending: [...hold.pending, ...refused.filter((key) => again.has(key))],
+    refused: refused.filter((key) => !again.has(key)),
+  };
 }
 
 /**
  * A window that held nothing before the upgrade may only be holding the new rules' inputs. Its
  * revision is then no baseline, or those inputs would count as a change when it opens.
  */
-function findRevisionToReview({ loaded, isWindow }: Pin, hold: StoredHold): Revision | undefined {
+function findRevisionToReview(
+  { loaded, isWindow }: Pin,
+  hold: StoredHold,
+): LoadedRevision | undefined {
   const isNewWindow = isWindow && hold.waitedFor !== "window" && hold.settings === undefined;
   return isNewWindow ? undefined : loaded;
 }
@@ -263,6 +391,13 @@ function withHold(upgrade: StoredUpgrade, hold: StoredHold | undefined): StoredU
   return hold === undefined ? record : { ...record, hold };
 }
 
-function toSnapshot({ isReleased, pending, done }: StoredHold): Snapshot["upgrade"] {
-  return { isHeld: isReleased !== true, pending: new Set(pending), done: new Set(done) };
+function toSnapshot(hold: StoredHold): NonNullable<Snapshot["upgrade"]> {
+  return {
+    isHeld: hold.isReleased !== true,
+    pending: new Set(hold.pending),
+    refused: new Set(hold.refused),
+    differing: new Set(hold.differing),
+    done: new Set(hold.done),
+    wasRejected: hold.rejection !== undefined,
+  };
 }

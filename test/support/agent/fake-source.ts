@@ -47,6 +47,13 @@ export class FakeSource implements SourcePort {
     return this.tip;
   }
 
+  /** Makes the tip read as these files, as it might under other rules. */
+  replaceTip(files: Readonly<Record<string, FakeEntry>>): void {
+    const { tip } = this;
+    this.#trees.set(tip, this.#trees.get(this.commit(files)) ?? []);
+    this.tip = tip;
+  }
+
   /** Removes a commit, as a force-push or a replaced repository would. */
   removeCommit(commit: string): void {
     this.#trees.delete(commit);

@@ -170,8 +170,10 @@ function findRun(item: ObjectState, hook: Hook, context: RunInputs): Run | undef
     return lastRun?.status === "complete" ? lastRun : undefined;
   }
   if (skipsHooks(context.snapshot, context.operation)) return skipRun(item, lastRun, context);
-  if (keepsRunAfterUpgrade(item, lastRun, context)) return lastRun;
-  return findRunByOtherTool(item, lastRun, context) ?? keepOrAddRun(item, lastRun, context);
+  const run = findRunByOtherTool(item, lastRun, context) ?? keepOrAddRun(item, lastRun, context);
+  // The first release recorded no runs, so only a Job shows that its hook has run.
+  const hasRunUnrecorded = context.recordedState === undefined && run?.status !== "pending";
+  return !hasRunUnrecorded && keepsRunAfterUpgrade(item, lastRun, context) ? lastRun : run;
 }
 
 /** An upgrade of the agent starts no run. A reinstall does, and so does a retry of a failed run. */

@@ -1,6 +1,6 @@
 import { isScaledToZero } from "../../drift/drift.ts";
 import { hasPath } from "../../drift/ownership/fields/field-set.ts";
-import type { ObjectState } from "../desired/object-state.ts";
+import { isTreatedAsExternal, type ObjectState } from "../desired/object-state.ts";
 import { ownEntryOf } from "../inventory/membership.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import type { DriftDecision } from "./detection.ts";
@@ -8,14 +8,15 @@ import type { DriftDecision } from "./detection.ts";
 /**
  * The last applied state is rendered again from its commit, and after an upgrade of the agent the
  * result may differ from what was applied. An edit takes a field's ownership, so a value that
- * differs while we still own it shows that. The difference is then a pending change, not drift.
+ * differs while we still own it shows that, and so does the revision that the previous version stored. The
+ * difference is then a pending change, not drift.
  *
  * @returns the object with an unknown last applied state, or `undefined` if it has no such value.
  */
 export function findRenderDifference(
   item: ObjectState,
   { found }: DriftDecision,
-  { upgrade, rules }: Snapshot,
+  { desired, upgrade, rules }: Snapshot,
 ): ObjectState | undefined {
   const { live, lastApplied } = item;
   if (upgrade === undefined || live === undefined || lastApplied.kind !== "known") return undefined;
@@ -27,7 +28,12 @@ export function findRenderDifference(
         category === "value" && !isScaledToZero(drift) && hasPath(owned, parsedPath),
     );
   const { revision } = lastApplied.desired;
-  return differs
+  const differsFromStored =
+    upgrade.differing.has(item.key) &&
+    !item.isPending &&
+    !isTreatedAsExternal(item) &&
+    (upgrade.isHeld || revision !== desired.revision);
+  return differs || differsFromStored
     ? { ...item, isPending: true, lastApplied: { kind: "lost", revision } }
     : undefined;
 }

@@ -30,7 +30,8 @@ import {
 import { areHotfixesIntact } from "./stored-hotfixes.ts";
 import { parseRollback } from "./stored-rollback.ts";
 import { isSameStatusText } from "./stored-status.ts";
-import { migrateUpgrade, NO_UPGRADE, parseUpgrade } from "./stored-upgrade.ts";
+import { NO_UPGRADE } from "./stored-upgrade.ts";
+import { migrateUpgrade } from "./upgrade-migration.ts";
 
 /** The content of a stack's state ConfigMap, which is also its ApplySet parent. */
 export interface StoredState {
@@ -151,9 +152,8 @@ const CHILD_KEYS: Codec<ChildRecord | undefined> = {
 const UPGRADE_KEY: Codec<string> = {
   ...requiredText("upgrade"),
   read(live) {
-    const stored = textOf(live, "upgrade");
-    if (stored === NO_UPGRADE || parseUpgrade(stored) !== undefined) return stored;
     return migrateUpgrade({
+      upgrade: textOf(live, "upgrade"),
       revision: textOf(live, "revision"),
       status: textOf(live, "status.json"),
       childSettings: textOf(live, CHILD_SETTINGS_KEY),

@@ -271,7 +271,11 @@ export interface Snapshot {
     | {
         readonly isHeld: boolean;
         readonly pending: ReadonlySet<string>;
+        readonly refused: ReadonlySet<string>;
+        readonly differing: ReadonlySet<string>;
         readonly done: ReadonlySet<string>;
+        /** Whether the earlier rules did not run this revision at all. */
+        readonly wasRejected: boolean;
       }
     | undefined;
   /**

@@ -10,6 +10,13 @@ import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { requestRollback } from "../../../support/agent/pins.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
+import {
+  heldIn,
+  prepareUpgrade,
+  start,
+  stopEarlierVersion,
+  upgrade,
+} from "../../../support/agent/upgrades.ts";
 import { deployment } from "../../../support/manifests/kube-manifests.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 import { kustomization } from "../../../support/stack/flux-objects.ts";
@@ -23,51 +30,6 @@ function job(name, annotations = {}) {
     metadata,
     spec: { template: { spec } },
   });
-}
-
-/** Stops the agent, and leaves the state as a version with earlier rules would have stored it. */
-async function stopEarlierVersion(agent) {
-  await agent.uninstall();
-  for (const { data = {} } of agent.cluster.objects.values()) delete data.upgrade;
-}
-
-/** Starts the agent, and returns its writes to the applications. */
-async function start(agent) {
-  const writes = [];
-  agent.cluster.onRequest = (line) => {
-    if (/^(?:apply|create|delete) \S+\/shop\//.test(line)) writes.push(line);
-  };
-  await agent.install({ prod: agent.prod });
-  return writes;
-}
-
-/**
- * Upgrades to an agent that reads the running commit as if it had the changes `reading`. The commit
- * `meanwhile` is pushed while no agent runs.
- */
-async function upgrade(agent, reading, meanwhile = {}) {
-  await prepareUpgrade(agent, reading, meanwhile);
-  return start(agent);
-}
-
-/** Like `upgrade`, but starts no agent. Returns the commit that was running. */
-async function prepareUpgrade(agent, reading, meanwhile) {
-  await stopEarlierVersion(agent);
-  const earlier = agent.repository("prod").tip;
-  const commit = agent.commit(reading);
-  for (const [key, object] of agent.cluster.objects) {
-    agent.cluster.objects.set(key, JSON.parse(JSON.stringify(object).replaceAll(earlier, commit)));
-  }
-  agent.commit(meanwhile);
-  return commit;
-}
-
-function heldIn(agent, stack) {
-  const { objects, orphans } = agent.statusOf(stack);
-  return [
-    ...objects.filter(({ blockers }) => blockers[0]?.reason === "HeldAfterUpgrade"),
-    ...orphans.filter(({ reason }) => reason.includes("upgraded agent")),
-  ].map(({ id }) => id);
 }
 
 function live(agent, name, namespace = "shop") {

@@ -15,7 +15,8 @@ export function checkUpgradeHold({ item, write, context }: WriteSubject): ApplyC
   const wasDone = snapshot.upgrade?.done.has(item.key) === true;
   if (item.live === undefined) {
     // A deleted object is restored even if only the new rules can render it.
-    const isRestored = item.lastApplied.kind !== "none" || item.hook?.isInstall === true;
+    const isReinstalled = item.hook?.isInstall === true && snapshot.upgrade?.wasRejected !== true;
+    const isRestored = item.lastApplied.kind !== "none" || isReinstalled;
     return isRestored && !wasDone ? PASS : blockWith([upgradeBlocker(item, "create it")], "event");
   }
   // Earlier rules left what an operator had set, even after its resource was gone.

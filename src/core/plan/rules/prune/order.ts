@@ -27,7 +27,6 @@ import { checkUpgradeHold } from "./upgrade.ts";
 export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
   stopAt: ["hold"],
   rules: [
-    checkUpgradeHold,
     checkUnreadSource,
     checkStaleState,
     checkFailedLists,
@@ -44,6 +43,7 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
     checkDependents,
     checkForbiddenLists,
     checkDeleteBackoff,
+    checkUpgradeHold,
     checkStackRollouts,
     checkPodUse,
     checkRollouts,

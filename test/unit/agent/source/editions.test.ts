@@ -1,0 +1,201 @@
+import { describe, expect, test } from "vitest";
+import { EDITION } from "../../../../src/core/plan/inventory/stored-upgrade.ts";
+import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import {
+  heldIn,
+  start,
+  stopEarlierVersion,
+  upgrade,
+  upgradeFromPrevious,
+} from "../../../support/agent/upgrades.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+const [A, B, C] = ["a", "b", "c"].map((name) => `clusters/prod/${name}.yaml`);
+const FILES = {
+  [A]: configMapText("a", "1"),
+  [B]: configMapText("b", "1"),
+  [C]: configMapText("c", "1"),
+};
+const CHANGE = { [C]: configMapText("c", "2") };
+const PLAIN = { children: undefined };
+const INVALID = "apiVersion: v1\nkind: ConfigMap\nmetadata: {}";
+
+function valuesOf(agent, ...names) {
+  return names.map((name) => agent.cluster.objects.get(keyFrom(`ConfigMap/shop/${name}`))?.data.x);
+}
+
+function child(name, spec = {}) {
+  const document = stackDocument(name, { source: { path: name }, namespace: "shop", ...spec });
+  return { [`clusters/prod/${name}.yaml`]: document };
+}
+
+describe("a plain top-level stack", () => {
+  test.each([
+    ["a skipped release", upgrade],
+    ["the previous release", upgradeFromPrevious],
+  ])("keeps a change and a prune held after %s, and through the next upgrade", async (_, first) => {
+    const agent = await runParent(FILES, PLAIN);
+    expect(await first(agent, { [A]: configMapText("a", "new"), [B]: null })).toEqual([]);
+    await stopEarlierVersion(agent, EDITION - 1);
+    expect(await start(agent)).toEqual([]);
+    expect(heldIn(agent, "prod")).toEqual(["ConfigMap/shop/a", "ConfigMap/shop/b"]);
+    await agent.push(CHANGE);
+    expect(valuesOf(agent, "a", "b", "c")).toEqual(["new", undefined, "2"]);
+  });
+
+  test("stays at its commit through the next upgrade, if its range resolves differently", async () => {
+    const source = { url: "https://git.example/team/prod", path: "clusters/prod", semver: "*" };
+    const agent = await runParent(FILES, { ...PLAIN, source });
+    await upgrade(agent, {}, CHANGE);
+    await stopEarlierVersion(agent, EDITION - 1);
+    expect(await start(agent)).toEqual([]);
+    expect(agent.statusOf("prod").heldAfterUpgrade).toBe(true);
+  });
+
+  test("follows a new tag, if the new edition reads ranges as before", async () => {
+    const source = { url: "https://git.example/team/prod", path: "clusters/prod", semver: "*" };
+    const agent = await runParent(FILES, { ...PLAIN, source });
+    await upgradeFromPrevious(agent, {}, CHANGE);
+    expect(valuesOf(agent, "c")).toEqual(["2"]);
+  });
+
+  test("applies a variable that a user changes together with the upgrade", async () => {
+    const files = { [A]: configMapText("a", "is-${V}") };
+    const agent = await runParent(files, { ...PLAIN, substitute: { vars: { V: "old" } } });
+    await stopEarlierVersion(agent, EDITION - 1);
+    await start(agent, { substitute: { vars: { V: "new" } } });
+    expect(valuesOf(agent, "a")).toEqual(["is-new"]);
+  });
+
+  test("does not take a field that only the new render has for drift", async () => {
+    const agent = await runParent(FILES, PLAIN);
+    await stopEarlierVersion(agent, EDITION - 1);
+    // The same commit now reads as another, and the stored revision still shows what was applied.
+    const source = agent.repository("prod");
+    const added = {
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata: { name: "a" },
+      data: { x: "1", y: "1" },
+    };
+    source.replaceTip({ ...FILES, [A]: JSON.stringify(added) });
+    const writes = await start(agent);
+    await agent.uninstall();
+    expect([writes, await start(agent)]).toEqual([[], []]);
+    expect(heldIn(agent, "prod")).toEqual(["ConfigMap/shop/a"]);
+    await agent.push({ ...CHANGE, [A]: JSON.stringify(added) });
+    expect(agent.cluster.objects.get(keyFrom("ConfigMap/shop/a")).data).toEqual(added.data);
+    expect(agent.statusOf("prod")).toMatchObject({ inSync: true, drift: [] });
+  });
+});
+
+describe("what the earlier rules refused, and the new ones accept, waits for the next change", () => {
+  test("a prune", async () => {
+    const agent = await runParent(FILES, PLAIN);
+    await agent.push({ [B]: null, "clusters/prod/notes.yaml": "a: [" });
+    expect(await upgradeFromPrevious(agent, { "clusters/prod/notes.yaml": null })).toEqual([]);
+    expect(heldIn(agent, "prod")).toEqual(["ConfigMap/shop/b"]);
+    await agent.push(CHANGE);
+    expect(valuesOf(agent, "b")).toEqual([undefined]);
+  });
+
+  test("an object", async () => {
+    const annotations = { "lockstep.dev/after": "not an id" };
+    const metadata = { name: "a", annotations };
+    const agent = await runParent(FILES, PLAIN);
+    await agent.push({ [A]: JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata }) });
+    expect(await upgradeFromPrevious(agent, { [A]: configMapText("a", "2") })).toEqual([]);
+    expect(agent.statusOf("prod").rollout).toBe("incomplete");
+    await agent.push(CHANGE);
+    expect(valuesOf(agent, "a")).toEqual(["2"]);
+  });
+
+  test.each([
+    ["a stack", {}, undefined],
+    ["a parent", child("web"), "2"],
+  ])("the tip of %s", async (_, declaration, web) => {
+    const agent = await runParent({
+      ...FILES,
+      ...declaration,
+      "web/w.yaml": configMapText("w", "1"),
+    });
+    await agent.push({ [A]: INVALID, "web/w.yaml": configMapText("w", "2") });
+    expect(await upgradeFromPrevious(agent, { [A]: configMapText("a", "2") })).toEqual([]);
+    expect(agent.statusOf("prod")).toMatchObject({ inSync: false, rollout: "incomplete" });
+    await agent.push(CHANGE);
+    expect(valuesOf(agent, "a", "w")).toEqual(["2", web]);
+  });
+
+  const hook = JSON.stringify({
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { name: "setup", annotations: { "helm.sh/hook": "pre-install" } },
+  });
+  const WEB = { ...child("web"), "web/w.yaml": configMapText("w", "1"), "web/hook.yaml": hook };
+
+  test.each([
+    ["had invalid files", { ...WEB, "web/w.yaml": INVALID }],
+    ["had an invalid declaration", { ...WEB, ...child("web", { dependOn: [] }) }],
+    ["was not found", {}],
+  ])("a child that %s, and the stack that waits for it", async (_, before) => {
+    const mail = {
+      ...child("mail", { dependsOn: ["web"] }),
+      "mail/m.yaml": configMapText("m", "1"),
+    };
+    const agent = await runParent({ ...FILES, ...mail, ...before });
+    // The commit that upgrades the agent may change the parent.
+    const writes = await upgradeFromPrevious(agent, WEB, CHANGE);
+    await agent.restart();
+    expect(writes).toEqual(["apply ConfigMap/shop/c"]);
+    expect(heldIn(agent, "web")).toContain("ConfigMap/shop/w");
+    await agent.push({ "web/w.yaml": configMapText("w", "2") });
+    expect(valuesOf(agent, "w", "m")).toEqual(["2", "1"]);
+  });
+
+  test("the removal of a child", async () => {
+    const agent = await runParent({
+      ...FILES,
+      ...child("web"),
+      "web/w.yaml": configMapText("w", "1"),
+    });
+    const writes = await upgradeFromPrevious(agent, { "clusters/prod/web.yaml": null });
+    await agent.restart();
+    expect([writes, heldIn(agent, "web")]).toEqual([[], ["ConfigMap/shop/w"]]);
+    await agent.push(CHANGE);
+    expect(valuesOf(agent, "w")).toEqual([undefined]);
+  });
+});
+
+describe("what a user asks for is not held", () => {
+  test("children that a commit adds and removes during the upgrade", async () => {
+    const files = { "web/w.yaml": configMapText("w", "1"), "mail/m.yaml": configMapText("m", "1") };
+    const agent = await runParent({ ...FILES, ...files, ...child("web") });
+    await upgradeFromPrevious(agent, {}, { "clusters/prod/web.yaml": null, ...child("mail") });
+    await agent.clock.advance(10_000);
+    expect(valuesOf(agent, "w", "m")).toEqual([undefined, "1"]);
+  });
+
+  test("a child that gets its missing variables after the upgrade", async () => {
+    const substitute = { from: [{ kind: "ConfigMap", name: "vars" }] };
+    const agent = await runParent({
+      ...child("web", { substitute }),
+      "web/w.yaml": configMapText("w", "${V}"),
+    });
+    await upgradeFromPrevious(agent);
+    const metadata = { name: "vars", namespace: "shop" };
+    agent.cluster.put({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { V: "set" } });
+    await agent.clock.advance(10_000);
+    expect(valuesOf(agent, "w")).toEqual(["set"]);
+  });
+
+  test("a prune that is confirmed after the upgrade", async () => {
+    const names = Array.from({ length: 12 }, (_, index) => `m${index}`);
+    const many = names.map((name) => configMapText(name, "1")).join("\n---\n");
+    const agent = await runParent({ ...FILES, [A]: many }, PLAIN);
+    await agent.push({ [A]: null });
+    expect(await upgradeFromPrevious(agent)).toEqual([]);
+    await agent.editState("prod", { confirmedPrune: agent.repository("prod").tip });
+    expect(valuesOf(agent, "m0")).toEqual([undefined]);
+  });
+});
