@@ -42,6 +42,7 @@ import { Autoscalers, indexReplicasPaths } from "./autoscalers.ts";
 import { DigestKeys } from "./digest-keys.ts";
 import { KindFactsCache } from "./kind-facts.ts";
 import { MemberKinds, withoutUnservedKinds } from "./member-kinds.ts";
+import { OperatorWatches } from "./operator-watches.ts";
 import { isSameOwned, type OwnedLists } from "./owned-lists.ts";
 import { OwnedObjects } from "./owned-objects.ts";
 import { PodIndex, podSelectionsOfRef } from "./pod-index.ts";
@@ -78,6 +79,7 @@ export interface ObservedState
     | "edits"
     | "members"
     | "autoscalers"
+    | "operatorResources"
     | "sources"
     | "listFailed"
     | "listForbidden"
@@ -117,6 +119,7 @@ export class ClusterCache {
   readonly #state: StateStore;
   readonly #queue: WorkQueue;
   readonly #autoscalers: Autoscalers;
+  readonly #operators: OperatorWatches;
   readonly #referencedObjects: ReferencedObjects;
   readonly #digestKeys: DigestKeys;
   readonly #relatedObjects: RelatedObjects;
@@ -155,6 +158,7 @@ export class ClusterCache {
     const known = { members: this.#members, copies: this.#copies, responses: this.#responses };
     this.remainingMembers = new RemainingMembers({ setup, watches, kinds, ...known });
     this.#autoscalers = new Autoscalers(setup.ports.cluster, this.watches, setup.rules.autoscalers);
+    this.#operators = new OperatorWatches(setup, watches, members);
     this.#referencedObjects = new ReferencedObjects(setup, this.watches);
     this.#relatedObjects = new RelatedObjects(this.watches);
     this.#ownedObjects = new OwnedObjects(setup.ports, queue);
@@ -218,15 +222,16 @@ export class ClusterCache {
       if (setMembership(this.#copies, key, copies.has(key))) this.#dirtyKeys.add(key);
     }
     this.#refresh(index);
-    if (this.#relatedObjects.needsNewWatch) {
+    if (this.#needsNewWatch) {
       // The related objects to watch depend on the live objects, so their watches start only now.
       this.watches.set([
         ...this.watches.all.map(({ selection }) => selection),
         ...this.#relatedObjects.selections,
+        ...(await this.#operators.select()),
       ]);
       await this.watches.waitForInitialLists();
       this.#refresh(index);
-      if (this.#relatedObjects.needsNewWatch) this.#queue.requestPass();
+      if (this.#needsNewWatch) this.#queue.requestPass();
     }
     for (
       let depth = 0;
@@ -253,6 +258,7 @@ export class ClusterCache {
         ...this.#autoscalers.read(),
         replicasPaths: indexReplicasPaths(this.#kindFacts.all),
       },
+      operatorResources: this.#operators.read(),
       ...listFailures,
       ...(digestKeys === undefined ? {} : { sources: this.#referencedObjects.view(digestKeys) }),
     };
@@ -375,6 +381,10 @@ export class ClusterCache {
     this.#dirtyKeys.add(key);
   }
 
+  get #needsNewWatch(): boolean {
+    return this.#relatedObjects.needsNewWatch || this.#operators.needsNewWatch;
+  }
+
   #updateIndex(desired: DesiredState): RevisionIndex {
     const previous = this.#revision;
     const isSame = previous !== undefined && haveSameIndex(previous.desired, desired, this.#setup);
@@ -419,6 +429,7 @@ export class ClusterCache {
       ...refs.flatMap((ref) => podSelectionsOfRef(ref, this.#setup.rules.versionPaths)),
       ...this.#relatedObjects.selections,
       ...(await this.#autoscalers.select(index)),
+      ...(await this.#operators.select()),
       ...this.#referencedObjects.selections,
     ]);
     this.#agentWatches.set([
@@ -555,6 +566,7 @@ export class ClusterCache {
 
   #refreshRolloutStatus(key: ObjectKey): boolean {
     const object = this.#findLive(key);
+    this.#operators.track(key, object);
     const { pods, replicaSets } = this.#podIndex.track(key, object, this.#setup.rules.versionPaths);
     const related = this.#relatedObjects.track(key, object && this.relatedReadsOf(key, object));
     const resource = object && { object, namespaces: this.#namespacesOf(object) };

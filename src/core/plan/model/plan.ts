@@ -256,6 +256,10 @@ export interface DeleteStep {
   readonly ref: ObjectRef;
   readonly uid: string;
   readonly resourceVersion: string;
+  /** What the object owns is deleted after its finalizers have run, instead of at once. */
+  readonly isBackground?: true;
+  /** What the object owns stays. */
+  readonly keepsDependents?: true;
   /** Deletes of this plan that must succeed first. */
   readonly after: readonly ObjectKey[];
 }

@@ -4,6 +4,7 @@ import type { AutoscalerEntry, NeverRecreateEntry } from "../../catalogue/schema
 import type { TransferredAddition } from "../../drift/attribution.ts";
 import { type FightRules, NO_FIGHTS, type ObjectFights } from "../../drift/fights/fight.ts";
 import type { AllowRule, OwnershipRules } from "../../drift/ownership/rules/allow-rules.ts";
+import type { OperatorResources } from "../../drift/unmanaged/operator-fields.ts";
 import type { IgnoreRule } from "../../drift/unmanaged/unmanaged-path.ts";
 import type { WatchedHistory } from "../../drift/watched-edits.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
@@ -245,6 +246,7 @@ export interface Snapshot {
   readonly unparsed: readonly string[];
   /** Whether this is the last good revision, and Git has not been read since the agent started. */
   readonly isSourceUnread?: boolean;
+  readonly operatorResources?: OperatorResources;
   /** All live autoscalers in the stack's namespaces, including those outside the stack. */
   readonly autoscalers: {
     readonly live: readonly JsonObject[];

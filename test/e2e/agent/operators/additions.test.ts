@@ -224,6 +224,9 @@ describeReal("What operators add", () => {
     onTestFinished: registerCleanup,
   }) => {
     const object = await OperatedObject.open({ registerCleanup }, service("web"));
+    const rollout = await installCrdWithConditions("Rollout", "argoproj.io");
+    const strategy = { blueGreen: { activeService: "web" } };
+    await admin().create(rollout("web", { strategy }, { namespace: object.stack.namespace }));
     const selector = { app: "web", "rollouts-pod-template-hash": "abc" };
     await object.patch("rollouts-controller", { spec: { selector } });
     await object.reconcile();

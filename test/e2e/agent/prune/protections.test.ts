@@ -214,16 +214,29 @@ describeReal("Progressive delivery", () => {
   });
 
   test.each(sampleRows([80, 9898], (port) => port === 9898))(
-    "Flagger's change of a Service's selector and ports is not reverted (port %i)",
+    "Flagger's change of a Service's selector and ports lasts as long as the Canary (port %i)",
     async (port) => {
       const object = await OperatedObject.open(
         {},
         service("web", { ports: [{ name: "http", port: 80, targetPort: 8080 }] }),
       );
+      const canary = (await serveKind("Canary", "flagger.app"))(
+        "web",
+        { targetRef: { name: "web" } },
+        { namespace: object.stack.namespace },
+      );
+      await admin().create(canary);
       const ports = [{ name: "http", protocol: "TCP", port, targetPort: 9898 }];
       await object.patch("flagger", { spec: { ports, selector: { app: "web-primary" } } });
       expect.soft((await object.reconcile()).inSync).toBe(true);
       expect(objectAt(await object.live(), "spec")).toMatchObject({ ports });
+      await admin().delete(addressIn(object.stack.namespace, canary));
+      await expect
+        .poll(async () => {
+          await object.reconcile();
+          return objectAt(await object.live(), "spec");
+        })
+        .toMatchObject({ ports: [{ port: 80, targetPort: 8080 }], selector: { app: "web" } });
     },
   );
 });
