@@ -159,10 +159,14 @@ export class StateStore {
       // Callers return no changes once they have lost the Lease.
       if (Object.keys(changes).length === 0) return false;
       const epoch = this.#epoch;
-      const live = await this.#tryApply({ live: current.live, content }, () => {
-        const latest = change(current.content);
-        return Object.keys(latest).length > 0 && latest.status === changes.status;
-      });
+      const upgrade = findUnmigratedUpgrade(current.live, changes) ?? content.upgrade;
+      const live = await this.#tryApply(
+        { live: current.live, content: { ...content, upgrade } },
+        () => {
+          const latest = change(current.content);
+          return Object.keys(latest).length > 0 && latest.status === changes.status;
+        },
+      );
       if (live !== undefined) {
         this.#exists = true;
         if (epoch === this.#epoch) this.#current = { live, content };
@@ -404,4 +408,16 @@ export async function createAgentNamespace(cluster: ClusterPort, name: string): 
     body: { apiVersion: "v1", kind: "Namespace", metadata: { name } },
     isDryRun: false,
   });
+}
+
+/**
+ * A command of this version may run beside an older agent, which would end a migrated hold before the upgrade.
+ * So the stored record stays until a pass replaces what the migration reads.
+ */
+function findUnmigratedUpgrade(
+  live: JsonObject | undefined,
+  { hooks, revision, status, upgrade }: Partial<StoredState>,
+): string | undefined {
+  const isFromPass = (hooks ?? revision ?? status ?? upgrade) !== undefined;
+  return isFromPass || live === undefined ? undefined : (textAt(live, "data", "upgrade") ?? "");
 }

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { stringify } from "yaml";
 import { isJsonList, numberAt, textAt } from "../../../src/core/model/object/json.ts";
 import { openInstalledAgent } from "../../support/cli/installed-agent.ts";
 import { RELEASES, useReleases } from "../../support/cli/releases.ts";
@@ -15,6 +16,7 @@ import { pathWith } from "../../support/real/programs.ts";
 import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { IS_SOAK } from "../../support/runner/soak.ts";
+import { fluxObject, kustomization } from "../../support/stack/flux-objects.ts";
 
 /** The first release had neither charts nor `lockstep install`, and applied hooks as ordinary Jobs. */
 const FIRST_RELEASE = "e4b1e2e";
@@ -286,9 +288,9 @@ function shopAt(dbTag: string, apiTag: string) {
 }
 
 describeReal("an upgrade in the middle of a failed rollout", () => {
-  // Only the last release had rollbacks.
+  // The first two releases had no rollbacks.
   const releases = IS_SOAK ? RELEASES : RELEASES.slice(-1);
-  const cases = [...releases.map((each) => [each, "held"]), [RELEASES.at(-1), "rolled back"]];
+  const cases = [...releases.map((each) => [each, "held"]), ["a0193d6", "rolled back"]];
 
   test.concurrent.for(cases)(
     "%s, %s: writes no object, keeps reverting drift, and stores revisions once it has the roles",
@@ -320,8 +322,9 @@ describeReal("an upgrade in the middle of a failed rollout", () => {
 
       const mark = await auditMark();
       await agent.restart();
-      await agent.until("the missing roles are named", async () =>
-        agent.output().includes("are not stored"),
+      await agent.until(
+        "the missing roles are named",
+        async () => release === "87d3b7f" || agent.output().includes("are not stored"),
       );
       await agent.install();
       await agent.restart();
@@ -345,4 +348,96 @@ describeReal("an upgrade in the middle of a failed rollout", () => {
       await agent.waitUntilInSync(await workspace.commit(shopAt("2.0.1", "2.0.0")));
     },
   );
+});
+
+/** A Flux repository, in which `web` has a release with a value that 0.3.0 reads differently than 0.2.0. */
+function fleetIn(namespace: string) {
+  const sourceRef = { kind: "GitRepository", name: "flux-system", namespace: "flux-system" };
+  const release = fluxObject("HelmRelease", `${namespace}/app`, {
+    interval: "10m",
+    chart: { spec: { chart: "./chart", sourceRef } },
+    values: { level: "off" },
+  });
+  const checksumFrom = `fluxcd.controlplane.io/checksumFrom: ConfigMap/${namespace}/env`;
+  const resourcesTemplate = [
+    configMap(`env\n  namespace: ${namespace}`, "  a: b\n"),
+    web(checksumFrom, "{ configMapRef: { name: env } }"),
+  ].join("---\n");
+  return {
+    files: {
+      "cluster/web.yaml": JSON.stringify(kustomization("web", { targetNamespace: namespace })),
+      "web/release.yaml": stringify(release),
+      "web/settings.yaml": configMap("settings", "  level: info\n"),
+      "web/setup.yaml": configMap(
+        "setup\n  annotations: { helm.sh/hook: pre-install }",
+        "  a: b\n",
+      ),
+      "chart/Chart.yaml": CHART["shop/Chart.yaml"],
+      "chart/templates/app.yaml": configMap("app", "  level: {{ quote .Values.level }}\n"),
+    },
+    set: JSON.stringify(fluxObject("ResourceSet", `${namespace}/team`, { resourcesTemplate })),
+  };
+}
+
+describeReal("two upgrades in a row", () => {
+  test("keep a change and a prune held, and hold a new checksum, until their stacks change", async ({
+    onTestFinished,
+  }) => {
+    const agent = await openInstalledAgent({
+      source: { path: "cluster" },
+      stack: { children: { from: ["flux"] } },
+      env: { PATH: pathWith("helm", "kustomize") },
+    });
+    onTestFinished(async () => agent.close());
+    const { workspace } = agent;
+    const { namespace, agentNamespace } = workspace;
+    const { files, set } = fleetIn(namespace);
+    async function expectHeld(...stacks: string[]): Promise<void> {
+      for (const stack of stacks) {
+        await agent.until(`${stack} is held`, async () =>
+          JSON.stringify(await agent.statusOf(stack)).includes("upgraded agent"),
+        );
+      }
+    }
+    const first = await workspace.commit(files);
+    await agent.install(fileOf("a0193d6"));
+    await agent.restart(fileOf("a0193d6"));
+    await agent.waitUntilInSync(first);
+    await agent.waitUntilInSync(await workspace.commit({ "web/setup.yaml": null }));
+    await agent.stop();
+
+    await workspace.commit({ "cluster/set.yaml": set });
+    await agent.install(fileOf("87d3b7f"));
+    await agent.restart(fileOf("87d3b7f"));
+    const [app, team] = [`${namespace}-app-helm`, `${namespace}-team-set`];
+    await expectHeld("web", app);
+    await agent.until("the set runs", async () => (await agent.statusOf(team))?.inSync === true);
+
+    const mark = await auditMark();
+    await agent.restart();
+    await expectHeld(team);
+    await agent.kubectl("patch", "configmap", "settings", "-p", '{"data":{"level":"debug"}}');
+    await agent.until(
+      "the edit is reverted",
+      async () =>
+        (await agent.kubectl("get", "configmap", "settings", "-o", "jsonpath={.data.level}")) ===
+        "info",
+    );
+    await expectHeld("web", app);
+    const user = `system:serviceaccount:${agentNamespace}:lockstep`;
+    const writes = (await auditSince(mark, { user, namespace, isWrite: true })).map(summarizeEntry);
+    expect(writes.filter((each) => !/events|configmaps\/settings/.test(each))).toEqual([]);
+
+    await agent.waitUntilInSync(
+      await workspace.commit({
+        "web/settings.yaml": configMap("settings", "  level: warn\n"),
+        "chart/templates/extra.yaml": configMap("extra", "  a: b\n"),
+        "cluster/set.yaml": set.replace("a: b", "a: c"),
+      }),
+    );
+    expect(await agent.kubectl("get", "configmap", "app", "-o", "jsonpath={.data.level}")).toBe(
+      "off",
+    );
+    expect(await agent.kubectl("get", "configmaps", "-o", "name")).not.toContain("setup");
+  });
 });

@@ -15,6 +15,7 @@ const BUILDS = new Map([
   ["e4b1e2e", `tsc -p tsconfig.build.json --noCheck && ${PAGE_BUILD}`],
   ["3eaf4ae", `rolldown -c && ${PAGE_BUILD}`],
   ["a0193d6", `rolldown -c && ${PAGE_BUILD}`],
+  ["87d3b7f", `rolldown -c && ${PAGE_BUILD}`],
 ]);
 const ROOT = join(import.meta.dirname, "../../..");
 const exec = promisify(execFile);
