@@ -2,7 +2,10 @@ import type { Masked } from "../core/model/masking/output-mask.ts";
 
 /** The branch that holds drift reports, append-only. Every method throws `SourceError`. */
 export interface ReportBranchPort {
-  /** The texts of these files at the branch's tip. Missing files are left out. */
+  /**
+   * The texts of these files at the branch's tip. Missing files are left out. With a signing key, so is a status
+   * file that it has not signed.
+   */
   readFiles(paths: readonly string[]): Promise<ReadonlyMap<string, string>>;
   /**
    * Commits the files on the branch's tip and pushes. After a lost race, it fetches and retries a

@@ -93,3 +93,25 @@ test("with keys, a report counts only if its cluster's key has signed that text,
   expect(await check(text, await other.sign(text))).toContain("not signed by a valid key");
   expect(await check(text, await other.sign(text), other.file)).toContain("a key of source.verify");
 });
+
+test.each(["ed25519", "ecdsa"])(
+  "a writer with an %s key reads back only its own report",
+  async (type) => {
+    const fixture = await makeFolderFixture();
+    onTestFinished(async () => fixture.close());
+    const { folder, url } = await fixture.makeRepository();
+    const sign = openCommitSigner((await makeSshKey(fixture.root, ["-t", type])).path);
+    await mkdir(join(fixture.root, "other"));
+    const other = openCommitSigner(
+      (await makeSshKey(join(fixture.root, "other"), ["-t", type])).path,
+    );
+    const writer = fixture.openReportBranch(url, { reportBranch: "lockstep/west/apps", sign });
+    const [path, text] = [statusFilePath({ cluster: "west", stack: "apps" }), statusText("west")];
+    const counts = [];
+    for (const signature of [await sign(text), await sign("{}"), await other(text), undefined]) {
+      await writeReport(folder, "west", text, signature);
+      counts.push((await writer.readFiles([path])).size);
+    }
+    expect(counts).toEqual([1, 0, 0, 0]);
+  },
+);

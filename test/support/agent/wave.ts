@@ -30,14 +30,18 @@ export function release(app: string, version: string): Record<string, string> {
  */
 export async function runWaveAgent(
   settings: JsonObject,
-  options: { readonly clockOffsetMs?: number; readonly reportsOf?: FakeReportBranch } = {},
+  options: {
+    readonly clockOffsetMs?: number;
+    readonly reportsOf?: FakeReportBranch;
+    readonly reportBranch?: FakeReportBranch;
+  } = {},
 ) {
   const manager = runFakeManager();
   const { clock, cluster, hooks } = manager;
   await clock.advance(options.clockOffsetMs ?? 0);
   const source = manager.repository("prod");
   source.relation = "ancestor";
-  const reportBranch = new FakeReportBranch();
+  const { reportBranch = new FakeReportBranch() } = options;
   const forge = new FakeForge(source);
   const history: string[] = [];
   const promoted: string[] = [];

@@ -13,6 +13,7 @@ import { damagedRepositoryError } from "../local/repository.ts";
 import type { RemoteClone } from "../remote/clone.ts";
 import { openRemoteClone, type RepositoryOptions } from "../remote/clone-settings.ts";
 import { parseRepositoryUrl } from "../remote/location.ts";
+import { isOwnSignature } from "../signing/own-signature.ts";
 import {
   type Authorship,
   readFilesAt,
@@ -65,7 +66,7 @@ export function openReportBranch(
   return {
     readFiles: async (paths) =>
       target.withTip(async (store, tip) =>
-        tip === undefined ? new Map() : readFilesAt(store, tip, paths),
+        tip === undefined ? new Map() : readOwnFiles(store, tip, paths, reports.sign),
       ),
     // Retries a commit that lost a race, with exponential backoff and jitter.
     async commit({ files, message }) {
@@ -88,6 +89,26 @@ export function openReportBranch(
   };
 }
 
+function isStatusFile(path: string): boolean {
+  return path.startsWith(`${STATUS_FOLDER}/`) && path.endsWith(".json");
+}
+
+/** Leaves out a status file that the key has not signed, or the agent would continue a forged sequence. */
+async function readOwnFiles(
+  store: ObjectStore,
+  tip: string,
+  paths: readonly string[],
+  sign: Authorship["sign"],
+): Promise<ReadonlyMap<string, string>> {
+  const files = new Map(await readFilesAt(store, tip, paths));
+  for (const [path, text] of files) {
+    if (sign === undefined || !isStatusFile(path)) continue;
+    const [signature = ""] = (await readFilesAt(store, tip, [path + SIGNATURE_SUFFIX])).values();
+    if (!(await isOwnSignature(sign, text, signature))) files.delete(path);
+  }
+  return files;
+}
+
 /**
  * A status file gets a signature of its own. That of the tip would not do: the agent signs its next
  * drift report on top of whatever someone else has pushed.
@@ -98,7 +119,7 @@ async function withSignatures(
 ): Promise<ReportBranchChange["files"]> {
   const signed = new Map(files);
   for (const [path, text] of files) {
-    if (text === null || !path.startsWith(`${STATUS_FOLDER}/`) || !path.endsWith(".json")) continue;
+    if (text === null || !isStatusFile(path)) continue;
     signed.set(path + SIGNATURE_SUFFIX, (await sign?.(text)) ?? null);
   }
   return signed;

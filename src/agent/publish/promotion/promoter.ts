@@ -32,14 +32,14 @@ import type { Notifier } from "../notifier.ts";
 import { pageLink } from "../pull-request-content.ts";
 import { HealthMonitor, type MonitorDeps, SAMPLE_INTERVAL_MS } from "./health-monitor.ts";
 import { createHider, StatusPublisher } from "./status-publisher.ts";
-import { WaveReports } from "./wave-reports.ts";
+import { type WaveDeps, WaveReports } from "./wave-reports.ts";
 
 const BACKOFF: Backoff = { firstMs: 60_000 };
 const MERGE_CHECK_INTERVAL_MS = 30_000;
 /** A new leader has only the tip and the active commit as candidates, so a few are enough. */
 const STORED_ROLLBACKS_MAX = 5;
 
-interface Deps extends MonitorDeps, Pick<PublisherContext, "errors" | "queue"> {
+interface Deps extends MonitorDeps, WaveDeps, Pick<PublisherContext, "errors" | "queue"> {
   readonly notifier: Pick<Notifier, "announce">;
 }
 
@@ -92,7 +92,7 @@ export class Promoter {
     for (const commit of rolledBackCommits) this.#deps.rolledBack.add(commit);
     const target = this.#target;
     if (target === undefined) return;
-    this.#wave = new WaveReports(target.clusters, this.#deps.setup.ports);
+    this.#wave = new WaveReports(target.clusters, this.#deps);
     if (promotion?.branch !== target.branch) return;
     const { proposal, reportBranches, ...stored } = promotion;
     this.#done = isDone(stored) ? stored : undefined;

@@ -6,7 +6,13 @@ import { memoize } from "../../../core/model/base/memoize.ts";
 import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import {
+  nextSequence,
+  type ReportSequence,
+  sequenceOf,
+} from "../../../core/report/fleet/sequence.ts";
+import {
   nextIntervalMs,
+  parseStatusFile,
   type ReportedStack,
   renderStatusFile,
   STATUS_FILE_VERSION,
@@ -58,6 +64,7 @@ export class StatusPublisher {
   });
   #written: { key: string; atMs: number; intervalMs: number } | undefined;
   #startedAtMs = 0;
+  #last: { readonly term: number; readonly sequence: ReportSequence } | undefined;
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -120,6 +127,7 @@ export class StatusPublisher {
       labels: setup.clusterLabels,
       stack: setup.config.name,
       writtenAt: new Date(setup.ports.clock.now()).toISOString(),
+      sequence: await this.#takeSequence(),
       nextWriteSeconds: intervalMs / 1_000,
       ...(health.hold !== undefined && { hold: health.hold }),
       stacks,
@@ -130,6 +138,23 @@ export class StatusPublisher {
     await setup.ports.reportBranch.commit(setup.mask.apply({ files, message }));
     this.#written = { key, atMs: nowMs, intervalMs };
     if (errors.clear("statusFile")) queue.requestPass();
+  }
+
+  /** A sequence is used only once, because a push that seems to fail may have arrived. */
+  async #takeSequence(): Promise<ReportSequence> {
+    const { clusterName: cluster, config, ports } = this.#deps.setup;
+    const { term } = this.#deps.elector;
+    const location = { cluster, stack: config.name };
+    const path = statusFilePath(location);
+    const text = (await ports.reportBranch.readFiles([path])).get(path) ?? "";
+    const found = parseStatusFile(new TextEncoder().encode(text), location);
+    const sequence = nextSequence(
+      this.#last?.term === term ? this.#last.sequence : undefined,
+      found.kind === "valid" ? sequenceOf(found.file) : undefined,
+      ports.clock.now(),
+    );
+    this.#last = { term, sequence };
+    return sequence;
   }
 
   #describeStack({ name, parent }: StackConfig): ReportedStack {

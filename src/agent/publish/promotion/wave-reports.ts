@@ -8,6 +8,8 @@ import {
 } from "../../../core/report/fleet/status-file.ts";
 import { estimateWriteTime, type WaveReport } from "../../../core/report/promotion/decision.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
+import type { MonitorDeps } from "./health-monitor.ts";
+import { ReplayGuard, type SequenceStore } from "./replay-guard.ts";
 
 const READ_INTERVAL_MS = 5_000;
 const MISSING = { kind: "missing", message: "is missing; set reports.status there" } as const;
@@ -16,10 +18,16 @@ const VANISHED = {
   message: "has vanished; if its stack was removed, list the other branches in promote.clusters",
 } as const;
 
+export interface WaveDeps extends Pick<MonitorDeps, "elector" | "setup"> {
+  readonly state: SequenceStore;
+}
+
 /** The reports of `promote.clusters`. */
 export class WaveReports {
   readonly #clusters: readonly WaveCluster[];
   readonly #ports: StackPorts;
+  readonly #replays: ReplayGuard;
+  readonly #isLeader: () => boolean;
   #reports: readonly WaveReport[] = [];
   /** The last reports that Git gave, by cluster, stack and branch. */
   #previous = new Map<string, Parameters<typeof estimateWriteTime>[2]>();
@@ -28,9 +36,11 @@ export class WaveReports {
   /** The branches `lockstep/<name>/*` that have had a report. The stack's status stores them. */
   knownBranches: readonly string[] = [];
 
-  constructor(clusters: readonly WaveCluster[], ports: StackPorts) {
+  constructor(clusters: readonly WaveCluster[], { elector, setup, state }: WaveDeps) {
     this.#clusters = clusters;
-    this.#ports = ports;
+    this.#ports = setup.ports;
+    this.#replays = new ReplayGuard(clusters, state);
+    this.#isLeader = () => elector.isLeader;
   }
 
   /**
@@ -60,6 +70,7 @@ export class WaveReports {
       const content = { kind: "unreadable", message: `cannot be read: ${error.message}` } as const;
       this.#reports = clusters.map((each) => ({ ...locate(each), content }));
     }
+    await this.#replays.store(this.#isLeader);
     this.#readAtMs = clock.now();
     return this.#reports;
   }
@@ -89,9 +100,11 @@ export class WaveReports {
       const own = found.filter(
         (each) => each.cluster === cluster && selectBranches(settings, [each.branch]).length > 0,
       );
-      const present = own.map((content): WaveReport => {
+      const present = own.map((each): WaveReport => {
+        const content = this.#replays.admit(each);
         const { branch, stack } = content;
         const key = `${cluster} ${stack} ${branch}`;
+        this.#previous.set(key, previous.get(key));
         if (content.kind !== "valid") return { cluster, branch, content };
         const writtenAtMs = estimateWriteTime(content.file, nowMs, previous.get(key));
         this.#previous.set(key, { file: content.file, writtenAtMs, readAtMs });

@@ -62,6 +62,10 @@ const statusFileSchema = z.object({
   /** The top-level stack. */
   stack: z.string(),
   writtenAt: time,
+  /** Orders the files of one stack, even if the clock goes back: by `epoch`, then by `count`. */
+  sequence: z
+    .object({ epoch: z.number().nonnegative(), count: z.int().nonnegative() })
+    .exactOptional(),
   /** The time until the next write, if nothing changes. `reports.every` is at most a week. */
   nextWriteSeconds: z.number().min(1).max(604_800),
   /** Why no commit may be promoted: a suspension, rollback, hot-fix or skipped object. */

@@ -1,5 +1,6 @@
 import type { TreeChanges } from "../../manifests/files/footprint.ts";
 import { durationText, shortCommit, truncate } from "../../model/base/text.ts";
+import { compareSequences, sequenceOf } from "../fleet/sequence.ts";
 import {
   isStale,
   type ParsedStatusFile,
@@ -184,7 +185,7 @@ export function estimateWriteTime(
   const claimedMs = Date.parse(file.writtenAt);
   if (previous === undefined) return Math.min(claimedMs, nowMs);
   const { readAtMs, writtenAtMs } = previous;
-  const earlierMs = Date.parse(previous.file.writtenAt);
-  if (claimedMs === earlierMs) return writtenAtMs;
-  return Math.min(claimedMs > earlierMs ? Math.max(claimedMs, readAtMs) : claimedMs, nowMs);
+  const order = compareSequences(sequenceOf(file), sequenceOf(previous.file));
+  if (order === 0 && file.writtenAt === previous.file.writtenAt) return writtenAtMs;
+  return Math.min(order > 0 ? Math.max(claimedMs, readAtMs) : claimedMs, nowMs);
 }

@@ -156,6 +156,30 @@ async function runWave() {
 }
 
 describe("a wave", () => {
+  test("is not opened by a replayed report, but by a restored cluster whose clock went back", async () => {
+    const north = await runWaveAgent({ reports: REPORTS }, { clockOffsetMs: 3_600_000 });
+    await runSeconds(36, north);
+    const { files } = north.reportBranch;
+    const healthy = files.get(STATUS_PATH);
+    setStateText(north.cluster, "prod", "suspendedSince", "now");
+    await runSeconds(4, north);
+    await north.uninstall();
+    const promote = { ...PROMOTE, clusters: [{ name: "demo", keysFile: "demo.pub" }] };
+    const west = await runWaveAgent({ promote }, { reportsOf: north.reportBranch });
+    await runSeconds(25, west);
+    expect(west.promotion()?.reason).toContain("suspended");
+    files.set(STATUS_PATH, healthy);
+    west.manager.setStacks([]);
+    await west.step(3_600_000);
+    west.declare({ prod: west.prod });
+    await runSeconds(25, west);
+    expect(west.promotion()?.reason).toContain("is older than one that was already read");
+
+    const restored = await runWaveAgent({ reports: REPORTS }, { reportBranch: north.reportBranch });
+    await runSeconds(45, west, restored);
+    expect(west.promoted).toEqual([west.firstCommit]);
+  });
+
   test("is held by a failing cluster, and goes on by itself", async () => {
     const { north, west, run, commit } = await runWave();
     north.crashing.add("web");

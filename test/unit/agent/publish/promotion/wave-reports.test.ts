@@ -1,0 +1,110 @@
+import { describe, expect, test } from "vitest";
+import { WaveReports } from "../../../../../src/agent/publish/promotion/wave-reports.ts";
+import type { WaveCluster } from "../../../../../src/core/config/agent-config.ts";
+import { ClusterError, SourceError } from "../../../../../src/core/model/base/errors.ts";
+import type { BranchReport, StatusFile } from "../../../../../src/core/report/fleet/status-file.ts";
+
+const NOW_MS = Date.UTC(2030, 0, 1);
+const SIGNED = [{ name: "north", keysFile: "north.pub" }];
+const BRANCH = "lockstep/north/apps";
+
+function report(changes: Partial<StatusFile> = {}, branch = BRANCH): BranchReport {
+  const file = { cluster: "north", stack: "apps", writtenAt: at(0), commits: [], ...changes };
+  return { kind: "valid", branch, cluster: file.cluster, stack: file.stack, file };
+}
+
+function at(offsetMs: number): string {
+  return new Date(NOW_MS + offsetMs).toISOString();
+}
+
+function numbered(epochOffset: number, count: number, changes: Partial<StatusFile> = {}) {
+  return report({ sequence: { epoch: NOW_MS + epochOffset, count }, ...changes });
+}
+
+function openWave(clusters: readonly WaveCluster[]) {
+  const world = { nowMs: NOW_MS, found: [], requests: [], isLeader: true, isApiDown: false };
+  const state = {
+    current: { content: {} },
+    async write(change) {
+      if (world.isApiDown) throw new ClusterError("unreachable", "no answer");
+      Object.assign(state.current.content, change());
+    },
+  };
+  const statusReader = {
+    async read(request) {
+      world.requests.push(request);
+      if (world.found[0] instanceof Error) throw world.found[0];
+      return world.found;
+    },
+  };
+  const ports = { clock: { now: () => world.nowMs }, statusReader };
+  const deps = { setup: { ports }, state, elector: world };
+  let wave = new WaveReports(clusters, deps);
+  async function read(...found: readonly (BranchReport | Error)[]) {
+    Object.assign(world, { found, nowMs: world.nowMs + 5_000 });
+    return wave.read([]);
+  }
+  return {
+    world,
+    read,
+    kinds: async (...found: Parameters<typeof read>) =>
+      (await read(...found)).map(({ content }) => content.kind).join(),
+    restart(next = clusters): void {
+      wave = new WaveReports(next, deps);
+    },
+  };
+}
+
+test.each([
+  ["on another cluster's branch", {}, report({}, "lockstep/south/apps")],
+  ["on a branch that is not listed", { branches: ["reports"] }, report()],
+  ["on the branch of a pull request", {}, report({}, `${BRANCH}.hotfix`)],
+  ["of another cluster on its branch", {}, report({ cluster: "south" })],
+])("a report %s does not count for a cluster", async (_, settings, found) => {
+  expect(await openWave([{ name: "north", ...settings }]).kinds(found)).toBe("missing");
+});
+
+describe("signed reports", () => {
+  test.each([
+    ["of one leader", numbered(0, 1), numbered(0, 2)],
+    ["of two leaders", numbered(0, 9), numbered(1, 0)],
+    ["around a clock that went back", numbered(0, 1), numbered(0, 2, { writtenAt: at(-1e7) })],
+    ["of version 0.3.0", report(), report({ writtenAt: at(1) })],
+    ["around an upgrade from 0.3.0", report(), numbered(1, 0)],
+    ["around a downgrade to 0.3.0", numbered(0, 9), report({ writtenAt: at(1) })],
+  ])("%s count only in their order, also after a restart", async (_, older, newer) => {
+    const { kinds, restart } = openWave(SIGNED);
+    expect([await kinds(older), await kinds(newer)]).toEqual(["valid", "valid"]);
+    expect(await kinds(older)).toBe("unverified");
+    await kinds();
+    await kinds(new SourceError("unreachable", "Git is down"));
+    restart();
+    expect([await kinds(older), await kinds(newer)]).toEqual(["unverified", "valid"]);
+  });
+
+  test("are compared for each stack", async () => {
+    const other = numbered(0, 1, { stack: "infra" });
+    expect(await openWave(SIGNED).kinds(numbered(0, 2), other)).toBe("valid,valid");
+  });
+
+  test("are forgotten without the keysFile, and unsigned ones are not compared", async () => {
+    const { kinds, restart } = openWave(SIGNED);
+    await kinds(numbered(0, 3));
+    restart([{ name: "north" }]);
+    expect([await kinds(numbered(0, 2)), await kinds(numbered(0, 1))]).toEqual(["valid", "valid"]);
+    restart();
+    expect(await kinds(numbered(0, 0))).toBe("valid");
+  });
+
+  test("are recorded once the API server is back, and only by the leader", async () => {
+    const { kinds, restart, world } = openWave(SIGNED);
+    world.isApiDown = true;
+    await kinds(numbered(0, 2));
+    world.isApiDown = false;
+    await kinds();
+    world.isLeader = false;
+    await kinds(numbered(0, 3));
+    restart();
+    expect(await kinds(numbered(0, 1), numbered(0, 2))).toBe("unverified,valid");
+  });
+});
