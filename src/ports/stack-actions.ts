@@ -1,6 +1,6 @@
 import type { ActionVerb } from "../core/config/access/verbs.ts";
 
-/** A request whose user has the rights for it. */
+/** A request whose user has the verb on the stack, and on those that are below it now. */
 export interface ActionRequest {
   readonly stack: string;
   readonly verb: ActionVerb;
@@ -20,11 +20,20 @@ export interface ActionRequest {
 
 export interface ActionResult {
   /** Only `done` changes anything. `plan-changed` comes with the new plan. */
-  readonly outcome: "done" | "planned" | "plan-changed" | "invalid" | "refused";
+  readonly outcome: "done" | "planned" | "plan-changed" | "invalid" | "refused" | "denied";
   /** What the command of the same name would print. */
   readonly message: string;
   readonly plan?: string;
 }
 
+/** A stack as RBAC names it. It need not exist. An empty field stands for all. */
+export interface StackScope {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** Whether the user may take the action on these stacks too. If not, its outcome is `denied`. */
+export type ReachCheck = (stacks: readonly StackScope[]) => Promise<boolean>;
+
 /** @throws {AgentError} */
-export type StackActions = (request: ActionRequest) => Promise<ActionResult>;
+export type StackActions = (request: ActionRequest, mayReach: ReachCheck) => Promise<ActionResult>;

@@ -1,3 +1,4 @@
+import { accessNamespaceOf } from "../../core/config/access/stack-namespace.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import type { AgentError } from "../../core/model/base/errors.ts";
@@ -127,7 +128,7 @@ function initialView(
   const { mode, source } = config;
   return {
     status: mask.apply(initialStatus(config)),
-    namespace: config.lacksNamespace ? agentNamespace : config.namespace,
+    namespace: accessNamespaceOf(config, agentNamespace),
     forge: linksOf(config, root).forge,
     mode,
     source: {

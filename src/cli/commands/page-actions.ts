@@ -8,12 +8,15 @@ import {
 } from "../../agent/operations/controls.ts";
 import { requestHotfix, waitForHotfix } from "../../agent/operations/hotfix.ts";
 import { previewStack } from "../../agent/operations/preview.ts";
+import { readReach } from "../../agent/operations/reach.ts";
 import { requestRollback } from "../../agent/operations/rollback.ts";
 import { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import { withDeadline } from "../../agent/runtime/timers.ts";
 import { StackRegistry } from "../../agent/stacks/registry.ts";
+import { accessNamespaceOf } from "../../core/config/access/stack-namespace.ts";
 import type { ActionVerb } from "../../core/config/access/verbs.ts";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
+import { declaresChildren } from "../../core/config/children/tree.ts";
 import { parseDuration } from "../../core/config/values/duration.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
@@ -24,7 +27,12 @@ import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { HOTFIX_MS_MAX } from "../../core/plan/policy/hotfix-request.ts";
 import { describeActor, findConfirmation } from "../../core/report/documents/actions.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import type { ActionRequest, ActionResult, StackActions } from "../../ports/stack-actions.ts";
+import type {
+  ActionRequest,
+  ActionResult,
+  ReachCheck,
+  StackActions,
+} from "../../ports/stack-actions.ts";
 import { isEndTime } from "../arguments/validation.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import { Invocation } from "../invocation/invocation.ts";
@@ -40,6 +48,7 @@ interface ActionRun {
   /** Opened like a command's, so that the running stack sees only writes to its state. */
   readonly stack: Reconciler;
   readonly request: ActionRequest;
+  readonly mayReach: ReachCheck;
   /** The stacks that the agent runs. */
   readonly running: StackRegistry;
   readonly config: AgentConfig;
@@ -53,7 +62,7 @@ export async function openStackActions(
 ): Promise<StackActions> {
   const { mask, registry: running } = await context.openManagerPorts(config);
   const queue = pLimit(LIMITS.concurrency);
-  async function act(request: ActionRequest): Promise<ActionResult> {
+  async function act(request: ActionRequest, mayReach: ReachCheck): Promise<ActionResult> {
     const { setup } = running.get(request.stack) ?? {};
     if (setup === undefined) {
       throw new ClusterError("no-such-stack", `stack ${request.stack} is not running`);
@@ -61,7 +70,8 @@ export async function openStackActions(
     const ownSetup = { ...setup.readOnlySetupOf(setup.config), config: setup.config };
     const stack = new Reconciler(ownSetup, new StackRegistry());
     try {
-      const result = await ACTIONS[request.verb]({ stack, request, running, config, context });
+      const run = { stack, request, mayReach, running, config, context };
+      const result = await ACTIONS[request.verb](run);
       if (result.outcome === "done") {
         const { verb, user, reason, object, end } = request;
         const fields = { stack: request.stack, verb, user, reason };
@@ -84,14 +94,12 @@ export async function openStackActions(
       await stack.close();
     }
   }
-  return async (request) => {
+  return async (request, mayReach) => {
     if (queue.pendingCount >= LIMITS.queued) {
       throw new ClusterError("throttled", "too many actions are waiting");
     }
-    return queue(act, {
-      ...request,
-      reason: escapeInvisibleCharacters(maskCredentials(mask.apply(request.reason))),
-    });
+    const reason = escapeInvisibleCharacters(maskCredentials(mask.apply(request.reason)));
+    return queue(act, { ...request, reason }, mayReach);
   };
 }
 
@@ -123,6 +131,9 @@ const ACTIONS: Readonly<Record<ActionVerb, (run: ActionRun) => Promise<ActionRes
       const result = { stack: request.stack, suspension: undefined, ...(await resume(stack)) };
       return done(renderSuspension(result, "text"));
     }
+    // The end of a suspension leaves a rollback in place.
+    const denial = await checkReach(run, (suspension ? rollback?.to : undefined) ?? "tip");
+    if (denial !== undefined) return denial;
     if (suspension !== undefined) {
       const plan = { text: `ends the suspension (${suspension.reason})`, content: suspension };
       return request.isPreview || request.plan !== undefined ? ifPlanIsSeen(run, plan, act) : act();
@@ -176,6 +187,8 @@ const ACTIONS: Readonly<Record<ActionVerb, (run: ActionRun) => Promise<ActionRes
     const prepared = await prepareRollback(stack, invocation, request.user);
     if (!prepared.ok) return refuse(prepared.problems.map(({ what }) => what).join("\n"));
     const { choice, preview } = prepared.value;
+    const denial = await checkReach(run, choice.rollback.to);
+    if (denial !== undefined) return denial;
     const text = renderPreview(preview, { nowMs: context.now(), palette: PLAIN });
     if (choice.kind !== "chosen") return refuse(text);
     const rollouts = [choice.target, ...choice.undone].map(({ number }) => number);
@@ -240,6 +253,35 @@ function refuse(message: string): ActionResult {
   return { outcome: "refused", message };
 }
 
+/**
+ * Checks the user's right on the stacks that a commit would create or move. It must come before any plan is shown.
+ * @returns `undefined` if the action may go on.
+ */
+async function checkReach(
+  { stack, request, mayReach, running, context }: ActionRun,
+  target: string,
+): Promise<ActionResult | undefined> {
+  const { agentNamespace, config, ports } = stack.setup;
+  if (!declaresChildren(config) || (await mayReach([{ namespace: "", name: "" }])))
+    return undefined;
+  const limit = { timeoutMs: LIMITS.timeoutMs, signal: context.signal };
+  const reach = await withDeadline(ports.clock, limit, async (signal) => {
+    if (target === "tip") await stack.source.fetch();
+    const commit = target === "tip" ? stack.source.tip : target;
+    return readReach({ stack, running, commit, signal });
+  });
+  if (reach === undefined) {
+    return refuse(
+      `the child stacks of that commit cannot be read; try again, or ask someone with the verb ${request.verb} in the whole cluster`,
+    );
+  }
+  const scopes = reach.map((each) => ({
+    name: each.name,
+    namespace: accessNamespaceOf(each, agentNamespace),
+  }));
+  return (await mayReach(scopes)) ? undefined : { outcome: "denied", message: "" };
+}
+
 /** Plans the newest commit. There may be thousands of descendants, so their plans are the agent's. */
 async function withPlan(
   run: ActionRun,
@@ -256,6 +298,8 @@ async function withPlan(
     previewStack(stack, { hasDiffs: true }),
   );
   if (plan === undefined) return refuse("planning took too long");
+  const denial = await checkReach(run, plan.tip);
+  if (denial !== undefined) return denial;
   const descendants = stacks.current.all
     .filter(({ parent }) => parent?.lineage.includes(config.name))
     .map(({ name }) => running.get(name)?.status);

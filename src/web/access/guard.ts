@@ -125,7 +125,7 @@ export function denyRight(visit: Visit, right: Right): WebResponse {
   const { stack, verb } = right;
   const isRead = verb === "get" && visit.request.method === "GET";
   if (isRead) return errorReply(visit, 404, "No such stack.");
-  const message = `${user} lacks the verb ${verb} on stack ${stack}, or on one below it.`;
+  const message = `${user} lacks the verb ${verb} on stack ${stack}, or on one below it, now or after the action.`;
   return errorReply(visit, 403, message);
 }
 

@@ -112,7 +112,11 @@ export class UserView implements Visitor {
     return this.#rights.has({ ...id, namespace, resource: kind.plural, verb: "get" });
   }
 
-  async #mayOnStack({ stack: name, verb }: Extract<Right, { kind: "stack" }>): Promise<boolean> {
+  async #mayOnStack({
+    stack: name,
+    verb,
+    reach = [],
+  }: Extract<Right, { kind: "stack" }>): Promise<boolean> {
     const { stacks } = this.#deps.view.read();
     // Only a user with a cluster-wide right learns that a stack does not exist.
     const stack = stacks.find(({ status }) => status.name === name);
@@ -123,10 +127,11 @@ export class UserView implements Visitor {
     for (const { status } of descendants) {
       for (const child of children.get(status.name) ?? []) descendants.add(child);
     }
+    const future = reach.map((each) => ({ namespace: each.namespace, status: each }));
     // A plan shows the descendants' changes.
     const verbs = verb === "suspend" || verb === "resume" ? [verb] : ([verb, "get"] as const);
     for (const each of verbs) {
-      for (const denied of await this.#rights.findDenied([...descendants], each)) {
+      for (const denied of await this.#rights.findDenied([...descendants, ...future], each)) {
         // The list's denial may be old.
         if (!(await this.#rights.hasOn(denied, each))) return false;
       }

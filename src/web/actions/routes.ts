@@ -32,6 +32,7 @@ const STATUS_CODES: Readonly<Record<ActionResult["outcome"], number>> = {
   done: 200,
   planned: 200,
   invalid: 400,
+  denied: 403,
   "plan-changed": 409,
   refused: 409,
 };
@@ -96,17 +97,20 @@ async function perform(
   }
   const isPreview = visit.request.method === "GET";
   const request = { ...fields, isPreview, object, stack, verb, user: visitor.user ?? "" };
-  const { status, ...outcome } = await runAction(request, act);
+  const stackRight = { kind: "stack", verb, stack } as const;
+  const { status, ...outcome } = await withStatusCode(
+    act(request, async (reach) => visitor.may({ ...stackRight, reach })),
+  );
+  if (outcome.outcome === "denied") return denyRight(visit, stackRight);
   const result = { ...outcome, message: visitor.conceal(outcome.message) };
   return showResult(visit, request, result, status);
 }
 
-async function runAction(
-  request: ActionRequest,
-  act: StackActions,
+async function withStatusCode(
+  action: Promise<ActionResult>,
 ): Promise<ActionResult & { readonly status: number }> {
   try {
-    const result = await act(request);
+    const result = await action;
     return { ...result, status: STATUS_CODES[result.outcome] };
   } catch (error) {
     if (!(error instanceof AgentError)) throw error;

@@ -1,11 +1,18 @@
 import type { LiveView } from "../../agent/manager/live-view.ts";
 import type { StackVerb } from "../../core/config/access/verbs.ts";
+import type { StackScope } from "../../ports/stack-actions.ts";
 import type { WebResponse } from "./response.ts";
 import type { Request, StreamingResponse } from "./server.ts";
 
 /** Something that Kubernetes RBAC may allow. An object's right is `get`. */
 export type Right =
-  | { readonly kind: "stack"; readonly verb: StackVerb; readonly stack: string }
+  | {
+      readonly kind: "stack";
+      readonly verb: StackVerb;
+      readonly stack: string;
+      /** The stacks that an action would put below it. */
+      readonly reach?: readonly StackScope[];
+    }
   | { readonly kind: "object"; readonly id: string }
   | { readonly kind: "log"; readonly namespace: string; readonly pod: string };
 

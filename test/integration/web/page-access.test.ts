@@ -196,6 +196,22 @@ test.each(linesOf(ROUTES.filter(({ method }) => method === "POST")))(
 );
 
 describe("an action", () => {
+  test.each([
+    ["operator", "cart", 200],
+    ["operator", "payroll", 403],
+    ["operator", "", 403],
+    ["admin", "", 200],
+  ])("of %s that would create a stack in %j gets %i", async (user, namespace, expected) => {
+    const setup = setUp();
+    setup.options.actions = async (_, mayReach) => ({
+      outcome: (await mayReach([{ namespace, name: "new" }])) ? "planned" : "denied",
+      message: "",
+    });
+    const { send } = await serve(setup);
+    const { status, text } = await send("POST /api/stacks/cart/rollback", bearer(user));
+    expect([status, text.includes("lacks the verb")]).toEqual([expected, expected === 403]);
+  });
+
   test("needs its verb on every descendant", async () => {
     const { send, world } = await serve();
     expect((await send("POST /api/stacks/platform/suspend", bearer("owner"))).status).toBe(403);

@@ -1,10 +1,13 @@
 import { isWithin } from "../../manifests/files/source-tree.ts";
 import type { Problem } from "../../model/base/problem.ts";
+import { textAt } from "../../model/object/json.ts";
 import { isInAllow, type StackConfig, toolChildDefaultsOf } from "../agent-config.ts";
 import { listSecretUses } from "../secret-refs.ts";
 import { VERIFY_FIELDS } from "../tools/flux/verification.ts";
 import { hasSameRepositoryAndRef, isSameRepository } from "../tools/repositories.ts";
 import { splitAddress } from "../values/git.ts";
+import { STRING_CHECKS } from "../values/text.ts";
+import type { Declaration } from "./declarations.ts";
 import { globToRegexSource } from "./folders.ts";
 import { type ChildConfig, type ParsedDeclaration, setsKey } from "./inheritance.ts";
 
@@ -35,6 +38,22 @@ const CHECKS: readonly ((request: ChildRequest) => Denial | undefined)[] = [
 export function findPermissionErrors(request: ChildRequest): readonly Problem[] {
   const { where } = request.declared.declaration;
   return CHECKS.flatMap((check) => check(request) ?? []).map((each) => ({ where, ...each }));
+}
+
+/** The namespace that an invalid declaration asks for, if it can be read and `allow` has it. */
+export function findAllowedNamespace(
+  { object, spec }: Declaration,
+  { allow }: Pick<StackConfig, "allow">,
+): string | undefined {
+  // An object of Flux or Argo CD that cannot be converted has an empty `spec`.
+  const namespace =
+    textAt(spec, "namespace") ??
+    textAt(object?.body, "spec", "targetNamespace") ??
+    textAt(object?.body, "spec", "destination", "namespace") ??
+    (object?.id.kind === "HelmRelease" ? object.id.namespace : "");
+  const { namespaces = [] } = allow ?? {};
+  const isAllowed = namespaces.length === 0 || namespaces.includes(namespace);
+  return isAllowed && STRING_CHECKS.dnsLabel(namespace).ok ? namespace : undefined;
 }
 
 /**

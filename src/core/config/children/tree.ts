@@ -20,7 +20,7 @@ import {
 import { isFolderDeclaration } from "./folders.ts";
 import { type ChildConfig, inherit, inheritableSettingsOf } from "./inheritance.ts";
 import { declaresChildren, type NameInput, StackNames } from "./names.ts";
-import { findPermissionErrors } from "./permissions.ts";
+import { findAllowedNamespace, findPermissionErrors } from "./permissions.ts";
 import { recordedDeclarationOf, recordOf, restoreDeclaration } from "./record.ts";
 import { ToolObjectIndex } from "./references.ts";
 import { indexFormerNames } from "./renames.ts";
@@ -490,7 +490,9 @@ function placeholderChildOf(parent: StackConfig, invalid: Declaration): ChildCon
   const child = inherit(parent, { declaration, own: own.value });
   // Record that pruning is off, because these settings are guesses and come from no declaration.
   const prune = { ...child.prune, isEnabled: false };
-  return withRecord({ ...child, prune }, undefined);
+  const placeholder = withRecord({ ...child, prune }, undefined);
+  const declaredNamespace = findAllowedNamespace(invalid, child);
+  return declaredNamespace ? withChildInfo(placeholder, { declaredNamespace }) : placeholder;
 }
 
 /**

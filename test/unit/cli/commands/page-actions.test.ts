@@ -1,0 +1,144 @@
+import { describe, expect, test } from "vitest";
+import { sha256Base64Url } from "../../../../src/adapters/digest/digests.ts";
+import { openStackActions } from "../../../../src/cli/commands/page-actions.ts";
+import type { ActionVerb } from "../../../../src/core/config/access/verbs.ts";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import { child, PARENT, WITHOUT_DB } from "../../../support/agent/child-removal.ts";
+import { runParent } from "../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { requestRollback, stateText } from "../../../support/agent/pins.ts";
+
+// The parent `prod` is in the namespace `shop`. The namespace `payroll` is another team's.
+const PAYROLL = { namespace: "payroll" };
+const TEAM = child("team", PARENT);
+const NESTED = { ...TEAM, ...child("db", PAYROLL, "team") };
+
+async function runPage(files: Parameters<typeof runParent>[0], settings = {}) {
+  const agent = await runParent({ ...child("web"), ...files }, settings);
+  const { cluster, clock, registry } = agent;
+  const { mask, ports } = agent.stackOf("prod").setup;
+  const actions = await openStackActions(
+    { agent: { namespace: "agents" } },
+    {
+      openManagerPorts: async () => ({ mask, registry }),
+      inspect: async () => ({ cluster }),
+      log: ports.log,
+      now: () => clock.now(),
+      sha256: sha256Base64Url,
+      signal: new AbortController().signal,
+    },
+  );
+  /** Acts on `prod` with rights in these namespaces. The empty one stands for the cluster. */
+  async function act(verb: ActionVerb, namespaces: readonly string[], plan?: string) {
+    const result = actions(
+      { stack: "prod", verb, user: "alice", reason: "", isPreview: false, plan },
+      async (stacks) => stacks.every(({ namespace }) => namespaces.includes(namespace)),
+    );
+    await clock.advance(1_000);
+    return result;
+  }
+  async function expectToNeedPayroll(verb: ActionVerb): Promise<void> {
+    expect(await act(verb, ["shop"])).toEqual({ outcome: "denied", message: "" });
+    const { plan, outcome } = await act(verb, ["shop", "payroll"]);
+    expect(outcome).toBe("planned");
+    expect((await act(verb, ["shop"], plan)).outcome).toBe("denied");
+    expect(stateText(cluster, "prod", "actions")).toBe("");
+    expect((await act(verb, ["shop", "payroll"], plan)).outcome).toBe("done");
+  }
+  function stopGit(): void {
+    agent.repository("prod").error = new SourceError("unreachable", "Git is down");
+  }
+  return { ...agent, act, expectToNeedPayroll, stopGit };
+}
+
+describe("a rollback", () => {
+  test.each([
+    ["creates a child again", child("db", PAYROLL), WITHOUT_DB],
+    ["moves a child back", child("db", PAYROLL), child("db")],
+    ["creates a grandchild again", NESTED, { "team/db.yaml": null }],
+    ["creates a child with its child again", NESTED, { "clusters/prod/team.yaml": null }],
+  ])("that %s needs the right there", async (_, files, change) => {
+    const page = await runPage(files);
+    await page.push(change);
+    await page.clock.advance(10_000);
+    expect(page.configOf("db")?.namespace).not.toBe("payroll");
+    await page.expectToNeedPayroll("rollback");
+  });
+
+  test("is judged by the stored revisions while Git is down", async () => {
+    const page = await runPage(NESTED);
+    await page.push({ "team/db.yaml": null });
+    page.stopGit();
+    await page.expectToNeedPayroll("rollback");
+  });
+
+  test("needs the right in the whole cluster if its stacks are unknown", async () => {
+    const page = await runPage(NESTED);
+    await page.push({ "clusters/prod/team.yaml": null });
+    await page.clock.advance(10_000);
+    page.stopGit();
+    expect(await page.act("rollback", ["shop"])).toMatchObject({
+      outcome: "refused",
+      message: expect.stringContaining("in the whole cluster"),
+    });
+    expect((await page.act("rollback", [""])).outcome).toBe("planned");
+  });
+
+  test("needs no right on a child that was removed before its target", async () => {
+    const page = await runPage({ ...TEAM, ...child("db", PAYROLL) });
+    await page.push(WITHOUT_DB);
+    await page.push({ "web/a.yaml": configMapText("web", "2") });
+    expect((await page.act("rollback", ["shop"])).outcome).toBe("planned");
+  });
+});
+
+test.each([false, true])(
+  "a resume needs the right on a child that the rollback removed (Git is down: %s)",
+  async (isDown) => {
+    const page = await runPage({});
+    await page.push(child("db", PAYROLL));
+    requestRollback(page.cluster, "prod", page.clock.now());
+    await page.clock.advance(20_000);
+    expect(page.configOf("db")).toBeUndefined();
+    if (isDown) page.stopGit();
+    await page.expectToNeedPayroll("resume");
+  },
+);
+
+test("a sync needs the right on a child that the agent has not fetched yet", async () => {
+  const page = await runPage({}, { apply: { manual: true } });
+  page.commit(child("db", PAYROLL));
+  await page.expectToNeedPayroll("sync");
+});
+
+test("the confirmation of a reset needs the right on the older commit's children", async () => {
+  const source = { url: "https://git.example/team/prod", path: "clusters/prod", mirror: true };
+  const page = await runPage(child("db", PAYROLL), { source });
+  await page.push(WITHOUT_DB);
+  await page.uninstall();
+  Object.assign(page.repository("prod"), { tip: page.firstCommit, relation: "descendant" });
+  await page.install({ prod: page.prod });
+  expect(page.has("ConfigMap/payroll/db")).toBe(false);
+  expect((await page.act("confirm", ["shop"])).outcome).toBe("denied");
+});
+
+test("a rejected child belongs to the namespace that it declares, if that is allowed", async () => {
+  const typo = { dependOn: [] };
+  const page = await runPage(child("old"), { allow: { namespaces: ["shop", "payroll"] } });
+  await page.push({
+    ...child("typo", { ...PAYROLL, ...typo }),
+    ...child("account", { ...PAYROLL, serviceAccount: "unlisted" }),
+    ...child("outside", { namespace: "other", ...typo }),
+    ...child("empty", { namespace: "" }),
+    ...child("old", { ...PAYROLL, ...typo }),
+  });
+  for (const _ of ["at first", "after a restart"]) {
+    const { stacks } = page.manager.view.read();
+    const moved = stacks.filter(({ namespace }) => namespace !== "shop");
+    expect(moved.map(({ namespace, status }) => `${namespace}/${status.name}`)).toEqual([
+      "payroll/account",
+      "payroll/typo",
+    ]);
+    await page.restart();
+  }
+});
