@@ -319,6 +319,7 @@ export class PlannerState {
     await this.#forgetOtherStacksIfOutdated(active.desired.revision);
     const earlierDigests = await this.#deps.source.readGeneratedState();
     const desired = await this.#deps.dependencies.overrides.apply(active.desired);
+    await this.stateAge.completeInventory();
     const observed = await cache.observe(desired, {
       unknownKinds,
       watchByName: this.#watchedByName(),

@@ -1,11 +1,15 @@
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import { shortCommit } from "../../../core/model/base/text.ts";
+import { createdAt } from "../../../core/model/object/live-object.ts";
+import { ownEntryOf } from "../../../core/plan/inventory/membership.ts";
 import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import { findUnrecordedWrites } from "../../../core/plan/inventory/unrecorded-writes.ts";
 import type { ObservedState } from "../../cache/cluster-cache.ts";
 import type { FamilyMember } from "../../children/family-member.ts";
+import { memberLabelSelector } from "../../runtime/selections.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import type { SourceTracker } from "../../source/tracker.ts";
+import type { StateStore } from "../../state/store.ts";
 
 /** The longest wait for the rest of the family to compare their states with their objects. */
 const FAMILY_WAIT_MS = 30_000;
@@ -15,6 +19,7 @@ const RECHECK_MS = { waiting: 1_000, stale: 5_000 } as const;
 
 interface Deps {
   readonly source: Pick<SourceTracker, "earlierManifests">;
+  readonly state: Pick<StateStore, "addKinds" | "applySetIds" | "current">;
   readonly family: Pick<FamilyMember, "isLineageAtTip" | "findStateAges">;
 }
 
@@ -32,6 +37,8 @@ export class StateAge {
   readonly #deps: Deps;
   #stage: "unchecked" | "partly-checked" | "checked" | "current" = "unchecked";
   #waitsUntilMs: number | undefined;
+  /** Whether the state ConfigMap is from a backup: it was created after our last write of it. */
+  #isRestored = false;
 
   constructor(setup: StackSetup, deps: Deps) {
     this.#setup = setup;
@@ -46,6 +53,16 @@ export class StateAge {
     this.newerCommit = newerCommit;
     this.#stage = revision === "" ? "current" : "unchecked";
     this.#waitsUntilMs = undefined;
+    const { live = {} } = this.#deps.state.current ?? {};
+    this.#isRestored = (ownEntryOf(live, this.#setup.rules.manager)?.time ?? "") < createdAt(live);
+  }
+
+  /** Adds the kinds that a restored inventory lacks. Only they may show a later commit. @throws {ClusterError} */
+  async completeInventory(): Promise<void> {
+    const { family, state } = this.#deps;
+    if (!this.#isRestored || !this.isUnchecked || family.isLineageAtTip) return;
+    const selector = memberLabelSelector(...state.applySetIds);
+    state.addKinds((await this.#setup.ports.cluster.findKindsOf(selector)).kinds);
   }
 
   /** @returns why the state may be stale, if it may. @throws {ClusterError} */

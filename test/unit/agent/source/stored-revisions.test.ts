@@ -119,15 +119,12 @@ describe("after a restart", () => {
   });
 
   test("a prune waits until Git has been read", async () => {
-    const agent = await runFamily();
-    const live = agent.cluster.objects.get(keyFrom("ConfigMap/web/a"));
+    const agent = await runFamily({ "apps/web/left.yaml": configMapText("left", "1") });
+    const live = agent.cluster.objects.get(keyFrom("ConfigMap/web/left"));
+    await agent.push({ "apps/web/left.yaml": null });
     agent.git.error = OUTAGE;
     await agent.uninstall();
-    const { "lockstep.dev/revision": _, ...annotations } = live.metadata.annotations;
-    agent.cluster.put({
-      ...live,
-      metadata: { ...objectAt(live, "metadata"), annotations, name: "left", uid: "left" },
-    });
+    agent.cluster.put({ ...live, metadata: { ...objectAt(live, "metadata"), uid: "left" } });
     await agent.restart();
     await agent.wait();
     expect(JSON.stringify(agent.statusOf("web").orphans)).toContain("Git has not been read");

@@ -35,9 +35,9 @@ describe.each([0, 2])("with history.revisions: %i", (revisions) => {
         await agent.restart(changes);
         await agent.clock.advance(10_000);
       },
-      failFirstCommit() {
+      failToRead(commit) {
         git.onRequest = (line) => {
-          if (line.endsWith(agent.firstCommit.slice(0, 7))) {
+          if (line.endsWith(commit.slice(0, 7))) {
             throw new SourceError("unreachable", "503");
           }
         };
@@ -90,18 +90,17 @@ describe.each([0, 2])("with history.revisions: %i", (revisions) => {
     ["may be an orphan is held", { creationTimestamp: "2026-01-01T00:00:00Z" }, false],
   ])("while its commit cannot be read, a copy that %s", async (_, changes, inSync) => {
     const agent = await run();
+    const commit = await agent.push({ "apps/web/a.yaml": configMapText("a", "saved") });
     const saved = live(agent, A);
-    // No other object may need the first commit.
     await agent.push({
       ...WITHOUT_B,
       "apps/web/a.yaml": configMapText("a", "2"),
-      "clusters/prod/own.yaml": configMapText("own", "2"),
     });
-    agent.failFirstCommit();
+    agent.failToRead(commit);
     restore(agent.cluster, [saved], { namespace: "trial", ...changes });
     await agent.start();
     await agent.start();
-    expect(agent.statusOf("web").inSync, JSON.stringify(agent.statusOf("web"))).toBe(inSync);
+    expect(agent.statusOf("web").inSync).toBe(inSync);
     agent.git.onRequest = () => undefined;
     await agent.clock.advance(20_000);
     expect([agent.has(COPY), agent.statusOf("web").inSync]).toEqual([true, true]);

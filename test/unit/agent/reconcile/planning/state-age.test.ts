@@ -76,6 +76,19 @@ test("a stale state writes nothing while Git is slow", async () => {
   expect([writes, agent.statusOf("prod").inSync]).toEqual([[], true]);
 });
 
+test("an object of a kind that the state does not know shows that it is stale", async () => {
+  const agent = await run();
+  const account = "{ apiVersion: v1, kind: ServiceAccount, metadata: { name: new } }";
+  await agent.restoreStateAfter(async () => {
+    await agent.push({ "apps/web/worker.yaml": account });
+    const object = structuredClone(live(agent, "ServiceAccount/web/new"));
+    object.metadata.managedFields[0].time = new Date(agent.clock.now()).toISOString();
+    agent.cluster.put(object);
+  });
+  agent.git.error = OUTAGE;
+  expect(await agent.start()).toEqual([]);
+});
+
 test("the hold ends with the tip, and does not return in the next outage", async () => {
   const agent = await run();
   await agent.restoreStateAfter(async () => agent.push(VERSION_2));
