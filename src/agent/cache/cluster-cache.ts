@@ -158,7 +158,7 @@ export class ClusterCache {
     const known = { members: this.#members, copies: this.#copies, responses: this.#responses };
     this.remainingMembers = new RemainingMembers({ setup, watches, kinds, ...known });
     this.#autoscalers = new Autoscalers(setup.ports.cluster, this.watches, setup.rules.autoscalers);
-    this.#operators = new OperatorWatches(setup, this.watches, this.#members);
+    this.#operators = new OperatorWatches(setup, this.watches, known);
     this.#referencedObjects = new ReferencedObjects(setup, this.watches);
     this.#relatedObjects = new RelatedObjects(this.watches);
     this.#ownedObjects = new OwnedObjects(setup.ports, queue);

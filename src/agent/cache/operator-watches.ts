@@ -19,6 +19,9 @@ import { selectionKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { Watches } from "./watches.ts";
 
+/** The live objects that have the stack's marks. */
+type MarkedObjects = Readonly<Record<"members" | "copies", Pick<ReadonlySet<ObjectKey>, "has">>>;
+
 interface OperatedObject {
   readonly id: ObjectId;
   readonly operator: Operator;
@@ -31,14 +34,14 @@ interface OperatedObject {
 export class OperatorWatches {
   readonly #setup: StackSetup;
   readonly #watches: Watches;
-  readonly #members: ReadonlySet<ObjectKey>;
+  readonly #marked: MarkedObjects;
   readonly #objects = new Map<ObjectKey, readonly OperatedObject[]>();
   readonly #versions = new Map<Operator, string>();
 
-  constructor(setup: StackSetup, watches: Watches, members: ReadonlySet<ObjectKey>) {
+  constructor(setup: StackSetup, watches: Watches, marked: MarkedObjects) {
     this.#setup = setup;
     this.#watches = watches;
-    this.#members = members;
+    this.#marked = marked;
   }
 
   track(key: ObjectKey, live: JsonObject | undefined): void {
@@ -90,7 +93,8 @@ export class OperatorWatches {
     for (const [key, body] of state.objects) {
       if (isTerminating(body) && !hasOperatorFinalizer(body)) continue;
       // This watch may lag behind that of the members. The stack would then be in sync right after a prune.
-      if (!this.#members.has(key) && isMember(body, this.#setup.rules)) continue;
+      const isListed = this.#marked.members.has(key) || this.#marked.copies.has(key);
+      if (!isListed && isMember(body, this.#setup.rules)) continue;
       for (const target of findOperatorTargets(operator, { id: idOf(body), body })) {
         addTo(index, objectKey(target), key);
       }

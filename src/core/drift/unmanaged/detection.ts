@@ -36,7 +36,7 @@ import {
   findFilledPlaceholders,
   findInjectedCaPaths,
 } from "./placeholders.ts";
-import { findPlatformEntry, findSharedList, type SharedList } from "./platform-objects.ts";
+import { type AmendedList, findPlatformEntry, findSharedList } from "./platform-objects.ts";
 import {
   controllerPath,
   describeIgnoreRule,
@@ -82,7 +82,7 @@ export interface UnmanagedPaths {
   /** Autoscaled paths that Lockstep reverts anyway, because `ownership.strict` is set. */
   readonly revertedInStrictMode?: readonly UnmanagedPath[];
   readonly exemptions?: ObjectExemptions;
-  readonly sharedList?: SharedList | undefined;
+  readonly sharedList?: AmendedList | undefined;
 }
 
 const NO_UNMANAGED_PATHS: UnmanagedPaths = { paths: [], atomicAncestors: [] };

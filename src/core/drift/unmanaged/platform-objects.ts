@@ -49,7 +49,7 @@ function isApplied(live: JsonObject, path: FieldPath, rules: OwnershipRules): bo
 }
 
 /** An atomic list of a platform's object, in which Git manages only its own items. */
-export interface SharedList extends NonNullable<PlatformObjects["sharedList"]> {
+export interface AmendedList extends NonNullable<PlatformObjects["sharedList"]> {
   readonly liveItems: readonly Json[];
   readonly appliedItems: readonly Json[];
   /** An apply without the list would remove all of it. */
@@ -63,7 +63,7 @@ export function findSharedList(
     appliedBody,
   }: { readonly live: JsonObject; readonly appliedBody: JsonObject | undefined },
   rules: OwnershipRules,
-): SharedList | undefined {
+): AmendedList | undefined {
   if (sharedList === undefined) return undefined;
   const path = fieldPath(sharedList.path);
   if (isInRevertPaths(formatPath(path), rules)) return undefined;
@@ -79,7 +79,7 @@ export function findSharedList(
  * The body with the items that others added to the list, in their live order. An atomic list can only be
  * applied whole. The apply's resourceVersion precondition keeps a stale copy from being written.
  */
-export function withSharedItems(body: JsonObject, list: SharedList | undefined): JsonObject {
+export function withSharedItems(body: JsonObject, list: AmendedList | undefined): JsonObject {
   if (list === undefined) return body;
   const { path, keys, liveItems, appliedItems, isOwned } = list;
   function index(items: readonly Json[]): ReadonlyMap<string, Json> {
