@@ -1,3 +1,4 @@
+import { gzipSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { checkDeletes } from "../../soak/judge/checks/deletes.ts";
 import { checkPasswords } from "../../soak/judge/checks/passwords.ts";
@@ -114,6 +115,26 @@ test("a stack's state may be deleted only after the stack is removed", () => {
     "agents/configmaps/lockstep-shop: deleted although its stack is in Git",
   ]);
   expect(judge(recording.commit(5, undefined))).toEqual([]);
+});
+
+test("a part of a revision may be deleted only once the index has dropped it, or its stack is removed", () => {
+  const name = "lockstep-shop.revisions";
+  const agents = { namespace: "agents" };
+  function indexOf(...suffixes: readonly string[]) {
+    const index = gzipSync(JSON.stringify({ slices: { part: suffixes } })).toString("base64");
+    return { kind: "Secret", metadata: { name }, data: { index, secrets: btoa("a1\nb2") } };
+  }
+  function dropAt(at: number): RecordingBuilder {
+    return installed()
+      .write(3, indexOf("a1", "b2"), agents)
+      .write(at, indexOf("a1"), agents)
+      .delete(6, secret(`${name}.b2`, ""), agents);
+  }
+  expect(judge(dropAt(7))).toEqual([
+    `agents/secrets/${name}.b2: deleted although the index names it`,
+  ]);
+  expect(judge(dropAt(5))).toEqual([]);
+  expect(judge(dropAt(7).commit(5, undefined))).toEqual([]);
 });
 
 const [FIRST, SECOND] = [secret("generated", "first"), secret("generated", "second")];

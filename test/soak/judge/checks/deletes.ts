@@ -1,3 +1,4 @@
+import { gunzipSync } from "node:zlib";
 import type { Write } from "../evidence/audit.ts";
 import { exists } from "../evidence/cluster.ts";
 import { type Evidence, stackOfState } from "../evidence/evidence.ts";
@@ -75,10 +76,16 @@ function findObjection(evidence: Evidence, write: Write): string | undefined {
 
 /**
  * A stack's state ConfigMap, inputs Secret and index of revisions may be deleted once the stack is
- * removed or renamed. The parts of revisions are deleted as commits replace them.
+ * removed or renamed. Until then, a part of a revision may be deleted only if the index does not name it.
  */
 function findStateObjection(evidence: Evidence, write: Write): string | undefined {
-  if (/\.revisions.+$/.test(write.key)) return undefined;
+  const [, indexKey, suffix = ""] = /^(secrets\/.+\.revisions)\.(.+)$/.exec(write.key) ?? [];
+  const isUnusedPart =
+    indexKey !== undefined &&
+    evidence.cluster
+      .statesDuring(write.namespace, indexKey, write)
+      .some((index) => !exists(index) || !partSuffixesOf(index).includes(suffix));
+  if (isUnusedPart) return undefined;
   const stack = stackOfState(write, evidence.journal.run) ?? "";
   const namespace = evidence.repository.namespaceByStack.get(stack);
   const isRemoved =
@@ -86,7 +93,16 @@ function findStateObjection(evidence: Evidence, write: Write): string | undefine
     findPossibleCommits(evidence, namespace, write).some(
       ({ isValid, stacks }) => isValid && !stacks.has(stack),
     );
-  return isRemoved ? undefined : "although its stack is in Git";
+  if (isRemoved) return undefined;
+  return `although ${indexKey === undefined ? "its stack is in Git" : "the index names it"}`;
+}
+
+/** The key `secrets` is no evidence, because it lists a part until after its delete. */
+function partSuffixesOf({ data }: KubeObject): readonly string[] {
+  const content = data?.["index"];
+  if (content === undefined) return [];
+  const { slices } = JSON.parse(String(gunzipSync(Buffer.from(content, "base64"))));
+  return Object.values<readonly string[]>(slices).flat();
 }
 
 /**
