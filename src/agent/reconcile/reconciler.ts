@@ -432,6 +432,7 @@ export class Reconciler {
     await this.setup.rules.health.load();
     await this.restore();
     planning.history.mergeFights((await state.read()).content);
+    await state.followFormerRollback(isLeader);
     source.pins.beginPass(isPreview);
     const planned = await this.#activateAndPlan(isLeader, isSinglePass || isPreview);
     if (planned === undefined) return this.#passWithoutRevision(isLeader);

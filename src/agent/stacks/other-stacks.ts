@@ -1,5 +1,6 @@
 import { mayOverlap, mayReadStack } from "../../core/config/access/policy.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { hasTakenFilesOf } from "../../core/config/children/renames.ts";
 import { findSuspensionInGit } from "../../core/config/children/suspension.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { once } from "../../core/model/base/memoize.ts";
@@ -340,6 +341,7 @@ export class OtherStacks {
       manifests: isVisible && checkout !== undefined ? checkout.desired.manifests : NO_MANIFESTS,
       ...(areKeysKnown ? this.#describeKeys(stack, checkout, tipCheckout) : { keys: undefined }),
       loadProblem: this.#findLoadProblem(stack),
+      isFormerName: hasTakenFilesOf(this.#setup.config, stack),
       isSuspended:
         (localStack?.state.suspension ??
           findSuspensionInGit(stack.name, this.#registry.children.tree)) !== undefined,

@@ -13,13 +13,14 @@ import {
   type Suspension,
   stateConfigMapId,
 } from "../../core/plan/inventory/state-config-map.ts";
+import { markRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import { inheritSuspension, suspensionAfterMove } from "../../core/report/status/suspension.ts";
 import type { Target } from "../../core/target/target.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
-import { readStateObject, StateStore } from "./store.ts";
+import { readIntactState, readStateObject, StateStore } from "./store.ts";
 
 /** How long to cache the state of an ancestor that does not run in this process. */
 const REUSE_MS = 2_000;
@@ -166,12 +167,32 @@ export class InheritingStateStore extends StateStore {
     return this.current ?? state;
   }
 
+  /**
+   * Copies the rollback of a renamed child's former name again if it has begun or ended since the last
+   * copy, because a user may not know of the rename yet. @throws {ClusterError}
+   */
+  async followFormerRollback(isLeader: () => boolean): Promise<void> {
+    const { agentNamespace, config, ports } = this.#setup;
+    const name = config.parent?.formerName;
+    const copied = this.current?.content.copiedRollback;
+    if (name === undefined || copied?.startsWith(`${name} `) !== true || !isLeader()) return;
+    if (markRollback(name, this.#contentOf(name)?.rollback) === copied) return;
+    // The cache may be older than the copy.
+    const live = await readStateObject(ports.agentCluster, stateConfigMapId(name, agentNamespace));
+    if (live === undefined) return;
+    const { rollback = "" } = readIntactState(live);
+    const copiedRollback = markRollback(name, rollback);
+    await this.write((newest) =>
+      isLeader() && newest.copiedRollback !== copiedRollback ? { rollback, copiedRollback } : {},
+    );
+  }
+
   override onWatchUpdate(live: JsonObject): void {
     super.onWatchUpdate(live);
     if (this.current !== undefined) this.#onStateSeen(this.current.content);
   }
 
-  /** Publishes the state. If its suspension or sync request has changed, requeues the stacks that inherit it. */
+  /** Publishes the state. If something has changed that other stacks inherit, requeues them. */
   #onStateSeen(content: StoredState): void {
     const { config, stacks } = this.#setup;
     const previous = this.#lastKnownState;
@@ -186,7 +207,12 @@ export class InheritingStateStore extends StateStore {
       (previous?.suspension ?? content.suspension) !== undefined;
     if (!mayBeInherited) return;
     const [before, now] = [previous, content].map((each) =>
-      JSON.stringify([each?.suspension, each?.requestedSync, each?.keptBecause]),
+      JSON.stringify([
+        each?.suspension,
+        each?.requestedSync,
+        each?.keptBecause,
+        config.parent?.isRemoved && each?.rollback,
+      ]),
     );
     if (previous !== undefined && before === now) return;
     for (const { name } of stacks.current.all) {

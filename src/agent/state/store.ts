@@ -35,6 +35,7 @@ import {
   stateConfigMapId,
   withRevision,
 } from "../../core/plan/inventory/state-config-map.ts";
+import { markRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -366,7 +367,8 @@ export class StateStore {
     const id = stateConfigMapId(former.name, agentNamespace);
     const live = await readStateObject(ports.agentCluster, id);
     const { rollouts, reportedRollouts, rollback, failure, target } = readIntactState(live ?? {});
-    return { ...EMPTY_STORED_STATE, rollouts, reportedRollouts, rollback, failure, target };
+    const copied = { rollback, copiedRollback: markRollback(former.name, rollback) };
+    return { ...EMPTY_STORED_STATE, ...copied, rollouts, reportedRollouts, failure, target };
   }
 
   async #readEarlierStates(): Promise<readonly JsonObject[]> {
@@ -381,7 +383,7 @@ export class StateStore {
 }
 
 /** Parses a state that the stack will act on. @throws {ClusterError} if it is damaged. */
-function readIntactState(live: JsonObject): StoredState {
+export function readIntactState(live: JsonObject): StoredState {
   const damage = findDamage(live);
   if (damage === undefined) return readStoredState(live);
   throw new ClusterError("damaged-state", `${objectKey(idOf(live))}: ${damage}`);

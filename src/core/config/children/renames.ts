@@ -29,6 +29,15 @@ export function indexFormerNames(
   return (child) => (byKey.get(releaseKey(child)) ?? byKey.get(filesKey(child)))?.[0]?.name;
 }
 
+/** Whether `other` is a removed sibling that applied the files which `child` now applies. */
+export function hasTakenFilesOf(child: StackConfig, other: StackConfig): boolean {
+  return (
+    other.parent?.isRemoved === true &&
+    other.parent.name === child.parent?.name &&
+    filesKey(other) === filesKey(child)
+  );
+}
+
 function releaseKey({ namespace, helm }: StackConfig): string {
   return `${namespace}\n${helm.releaseName}`;
 }

@@ -52,6 +52,7 @@ import {
   withDataWriters,
   withSharedMark,
 } from "./desired-object.ts";
+import { findFormerRules, isRevertibleInMove } from "./former-name.ts";
 import type { HookProgress } from "./hook-progress.ts";
 import { findDeletedJobOutcome, withDeletedJobResult } from "./job-result.ts";
 import { wasAppliedFromOtherPath, withSourcePath } from "./source-path.ts";
@@ -210,9 +211,7 @@ export function buildObjectState(
   const subject = { live, owner, history: storedHistory, takeOver };
   const sharing =
     findSharedCrd(manifest, subject, snapshot) ?? findSharedNamespace(manifest, subject, snapshot);
-  const revision = findAppliedRevision({ live, owner, history: storedHistory }, snapshot);
-  const digest = readAppliedDigest(live, storedHistory, snapshot.rules);
-  const applied = findAppliedManifest(manifest, { live, revision, digest }, snapshot);
+  const { applied, revision, digest } = findLastApply(manifest, subject, snapshot);
   const { wanted, lastApplied, unmanaged, warnings, ownsUnmanagedPaths } = buildDesiredObjects(
     { manifest, applied, live, sharing },
     snapshot,
@@ -290,7 +289,29 @@ function modeUnderSelfHeal(
 
 type AppliedManifest =
   | Exclude<LastApplied, { kind: "known" }>
-  | { readonly kind: "known"; readonly manifest: Manifest; readonly revision: string };
+  | {
+      readonly kind: "known";
+      readonly manifest: Manifest;
+      readonly revision: string;
+      readonly formerRules?: StackRules;
+    };
+
+function findLastApply(
+  manifest: Manifest,
+  subject: OwnedObject & { readonly takeOver: TakeOver },
+  snapshot: Snapshot,
+): { applied: AppliedManifest | undefined; revision: string; digest: string | undefined } {
+  const { live, history } = subject;
+  const formerRules = findFormerRules(manifest, subject, snapshot);
+  const owner: Owner = formerRules ? { kind: "ours" } : subject.owner;
+  const revision = findAppliedRevision({ live, owner, history }, snapshot);
+  const digest = readAppliedDigest(live, history, snapshot.rules);
+  const applied = findAppliedManifest(manifest, { live, revision, digest }, snapshot);
+  if (formerRules === undefined || applied === undefined) return { applied, revision, digest };
+  // The move itself does not need the last applied state.
+  const isUsable = applied.kind === "known" && isRevertibleInMove(applied.manifest);
+  return { applied: isUsable ? { ...applied, formerRules } : { kind: "none" }, revision, digest };
+}
 
 interface DesiredObjects
   extends Pick<ObjectState, "wanted" | "unmanaged" | "warnings" | "ownsUnmanagedPaths"> {
@@ -340,7 +361,7 @@ function buildDesiredObjects(
   // Placeholders (empty values in Git) that a controller has filled stay unmanaged in the last
   // applied state. Otherwise a revert would blank them while Git's change is held.
   const filledPlaceholders = findFilledPlaceholders({ body: applied.manifest.body, live }, rules);
-  const earlier = { ...current, revision: applied.revision };
+  const earlier = { ...current, rules: applied.formerRules ?? rules, revision: applied.revision };
   const unmanagedBefore = { ...unmanaged, paths: [...unmanaged.paths, ...filledPlaceholders] };
   const lastAppliedObject = withoutUnmanagedPaths(applied.manifest, earlier, live, unmanagedBefore);
   const marked = withMarks(lastAppliedObject.desired, applied.manifest, readDataWriters(live));

@@ -104,6 +104,8 @@ export interface StoredState {
   readonly reportedRollouts?: string | undefined;
   /** Set while the stack is rolled back (`parseRollback`). */
   readonly rollback?: string | undefined;
+  /** For a renamed child, the rollback of its former name that it last copied (`markRollback`). */
+  readonly copiedRollback?: string | undefined;
   /** What `onFailure` has done about the last failed rollout. */
   readonly failure?: string | undefined;
   /** The stack's hot-fixes (`parseHotfixes`). */
@@ -222,6 +224,8 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     digests: { ...optionalText("digests"), damage: "tolerated" },
     // Any text holds the stack until it runs its tip.
     newerCommit: { ...optionalText("newerCommit"), damage: "tolerated" },
+    // Without a valid mark, the stack keeps its own rollback.
+    copiedRollback: { ...optionalText("copiedRollback"), damage: "tolerated" },
     // A forgotten orphan is left in place.
     unlisted: { ...optionalList("unlisted"), damage: "tolerated" },
     // The inputs Secret and the live objects also show the release.

@@ -47,6 +47,12 @@ const storedRollbackSchema = rollbackSchema.omit({ inheritedFrom: true }).extend
 /** What `lockstep rollback` or `onFailure.rollback` stores for the leader. */
 export type StoredRollback = Readonly<z.output<typeof storedRollbackSchema>>;
 
+/** Identifies a stack's rollback, or that it has none. It leaves out what the leader adds later. */
+export function markRollback(stack: string, text: string | undefined): string {
+  const { since = "", to = "" } = parseRollback(text) ?? {};
+  return `${stack} ${since} ${to}`;
+}
+
 /** Parses the stored rollback. `undefined` if there is none, or if the text was edited and is invalid. */
 export function parseRollback(text = ""): StoredRollback | undefined {
   return text === "" ? undefined : storedRollbackSchema.safeParse(parseJson(text)).data;

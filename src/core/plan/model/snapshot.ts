@@ -156,6 +156,8 @@ export interface OtherStack {
   readonly keys: ReadonlySet<ObjectKey> | undefined;
   /** The Namespace of `createNamespace`, which it uses but never owns. */
   readonly implicitKey?: ObjectKey | undefined;
+  /** Whether it is a removed child with the source of this one, as after a rename. */
+  readonly isFormerName?: boolean;
   /** Whether it is known to be suspended. No object moves out of it meanwhile. */
   readonly isSuspended?: boolean;
   readonly manifests: readonly Manifest[];
