@@ -13,6 +13,7 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
+import type { Announcer } from "./announcer.ts";
 import {
   acknowledgeRevertRequests,
   countWrites,
@@ -59,6 +60,7 @@ interface ExecutorDeps {
   readonly source: Pick<SourceTracker, "inputs" | "storeRevision" | "target">;
   readonly cache: Pick<ClusterCache, "recordWrite" | "recordDelete">;
   readonly requests: SlowRequests;
+  readonly announcer: Pick<Announcer, "send">;
 }
 
 interface PlanContext {
@@ -158,9 +160,7 @@ export class Executor {
         revision?.commit === plan.revision && writes === (onlyReverts ? "reverts" : "all");
       return isAllowed() && state.allowsWrites && isCurrent;
     }
-    const steps = plan.active.flatMap((each) =>
-      onlyReverts && !isRevert(each) ? [] : (each.step ?? []),
-    );
+    const steps = listSteps(plan, onlyReverts);
     await source.inputs.storeActive(steps.length > 0);
     await source.storeRevision(plan, steps.length > 0);
     const plannedScope = scopeOf(
@@ -209,7 +209,10 @@ export class Executor {
     let lateOutcome: Outcome | undefined;
     const outcome = await this.#deps.requests.run({
       keys: [key],
-      send: async () => this.#updateCacheAndMetrics(key, step, await request()),
+      send: async () => {
+        const sent = "why" in step ? this.#deps.announcer.send(step, request) : request();
+        return this.#updateCacheAndMetrics(key, step, await sent);
+      },
       onLateResult: (result) => {
         lateOutcome = result;
       },
@@ -247,6 +250,11 @@ export class Executor {
     }
     return outcome;
   }
+}
+
+/** The writes of a plan. */
+export function listSteps({ active }: Plan, onlyReverts: boolean): readonly WriteStep[] {
+  return active.flatMap((each) => (onlyReverts && !isRevert(each) ? [] : (each.step ?? [])));
 }
 
 /** Whether the object's step only undoes an edit or a deletion. */

@@ -8,6 +8,7 @@ import { findAwaitedStacks } from "../../core/report/status/waits.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
 import { hasRollbackChanged } from "../../core/target/target.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
+import { Announcer } from "../apply/announcer.ts";
 import { Executor } from "../apply/executor.ts";
 import { ClusterCache } from "../cache/cluster-cache.ts";
 import { FailureResponder } from "../failure/responder.ts";
@@ -122,7 +123,8 @@ export class Reconciler {
     const { cache, elector, errors, otherStacks, requests, source, state } = this;
     const currentStatus = (): StatusTracker["current"] => this.#status.current;
     const base = { setup, registry, queue, requests, errors, elector, currentStatus };
-    const deps = { ...base, cache, otherStacks, source, state };
+    const announcer = new Announcer(setup, this);
+    const deps = { ...base, announcer, cache, otherStacks, source, state };
     this.#dependencies = new StackDependencies(deps);
     this.#healthChecks = new HealthChecks({ ...deps, dependencies: this.#dependencies });
     this.hotfixes = new HotfixTracker(deps);

@@ -10,6 +10,7 @@ import { listConfirmedOrphans } from "../../core/plan/policy/confirmation.ts";
 import type { DriftStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import type { PassSummary } from "../../core/report/status/summary.ts";
+import type { Announcer } from "../apply/announcer.ts";
 import type { Executor } from "../apply/executor.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { CommitStatusPublisher } from "../publish/commit-statuses.ts";
@@ -44,6 +45,7 @@ interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "elect
   readonly cache: Pick<ClusterCache, "remainingMembers" | "watches">;
   readonly planning: Pick<PlannerState, "history" | "receipts" | "stateAge">;
   readonly executor: Pick<Executor, "slowKeys">;
+  readonly announcer: Pick<Announcer, "endPass" | "textToStore">;
   readonly requests: SlowRequests;
   readonly reports: ReportPublisher;
   readonly rollouts: Pick<RolloutRecorder, "historyToStore">;
@@ -84,6 +86,7 @@ export class Recorder {
     // Report the drift even after losing the Lease, because this pass may have reverted it.
     if (pass !== undefined) reports.publish([...pass.drift, ...pass.stillContested]);
     if (!isLeader()) return;
+    this.#deps.announcer.endPass(pass?.plan);
     // The pull request comes first, so that a notification knows whether to wait for its link.
     if (pass !== undefined) pullRequests.publish(pass);
     await this.#deps.notifier.publish(pass?.drift);
@@ -215,6 +218,7 @@ export class Recorder {
       receipts: this.#deps.planning.receipts.text,
       offers: pullRequests.proposalsToStore,
       queue: reports.queueToStore,
+      announced: this.#deps.announcer.textToStore(stored),
       ...this.#deps.notifier.fieldsToStore,
       rollouts: this.#deps.rollouts.historyToStore(stored),
     };

@@ -1,3 +1,4 @@
+import { parseAnnouncement } from "../../../src/core/plan/model/announcement.ts";
 // Data that Lockstep writes and reads back, and that anyone may edit in between: the state
 // ConfigMap, the inputs Secret, the report branch and comments on pull requests.
 //
@@ -239,6 +240,17 @@ describeParser("a failed rollout", {
       settled: [],
       pullRequest: PULL_REQUEST,
     },
+  }),
+});
+
+describeParser("an announcement", {
+  parse: parseAnnouncement,
+  isRejection: (announcement) => announcement === undefined,
+  samples: jsonSamples({
+    id: ID,
+    version: "2.0.0",
+    lowers: true,
+    targets: [{ id: ID, compare: "minor" }],
   }),
 });
 

@@ -18,6 +18,7 @@ import { APPLY_SET_KEYS, type ApplySetScope } from "../../../core/plan/inventory
 import { applySetToolOf, readStoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import type { FoundDependents, UnlistedKind } from "../../../core/plan/model/snapshot.ts";
 import { findLockstepDependentKinds } from "../../../core/rollout/graph/associations/association-index.ts";
+import type { Announcer } from "../../apply/announcer.ts";
 import type { ScopedCluster } from "../../runtime/access/scoped-cluster.ts";
 import { memberLabelSelector } from "../../runtime/selections.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
@@ -38,7 +39,10 @@ interface Search {
   readonly fallbackNamespaces?: readonly string[];
 }
 
-type StackState = Pick<StateStore, "applySetIds" | "current">;
+interface Deps {
+  readonly state: Pick<StateStore, "applySetIds" | "current">;
+  readonly announcer: Pick<Announcer, "others">;
+}
 
 /**
  * Finds the objects that may depend on targets whose version is about to go down: objects of the kinds that
@@ -46,7 +50,7 @@ type StackState = Pick<StateStore, "applySetIds" | "current">;
  */
 export async function searchDependents(
   setup: StackSetup,
-  state: StackState,
+  deps: Deps,
   targets: readonly ObjectId[],
 ): Promise<ReadonlyMap<ObjectKey, FoundDependents>> {
   const { cluster } = setup.ports;
@@ -55,10 +59,10 @@ export async function searchDependents(
     return mergeResults(await limit.map(searches, runSearch));
   }
   const kinds = [...new Set(targets.map(kindKey))];
-  const memberSearches = await findMemberSearches(setup, state, kinds);
+  const memberSearches = await findMemberSearches(setup, deps, kinds);
   const members = await run(memberSearches.searches);
   const otherStackMembers = members.objects.filter(
-    (each) => !state.applySetIds.includes(labelOf(each, CONTROL_KEYS.partOf) ?? ""),
+    (each) => !deps.state.applySetIds.includes(labelOf(each, CONTROL_KEYS.partOf) ?? ""),
   );
   const byKind = new Map<string, FoundDependents>();
   for (const targetKind of kinds) {
@@ -89,7 +93,7 @@ interface MemberSearches {
  */
 async function findMemberSearches(
   setup: StackSetup,
-  state: StackState,
+  { announcer, state }: Deps,
   targetKinds: readonly string[],
 ): Promise<MemberSearches> {
   const { cluster } = setup.ports;
@@ -132,7 +136,7 @@ async function findMemberSearches(
       }));
     const otherStackSearches = await pLimit(setup.concurrency).map(visibleStacks, async (other) => {
       const { stateId, applySetId, earlierApplySetIds } = setup.idsOf(other);
-      const scope = await readScope(stateId, setup);
+      const scope = announcer.others.scopeOf(other.name) ?? (await readScope(stateId, setup));
       const referringKinds = targetKinds.flatMap((each) =>
         findLockstepDependentKinds(each, other.associations).filter((kind) =>
           scope.kinds.includes(kind),

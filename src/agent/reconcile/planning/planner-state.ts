@@ -19,6 +19,7 @@ import type { Planner } from "../../../core/plan/planner.ts";
 import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { findUnmanagedBlockers } from "../../../core/report/status/waits.ts";
+import { listSteps } from "../../apply/executor.ts";
 import type { ClusterCache } from "../../cache/cluster-cache.ts";
 import type { RevisionIndex } from "../../cache/revision-index.ts";
 import type { FamilyMember } from "../../children/family-member.ts";
@@ -178,6 +179,7 @@ export class PlannerState {
     return [
       ...this.history.retryTimesMs,
       this.#builder.commitRetryAtMs,
+      ...this.#deps.announcer.withdrawalTimesMs,
       this.#provenance.retryAtMs,
       this.stateAge.retryAtMs,
       this.#generatedValues.retryAtMs,
@@ -199,8 +201,11 @@ export class PlannerState {
   async plan(active: ActiveRevision, options: PlanOptions): Promise<PlannedPass> {
     const { cache, otherStacks } = this.#deps;
     const { index, ...initialSnapshot } = await this.#observe(active, options);
-    let snapshot: Snapshot = initialSnapshot;
-    let plan = await this.#planOnce(snapshot);
+    this.#deps.announcer.beginPass();
+    let { plan, snapshot } = await this.#planAndAnnounce(
+      { ...initialSnapshot, announcements: undefined },
+      options,
+    );
     try {
       this.#isQuerying = true;
       for (let round = 0; plan.queries.length > 0 && round < ROUNDS_MAX; round += 1) {
@@ -227,7 +232,7 @@ export class PlannerState {
         if (queryResults.some(({ type }) => type === "other-stacks")) {
           snapshot = { ...snapshot, ...otherStacks.describeForPlan(cache.orphans) };
         }
-        plan = await this.#planOnce(snapshot);
+        ({ plan, snapshot } = await this.#planAndAnnounce(snapshot, options));
       }
     } finally {
       this.#isQuerying = false;
@@ -415,6 +420,28 @@ export class PlannerState {
     }
   }
 
+  /**
+   * Plans, and announces the steps that change a version. Only a read that follows the exchange of
+   * announcements may open a gate to another stack. Each repeat announces a new step or reads another stack.
+   */
+  async #planAndAnnounce(
+    snapshot: Snapshot,
+    options: PlanOptions,
+  ): Promise<Omit<PlannedPass, "index">> {
+    const plan = await this.#planOnce(snapshot);
+    const { announcer, source } = this.#deps;
+    const { writes } = source.target;
+    const steps =
+      options.mayWrite && writes !== "none" ? listSteps(plan, writes === "reverts") : [];
+    const changes = steps.flatMap(({ versionChange }) => versionChange ?? []);
+    if (changes.length === 0) return { plan, snapshot };
+    const announcements = await announcer.exchange(changes, plan.queries.length === 0);
+    if (announcements === undefined) return { plan, snapshot };
+    const changing = new Set(changes.map(({ announcement }) => announcement.id));
+    this.#builder.expireReads((key) => changing.has(key) || mayBelongToOthers(key, snapshot));
+    return this.#planAndAnnounce({ ...snapshot, announcements }, options);
+  }
+
   async #planOnce(snapshot: Snapshot): Promise<Plan> {
     // Yield first, so that many stacks planning at once do not starve fetches and Lease renewals.
     await this.#setup.ports.clock.takeTurn?.();
@@ -462,6 +489,11 @@ function withQueries(plan: Plan, added: Plan["queries"]): Plan {
   if (added.length === 0) return plan;
   const byKey = new Map([...added, ...plan.queries].map((each) => [queryKey(each), each]));
   return { ...plan, queries: [...byKey.values()] };
+}
+
+function mayBelongToOthers(key: ObjectKey, snapshot: Snapshot): boolean {
+  if (!snapshot.desired.graph.tiers.has(key)) return true;
+  return !snapshot.members.has(key) && findLive(key, snapshot) !== undefined;
 }
 
 function isPreview({ isSinglePass, mayWrite }: PlanOptions): boolean {

@@ -3,6 +3,7 @@ import { once } from "../../../core/model/base/memoize.ts";
 import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type { Query } from "../../../core/plan/model/plan.ts";
 import { manifestAtKey } from "../../../core/plan/model/snapshot.ts";
+import type { Announcer } from "../../apply/announcer.ts";
 import type { ClusterCache } from "../../cache/cluster-cache.ts";
 import { OwnedLists } from "../../cache/owned-lists.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
@@ -35,6 +36,7 @@ export interface QueryDeps {
   readonly state: Pick<StateStore, "applySetIds" | "current">;
   readonly otherStacks: Pick<OtherStacks, "refresh">;
   readonly requests: SlowRequests;
+  readonly announcer: Announcer;
   readonly cache: Pick<ClusterCache, "relatedReadsOf" | "readOwned">;
 }
 
@@ -206,7 +208,7 @@ export class QueryRunner {
       send: async () => {
         const dependentsByTarget = await searchDependents(
           this.#setup,
-          this.#deps.state,
+          this.#deps,
           queries.map(({ ref }) => ref.id),
         );
         return [...dependentsByTarget].map(([object, value]) => ({

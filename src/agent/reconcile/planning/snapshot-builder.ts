@@ -195,6 +195,19 @@ export class SnapshotBuilder {
     this.#markOverridden(object);
   }
 
+  /** Makes the planner repeat this pass's searches for dependents, and its reads of the matching objects. */
+  expireReads(matches: (key: ObjectKey) => boolean): void {
+    for (const key of this.#dependents.keys()) this.#changedKeys.add(key);
+    this.#dependents.clear();
+    for (const key of this.#freshlyRead) {
+      if (this.#observations.get(key)?.kind === "unreadable" || !matches(key)) continue;
+      const rollout = this.#rolloutStatuses.get(key);
+      if (rollout !== undefined) this.#rolloutStatuses.set(key, { ...rollout, freshness: "cache" });
+      this.#freshlyRead.delete(key);
+      this.#changedKeys.add(key);
+    }
+  }
+
   /** Keeps the dry runs that found an object's drift. They are valid until the object changes. */
   keepDriftDryRuns(object: ObjectKey): void {
     this.#dryRuns.keep(object, (key, { kind }) => kind === "accepted" && !isPreflightKey(key));

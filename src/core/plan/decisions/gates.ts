@@ -7,6 +7,8 @@ import type { ObjectState } from "../desired/object-state.ts";
 import { evaluateEdges, type GatedWrite } from "../gates/edges.ts";
 import { requestExternals } from "../gates/external.ts";
 import { explainByOtherStacks } from "../gates/other-stacks.ts";
+import { findVersionChange } from "../gates/version-change.ts";
+import type { VersionChange } from "../model/announcement.ts";
 import { originText } from "../model/mode.ts";
 import { earliest } from "../model/plan.ts";
 import { FRESH_READ_RULES, GATE_RULES } from "../rules/apply/order.ts";
@@ -29,6 +31,7 @@ export interface GateDecision {
   readonly after: readonly ObjectKey[];
   /** When the first timed blocker ends. */
   readonly untilMs: number | undefined;
+  readonly versionChange?: VersionChange | undefined;
 }
 
 /** The provisional decision until the stacks of `dependsOn` have been queried. */
@@ -59,7 +62,10 @@ export function decideGates(
   const subject = { item, write, edges, context };
   const gateResult = runRules(GATE_RULES, subject);
   const hasBlockers = gateResult.holds.some(({ blockers }) => blockers !== undefined);
-  const results = hasBlockers ? [gateResult] : [gateResult, runRules(FRESH_READ_RULES, subject)];
+  const versionChange = hasBlockers ? undefined : findVersionChange(subject);
+  const results = hasBlockers
+    ? [gateResult]
+    : [gateResult, runRules(FRESH_READ_RULES, { ...subject, versionChange })];
   const holds = results.flatMap((each) => each.holds);
   const allBlockers = holds.flatMap((each) => each.blockers ?? []);
   const { value: blockers, queries } =
@@ -78,6 +84,7 @@ export function decideGates(
       endpoint.change === "sent" ? [objectKey(endpoint.id)] : [],
     ),
     untilMs: earliest(results.map(({ untilMs }) => untilMs)),
+    versionChange,
   };
 }
 

@@ -292,7 +292,7 @@ function isOpen({ blockers, waitsForNextPass }: GateDecision): boolean {
 function acceptWrite(
   { item, write, drift }: WriteAttempt,
   decision: Decision,
-  { after }: GateDecision,
+  { after, versionChange }: GateDecision,
   context: PlanContext,
 ): Decision {
   const isAbsenceUnconfirmed =
@@ -307,7 +307,10 @@ function acceptWrite(
     // An error about the last applied state no longer matters once a change replaces it.
     error: write.kind === "change" ? undefined : decision.error,
     hasQueries: decision.hasQueries || queries.length > 0,
-    step: planStep(item, { drift, after, ...write }, context.snapshot),
+    step: {
+      ...planStep(item, { drift, after, ...write }, context.snapshot),
+      ...(versionChange && { versionChange }),
+    },
   };
 }
 
@@ -341,6 +344,7 @@ function decideRecreation(
     why: "recreate",
     transfer: [],
     ...(keepsPods && { keepsPods }),
+    ...(gates.versionChange && { versionChange: gates.versionChange }),
   };
   return { ...heldDecision, error: undefined, step: deleteStep };
 }

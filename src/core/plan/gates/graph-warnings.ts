@@ -6,7 +6,7 @@ import { indexManifests } from "../../rollout/graph/input.ts";
 import type { Edge, Graph } from "../../rollout/graph/model/edge.ts";
 import type { ObjectSet } from "../../rollout/graph/model/object-set.ts";
 import type { PlanContext } from "../context/plan-context.ts";
-import { isBlocked } from "../model/plan.ts";
+import { isBlocked, type ObjectPlan } from "../model/plan.ts";
 import type { ForeignObjects, Snapshot } from "../model/snapshot.ts";
 import { findCyclesAcrossStacks } from "../stacks/graph/cycles.ts";
 import { findMisspelledTarget } from "../stacks/graph/targets.ts";
@@ -33,7 +33,12 @@ export function findGraphWarnings(context: PlanContext): readonly Warning[] {
     const what = `${key} is in a dependency cycle: ${text}; a new cluster gets none of them, so remove one of these references`;
     return { where: formatLocation(manifest.location), what };
   });
-  return [...cycleWarnings, ...findTargetWarnings(context)];
+  const skews = context.findPlans(hasSkew).flatMap(({ skewWarnings = [] }) => skewWarnings);
+  return [...skews, ...cycleWarnings, ...findTargetWarnings(context)];
+}
+
+function hasSkew({ skewWarnings }: ObjectPlan): boolean {
+  return skewWarnings !== undefined;
 }
 
 /** Nearly every stack waits for a Namespace. Following those would requeue all stacks for each commit. */

@@ -112,6 +112,8 @@ export interface StoredState {
   readonly hotfixes?: string | undefined;
   /** The sequence of the newest signed report of each stack of `promote.clusters` (`ReplayGuard`). */
   readonly waveReports?: readonly string[] | undefined;
+  /** The changes of versions that may be under way, one a line (`parseAnnouncement`). */
+  readonly announced?: string | undefined;
   /** Who acted on the page (`parseActions`). */
   readonly actions?: string | undefined;
   /** What notifications have already reported, so that no message is sent twice. */
@@ -226,6 +228,8 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     newerCommit: { ...optionalText("newerCommit"), damage: "tolerated" },
     // Without a valid mark, the stack keeps its own rollback.
     copiedRollback: { ...optionalText("copiedRollback"), damage: "tolerated" },
+    // Each write is announced anew, and a damaged line is withdrawn like any other.
+    announced: { ...optionalText("announced"), damage: "tolerated" },
     // A forgotten orphan is left in place.
     unlisted: { ...optionalList("unlisted"), damage: "tolerated" },
     // The inputs Secret and the live objects also show the release.

@@ -17,6 +17,7 @@ import type {
 import type { WarningEvent } from "../../rollout/owned/warning-event.ts";
 import type { Blocker, StallCause } from "../../rollout/verdict.ts";
 import type { ExternalTarget } from "../../rollout/versions/external.ts";
+import type { VersionChange } from "./announcement.ts";
 import type { AnnotatedRequest } from "./hotfix.ts";
 import type { ChosenMode } from "./mode.ts";
 import type { Skip } from "./skip.ts";
@@ -121,6 +122,8 @@ export interface WriteStep {
   readonly isPartial?: boolean;
   /** With `recreate`: the object's pods keep running, and the new object adopts them. */
   readonly keepsPods?: boolean;
+  /** Set if other stacks must learn of the write before it is sent. */
+  readonly versionChange?: VersionChange;
 }
 
 /** Removes a handled revert or hot-fix annotation. It runs after the object's write, if any. */
@@ -175,6 +178,8 @@ export interface ObjectPlan {
   readonly error: WriteError | undefined;
   readonly cause: StallCause | undefined;
   readonly warning?: WarningEvent;
+  /** Set while the object runs a higher version than a `lockstep` target. */
+  readonly skewWarnings?: readonly Warning[];
   readonly mode: ChosenMode;
   /** Set while a label or annotation on the live object stops all writes. */
   readonly skip: Skip | undefined;

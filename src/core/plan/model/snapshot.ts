@@ -32,6 +32,7 @@ import type { Blocker } from "../../rollout/verdict.ts";
 import type { ExternalStatus } from "../../rollout/versions/external.ts";
 import type { Version } from "../../rollout/versions/version.ts";
 import type { ReceiptCheck, Verification } from "../inventory/receipts.ts";
+import type { OtherAnnouncements } from "./announcement.ts";
 import type { FamilyPrunes } from "./family.ts";
 import type { HotfixView } from "./hotfix.ts";
 import type { ModeRules } from "./mode.ts";
@@ -300,6 +301,8 @@ export interface Snapshot {
   /** The other stacks of the same agent. */
   readonly otherStacks: OtherStackLists;
   readonly foreign?: ForeignObjects;
+  /** Read only by a leader, once a step of the plan has a `versionChange`. */
+  readonly announcements?: OtherAnnouncements | undefined;
   /**
    * The objects for which the other stacks' repositories were checked since this revision became
    * active.

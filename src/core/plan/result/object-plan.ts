@@ -36,6 +36,7 @@ import { findUnappliedProtection } from "../policy/keep.ts";
 import { describeConditions } from "./conditions.ts";
 import type { Decision } from "./decision.ts";
 import { describeFight, planDrifts } from "./drifts.ts";
+import { warnOfExistingSkew } from "./existing-skew.ts";
 import { describeFailingPod } from "./failing-pod.ts";
 import { choosePhase } from "./phase.ts";
 import { restartsPods } from "./pod-replacement.ts";
@@ -60,6 +61,7 @@ export function buildObjectPlan(
     restarts: rateLimit.nextHistory,
   };
   const versions = versionsOf(item, context);
+  const skewWarnings = warnOfExistingSkew(item, versions, context);
   const failingPod = describeFailingPod(item, phase, context.snapshot);
   const drifts = planDrifts(item, permittedDecision);
   // Computed even if the mode prevents the write, because a plan shows what it would do.
@@ -99,6 +101,7 @@ export function buildObjectPlan(
     error: decision.error,
     cause: phase.cause,
     ...(failingPod.warning && { warning: failingPod.warning }),
+    ...(skewWarnings.length > 0 && { skewWarnings }),
     mode: item.mode,
     skip: item.mode.mode === "off" ? undefined : item.skipStatus.skip,
     step: permittedDecision.step,

@@ -1,4 +1,5 @@
 import type { RuleList } from "../rule.ts";
+import { checkAnnouncedWrites } from "./announced-writes.ts";
 import { checkWriteBackoff } from "./backoff.ts";
 import { checkClaimTemplates } from "./claim-templates.ts";
 import { checkCycleAcrossStacks } from "./cycle.ts";
@@ -99,6 +100,7 @@ export const GATE_RULES: RuleList<GateSubject, ApplyHold> = {
 export const FRESH_READ_RULES: RuleList<GateSubject, ApplyHold> = {
   stopAt: ["hold", "needs"],
   rules: [
+    checkAnnouncedWrites,
     checkFreshReads,
     recheckDependentsRolledBack,
     checkUnknownDependents,

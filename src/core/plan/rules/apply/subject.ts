@@ -4,6 +4,7 @@ import type { CandidateWrite } from "../../desired/desired-object.ts";
 import type { ObjectState } from "../../desired/object-state.ts";
 import type { DriftDecision } from "../../drift/detection.ts";
 import type { GatedWrite, WriteEdges } from "../../gates/edges.ts";
+import type { VersionChange } from "../../model/announcement.ts";
 import type { WriteError } from "../../model/snapshot.ts";
 import type { Decision } from "../../result/decision.ts";
 import { type Check, holdWith, PASS, type Until } from "../rule.ts";
@@ -29,6 +30,8 @@ export interface WriteSubject extends ObjectSubject {
 export interface GateSubject extends ObjectSubject {
   readonly write: GatedWrite;
   readonly edges: WriteEdges;
+  /** Set only for `FRESH_READ_RULES`. */
+  readonly versionChange?: VersionChange | undefined;
 }
 
 export interface RecreateSubject extends ObjectSubject {
