@@ -19,7 +19,6 @@ import type {
   WatchHandler,
 } from "../../ports/cluster-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
-import { reviewAccess } from "./access-review.ts";
 import { changesDiscovery, Discovery, type KindQuery } from "./discovery/discovery.ts";
 import type { DiscoveredKind } from "./discovery/documents.ts";
 import { KindFactsReader } from "./discovery/kind-facts.ts";
@@ -27,6 +26,7 @@ import { EventRecorder } from "./event-recorder.ts";
 import { translateApiError } from "./http/api-errors.ts";
 import type { ApiClient, ApiRequest, ApiResponse } from "./http/client.ts";
 import { readPodLog } from "./pod-log.ts";
+import { reviewAccess } from "./resources/access-review.ts";
 import { readMany } from "./resources/bulk-read.ts";
 import { KindSearch, METADATA_ONLY_ACCEPT } from "./resources/kind-search.ts";
 import { listAllObjects } from "./resources/list.ts";

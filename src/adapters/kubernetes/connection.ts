@@ -7,7 +7,6 @@ import type { LeasePort } from "../../ports/lease-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { AccessReviews } from "../../ports/login-ports.ts";
 import type { RecordingOptions } from "../files/secrets.ts";
-import { reviewAccess } from "./access-review.ts";
 import { KubernetesCluster } from "./cluster.ts";
 import { CredentialCache } from "./credentials/cache.ts";
 import {
@@ -21,6 +20,7 @@ import { Discovery } from "./discovery/discovery.ts";
 import { ServerVersion } from "./discovery/server-version.ts";
 import { ApiClient } from "./http/client.ts";
 import { KubernetesLease } from "./lease.ts";
+import { reviewAccess } from "./resources/access-review.ts";
 import { openAccessReviews } from "./user-reviews.ts";
 
 export interface ConnectOptions extends RecordingOptions {

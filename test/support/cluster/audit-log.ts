@@ -83,6 +83,9 @@ function matchesFilter(entry: AuditEntry, filter: AuditFilter): boolean {
     (filter.user ?? entry.user) === entry.user &&
     (filter.namespace ?? entry.namespace) === entry.namespace &&
     (filter.resource ?? entry.resource) === entry.resource &&
-    (filter.isWrite !== true || (WRITE_VERBS.has(entry.verb) && !entry.isDryRun))
+    (filter.isWrite !== true ||
+      (WRITE_VERBS.has(entry.verb) &&
+        !entry.isDryRun &&
+        entry.resource !== "selfsubjectrulesreviews"))
   );
 }

@@ -7,6 +7,7 @@ import type { AllKinds } from "../discovery/discovery.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
 import { translateApiError } from "../http/api-errors.ts";
 import { type ApiClient, isClosedConnection } from "../http/client.ts";
+import { ListRights } from "./list-rights.ts";
 import { resourcePath } from "./paths.ts";
 
 /** The `Accept` header for a list of metadata only. */
@@ -88,9 +89,15 @@ async function findKindsWithLabel(
   const kinds = discovered.kinds.filter((each) => each.isManageable && isInScope(each.group));
   const query = new URLSearchParams({ labelSelector, limit: "1" }).toString();
   const limit = pLimit(concurrency);
-  const results = await Promise.all(
-    kinds.map(async (kind) => limit(async () => searchKind(client, kind, query, namespaces))),
-  );
+  const probe = createProbe(client, query);
+  async function search(kind: DiscoveredKind): Promise<ProbeResult> {
+    return searchKind(kind, namespaces, probe);
+  }
+  // The first kind goes alone, so that a limited user is usually known after one denial.
+  const results = [
+    ...(await limit.map(kinds.slice(0, 1), search)),
+    ...(await limit.map(kinds.slice(1), search)),
+  ];
   function kindsWithResult(expectedResult: ProbeResult): readonly string[] {
     return kinds
       .filter((_, index) => results[index] === expectedResult)
@@ -114,16 +121,30 @@ async function findKindsWithLabel(
 /** Whether a kind has matching objects. `unavailable`: the server returned 429 or 5xx. */
 type ProbeResult = "has-objects" | "empty" | "forbidden" | "unavailable";
 
+type Probe = (kind: DiscoveredKind, namespace: string) => Promise<ProbeResult>;
+
+/** The clients that have been denied a list. Only they ask for their rights first. */
+const limitedClients = new WeakSet<ApiClient>();
+
+function createProbe(client: ApiClient, query: string): Probe {
+  const rights = new ListRights(client);
+  return async (kind, namespace) => {
+    if (limitedClients.has(client) && !(await rights.mayList(kind, namespace))) return "forbidden";
+    const result = await probeKind(client, kind, query, namespace);
+    if (result === "forbidden") limitedClients.add(client);
+    return result;
+  };
+}
+
 async function searchKind(
-  client: ApiClient,
   kind: DiscoveredKind,
-  query: string,
   namespaces: readonly string[],
+  probe: Probe,
 ): Promise<ProbeResult> {
-  const clusterWide = await probeKind(client, kind, query, "");
+  const clusterWide = await probe(kind, "");
   if (clusterWide !== "forbidden" || !kind.isNamespaced) return clusterWide;
   const namespaceResults = await Promise.all(
-    namespaces.map(async (namespace) => probeKind(client, kind, query, namespace)),
+    namespaces.map(async (namespace) => probe(kind, namespace)),
   );
   // In order of precedence. The result stays `forbidden` if no namespace could be listed.
   return (

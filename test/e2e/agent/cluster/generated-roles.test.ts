@@ -2,7 +2,9 @@ import { expect, test } from "vitest";
 import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { annotationOf } from "../../../../src/core/model/object/live-object.ts";
+import type { ApplyRequest } from "../../../../src/ports/cluster-port.ts";
 import { makeStackPair, openFirst } from "../../../support/agent/stack-pair.ts";
+import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import { requireFeature } from "../../../support/cluster/server-features.ts";
@@ -15,6 +17,7 @@ import {
   service,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
+import { interpose } from "../../../support/stack/interpose.ts";
 import { blockersOf, passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
@@ -87,6 +90,39 @@ describeReal("the generated roles", () => {
     ]);
     await sync(second, withMetadata(taggedDeployment("api", "1.0.0"), { annotations }));
     await passUntil(first, "db is downgraded", ({ inSync }) => inSync);
+  });
+
+  test("a rollback waits for a raise that another replica is about to send", async () => {
+    const stackPair = await makeStackPair();
+    const first = await openFirst(stackPair);
+    let blockers: readonly string[] = [];
+    async function beforeApply({ ref, body }: ApplyRequest): Promise<void> {
+      if (ref.id.name !== "api" || !JSON.stringify(body).includes("web:2.0.0")) return;
+      await first.commit(manifestFiles(taggedDeployment("db", "1.0.0")));
+      await first.pass();
+      blockers = blockersOf(first, idIn(first.namespace, deployment("db")));
+    }
+    const second = await openTestStack({
+      name: stackPair.names[1],
+      agentNamespace: first.agentNamespace,
+      repository: stackPair.repositories.get(stackPair.names[1]),
+      agentStacks: { names: [], registry: new StackRegistry() },
+      wrapCluster: (cluster) => interpose(cluster, { beforeApply }),
+    });
+    const annotations = { "lockstep.dev/after": `Deployment.apps/${first.namespace}/db@lockstep` };
+    await sync(first, taggedDeployment("db", "2.0.0"));
+    await sync(second, taggedDeployment("api", "2.0.0", { annotations }));
+    expect(blockers).toEqual([
+      "Deployment/api RollingOut wants 1.0.0 has its stack is raising it to 2.0.0",
+    ]);
+  });
+
+  test("a new stack's search for its objects is denied only a few lists", async () => {
+    const stack = await openTestStack();
+    const mark = await auditMark();
+    await sync(stack, configMapManifest("a", {}));
+    const entries = await auditSince(mark, { user: stack.user.name });
+    expect(entries.filter(({ code }) => code === 403).length).toBeLessThan(10);
   });
 
   test("a kind is removed from the ApplySet's kinds when its last object is pruned", async () => {

@@ -73,13 +73,53 @@ test.each([400, 401])("status %i fails the whole search", async (status) => {
   ).rejects.toThrow(/list of K1/);
 });
 
+test.for([
+  ["complete", false],
+  ["incomplete", true],
+] as const)(
+  "after one denial, only permitted kinds are listed (%s rules)",
+  async ([, incomplete]) => {
+    const granted = ["k3"];
+    const denied: string[] = [];
+    function review(body: string): JsonResponse {
+      const resources = body.includes('"shop"') ? granted : [];
+      const rule = { verbs: ["list"], apiGroups: ["*"], resources: incomplete ? [] : resources };
+      const resourceRules = [rule, { ...rule, resources: ["k1"], resourceNames: ["one"] }];
+      const allowed = resources.some((each) => body.includes(each));
+      return { body: { status: { allowed, incomplete, resourceRules } } };
+    }
+    const api = await startScriptedApi((request, response) => {
+      const { method, url = "" } = request;
+      if (method === "POST") {
+        request.on("data", (body) => sendJson(response, review(String(body))));
+      } else if (granted.some((each) => url.includes(`/shop/${each}?`))) {
+        sendJson(response, NON_EMPTY_LIST);
+      } else {
+        denied.push(url);
+        sendJson(response, { status: 403, body: {} });
+      }
+    });
+    const discovered = { kinds: makeKinds(5), unavailableGroups: [] };
+    const scope = { client: api.client, discovered, namespaces: ["shop", "web"], concurrency: 4 };
+    const search = new KindSearch();
+    expect(await search.find("a=1", scope)).toMatchObject({
+      kinds: ["K3"],
+      forbiddenKinds: ["K0", "K1", "K2", "K4"],
+    });
+    granted.push("k4");
+    expect(await search.find("a=2", scope)).toMatchObject({ kinds: ["K3", "K4"] });
+    expect(denied).toHaveLength(1);
+  },
+);
+
 test("ten concurrent searches list an empty kind only twice in total, and each gets its own result", async () => {
   const paths: string[] = [];
   const api = await startScriptedApi((request, response) => {
     const url = decodeURIComponent(request.url ?? "");
     paths.push(url);
     // `K0` is empty, `K1` has an object with the label `a=7`, and `K2` is forbidden.
-    if (url.includes("k2?")) sendJson(response, { status: 403, body: {} });
+    if (url.includes("k2?") || request.method === "POST")
+      sendJson(response, { status: 403, body: {} });
     else sendJson(response, /k1\?labelSelector=a(=7)?&/.test(url) ? NON_EMPTY_LIST : EMPTY_LIST);
   });
   const options = {

@@ -1,7 +1,7 @@
-import type { Permission } from "../../core/config/install/rbac.ts";
-import { valueAt } from "../../core/model/object/json.ts";
-import { translateApiError } from "./http/api-errors.ts";
-import type { ApiClient } from "./http/client.ts";
+import type { Permission } from "../../../core/config/install/rbac.ts";
+import { valueAt } from "../../../core/model/object/json.ts";
+import { translateApiError } from "../http/api-errors.ts";
+import type { ApiClient } from "../http/client.ts";
 
 const ACCESS_REVIEWS_PATH = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
 
