@@ -2,6 +2,7 @@ import pLimit from "p-limit";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { leaseNameOf } from "../../core/config/children/lease-name.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
+import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
@@ -145,6 +146,10 @@ class LeaseGroup {
       await this.#renew();
       await this.#rebalance();
     }, signal);
+    await this.#release();
+  }
+
+  async #release(): Promise<void> {
     this.#balancer.drop(this.#name);
     // Step down before the release completes, so that a stack that joins meanwhile does not lead.
     const released = this.#elector.release(this.#deps.lease);
@@ -152,7 +157,21 @@ class LeaseGroup {
     await released;
   }
 
+  /** Whether every stack of the group is off and released. A state that cannot be read keeps the last answer. */
+  async #readIsUnneeded(): Promise<boolean> {
+    const stacks = [...this.#joinedStacks];
+    if (stacks.some(({ setup }) => setup.config.mode !== "off")) return false;
+    await this.#forEachStack(async ({ state }) => {
+      await state.read().catch(tolerate(ClusterError));
+    });
+    return stacks.length > 0 && [...this.#joinedStacks].every(({ state }) => state.isReleased);
+  }
+
   async #renew(): Promise<void> {
+    if (await this.#readIsUnneeded()) {
+      this.#elector.forgetOtherHolder();
+      return this.#release();
+    }
     const hold = async (name: string) => this.#balancer.hold(this.#deps.lease, name);
     await this.watchdog.guard("lease", async () => this.#elector.renew({ hold }));
   }

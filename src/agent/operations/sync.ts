@@ -1,4 +1,4 @@
-import { ClusterError } from "../../core/model/base/errors.ts";
+import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isTipRejected, withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { explainCause } from "../../core/report/messages/blockers.ts";
@@ -46,11 +46,15 @@ export async function syncStack(
   const holderStatus = await waitForHolder(stack, options);
   if (holderStatus !== undefined) return holderStatus;
   const finalStatus = options.isOnePass ? undefined : await syncUntilSettled(stack, options);
-  return await stack.elector.whileLeading(options.lease, async () => {
+  const result = await stack.elector.whileLeading(options.lease, async () => {
     const status = finalStatus ?? (await syncOnce(stack, options));
     await stack.flush();
     return withLocalErrors(stack, status);
   });
+  if (stack.state.isReleased) {
+    await options.lease.remove(stack.setup.stateId.name).catch(tolerate(ClusterError, "forbidden"));
+  }
+  return result;
 }
 
 /**

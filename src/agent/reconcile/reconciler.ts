@@ -108,7 +108,7 @@ export class Reconciler {
       state: this.state,
       errors: this.errors,
       queue,
-      isLeader: () => this.elector.isLeader,
+      isLeader: () => this.elector.isLeader && !this.state.isReleased,
       calendar: registry.calendar,
       secrets: registry.secrets.sharedWith(setup),
       checkOut: overrides.checkOut ?? checkOut,
@@ -231,7 +231,8 @@ export class Reconciler {
   get health(): StackHealth {
     return {
       ...healthOfStatus(this.status),
-      isLeader: this.elector.isLeader,
+      // A released stack needs no Lease, and must not raise the alert for a missing leader.
+      isLeader: this.elector.isLeader || this.state.isReleased,
       isCommitRejected: this.source.problems.length > 0,
       isFetchFailing: this.errors.has("source"),
       fetchedAtMs: this.source.fetchedAtMs,

@@ -224,6 +224,11 @@ export class LeaderElector {
     await lease.release(leaseName);
   }
 
+  /** For a Lease that is no longer observed. */
+  forgetOtherHolder(): void {
+    this.#otherHolder = undefined;
+  }
+
   /** Stops leading, and leaves the Lease as it is. */
   stepDown(): void {
     if (this.#leadsUntilMs === undefined) return;

@@ -67,6 +67,7 @@ export class StateStore {
   #hasEarlierNames: boolean;
   /** Whether the ConfigMap was there when it was last seen. */
   #exists = false;
+  #isReleased = false;
   #writeAheadCount = 0;
   #rollouts = { text: "", records: parseRollouts("") };
   readonly #onConfigMapMissing: () => void;
@@ -114,6 +115,14 @@ export class StateStore {
     return this.#current !== undefined && this.suspension === undefined;
   }
 
+  /**
+   * Whether the stack is off, and has neither a state nor members, as after `lockstep release`. It then stores
+   * nothing and needs no Lease. False until the ConfigMap is read.
+   */
+  get isReleased(): boolean {
+    return this.#isReleased && this.#current?.live === undefined;
+  }
+
   /** How often `writeAhead` has had to write. */
   get writeAheadCount(): number {
     return this.#writeAheadCount;
@@ -146,8 +155,8 @@ export class StateStore {
   async write(change: (newest: StoredState) => Partial<StoredState>): Promise<boolean> {
     for (let attempt = 0; attempt < CONFLICTS_MAX; attempt += 1) {
       const current = await this.read();
-      // A removed child deletes its state as its last step, so do not recreate it.
-      if (current.live === undefined && this.#setup.config.parent?.isRemoved === true) return false;
+      if (current.live === undefined && !this.#mayCreate(() => change(current.content)))
+        return false;
       const changes = change(current.content);
       const child = chooseRecord(this.#setup.config, current.content.child);
       const appliedSettings =
@@ -250,6 +259,8 @@ export class StateStore {
     if (cached?.live !== undefined && hasCaughtUp(watch, cached.live)) {
       this.#current = { ...cached, live: undefined };
       this.#exists = false;
+      // The next read searches for members, and so tells a release from a lost state.
+      if (this.#setup.config.mode === "off") this.invalidate();
     }
   }
 
@@ -268,6 +279,13 @@ export class StateStore {
       });
     }
     this.#hasEarlierNames = false;
+  }
+
+  #mayCreate(findChanges: () => Partial<StoredState>): boolean {
+    // A removed child deletes its state as its last step.
+    if (this.#setup.config.parent?.isRemoved === true) return false;
+    // A suspension must still hold when the stack is turned on.
+    return !this.#isReleased || findChanges().suspension !== undefined;
   }
 
   /** Writes the ConfigMap. Returns `undefined` if the caller must read it again and retry. */
@@ -306,7 +324,12 @@ export class StateStore {
     this.#exists = live !== undefined;
     if (hasVanished) this.#onConfigMapMissing();
     await checkNameOfChild(this.#setup, live);
-    if (live === undefined) return { live, content: await this.#rebuildContent() };
+    if (live === undefined) {
+      const content = await this.#rebuildContent();
+      this.#isReleased = this.#setup.config.mode === "off" && content.scope.kinds.length === 0;
+      return { live, content };
+    }
+    this.#isReleased = false;
     if (isForeignApplySet(live, this.#setup.rules.applySetId)) {
       throw new ClusterError(
         "not-ours",

@@ -37,7 +37,12 @@ export async function showStatus(invocation: Invocation): Promise<number> {
     { stacks },
     (document, view) => renderStatusOrOverview(document, view, command.stack) + hint,
   );
-  return chooseExitCode({ stacks });
+  // A stack that is off stores no status once it is released, which must not fail the others.
+  const offNames = new Set(
+    invocation.loaded.stacks.flatMap(({ mode, name }) => (mode === "off" ? name : [])),
+  );
+  const judged = stacks.filter(({ name, watch }) => watch !== undefined || !offNames.has(name));
+  return chooseExitCode({ stacks: judged.length > 0 ? judged : stacks });
 }
 
 /** The stored statuses of the selected stacks, each after its parent. @throws {ClusterError} */

@@ -237,6 +237,30 @@ describeReal("lockstep release", () => {
     expect((await live(SKY))["data"]).toEqual({ colour: "blue" });
   });
 
+  test("a stack that is released beside a running agent leaves nothing behind", async () => {
+    await workspace.commit(manifestFiles(SKY));
+    await run("sync");
+    await workspace.configure({ stack: { mode: "off" } });
+    const agent = startLockstep(["run"], { folder: workspace.folder });
+    async function commitAndWait(files: Files): Promise<void> {
+      const commit = await workspace.commit(files);
+      await eventually("the agent has the commit", async () => {
+        const [stack] = (await (await fetch(`${workspace.pageUrl}/status.json`)).json()).stacks;
+        return stack.revision === commit;
+      });
+    }
+    await commitAndWait(manifestFiles(WEB));
+    expect(await run("release", "shop")).toMatchObject({ code: 0 });
+    await commitAndWait(manifestFiles(service("web")));
+    const list = ["get", "configmaps,secrets,leases", "-o", "name", "-n", workspace.agentNamespace];
+    const whileRunning = await kubectl(list);
+    agent.signal("SIGTERM");
+    await agent.exited;
+    expect(await run("sync")).toMatchObject({ code: 0 });
+    const nothing = { code: 0, stdout: expect.not.stringContaining("lockstep-shop") };
+    expect([whileRunning, await kubectl(list)]).toMatchObject([nothing, nothing]);
+  });
+
   test("waits until a running agent stops managing the object, which then stays released", async () => {
     const firstCommit = await workspace.commit(manifestFiles(SKY, WEB));
     const agent = startLockstep(["run"], { folder: workspace.folder });

@@ -18,6 +18,7 @@ import { deleteRevisions, indexRefOf } from "../../revisions/secrets.ts";
 import { retryConflicts } from "../../runtime/errors.ts";
 import { readLive } from "../../runtime/reads.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
+import { pause } from "../../runtime/timers.ts";
 
 /** A stack to release objects from. It may no longer be in the configuration. */
 export interface StackToRelease extends Pick<StackConfig, "name" | "parent"> {
@@ -120,6 +121,32 @@ export async function deleteStackState(stack: StackToRelease): Promise<readonly 
     await attempt(id, ports.lease.remove(id.name));
   }
   return failures;
+}
+
+/** A running agent gives up the Lease of a released stack at its next renewal. */
+const LEASE_WAIT_MS = 10_000;
+const LEASE_POLL_MS = 500;
+
+/**
+ * Deletes the Leases of a released stack once no agent holds them. The agent's roles do not let it delete
+ * them itself. One that is still held after the wait is kept.
+ * @throws {ClusterError}
+ */
+export async function deleteLeasesWhenFree(
+  { ports, stateId }: StackToRelease,
+  names: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const deadlineMs = ports.clock.now() + LEASE_WAIT_MS;
+  for (const name of names) {
+    const ref = leaseRef({ ...stateId, name });
+    await ports.lease.remove(name);
+    while (!signal.aborted && ports.clock.now() < deadlineMs) {
+      if ((await readLive(ports.agentCluster, ref)) === undefined) break;
+      await pause(ports.clock, LEASE_POLL_MS, signal);
+      await ports.lease.remove(name);
+    }
+  }
 }
 
 type ObjectReader = (stack: StackToRelease, id: ObjectId) => Promise<JsonObject | undefined>;

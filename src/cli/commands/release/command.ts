@@ -7,6 +7,7 @@ import {
   releaseStack,
   type SuccessorsByStack,
 } from "../../../agent/operations/release/stack.ts";
+import { deleteLeasesWhenFree } from "../../../agent/operations/release/state.ts";
 import { groupLeaseNamesOf } from "../../../core/config/children/lease-name.ts";
 import { countText } from "../../../core/model/base/text.ts";
 import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
@@ -66,9 +67,7 @@ async function releaseWithChildren(
   successors: SuccessorsByStack,
   invocation: InvocationOf<"release">,
 ): Promise<ReleaseResult> {
-  if (target.kind !== "stack" || target.children.length === 0) {
-    return release(target, successors, invocation);
-  }
+  if (target.kind !== "stack") return release(target, successors, invocation);
   const objects: ReleasedObject[] = [];
   for (const stack of [...target.children, target.stack]) {
     const result = await release({ ...target, stack }, successors, invocation);
@@ -76,9 +75,14 @@ async function releaseWithChildren(
     const hasFailed = result.objects.some(({ outcome }) => outcome === "refused");
     if (hasFailed) return { ...result, objects };
   }
-  const { name, ports } = target.stack;
-  for (const leaseName of invocation.command.isDryRun ? [] : groupLeaseNamesOf(name)) {
-    await ports.lease.remove(leaseName);
+  if (!invocation.command.isDryRun) {
+    const { name, stateId } = target.stack;
+    const groupLeases = target.children.length === 0 ? [] : groupLeaseNamesOf(name);
+    await deleteLeasesWhenFree(
+      target.stack,
+      [stateId.name, ...groupLeases],
+      invocation.context.signal,
+    );
   }
   return { objects, mayHaveMoreMembers: false };
 }
