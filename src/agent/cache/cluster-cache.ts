@@ -217,10 +217,7 @@ export class ClusterCache {
         : await this.#digestKeys.read(this.#agentWatches, options.mayWrite);
     // A refresh follows every `await` below, so the result is consistent.
     this.#refresh(index);
-    const copies = (await options.findCopies?.(new Map(this.#markedOutsideGit))) ?? this.#copies;
-    for (const key of [...this.#copies, ...copies]) {
-      if (setMembership(this.#copies, key, copies.has(key))) this.#dirtyKeys.add(key);
-    }
+    await this.#setCopiesAside(options);
     this.#refresh(index);
     if (this.#needsNewWatch) {
       // The related objects to watch depend on the live objects, so their watches start only now.
@@ -540,6 +537,13 @@ export class ClusterCache {
         : isDeepStrictEqual(previous, observation);
     if (!isSame) setOrDelete(this.#observations, key, observation);
     return setMembership(this.#members, key, member !== undefined) || !isSame;
+  }
+
+  async #setCopiesAside(options: ObserveOptions): Promise<void> {
+    const copies = (await options.findCopies?.(new Map(this.#markedOutsideGit))) ?? this.#copies;
+    for (const key of [...this.#copies, ...copies]) {
+      if (setMembership(this.#copies, key, copies.has(key))) this.#dirtyKeys.add(key);
+    }
   }
 
   #trackMember(

@@ -3,7 +3,7 @@ import { shortCommit } from "../../../core/model/base/text.ts";
 import { createdAt } from "../../../core/model/object/live-object.ts";
 import { ownEntryOf } from "../../../core/plan/inventory/membership.ts";
 import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
-import { findUnrecordedWrites } from "../../../core/plan/inventory/unrecorded-writes.ts";
+import { findUnrecordedWrites } from "../../../core/plan/policy/unrecorded-writes.ts";
 import type { ObservedState } from "../../cache/cluster-cache.ts";
 import type { FamilyMember } from "../../children/family-member.ts";
 import { memberLabelSelector } from "../../runtime/selections.ts";

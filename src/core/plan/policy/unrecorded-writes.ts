@@ -1,9 +1,9 @@
 import type { ObjectKey } from "../../model/object/object-id.ts";
+import { findLastWrite } from "../inventory/last-write.ts";
+import { parseRollouts } from "../inventory/rollout-history.ts";
+import type { StoredState } from "../inventory/state-config-map.ts";
+import { readStatus } from "../inventory/stored-status.ts";
 import { findLive, type Snapshot } from "../model/snapshot.ts";
-import { findLastWrite } from "./last-write.ts";
-import { parseRollouts } from "./rollout-history.ts";
-import type { StoredState } from "./state-config-map.ts";
-import { readStatus } from "./stored-status.ts";
 
 /** A write that is dated further ahead shows that the API server's clock cannot be compared with ours. */
 const CLOCK_SKEW_MAX_MS = 60_000;
