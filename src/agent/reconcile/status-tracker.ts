@@ -251,9 +251,7 @@ export class StatusTracker {
       markServiceAccountDenial(each, setup.config.serviceAccount),
     );
     const { promotion, ...changeField } = isPreview ? {} : this.#describeOutputs();
-    const rollout = source.pins.upgradeHold.holdsRollout(status)
-      ? "incomplete"
-      : assessOwnRollout(status, orphanWarnings.length > 0);
+    const rollout = this.#assessOwnRollout(status, orphanWarnings.length > 0);
     const isFullyObserved =
       staleWarnings.length + cacheErrors.length === 0 &&
       !planning.hasSlowObjects &&
@@ -274,6 +272,13 @@ export class StatusTracker {
     this.#own = reuseIfEqual(this.#own, withVerdict(next, isVerified));
     this.#updateWithFamily();
     return summary;
+  }
+
+  /** A failed list may hide orphans. Like known ones, they delay a promotion but not dependents. */
+  #assessOwnRollout(status: StackStatus, mayHaveUnseenOrphans: boolean): StackVerdict["rollout"] {
+    if (this.#deps.source.pins.upgradeHold.holdsRollout(status)) return "incomplete";
+    const { rollout } = assess(status);
+    return rollout === "complete" && mayHaveUnseenOrphans ? "pruning" : rollout;
   }
 
   /** The fields that only a running agent knows. */
@@ -369,15 +374,6 @@ export class StatusTracker {
 function withoutNeedlessManualSuspension(status: StackStatus): StackStatus {
   const { suspended, ...otherFields } = status;
   return suspended?.manual === true && status.inSync ? otherFields : status;
-}
-
-/** A failed list may hide orphans. Like known ones, they delay a promotion but not dependents. */
-function assessOwnRollout(
-  status: StackStatus,
-  mayHaveUnseenOrphans: boolean,
-): StackVerdict["rollout"] {
-  const { rollout } = assess(status);
-  return rollout === "complete" && mayHaveUnseenOrphans ? "pruning" : rollout;
 }
 
 function timeText(epochMs: number): string {

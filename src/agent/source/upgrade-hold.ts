@@ -214,8 +214,9 @@ export class UpgradeHold {
     // Only a pin keeps a commit from the children.
     const isNewToChildren = hold.rejection !== undefined && hold.busyChildren !== undefined;
     const needsPin = isNewToChildren || mayDiffer("ref", config, hold);
-    if (runs !== undefined && needsPin && config.parent?.isRemoved !== true)
+    if (runs !== undefined && needsPin && config.parent?.isRemoved !== true) {
       return { ...hold, runs };
+    }
     return hold.isCarried === true || mayDiffer("writes", config, hold) ? hold : undefined;
   }
 

@@ -365,11 +365,11 @@ function fleetIn(namespace: string) {
   ].join("---\n");
   return {
     files: {
-      "cluster/web.yaml": JSON.stringify(kustomization("web", { targetNamespace: namespace })),
+      "cluster/web.yaml": JSON.stringify(kustomization("web")),
       "web/release.yaml": stringify(release),
-      "web/settings.yaml": configMap("settings", "  level: info\n"),
+      "web/settings.yaml": configMap(`settings\n  namespace: ${namespace}`, "  level: info\n"),
       "web/setup.yaml": configMap(
-        "setup\n  annotations: { helm.sh/hook: pre-install }",
+        `setup\n  namespace: ${namespace}\n  annotations: { helm.sh/hook: pre-install }`,
         "  a: b\n",
       ),
       "chart/Chart.yaml": CHART["shop/Chart.yaml"],
@@ -430,7 +430,7 @@ describeReal("two upgrades in a row", () => {
 
     await agent.waitUntilInSync(
       await workspace.commit({
-        "web/settings.yaml": configMap("settings", "  level: warn\n"),
+        "web/settings.yaml": configMap(`settings\n  namespace: ${namespace}`, "  level: warn\n"),
         "chart/templates/extra.yaml": configMap("extra", "  a: b\n"),
         "cluster/set.yaml": set.replace("a: b", "a: c"),
       }),

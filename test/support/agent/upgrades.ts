@@ -29,7 +29,7 @@ export async function upgrade(agent, reading, meanwhile = {}) {
 }
 
 /** Like `upgrade`, from the edition before the current one. */
-export async function upgradeFromPrevious(agent, reading = {}, meanwhile = undefined) {
+export async function upgradeFromPrevious(agent, reading = {}, meanwhile?) {
   await prepareUpgrade(agent, reading, meanwhile, EDITION - 1);
   return start(agent);
 }

@@ -25,8 +25,8 @@ export function copyLiveProjects(
     .filter(([name]) => usedNames.includes(name))
     .map(([name, project]) => {
       // A copy has no labels by which its global projects could be found later.
-      const globals = selectGlobalProjects(name, project, settings).flatMap(
-        (each) => live?.projects.get(each) ?? [],
+      const globals = selectGlobalProjects(name, project, settings).map((each) =>
+        live?.projects.get(each),
       );
       const { roles: _, ...limits } = inheritLists(project, globals);
       return [name, limits] as const;

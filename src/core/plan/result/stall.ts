@@ -58,8 +58,9 @@ export function explainStall(
   const key = [uid, generationOf(object), sinceMs, cause.reason].join("\n");
   const warning = warnings.get(key);
   if (warning === undefined) return { value: cause, queries: [{ type: "warning", ref, key, uid }] };
-  if (warning === null || (parseTime(warning.at) ?? sinceMs) < sinceMs)
+  if (warning === null || (parseTime(warning.at) ?? sinceMs) < sinceMs) {
     return withoutQueries(cause);
+  }
   return withoutQueries({ ...cause, message: `${cause.message}; ${quoteWarning(warning)}` });
 }
 
@@ -69,12 +70,10 @@ function findLastApplyTime(object: JsonObject, snapshot: Snapshot): number {
   const workload = (workloadKey && findLive(workloadKey, snapshot)) ?? object;
   const sources = findConfigSources(workload, ["spec", "template"], {
     imagePullSecrets: false,
-  }).flatMap(
-    (each) => findLive(objectKey(configSourceId(each, idOf(object).namespace)), snapshot) ?? [],
-  );
-  const times = [object, workload, ...sources].map(
-    (each) => parseTime(ownEntryOf(each, snapshot.rules.manager)?.time ?? "") ?? 0,
-  );
+  }).map((each) => findLive(objectKey(configSourceId(each, idOf(object).namespace)), snapshot));
+  const times = [object, workload, ...sources]
+    .filter((each) => each !== undefined)
+    .map((each) => parseTime(ownEntryOf(each, snapshot.rules.manager)?.time ?? "") ?? 0);
   return Math.max(...times);
 }
 

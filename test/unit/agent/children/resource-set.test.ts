@@ -114,6 +114,11 @@ test("copyFrom takes a Secret from Git while the parent has yet to create it", a
   });
 });
 
+function checksumFor(b, byte) {
+  const text = Buffer.from(`ConfigMap/shop/c\0a\0é\0b\0${b}\0Secret/shop/login\0k\0`);
+  return `sha256:${hash("sha256", Buffer.concat([text, Buffer.of(byte, 0)]))}`;
+}
+
 test("checksumFrom on a pod template follows its sources in the set and in the cluster", async () => {
   const web = reader("ConfigMap/shop/c,\nSecret/shop/login\n");
   function setWith(b) {
@@ -127,17 +132,13 @@ test("checksumFrom on a pod template follows its sources in the set and in the c
       `${OPERATOR}/checksum`
     ];
   }
-  function expected(b, byte) {
-    const text = Buffer.from(`ConfigMap/shop/c\0a\0é\0b\0${b}\0Secret/shop/login\0k\0`);
-    return `sha256:${hash("sha256", Buffer.concat([text, Buffer.of(byte, 0)]))}`;
-  }
-  expect(checksum()).toBe(expected("1", 0xff));
+  expect(checksum()).toBe(checksumFor("1", 0xff));
   expect(agent.configOf("team-set").resourceSet.copyFrom).toMatchObject([{ name: "login" }]);
   await agent.push({ [SET_FILE]: documents(setWith("2")) });
-  expect(checksum()).toBe(expected("2", 0xff));
+  expect(checksum()).toBe(checksumFor("2", 0xff));
   agent.cluster.put({ ...agent.get("Secret/shop/login"), data: { k: "/g==" } });
   await agent.clock.advance(10_000);
-  expect(checksum()).toBe(expected("2", 0xfe));
+  expect(checksum()).toBe(checksumFor("2", 0xfe));
 });
 
 test("copyFrom may not read outside the stack's allow", async () => {

@@ -27,7 +27,10 @@ export function selectGlobalProjects(
 }
 
 /** The project's `spec`, with the lists of its global projects appended. */
-export function inheritLists(project: JsonObject, globals: readonly JsonObject[]): JsonObject {
+export function inheritLists(
+  project: JsonObject,
+  globals: readonly (JsonObject | undefined)[],
+): JsonObject {
   const lists = INHERITED_LISTS.flatMap((key) => {
     const added = globals.flatMap((each) => listAt(each, "spec", key));
     // An absent list may permit everything, so it must not become an empty one.

@@ -83,9 +83,7 @@ export function findProjects(
   }
   // A global project may be in both Git and the cluster too. The cluster's definition is the last.
   const merged = [first, last].map((project, index) => {
-    const bodies = (selected[index] ?? []).flatMap(
-      (each) => globals.get(each)?.at(-index)?.body ?? [],
-    );
+    const bodies = (selected[index] ?? []).map((each) => globals.get(each)?.at(-index)?.body);
     return { ...project, body: { ...project.body, spec: inheritLists(project.body, bodies) } };
   });
   return uniqueBy(merged, (each) => JSON.stringify(each.body));
