@@ -11,18 +11,26 @@ import { KnownCredentials } from "../../../../src/core/model/masking/known-crede
 import { OutputMask } from "../../../../src/core/model/masking/output-mask.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import type { ClockPort } from "../../../../src/ports/clock-port.ts";
+import type { ClusterPort } from "../../../../src/ports/cluster-port.ts";
 import type { LeasePort } from "../../../../src/ports/lease-port.ts";
+import type { Renderer } from "../../../../src/ports/renderer.ts";
 import type { SourcePort } from "../../../../src/ports/source-port.ts";
-import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { portsOf } from "../sim-agent.ts";
-import { AGENT_NAMESPACE, type FamilyCluster } from "./cluster.ts";
+import { AGENT_NAMESPACE } from "./cluster.ts";
 
-/** What differs between the configurations of scenarios. */
+/** What differs between scenarios. */
 export interface FamilySettings {
   /** With windows, rollouts may begin only in even minutes. */
   readonly hasWindows: boolean;
   /** The value of `history.revisions`. */
   readonly revisions: number;
+  readonly replicas: number;
+  /** Whether `web` is a chart. */
+  readonly hasChart: boolean;
+  /** Whether commits remove `web`, and declare it again. */
+  readonly hasRemovals: boolean;
+  readonly hasRestores: boolean;
+  readonly hasSlowWrites: boolean;
 }
 
 function parseFamilyConfig({ hasWindows, revisions }: FamilySettings): AgentConfig {
@@ -60,7 +68,9 @@ export interface AgentProcess {
 interface ProcessOptions {
   readonly settings: FamilySettings;
   readonly clock: ClockPort;
-  readonly cluster: FamilyCluster;
+  readonly cluster: ClusterPort;
+  readonly lease: LeasePort;
+  readonly renderers: readonly Renderer[];
   readonly source: SourcePort;
   readonly signal: AbortSignal;
   readonly onCrash: (error: unknown) => void;
@@ -82,7 +92,7 @@ export function startProcess(options: ProcessOptions): AgentProcess {
   const manager = new StackManager({
     ...ports,
     mask: new OutputMask(new KnownCredentials()),
-    lease: openLeases(clock),
+    lease: options.lease,
     registry,
     schedule: {
       repeat(_, callback) {
@@ -101,7 +111,7 @@ export function startProcess(options: ProcessOptions): AgentProcess {
         version: "0.0.0-test",
         sha256,
         clusterAs: () => cluster,
-        openRenderers: () => PLAIN_RENDERERS,
+        openRenderers: () => options.renderers,
         openOtherSource: () => source,
       });
       return { stack: new Reconciler(setup, registry) };
@@ -124,20 +134,4 @@ export function startProcess(options: ProcessOptions): AgentProcess {
 
 function sha256(text: string): string {
   return hash("sha256", text, "base64url");
-}
-
-/** The Leases of a replica that has no peers. */
-function openLeases(clock: ClockPort): LeasePort {
-  const held = new Set<string>();
-  return {
-    replicaId: "only",
-    async hold(name) {
-      const isAcquired = !held.has(name);
-      held.add(name);
-      return { kind: "held", renewBeforeMs: clock.now() + 8_000, isAcquired };
-    },
-    release: async (name) => void held.delete(name),
-    remove: async (name) => void held.delete(name),
-    writeHeartbeats: async () => new Map(),
-  };
 }

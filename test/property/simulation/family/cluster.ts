@@ -1,80 +1,71 @@
+import { gunzipSync } from "node:zlib";
 import {
+  isJsonObject,
   type JsonObject,
+  listAt,
   objectAt,
   textAt,
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
 import {
   generationOf,
-  idOf,
+  labelOf,
   resourceVersionOf,
 } from "../../../../src/core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../../src/core/model/object/object-id.ts";
+import { ownEntryOf } from "../../../../src/core/plan/inventory/membership.ts";
 import { stateConfigMapId } from "../../../../src/core/plan/inventory/state-config-map.ts";
-import type { ClusterPort, ServedKind } from "../../../../src/ports/cluster-port.ts";
-import { FakeCluster } from "../../../support/agent/fake-cluster.ts";
 import { withStatus } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
-import { isWorkload, MEMBERS, type Member } from "./history.ts";
+import { isWorkload, type Member } from "./history.ts";
 
 export const AGENT_NAMESPACE = "agents";
+const STATE_PREFIX = stateKeyOf("");
 
-/** Called before the agent's write takes effect. `after` is `undefined` for a delete. */
-type WriteHandler = (key: ObjectKey, before?: JsonObject, after?: JsonObject) => void;
+/** The Secret with the chart's generated password. */
+export const LOGIN_KEY = keyFrom("Secret/web/login");
 
-/**
- * The API server as one agent process reaches it. The next process gets a copy, so that the watches
- * of a killed one cost nothing.
- */
-export class FamilyCluster extends FakeCluster {
-  readonly #onAgentWrite: WriteHandler;
+/** What the API server stores. */
+export class FamilyCluster {
+  readonly objects = new Map<ObjectKey, JsonObject>();
+  /** That of the newest write. */
+  resourceVersion = "0";
 
-  constructor(objects: ReadonlyMap<ObjectKey, JsonObject>, onAgentWrite: WriteHandler) {
-    super();
-    this.#onAgentWrite = onAgentWrite;
-    for (const [key, object] of objects) this.objects.set(key, object);
-    for (const namespace of [AGENT_NAMESPACE, ...MEMBERS]) this.namespaces.add(namespace);
+  /** `undefined` deletes the object. */
+  store(key: ObjectKey, object: JsonObject | undefined): void {
+    if (object === undefined) return void this.objects.delete(key);
+    this.objects.set(key, object);
+    const version = resourceVersionOf(object);
+    if (Number(version) > Number(this.resourceVersion)) this.resourceVersion = version;
   }
 
-  override put(object: JsonObject): void {
-    const key = objectKey(idOf(object));
-    this.#onAgentWrite(key, this.objects.get(key), object);
-    const isNewState = key.startsWith(stateKeyOf("")) && !this.objects.has(key);
-    super.put(isNewState ? withCreationTime(object) : object);
-  }
-
-  override remove(id: string): void {
-    const key = keyFrom(id);
-    this.#onAgentWrite(key, this.objects.get(key));
-    super.remove(id);
-  }
-
-  /** A write by a user or an operator. `undefined` deletes the object. */
-  change(key: ObjectKey, object: JsonObject | undefined): void {
-    if (object === undefined) super.remove(key);
-    else super.put(object);
-  }
-
-  override async findKind(
-    kind: Parameters<ClusterPort["findKind"]>[0],
-  ): Promise<ServedKind | undefined> {
-    const served = await super.findKind(kind);
-    const facts = { hasStatusSubresource: true, declaresObservedGeneration: true };
-    return served?.kind === "Server" ? { ...served, facts } : served;
+  storedCommitsOf(stack: string): readonly string[] {
+    const key = keyFrom(`Secret/${AGENT_NAMESPACE}/lockstep-${stack}.revisions`);
+    const content = textAt(this.objects.get(key), "data", "index");
+    if (content === undefined) return [];
+    const index: JsonObject = JSON.parse(String(gunzipSync(Buffer.from(content, "base64"))));
+    return listAt(index, "entries").flatMap((entry) => textAt(entry, "commit") ?? []);
   }
 
   /** The state ConfigMaps, by the name of their stack. */
   states(): ReadonlyMap<string, JsonObject> {
-    const prefix = stateKeyOf("");
-    const states = [...this.objects].filter(([key]) => key.startsWith(prefix));
-    return new Map(states.map(([key, live]) => [key.slice(prefix.length), live]));
+    const states = [...this.objects].filter(([key]) => key.startsWith(STATE_PREFIX));
+    return new Map(states.map(([key, live]) => [key.slice(STATE_PREFIX.length), live]));
   }
 }
 
-/** Only the order of these times matters, and the fake's resource versions rise with each write. */
-function withCreationTime(object: JsonObject): JsonObject {
-  const creationTimestamp = new Date(Number(resourceVersionOf(object)) * 1_000).toISOString();
-  return { ...object, metadata: { ...objectAt(object, "metadata"), creationTimestamp } };
+/**
+ * Sets the times of the creation and of the last apply, which the model of the server leaves constant.
+ * @param lastApplied For a write by someone else, the object with the time of the last apply.
+ */
+export function withTimes(object: JsonObject, nowMs: number, lastApplied?: JsonObject): JsonObject {
+  const now = new Date(nowMs).toISOString();
+  const time = (lastApplied && ownEntryOf(lastApplied, "lockstep")?.time) ?? now;
+  const managedFields = listAt(object, "metadata", "managedFields")
+    .filter(isJsonObject)
+    .map((entry) => ({ ...entry, time: entry["manager"] === "lockstep" ? time : now }));
+  const metadata = { creationTimestamp: now, ...objectAt(object, "metadata"), managedFields };
+  return { ...object, metadata };
 }
 
 export function stateKeyOf(stack: string): ObjectKey {
@@ -85,6 +76,15 @@ export function keyOfObject(member: Member, name: "main" | "extra"): ObjectKey {
   return name === "main" && isWorkload(member)
     ? objectKey({ group: "example.org", kind: "Server", namespace: member, name })
     : objectKey({ group: "", kind: "ConfigMap", namespace: member, name });
+}
+
+/** The namespace into which a member's objects are restored as copies. */
+export function copyNamespaceOf(member: Member): string {
+  return `restored-${member}`;
+}
+
+export function ownerOf(live: JsonObject | undefined): string | undefined {
+  return live && labelOf(live, "lockstep.dev/stack");
 }
 
 function fieldOf(live: JsonObject | undefined, name: string): string | undefined {

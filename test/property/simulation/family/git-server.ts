@@ -15,14 +15,16 @@ export class SimGitServer {
   readonly commits: FamilyCommit[] = [];
   readonly trees = new Map<string, readonly TreeEntry[]>();
   readonly blobs = new Map<string, { readonly path: string; readonly text: string }>();
+  readonly #hasChart: boolean;
 
-  constructor(first: FamilyCommit) {
+  constructor(first: FamilyCommit, hasChart: boolean) {
+    this.#hasChart = hasChart;
     this.tip = first;
     this.push(first);
   }
 
   push(commit: FamilyCommit): void {
-    const entries = [...filesOf(commit)].map(([path, text]): TreeEntry => {
+    const entries = [...filesOf(commit, this.#hasChart)].map(([path, text]): TreeEntry => {
       const oid = hash("sha1", path + text);
       this.blobs.set(oid, { path, text });
       return { path, kind: "file", oid };

@@ -18,8 +18,8 @@ export interface Release {
   readonly version: number;
   /** Whether it has the ConfigMap `extra` next to the object `main`. */
   readonly hasExtra: boolean;
-  /** `broken` never gets ready, and `invalid` fails validation. */
-  readonly quality: "good" | "broken" | "invalid";
+  /** `broken` never gets ready, `invalid` fails validation, and `removed` is not in Git. */
+  readonly quality: "good" | "broken" | "invalid" | "removed";
 }
 
 export interface FamilyCommit {
@@ -46,6 +46,11 @@ export function scopeOf(member: Member): readonly Member[] {
   return member === "prod" ? MEMBERS : [member];
 }
 
+/** The names of the stacks that a commit declares. */
+export function namesOf({ names, releases }: FamilyCommit): readonly string[] {
+  return MEMBERS.flatMap((member) => (releases[member].quality === "removed" ? [] : names[member]));
+}
+
 /** Ids differ in the first seven digits, which messages show. */
 function idOfCommit(index: number): string {
   return `c${String(index).padStart(2, "0")}`.padEnd(40, "0");
@@ -63,11 +68,11 @@ export function drawFirstCommit(random: Random): FamilyCommit {
   };
 }
 
-/** A commit that changes none, one or several members, and may rename a child. */
+/** A commit that changes none, one or several members, and may rename or remove a child. */
 export function drawNextCommit(
   random: Random,
   before: FamilyCommit,
-  { isFaultFree }: { readonly isFaultFree: boolean },
+  { isFaultFree, hasRemovals }: { readonly isFaultFree: boolean; readonly hasRemovals: boolean },
 ): FamilyCommit {
   const index = before.index + 1;
   const releases = { ...before.releases };
@@ -91,6 +96,9 @@ export function drawNextCommit(
       quality: isFaultFree ? "good" : drawQuality(random, member),
     };
   }
+  if (hasRemovals && before.releases.web.quality !== "removed" && random.chance(0.4)) {
+    releases.web = { number: index, version: 1, hasExtra: false, quality: "removed" };
+  }
   const renamed = random.chance(isFaultFree ? 0.05 : 0.25) ? random.pick(CHILDREN) : undefined;
   return {
     index,
@@ -109,7 +117,9 @@ function drawQuality(random: Random, member: Member): Release["quality"] {
 
 /** A commit that repairs each broken or invalid release. `undefined` if there is none. */
 export function findRepair(before: FamilyCommit): FamilyCommit | undefined {
-  const faulty = MEMBERS.filter((member) => before.releases[member].quality !== "good");
+  const faulty = MEMBERS.filter((member) =>
+    ["broken", "invalid"].includes(before.releases[member].quality),
+  );
   if (faulty.length === 0) return undefined;
   const index = before.index + 1;
   const releases = { ...before.releases };
@@ -124,21 +134,27 @@ export function messageOf({ overrides, names }: FamilyCommit): string {
 }
 
 /** The repository's files by path. */
-export function filesOf({ index, releases, names }: FamilyCommit): ReadonlyMap<string, string> {
+export function filesOf(
+  { index, releases, names }: FamilyCommit,
+  hasChart: boolean,
+): ReadonlyMap<string, string> {
   const files = new Map([["README.md", `commit ${index}`]]);
-  for (const member of MEMBERS) {
+  const declared = CHILDREN.filter((child) => releases[child].quality !== "removed");
+  if (hasChart && declared.includes("web")) files.set("web/Chart.yaml", "name: web");
+  for (const member of ["prod", ...declared] as const) {
     const release = releases[member];
     files.set(`${member}/main.yaml`, JSON.stringify(mainManifest(member, release)));
     if (release.hasExtra) {
       files.set(`${member}/extra.yaml`, JSON.stringify(configMap("extra", release)));
     }
   }
-  for (const child of CHILDREN) {
+  for (const child of declared) {
+    const helm = hasChart && child === "web" ? { releaseName: "web" } : undefined;
     const document = {
       apiVersion: "lockstep.dev/v1",
       kind: "Stack",
       metadata: { name: names[child] },
-      spec: { namespace: child, source: { path: child } },
+      spec: { namespace: child, source: { path: child }, helm },
     };
     files.set(`prod/${child}.yaml`, JSON.stringify(document));
   }

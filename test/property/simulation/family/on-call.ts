@@ -4,7 +4,7 @@ import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-tar
 import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { parseRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
 import { applyObject } from "../../../support/agent/server-side-apply.ts";
-import { stateKeyOf } from "./cluster.ts";
+import { keyOfObject, stateKeyOf } from "./cluster.ts";
 import { type FamilyCommit, type Member, memberOf, scopeOf } from "./history.ts";
 import type { FamilyWorld, WorldObserver } from "./world.ts";
 
@@ -25,6 +25,8 @@ export interface RollbackOrder extends Order {
 
 /** The user who suspends, rolls back and resumes, by writing what the commands write. */
 export class FamilyOnCall implements WorldObserver {
+  /** Whether the user also reacts to what the agent does. */
+  isOnDuty = false;
   readonly #suspensions: Order[] = [];
   readonly #rollbacks: RollbackOrder[] = [];
   readonly #world: FamilyWorld;
@@ -103,7 +105,10 @@ export class FamilyOnCall implements WorldObserver {
   /** Checks that the agent ends a rollback only for a commit that changes the stack. */
   onAgentWrite(key: ObjectKey, before?: JsonObject, after?: JsonObject): void {
     const member = memberOf(key.replace(stateKeyOf(""), ""));
-    if (member && before === undefined && hasRollback(after)) this.#repeatLostResume(member);
+    if (member && after === undefined && this.#statesOf(member).length === 1) {
+      this.#world.note(`  ${key} is deleted`);
+      for (const orders of [this.#suspensions, this.#rollbacks]) this.#end(orders, member);
+    }
     if (after === undefined || hasRollback(after)) return;
     const order = member && this.rollbacksOf(member).find((each) => each.member === member);
     // A renamed child begins with a new state, which may leave the rollback behind.
@@ -115,14 +120,18 @@ export class FamilyOnCall implements WorldObserver {
     this.#end(this.#rollbacks, order.member);
   }
 
-  /** A renamed child may have read its former state just before a resume. The user then repeats it. */
-  #repeatLostResume(member: Member): void {
-    const { clock } = this.#world;
-    const order = this.#rollbacks.findLast((each) => each.member === member);
-    if (order === undefined || Math.abs(clock.now() - order.endMs) > 1_000) return;
-    clock.after(0, () => {
-      for (const [name] of this.#statesOf(member)) this.#store(name, { rollback: null });
-    });
+  /** The worst moment for a rollback of `db` is while a write of `api` is on its way. */
+  onSlowWrite(key: string): void {
+    if (!this.isOnDuty || key !== keyOfObject("api", "main")) return;
+    this.#world.clock.after(0, () => this.rollBack("db"));
+  }
+
+  /** The orders are part of the state: later ones are lost, and those in the backup hold again. */
+  onStateRestored(backupAtMs: number): void {
+    const nowMs = this.#world.clock.now();
+    for (const orders of [this.#suspensions, this.#rollbacks]) {
+      restoreOrders<Order>(orders, backupAtMs, nowMs);
+    }
   }
 
   /** Whether the tip, or the parent's own rollback, changes what was rolled back. */
@@ -152,8 +161,8 @@ export class FamilyOnCall implements WorldObserver {
   #findOnlyState(member: Member): readonly [string, JsonObject] | undefined {
     const states = this.#statesOf(member);
     const [[stateName] = []] = states;
-    const isRenamed = this.#world.agent
-      .names()
+    const isRenamed = [...this.#world.replicas.values()]
+      .flatMap((each) => each.names())
       .some((name) => memberOf(name) === member && name !== stateName);
     return states.length === 1 && !isRenamed ? states[0] : undefined;
   }
@@ -166,6 +175,16 @@ export class FamilyOnCall implements WorldObserver {
     const data = Object.fromEntries(entries.filter(([, value]) => value !== null));
     this.#world.change(key, applyObject(live, { ...live, data }));
   }
+}
+
+function restoreOrders<Kind extends Order>(
+  orders: Kind[],
+  backupAtMs: number,
+  nowMs: number,
+): void {
+  const saved = orders.filter(({ sinceMs, endMs }) => sinceMs < backupAtMs && backupAtMs <= endMs);
+  for (const order of orders) order.endMs = Math.min(order.endMs, nowMs);
+  orders.push(...saved.map((each) => ({ ...each, sinceMs: nowMs, endMs: Infinity })));
 }
 
 function covers({ member }: Order, other: Member): boolean {

@@ -1,5 +1,7 @@
 import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { Backups } from "./backups.ts";
 import { keyOfObject } from "./cluster.ts";
+import { DataLaws } from "./data-laws.ts";
 import {
   drawNextCommit,
   type FamilyCommit,
@@ -7,6 +9,7 @@ import {
   formatFamilyCommit,
   isWorkload,
   MEMBERS,
+  namesOf,
 } from "./history.ts";
 import { FamilyOnCall } from "./on-call.ts";
 import { isStoredInSync, StateLaws } from "./state-laws.ts";
@@ -18,14 +21,15 @@ import { WriteLaws } from "./write-laws.ts";
 const CONVERGENCE_MS = 180_000;
 
 /**
- * One random history of a parent with three children. The seed determines commits, renames,
- * rollbacks, suspensions, edits, Git outages and restarts, and the time between them.
+ * One random history of a parent with three children. The seed determines commits, renames, removals,
+ * rollbacks, suspensions, edits, restores, Git outages and restarts, and the time between them.
  */
 export class FamilyScenario {
   readonly #world: FamilyWorld;
   readonly #onCall: FamilyOnCall;
   readonly #stateLaws: StateLaws;
   readonly #storeLaws: StoreLaws;
+  readonly #backups: Backups;
 
   constructor(seed: number) {
     this.#world = new FamilyWorld(seed);
@@ -33,7 +37,14 @@ export class FamilyScenario {
     const writeLaws = new WriteLaws(this.#world, this.#onCall);
     this.#stateLaws = new StateLaws(this.#world, this.#onCall, writeLaws);
     this.#storeLaws = new StoreLaws(this.#world, writeLaws.applied);
-    this.#world.observers.push(this.#onCall, this.#storeLaws, writeLaws, this.#stateLaws);
+    this.#world.observers.push(
+      this.#onCall,
+      this.#storeLaws,
+      writeLaws,
+      this.#stateLaws,
+      new DataLaws(this.#world),
+    );
+    this.#backups = new Backups(this.#world);
   }
 
   async run(): Promise<Pick<FamilyWorld, "violations" | "trace">> {
@@ -41,8 +52,10 @@ export class FamilyScenario {
     const { git, random } = world;
     world.note(`${JSON.stringify(world.settings)} ${formatFamilyCommit(git.tip)}`);
     await this.#converge();
+    this.#onCall.isOnDuty = true;
+    if (world.settings.hasRestores) this.#backups.take();
     // A second commit gives the rollbacks somewhere to go.
-    this.#push(drawNextCommit(random, git.tip, { isFaultFree: true }));
+    this.#push(drawNextCommit(random, git.tip, { isFaultFree: true, hasRemovals: false }));
     await world.wait(random.int(20_000));
     for (let steps = 6 + random.int(8); steps > 0; steps -= 1) {
       this.#takeStep();
@@ -60,8 +73,11 @@ export class FamilyScenario {
 
   #takeStep(): void {
     const { git, random } = this.#world;
+    const { hasRemovals, hasRestores } = this.#world.settings;
+    if (hasRestores && random.chance(0.25)) return this.#restore();
+    if (hasRestores && random.chance(0.4)) this.#backups.take();
     const [roll, member] = [random.int(100), random.pick(MEMBERS)];
-    if (roll < 28) this.#push(drawNextCommit(random, git.tip, { isFaultFree: false }));
+    if (roll < 28) this.#push(drawNextCommit(random, git.tip, { isFaultFree: false, hasRemovals }));
     else if (roll < 45) this.#onCall.rollBack(random.chance(0.2) ? "prod" : member);
     else if (roll < 52) this.#onCall.suspend(member);
     else if (roll < 62) this.#onCall.resumeAny();
@@ -70,16 +86,26 @@ export class FamilyScenario {
     else this.#editByHand();
   }
 
+  #restore(): void {
+    const { git, random, slowWrites } = this.#world;
+    const [roll, member] = [random.int(100), random.pick(MEMBERS)];
+    if (roll < 25) this.#backups.copy(member);
+    else if (roll >= 55) {
+      if (!git.isDown && random.chance(0.3)) this.#setGitDown(true);
+      this.#backups.restoreState();
+    } else if (slowWrites.size === 0) this.#backups.restoreInPlace(member);
+  }
+
   #push(commit: FamilyCommit): void {
     this.#world.note(`commit ${formatFamilyCommit(commit)}`);
     this.#world.git.push(commit);
-    this.#world.agent.poll();
+    this.#world.poll();
   }
 
   #setGitDown(isDown: boolean): void {
     this.#world.note(isDown ? "Git goes down" : "Git is up");
     this.#world.git.isDown = isDown;
-    this.#world.agent.poll();
+    this.#world.poll();
   }
 
   #restart(): void {
@@ -93,11 +119,12 @@ export class FamilyScenario {
   }
 
   #editByHand(): void {
-    const { cluster, random } = this.#world;
+    const { cluster, random, slowWrites } = this.#world;
     const [member, isDelete] = [random.pick(MEMBERS), random.chance(0.3)];
     const key = keyOfObject(member, "main");
     const live = cluster.objects.get(key);
-    if (live === undefined) return;
+    // No gate can stop a write that is on its way.
+    if (live === undefined || (isDelete && slowWrites.size > 0)) return;
     this.#world.note(`a user ${isDelete ? "deletes" : "edits"} ${key}`);
     const patch = { [isWorkload(member) ? "spec" : "data"]: { setting: "by-hand" } };
     this.#world.change(key, isDelete ? undefined : editObject(live, "kubectl-edit", patch));
@@ -106,6 +133,7 @@ export class FamilyScenario {
   #endFaults(): void {
     const { git } = this.#world;
     this.#world.note("faults end");
+    this.#onCall.isOnDuty = false;
     if (git.isDown) this.#setGitDown(false);
     // The first `resume` ends a suspension, and the second a rollback.
     for (const member of [...MEMBERS, ...MEMBERS]) this.#onCall.resume(member);
@@ -126,7 +154,7 @@ export class FamilyScenario {
       if (difference !== undefined) return difference;
     }
     const states = cluster.states();
-    const names = Object.values(git.tip.names);
+    const names = namesOf(git.tip);
     const former = [...states.keys()].find((name) => !names.includes(name));
     if (former !== undefined) return `the state of ${former} remains`;
     const unsynced = names.find((name) => !isStoredInSync(states.get(name) ?? {}));

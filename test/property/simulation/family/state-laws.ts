@@ -1,10 +1,18 @@
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
-import { labelOf } from "../../../../src/core/model/object/live-object.ts";
+import { annotationOf } from "../../../../src/core/model/object/live-object.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { assess } from "../../../../src/core/report/verdict/assessment.ts";
-import { isEdited, isRolledOut, keyOfObject, majorVersionOf, releaseNumberOf } from "./cluster.ts";
+import {
+  isEdited,
+  isRolledOut,
+  keyOfObject,
+  majorVersionOf,
+  ownerOf,
+  releaseNumberOf,
+} from "./cluster.ts";
 import {
   type FamilyCommit,
+  isWorkload,
   MEMBERS,
   type Member,
   memberOf,
@@ -12,11 +20,11 @@ import {
   scopeOf,
 } from "./history.ts";
 import type { FamilyOnCall } from "./on-call.ts";
-import type { FamilyWorld, WorldObserver } from "./world.ts";
+import type { FamilyWorld, SimReplica, WorldObserver } from "./world.ts";
 import type { WriteLaws } from "./write-laws.ts";
 
-/** How long a wrong status may be shown, and how long a due write may take. */
-const LIMIT_MS = { status: 5_000, write: 15_000 } as const;
+/** How long a wrong status may be shown, a due write may take, a stack may lack a leader, and a lost write may hold a gate. */
+const LIMIT_MS = { status: 5_000, write: 15_000, leader: 30_000, lostWrite: 90_000 } as const;
 
 /** Checks for states that must not last, such as a wrong "in sync" or drift that nothing excuses. */
 export class StateLaws implements WorldObserver {
@@ -26,6 +34,8 @@ export class StateLaws implements WorldObserver {
   /** Since when each fault has been seen in every sample. */
   #faults = new Map<string, number>();
   #earlierFaults = new Map<string, number>();
+  #wasStateRestored = false;
+  readonly #restoredMembers = new Set<Member>();
 
   constructor(world: FamilyWorld, onCall: FamilyOnCall, writes: WriteLaws) {
     this.#world = world;
@@ -43,29 +53,52 @@ export class StateLaws implements WorldObserver {
     this.#faults.clear();
   }
 
+  onStateRestored(): void {
+    this.#wasStateRestored = true;
+    this.forgetFaults();
+  }
+
+  onObjectsRestored(member: Member): void {
+    this.#restoredMembers.add(member);
+    this.forgetFaults();
+  }
+
   sample(): void {
-    const { agent, cluster, slowFile } = this.#world;
+    const { cluster, replicas } = this.#world;
     [this.#earlierFaults, this.#faults] = [this.#faults, new Map()];
-    const statuses = agent.statuses();
-    for (const { name, inSync } of statuses) {
-      if (inSync) this.#checkInSync(name, "the page");
+    for (const replica of replicas.values()) this.#checkPage(replica);
+    const states = cluster.states();
+    for (const [name, state] of states) {
+      const leader = this.#world.leaderOf(name);
+      if (leader && isStoredInSync(state) && !this.#isIdleStart) {
+        this.#checkInSync(name, "the stored status", leader);
+      }
     }
-    this.#checkOutageIsShown(statuses.find(({ name }) => name === "prod"));
-    for (const [name, state] of cluster.states()) {
-      if (isStoredInSync(state) && !this.#isIdleStart) this.#checkInSync(name, "the stored status");
+    const names = [...replicas.values()].flatMap((each) => each.names());
+    const leaderless = names.find((name) => this.#world.leaderOf(name) === undefined);
+    if (leaderless !== undefined) {
+      return this.#suspect("Leader", `${leaderless} has none`, LIMIT_MS.leader);
     }
     for (const member of MEMBERS) {
-      const hasRun = this.#writes.applied.has(keyOfObject(member, "main"));
-      if (
-        hasRun &&
-        slowFile === undefined &&
-        !statuses.some(({ name }) => memberOf(name) === member)
-      ) {
-        this.#suspect("Listed", `${member} is not on the page`, LIMIT_MS.status);
-      }
       if (this.#onCall.suspensionsOf(member).length > 0) continue;
       this.#checkDrift(member);
       this.#checkProgress(member);
+    }
+  }
+
+  #checkPage(replica: SimReplica): void {
+    const statuses = replica.statuses();
+    const page = `the page of ${replica.id}`;
+    for (const { name, inSync } of statuses) {
+      if (inSync) this.#checkInSync(name, page, replica);
+    }
+    this.#checkOutageIsShown(statuses.find(({ name }) => name === "prod"));
+    if (this.#world.slowFile !== undefined) return;
+    for (const member of MEMBERS) {
+      const hasRun = this.#writes.applied.has(keyOfObject(member, "main"));
+      if (hasRun && !statuses.some(({ name }) => memberOf(name) === member)) {
+        this.#suspect("Listed", `${member} is not on ${page}`, LIMIT_MS.status);
+      }
     }
   }
 
@@ -74,11 +107,11 @@ export class StateLaws implements WorldObserver {
    * @param stack If set, the orphans of the member's other names do not count.
    */
   findDifference(member: Member, { releases }: FamilyCommit, stack?: string): string | undefined {
-    const { number, hasExtra } = releases[member];
+    const { number, hasExtra, quality } = releases[member];
     for (const name of ["main", "extra"] as const) {
       const key = keyOfObject(member, name);
       const live = this.#world.cluster.objects.get(key);
-      const isInGit = name === "main" || hasExtra;
+      const isInGit = name === "main" ? quality !== "removed" : hasExtra;
       if (!isInGit && stack !== undefined && ownerOf(live) !== stack) continue;
       if (releaseNumberOf(live) !== (isInGit ? number : undefined)) {
         return `${key} differs from Git`;
@@ -89,14 +122,14 @@ export class StateLaws implements WorldObserver {
     return undefined;
   }
 
-  #checkInSync(name: string, where: string): void {
+  #checkInSync(name: string, where: string, replica: SimReplica): void {
     const { fetched, failingSinceMs } = this.#world.git;
     const member = memberOf(name);
     if (member === undefined || fetched === undefined) return;
     if (member !== "prod" && this.#awaitsParentRender(member, name)) return;
     const claim = `${where} says that ${name} is in sync`;
     // A child that runs may stay in sync with the last commit that its parent has fetched.
-    if (failingSinceMs !== undefined && (member === "prod" || this.#world.isStartedWithoutGit)) {
+    if (failingSinceMs !== undefined && (member === "prod" || !replica.hasReadGit())) {
       this.#suspect("In sync without Git", claim, LIMIT_MS.status);
     }
     for (const each of scopeOf(member)) {
@@ -148,7 +181,8 @@ export class StateLaws implements WorldObserver {
     const isMissing = this.#writes.applied.has(key) && (member === "prod" || member === "web");
     if (live === undefined ? !isMissing : !isEdited(live)) return;
     if (git.isDown && this.#awaitsDroppedRevision(member)) return;
-    if (this.#awaitsTakeOver(member, live)) return;
+    if ((live === undefined && this.#isHeldAsStale(member)) || this.#lacksManifest(member, live))
+      return;
     const law = git.failingSinceMs === undefined ? "Drift" : "Drift without Git";
     this.#suspect(law, `${key} is not ${live ? "reverted" : "recreated"}`, LIMIT_MS.write);
   }
@@ -158,14 +192,33 @@ export class StateLaws implements WorldObserver {
     const [law, commit] = this.#findDueCommit(member) ?? [];
     const release = commit?.releases[member];
     if (law === undefined || release === undefined || release.quality === "invalid") return;
-    if (this.#writes.applied.get(keyOfObject(member, "main")) === release.number) return;
-    if (this.#mayGateHold(member, release)) return;
+    const key = keyOfObject(member, "main");
+    const isDone =
+      release.quality === "removed"
+        ? !this.#world.cluster.objects.has(key)
+        : this.#writes.applied.get(key) === release.number;
+    if (isDone || this.#isHeldAsStale(member)) return;
+    if (this.#lacksManifest(member, this.#world.cluster.objects.get(key))) return;
+    if (this.#mayGateHold(member, release) || this.#awaitsLostWrite(member)) return;
     this.#suspect(law, `${member} does not get r${release.number}`, LIMIT_MS.write);
   }
 
-  #mayGateHold(member: Member, { version }: Release): boolean {
+  /** Whether the other end of the gate has announced a write, which a killed process may have sent. */
+  #awaitsLostWrite(member: Member): boolean {
+    const { clock, cluster, killedAtMs } = this.#world;
+    if (!isWorkload(member) || clock.now() - killedAtMs > LIMIT_MS.lostWrite) return false;
+    return [...cluster.states()].some(
+      ([name, state]) => memberOf(name) !== member && textAt(state, "data", "announced"),
+    );
+  }
+
+  #mayGateHold(member: Member, { quality, version }: Release): boolean {
     const { cluster, git } = this.#world;
     if (member === "db") return this.#mayApiHoldDb(version);
+    // The objects of a removed child may be moving to a stack that cannot be read.
+    if (quality === "removed") {
+      return git.isDown || MEMBERS.some((each) => git.tip.releases[each].quality === "invalid");
+    }
     if (member !== "api") return false;
     const live = cluster.objects.get(keyOfObject("api", "main"));
     const isDowngrade = version < (majorVersionOf(live, "spec") ?? 0);
@@ -193,6 +246,9 @@ export class StateLaws implements WorldObserver {
     const { fetched, failingSinceMs } = git;
     const [rollback, other] = this.#onCall.rollbacksOf(member);
     if (other !== undefined || fetched === undefined) return undefined;
+    // A removal ends the child's own rollback.
+    const isRemoved = fetched.releases[member].quality === "removed";
+    if (rollback?.member === member && isRemoved) return undefined;
     if (rollback !== undefined) {
       if (!git.isDown) return ["Rollback", rollback.to];
       const isStored = rollback.stepsBack <= settings.revisions;
@@ -209,26 +265,50 @@ export class StateLaws implements WorldObserver {
     return isReadable && mayBegin ? ["Progress", fetched] : undefined;
   }
 
-  /** Whether the object still belongs to a former name, and the tip or a gate holds its move. */
-  #awaitsTakeOver(member: Member, live: JsonObject | undefined): boolean {
-    const { agent, git } = this.#world;
-    const { releases } = git.tip;
-    const isHeld =
-      git.isDown ||
-      releases.prod.quality === "invalid" ||
-      this.#mayGateHold(member, releases[member]);
+  /** Whether a restored state holds the member while the tip cannot be applied, and the page says so. */
+  #isHeldAsStale(member: Member): boolean {
+    if (!this.#wasStateRestored) return false;
+    const [law, commit] = this.#findDueCommit(member) ?? [];
+    const isTipDue =
+      law === "Progress" &&
+      commit?.releases[member].quality !== "invalid" &&
+      this.#findDueCommit("prod") !== undefined;
     return (
-      isHeld && agent.statuses().some(({ name, removed }) => name === ownerOf(live) && removed)
+      !isTipDue &&
+      this.#statusesOf(member).some(({ objects, orphans }) =>
+        JSON.stringify([objects, orphans]).includes("the stored state is older"),
+      )
     );
+  }
+
+  /** Whether a restore has left an object whose manifest only Git has, and Git is down. */
+  #lacksManifest(member: Member, live: JsonObject | undefined): boolean {
+    const { cluster, git } = this.#world;
+    const wasRestored = this.#wasStateRestored || this.#restoredMembers.has(member);
+    if (!git.isDown || !wasRestored) return false;
+    if (live === undefined) {
+      const number = this.#writes.applied.get(keyOfObject(member, "main"));
+      return !this.#statusesOf(member)
+        .flatMap(({ name }) => cluster.storedCommitsOf(name))
+        .some((id) => git.find(id)?.releases[member].number === number);
+    }
+    const commit = annotationOf(live, "lockstep.dev/revision") ?? "";
+    return !cluster.storedCommitsOf(ownerOf(live) ?? "").includes(commit);
+  }
+
+  #statusesOf(member: Member): readonly StackStatus[] {
+    return [...this.#world.replicas.values()]
+      .flatMap((each) => each.statuses())
+      .filter(({ name }) => memberOf(name) === member);
   }
 
   /** Whether a rollback to a revision that need not be stored has stopped the member, and the page says so. */
   #awaitsDroppedRevision(member: Member): boolean {
-    const { agent, settings } = this.#world;
+    const { settings } = this.#world;
     const orders = this.#onCall.rollbacksOf(member);
     return (
       orders.some(({ stepsBack }) => stepsBack > settings.revisions) &&
-      agent.statuses().some(({ name, notEnforcing }) => memberOf(name) === member && notEnforcing)
+      this.#statusesOf(member).some(({ notEnforcing }) => notEnforcing)
     );
   }
 
@@ -238,10 +318,6 @@ export class StateLaws implements WorldObserver {
     if (nowMs - sinceMs > limitMs) this.#world.report(law, text);
     this.#faults.set(law + text, sinceMs);
   }
-}
-
-function ownerOf(live: JsonObject | undefined): string | undefined {
-  return live && labelOf(live, "lockstep.dev/stack");
 }
 
 export function isStoredInSync(state: JsonObject): boolean {

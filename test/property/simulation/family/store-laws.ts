@@ -1,12 +1,10 @@
-import { gunzipSync } from "node:zlib";
-import { type JsonObject, listAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { idOf, labelOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
 import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { isGoodRollout } from "../../../../src/core/report/documents/rollout-record.ts";
-import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
-import { AGENT_NAMESPACE, releaseNumberOf, stateKeyOf } from "./cluster.ts";
-import { MEMBERS, memberOf } from "./history.ts";
+import { LOGIN_KEY, releaseNumberOf, stateKeyOf } from "./cluster.ts";
+import { MEMBERS, memberOf, namesOf } from "./history.ts";
 import type { FamilyWorld, WorldObserver } from "./world.ts";
 
 /** Checks that each revision is stored before it is applied, and that none is kept without need. */
@@ -31,10 +29,11 @@ export class StoreLaws implements WorldObserver {
           (each.outcome !== "in-progress" && !isGoodRollout(each)),
       );
     }
+    if (key === LOGIN_KEY) return;
     const member = after && memberOf(idOf(after).namespace);
     const number = releaseNumberOf(after);
     if (after === undefined || member === undefined || number === this.#applied.get(key)) return;
-    const commits = this.#storedCommitsOf(labelOf(after, "lockstep.dev/stack") ?? "");
+    const commits = this.#world.cluster.storedCommitsOf(labelOf(after, "lockstep.dev/stack") ?? "");
     if (commits.some((id) => this.#world.git.find(id)?.releases[member].number === number)) return;
     this.#world.report("Stored first", `${key} gets r${number}, which is not stored`);
   }
@@ -42,7 +41,7 @@ export class StoreLaws implements WorldObserver {
   /** Checks a family that is in sync, so that no held object needs a revision. */
   checkNothingAccumulates(): void {
     const { cluster, git, settings } = this.#world;
-    const names = Object.values(git.tip.names);
+    const names = namesOf(git.tip);
     for (const key of cluster.objects.keys()) {
       const [, name] = /^Secret\/[^/]+\/lockstep-([^.]+)\.revisions/.exec(key) ?? [];
       if (name !== undefined && !names.includes(name)) {
@@ -52,7 +51,7 @@ export class StoreLaws implements WorldObserver {
     // The tip stands for the parent's newest rollout if it began none.
     const [newest] = parseRollouts(textAt(cluster.states().get("prod"), "data", "rollouts"));
     for (const member of MEMBERS) {
-      const commits = this.#storedCommitsOf(git.tip.names[member]);
+      const commits = cluster.storedCommitsOf(git.tip.names[member]);
       // A child may list the running content under two commits, which share all their parts.
       const contents = commits.map((id) => {
         if (member !== "prod") return git.find(id)?.releases[member];
@@ -65,13 +64,5 @@ export class StoreLaws implements WorldObserver {
         this.#world.report("Accumulation", `${member} stores ${ids.join(", ")}`);
       }
     }
-  }
-
-  #storedCommitsOf(stack: string): readonly string[] {
-    const key = keyFrom(`Secret/${AGENT_NAMESPACE}/lockstep-${stack}.revisions`);
-    const content = textAt(this.#world.cluster.objects.get(key), "data", "index");
-    if (content === undefined) return [];
-    const index: JsonObject = JSON.parse(String(gunzipSync(Buffer.from(content, "base64"))));
-    return listAt(index, "entries").flatMap((entry) => textAt(entry, "commit") ?? []);
   }
 }

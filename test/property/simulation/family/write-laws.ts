@@ -1,16 +1,14 @@
+import { setOrDelete } from "../../../../src/core/model/base/collections.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { idOf, labelOf } from "../../../../src/core/model/object/live-object.ts";
+import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
-import { keyOfObject, majorVersionOf, releaseNumberOf } from "./cluster.ts";
+import { keyOfObject, LOGIN_KEY, majorVersionOf, ownerOf, releaseNumberOf } from "./cluster.ts";
 import { type FamilyCommit, MEMBERS, type Member, memberOf, type Release } from "./history.ts";
 import type { FamilyOnCall, Order } from "./on-call.ts";
 import type { FamilyWorld, WorldObserver } from "./world.ts";
 
 /** How long the agent may act on an outdated fact: a pass that has begun cannot know the new one. */
 const GRACE_MS = 1_000;
-
-/** The writes of two stacks may cross: each has checked the gate before the other one wrote. */
-const CROSSING_MS = 200;
 
 type Breach = readonly [law: string, text: string];
 
@@ -24,8 +22,8 @@ export class WriteLaws implements WorldObserver {
   readonly #begun = new Map(MEMBERS.map((member) => [member, new Set<Release>()]));
   /** When each member last got a release that no rollback asked for. */
   readonly #advancedAtMs = new Map<Member, number>();
-  /** When `api` was last raised, and `db` lowered. */
-  readonly #narrowedAtMs = new Map<Member, number>();
+  /** How long ago the write that is being checked was sent. */
+  #delayMs = 0;
 
   constructor(world: FamilyWorld, onCall: FamilyOnCall) {
     this.#world = world;
@@ -53,7 +51,8 @@ export class WriteLaws implements WorldObserver {
   /** The newest commit whose rollout may begin now. */
   #findNewestAllowed(member: Member, fetched: FamilyCommit): FamilyCommit | undefined {
     const { isWindowOpen } = this.#world;
-    if (this.#onCall.rollbacksOf(member).some((each) => this.#isKnown(each))) return undefined;
+    const ruler = fetched.releases[member].quality === "removed" ? "prod" : member;
+    if (this.#onCall.rollbacksOf(ruler).some((each) => this.#isKnown(each))) return undefined;
     if (fetched.releases.prod.quality === "invalid") {
       // A member may only return to what an ended rollback has undone.
       return isWindowOpen ? this.#onCall.rollbacksOf(member, 0).at(-1)?.from : undefined;
@@ -62,28 +61,44 @@ export class WriteLaws implements WorldObserver {
     return isWindowOpen || isOverridden ? fetched : undefined;
   }
 
-  onAgentWrite(key: ObjectKey, before?: JsonObject, after?: JsonObject): void {
+  /** To an older state, what a later rollback has undone is still the running release. */
+  onStateRestored(backupAtMs: number): void {
+    for (const member of MEMBERS) {
+      for (const { from, sinceMs } of this.#onCall.rollbacksOf(member, 0)) {
+        if (sinceMs >= backupAtMs) this.#begun.get(member)?.add(from.releases[member]);
+      }
+    }
+  }
+
+  onObjectsRestored(member: Member): void {
+    for (const key of [keyOfObject(member, "main"), keyOfObject(member, "extra")]) {
+      setOrDelete(this.applied, key, releaseNumberOf(this.#world.cluster.objects.get(key)));
+    }
+  }
+
+  onAgentWrite(key: ObjectKey, before?: JsonObject, after?: JsonObject, replica?: string): void {
+    const { clock, slowWrites } = this.#world;
     this.sample();
     const member = memberOf(idOf(after ?? before ?? {}).namespace);
     if (member === undefined) return;
+    const content = key === LOGIN_KEY ? "" : ` r${releaseNumberOf(after)} to`;
+    const action = after ? `writes${content}` : "deletes";
+    this.#world.note(`  ${ownerOf(after ?? before)} on ${replica} ${action} ${key}`);
+    this.#delayMs = clock.now() - (slowWrites.get(key) ?? clock.now());
+    this.#checkWrite(member, key, before, after);
+    this.#delayMs = 0;
+  }
+
+  #checkWrite(member: Member, key: ObjectKey, before?: JsonObject, after?: JsonObject): void {
     const number = releaseNumberOf(after);
-    const stack = labelOf(after ?? before ?? {}, "lockstep.dev/stack");
-    this.#world.note(`  ${stack} ${after ? `writes r${number} to` : "deletes"} ${key}`);
     if (this.#onCall.suspensionsOf(member).some((each) => this.#isKnown(each))) {
       this.#world.report("Suspension", `${key} is written while suspended`);
     }
     if (after === undefined || number === undefined) this.#checkDelete(member, key);
-    else if (number !== this.applied.get(key)) {
+    else if (key !== LOGIN_KEY && number !== this.applied.get(key)) {
       this.#checkChange(member, key, number);
       if (after["kind"] === "Server") this.#checkGate(member, before, after);
     }
-    this.#recordNarrowing(member, before, after);
-  }
-
-  #recordNarrowing(member: Member, before?: JsonObject, after?: JsonObject): void {
-    const step = (majorVersionOf(after, "spec") ?? 0) - (majorVersionOf(before, "spec") ?? 0);
-    const isNarrowed = member === "api" ? step > 0 : step < 0;
-    if (isNarrowed) this.#narrowedAtMs.set(member, this.#world.clock.now());
   }
 
   #checkChange(member: Member, key: ObjectKey, number: number): void {
@@ -103,10 +118,11 @@ export class WriteLaws implements WorldObserver {
     const allowed = git.commits
       .map(({ releases }) => releases[member])
       .filter((each) => !each.hasExtra && each.quality !== "invalid")
+      .filter((each) => key === keyOfObject(member, "extra") || each.quality === "removed")
       .filter((each) => this.#findBreach(member, key, each) === undefined);
     const isGitUnreadable = (git.failingSinceMs ?? Infinity) < clock.now() - GRACE_MS;
     const running = this.applied.get(keyOfObject(member, "main"));
-    if (key !== keyOfObject(member, "extra") || allowed.length === 0) {
+    if (allowed.length === 0) {
       this.#world.report("Prune", `${key} is deleted although its stack must keep it`);
     } else if (
       isGitUnreadable &&
@@ -120,9 +136,14 @@ export class WriteLaws implements WorldObserver {
   /** The law that forbids moving an object to this release now. */
   #findBreach(member: Member, key: ObjectKey, release: Release): Breach | undefined {
     const { clock } = this.#world;
-    const recentRollbacks = this.#onCall.rollbacksOf(member, clock.now() - GRACE_MS);
+    const recentRollbacks = this.#onCall.rollbacksOf(
+      member,
+      clock.now() - this.#delayMs - GRACE_MS,
+    );
     if (recentRollbacks.some(({ to }) => to.releases[member] === release)) return undefined;
-    if (this.#onCall.rollbacksOf(member).some((each) => this.#isKnown(each))) {
+    // A removal ends the child's own rollback.
+    const ruler = release.quality === "removed" ? "prod" : member;
+    if (this.#onCall.rollbacksOf(ruler).some((each) => this.#isKnown(each))) {
       return ["Rollback", "during a rollback to another release"];
     }
     if (this.#isRollbackTarget(member, release)) return undefined;
@@ -152,12 +173,8 @@ export class WriteLaws implements WorldObserver {
   }
 
   #checkGate(member: Member, before: JsonObject | undefined, after: JsonObject): void {
-    const {
-      clock,
-      cluster: { objects },
-    } = this.#world;
+    const { objects } = this.#world.cluster;
     const otherMember = member === "api" ? "db" : "api";
-    if ((this.#narrowedAtMs.get(otherMember) ?? 0) > clock.now() - CROSSING_MS) return;
     const other = objects.get(keyOfObject(otherMember, "main"));
     const otherVersions = [majorVersionOf(other, "spec"), majorVersionOf(other, "status")];
     const [from = 0, to = 0] = [majorVersionOf(before, "spec"), majorVersionOf(after, "spec")];
@@ -170,6 +187,6 @@ export class WriteLaws implements WorldObserver {
   }
 
   #isKnown({ sinceMs }: Order): boolean {
-    return sinceMs < this.#world.clock.now() - GRACE_MS;
+    return sinceMs < this.#world.clock.now() - this.#delayMs - GRACE_MS;
   }
 }
