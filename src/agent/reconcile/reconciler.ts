@@ -137,7 +137,7 @@ export class Reconciler {
       createPlanner: () => overrides.planner ?? new Planner(),
     });
     this.executor = new Executor(setup, deps);
-    this.rollouts = new RolloutRecorder(deps);
+    this.rollouts = new RolloutRecorder({ ...deps, stateAge: this.planning.stateAge });
     const { executor, hotfixes, planning, rollouts } = this;
 
     this.reports = new ReportPublisher({ ...deps, rollouts });

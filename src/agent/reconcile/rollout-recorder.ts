@@ -52,6 +52,7 @@ import type { LeaderElector } from "../state/leader-elector.ts";
 import { listChildRollouts, type RolloutRegistry } from "./child-rollouts.ts";
 import { LastChange } from "./last-change.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
+import type { StateAge } from "./planning/state-age.ts";
 
 type Records = readonly RolloutRecord[];
 
@@ -63,6 +64,7 @@ interface Deps {
     "allowsWrites" | "ancestorHistories" | "current" | "rollouts" | "suspension" | "write"
   >;
   readonly elector: Pick<LeaderElector, "isLeader">;
+  readonly stateAge: Pick<StateAge, "lacksRollout">;
   readonly registry: RolloutRegistry;
 }
 
@@ -124,16 +126,17 @@ export class RolloutRecorder {
     { plan, snapshot }: PlannedPass,
   ): Promise<Records> {
     const ownChanges = hasChanges(plan) ? [findChanges(plan, snapshot)] : [];
+    const hasChanged = ownChanges.length > 0 || this.#deps.stateAge.lacksRollout;
     const mayBeginWithoutWrites =
       snapshot.isRollback === true ||
       this.#deps.source.target.pin.overrodeWindow === true ||
       declaresChildren(this.#deps.setup.config) ||
       hasMoved(records[0], this.#location);
-    if (ownChanges.length === 0 && !mayBeginWithoutWrites) return records;
+    if (!hasChanged && !mayBeginWithoutWrites) return records;
     const origin = this.#withRemoval(this.#origin(snapshot), plan);
     const continuesNewestRollout = hasSameContent(records[0], origin);
     const beginsRollout =
-      (ownChanges.length > 0 && !continuesNewestRollout) ||
+      (hasChanged && !continuesNewestRollout) ||
       (await this.#beginsWithoutWrites(origin, listSameSourceRollouts(children)));
     if (!beginsRollout && !continuesNewestRollout) return records;
     const currentRecords = beginsRollout

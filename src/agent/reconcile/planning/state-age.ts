@@ -18,8 +18,8 @@ const FAMILY_WAIT_MS = 30_000;
 const RECHECK_MS = { waiting: 1_000, stale: 5_000 } as const;
 
 interface Deps {
-  readonly source: Pick<SourceTracker, "earlierManifests">;
-  readonly state: Pick<StateStore, "addKinds" | "applySetIds" | "current">;
+  readonly source: Pick<SourceTracker, "desired" | "earlierManifests" | "loader">;
+  readonly state: Pick<StateStore, "addKinds" | "applySetIds" | "current" | "rollouts">;
   readonly family: Pick<FamilyMember, "isLineageAtTip" | "findStateAges">;
 }
 
@@ -32,6 +32,8 @@ interface Deps {
 export class StateAge {
   /** A live object's commit that the state did not know. It is stored, because the next status knows it. */
   newerCommit: string | undefined;
+  /** Whether the tip needs a rollout even without a write. A window would otherwise return to an older one. */
+  lacksRollout = false;
   retryAtMs = 0;
   readonly #setup: StackSetup;
   readonly #deps: Deps;
@@ -72,7 +74,9 @@ export class StateAge {
     isSinglePass: boolean,
   ): Promise<string | undefined> {
     const { family } = this.#deps;
-    if (this.#stage === "current" || family.isLineageAtTip) {
+    const isAtTip = this.#stage === "current" || family.isLineageAtTip;
+    this.lacksRollout = false;
+    if (isAtTip && (this.#stage === "current" || this.#isTipRecorded)) {
       this.#stage = "current";
       this.newerCommit = undefined;
       return undefined;
@@ -81,8 +85,25 @@ export class StateAge {
       this.newerCommit ??= await this.#findNewerCommit(state, observed);
       this.#stage = observed.listFailed.size === 0 ? "checked" : "partly-checked";
     }
+    if (!isAtTip) return this.#reviewFamily(isSinglePass);
+    this.lacksRollout = this.#isRestored || this.newerCommit !== undefined;
+    if (this.lacksRollout) this.retryAtMs = this.#setup.ports.clock.now() + RECHECK_MS.stale;
+    else this.#stage = "current";
+    return undefined;
+  }
+
+  /** Also true for a stack that records no rollouts. */
+  get #isTipRecorded(): boolean {
+    const { desired, loader } = this.#deps.source;
+    const [newest] = this.#deps.state.rollouts;
+    if (newest === undefined || desired === undefined) return true;
+    if (["observe", "off"].includes(this.#setup.config.mode)) return true;
+    return newest.commit === desired.revision || newest.content === loader.digestContent(desired);
+  }
+
+  #reviewFamily(isSinglePass: boolean): string | undefined {
     const nowMs = this.#setup.ports.clock.now();
-    const ages = family.findStateAges();
+    const ages = this.#deps.family.findStateAges();
     this.newerCommit ??= ages.find((each) => each.newerCommit !== undefined)?.newerCommit;
     if (this.newerCommit !== undefined) {
       this.retryAtMs = nowMs + RECHECK_MS.stale;

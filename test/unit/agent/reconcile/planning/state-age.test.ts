@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { SourceError } from "../../../../../src/core/model/base/errors.ts";
+import { parseRollouts } from "../../../../../src/core/plan/inventory/rollout-history.ts";
 import { backUp, emptyNamespace, restore } from "../../../../support/agent/backups.ts";
 import { live } from "../../../../support/agent/child-removal.ts";
 import { runParent } from "../../../../support/agent/child-stacks.ts";
@@ -87,6 +88,21 @@ test("an object of a kind that the state does not know shows that it is stale", 
   });
   agent.git.error = OUTAGE;
   expect(await agent.start()).toEqual([]);
+});
+
+test("the release that a stale state has missed gets a rollout, and can be rolled back", async () => {
+  const agent = await run();
+  await agent.restoreStateAfter(async () =>
+    agent.push({ "apps/web/db.yaml": configMapText("db", "2") }),
+  );
+  expect(await agent.start()).toEqual([]);
+  for (const name of ["prod", "web"]) {
+    const [newest] = parseRollouts(stateText(agent.cluster, name, "rollouts"));
+    expect(newest).toMatchObject({ commit: agent.git.tip, outcome: "succeeded" });
+  }
+  requestRollback(agent.cluster, "prod", agent.clock.now());
+  await agent.clock.advance(30_000);
+  expect(liveValue(agent.cluster, "web/db")).toBe("1");
 });
 
 test("the hold ends with the tip, and does not return in the next outage", async () => {
