@@ -214,7 +214,8 @@ async function runPass(stack: Reconciler, options: RunOptions): Promise<PassOutc
   const { onStatus } = options;
   const timer = new Timer(stack.setup.ports.clock);
   const statusFlushes: Promise<void>[] = [];
-  let isShownInSync = stack.status.inSync;
+  // While a status is deferred, the stored one may still say "in sync".
+  let isShownInSync = stack.status.inSync || stack.recorder.isStatusDeferred;
   function check(): void {
     // Keep checking until the pass ends, because it may find the stack in sync again and then hang.
     timer.set(IN_SYNC_CHECK_MS, check);

@@ -63,6 +63,8 @@ interface RecordedPass extends Omit<PassSummary, "status">, PlannedPass {
  * `ClusterError`.
  */
 export class Recorder {
+  /** Whether the rate limit has left the last status for the next pass to store. */
+  isStatusDeferred = false;
   readonly #deps: Deps;
   readonly #timer: Timer;
   readonly #slowKindsUntilMs = new Map<string, number>();
@@ -121,6 +123,7 @@ export class Recorder {
         : {},
     );
     planning.history.markStored(storedFights);
+    this.isStatusDeferred = false;
   }
 
   restore(): void {
@@ -163,6 +166,7 @@ export class Recorder {
       const isStored =
         this.#serializedStatus?.status === status &&
         isSameStoredState({ ...content, ...fights, ...this.#deferrableFields(content) }, content);
+      this.isStatusDeferred = !isStored;
       if (!isStored) this.#timer.set(dueInMs, () => queue.requestPass());
       return;
     }
@@ -177,6 +181,7 @@ export class Recorder {
         : {},
     );
     if (fights !== undefined) history.markStored(fights);
+    this.isStatusDeferred = false;
     if (isWritten) this.#writtenAtMs = clock.now();
   }
 
