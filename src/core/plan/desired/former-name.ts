@@ -1,20 +1,19 @@
 import type { Manifest } from "../../manifests/manifest.ts";
 import type { Snapshot, StackRules } from "../model/snapshot.ts";
-import type { Owner, TakeOver } from "../policy/owner.ts";
+import type { Owner } from "../policy/owner.ts";
 
 /**
  * The rules with the labels of a child's former name, if the object is still to move from there. Its
- * last applied state has those labels, so that drift is reverted while a gate holds the move.
+ * last applied state has those labels, so that drift is reverted while the move is held.
  */
 export function findFormerRules(
   manifest: Manifest,
-  { owner, takeOver }: { readonly owner: Owner; readonly takeOver: TakeOver },
+  owner: Owner,
   { memos, otherStacks, rules }: Snapshot,
 ): StackRules | undefined {
-  if (owner.kind !== "other" || takeOver.kind !== "wanted") return undefined;
-  if (!isRevertibleInMove(manifest)) return undefined;
+  if (owner.kind !== "other" || !isRevertibleInMove(manifest)) return undefined;
   const former = otherStacks.all().find(({ applySetId }) => applySetId === owner.partOf);
-  if (former?.isFormerName !== true) return undefined;
+  if (former?.isFormerName !== true || former.isSuspended === true) return undefined;
   return memos.call(withIdentity, rules, former.name, former.applySetId);
 }
 

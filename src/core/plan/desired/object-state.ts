@@ -298,11 +298,11 @@ type AppliedManifest =
 
 function findLastApply(
   manifest: Manifest,
-  subject: OwnedObject & { readonly takeOver: TakeOver },
+  subject: OwnedObject,
   snapshot: Snapshot,
 ): { applied: AppliedManifest | undefined; revision: string; digest: string | undefined } {
   const { live, history } = subject;
-  const formerRules = findFormerRules(manifest, subject, snapshot);
+  const formerRules = findFormerRules(manifest, subject.owner, snapshot);
   const owner: Owner = formerRules ? { kind: "ours" } : subject.owner;
   const revision = findAppliedRevision({ live, owner, history }, snapshot);
   const digest = readAppliedDigest(live, history, snapshot.rules);

@@ -19,7 +19,7 @@ import {
   type Release,
   scopeOf,
 } from "./history.ts";
-import type { FamilyOnCall } from "./on-call.ts";
+import type { FamilyOnCall, RollbackOrder } from "./on-call.ts";
 import type { FamilyWorld, SimReplica, WorldObserver } from "./world.ts";
 import type { WriteLaws } from "./write-laws.ts";
 
@@ -242,18 +242,11 @@ export class StateLaws implements WorldObserver {
 
   /** The commit that a member must move to now, with the name of the law that says so. */
   #findDueCommit(member: Member): readonly [string, FamilyCommit] | undefined {
-    const { cluster, git, isWindowOpen, settings } = this.#world;
+    const { cluster, git, isWindowOpen } = this.#world;
     const { fetched, failingSinceMs } = git;
     const [rollback, other] = this.#onCall.rollbacksOf(member);
     if (other !== undefined || fetched === undefined) return undefined;
-    // A removal ends the child's own rollback.
-    const isRemoved = fetched.releases[member].quality === "removed";
-    if (rollback?.member === member && isRemoved) return undefined;
-    if (rollback !== undefined) {
-      if (!git.isDown) return ["Rollback", rollback.to];
-      const isStored = rollback.stepsBack <= settings.revisions;
-      return isStored ? ["Rollback without Git", rollback.to] : undefined;
-    }
+    if (rollback !== undefined) return this.#findDueRollback(member, rollback);
     const isReadable = failingSinceMs === undefined && !git.isDown;
     // A trailer counts only for the commit's first rollout, and so not after a rollback. It cannot
     // release a child whose declaration is still held.
@@ -263,6 +256,20 @@ export class StateLaws implements WorldObserver {
       this.#onCall.rollbacksOf(member, 0).length === 0;
     const mayBegin = (isWindowOpen || isOverridden) && fetched.releases.prod.quality !== "invalid";
     return isReadable && mayBegin ? ["Progress", fetched] : undefined;
+  }
+
+  #findDueRollback(
+    member: Member,
+    order: RollbackOrder,
+  ): readonly [string, FamilyCommit] | undefined {
+    const { git, settings } = this.#world;
+    // A removal ends the child's own rollback, and deletes its revisions.
+    const wasRemoved = git.commits
+      .slice(order.to.index)
+      .some(({ releases }) => releases[member].quality === "removed");
+    if (wasRemoved && (git.isDown || order.member === member)) return undefined;
+    if (!git.isDown) return ["Rollback", order.to];
+    return order.stepsBack <= settings.revisions ? ["Rollback without Git", order.to] : undefined;
   }
 
   /** Whether a restored state holds the member while the tip cannot be applied, and the page says so. */

@@ -1,4 +1,5 @@
 import { assert, expect, test } from "vitest";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { textAt } from "../../../../src/core/model/object/json.ts";
 import { labelOf } from "../../../../src/core/model/object/live-object.ts";
 import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
@@ -18,21 +19,30 @@ function describeDb(agent: Agent): string {
   return `${labelOf(object, "lockstep.dev/stack")} ${textAt(object, "data", "x")}`;
 }
 
-test("drift is reverted while a gate holds an object's move to its child's new name", async () => {
-  const agent = await runParent(child("db"));
-  const annotations = { "lockstep.dev/after": "ConfigMap/shop/approval" };
-  const gated = JSON.stringify(configMapManifest("db", { x: "2" }, { annotations }));
-  await agent.push({ ...RENAME, "db/a.yaml": gated });
-  expect(agent.statusOf("pg")?.drift).toEqual([]);
+test.each(["a gate", "a restart without Git"])(
+  "drift is reverted while %s holds a move to a child's new name",
+  async (cause) => {
+    const agent = await runParent(child("db"));
+    const annotations = { "lockstep.dev/after": "ConfigMap/shop/approval" };
+    const gated = JSON.stringify(configMapManifest("db", { x: "2" }, { annotations }));
+    await agent.push({ ...RENAME, "db/a.yaml": gated });
+    const git = agent.repository("prod");
+    if (cause !== "a gate") {
+      git.error = new SourceError("unreachable", "Git is down");
+      await agent.restart();
+    }
+    expect(agent.statusOf("pg")?.drift).toEqual([]);
 
-  const patch = { data: { x: "by hand" } };
-  agent.cluster.put(editObject(live(agent, "ConfigMap/shop/db"), "kubectl-edit", patch));
-  await agent.clock.advance(2_000);
-  expect(describeDb(agent)).toBe("db 1");
+    const patch = { data: { x: "by hand" } };
+    agent.cluster.put(editObject(live(agent, "ConfigMap/shop/db"), "kubectl-edit", patch));
+    await agent.clock.advance(2_000);
+    expect(describeDb(agent)).toBe("db 1");
 
-  await agent.push({ "db/a.yaml": configMapText("db", "3") });
-  expect([describeDb(agent), agent.statusOf("prod")?.inSync]).toEqual(["pg 3", true]);
-});
+    git.error = undefined;
+    await agent.push({ "db/a.yaml": configMapText("db", "3") });
+    expect([describeDb(agent), agent.statusOf("prod")?.inSync]).toEqual(["pg 3", true]);
+  },
+);
 
 test.each([
   ["resume", "pg 2"],

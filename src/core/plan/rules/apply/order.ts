@@ -13,7 +13,7 @@ import { checkImplicitNamespace } from "./implicit-namespace.ts";
 import { checkKindServed } from "./kind-served.ts";
 import { checkManifest } from "./manifest.ts";
 import { checkModeOff } from "./mode-off.ts";
-import { checkOwner } from "./owner.ts";
+import { checkOwner, checkOwnerOfWrite } from "./owner.ts";
 import { checkPendingConfigSources } from "./pending-sources.ts";
 import { checkReadable } from "./readable.ts";
 import { checkReplacement } from "./replacement.ts";
@@ -67,6 +67,7 @@ export const HOOK_RULES: RuleList<ObjectSubject, ApplyHold> = {
 export const WRITE_RULES: RuleList<WriteSubject, ApplyHold> = {
   stopAt: ["hold"],
   rules: [
+    checkOwnerOfWrite,
     checkStaleWrite,
     checkUpgradeHold,
     checkCycleAcrossStacks,

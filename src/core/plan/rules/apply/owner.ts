@@ -1,9 +1,18 @@
 import type { TakeOver } from "../../policy/owner.ts";
 import { PASS } from "../rule.ts";
-import { type ApplyCheck, blockSelf, type ObjectSubject } from "./subject.ts";
+import { type ApplyCheck, blockSelf, type ObjectSubject, type WriteSubject } from "./subject.ts";
 
 /** Holds an object that belongs to another stack, unless Git takes it over. */
-export function checkOwner({ item }: ObjectSubject): ApplyCheck {
+export function checkOwner(subject: ObjectSubject): ApplyCheck {
+  return subject.item.lastApplied.kind === "known" ? PASS : holdForOwner(subject);
+}
+
+/** Of another stack's objects, only those of a former name have a last applied state. They may be reverted. */
+export function checkOwnerOfWrite(subject: WriteSubject): ApplyCheck {
+  return subject.write.kind === "revert" ? PASS : holdForOwner(subject);
+}
+
+function holdForOwner({ item }: ObjectSubject): ApplyCheck {
   if (!item.isOwnedByOther || item.owner.kind !== "other") return PASS;
   const { name } = item.owner;
   const want = explainTakeOver(item.takeOver, name);
