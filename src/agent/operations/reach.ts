@@ -82,7 +82,11 @@ async function readDeclared(
   if (unchanged !== undefined) return unchanged;
   const reader = new StackCheckout(setup, config, { collect: () => undefined });
   const repository = setup.openOtherSource(config);
-  await reader.refresh(() => repository, commit).finally(async () => repository.close());
+  try {
+    await reader.refresh(() => repository, commit);
+  } finally {
+    await repository.close();
+  }
   const checkout = reader.checkout ?? (await readWithoutRender(config, move));
   if (checkout !== undefined) {
     return { commit: commit ?? reader.tip, declarations: checkout.declarations };

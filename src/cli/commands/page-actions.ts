@@ -262,8 +262,9 @@ async function checkReach(
   target: string,
 ): Promise<ActionResult | undefined> {
   const { agentNamespace, config, ports } = stack.setup;
-  if (!declaresChildren(config) || (await mayReach([{ namespace: "", name: "" }])))
+  if (!declaresChildren(config) || (await mayReach([{ namespace: "", name: "" }]))) {
     return undefined;
+  }
   const limit = { timeoutMs: LIMITS.timeoutMs, signal: context.signal };
   const reach = await withDeadline(ports.clock, limit, async (signal) => {
     if (target === "tip") await stack.source.fetch();

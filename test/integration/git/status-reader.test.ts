@@ -49,6 +49,7 @@ describe.each([
       d: '{"version":2}',
       e: statusText("a"),
       f: statusText("f").replace("in-sync", "fine"),
+      g: statusText("g").replace("apps", "infra"),
     };
     for (const [cluster, text] of Object.entries(texts)) await writeReport(folder, cluster, text);
     const reader = fixture.openStatusReader(url);
@@ -56,7 +57,7 @@ describe.each([
       return (await reader.read(ALL)).map(({ cluster, kind }) => `${cluster} ${kind}`).toSorted();
     }
     expect((await readKinds()).join(", ")).toBe(
-      "a valid, b malformed, c oversized, d newer, e malformed, f malformed",
+      "a valid, b malformed, c oversized, d newer, e malformed, f malformed, g malformed",
     );
     await writeReport(folder, "b", statusText("b"));
     expect(await readKinds()).toContain("b valid");

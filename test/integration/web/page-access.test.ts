@@ -271,6 +271,26 @@ describe("a session", () => {
   });
 });
 
+describe("a login", () => {
+  test.each(["POST /login", "GET /login/callback"])(
+    "at %s without proof begins no session",
+    async (line) => {
+      const { send, world } = await serve();
+      const { status } = await send(line, {}, `token=${tokenOf("nobody")}`);
+      expect([status, world.secret]).toEqual([401, undefined]);
+    },
+  );
+
+  test("with the provider has ten minutes, and does not end at another site", async () => {
+    const { send } = await serve();
+    const begun = await send("GET /login/oidc?next=//other.example");
+    // `Lw` is "/".
+    expect(begun.headers.get("set-cookie")).toContain("=verifier.Lw; Path=/; Max-Age=600;");
+    const cookie = `lockstep-login=verifier.${Buffer.from("//other.example").toString("base64url")}`;
+    expect((await send("GET /login/callback", { cookie })).headers.get("location")).toBe("/");
+  });
+});
+
 describe("an open stream", () => {
   test("loses a stack whose right is revoked", async () => {
     const { port, world } = await serve();

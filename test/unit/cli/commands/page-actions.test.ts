@@ -37,18 +37,19 @@ async function runPage(files: Parameters<typeof runParent>[0], settings = {}) {
     await clock.advance(1_000);
     return result;
   }
-  async function expectToNeedPayroll(verb: ActionVerb): Promise<void> {
+  /** Checks that both requests are denied without the right in `payroll`. @returns the outcome with it. */
+  async function actOnlyWithPayroll(verb: ActionVerb): Promise<string> {
     expect(await act(verb, ["shop"])).toEqual({ outcome: "denied", message: "" });
     const { plan, outcome } = await act(verb, ["shop", "payroll"]);
     expect(outcome).toBe("planned");
     expect((await act(verb, ["shop"], plan)).outcome).toBe("denied");
     expect(stateText(cluster, "prod", "actions")).toBe("");
-    expect((await act(verb, ["shop", "payroll"], plan)).outcome).toBe("done");
+    return (await act(verb, ["shop", "payroll"], plan)).outcome;
   }
   function stopGit(): void {
     agent.repository("prod").error = new SourceError("unreachable", "Git is down");
   }
-  return { ...agent, act, expectToNeedPayroll, stopGit };
+  return { ...agent, act, actOnlyWithPayroll, stopGit };
 }
 
 describe("a rollback", () => {
@@ -62,14 +63,14 @@ describe("a rollback", () => {
     await page.push(change);
     await page.clock.advance(10_000);
     expect(page.configOf("db")?.namespace).not.toBe("payroll");
-    await page.expectToNeedPayroll("rollback");
+    expect(await page.actOnlyWithPayroll("rollback")).toBe("done");
   });
 
   test("is judged by the stored revisions while Git is down", async () => {
     const page = await runPage(NESTED);
     await page.push({ "team/db.yaml": null });
     page.stopGit();
-    await page.expectToNeedPayroll("rollback");
+    expect(await page.actOnlyWithPayroll("rollback")).toBe("done");
   });
 
   test("needs the right in the whole cluster if its stacks are unknown", async () => {
@@ -101,14 +102,14 @@ test.each([false, true])(
     await page.clock.advance(20_000);
     expect(page.configOf("db")).toBeUndefined();
     if (isDown) page.stopGit();
-    await page.expectToNeedPayroll("resume");
+    expect(await page.actOnlyWithPayroll("resume")).toBe("done");
   },
 );
 
 test("a sync needs the right on a child that the agent has not fetched yet", async () => {
   const page = await runPage({}, { apply: { manual: true } });
   page.commit(child("db", PAYROLL));
-  await page.expectToNeedPayroll("sync");
+  expect(await page.actOnlyWithPayroll("sync")).toBe("done");
 });
 
 test("the confirmation of a reset needs the right on the older commit's children", async () => {

@@ -80,3 +80,44 @@ test("a parent counts and remembers only visible children, and is still not in s
   expect(parent.status.children).toMatchObject({ total: 1, notInSync: [] });
   expect(assess(parent.status).group).not.toBe("in-sync");
 });
+
+test("an object that has left a visible stack is hidden, even as another's orphan", () => {
+  const owners = new StackOwners();
+  owners.update([cart]);
+  owners.update([
+    pageStack(stackStatus({ name: "cart", objects: [] })),
+    pageStack(
+      stackStatus({ name: "payroll", objects: [], orphans: [{ id: WEB, action: "keep" }] }),
+    ),
+  ]);
+  expect(new Concealment(owners, new Set(["cart"])).text(WEB)).toBe("(hidden)");
+});
+
+test("lists lose their entries for hidden objects, and fields the names of hidden stacks", () => {
+  const status = {
+    ...cart.status,
+    orphans: [{ id: WEB, movingTo: "payroll" }],
+    healthChecks: [{ target: LEDGER, message: "7.7.7 is down" }],
+  };
+  const rollouts = JSON.stringify({ ...rolloutRecords(1)[0], held: [LEDGER] });
+  const edges = [pageEdge(LEDGER, WEB, "rolled-out", "")];
+  const passes = [{ steps: [{ id: LEDGER, done: "changed" }] }];
+  expect(concealing("cart").stack({ ...cart, status, rollouts, edges, passes }, [])).toMatchObject({
+    status: { orphans: [{ movingTo: "(hidden)" }], healthChecks: [{ message: "(hidden)" }] },
+    rollouts: expect.stringContaining('"held":[]'),
+    edges: [],
+    passes: [{ steps: [] }],
+  });
+});
+
+test.each([
+  ["grandchild", ["payroll"], [], [cart]],
+  ["team's rejected declaration", [], [{ where: "payroll.yaml", what: "" }], [cart, payroll]],
+])("a parent does not name a hidden %s", (_, unsyncedDescendants, rejected, stacks) => {
+  const state = { ...childStateOf("cart", undefined), unsyncedDescendants };
+  const children = summarizeChildren([state], rejected);
+  const parent = pageStack(stackStatus({ name: "platform", objects: [], children }));
+  expect(JSON.stringify(concealing("cart", "platform").stack(parent, stacks))).not.toContain(
+    "payroll",
+  );
+});

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { pause } from "../../../../../src/agent/runtime/timers.ts";
 import { StackRegistry } from "../../../../../src/agent/stacks/registry.ts";
 import { ClusterError, SourceError } from "../../../../../src/core/model/base/errors.ts";
 import { fakeLease } from "../../../../support/agent/fake-lease.ts";
@@ -48,6 +49,7 @@ test("a commit is promoted once it has been healthy for promote.after, and not a
 
 test.each([
   [{ state: "promoted" }, 0],
+  [{ state: "promoted", branch: "staging" }, 1],
   [{ state: "proposed", url: "https://forge.example/pulls/1" }, 0],
   [{ state: "waiting", dueAt: "2020-01-01T00:00:00Z" }, 1],
   [{ state: "held", reason: "stack shop is suspended" }, 1],
@@ -156,4 +158,29 @@ test("a rejected push is reported, and tried again after a minute", async () => 
   expect(fake.warnings).toHaveLength(1);
   await fake.clock.advance(20_000);
   expect(fake.promotedCommits).toEqual([fake.commit]);
+});
+
+test("a commit that arrives just before the push stops it, because it may be a revert", async () => {
+  const fake = openPromotingStack();
+  const answers: boolean[] = [];
+  fake.promotion.fastForward = async (_branch, _commit, mayPush) => {
+    if (answers.length > 0) return false;
+    answers.push(mayPush());
+    fake.source.onRequest = async () => pause(fake.clock, 500);
+    fake.reconciler.source.observeTip(fake.source.commit({ "a.yaml": configMapText("a", "2") }));
+    await pause(fake.clock, 100);
+    answers.push(mayPush());
+    return false;
+  };
+  runFakeStack(fake);
+  await fake.clock.advance(70_000);
+  expect(answers).toEqual([true, false]);
+});
+
+test("a commit that the branch already has is not pushed", async () => {
+  const fake = openPromotingStack();
+  fake.promotion.contains = async () => true;
+  runFakeStack(fake);
+  await fake.clock.advance(70_000);
+  expect([fake.promotedCommits, fake.reconciler.status.promotion?.state]).toEqual([[], "promoted"]);
 });

@@ -33,23 +33,26 @@ function openWave(clusters: readonly WaveCluster[]) {
   const statusReader = {
     async read(request) {
       world.requests.push(request);
-      if (world.found[0] instanceof Error) throw world.found[0];
+      const first: unknown = world.found[0];
+      if (first instanceof Error) throw first;
       return world.found;
     },
   };
-  const ports = { clock: { now: () => world.nowMs }, statusReader };
+  // In place of the neighbors, it returns what was asked.
+  const promotion = { findNeighbors: async (...request) => request };
+  const ports = { clock: { now: () => world.nowMs }, promotion, statusReader };
   const deps = { setup: { ports }, state, elector: world };
   let wave = new WaveReports(clusters, deps);
   async function read(...found: readonly (BranchReport | Error)[]) {
     Object.assign(world, { found, nowMs: world.nowMs + 5_000 });
-    return wave.read([]);
+    return wave.read(["c2", "c1"]);
   }
   return {
     world,
     read,
     kinds: async (...found: Parameters<typeof read>) =>
       (await read(...found)).map(({ content }) => content.kind).join(),
-    restart(next = clusters): void {
+    restart: (next = clusters): void => {
       wave = new WaveReports(next, deps);
     },
   };
@@ -62,6 +65,39 @@ test.each([
   ["of another cluster on its branch", {}, report({ cluster: "south" })],
 ])("a report %s does not count for a cluster", async (_, settings, found) => {
   expect(await openWave([{ name: "north", ...settings }]).kinds(found)).toBe("missing");
+});
+
+test.each([
+  ["is listed", { branches: [BRANCH, `${BRANCH}2`] }, []],
+  ["has had a report", {}, [report({}, `${BRANCH}2`)]],
+])("a branch that %s must have one", async (_, settings, earlier) => {
+  const { kinds } = openWave([{ name: "north", ...settings }]);
+  await kinds(...earlier);
+  expect(await kinds(report())).toBe("valid,missing");
+});
+
+test("the last reports do not count once Git cannot be read", async () => {
+  const { kinds } = openWave(SIGNED);
+  await kinds(report());
+  expect(await kinds(new SourceError("unreachable", "Git is down"))).toBe("unreadable");
+});
+
+test("reports are read with their cluster's keys, at most every five seconds", async () => {
+  const { read, world } = openWave(SIGNED);
+  await read();
+  world.nowMs -= 1;
+  await read();
+  expect(world.requests.map(({ keysFiles }) => [...keysFiles])).toEqual([[["north", "north.pub"]]]);
+});
+
+test("only the tips that are healthy now stand in, and only for unreported commits", async () => {
+  const { read } = openWave(SIGNED);
+  for (const commit of ["c3", "c4"]) {
+    const [{ neighbors }] = await read(
+      report({ commits: [{ commit, healthy: {} }, { commit: "c1" }] }),
+    );
+    expect(neighbors).toEqual([["c2"], [commit]]);
+  }
 });
 
 describe("signed reports", () => {

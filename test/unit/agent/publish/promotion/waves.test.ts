@@ -142,6 +142,44 @@ test("a revert undoes the right commit if the child is faster than its parent", 
   expect(commits.filter(({ skipped }) => skipped)).toMatchObject([{ commit: bad, undone: true }]);
 });
 
+describe("a promotion by pull request", () => {
+  const settings = {
+    promote: { ...PROMOTE, after: "2s", pullRequest: true },
+    reports: { pullRequest: { forge: "gitea", tokenFile: "/token" } },
+  };
+
+  test("never pushes the target branch, and repeats no closed pull request", async () => {
+    const agent = await runWaveAgent(settings);
+    const branches: string[] = [];
+    agent.hooks.promotion.fastForward = async (branch) => branches.push(branch) > 0;
+    await runSeconds(5, agent);
+    agent.forge.editPullRequest(1, { state: "closed" });
+    await agent.uninstall();
+    setStateText(agent.cluster, "prod", "status.json", "");
+    await agent.install({ prod: agent.prod });
+    expect(branches.map((each) => each === PROMOTE.branch)).toEqual([false, false]);
+    expect(agent.forge.pulls).toHaveLength(1);
+  });
+
+  test("fails if the target branch is missing", async () => {
+    const agent = await runWaveAgent(settings);
+    agent.hooks.promotion.contains = async () => undefined;
+    await runSeconds(5, agent);
+    expect([agent.promotion()?.state, agent.promoted]).toEqual(["failed", []]);
+  });
+
+  test("is followed only by the leader", async () => {
+    const agent = await runWaveAgent(settings);
+    await runSeconds(5, agent);
+    for (const lease of agent.heldLeases) agent.foreignLeases.add(lease);
+    await agent.step(10_000);
+    const checked: string[] = [];
+    agent.hooks.promotion.contains = async (branch) => checked.push(branch) > 0;
+    await agent.step(31_000);
+    expect([agent.forge.pulls.length, checked]).toEqual([1, []]);
+  });
+});
+
 async function runWave() {
   const north = await runWaveAgent({ reports: REPORTS }, { clockOffsetMs: 3_600_000 });
   const promote = { ...PROMOTE, clusters: ["demo"] };
@@ -256,6 +294,12 @@ describe("the status file", () => {
       versions: [{ id: "StatefulSet.apps/web/web", wanted: "1.1.9" }],
     });
     expect(file?.commits.map((each) => "healthy" in each)).toEqual([false, true]);
+  });
+
+  test("hides all versions with reports.values: false", async () => {
+    const agent = await runWaveAgent({ reports: { ...REPORTS, values: false } });
+    await runSeconds(3, agent);
+    expect(agent.reportBranch.files.get(STATUS_PATH)).toContain('"wanted":"(hidden)"');
   });
 
   test("hides the value of a variable", async () => {

@@ -128,3 +128,8 @@ test("with far more commits within `after` than the log holds, a recent enough o
     (index) => index > 1_500 && index <= 2_000,
   );
 });
+
+test("content that returns begins its time again", () => {
+  const [newest] = play([FIRST, SECOND, { ...FIRST, tip: "c3" }]).candidates;
+  expect(newest.periods?.running?.fromMs).toBe(40_000);
+});

@@ -1,6 +1,10 @@
 import { expect, test } from "vitest";
-import { isOutdatedHold } from "../../../../../src/core/report/promotion/obstacles.ts";
-import { stackStatus } from "../../../../support/documents/status-builder.ts";
+import {
+  assessPromotionHealth,
+  findLag,
+  isOutdatedHold,
+} from "../../../../../src/core/report/promotion/obstacles.ts";
+import { objectStatus, stackStatus } from "../../../../support/documents/status-builder.ts";
 
 test.each([
   ["stack shop has not finished pruning", "complete", true],
@@ -24,4 +28,27 @@ test("the hold of a rolled-out stack that is suspended is not outdated", () => {
   });
   const promotion = { state: "held", commit: status.revision, reason: "stack shop is suspended" };
   expect(isOutdatedHold(promotion, status)).toBe(false);
+});
+
+test.each([
+  [{}, { state: "healthy" }],
+  [{ inSync: false, rollout: undefined }, { state: "unknown" }],
+  [{ hotfixes: [{ id: "ConfigMap/shop/a" }] }, { hold: "stack shop has a live hot-fix" }],
+  [
+    { objects: [objectStatus("ConfigMap/shop/a", { phase: "Skipped", skip: {} })] },
+    { hold: "stack shop has skipped objects" },
+  ],
+])("the health of a stack for a promotion (%#)", (changes, expected) => {
+  const status = stackStatus({ name: "shop", rollout: "complete", ...changes });
+  expect(assessPromotionHealth(status)).toMatchObject(expected);
+});
+
+test.each([
+  [{ revision: "c2" }, false],
+  [{ revision: "c1" }, true],
+  [{ parent: "prod", revision: "c1", tip: "c1" }, false],
+  [{ parent: "prod", revision: "c1", tip: "c2" }, true],
+  [{ parent: "prod", revision: "", tip: "" }, true],
+])("a stack with %j lags behind c2: %s", (status, isLagging) => {
+  expect(findLag(stackStatus(status), "c2") !== undefined).toBe(isLagging);
 });
