@@ -138,3 +138,21 @@ export function findChildRollbacks(
   }
   return rollbacks;
 }
+
+const KEEPING_CHILDREN_MAX = 5;
+
+/** The statuses of the first descendants that warn of an object that this rollback has left as it is. */
+export function listKeepingChildren(
+  { since }: Pick<StoredRollback, "since">,
+  states: ChildStates | undefined,
+): readonly StackStatus[] {
+  return listStatuses(states)
+    .filter(
+      ({ lints, objects, rollback }) =>
+        rollback?.since === since &&
+        objects.some(
+          ({ id, mode }) => mode === "create-only" && lints.some(({ where }) => where === id),
+        ),
+    )
+    .slice(0, KEEPING_CHILDREN_MAX);
+}

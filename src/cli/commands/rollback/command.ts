@@ -29,7 +29,12 @@ import { emptyStatus } from "../../../core/report/status/empty-status.ts";
 import type { InvocationOf } from "../../invocation/invocation.ts";
 import { EXIT_CODES, hasStackError } from "../../output/exit-code.ts";
 import { startProgress } from "../../progress/display.ts";
-import { findChildrenToRollBack, listStatuses, readDescendantStates } from "./children.ts";
+import {
+  findChildrenToRollBack,
+  listKeepingChildren,
+  listStatuses,
+  readDescendantStates,
+} from "./children.ts";
 import { describeActiveHooks, describeChoice, renderOutcome, renderPreview } from "./output.ts";
 import { addPlans, withStoredObstacles } from "./plans.ts";
 import { readUnappliedCommit } from "./unapplied.ts";
@@ -112,7 +117,11 @@ async function rollBack(stack: Reconciler, invocation: InvocationOf<"rollback">)
     rollback,
     invocation,
   );
-  const result = { ...plannedDocument, outcome, stacks: [status, ...descendantStatuses] };
+  const descendants =
+    outcome === "rolled-back"
+      ? listKeepingChildren(rollback, await readDescendantStates(stack.setup.config, invocation))
+      : descendantStatuses;
+  const result = { ...plannedDocument, outcome, stacks: [status, ...descendants] };
   const activeHooks = await rereadActiveHooks(result, readChildren);
   invocation.show({ ...result, ...activeHooks }, renderOutcome);
   return chooseExitCode(outcome, status, rollback);

@@ -6,9 +6,9 @@ import {
 import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
 import { withDeadline } from "../../../agent/runtime/timers.ts";
 import type { StoredRollback } from "../../../core/plan/inventory/stored-rollback.ts";
+import { findLastingHolds } from "../../../core/report/diff/lasting-holds.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
-import { findLastingHolds } from "../../../core/report/verdict/lasting-holds.ts";
 import { rollbackPlanTimeoutMs } from "../../context/overrun.ts";
 import type { InvocationOf } from "../../invocation/invocation.ts";
 import { type ChildStates, findChildRollbacks, findRestoredChildren } from "./children.ts";

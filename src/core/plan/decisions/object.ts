@@ -10,7 +10,6 @@ import { type PlanContext, requestQueries } from "../context/plan-context.ts";
 import type { CandidateWrite, DesiredObject } from "../desired/desired-object.ts";
 import { isDesiredApplied } from "../desired/live-match.ts";
 import type { ObjectState } from "../desired/object-state.ts";
-import { decideWithRollbackProtection } from "../desired/rollback.ts";
 import { type DriftDecision, decideDrift, NO_DRIFT } from "../drift/detection.ts";
 import { decideFights } from "../drift/fights.ts";
 import { decideHotfix, withKeptEdits } from "../drift/hotfix.ts";
@@ -43,6 +42,7 @@ import { OBJECT_RULES, RECREATE_RULES, WRITE_RULES } from "../rules/apply/order.
 import { runRules } from "../rules/rule.ts";
 import { canKeepPods } from "../statefulsets/claims.ts";
 import { decideGates, type GateDecision } from "./gates.ts";
+import { decideWithRollbackProtection } from "./rollback.ts";
 
 /**
  * Plans one object: Git's change if it may proceed, else a revert of drift to the last applied

@@ -5,7 +5,7 @@ import { idOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 import { versionInField } from "../../rollout/graph/declared-version.ts";
 import { mayExceed, parseVersion } from "../../rollout/versions/version.ts";
-import type { Change } from "./scale-down.ts";
+import type { SpecChange } from "./scale-down.ts";
 
 /** A change of version. `null` leaves the version to the operator. */
 export interface VersionStep {
@@ -21,7 +21,11 @@ export function mayBeDowngrade({ before, after }: VersionStep): boolean {
 }
 
 /** Finds the possible downgrade that a change makes to a database of the catalogue. */
-export function findDatabaseDowngrade({ live, wanted, applied }: Change): VersionStep | undefined {
+export function findDatabaseDowngrade({
+  live,
+  wanted,
+  applied,
+}: SpecChange): VersionStep | undefined {
   const fields = DATA_VERSION_FIELDS.get(kindKey(idOf(live))) ?? [];
   const liveVersions = listVersions(live, fields);
   const wantedVersions = listVersions(wanted, fields);

@@ -15,7 +15,7 @@ import { isBuiltInKind } from "../../model/object/kind-family.ts";
  */
 const COUNT_FIELD = /^(?:replicas|instances|numberOfInstances|count|size|members|shards|nodes)$/;
 
-export interface Change {
+export interface SpecChange {
   readonly live: JsonObject;
   readonly wanted: JsonObject;
   /** `undefined` if the last applied state is unknown. */
@@ -27,7 +27,7 @@ export interface Change {
  * returns the path of the changed field. The operator of a custom resource is assumed to delete
  * those claims.
  */
-export function findLossyScaleDown(change: Change): string | undefined {
+export function findLossyScaleDown(change: SpecChange): string | undefined {
   const { live, wanted, applied } = change;
   if (isBuiltInKind(live)) return findRemovedOrdinals(change);
   const wantedCounts = new Map(listCounts(wanted["spec"], "spec"));
@@ -39,7 +39,7 @@ export function findLossyScaleDown(change: Change): string | undefined {
   )?.[0];
 }
 
-function findRemovedOrdinals({ live, wanted, applied = live }: Change): string | undefined {
+function findRemovedOrdinals({ live, wanted, applied = live }: SpecChange): string | undefined {
   const policies = [live, wanted].map((each) =>
     textAt(each, "spec", "persistentVolumeClaimRetentionPolicy", "whenScaled"),
   );

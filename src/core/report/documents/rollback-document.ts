@@ -61,7 +61,7 @@ export const rollbackDocumentSchema = z.object({
   obstacles: z
     .array(z.object({ stack: z.string(), id: z.string(), code: z.string(), message: z.string() }))
     .exactOptional(),
-  /** The stack's last status and, after a failure, that of up to five unfinished descendants. */
+  /** The stack's last status, and that of up to five descendants that have failed to finish, or have kept an object. */
   stacks: z.array(stackSchema),
 });
 export type RollbackDocument = ReadonlyOutput<typeof rollbackDocumentSchema>;

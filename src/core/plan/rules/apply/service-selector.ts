@@ -6,14 +6,14 @@ import { isPodFinished } from "../../../rollout/pods/owned-pods.ts";
 import { selectorOf, selects } from "../../../rollout/pods/service-selector.ts";
 import { conditionStatus } from "../../../rollout/status-fields.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
-import type { PlanContext } from "../../context/plan-context.ts";
-import type { ObjectState } from "../../desired/object-state.ts";
 import {
   changesSelector,
   findBackends,
   findBackendsInOtherStacks,
   needsServiceFirst,
-} from "../../gates/service-backends.ts";
+} from "../../apply/service-backends.ts";
+import type { PlanContext } from "../../context/plan-context.ts";
+import type { ObjectState } from "../../desired/object-state.ts";
 import type { ListedPods } from "../../model/snapshot.ts";
 import { POD_USE_RECHECK_MS } from "../../prune/pod-use.ts";
 import { needs, PASS } from "../rule.ts";
@@ -81,14 +81,16 @@ function findCause(
   { live, wanted, isForeign }: SelectorChange,
 ): Pick<Blocker, "reason" | "have"> | undefined {
   if (listed === "forbidden") return undefined;
-  if (listed === "unreadable")
+  if (listed === "unreadable") {
     return { reason: "Unreadable", have: "its pods could not be listed" };
+  }
   const pods = listed.filter((pod) => !isTerminating(pod) && !isPodFinished(pod));
   // Until the other stack has created a pod, it may be waiting for this stack.
   if (isForeign && !pods.some((pod) => selects(selectorOf(wanted), pod))) return undefined;
   // A pod may need its own DNS record to become ready, as when it joins a database cluster.
-  if (pods.some((pod) => publishesUnready(wanted, pod) && !publishesUnready(live, pod)))
+  if (pods.some((pod) => publishesUnready(wanted, pod) && !publishesUnready(live, pod))) {
     return undefined;
+  }
   return hasReadyPod(live, pods) && !hasReadyPod(wanted, pods)
     ? { reason: "NoReadyPods", have: "" }
     : undefined;

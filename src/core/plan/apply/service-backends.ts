@@ -12,12 +12,12 @@ import { idOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { mayLowerMinVersion } from "../../rollout/gates/dependent-skew.ts";
 import { podLabelsOf, selectorOf } from "../../rollout/pods/service-selector.ts";
-import { mayRecreate } from "../apply/recreate.ts";
 import { isLiveRolledOut, resolveEndpoint } from "../context/endpoints.ts";
 import { findLockstepEdgesTo } from "../context/live-edges.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { isPreHookDue } from "../hooks/pause.ts";
+import { mayRecreate } from "./recreate.ts";
 
 /** Whether Git gives a live Service another selector. One that only a controller has changed does not count. */
 export function changesSelector({ ref, live, lastApplied, wanted }: ObjectState): boolean {

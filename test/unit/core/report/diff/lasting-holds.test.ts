@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { findLastingHolds } from "../../../../../src/core/report/verdict/lasting-holds.ts";
+import { findLastingHolds } from "../../../../../src/core/report/diff/lasting-holds.ts";
 import {
   blockerStatus,
   objectStatus,
