@@ -1,5 +1,6 @@
 import { type ObjectExemptions } from "../../core/drift/ownership/rules/allow-rules.ts";
 import { findUnmanagedPaths } from "../../core/drift/unmanaged/detection.ts";
+import { withSharedItems } from "../../core/drift/unmanaged/platform-objects.ts";
 import { withLiveValues } from "../../core/manifests/inputs/kept/kept-values.ts";
 import { appliedDigestOf } from "../../core/manifests/inputs/render-digest.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
@@ -126,13 +127,16 @@ async function readDesired(
   const inputs = findUnmanagedPathInputs({ autoscalers, desired, nowMs: ports.clock.now(), rules });
   const past = { applied, kept: new Map(), isUnchangedSinceUpgrade: false };
   const body = withLiveValues({ manifest: applied, live, access: "frozen", ...past });
-  const { paths, exemptions } = findUnmanagedPaths(
+  const { paths, exemptions, sharedList } = findUnmanagedPaths(
     { id: manifest.id, body: manifest.body, live },
     inputs,
   );
   const buildOptions = { rules, revision, digest: ports.digest, memos: new Memos() };
   return {
-    desired: buildDesiredObject({ ...applied, body }, buildOptions).body,
+    desired: withSharedItems(
+      buildDesiredObject({ ...applied, body }, buildOptions).body,
+      sharedList,
+    ),
     revision,
     unmanaged: paths,
     exemptions,

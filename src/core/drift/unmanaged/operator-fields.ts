@@ -59,8 +59,9 @@ export function findTakenOverPaths(
   if (live === undefined || rules === undefined) return [];
   return findOperators(live).flatMap(({ name, manager, marks = [], targets }) => {
     const ownMarks = marks.filter((key) => isOperatorMark(live, key));
-    if (formerOperators.includes(manager) || (rules.isStrict === true && ownMarks.length === 0))
+    if (formerOperators.includes(manager) || (rules.isStrict === true && ownMarks.length === 0)) {
       return [];
+    }
     const { takesOver = [] } = targets.get(kindKey(idOf(live))) ?? {};
     return [
       ...ownMarks.map((key) => controllerPath(formatPath(metadataPath("annotations", key)), name)),

@@ -17,7 +17,7 @@ import type { ObjectPlan, Query } from "../model/plan.ts";
 import type { DesiredState } from "../model/snapshot.ts";
 import { withoutRepairBlockingEdges } from "../webhooks/repair.ts";
 import { type ExternalLookup, findExternal } from "./external.ts";
-import { withSecretWait } from "./produced-secrets.ts";
+import { withProducerWaits } from "./produced-secrets.ts";
 
 /** The write whose gates are checked. */
 export type GatedWrite = Pick<SkewWrite, "kind" | "body" | "isRecreate">;
@@ -60,9 +60,7 @@ export function evaluateEdges(
     const queries = findStatusQueries(context, [self.id, ...ids]);
     return { self, targets, dependents, gates, skew, externals, queries };
   }
-  const gitEdges = (context.edgesFrom.get(item.key) ?? []).map((edge) =>
-    withSecretWait(edge, context),
-  );
+  const gitEdges = withProducerWaits(context.edgesFrom.get(item.key) ?? [], context);
   const edges = isChange
     ? withoutRepairBlockingEdges(
         item,

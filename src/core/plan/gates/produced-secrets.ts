@@ -1,15 +1,32 @@
 import { findSyncedGeneration } from "../../catalogue/security/secret-producers.ts";
 import { generationOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import { waitsForSecretContent } from "../../rollout/graph/associations/producer-edges.ts";
+import {
+  mayPrecedeProducer,
+  waitsForSecretContent,
+} from "../../rollout/graph/associations/producer-edges.ts";
 import type { Edge } from "../../rollout/graph/model/edge.ts";
 import type { PlanContext } from "../context/plan-context.ts";
+
+/** Fits the edges to producers of Secrets to the state of those producers. */
+export function withProducerWaits(edges: readonly Edge[], context: PlanContext): readonly Edge[] {
+  return edges
+    .filter((edge) => !mayDeadlock(edge, context))
+    .map((edge) => withSecretWait(edge, context));
+}
+
+/** A producer that cannot be created yet may be waiting for a store, issuer or webhook that the consumer runs. */
+function mayDeadlock(edge: Edge, { decided, states }: PlanContext): boolean {
+  if (!mayPrecedeProducer(edge)) return false;
+  const key = objectKey(edge.target);
+  return states.get(key)?.live === undefined && decided.get(key)?.step === undefined;
+}
 
 /**
  * Makes a consumer's change wait until the producer of its Secret is ready. A producer that has written
  * its current spec holds nothing, even if a later refresh fails because its store is down.
  */
-export function withSecretWait(edge: Edge, { states }: PlanContext): Edge {
+function withSecretWait(edge: Edge, { states }: PlanContext): Edge {
   if (edge.gate.kind !== "exists" || !waitsForSecretContent(edge)) return edge;
   const { live, isPending } = states.get(objectKey(edge.target)) ?? {};
   const isWritten =

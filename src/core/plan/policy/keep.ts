@@ -46,8 +46,9 @@ export function findKeepReason(object: JsonObject, snapshot: Snapshot): KeepReas
 function explainPlatformOwner(object: JsonObject, snapshot: Snapshot): string | undefined {
   const entry = findPlatformEntry(object, snapshot.rules);
   const { namespace } = idOf(object);
-  if (entry === undefined || isPrunedToo(objectKey(namespaceId(namespace)), snapshot))
+  if (entry === undefined || isPrunedToo(objectKey(namespaceId(namespace)), snapshot)) {
     return undefined;
+  }
   return `it belongs to ${entry.platform}, and Git only amended it; undo the amendment by hand, and run lockstep release`;
 }
 

@@ -125,8 +125,9 @@ export function findAllowRule(
       matchesRule(rule, entry, target) &&
       (formatManagerPattern(rule.manager) !== "*" || isAutomatedManager(entry, rules)),
   );
-  if (catalogueRule !== undefined || target.isSetByGit === true || rules.platform === undefined)
+  if (catalogueRule !== undefined || target.isSetByGit === true || rules.platform === undefined) {
     return catalogueRule;
+  }
   const reason = "Git only amends this object";
   return { ...controllerRule(entry.manager), integration: rules.platform, reason };
 }

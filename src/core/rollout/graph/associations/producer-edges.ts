@@ -14,6 +14,7 @@ import type { AssociationIndex } from "./association-index.ts";
 
 const CONTENT_ORIGIN = "structure:secret-content";
 const PRODUCER_ORIGIN = "structure:secret-producer";
+const OPTIONAL_ORIGIN = "structure:optional-secret";
 
 interface SecretUse extends Partial<Pick<ConfigReference, "isOptional" | "isImagePullSecret">> {
   readonly id: ObjectId;
@@ -47,9 +48,8 @@ export function findProducerEdges(
         .filter(({ id }) => objectKey(id) !== key)
         .map(({ id: target }) => {
           const edges = edgesFrom.get(objectKey(target)) ?? [];
-          const origin = mayNeedConsumer(target, use, edges, set)
-            ? PRODUCER_ORIGIN
-            : CONTENT_ORIGIN;
+          const weakerOrigin = canStartWithout(use) ? OPTIONAL_ORIGIN : PRODUCER_ORIGIN;
+          const origin = mayNeedConsumer(target, use, edges, set) ? weakerOrigin : CONTENT_ORIGIN;
           return makeEdge(
             { dependent: object.id, target, gate: { kind: "exists" }, origin },
             { isOptional: true },
@@ -62,6 +62,15 @@ export function findProducerEdges(
 /** Whether a change of the dependent also waits until the target has written its Secret. */
 export function waitsForSecretContent({ origin }: Edge): boolean {
   return origin.includes(CONTENT_ORIGIN);
+}
+
+/** Whether the dependent can start without the Secret, and its producer may need that. */
+export function mayPrecedeProducer({ origin }: Edge): boolean {
+  return origin === OPTIONAL_ORIGIN;
+}
+
+function canStartWithout({ isOptional, isImagePullSecret }: SecretUse): boolean {
+  return isOptional === true || isImagePullSecret === true;
 }
 
 function findSecretUses(

@@ -108,6 +108,20 @@ test.each([
   },
 );
 
+test.each([true, false])(
+  "while the store is not ready, a consumer starts if its Secret is optional: %s",
+  async (optional) => {
+    const stack = new OperatedStack();
+    const store = resource("SecretStore.external-secrets.io", "vault");
+    await stack.commit(
+      web("first", { optional }),
+      store,
+      resource(EXTERNAL, "db", { secretStoreRef: { name: "vault" } }),
+    );
+    expect(stack.cluster.writes().includes("apply StatefulSet.apps/shop/web")).toBe(optional);
+  },
+);
+
 test("a replaced producer leaves its Secret to the successor, for which the consumer waits", async () => {
   const stack = await open(SEALED);
   await stack.commit(OTHER, web("second"), resource(EXTERNAL, "db"));
