@@ -49,6 +49,8 @@ interface Deps extends AdoptionDeps {
   readonly source: SourceTracker;
   readonly state: Pick<StateStore, "allowsWrites" | "current" | "rollouts" | "write">;
   readonly queue: Pick<WorkQueue, "requestPass">;
+  /** The status of this pass lacks them, and so must not say "in sync". */
+  readonly onNewOrphans: () => void;
 }
 
 interface Pass {
@@ -111,26 +113,22 @@ export class HelmRecorder {
 
   /**
    * Call it in each pass of the leader, before the status is stored.
-   * @returns whether the stack has gained orphans that the plan lacks.
    * @throws {ClusterError} if the records of a pruned release may still have to be deleted.
    */
-  async update(pass: Pass): Promise<boolean> {
+  async update(pass: Pass): Promise<void> {
     const { setup, source, state } = this.#deps;
     function mayWrite(): boolean {
       return pass.isLeader() && state.allowsWrites && source.isCurrent(pass.plan.revision);
     }
-    if (["observe", "off"].includes(pass.snapshot.rules.mode) || !mayWrite()) return false;
+    if (["observe", "off"].includes(pass.snapshot.rules.mode) || !mayWrite()) return;
     // Whatever deleted an object may have deleted the records too, which no watch shows.
     if (this.#watch !== undefined && recreatesObjects(pass.plan)) this.reset();
-    const adoption = this.#adoption;
     const before = JSON.stringify(this.warnings);
     const writer = { cluster: setup.ports.cluster, mayWrite, nowMs: setup.ports.clock.now() };
     const rollout = this.#findUnrecordedRollout(pass);
     if (rollout !== undefined) await this.#tryToRecord(writer, rollout, pass);
     await this.#forgetPrunedReleases(writer, pass);
-    const hasAdopted = this.#adoption !== adoption;
-    if (hasAdopted || JSON.stringify(this.warnings) !== before) this.#deps.queue.requestPass();
-    return hasAdopted;
+    if (JSON.stringify(this.warnings) !== before) this.#deps.queue.requestPass();
   }
 
   #findUnrecordedRollout(pass: Pass): EndedRollout | undefined {
@@ -211,8 +209,11 @@ export class HelmRecorder {
     const uid = uidOf(records[0]?.secret ?? {});
     if (uid === this.#adoption?.uid) return false;
     const ids = await adoptRevivedObjects(this.#deps, writer, records, snapshot);
-    if (ids.length > 0) this.#adoption = { uid, ids };
-    return ids.length > 0;
+    if (ids.length === 0) return false;
+    this.#adoption = { uid, ids };
+    this.#deps.onNewOrphans();
+    this.#deps.queue.requestPass();
+    return true;
   }
 
   /** The current records. `undefined` if `helm.record` is unset, and the release has none. */

@@ -5,7 +5,6 @@ import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { healthOfStatus, passOutcomeOf } from "../../core/report/status/health.ts";
 import type { StatusSummarizer } from "../../core/report/status/summary.ts";
 import { findAwaitedStacks } from "../../core/report/status/waits.ts";
-import { assess } from "../../core/report/verdict/assessment.ts";
 import { hasRollbackChanged } from "../../core/target/target.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import { Announcer } from "../apply/announcer.ts";
@@ -36,6 +35,7 @@ import { HealthChecks } from "./health-checks.ts";
 import { ManualSync } from "./manual-sync.ts";
 import type { PassOptions, PassOutcome } from "./pass.ts";
 import { type PlannedPass, PlannerState } from "./planning/planner-state.ts";
+import { hasStoppedProgressing } from "./progress.ts";
 import { Recorder } from "./recorder.ts";
 import { RolloutRecorder } from "./rollout-recorder.ts";
 import { PassSecretCollector } from "./secret-collector.ts";
@@ -150,7 +150,11 @@ export class Reconciler {
     const publishers = { commitStatuses, notifier, promoter: this.promoter, pullRequests, reports };
     this.recorder = new Recorder({ ...deps, ...publishers, executor, planning, rollouts });
     this.#manualSync = new ManualSync({ ...deps, recorder: this.recorder });
-    this.#helmRecords = new HelmRecorder({ ...deps, history: planning.history });
+    this.#helmRecords = new HelmRecorder({
+      ...deps,
+      history: planning.history,
+      onNewOrphans: () => this.#status.markUnknown({ reconciling: true }),
+    });
     const trackers = { healthChecks: this.#healthChecks, helmRecords: this.#helmRecords, hotfixes };
     this.#status = new StatusTracker(
       { ...deps, ...publishers, ...trackers, failures: this.failures, planning, rollouts },
@@ -202,25 +206,7 @@ export class Reconciler {
   }
 
   get #hasStoppedProgressing(): boolean {
-    const { errors, source } = this;
-    if (this.planning.hasSlowObjects || this.executor.slowKeys.length > 0) return false;
-    if (source.target.tip.state === "rendering" && source.target.kind !== "pinned") return false;
-    if (errors.get("cluster")?.code === "throttled") return false;
-    if (errors.has("cluster") || errors.has("source")) return true;
-    return !source.chart.isProvisional && this.#isSettled;
-  }
-
-  get #isSettled(): boolean {
-    const { status } = this;
-    const { commit, revision, state, tip } = this.source.target;
-    if (revision === undefined && state === "failed") return true;
-    if (this.#dependencies.isWaiting) return false;
-    if (this.planning.history.hasPendingEarlyRetry) return false;
-    return (
-      commit !== "" &&
-      (status.revision === commit || tip.state === "invalid") &&
-      assess(status).isQuiescent
-    );
+    return hasStoppedProgressing(this, this.#dependencies.isWaiting);
   }
 
   /** Whether no pass, slow write or report commit is running. */
@@ -475,8 +461,7 @@ export class Reconciler {
     const summary = this.#status.summarize(planned.snapshot, executionToReport, isPreview);
     if (mayWrite) {
       const ended = { manifests: planning.plannedManifests, status: this.ownStatus, isLeader };
-      const hasNewOrphans = await this.#helmRecords.update({ ...planned, ...execution, ...ended });
-      if (hasNewOrphans) this.#status.markUnknown({ reconciling: true });
+      await this.#helmRecords.update({ ...planned, ...execution, ...ended });
       await this.rollouts.recordOutcome(planned.snapshot, execution, this.ownStatus);
       await this.recorder.record({ ...summary, ...planned, plan, previous }, isLeader);
       await source.storeRevision(planned.plan);

@@ -219,7 +219,7 @@ const HOLD_REASONS: Readonly<Record<HoldReason, readonly [what: string, expected
   ],
   lost: [
     "had a generated value that is lost: it is neither in the cluster nor in a stored revision",
-    "the object restored from a backup, or the value set explicitly in the chart's values. To get new values, create the object without that field, as with kubectl create secret generic",
+    "the object restored from a backup, or the value set explicitly in the chart's values. To get new values, create the object without that field, as with kubectl create secret generic, or with a value of your own if the chart reads it with lookup",
   ],
   "list-order": [
     "is a list of generated values whose items may have moved, so it is unknown which to keep",
