@@ -1,6 +1,7 @@
 import type { Blocker } from "../../../rollout/verdict.ts";
 import { isDesiredApplied } from "../../desired/live-match.ts";
 import type { ObjectState } from "../../desired/object-state.ts";
+import { type Snapshot } from "../../model/snapshot.ts";
 import { isHeldAfterUpgrade } from "../../policy/upgrade.ts";
 import { PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, selfBlocker, type WriteSubject } from "./subject.ts";
@@ -12,13 +13,7 @@ import { type ApplyCheck, blockWith, selfBlocker, type WriteSubject } from "./su
 export function checkUpgradeHold({ item, write, context }: WriteSubject): ApplyCheck {
   const { snapshot } = context;
   if (!isHeldAfterUpgrade(item.key, snapshot) || item.manifest.hook?.isTask === true) return PASS;
-  const wasDone = snapshot.upgrade?.done.has(item.key) === true;
-  if (item.live === undefined) {
-    // A deleted object is restored even if only the new rules can render it.
-    const isReinstalled = item.hook?.isInstall === true && snapshot.upgrade?.wasRejected !== true;
-    const isRestored = item.lastApplied.kind !== "none" || isReinstalled;
-    return isRestored && !wasDone ? PASS : blockWith([upgradeBlocker(item, "create it")], "event");
-  }
+  if (item.live === undefined) return checkCreate(item, snapshot);
   // Earlier rules left what an operator had set, even after its resource was gone.
   if ((item.unmanaged.exemptions?.formerOperators ?? []).length > 0) {
     return blockWith([upgradeBlocker(item, "change it")], "event");
@@ -26,6 +21,14 @@ export function checkUpgradeHold({ item, write, context }: WriteSubject): ApplyC
   // After a pre-hook, drift is undone by applying the unchanged manifest.
   if (write.kind === "revert" || write.why === "restart" || isDesiredApplied(item)) return PASS;
   return blockWith([upgradeBlocker(item, "change it")], "event");
+}
+
+function checkCreate(item: ObjectState, { upgrade }: Snapshot): ApplyCheck {
+  const wasDone = upgrade?.done.has(item.key) === true;
+  // A deleted object is restored even if only the new rules can render it.
+  const isReinstalled = item.hook?.isInstall === true && upgrade?.wasRejected !== true;
+  const isRestored = item.lastApplied.kind !== "none" || isReinstalled;
+  return isRestored && !wasDone ? PASS : blockWith([upgradeBlocker(item, "create it")], "event");
 }
 
 /** @param action What the new rules would do: "change it". */

@@ -5,6 +5,7 @@ import {
   generationOf,
   labelOf,
 } from "../../../../../src/core/model/object/live-object.ts";
+import { stopEarlierVersion } from "../../../../support/agent/upgrades.ts";
 import { OperatedStack, resource } from "../../../../support/drift/operated-stack.ts";
 import {
   configMapManifest,
@@ -69,6 +70,22 @@ test.each([
   await stack.commit(WEB);
   await scaleToZero(stack, "flagger");
   expect(replicasOf(stack)).toBe(expected);
+});
+
+test("after an upgrade, replicas that an earlier version left at zero wait for the next commit", async () => {
+  const stack = new OperatedStack();
+  stack.put(CANARY);
+  await stack.commit(WEB);
+  await scaleToZero(stack, "flagger");
+  await stopEarlierVersion(
+    { cluster: stack.cluster, uninstall: async () => stack.restartAgent() },
+    2,
+  );
+  stack.cluster.remove(CANARY_ID);
+  await stack.settle();
+  expect([replicasOf(stack), stack.status.inSync]).toEqual([0, false]);
+  await stack.commit(WEB, OTHER);
+  expect(replicasOf(stack)).toBe(1);
 });
 
 async function openWithService(markedBy = "flagger"): Promise<OperatedStack> {
