@@ -1,5 +1,5 @@
 import { type JsonObject, listAt, objectAt } from "../../../../src/core/model/object/json.ts";
-import { idOf } from "../../../../src/core/model/object/live-object.ts";
+import { annotationOf, idOf } from "../../../../src/core/model/object/live-object.ts";
 import { objectKey } from "../../../../src/core/model/object/object-id.ts";
 import { applyObject } from "../../../support/agent/server-side-apply.ts";
 import { AGENT_NAMESPACE, copyNamespaceOf, ownerOf, stateKeyOf } from "./cluster.ts";
@@ -52,15 +52,11 @@ export class Backups {
     for (const observer of this.#world.observers) observer.onObjectsRestored?.(member);
   }
 
-  /** Stops the agent, restores its namespace, and starts it. The backup knows each stack that has objects. */
+  /** Stops the agent, restores its namespace, and starts it. */
   restoreState(): void {
     const world = this.#world;
-    const needed = MEMBERS.flatMap((each) => selectNamespace(world.cluster.objects.values(), each))
-      .flatMap((each) => ownerOf(each) ?? [])
-      .map(stateKeyOf);
-    const backup = this.#pick(({ objects }) =>
-      needed.every((key) => objects.some((each) => objectKey(idOf(each)) === key)),
-    );
+    const live = selectManaged([...world.cluster.objects.values()]);
+    const backup = this.#pick(({ objects }) => needsNoStepsByHand(objects, live));
     if (backup === undefined) return;
     world.reinstall(() => this.#restore(backup, AGENT_NAMESPACE, AGENT_NAMESPACE));
     for (const observer of world.observers) observer.onStateRestored?.(backup.atMs);
@@ -82,6 +78,23 @@ export class Backups {
       world.change(objectKey(idOf(restored)), restored);
     }
   }
+}
+
+/**
+ * Whether a backup has the state of each stack that has objects, and a newer commit on an object shows its
+ * age if others have been deleted since. See docs/guides/backup.md.
+ */
+function needsNoStepsByHand(saved: readonly JsonObject[], live: readonly JsonObject[]): boolean {
+  const savedKeys = new Set(saved.map((each) => objectKey(idOf(each))));
+  const liveKeys = new Set(live.map((each) => objectKey(idOf(each))));
+  if (!live.every((each) => savedKeys.has(stateKeyOf(ownerOf(each) ?? "")))) return false;
+  if (selectManaged(saved).every((each) => liveKeys.has(objectKey(idOf(each))))) return true;
+  const text = JSON.stringify(saved);
+  return live.some((each) => !text.includes(annotationOf(each, "lockstep.dev/revision") ?? ""));
+}
+
+function selectManaged(objects: readonly JsonObject[]): readonly JsonObject[] {
+  return MEMBERS.flatMap((member) => selectNamespace(objects, member));
 }
 
 function selectNamespace(objects: Iterable<JsonObject>, namespace: string): readonly JsonObject[] {

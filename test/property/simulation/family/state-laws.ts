@@ -180,6 +180,7 @@ export class StateLaws implements WorldObserver {
     // The gate between `api` and `db` may hold a create.
     const isMissing = this.#writes.applied.has(key) && (member === "prod" || member === "web");
     if (live === undefined ? !isMissing : !isEdited(live)) return;
+    if (this.#isRemoved(member)) return;
     if (git.isDown && this.#awaitsDroppedRevision(member)) return;
     if ((live === undefined && this.#isHeldAsStale(member)) || this.#lacksManifest(member, live))
       return;
@@ -301,6 +302,14 @@ export class StateLaws implements WorldObserver {
     }
     const commit = annotationOf(live, "lockstep.dev/revision") ?? "";
     return !cluster.storedCommitsOf(ownerOf(live) ?? "").includes(commit);
+  }
+
+  /** The objects of a removed child are orphans, which have no drift. */
+  #isRemoved(member: Member): boolean {
+    return (
+      this.#world.git.commits.some(({ releases }) => releases[member].quality === "removed") &&
+      this.#statusesOf(member).every(({ removed }) => removed)
+    );
   }
 
   #statusesOf(member: Member): readonly StackStatus[] {

@@ -22,6 +22,8 @@ export class WriteLaws implements WorldObserver {
   readonly #begun = new Map(MEMBERS.map((member) => [member, new Set<Release>()]));
   /** When each member last got a release that no rollback asked for. */
   readonly #advancedAtMs = new Map<Member, number>();
+  /** The release that last removed each member. */
+  readonly #removedBy = new Map<Member, number>();
   /** How long ago the write that is being checked was sent. */
   #delayMs = 0;
 
@@ -131,6 +133,7 @@ export class WriteLaws implements WorldObserver {
       this.#world.report("Prune without Git", `${key} is deleted`);
     }
     this.applied.delete(key);
+    if (key === keyOfObject(member, "main")) this.#removedBy.set(member, allowed[0]?.number ?? 0);
   }
 
   /** The law that forbids moving an object to this release now. */
@@ -147,7 +150,11 @@ export class WriteLaws implements WorldObserver {
       return ["Rollback", "during a rollback to another release"];
     }
     if (this.#isRollbackTarget(member, release)) return undefined;
-    const running = this.applied.get(key) ?? this.applied.get(keyOfObject(member, "main")) ?? 0;
+    const running =
+      this.applied.get(key) ??
+      this.applied.get(keyOfObject(member, "main")) ??
+      this.#removedBy.get(member) ??
+      0;
     if (release.number < running) return ["Backwards", `after r${running}, without a rollback`];
     if (this.#begun.get(member)?.has(release) === true) return undefined;
     if (this.#hasUnusedOverride(member, release)) return undefined;
