@@ -395,7 +395,7 @@ describeReal("two upgrades in a row", () => {
     async function expectHeld(...stacks: string[]): Promise<void> {
       for (const stack of stacks) {
         await agent.until(`${stack} is held`, async () =>
-          JSON.stringify(await agent.statusOf(stack)).includes("upgraded agent"),
+          /HeldAfterUpgrade|upgraded agent/.test(JSON.stringify(await agent.statusOf(stack))),
         );
       }
     }

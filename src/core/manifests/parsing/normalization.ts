@@ -57,6 +57,18 @@ const LIVE_ONLY_KEYS: readonly (readonly ["labels" | "annotations", string])[] =
   ["annotations", CONTROL_KEYS.hotfix],
 ];
 
+/** Exported objects carry these annotations. Their controllers rewrite them, so applying them would start a fight. */
+export const CONTROLLER_ANNOTATIONS: readonly string[] = [
+  "deployment.kubernetes.io/revision",
+  "deployment.kubernetes.io/desired-replicas",
+  "deployment.kubernetes.io/max-replicas",
+  "deprecated.daemonset.template.generation",
+  "autoscaling.alpha.kubernetes.io/conditions",
+  "autoscaling.alpha.kubernetes.io/current-metrics",
+  "endpoints.kubernetes.io/last-change-trigger-time",
+  "control-plane.alpha.kubernetes.io/leader",
+];
+
 /** Prefixes of the labels and annotations to strip. */
 const STRIPPED_PREFIXES: readonly {
   readonly field: readonly string[];
@@ -69,18 +81,11 @@ const STRIPPED_PREFIXES: readonly {
     prefix: "internal.config.kubernetes.io/",
     why: "belongs to a build tool",
   },
-  // Exported objects carry these annotations. Their controllers rewrite them, so applying them
-  // would start a fight.
-  ...[
-    "deployment.kubernetes.io/revision",
-    "deployment.kubernetes.io/desired-replicas",
-    "deployment.kubernetes.io/max-replicas",
-    "deprecated.daemonset.template.generation",
-    "autoscaling.alpha.kubernetes.io/conditions",
-    "autoscaling.alpha.kubernetes.io/current-metrics",
-    "endpoints.kubernetes.io/last-change-trigger-time",
-    "control-plane.alpha.kubernetes.io/leader",
-  ].map((prefix) => ({ field: ["metadata", "annotations"], prefix, why: "is set by Kubernetes" })),
+  ...CONTROLLER_ANNOTATIONS.map((prefix) => ({
+    field: ["metadata", "annotations"],
+    prefix,
+    why: "is set by Kubernetes",
+  })),
   ...[
     { field: ["metadata", "annotations"], prefix: CONTROL_PREFIXES.seen },
     { field: ["metadata", "annotations"], prefix: CONTROL_KEYS.rendered },

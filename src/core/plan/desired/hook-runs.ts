@@ -195,6 +195,8 @@ export function isRunHeldAfterUpgrade(
 ): boolean {
   if (!isHeldAfterUpgrade(item.key, snapshot) || isReadOnly(item)) return false;
   const run = runs.get(item.key);
+  // Such a run's digest differs only because it cannot be computed any more.
+  if (run !== undefined && hasEarlierDigest(item.key, snapshot)) return false;
   return (
     item.manifest.hook?.operations.includes(operation) === true &&
     (run === undefined || run.status === "complete") &&

@@ -22,11 +22,20 @@ export function withoutRollbackChange(item: ObjectState, snapshot: Snapshot): Ob
     const ended = asJobResult(wanted, "complete");
     return { ...item, isPending: false, jobOutcome: "complete", history: { ...history, ended } };
   }
-  if (live === undefined) return item;
+  if (live === undefined) return withKeptVersion(item, snapshot);
   const marked: ObjectState = isSparedByRollback(live, snapshot)
     ? { ...item, isProtectedInRollback: true }
     : item;
   return item.mode.mode === "enforce" ? protectData(marked, snapshot) : marked;
+}
+
+/** A kept database that was deleted returns as it was, because its volumes may still have the newer data. */
+function withKeptVersion(item: ObjectState, { isManualRollback }: Snapshot): ObjectState {
+  const { history, lastApplied } = item;
+  const wasKept = isManualRollback !== true || history.droppedChange !== undefined;
+  if (!wasKept || lastApplied.kind !== "known") return item;
+  const downgrade = findDatabaseDowngrade({ ...changeOf(item), live: lastApplied.desired.body });
+  return downgrade === undefined ? item : { ...item, wanted: lastApplied.desired };
 }
 
 function protectData(item: ObjectState, { isManualRollback }: Snapshot): ObjectState {

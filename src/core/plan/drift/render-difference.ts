@@ -1,9 +1,15 @@
+import { dequal } from "dequal";
 import { isScaledToZero } from "../../drift/drift.ts";
 import { hasPath } from "../../drift/ownership/fields/field-set.ts";
+import { metadataPath } from "../../drift/ownership/fields/path.ts";
+import { CONTROLLER_ANNOTATIONS } from "../../manifests/parsing/normalization.ts";
 import { isTreatedAsExternal, type ObjectState } from "../desired/object-state.ts";
 import { ownEntryOf } from "../inventory/membership.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import type { DriftDecision } from "./detection.ts";
+
+/** The first release applied these. Giving them up deploys nothing. */
+const HARMLESS_PATHS = CONTROLLER_ANNOTATIONS.map((key) => metadataPath("annotations", key));
 
 /**
  * The last applied state is rendered again from its commit, and after an upgrade of the agent the
@@ -25,7 +31,10 @@ export function findRenderDifference(
     owned !== undefined &&
     found.some(
       ({ category, drift, parsedPath }) =>
-        category === "value" && !isScaledToZero(drift) && hasPath(owned, parsedPath),
+        category === "value" &&
+        !isScaledToZero(drift) &&
+        hasPath(owned, parsedPath) &&
+        !HARMLESS_PATHS.some((each) => dequal(each, parsedPath)),
     );
   const { revision } = lastApplied.desired;
   const differsFromStored =

@@ -109,6 +109,15 @@ test.each(["", "@lockstep", "@>=8"])(
   },
 );
 
+test("a kept database that is deleted returns at the version of its data", () => {
+  const at = database(POSTGRES, "imageName: 'pg:17.1'", "imageName: 'pg:16.1'");
+  const { history } = goBack(at, AUTOMATIC);
+  const absent = [`${POSTGRES}/shop/db`];
+  const snapshot = snapshotOf({ git: at("8.15.0"), before: at("8.16.0"), absent, fresh: absent });
+  const { plan } = planWithQueryResults({ ...snapshot, ...AUTOMATIC, history }, {});
+  expect(plan.objects[0]?.step?.desired["spec"]).toEqual({ imageName: "pg:17.1" });
+});
+
 test("a client whose range excludes the kept version stays held", () => {
   expect(goBack((version) => search(version, `@~${version}`), AUTOMATIC).held).toEqual(["client"]);
 });
