@@ -109,6 +109,7 @@ describe.for([1, 2])("with %i replicas", (replicas) => {
     const { clock, cluster, ...world } = await runStacks({ replicas });
     cluster.onRequest = async (line) => {
       if (line.startsWith("read ConfigMap/agents/")) await pause(clock, 1_000);
+      if (line.startsWith("apply StatefulSet")) await pause(clock, 2_000);
     };
     for (const name of NAMES) world.commit(name, CROSSING[name]);
     await clock.advance(900);
