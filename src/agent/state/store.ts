@@ -155,8 +155,9 @@ export class StateStore {
   async write(change: (newest: StoredState) => Partial<StoredState>): Promise<boolean> {
     for (let attempt = 0; attempt < CONFLICTS_MAX; attempt += 1) {
       const current = await this.read();
-      if (current.live === undefined && !this.#mayCreate(() => change(current.content)))
+      if (current.live === undefined && !this.#mayCreate(() => change(current.content))) {
         return false;
+      }
       const changes = change(current.content);
       const child = chooseRecord(this.#setup.config, current.content.child);
       const appliedSettings =

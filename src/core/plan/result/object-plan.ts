@@ -61,7 +61,6 @@ export function buildObjectPlan(
     restarts: rateLimit.nextHistory,
   };
   const versions = versionsOf(item, context);
-  const skewWarnings = warnOfExistingSkew(item, versions, context);
   const failingPod = describeFailingPod(item, phase, context.snapshot);
   const drifts = planDrifts(item, permittedDecision);
   // Computed even if the mode prevents the write, because a plan shows what it would do.
@@ -101,7 +100,7 @@ export function buildObjectPlan(
     error: decision.error,
     cause: phase.cause,
     ...(failingPod.warning && { warning: failingPod.warning }),
-    ...(skewWarnings.length > 0 && { skewWarnings }),
+    ...warnOfExistingSkew(item, versions, context),
     mode: item.mode,
     skip: item.mode.mode === "off" ? undefined : item.skipStatus.skip,
     step: permittedDecision.step,

@@ -118,9 +118,9 @@ test("ten concurrent searches list an empty kind only twice in total, and each g
     const url = decodeURIComponent(request.url ?? "");
     paths.push(url);
     // `K0` is empty, `K1` has an object with the label `a=7`, and `K2` is forbidden.
-    if (url.includes("k2?") || request.method === "POST")
+    if (url.includes("k2?") || request.method === "POST") {
       sendJson(response, { status: 403, body: {} });
-    else sendJson(response, /k1\?labelSelector=a(=7)?&/.test(url) ? NON_EMPTY_LIST : EMPTY_LIST);
+    } else sendJson(response, /k1\?labelSelector=a(=7)?&/.test(url) ? NON_EMPTY_LIST : EMPTY_LIST);
   });
   const options = {
     client: api.client,
