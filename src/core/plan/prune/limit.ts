@@ -86,10 +86,10 @@ export function exceedsLimit(
 
 /**
  * How many of a plan's orphans count towards the prune limit that the stack shares with its parent, children
- * and siblings. None count once the prune is confirmed, or while Git suspends the stack.
+ * and siblings. None count once the prune is confirmed, or while Flux or Argo CD runs or suspends the stack.
  */
 export function countPlannedPrunes({ orphans, revision }: Plan, snapshot: Snapshot): number {
-  if (snapshot.confirmedPrune === revision || snapshot.rules.suspendedInGit !== undefined) return 0;
+  if (snapshot.confirmedPrune === revision || snapshot.rules.modeOverride !== undefined) return 0;
   const prunable = orphans.filter(({ action, hook }) => action !== "keep" && !hook);
   const readable = prunable.flatMap(({ ref }) => {
     const object = findLive(objectKey(ref.id), snapshot);
