@@ -69,13 +69,13 @@ export class FamilyMember {
     return (lookup.index().byRoot.get(rootNameOf(setup.config)) ?? []).map(({ name }) => {
       const stack = lookup.running(name);
       if (stack === undefined) return { isUnchecked: lookup.isInTransition(name) };
-      const { isUnchecked, newerCommit } = stack.planning.stateAge;
+      const { isUnchecked, newerCommit, remains } = stack.planning.stateAge;
       const hasNoRevision = isUnchecked && stack.isIdle && stack.source.active === undefined;
       const cannotPlan =
         hasNoRevision &&
         stack.health.passEndedAtMs !== undefined &&
         stack.source.target.state === "failed";
-      return { isUnchecked: isUnchecked && !cannotPlan, newerCommit };
+      return { isUnchecked: isUnchecked && !cannotPlan, newerCommit, remains };
     });
   }
 

@@ -1,3 +1,4 @@
+import type { Remains } from "../../core/plan/policy/unrecorded-writes.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
@@ -15,7 +16,11 @@ export interface RunningStack {
   readonly state: InheritingStateStore;
   readonly planning: {
     readonly history: { endBackoffs(): void };
-    readonly stateAge: { readonly isUnchecked: boolean; readonly newerCommit?: string | undefined };
+    readonly stateAge: {
+      readonly isUnchecked: boolean;
+      readonly newerCommit?: string | undefined;
+      readonly remains?: Remains | undefined;
+    };
   };
   readonly cache: Pick<ClusterCache, "orphans" | "rollouts">;
   /** The method starts deleting the drift report, and returns whether the attempt has ended. */

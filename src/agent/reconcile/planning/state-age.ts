@@ -3,7 +3,11 @@ import { shortCommit } from "../../../core/model/base/text.ts";
 import { createdAt } from "../../../core/model/object/live-object.ts";
 import { ownEntryOf } from "../../../core/plan/inventory/membership.ts";
 import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
-import { findUnrecordedWrites } from "../../../core/plan/policy/unrecorded-writes.ts";
+import {
+  assessRemains,
+  findUnrecordedWrites,
+  type Remains,
+} from "../../../core/plan/policy/unrecorded-writes.ts";
 import type { ObservedState } from "../../cache/cluster-cache.ts";
 import type { FamilyMember } from "../../children/family-member.ts";
 import { memberLabelSelector } from "../../runtime/selections.ts";
@@ -16,6 +20,9 @@ const FAMILY_WAIT_MS = 30_000;
 
 /** How often to look at the family again. What happens in another stack requests no pass. */
 const RECHECK_MS = { waiting: 1_000, stale: 5_000 } as const;
+
+/** Stands for a newer commit that may only have removed objects, so that no live object names it. */
+const UNKNOWN_COMMIT = "unknown";
 
 interface Deps {
   readonly source: Pick<SourceTracker, "desired" | "earlierManifests" | "loader">;
@@ -34,6 +41,8 @@ export class StateAge {
   newerCommit: string | undefined;
   /** Whether the tip needs a rollout even without a write. A window would otherwise return to an older one. */
   lacksRollout = false;
+  /** Set for a restored state, until the stack runs its tip. */
+  remains: Remains | undefined;
   retryAtMs = 0;
   readonly #setup: StackSetup;
   readonly #deps: Deps;
@@ -53,6 +62,7 @@ export class StateAge {
 
   restore({ newerCommit, revision }: StoredState): void {
     this.newerCommit = newerCommit;
+    this.remains = undefined;
     this.#stage = revision === "" ? "current" : "unchecked";
     this.#waitsUntilMs = undefined;
     const { live = {} } = this.#deps.state.current ?? {};
@@ -79,10 +89,14 @@ export class StateAge {
     if (isAtTip && (this.#stage === "current" || this.#isTipRecorded)) {
       this.#stage = "current";
       this.newerCommit = undefined;
+      this.remains = undefined;
       return undefined;
     }
     if (this.#stage !== "checked") {
       this.newerCommit ??= await this.#findNewerCommit(state, observed);
+      if (this.#isRestored && !isAtTip && observed.listFailed.size === 0) {
+        this.remains = assessRemains(state, { ...observed, rules: this.#setup.rules });
+      }
       this.#stage = observed.listFailed.size === 0 ? "checked" : "partly-checked";
     }
     if (!isAtTip) return this.#reviewFamily(isSinglePass);
@@ -105,9 +119,17 @@ export class StateAge {
     const nowMs = this.#setup.ports.clock.now();
     const ages = this.#deps.family.findStateAges();
     this.newerCommit ??= ages.find((each) => each.newerCommit !== undefined)?.newerCommit;
+    const remains = [this, ...ages].flatMap((each) => each.remains ?? []);
+    if (remains.some(({ hasGap }) => hasGap) && remains.some(({ hasSurvivor }) => hasSurvivor)) {
+      this.newerCommit ??= UNKNOWN_COMMIT;
+    }
     if (this.newerCommit !== undefined) {
       this.retryAtMs = nowMs + RECHECK_MS.stale;
-      return `the stored state is older than objects from commit ${shortCommit(this.newerCommit)}, so only the newest commit may be applied`;
+      const sign =
+        this.newerCommit === UNKNOWN_COMMIT
+          ? "the restored state has objects that a later commit may have removed"
+          : `the stored state is older than objects from commit ${shortCommit(this.newerCommit)}`;
+      return `${sign}, so only the newest commit may be applied`;
     }
     this.#waitsUntilMs ??= nowMs + FAMILY_WAIT_MS;
     if (isSinglePass || !ages.some((each) => each.isUnchecked)) this.#waitsUntilMs = 0;

@@ -96,7 +96,7 @@ export interface StoredState {
   readonly keptSecrets?: readonly string[] | undefined;
   /** Kinds and namespaces that stay in `scope`, because their list is incomplete (`findUnlisted`). */
   readonly unlisted?: readonly string[] | undefined;
-  /** Set while the state is older than the live objects: a commit of theirs that it did not know. */
+  /** Set while the state is older than the live objects: a commit of theirs that it did not know, or `unknown`. */
   readonly newerCommit?: string | undefined;
   /** The latest rollouts (`parseRollouts`). */
   readonly rollouts?: string | undefined;

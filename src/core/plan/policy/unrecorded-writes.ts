@@ -42,3 +42,29 @@ export function findUnrecordedWrites(
     return isLater ? [{ key, commit, contradictsStatus }] : [];
   });
 }
+
+/** What became of the objects of a restored state. A release that only removes objects leaves no other sign. */
+export interface Remains {
+  /** Whether a member was neither lost nor restored with the state. */
+  readonly hasSurvivor: boolean;
+  /** Whether an object is gone, and no incomplete restore of the others explains that. */
+  readonly hasGap: boolean;
+}
+
+export function assessRemains(
+  state: Pick<StoredState, "status">,
+  cluster: Pick<Snapshot, "members" | "observations" | "rules">,
+): Remains {
+  const writes = Array.from(cluster.members, (key) =>
+    findLastWrite(findLive(key, cluster) ?? {}, cluster.rules),
+  );
+  const members: ReadonlySet<string> = cluster.members;
+  const isAnyGone = (readStatus(state.status)?.objects ?? []).some(
+    ({ appliedRevision, id, phase }) =>
+      appliedRevision !== "" && phase !== "Done" && !members.has(id),
+  );
+  return {
+    hasSurvivor: writes.some((each) => each?.isRestored === false),
+    hasGap: isAnyGone && !writes.some((each) => each?.isRestored === true),
+  };
+}

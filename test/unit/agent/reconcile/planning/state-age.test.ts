@@ -116,6 +116,8 @@ test("the hold ends with the tip, and does not return in the next outage", async
   expect([writes, agent.statusOf("prod").inSync]).toEqual([[], true]);
 
   await agent.uninstall();
+  // The states have been written since the restore, but the fake cluster gives every write the same date.
+  for (const { metadata } of backUp(agent.cluster, "agents")) delete metadata.creationTimestamp;
   agent.git.error = OUTAGE;
   agent.cluster.remove("ConfigMap/web/new");
   expect(await agent.start()).toEqual(["apply ConfigMap/web/new"]);
@@ -149,4 +151,22 @@ test("a current state creates deleted objects without Git, even beside older one
   restore(agent.cluster, [older]);
   agent.git.error = OUTAGE;
   expect(await agent.start()).toContain("apply ConfigMap/web/new");
+});
+
+test.each([
+  ["an object", "apps/web/worker.yaml"],
+  ["a child", "apps/cron/a.yaml"],
+])("a stale state does not bring back %s, if its removal was the only change", async (_, file) => {
+  const agent = await run();
+  await agent.restoreStateAfter(async () => agent.push({ [file]: null }));
+  agent.git.error = OUTAGE;
+  expect([await agent.start(), await agent.start()]).toEqual([[], []]);
+});
+
+test("a restored state fills an empty cluster without Git", async () => {
+  const agent = await run();
+  await agent.restoreStateAfter(() => undefined);
+  for (const namespace of ["shop", "cron", "web"]) emptyNamespace(agent.cluster, namespace);
+  agent.git.error = OUTAGE;
+  expect(await agent.start()).toContain("apply ConfigMap/web/worker");
 });
