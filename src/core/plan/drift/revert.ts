@@ -120,8 +120,9 @@ const ALL_ENFORCED: UnenforcedPaths = new Map();
 function explainUnenforced(item: ObjectState): string | undefined {
   const { isOwnedByOther, live, mode, owner, skipStatus } = item;
   if (mode.mode === "off") return "mode off";
-  if (isOwnedByOther && owner.kind === "other" && item.lastApplied.kind !== "known")
+  if (isOwnedByOther && owner.kind === "other" && item.lastApplied.kind !== "known") {
     return `${owner.name} owns it`;
+  }
   if (skipStatus.skip !== undefined) return explainSkip(skipStatus.skip);
   if (leavesDrift(item)) return item.selfHeals === false ? NO_SELF_HEAL : HOOK_PAUSE_RULE;
   const isUnenforced =

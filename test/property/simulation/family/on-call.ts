@@ -130,7 +130,7 @@ export class FamilyOnCall implements WorldObserver {
   onStateRestored(backupAtMs: number): void {
     const nowMs = this.#world.clock.now();
     for (const orders of [this.#suspensions, this.#rollbacks]) {
-      restoreOrders<Order>(orders, backupAtMs, nowMs);
+      restoreOrders(orders, backupAtMs, nowMs);
     }
   }
 
@@ -177,11 +177,7 @@ export class FamilyOnCall implements WorldObserver {
   }
 }
 
-function restoreOrders<Kind extends Order>(
-  orders: Kind[],
-  backupAtMs: number,
-  nowMs: number,
-): void {
+function restoreOrders(orders: Order[], backupAtMs: number, nowMs: number): void {
   const saved = orders.filter(({ sinceMs, endMs }) => sinceMs < backupAtMs && backupAtMs <= endMs);
   for (const order of orders) order.endMs = Math.min(order.endMs, nowMs);
   orders.push(...saved.map((each) => ({ ...each, sinceMs: nowMs, endMs: Infinity })));

@@ -182,8 +182,7 @@ export class StateLaws implements WorldObserver {
     if (live === undefined ? !isMissing : !isEdited(live)) return;
     if (this.#isRemoved(member)) return;
     if (git.isDown && this.#awaitsDroppedRevision(member)) return;
-    if ((live === undefined && this.#isHeldAsStale(member)) || this.#lacksManifest(member, live))
-      return;
+    if (this.#isHeldByRestore(member, live)) return;
     const law = git.failingSinceMs === undefined ? "Drift" : "Drift without Git";
     this.#suspect(law, `${key} is not ${live ? "reverted" : "recreated"}`, LIMIT_MS.write);
   }
@@ -249,11 +248,12 @@ export class StateLaws implements WorldObserver {
     if (other !== undefined || fetched === undefined) return undefined;
     if (rollback !== undefined) return this.#findDueRollback(member, rollback);
     const isReadable = failingSinceMs === undefined && !git.isDown;
+    const isDeclared =
+      cluster.states().has(fetched.names[member]) && fetched.releases[member].quality !== "removed";
     // A trailer counts only for the commit's first rollout, and so not after a rollback. It cannot
-    // release a child whose declaration is still held.
+    // release a child whose declaration or removal is still held.
     const isOverridden =
-      (fetched.overrides === "prod" ||
-        (fetched.overrides === member && cluster.states().has(fetched.names[member]))) &&
+      (fetched.overrides === "prod" || (fetched.overrides === member && isDeclared)) &&
       this.#onCall.rollbacksOf(member, 0).length === 0;
     const mayBegin = (isWindowOpen || isOverridden) && fetched.releases.prod.quality !== "invalid";
     return isReadable && mayBegin ? ["Progress", fetched] : undefined;
@@ -271,6 +271,10 @@ export class StateLaws implements WorldObserver {
     if (wasRemoved && (git.isDown || order.member === member)) return undefined;
     if (!git.isDown) return ["Rollback", order.to];
     return order.stepsBack <= settings.revisions ? ["Rollback without Git", order.to] : undefined;
+  }
+
+  #isHeldByRestore(member: Member, live: JsonObject | undefined): boolean {
+    return (live === undefined && this.#isHeldAsStale(member)) || this.#lacksManifest(member, live);
   }
 
   /** Whether a restored state holds the member while the tip cannot be applied, and the page says so. */

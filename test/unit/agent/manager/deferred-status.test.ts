@@ -4,13 +4,14 @@ import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { requestRollback, stateText } from "../../../support/agent/pins.ts";
 
 test("a slow pass does not keep a stored 'in sync' that the rate limit has left in place", async () => {
-  const { clock, cluster, install, repository, statusOf } = runFakeManager();
+  const agent = runFakeManager();
+  const { clock, cluster, repository, statusOf } = agent;
   const git = repository("shop");
   function isStoredInSync(): boolean {
     return stateText(cluster, "shop", "status.json").includes('"inSync":true');
   }
   git.commit({ "a.yaml": configMapText("a", "1") });
-  await install({ shop: {} });
+  await agent.install({ shop: {} });
   git.commit({ "a.yaml": configMapText("a", "2") });
   await clock.advance(1_200);
   requestRollback(cluster, "shop", clock.now());
