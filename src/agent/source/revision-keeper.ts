@@ -1,3 +1,4 @@
+import { appliedDigestOf } from "../../core/manifests/inputs/render-digest.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { haveSameItems, memoizeScan } from "../../core/model/base/memoize.ts";
 import { compareText } from "../../core/model/base/text.ts";
@@ -36,6 +37,8 @@ export class RevisionKeeper {
   readonly #deps: Deps;
   readonly #findHeld = memoizeScan(findHeldObjects);
   readonly #commits = new AppliedCommits();
+  /** What the last plan writes, and what earlier writes that are still on their way do. */
+  #writes: RevisionUse["held"] = [];
   /** What the last save depended on. */
   #savedKey: readonly unknown[] = [];
   /** Whether the last save left unused parts behind. */
@@ -76,7 +79,7 @@ export class RevisionKeeper {
     const rendered = this.#deps.earlierManifests.takeRendered();
     const { text: values } = keptValues;
     if (recordedCommit !== revision.commit && this.#isIdleRestart(revision, plan)) return;
-    const held = this.#findHeld(plan.objects);
+    const held = [...this.#findHeld(plan.objects), ...this.#trackSlowWrites(plan)];
     this.#commits.update(plan);
     const counts = [held.length, this.#commits.changeCount];
     const key = [revision, recordedCommit, rollouts, rollback, values, ...counts];
@@ -107,6 +110,26 @@ export class RevisionKeeper {
     this.#movedCommits = await this.#listMovedCommits(revision);
     this.#savedKey = key;
     this.#wasUrgent = isUrgent;
+  }
+
+  /** A slow write may still give its object the manifest of a revision that has been replaced. */
+  #trackSlowWrites({ active }: Plan): RevisionUse["held"] {
+    // Such an object is unreadable until a plan has the write's result.
+    const slowKeys = new Set(
+      active
+        .filter(({ blockers }) => blockers.some(({ reason }) => reason === "Unreadable"))
+        .map(({ ref }) => objectKey(ref.id)),
+    );
+    const slow = this.#writes.filter(({ key }) => slowKeys.has(key));
+    const planned = active
+      .flatMap(({ step }) => step ?? [])
+      .map(({ ref, revision, desired }) => ({
+        key: objectKey(ref.id),
+        commit: revision,
+        digest: appliedDigestOf(desired),
+      }));
+    this.#writes = [...slow, ...planned];
+    return slow;
   }
 
   /** Stores the manifests that held objects run, if their revision is older than the store or was lost. */
