@@ -2,7 +2,14 @@ import { setOrDelete } from "../../../../src/core/model/base/collections.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
-import { keyOfObject, LOGIN_KEY, majorVersionOf, ownerOf, releaseNumberOf } from "./cluster.ts";
+import {
+  keyOfObject,
+  LOGIN_KEY,
+  majorVersionOf,
+  ownerOf,
+  releaseNumberOf,
+  stateKeyOf,
+} from "./cluster.ts";
 import { type FamilyCommit, MEMBERS, type Member, memberOf, type Release } from "./history.ts";
 import type { FamilyOnCall, Order } from "./on-call.ts";
 import type { FamilyWorld, WorldObserver } from "./world.ts";
@@ -82,13 +89,23 @@ export class WriteLaws implements WorldObserver {
     const { clock, slowWrites } = this.#world;
     this.sample();
     const member = memberOf(idOf(after ?? before ?? {}).namespace);
-    if (member === undefined) return;
+    if (member === undefined) return after ? undefined : this.#forgetRemoved(key);
     const content = key === LOGIN_KEY ? "" : ` r${releaseNumberOf(after)} to`;
     const action = after ? `writes${content}` : "deletes";
     this.#world.note(`  ${ownerOf(after ?? before)} on ${replica} ${action} ${key}`);
     this.#delayMs = clock.now() - (slowWrites.get(key) ?? clock.now());
     this.#checkWrite(member, key, before, after);
     this.#delayMs = 0;
+  }
+
+  /** A removal ends without a prune if a user has deleted the object first. */
+  #forgetRemoved(deletedKey: ObjectKey): void {
+    const { cluster, git } = this.#world;
+    const key = keyOfObject("web", "main");
+    const wasRemoved = git.commits.some(({ releases }) => releases.web.quality === "removed");
+    if (wasRemoved && deletedKey.startsWith(stateKeyOf("web")) && !cluster.objects.has(key)) {
+      this.applied.delete(key);
+    }
   }
 
   #checkWrite(member: Member, key: ObjectKey, before?: JsonObject, after?: JsonObject): void {
