@@ -69,10 +69,10 @@ export class StateAge {
     this.#isRestored = (ownEntryOf(live, this.#setup.rules.manager)?.time ?? "") < createdAt(live);
   }
 
-  /** Adds the kinds that a restored inventory lacks. Only they may show a later commit. @throws {ClusterError} */
+  /** Adds the kinds that a restored inventory lacks. They may have orphans, or show a later commit. @throws {ClusterError} */
   async completeInventory(): Promise<void> {
-    const { family, state } = this.#deps;
-    if (!this.#isRestored || !this.isUnchecked || family.isLineageAtTip) return;
+    const { state } = this.#deps;
+    if (!this.#isRestored || !this.isUnchecked) return;
     const selector = memberLabelSelector(...state.applySetIds);
     state.addKinds((await this.#setup.ports.cluster.findKindsOf(selector)).kinds);
   }

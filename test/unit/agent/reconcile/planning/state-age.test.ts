@@ -170,3 +170,11 @@ test("a restored state fills an empty cluster without Git", async () => {
   agent.git.error = OUTAGE;
   expect(await agent.start()).toContain("apply ConfigMap/web/worker");
 });
+
+test("an orphan of a kind that the restored state does not know is pruned", async () => {
+  const agent = await run();
+  const account = "{ apiVersion: v1, kind: ServiceAccount, metadata: { name: new } }";
+  await agent.restoreStateAfter(async () => agent.push({ "apps/web/account.yaml": account }));
+  await agent.start({ "apps/web/account.yaml": null });
+  expect(agent.has("ServiceAccount/web/new")).toBe(false);
+});
