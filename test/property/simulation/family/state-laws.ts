@@ -288,7 +288,7 @@ export class StateLaws implements WorldObserver {
     return (
       !isTipDue &&
       this.#statusesOf(member).some(({ objects, orphans }) =>
-        JSON.stringify([objects, orphans]).includes("the stored state is older"),
+        JSON.stringify([objects, orphans]).includes("only the newest commit may be applied"),
       )
     );
   }

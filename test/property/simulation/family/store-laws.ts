@@ -12,12 +12,14 @@ export class StoreLaws implements WorldObserver {
   readonly #world: FamilyWorld;
   readonly #applied: ReadonlyMap<ObjectKey, number>;
   /** Whether a child may keep its parent's rollback targets beside its own, after a failure or an override. */
-  #mayTargetsDiffer = false;
+  #mayTargetsDiffer: boolean;
 
   /** @param applied `WriteLaws.applied`. This observer must come first, to see it before a write. */
   constructor(world: FamilyWorld, applied: ReadonlyMap<ObjectKey, number>) {
     this.#world = world;
     this.#applied = applied;
+    // A child may also store its revision before it sees the rollout that another replica records for the parent.
+    this.#mayTargetsDiffer = world.settings.replicas > 1;
   }
 
   onAgentWrite(key: ObjectKey, _?: JsonObject, after?: JsonObject): void {
