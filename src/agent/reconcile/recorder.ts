@@ -219,7 +219,7 @@ export class Recorder {
     }
     return {
       status: this.#serializedStatus.text,
-      newerCommit: this.#deps.planning.stateAge.newerCommit,
+      ...this.#deps.planning.stateAge.fieldsToStore,
       receipts: this.#deps.planning.receipts.text,
       offers: pullRequests.proposalsToStore,
       queue: reports.queueToStore,

@@ -60,13 +60,20 @@ export class StateAge {
     return this.#stage === "unchecked";
   }
 
-  restore({ newerCommit, revision }: StoredState): void {
+  /** Without `restoredAt`, an idle stack would write nothing, and its state would look restored at each start. */
+  get fieldsToStore(): Pick<StoredState, "newerCommit" | "restoredAt"> {
+    const live = this.#isRestored && this.#stage === "current" && this.#deps.state.current?.live;
+    return { newerCommit: this.newerCommit, ...(live && { restoredAt: createdAt(live) }) };
+  }
+
+  restore({ newerCommit, restoredAt, revision }: StoredState): void {
     this.newerCommit = newerCommit;
     this.remains = undefined;
     this.#stage = revision === "" ? "current" : "unchecked";
     this.#waitsUntilMs = undefined;
     const { live = {} } = this.#deps.state.current ?? {};
-    this.#isRestored = (ownEntryOf(live, this.#setup.rules.manager)?.time ?? "") < createdAt(live);
+    const writtenAt = ownEntryOf(live, this.#setup.rules.manager)?.time ?? "";
+    this.#isRestored = writtenAt < createdAt(live) && restoredAt !== createdAt(live);
   }
 
   /** Adds the kinds that a restored inventory lacks. They may have orphans, or show a later commit. @throws {ClusterError} */

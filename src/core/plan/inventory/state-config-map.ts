@@ -98,6 +98,8 @@ export interface StoredState {
   readonly unlisted?: readonly string[] | undefined;
   /** Set while the state is older than the live objects: a commit of theirs that it did not know, or `unknown`. */
   readonly newerCommit?: string | undefined;
+  /** When the ConfigMap was restored from a backup. It is set once the stack has run its tip since. */
+  readonly restoredAt?: string | undefined;
   /** The latest rollouts (`parseRollouts`). */
   readonly rollouts?: string | undefined;
   /** The newest rollout that the report branch has (`reportedRolloutsMarkerOf`). */
@@ -225,6 +227,7 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     // The record is built again, from the revision and the status.
     digests: { ...optionalText("digests"), damage: "tolerated" },
     // Any text holds the stack until it runs its tip.
+    restoredAt: { ...optionalText("restoredAt"), damage: "tolerated" },
     newerCommit: { ...optionalText("newerCommit"), damage: "tolerated" },
     // Without a valid mark, the stack keeps its own rollback.
     copiedRollback: { ...optionalText("copiedRollback"), damage: "tolerated" },

@@ -116,8 +116,6 @@ test("the hold ends with the tip, and does not return in the next outage", async
   expect([writes, agent.statusOf("prod").inSync]).toEqual([[], true]);
 
   await agent.uninstall();
-  // The states have been written since the restore, but the fake cluster gives every write the same date.
-  for (const { metadata } of backUp(agent.cluster, "agents")) delete metadata.creationTimestamp;
   agent.git.error = OUTAGE;
   agent.cluster.remove("ConfigMap/web/new");
   expect(await agent.start()).toEqual(["apply ConfigMap/web/new"]);
