@@ -288,6 +288,9 @@ export class SourceTracker {
 
   /** Stores the plan's revision, and drops those that are no longer needed. @throws {ClusterError} */
   async storeRevision(plan: Plan, isUrgent = false): Promise<void> {
+    // A stack that is off runs nothing, and `lockstep release` may be deleting its revisions.
+    const isOff = this.#setup.config.mode === "off";
+    if (isOff && plan.objects.every(({ mode }) => mode.mode === "off")) return;
     const active = activeOf(this.#facts);
     if (active?.commit === plan.revision && this.#deps.isLeader()) {
       await this.#keeper.keep(active, plan, isUrgent);
