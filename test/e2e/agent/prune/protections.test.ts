@@ -217,7 +217,7 @@ describeReal("Progressive delivery", () => {
     "Flagger's change of a Service's selector and ports lasts as long as the Canary (port %i)",
     async (port) => {
       const object = await OperatedObject.open(
-        {},
+        { asAdminBecause: "generated roles list Canaries only if Git has one" },
         service("web", { ports: [{ name: "http", port: 80, targetPort: 8080 }] }),
       );
       const canary = (await serveKind("Canary", "flagger.app"))(
