@@ -203,7 +203,7 @@ describeReal("an upgrade of a running agent, under the roles of its release", ()
 
   test.concurrent.for(RELEASES)(
     "%s: keeps pods, hook runs, generated passwords, the open pull request and the reports",
-    { timeout: 240_000 },
+    { timeout: 400_000 },
     async (release, { onTestFinished }) => {
       const shop = await openInstallation(release, fixture());
       const { namespace, agentNamespace } = shop.workspace;

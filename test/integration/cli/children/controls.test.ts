@@ -31,7 +31,7 @@ test("a parent's suspension also applies to a child that is synced alone, and re
     stdout: expect.stringMatching(/released ConfigMap\/shop\/settings/),
   });
   expect(await runJson("status")).toMatchObject({ names: ["prod"] });
-}, 60_000);
+});
 
 test("suspend --all followed by resume --all ends neither a rollback nor a child's own suspension", async () => {
   const { commit, run } = await openFamilyWorkspace();
@@ -53,7 +53,7 @@ test("suspend --all followed by resume --all ends neither a rollback nor a child
     "web: still suspended: INC-7",
     "",
   ]);
-}, 60_000);
+});
 
 test("status shows no child in sync while its parent cannot read Git", async () => {
   const { folder, run, runJson } = await openFamilyWorkspace();
@@ -63,7 +63,7 @@ test("status shows no child in sync while its parent cannot read Git", async () 
   const { stacks } = await runJson("status");
   expect(Object.values(stacks).map(({ inSync }) => inSync)).toEqual(Array(5).fill(false));
   expect(await runJson("status db")).toMatchObject({ code: 1, stacks: { db: { inSync: false } } });
-}, 60_000);
+});
 
 test("plan shows a removed child, and sync removes it once the prune is confirmed", async () => {
   const { commit, run, runJson } = await openFamilyWorkspace({
@@ -79,7 +79,7 @@ test("plan shows a removed child, and sync removes it once the prune is confirme
   });
   expect(await run(`sync --confirm-prune ${tip} --timeout 20s`)).toMatchObject({ code: 0 });
   expect(await runJson("status")).toMatchObject({ code: 0, names: ["db", "prod", "team", "web"] });
-}, 60_000);
+});
 
 test.each([
   [50, "prune"],
@@ -99,7 +99,6 @@ test.each([
     expect(shop.lints[0].what).toBe("the stack is no longer declared, and is being removed");
     expect((await run("sync --timeout 20s")).code).toBe(action === "hold" ? 1 : 0);
   },
-  60_000,
 );
 
 test("check fails for a child that has the name of an earlier stack, until children.allow.stacks lists that name", async () => {
@@ -119,7 +118,7 @@ test("check fails for a child that has the name of an earlier stack, until child
     children: { folders: ["/apps/*"], from: ["lockstep"], allow: { stacks: ["web"] } },
   });
   expect(await run("check web")).toMatchObject({ code: 0 });
-}, 60_000);
+});
 
 test("consumers finds a workload of a child stack, and reports no use only if no stack has one", async () => {
   const { commit, run } = await openFamilyWorkspace();
@@ -131,7 +130,7 @@ test("consumers finds a workload of a child stack, and reports no use only if no
   await commit({ "apps/web/web.yaml": JSON.stringify(web) });
   expect((await run("consumers ConfigMap/web/settings")).stdout).toMatch(/^web: 1 workload uses/);
   expect((await run("consumers ConfigMap/web/other")).stdout).toMatch(/^prod: nothing uses/);
-}, 60_000);
+});
 
 test("only sync --stack applies a manual stack and its children, with or without an agent", async () => {
   const { commit, folder, run, runJson } = await openFamilyWorkspace({ apply: { manual: true } });

@@ -30,7 +30,7 @@ test("sync applies children and grandchildren, or one child, and status finds th
   expect(Object.values(status.stacks).filter(({ inSync }) => !inSync)).toEqual([]);
   expect(status).toMatchObject({ code: 0, names: ALL });
   expect(await runJson("status team")).toMatchObject({ code: 0, names: ["db", "team"] });
-}, 60_000);
+});
 
 test("plan --ref plans the children declared at that ref, even if one of them is invalid", async () => {
   const { firstCommit, repository, runJson } = await openFamilyWorkspace();
@@ -52,7 +52,7 @@ test("plan --ref plans the children declared at that ref, even if one of them is
     team: { children: { rejected: [{ where: expect.stringContaining("team/taken.yaml:1") }] } },
   });
   expect(await runJson("plan new --ref topic")).toMatchObject({ code: 1, names: ["new"] });
-}, 60_000);
+});
 
 function after(target: string): string {
   const annotations = { "lockstep.dev/after": `ConfigMap/${target}/settings` };
@@ -74,7 +74,7 @@ test("plan reports a cycle and a duplicate across children as it does within one
   const db = { problems: [{ where: "values/db/settings.yaml:1:1", what }] };
   expect(await runJson("plan")).toMatchObject({ code: 2, stacks: { shop, db } });
   expect(await runJson("plan shop")).toMatchObject({ code: 1, stacks: { shop } });
-}, 60_000);
+});
 
 test("sync and wait get their result from a running agent, also for a child that the commit does not change", async () => {
   const { commit, folder, run, runJson } = await openFamilyWorkspace();
@@ -103,4 +103,4 @@ test("sync and wait get their result from a running agent, also for a child that
   });
   agent.signal("SIGTERM");
   await agent.exited;
-}, 60_000);
+});

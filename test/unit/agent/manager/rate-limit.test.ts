@@ -5,9 +5,7 @@ import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 describe("the rate limit of reverts", () => {
-  test("seventy edits of different objects in seven seconds are each reverted at once", {
-    timeout: 20_000,
-  }, async () => {
+  test("seventy edits of different objects in seven seconds are each reverted at once", async () => {
     const fake = openFakeStack();
     const names = Array.from({ length: 70 }, (_, index) => `m${index}`);
     fake.source.commit(
