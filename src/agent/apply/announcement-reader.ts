@@ -11,7 +11,7 @@ import {
 import type { StackSetup } from "../runtime/setup.ts";
 
 /**
- * How long an announcement holds other stacks if nobody withdraws it. As with a Lease, the reader
+ * How long an announcement holds other stacks unless it is withdrawn. As with a Lease, the reader
  * counts from when it first saw it, so clocks need not agree.
  */
 export const ANNOUNCEMENT_TTL_MS = 300_000;

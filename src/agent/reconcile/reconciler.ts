@@ -271,7 +271,7 @@ export class Reconciler {
     return { ...result, status, startedAtMs, durationMs };
   }
 
-  /** Reads the cluster anew, because it may have been restored from a backup. */
+  /** Reads the cluster again, because it may have been restored from a backup. */
   relist(): void {
     this.cache.relist();
     this.#helmRecords.relist();

@@ -12,7 +12,7 @@ export function emptyNamespace(cluster: FakeCluster, namespace: string): void {
   for (const each of backUp(cluster, namespace)) cluster.remove(objectKey(idOf(each)));
 }
 
-/** Creates the objects anew with their saved `managedFields`, as Velero does. */
+/** Recreates the objects with their saved `managedFields`, as Velero does. */
 export function restore(
   cluster: FakeCluster,
   backup: readonly JsonObject[],

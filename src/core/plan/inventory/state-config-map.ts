@@ -231,7 +231,7 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     newerCommit: { ...optionalText("newerCommit"), damage: "tolerated" },
     // Without a valid mark, the stack keeps its own rollback.
     copiedRollback: { ...optionalText("copiedRollback"), damage: "tolerated" },
-    // Each write is announced anew, and a damaged line is withdrawn like any other.
+    // Each write is announced again, and a damaged line is withdrawn like any other.
     announced: { ...optionalText("announced"), damage: "tolerated" },
     // A forgotten orphan is left in place.
     unlisted: { ...optionalList("unlisted"), damage: "tolerated" },
