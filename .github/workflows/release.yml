@@ -6,6 +6,10 @@ on:
 
 permissions: {}
 
+env:
+  # A private repository has attestations only on GitHub Enterprise Cloud, which a workflow cannot detect.
+  ATTEST: ${{ !github.event.repository.private || vars.ATTEST == 'true' }}
+
 jobs:
   # Installing npm packages runs their code, so this job can neither publish nor sign.
   files:
@@ -114,6 +118,7 @@ jobs:
           username: ${{ github.actor }}
           password: ${{ github.token }}
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        if: env.ATTEST == 'true'
         with:
           subject-name: ${{ needs.image.outputs.name }}
           subject-digest: ${{ needs.image.outputs.digest }}
@@ -146,10 +151,12 @@ jobs:
           path: files
       - name: Attest the provenance of each file
         uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        if: env.ATTEST == 'true'
         with:
           subject-checksums: files/SHA256SUMS
       - name: Attest the tarball's SBOM
         uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        if: env.ATTEST == 'true'
         with:
           subject-path: files/lockstep-[0-9]*.tgz
           sbom-path: files/lockstep.cdx.json
