@@ -21,6 +21,12 @@ const RECIPES = {
   // The packaged etcd is older than 3.4.31, which kube-apiserver needs to serve streaming lists.
   etcd: { module: "go-tools", source: "etcd/main.go", target: "./etcd" },
   kwok: { module: "kwok", source: "tools.go", target: "sigs.k8s.io/kwok/cmd/kwok" },
+  shop: {
+    module: "go-tools",
+    source: "shop/main.go",
+    target: "./shop",
+    env: { CGO_ENABLED: "0", GOOS: "linux" },
+  },
   "kube-apiserver": kubernetesRecipe("kube-apiserver"),
   "kube-controller-manager": kubernetesRecipe("kube-controller-manager"),
   "kube-scheduler": kubernetesRecipe("kube-scheduler"),

@@ -1,0 +1,60 @@
+import { createHash } from "node:crypto";
+import { copyFile, mkdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { goProgramPath } from "../../support/real/go-programs.ts";
+import { run } from "../../support/real/run.ts";
+import { cached } from "./cache.ts";
+
+/** The image configuration for each tag. */
+type Configs = Readonly<Record<string, object>>;
+
+export const SHOP_VERSIONS = ["1.4.0", "1.5.0", "1.6.0", "1.7.0"];
+
+export function shopImage(version: string): string {
+  return `registry.example/shop:${version}`;
+}
+
+/** An archive with each version of the test application. */
+export async function shopImages(): Promise<string> {
+  const configs = SHOP_VERSIONS.map((version) => [
+    shopImage(version),
+    { Entrypoint: ["/bin/shop"], Env: [`VERSION=${version}`], User: "65534" },
+  ]);
+  return archive("shop", goProgramPath("shop"), Object.fromEntries(configs));
+}
+
+/** An archive with the images that a contained node starts with. */
+export async function nodeImages(busybox: string): Promise<string> {
+  const configs = {
+    "registry.example/pause:1": { Entrypoint: ["/bin/sleep", "2147483647"], User: "65535" },
+    "registry.example/busybox:1": { Cmd: ["sh"], Env: ["PATH=/bin"] },
+  };
+  const applets = (await run([busybox, "--list"])).trim().split("\n");
+  return archive("busybox", busybox, configs, applets);
+}
+
+/** Writes images of one static program, `/bin/<name>`, in the format of `docker save`. */
+async function archive(name: string, program: string, configs: Configs, links: string[] = []) {
+  return cached(name, [await readFile(program), JSON.stringify(configs)], async (path) => {
+    const cwd = `${path}-parts`;
+    await mkdir(join(cwd, "bin"), { recursive: true });
+    await copyFile(program, join(cwd, "bin", name));
+    for (const link of links) if (link !== name) await symlink(name, join(cwd, "bin", link));
+    await run(["tar", "--mode=a+rX", "-cf", "layer.tar", "bin"], { cwd });
+    const layer = createHash("sha256").update(await readFile(join(cwd, "layer.tar")));
+    const shared = {
+      architecture: process.arch === "x64" ? "amd64" : process.arch,
+      os: "linux",
+      rootfs: { type: "layers", diff_ids: [`sha256:${layer.digest("hex")}`] },
+    };
+    const manifest = [];
+    for (const [index, [tag, config]] of Object.entries(configs).entries()) {
+      await writeFile(join(cwd, `${index}.json`), JSON.stringify({ ...shared, config }));
+      manifest.push({ Config: `${index}.json`, RepoTags: [tag], Layers: ["layer.tar"] });
+    }
+    await writeFile(join(cwd, "manifest.json"), JSON.stringify(manifest));
+    const files = ["manifest.json", "layer.tar", ...manifest.map((each) => each.Config)];
+    await run(["tar", "-cf", path, ...files], { cwd });
+    await rm(cwd, { recursive: true });
+  });
+}

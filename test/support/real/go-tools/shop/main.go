@@ -1,0 +1,108 @@
+// The application that `npm run test:cluster` deploys. Every role listens on port 8080.
+//
+//	shop db        answers with its version
+//	shop api       asks the db at the host $DB, and answers 409 if that is older
+//	shop load URL  sends 20 requests a second, for 10 minutes at most, and serves the counts of their answers
+//
+// START and STOP are the seconds until it is ready, and for which it still serves after SIGTERM.
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"log"
+	"net/http"
+	"os"
+	"os/signal"
+	"strconv"
+	"sync"
+	"syscall"
+	"time"
+)
+
+const loadRequestsMax = 12_000
+
+var version = os.Getenv("VERSION")
+
+func seconds(name string) time.Duration {
+	count, _ := strconv.Atoi(os.Getenv(name))
+	return time.Duration(count) * time.Second
+}
+
+func get(url string, keepAlive bool) (int, string) {
+	request, err := http.NewRequest("GET", url, nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	request.Close = !keepAlive
+	response, err := (&http.Client{Timeout: 3 * time.Second}).Do(request)
+	if err != nil {
+		return http.StatusBadGateway, "unreachable"
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err != nil {
+		return http.StatusBadGateway, "unreachable"
+	}
+	return response.StatusCode, string(body)
+}
+
+func serveDB(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, version) }
+
+func serveAPI(w http.ResponseWriter, _ *http.Request) {
+	// Like a connection pool, this keeps talking to a db that is shutting down.
+	code, db := get("http://"+os.Getenv("DB")+":8080/", true)
+	// Each part of a version is one digit.
+	if code == http.StatusOK && db < version {
+		code = http.StatusConflict
+	}
+	w.WriteHeader(code)
+	fmt.Fprintf(w, "api=%s db=%s", version, db)
+}
+
+func startLoad(url string) http.HandlerFunc {
+	var lock sync.Mutex
+	counts := map[string]int{}
+	go func() {
+		tick, end := time.Tick(50*time.Millisecond), time.Now().Add(10*time.Minute)
+		for sent := 0; sent < loadRequestsMax && (<-tick).Before(end); sent++ {
+			code, body := get(url, false)
+			lock.Lock()
+			counts[fmt.Sprint(code, " ", body)]++
+			lock.Unlock()
+		}
+	}()
+	return func(w http.ResponseWriter, _ *http.Request) {
+		lock.Lock()
+		defer lock.Unlock()
+		json.NewEncoder(w).Encode(counts)
+	}
+}
+
+func main() {
+	began, term := time.Now(), make(chan os.Signal, 1)
+	signal.Notify(term, syscall.SIGTERM)
+	switch args := os.Args[1:]; {
+	case len(args) == 1 && args[0] == "db":
+		http.HandleFunc("/", serveDB)
+	case len(args) == 1 && args[0] == "api":
+		http.HandleFunc("/", serveAPI)
+	case len(args) == 2 && args[0] == "load":
+		http.HandleFunc("/", startLoad(args[1]))
+	default:
+		log.Fatal("usage: shop db | api | load URL")
+	}
+	http.HandleFunc("/ready", func(w http.ResponseWriter, _ *http.Request) {
+		if time.Since(began) < seconds("START") {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+	})
+	http.HandleFunc("/password", func(w http.ResponseWriter, _ *http.Request) {
+		json.NewEncoder(w).Encode(map[string]string{"password": os.Getenv("PASSWORD")})
+	})
+	log.Println(os.Args[1], version, "starts")
+	go func() { log.Fatal(http.ListenAndServe(":8080", nil)) }()
+	<-term
+	time.Sleep(seconds("STOP"))
+}
