@@ -11,13 +11,13 @@ import type { SecretOptions } from "../../http/server-secrets.ts";
 import { findProgram, type Host, type Program, runProgram } from "../process/program.ts";
 import { withScratchFolder } from "../process/scratch.ts";
 import { readAgeKeys } from "./age-keys.ts";
+import { explainFailure, isKeyUnavailable } from "./failure.ts";
 import { type Decrypted, detectFormat, findSecrets, type SopsFormat } from "./format.ts";
 import { SOPS_PLACEHOLDERS } from "./placeholders.ts";
 
 const SOPS: Program = { names: ["sops"], installUrl: "https://github.com/getsops/sops/releases" };
 const CACHED_BYTES_MAX = 16 * 2 ** 20;
 const CONCURRENT_RUNS_MAX = 4;
-const NO_KEY = "Failed to get the data key";
 
 /** The variables through which sops finds keys and reaches key services. */
 const PASSED_VARIABLE =
@@ -167,26 +167,12 @@ export class Sops {
     });
     if (result.ok) return result.output;
     const { onUnavailableKey } = this.#options;
-    if (onUnavailableKey === undefined || !result.stderr.includes(NO_KEY)) {
+    if (onUnavailableKey === undefined || !isKeyUnavailable(result.stderr)) {
       throw decryptionError(where, explainFailure(result.stderr));
     }
     onUnavailableKey(where);
     return undefined;
   }
-}
-
-/**
- * Explains a sops failure without quoting its output, which can hold a malformed key, a decrypted
- * value or a hash of the plaintext.
- */
-function explainFailure(stderr: string): string {
-  if (!stderr.includes(NO_KEY)) {
-    return stderr.includes("MAC mismatch")
-      ? "it was edited without sops (MAC mismatch); decryption.ignoreMac accepts that, as Flux does"
-      : "it is damaged; run sops --decrypt on it for details";
-  }
-  const recipients = Array.from(stderr.matchAll(/^ {2}(\S+): FAILED$/gm), ([, name]) => name);
-  return `none of its keys is available (${recipients.slice(0, 5).join(", ")})`;
 }
 
 function decryptionError(where: string, reason: string): RenderError {
