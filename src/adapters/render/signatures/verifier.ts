@@ -19,6 +19,12 @@ const COSIGN = { names: ["cosign"], installUrl: "https://github.com/sigstore/cos
 const REPOSITORY = "artifact";
 /** By default, cosign 3 ignores the signatures of cosign 2 once anyone has added one of its own format. */
 const FORMATS = [[], ["--new-bundle-format=false"]];
+/**
+ * An entry of Rekor v2 has no time, so a timestamp authority must vouch for it. cosign knows that
+ * since 3.0.5 (sigstore/cosign pull request 4666). Earlier versions print this, and need a flag.
+ */
+const NO_LOG_TIME = "threshold not met for verified log entry integrated timestamps";
+const SIGNED_TIMESTAMPS = "--use-signed-timestamps";
 const TIMEOUT_MS = 60_000;
 const MESSAGE_LENGTH_MAX = 300;
 
@@ -104,6 +110,10 @@ export class SignatureVerifier {
       });
     });
     if (result.ok) return undefined;
+    if (result.stderr.includes(NO_LOG_TIME) && !signer.args.includes(SIGNED_TIMESTAMPS)) {
+      const timed = { ...signer, args: [SIGNED_TIMESTAMPS, ...signer.args] };
+      return this.#runCosign(registry, digest, timed);
+    }
     const [, message = "it failed"] = /^Error: (.*)/m.exec(result.stderr) ?? [];
     return message.slice(0, MESSAGE_LENGTH_MAX);
   }
