@@ -10,6 +10,7 @@ import { untilAborted } from "../runtime/timers.ts";
 import { LeaseGroups } from "./lease-group.ts";
 import { type LiveView, type LiveViewStore, openLiveViewStore } from "./live-view.ts";
 import { ManagedStack, type ManagedStackDeps, type RunnableStack } from "./managed-stack.ts";
+import { assessStart } from "./readiness.ts";
 import { Replica } from "./replica.ts";
 import { WebhookRouter } from "./webhooks.ts";
 
@@ -105,10 +106,12 @@ export class StackManager {
         const isCurrent = this.#stacks.get(status.name)?.reconciler === stack;
         if (isCurrent && !stack.status.inSync) this.#clearAncestorsInSync(stack.setup.config);
         if (isCurrent) this.#liveView.update(stack, outcome);
+        this.#wasReady = this.isReady;
         options.onStatus(stack, status, outcome);
       },
       onStartError: (config, error) => {
         this.#liveView.showStartError(config.name, error);
+        this.#wasReady = this.isReady;
         options.onStartError(config, error);
       },
     };
@@ -133,25 +136,16 @@ export class StackManager {
   }
 
   /**
-   * Whether each selected stack has read its source, has an active revision, or failed to start.
-   * Once true, it stays true: an unready pod gets no webhooks, so adding a stack would otherwise
-   * block the webhooks of all others.
+   * Whether each selected stack has had its first try, and one of them works. An unready pod gets
+   * no webhooks and serves no page, so a failing stack must not count against the others, and a
+   * ready agent stays ready.
    */
   get isReady(): boolean {
     if (this.#wasReady) return true;
-    const stacks = [...this.#configuration.selected].flatMap(
-      (name) => this.#liveView.get(name) ?? [],
+    const states = [...this.#configuration.selected].map((name) =>
+      assessStart(this.#liveView.get(name)?.status, this.#stacks.get(name)?.reconciler),
     );
-    // Errors (`refusals`) without a reconciler mean that the stack failed to start.
-    return (
-      stacks.length > 0 &&
-      stacks.every(
-        ({ status: { name, refusals, revision, tip } }) =>
-          tip !== "" ||
-          revision !== "" ||
-          (refusals.length > 0 && this.#stacks.get(name)?.reconciler === undefined),
-      )
-    );
+    return states.includes("working") && !states.includes("starting");
   }
 
   /**

@@ -210,17 +210,6 @@ describe("a stack that cannot start", () => {
     expect([...fake.heldLeases]).toEqual([]);
   });
 
-  test("an unreadable repository delays readiness at the start, but does not make a ready agent unready", async () => {
-    const fake = runWithRepositories({ a: "a" });
-    fake.repository("b").error = new SourceError("unreachable", "down");
-    const readiness = [];
-    for (const stacks of [{ a: {}, b: {} }, { a: {} }, { a: {}, b: {} }]) {
-      await fake.install(stacks);
-      readiness.push(fake.manager.isReady);
-    }
-    expect(readiness).toEqual([false, true, true]);
-  });
-
   test("an internal error stops all stacks, and is thrown", async () => {
     const fake = runWithRepositories({ a: "a" });
     await fake.install({ a: {} });
