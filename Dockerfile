@@ -5,7 +5,7 @@ FROM --platform=$BUILDPLATFORM golang:1.26-bookworm AS tools
 ARG HELM_VERSION=v4.2.0
 ARG KUSTOMIZE_VERSION=v5.8.1
 ARG SOPS_VERSION=v3.13.1
-ARG COSIGN_VERSION=v3.0.4
+ARG COSIGN_VERSION=v3.0.6
 ARG ECR_HELPER_VERSION=v0.13.0
 ARG GCR_HELPER_VERSION=v2.2.2
 ARG ACR_HELPER_VERSION=v0.0.0-20230304212654-82a0ddb27589
@@ -40,20 +40,22 @@ RUN npm pack --pack-destination /tmp && tar -xzf /tmp/lockstep-*.tgz -C /tmp \
     && npm prune --omit=dev --ignore-scripts \
     && chmod -R u=rwX,go=rX /tmp/package node_modules
 
-# Runs unprivileged. The root file system may be read-only: /work and /dev/shm are enough.
+# Runs under any user id. The root file system may be read-only: /work and /dev/shm are enough.
 FROM node:22-bookworm-slim
 ENV NODE_ENV=production
 # By default, Node limits its heap to half of the container's memory. The option needs Node 22.21.
 ENV NODE_OPTIONS=--max-old-space-size-percentage=80
 # Otherwise the helper for ECR would keep its token on disk, and repeat one that the registry has refused.
 ENV AWS_ECR_DISABLE_CACHE=true
+# A user id that the platform assigns has no home folder of its own.
+ENV HOME=/work
+# ssh and ssh-keygen refuse to run as a user that has no passwd entry. libnss-unknown supplies one for any user id.
 RUN apt-get update \
-    && apt-get install --yes --no-install-recommends ca-certificates git gnupg gpgv openssh-client \
+    && apt-get install --yes --no-install-recommends ca-certificates git gnupg gpgv libnss-unknown openssh-client tini \
     && rm -rf /var/lib/apt/lists/*
-# ssh refuses to run as a user that has no passwd entry.
 RUN groupadd --gid 65532 lockstep \
     && useradd --no-log-init --uid 65532 --gid 65532 --home-dir /work --shell /usr/sbin/nologin lockstep \
-    && install -d -o 65532 -g 65532 /work
+    && install -d -o 65532 -g 65532 -m 1777 /work
 COPY --from=tools /tools/ /usr/local/bin/
 WORKDIR /app
 COPY --from=build --chown=root:root /app/node_modules ./node_modules
@@ -62,5 +64,6 @@ USER 65532:65532
 VOLUME ["/work"]
 # The probes and the metrics; the page listens on the container's own loopback.
 EXPOSE 8081
-ENTRYPOINT ["node", "/app/dist/main.js"]
+# tini reaps the children of a killed program, which Node would leave as zombies. With -s, it need not be process 1.
+ENTRYPOINT ["tini", "-s", "--", "node", "/app/dist/main.js"]
 CMD ["run", "--config", "/etc/lockstep/agent.config.yaml", "--log-format", "json"]
