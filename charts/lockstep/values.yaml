@@ -1,4 +1,4 @@
-# `lockstep install --output helm-values` generates name, image, config, credentials and rbac.
+# `lockstep install --output helm-values` generates name, image, config, credentials, rbac and readinessPort.
 
 # Name of the ServiceAccount, Deployment and Service. `lockstep check` expects it to equal agent.name.
 name: lockstep
@@ -10,7 +10,7 @@ config: ""
 credentials:
   # An existing Secret, mounted at /var/run/secrets/lockstep.
   secretName: ""
-  # Keys of that Secret that become environment variables.
+  # Keys of that Secret that become environment variables. Unlike its files, they change only with a new pod.
   env: []
 
 rbac:
@@ -29,8 +29,18 @@ ingress:
   # The Secret with the certificate. If empty, <name>-tls.
   tlsSecretName: ""
 
+service:
+  annotations: {}
+
+# The port of the readiness probe: probes, or page. GKE's Ingress takes its health check only from a probe on the page's
+# port. That needs agent.auth, and an image that serves /readyz there.
+readinessPort: probes
+
 # The volume of agent.workDir, such as a persistentVolumeClaim or an ephemeral volume. If empty, an emptyDir of 2Gi.
 workVolume: {}
+# More volumes of the pod, and their mounts in the agent's container.
+extraVolumes: []
+extraVolumeMounts: []
 
 # If unset, one replica, and `kubectl scale` survives an upgrade.
 replicas: null
@@ -44,6 +54,15 @@ resources:
 env: []
 serviceAccountAnnotations: {}
 podAnnotations: {}
+podLabels: {}
+# On OpenShift, which assigns the ids, set runAsUser and fsGroup to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  fsGroup: 65532
+  seccompProfile:
+    type: RuntimeDefault
+priorityClassName: ""
 imagePullSecrets: []
 nodeSelector: {}
 tolerations: []

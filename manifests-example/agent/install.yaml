@@ -26,7 +26,7 @@ data:
       namespace: lockstep-system
       workDir: /work
       page: 127.0.0.1:8080
-      probes: 0.0.0.0:8081
+      probes: "[::]:8081"
     stacks:
       - name: shop
         source:
@@ -73,6 +73,12 @@ spec:
           ports:
             - name: probes
               containerPort: 8081
+          startupProbe:
+            httpGet:
+              path: /healthz
+              port: probes
+            periodSeconds: 2
+            failureThreshold: 150
           livenessProbe:
             httpGet:
               path: /healthz

@@ -54,6 +54,8 @@ export interface PageOptions {
   /** Set with `agent.auth`. */
   readonly login?: LoginOptions | undefined;
   readonly actions?: StackActions | undefined;
+  /** With a login, the page also serves `/readyz`, for a load balancer that checks the page's own port. */
+  readonly answerReadiness?: () => Reply;
   readonly timing?: Partial<HubLimits>;
 }
 
@@ -117,12 +119,15 @@ const NOT_FOUND = textResponse(
 /** Every route of the page. */
 export function listRoutes(
   hubs: EventHubPool,
-  { actions, assets }: PageOptions,
+  { actions, answerReadiness, assets }: PageOptions,
   logins: Logins | undefined,
 ): readonly RouteEntry[] {
   return [
     ...(logins ? listLoginRoutes(logins) : []),
     ...(logins && actions ? listActionRoutes(actions) : []),
+    ...(logins && answerReadiness
+      ? [{ method: "GET", path: "/readyz", needs: "nothing", handle: answerReadiness } as const]
+      : []),
     // A stack that the visitor may not see is missing from their document.
     ...["/", "/stacks", "/stacks/:stack", "/search"].map(
       (path): RouteEntry => ({

@@ -9,7 +9,7 @@ import { startWebhookServer, type WebhookOptions } from "./webhooks/server.ts";
 interface ServerInputs
   extends Probes,
     Omit<WebhookOptions, "readSecret">,
-    Omit<PageOptions, "assets" | "now"> {
+    Omit<PageOptions, "answerReadiness" | "assets" | "now"> {
   readonly metrics: Probes["metrics"] & WebhookOptions["metrics"];
   /** Reads the webhook secret. `undefined` if webhooks are not configured. */
   readonly readSecret: (() => Promise<string>) | undefined;
@@ -30,7 +30,12 @@ export async function serveAgent(
   try {
     runningServers.push(await startProbesServer(addresses.probes, inputs));
     const { readSecret } = inputs;
-    const page = { ...inputs, url: addresses.pageUrl, assets: await readPageAssets() };
+    const page = {
+      ...inputs,
+      url: addresses.pageUrl,
+      assets: await readPageAssets(),
+      answerReadiness: () => answerReadiness(inputs.isReady),
+    };
     runningServers.push(await startPageServer(addresses.page, page));
     if (addresses.hooks !== undefined && readSecret !== undefined) {
       runningServers.push(
@@ -47,7 +52,7 @@ export async function serveAgent(
 interface Probes {
   /** Names the loops that have stopped making progress. */
   readonly findStuck: () => readonly string[];
-  /** True once each stack has read its source, has an active revision, or failed to start. */
+  /** See `StackManager.isReady`. */
   readonly isReady: () => boolean;
   readonly metrics: { readonly text: () => Promise<string>; readonly contentType: string };
 }
@@ -81,10 +86,14 @@ async function handleProbe(
         : textResponse(503, `stuck: ${stuckLoops.join(", ")}`);
     }
     case "/readyz":
-      return isReady() ? textResponse(200, "ok") : textResponse(503, "not ready");
+      return answerReadiness(isReady);
     case "/metrics":
       return { status: 200, contentType: metrics.contentType, body: await metrics.text() };
     default:
       return textResponse(404, "Not found. Available paths: /healthz, /readyz and /metrics.");
   }
+}
+
+function answerReadiness(isReady: Probes["isReady"]): WebResponse {
+  return isReady() ? textResponse(200, "ok") : textResponse(503, "not ready");
 }

@@ -1,4 +1,11 @@
 {{- $secret := .Values.credentials.secretName }}
+{{- $readinessPort := .Values.readinessPort | default "probes" }}
+{{- if not (or (eq $readinessPort "probes") (and (eq $readinessPort "page") (include "lockstep.hasAuth" .))) }}
+{{- fail "readinessPort must be probes or, with agent.auth in config, page" }}
+{{- end }}
+{{- range $key, $_ := pick (.Values.podLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" }}
+{{- fail (printf "podLabels cannot set %s, which the chart sets" $key) }}
+{{- end }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -13,8 +20,11 @@ spec:
   template:
     metadata:
       {{- include "lockstep.labels" . | nindent 6 }}
+        {{- with fromYaml (include "lockstep.strings" .Values.podLabels) }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       {{- with .Values.podAnnotations }}
-      annotations: {{- toYaml . | nindent 8 }}
+      annotations: {{- include "lockstep.strings" . | nindent 8 }}
       {{- end }}
     spec:
       serviceAccountName: {{ .Values.name | quote }}
@@ -23,12 +33,10 @@ spec:
       {{ $key }}: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- end }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        fsGroup: 65532
-        seccompProfile:
-          type: RuntimeDefault
+      {{- with .Values.priorityClassName }}
+      priorityClassName: {{ . | quote }}
+      {{- end }}
+      securityContext: {{- include "lockstep.podSecurityContext" . | nindent 8 }}
       containers:
         - name: lockstep
           image: {{ required "image is required: generate the values with `lockstep install --output helm-values`" .Values.image | quote }}
@@ -57,11 +65,16 @@ spec:
             - name: page
               containerPort: 8080
             {{- end }}
+          startupProbe:
+            httpGet: { path: /healthz, port: probes }
+            timeoutSeconds: 10
+            periodSeconds: 2
+            failureThreshold: 150
           livenessProbe:
             httpGet: { path: /healthz, port: probes }
             timeoutSeconds: 10
           readinessProbe:
-            httpGet: { path: /readyz, port: probes }
+            httpGet: { path: /readyz, port: {{ $readinessPort }} }
             timeoutSeconds: 10
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
@@ -78,6 +91,9 @@ spec:
             - name: credentials
               mountPath: /var/run/secrets/lockstep
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: config
           configMap:
@@ -88,4 +104,7 @@ spec:
         - name: credentials
           secret:
             secretName: {{ $secret | quote }}
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -3,7 +3,7 @@ kind: ServiceAccount
 metadata:
   {{- include "lockstep.metadata" . | nindent 2 }}
   {{- with .Values.serviceAccountAnnotations }}
-  annotations: {{- toYaml . | nindent 4 }}
+  annotations: {{- include "lockstep.strings" . | nindent 4 }}
   {{- end }}
 {{- $name := printf "%s-agent:%s" .Values.name .Release.Namespace }}
 {{- $roles := merge (dict "" .Values.rbac.cluster) .Values.rbac.namespaces }}

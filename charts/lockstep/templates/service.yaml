@@ -2,7 +2,13 @@ apiVersion: v1
 kind: Service
 metadata:
   {{- include "lockstep.metadata" . | nindent 2 }}
+  {{- with (.Values.service | default dict).annotations }}
+  annotations: {{- include "lockstep.strings" . | nindent 4 }}
+  {{- end }}
 spec:
+  {{- if include "lockstep.isDualStack" . }}
+  ipFamilyPolicy: PreferDualStack
+  {{- end }}
   selector:
     app.kubernetes.io/name: {{ .Values.name | quote }}
   ports:

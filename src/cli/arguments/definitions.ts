@@ -1,5 +1,6 @@
 import { parseDuration } from "../../core/config/values/duration.ts";
 import type { CommandLine } from "./command-line.ts";
+import { readPlatformSettings } from "./platform-options.ts";
 
 /** Marks an option that may be repeated. It takes the place of the default. */
 export const REPEATED = Symbol("repeated");
@@ -395,11 +396,24 @@ export const COMMANDS = {
       ["--image <image>", "the agent's container image"],
       ["--rbac <roles>", "derived: what the manifests need; cluster: everything, once", "derived"],
       ["--ingress <class>", "add an Ingress of this class for agent.pageUrl; needs agent.auth"],
+      ["--run-as-user <id>", "the pod's user id and fsGroup; none lets OpenShift assign them"],
+      ["--pod-label <key=value>", "a label for the pod; may be repeated", REPEATED],
+      [
+        "--service-account-annotation <key=value>",
+        "an annotation for the ServiceAccount; may be repeated",
+        REPEATED,
+      ],
+      [
+        "--service-annotation <key=value>",
+        "an annotation for the Service; may be repeated",
+        REPEATED,
+      ],
       EXTRA_REFS,
     ],
     read: (line) => ({
       image: line.text("image"),
       ingressClass: line.text("ingress"),
+      platform: readPlatformSettings(line),
       format: String(line.text("output")),
       rbac: line.text("rbac") === "cluster" ? ("cluster" as const) : ("derived" as const),
       refs: line.list("ref"),

@@ -2,6 +2,7 @@ import { parseDuration } from "../../core/config/values/duration.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { ON_CALL_COMMANDS } from "./command.ts";
 import type { CommandLine } from "./command-line.ts";
+import { findPlatformProblems } from "./platform-options.ts";
 
 /** Finds invalid values, and options and arguments that conflict, are missing or would be ignored. */
 export function findProblems(line: CommandLine, stack: string | undefined): readonly Problem[] {
@@ -15,6 +16,7 @@ export function findProblems(line: CommandLine, stack: string | undefined): read
       expected: "text or json",
     }),
     ...validateRbac(line),
+    ...findPlatformProblems(line),
     ...line.check("timeout", {
       noun: "duration",
       test: () => line.timeoutMs > 0,

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import type { ListenAddress } from "../../core/config/agent-config.ts";
+import { formatListen } from "../../core/config/values/network.ts";
 import { ListenError, type ListenErrorCode } from "../../core/model/base/errors.ts";
 
 export interface ListenerOptions {
@@ -47,7 +48,9 @@ export async function startListener(options: ListenerOptions): Promise<RunningSe
     (request, response) => void respond(request, response),
   );
   limitConnections(server, connectionsMax);
-  server.listen({ host: options.listen.host, port: options.listen.port });
+  const { host, port } = options.listen;
+  // Without a host, Node listens on both families, or on IPv4 if the machine has no IPv6.
+  server.listen(host === "::" ? { port } : { host, port });
   await once(server, "listening").catch((error: unknown) => {
     throw error instanceof Error ? toListenError(error, options) : error;
   });
@@ -66,8 +69,7 @@ const LISTEN_ERRORS = new Map<unknown, readonly [ListenErrorCode, string]>([
 function toListenError(error: Error, { listen, key }: ListenerOptions): Error {
   const [code, reason] = LISTEN_ERRORS.get("code" in error ? error.code : undefined) ?? [];
   if (code === undefined) return error;
-  const host = listen.host.includes(":") ? `[${listen.host}]` : listen.host;
-  const message = `Cannot listen on ${host}:${listen.port}: ${reason}; change ${key} in the configuration.`;
+  const message = `Cannot listen on ${formatListen(listen)}: ${reason}; change ${key} in the configuration.`;
   return new ListenError(code, message, error);
 }
 

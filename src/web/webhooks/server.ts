@@ -76,7 +76,9 @@ export async function startWebhookServer(
     respond: async (request, response) => {
       const { outcome, fields = {} } = await handleWebhook(request, options);
       options.metrics.webhookHandled(outcome);
-      logOutcome(outcome, { ...fields, from: request.socket.remoteAddress ?? "" });
+      // A listener on both families sees an IPv4 client as `::ffff:<address>`.
+      const from = request.socket.remoteAddress?.replace(/^::ffff:/, "") ?? "";
+      logOutcome(outcome, { ...fields, from });
       send(request, response, RESPONSES[outcome]);
     },
   });

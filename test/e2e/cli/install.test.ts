@@ -1,7 +1,8 @@
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { parse, parseAllDocuments, stringify } from "yaml";
+import { CREDENTIALS_FOLDER } from "../../../src/core/config/install/pod-config.ts";
 import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace } from "../../support/cli/workspace.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/audit-log.ts";
@@ -59,12 +60,14 @@ describeReal("init, check and install", () => {
   let gitServer;
   let installedObjects = [];
   let account = "";
+  const gitOptions = { root: "", token: TOKEN };
 
   beforeAll(async () => {
     workspace = await openWorkspace();
     account = `system:serviceaccount:${workspace.agentNamespace}:lockstep`;
     await rm(join(workspace.folder, "agent.config.yaml"));
-    gitServer = await startGitServer({ root: workspace.folder, token: TOKEN });
+    gitOptions.root = workspace.folder;
+    gitServer = await startGitServer(gitOptions);
     const namespace = {
       apiVersion: "v1",
       kind: "Namespace",
@@ -110,7 +113,7 @@ describeReal("init, check and install", () => {
    */
   async function preparePod() {
     const folder = join(workspace.folder, "pod");
-    await mkdir(folder);
+    await mkdir(folder, { recursive: true });
     const token = await kubectl(["-n", workspace.agentNamespace, "create", "token", "lockstep"]);
     await writeFile(join(folder, "token"), token.stdout);
     await writeFile(join(folder, "ca.crt"), realCluster().ca);
@@ -123,11 +126,14 @@ describeReal("init, check and install", () => {
       page: new URL(workspace.pageUrl).host,
       probes: new URL(workspace.probesUrl).host,
     });
-    await writeFile(join(folder, "agent.config.yaml"), stringify(config));
+    await writeFile(
+      join(folder, "agent.config.yaml"),
+      stringify(config).replaceAll(CREDENTIALS_FOLDER, folder),
+    );
+    await writeFile(join(folder, "GIT_TOKEN"), TOKEN);
     const [container] = installedObjects.at(-1).spec.template.spec.containers;
     const { hostname, port } = new URL(realCluster().url);
     const env = {
-      [container.env[0].name]: TOKEN,
       KUBERNETES_SERVICE_HOST: hostname,
       KUBERNETES_SERVICE_PORT: port,
       LOCKSTEP_SERVICE_ACCOUNT_DIR: folder,
@@ -241,6 +247,47 @@ describeReal("init, check and install", () => {
     );
     expect(denied.map(summarizeEntry)).toEqual([]);
     await workspace.commit(manifestFiles(INGRESS));
+  });
+
+  test("the running agent takes a rotated token from the mounted Secret", async () => {
+    const pod = await preparePod();
+    const agent = startLockstep(pod.args, pod);
+    onTestFinished(async () => {
+      agent.signal("SIGTERM");
+      await agent.exited;
+      gitOptions.token = TOKEN;
+    });
+    await waitUntilInSyncAt(await workspace.commit({ "README.md": "before" }));
+    gitOptions.token = `${TOKEN}-rotated`;
+    await writeFile(join(pod.folder, "GIT_TOKEN"), gitOptions.token);
+    await waitUntilInSyncAt(await workspace.commit({ "README.md": "after" }));
+  });
+
+  test("the API server accepts the options for a platform, and install names an empty credential", async () => {
+    const create = "create secret generic lockstep-credentials --from-literal=GIT_TOKEN=";
+    await kubectl(["-n", workspace.agentNamespace, ...create.split(" ")]);
+    const { stdout, stderr } = await run(
+      "install --run-as-user none --pod-label a.example/use=true --service-account-annotation a.example/role=b=c --service-annotation port=1",
+    );
+    expect(stderr).toContain("The key GIT_TOKEN of the Secret lockstep-credentials is empty");
+    const applied = await kubectl("apply --dry-run=server -o json -f -".split(" "), {
+      input: stdout,
+    });
+    const byKind = Object.fromEntries(
+      JSON.parse(applied.stdout).items.map((each) => [each.kind, each]),
+    );
+    expect(byKind).toMatchObject({
+      ServiceAccount: { metadata: { annotations: { "a.example/role": "b=c" } } },
+      Service: {
+        metadata: { annotations: { port: "1" } },
+        spec: { ipFamilyPolicy: "PreferDualStack" },
+      },
+      Deployment: { spec: { template: { metadata: { labels: { "a.example/use": "true" } } } } },
+    });
+    expect(Object.keys(byKind.Deployment.spec.template.spec.securityContext)).toEqual([
+      "runAsNonRoot",
+      "seccompProfile",
+    ]);
   });
 
   test.each(suiteSize({ sample: [0], soak: [0, 1] }))(

@@ -5,9 +5,12 @@ import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { ActionRequest } from "../../../src/ports/stack-actions.ts";
 import { type LoginOptions, Logins } from "../../../src/web/access/logins.ts";
 import { EventHubPool } from "../../../src/web/events/hub-pool.ts";
+import { textResponse } from "../../../src/web/http/response.ts";
 import { listRoutes, type PageOptions, startPageServer } from "../../../src/web/page-server.ts";
+import { serveAgent } from "../../../src/web/servers.ts";
 import { fakeView } from "../../support/agent/fake-view.ts";
 import { NOW_MS, objectStatus, stackStatus } from "../../support/documents/status-builder.ts";
+import { freePorts } from "../../support/real/free-ports.ts";
 import { openEventStream } from "../../support/web/event-stream.ts";
 import { pageOf, pageStack } from "../../support/web/page-builder.ts";
 
@@ -89,6 +92,7 @@ function setUp() {
     now: () => world.nowMs,
     timing: { checkMs: 50, coalesceMs: 10 },
     login,
+    answerReadiness: () => textResponse(200, "ok"),
     async actions(request) {
       world.actions.push(request);
       return { outcome: "done", message: "waits for stack payroll" };
@@ -131,7 +135,7 @@ function linesOf(routes: typeof ROUTES): string[] {
   return routes.map(({ method, path }) => `${method} ${path.replace(":stack", "cart")}${QUERY}`);
 }
 
-test("only the login and the static files are open to everyone", () => {
+test("only the login, the readiness and the static files are open to everyone", () => {
   const open = ROUTES.filter(({ needs }) => needs === "nothing");
   expect(open.map(({ method, path }) => `${method} ${path}`)).toEqual([
     "GET /login",
@@ -139,8 +143,20 @@ test("only the login and the static files are open to everyone", () => {
     "POST /logout",
     "GET /login/oidc",
     "GET /login/callback",
+    "GET /readyz",
     "GET /assets/page.css",
   ]);
+});
+
+test("the page's port answers the readiness probe without a login", async () => {
+  const [page, probes] = (await freePorts(2)).map((port) => ({ host: "127.0.0.1", port }));
+  let isReady = false;
+  const inputs = { ...setUp().options, isReady: () => isReady };
+  cleanups.push(await serveAgent({ page, probes }, inputs));
+  const url = `http://127.0.0.1:${page.port}/readyz`;
+  expect((await fetch(url)).status).toBe(503);
+  isReady = true;
+  expect((await fetch(url)).status).toBe(200);
 });
 
 describe.each(linesOf(ROUTES.filter(({ needs }) => needs !== "nothing")))("%s", (line) => {

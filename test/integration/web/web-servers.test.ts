@@ -1,5 +1,7 @@
 import { connect, createServer, type Socket } from "node:net";
+import { networkInterfaces } from "node:os";
 import { afterEach, describe, expect, test } from "vitest";
+import { DEFAULTS } from "../../../src/core/config/values/defaults.ts";
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
 import type { RunningServer } from "../../../src/web/http/listener.ts";
 import { type ServerOptions, startServer } from "../../../src/web/http/server.ts";
@@ -35,6 +37,22 @@ async function startProbes(isReady = true, stuckLoops: readonly string[] = []): 
   openServers.push(server);
   return server.port;
 }
+
+const HAS_IPV6 = Object.values(networkInterfaces()).some((addresses) =>
+  addresses?.some(({ address }) => address === "::1"),
+);
+
+test("the default address of the probes takes IPv4, and IPv6 if the machine has it", async () => {
+  const server = await startServer({
+    listen: { ...DEFAULTS.probes, port: 0 },
+    key: "agent.probes",
+    handle: async () => ({ status: 200, contentType: "text/plain", body: "" }),
+  });
+  openServers.push(server);
+  for (const host of ["127.0.0.1", ...(HAS_IPV6 ? ["[::1]"] : [])]) {
+    expect((await fetch(`http://${host}:${server.port}/`)).status).toBe(200);
+  }
+});
 
 async function startPage(): Promise<number> {
   const shop = stackStatus({ drift: [driftStatus("ConfigMap/shop/<b>")] });

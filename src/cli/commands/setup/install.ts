@@ -10,6 +10,7 @@ import {
 } from "../../../core/config/install/manifests.ts";
 import { ingressSettingsOf } from "../../../core/config/install/page.ts";
 import { findPodProblems, podConfigOf } from "../../../core/config/install/pod-config.ts";
+import { isLoopback } from "../../../core/config/values/network.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { CommandOf } from "../../arguments/command.ts";
@@ -59,6 +60,7 @@ export async function printInstall(
     image: command.image ?? `lockstep:${commandContext.version}`,
     rules: roles.value.rules,
     ingress: ingress.value,
+    ...command.platform,
   };
   const missingNamespaces = await findMissingNamespaces(roles.value.namespaces, inspector.cluster);
   commandContext.stdout(render(command, installation, missingNamespaces));
@@ -70,6 +72,11 @@ export async function printInstall(
     ...(command.image === undefined
       ? [`The image ${installation.image} is not published: build it, and name it with --image.`]
       : []),
+    ...(config.agent.auth || isLoopback(config.agent.page.host)
+      ? []
+      : [
+          "Without agent.auth, the page listens only on the pod's loopback: use kubectl port-forward.",
+        ]),
     ...roles.value.notes,
     ...(command.format === "helm-values"
       ? missingNamespaces.map(
@@ -138,17 +145,23 @@ async function describeCredentials(
   const ref = { apiVersion: "v1", id: { group: "", kind: "Secret", namespace, name } };
   // Without permission, the instruction is a create, which cannot overwrite an existing Secret.
   const observed = await readOrElse(cluster, ref, { denied: () => undefined });
-  const keys =
-    observed?.kind === "present" ? Object.keys(objectAt(observed.object, "data") ?? {}) : [];
-  if (credentials.every(({ key }) => keys.includes(key))) return [];
+  const data = observed?.kind === "present" ? objectAt(observed.object, "data") : undefined;
+  const emptyKeyNotes = credentials
+    .filter(({ key }) => data?.[key] === "")
+    .map(
+      ({ key }) =>
+        `The key ${key} of the Secret ${name} is empty: fill it, or remove the setting that names it.`,
+    );
+  if (credentials.every(({ key }) => data?.[key] !== undefined)) return emptyKeyNotes;
   const fromFlags = credentials.map(({ kind, key, from }) =>
     kind === "env"
-      ? `--from-literal=${key}="$${key}"`
+      ? `--from-literal=${key}="$${from}"`
       : shellQuote(`--from-file=${key}=${resolve(dirname(command.config), from)}`),
   );
   const replaceSuffix =
     observed?.kind === "present" ? " --dry-run=client -o yaml | kubectl replace -f -" : "";
   return [
+    ...emptyKeyNotes,
     "The agent needs its credentials in a Secret:",
     `  kubectl -n ${namespace} create secret generic ${name} ${fromFlags.join(" ")}${replaceSuffix}`,
   ];

@@ -1,13 +1,26 @@
-import { type JsonObject, objectAt } from "../../model/object/json.ts";
+import { type JsonObject, objectAt, textAt } from "../../model/object/json.ts";
 import { dnsLabelOf } from "../../model/object/resource-names.ts";
 import type { AgentConfig } from "../agent-config.ts";
 import { stringifyConfig } from "../parsing/helm-values.ts";
+import { OWN_LABELS } from "../values/labels.ts";
 import { type IngressSettings, ingressOf, userRolesOf } from "./page.ts";
 import { CREDENTIALS_FOLDER, POD_PORTS, type PodConfig } from "./pod-config.ts";
 import { grantsEverything, RBAC_GROUP } from "./rbac.ts";
 
+type PortName = keyof typeof POD_PORTS;
+type Pairs = Readonly<Record<string, string>>;
+
+/** What a platform asks of the pod, such as the marks of a workload identity. */
+export interface PlatformSettings {
+  /** Also the `fsGroup`. With `none`, the platform assigns both. */
+  readonly runAsUser?: number | "none" | undefined;
+  readonly podLabels?: Pairs;
+  readonly serviceAccountAnnotations?: Pairs;
+  readonly serviceAnnotations?: Pairs;
+}
+
 /** One agent in a cluster. The Helm chart renders the same objects from `helmValuesOf`. */
-export interface Installation extends PodConfig {
+export interface Installation extends PodConfig, PlatformSettings {
   readonly name: string;
   readonly namespace: string;
   readonly image: string;
@@ -20,6 +33,9 @@ export interface Installation extends PodConfig {
 /** Commands find an installed agent by these two names, so they must not change. */
 export const CONFIG_MAP_SUFFIX = "-agent.config";
 export const CONFIG_KEY = "agent.config.yaml";
+
+/** The user of the image. */
+const DEFAULT_USER_ID = 65_532;
 
 /** The name of the agent's ServiceAccount, Deployment and Service, and its ConfigMap's prefix. */
 export function installName({ agent }: AgentConfig): string {
@@ -40,9 +56,13 @@ export function installationManifestsOf(install: Installation): readonly JsonObj
   const { name, namespace, config } = install;
   const metadata = { name, namespace, labels: labelsOf(install) };
   const selector = { "app.kubernetes.io/name": name };
-  const ports = portsOf(install);
+  const podLabels = { ...metadata.labels, ...install.podLabels };
   return [
-    { apiVersion: "v1", kind: "ServiceAccount", metadata },
+    {
+      apiVersion: "v1",
+      kind: "ServiceAccount",
+      metadata: { ...metadata, ...unlessEmpty("annotations", install.serviceAccountAnnotations) },
+    },
     ...[...install.rules].flatMap(([roleNamespace, rules]) =>
       roleAndBindingOf(install, roleNamespace, rules),
     ),
@@ -54,7 +74,16 @@ export function installationManifestsOf(install: Installation): readonly JsonObj
       metadata: { ...metadata, name: name + CONFIG_MAP_SUFFIX },
       data: { [CONFIG_KEY]: stringifyConfig(config) },
     },
-    { apiVersion: "v1", kind: "Service", metadata, spec: { selector, ports } },
+    {
+      apiVersion: "v1",
+      kind: "Service",
+      metadata: { ...metadata, ...unlessEmpty("annotations", install.serviceAnnotations) },
+      spec: {
+        ...(isDualStack(install) && { ipFamilyPolicy: "PreferDualStack" }),
+        selector,
+        ports: portsOf(install),
+      },
+    },
     ...(objectAt(config, "agent", "auth") ? userRolesOf(name, metadata.labels) : []),
     ...(install.ingress ? [ingressOf(metadata, install.ingress)] : []),
     {
@@ -63,27 +92,31 @@ export function installationManifestsOf(install: Installation): readonly JsonObj
       metadata,
       spec: {
         selector: { matchLabels: selector },
-        template: { metadata: { labels: labelsOf(install) }, spec: podSpecOf(install) },
+        template: { metadata: { labels: podLabels }, spec: podSpecOf(install) },
       },
     },
   ];
 }
 
 export function helmValuesOf(install: Installation): JsonObject {
-  const { name, image, config, rules, credentials } = install;
+  const { name, image, config, rules, credentials, runAsUser } = install;
   const clusterRules = rules.get("") ?? [];
+  // A null removes the chart's default.
+  const id = runAsUser === "none" ? null : runAsUser;
   return {
     name,
     image,
-    credentials: {
-      secretName: credentials.length === 0 ? "" : credentialsName(install),
-      env: envNamesOf(install),
-    },
+    credentials: { secretName: credentials.length === 0 ? "" : credentialsName(install), env: [] },
     rbac: {
       ...(grantsEverything(clusterRules) ? { clusterWide: true } : { cluster: clusterRules }),
       namespaces: Object.fromEntries([...rules].filter(([roleNamespace]) => roleNamespace !== "")),
     },
     ...(install.ingress && { ingress: { enabled: true, className: install.ingress.className } }),
+    readinessPort: readinessPortOf(install),
+    ...(id !== undefined && { podSecurityContext: { runAsUser: id, fsGroup: id } }),
+    ...unlessEmpty("podLabels", install.podLabels),
+    ...unlessEmpty("serviceAccountAnnotations", install.serviceAccountAnnotations),
+    ...unlessEmpty("service", unlessEmpty("annotations", install.serviceAnnotations)),
     // The configuration is passed as a string, because Helm drops null values and rounds large
     // numbers.
     config: stringifyConfig(config),
@@ -91,14 +124,28 @@ export function helmValuesOf(install: Installation): JsonObject {
 }
 
 function labelsOf({ name, namespace }: Installation): JsonObject {
-  return { "app.kubernetes.io/name": name, "app.kubernetes.io/instance": namespace };
+  const [nameLabel, instanceLabel] = OWN_LABELS;
+  return { [nameLabel]: name, [instanceLabel]: namespace };
 }
 
-function envNamesOf({ credentials }: Installation): readonly string[] {
-  return credentials.filter(({ kind }) => kind === "env").map(({ key }) => key);
+function unlessEmpty(key: string, value: JsonObject = {}): JsonObject {
+  return Object.keys(value).length === 0 ? {} : { [key]: value };
 }
 
-function portsOf({ config }: Installation): readonly { name: string; port: number }[] {
+/** GKE's Ingress takes its health check only from a probe on the port that it forwards to. */
+function readinessPortOf({ config }: Installation): PortName {
+  return objectAt(config, "agent", "auth") ? "page" : "probes";
+}
+
+/** Whether every port of the Service also listens on IPv6. */
+function isDualStack(install: Installation): boolean {
+  return portsOf(install).every(({ name }) => {
+    const path = name === "hooks" ? [name, "listen"] : [name];
+    return textAt(install.config, "agent", ...path)?.startsWith("[::]:") === true;
+  });
+}
+
+function portsOf({ config }: Installation): readonly { name: PortName; port: number }[] {
   const names = [
     "probes" as const,
     ...(objectAt(config, "agent", "hooks") ? (["hooks"] as const) : []),
@@ -135,18 +182,19 @@ function roleAndBindingOf(
 function podSpecOf(install: Installation): JsonObject {
   const secretName = credentialsName(install);
   const hasSecret = install.credentials.length > 0;
-  const env = envNamesOf(install).map((key) => ({
-    name: key,
-    valueFrom: { secretKeyRef: { name: secretName, key } },
-  }));
+  const { runAsUser = DEFAULT_USER_ID } = install;
+  const livenessProbe = { httpGet: { path: "/healthz", port: "probes" }, timeoutSeconds: 10 };
   const container = {
     name: "lockstep",
     image: install.image,
     args: ["run", "--config", "/etc/lockstep/agent.config.yaml", "--log-format", "json"],
-    ...(env.length > 0 && { env }),
     ports: portsOf(install).map(({ name, port }) => ({ name, containerPort: port })),
-    livenessProbe: { httpGet: { path: "/healthz", port: "probes" }, timeoutSeconds: 10 },
-    readinessProbe: { httpGet: { path: "/readyz", port: "probes" }, timeoutSeconds: 10 },
+    startupProbe: { ...livenessProbe, periodSeconds: 2, failureThreshold: 150 },
+    livenessProbe,
+    readinessProbe: {
+      httpGet: { path: "/readyz", port: readinessPortOf(install) },
+      timeoutSeconds: 10,
+    },
     resources: { requests: { cpu: "50m", memory: "128Mi" }, limits: { memory: "1Gi" } },
     securityContext: {
       allowPrivilegeEscalation: false,
@@ -163,8 +211,7 @@ function podSpecOf(install: Installation): JsonObject {
     serviceAccountName: install.name,
     securityContext: {
       runAsNonRoot: true,
-      runAsUser: 65_532,
-      fsGroup: 65_532,
+      ...(runAsUser !== "none" && { runAsUser, fsGroup: runAsUser }),
       seccompProfile: { type: "RuntimeDefault" },
     },
     containers: [container],

@@ -10,9 +10,10 @@ import { dnsLabelOf } from "../../model/object/resource-names.ts";
 import type { AgentConfig } from "../agent-config.ts";
 import { isRemoteUrl, isSshUrl } from "../git/address.ts";
 import { parseLocatedYaml } from "../parsing/locations.ts";
+import type { ListenAddress } from "../values/network.ts";
 
 /**
- * A file or variable that the configuration names. In the pod it comes from a key of one Secret.
+ * A file or variable that the configuration names. In the pod, either is a file from one Secret.
  */
 interface Credential {
   readonly kind: "file" | "env";
@@ -61,17 +62,24 @@ export function podConfigOf(text: string, { cluster, agent }: AgentConfig): PodC
       ...objectAt(rewrittenConfig, "agent"),
       namespace: agent.namespace,
       workDir: "/work",
-      page: `${agent.auth ? "0.0.0.0" : "127.0.0.1"}:${POD_PORTS.page}`,
-      probes: `0.0.0.0:${POD_PORTS.probes}`,
-      ...(hooks && { hooks: { ...hooks, listen: `0.0.0.0:${POD_PORTS.hooks}` } }),
+      page: `${agent.auth ? wildcardFor(agent.page) : "127.0.0.1"}:${POD_PORTS.page}`,
+      probes: `${wildcardFor(agent.probes)}:${POD_PORTS.probes}`,
+      ...(hooks && {
+        hooks: { ...hooks, listen: `${wildcardFor(agent.hooks?.listen)}:${POD_PORTS.hooks}` },
+      }),
     },
   };
   return { config, credentials };
 }
 
+/** A pod's address is not known in advance, so it listens on all, unless the configuration limits it to IPv4. */
+function wildcardFor(configured: ListenAddress | undefined): string {
+  return configured?.host === "0.0.0.0" ? "0.0.0.0" : "[::]";
+}
+
 /**
- * Points each `…File` key at the mounted Secret. Adds the files and variables that `…File` and
- * `…Env` keys name to `credentials`.
+ * Points each `…File` key at the mounted Secret, and adds what it names to `credentials`. An `…Env`
+ * key becomes its `…File` twin, because the kubelet updates a running pod's files, but not its variables.
  */
 function rewriteCredentialKeys(value: Json, credentials: Credential[]): Json {
   if (isJsonList(value)) return value.map((each) => rewriteCredentialKeys(each, credentials));
@@ -83,11 +91,10 @@ function rewriteCredentialKeys(value: Json, credentials: Credential[]): Json {
         FREE_FORM_SECTIONS.has(key) ? fieldValue : rewriteCredentialKeys(fieldValue, credentials),
       ];
     }
-    if (key.endsWith("File")) {
-      return [key, `${CREDENTIALS_FOLDER}/${registerCredential("file", fieldValue, credentials)}`];
-    }
-    if (key.endsWith("Env")) registerCredential("env", fieldValue, credentials);
-    return [key, fieldValue];
+    if (!/(?:File|Env)$/.test(key)) return [key, fieldValue];
+    const kind = key.endsWith("Env") ? "env" : "file";
+    const path = `${CREDENTIALS_FOLDER}/${registerCredential(kind, fieldValue, credentials)}`;
+    return [key.replace(/Env$/, "File"), path];
   });
   return Object.fromEntries(entries);
 }

@@ -1,7 +1,12 @@
 import { z } from "zod";
 import { DEFAULTS } from "../values/defaults.ts";
 import { checkDuration } from "../values/duration.ts";
-import { checkIssuerUrl, checkPageUrl } from "../values/network.ts";
+import {
+  checkIssuerUrl,
+  checkPageUrl,
+  formatListen,
+  type ListenAddress,
+} from "../values/network.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { argoClusterConfig } from "./argocd.ts";
 import { section, text, wholeNumber } from "./fields.ts";
@@ -9,8 +14,8 @@ import { section, text, wholeNumber } from "./fields.ts";
 const dnsLabel = text(STRING_CHECKS.dnsLabel);
 const plainString = text(STRING_CHECKS.plain);
 
-function listenAddress(fallback: { readonly host: string; readonly port: number }) {
-  return text(STRING_CHECKS.listen).prefault(`${fallback.host}:${fallback.port}`);
+function listenAddress(fallback: ListenAddress) {
+  return text(STRING_CHECKS.listen).prefault(formatListen(fallback));
 }
 
 /** `cluster`. */

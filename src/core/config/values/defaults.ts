@@ -4,8 +4,8 @@ import { PROFILES } from "../../catalogue/profiles/profiles.ts";
 export const DEFAULTS = {
   /** The listen address of the status page. */
   page: { host: "127.0.0.1", port: 8080 },
-  probes: { host: "0.0.0.0", port: 8081 },
-  webhooks: { host: "0.0.0.0", port: 8082 },
+  probes: { host: "::", port: 8081 },
+  webhooks: { host: "::", port: 8082 },
   sourceBranch: PROFILES.Lockstep.defaultRef,
   sourcePath: ".",
   reportBranch: "lockstep/{cluster}/{stack}",

@@ -101,8 +101,13 @@ export function checkIssuerUrl(text: string): Checked<string> {
   return checked.ok ? checked : invalid("is not a valid issuer", checked.expected);
 }
 
-export function urlOfListener({ host, port }: ListenAddress): string {
-  return `http://${host.includes(":") ? `[${host}]` : host}:${port}`;
+/** The reverse of `parseListen`. */
+export function formatListen({ host, port }: ListenAddress): string {
+  return `${host.includes(":") ? `[${host}]` : host}:${port}`;
+}
+
+export function urlOfListener(address: ListenAddress): string {
+  return `http://${formatListen(address)}`;
 }
 
 /**

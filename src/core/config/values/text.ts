@@ -2,6 +2,7 @@ import { isKindName, parseKind } from "../../model/object/object-id.ts";
 import { parseGate } from "../../rollout/graph/model/edge.ts";
 import { type Checked, invalid } from "./checked.ts";
 import { checkBranch } from "./git.ts";
+import { isLabelKey } from "./labels.ts";
 import type { ListenAddress } from "./network.ts";
 import { checkHostAndPort, checkHostPattern, LOOPBACK_HOSTS, parseListen } from "./network.ts";
 
@@ -142,9 +143,6 @@ function checkBranchPattern(text: string): Checked<string> {
 
 const RESERVED_PREFIX = /^(?:lockstep\.dev|applyset\.kubernetes\.io)\//;
 
-const LABEL_KEY_NAME = /^[A-Za-z0-9]([\w.-]{0,61}[A-Za-z0-9])?$/;
-const LABEL_KEY_PREFIX = /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/;
-
 /**
  * Validates the key of a label that makes the agent skip an object.
  *
@@ -152,10 +150,7 @@ const LABEL_KEY_PREFIX = /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/;
  * https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#syntax-and-character-set
  */
 function checkLabelKey(text: string): Checked<string> {
-  const parts = text.split("/");
-  const [prefix, name] = parts.length === 2 ? parts : [undefined, text];
-  const isKey =
-    LABEL_KEY_NAME.test(name ?? "") && (prefix === undefined || LABEL_KEY_PREFIX.test(prefix));
+  const isKey = isLabelKey(text);
   if (isKey && !RESERVED_PREFIX.test(text)) return { ok: true, value: text };
   return invalid(
     isKey ? "is reserved by Lockstep or ApplySet" : "is not a valid label key",

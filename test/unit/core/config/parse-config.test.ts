@@ -92,7 +92,7 @@ describe("a valid configuration", () => {
             namespace: "lockstep-system",
             workDir: ".lockstep",
             page: { host: "127.0.0.1", port: 8080 },
-            probes: { host: "0.0.0.0", port: 8081 },
+            probes: { host: "::", port: 8081 },
             hooks: undefined,
             concurrency: 16,
           },

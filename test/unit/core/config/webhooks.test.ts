@@ -21,7 +21,7 @@ test("the webhook listener is off by default, and binds all addresses unless lis
     undefined,
   );
   expect(hooksOf(withHooks("{ secretFile: hook-secret }"))).toEqual({
-    listen: { host: "0.0.0.0", port: 8082 },
+    listen: { host: "::", port: 8082 },
     secretFile: "hook-secret",
     secretEnv: undefined,
   });

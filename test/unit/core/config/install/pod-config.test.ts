@@ -34,6 +34,59 @@ test("each credential file and variable gets its own Secret key, and chart value
   );
 });
 
+/** A sample of each `…Env` setting of a JSON Schema, nested as in the file, and whether it has a `…File` twin. */
+function variableSamples(schema) {
+  if (schema.items) {
+    return variableSamples(schema.items).map((each) => ({ ...each, sample: [each.sample] }));
+  }
+  return Object.entries(schema.properties ?? {}).flatMap(([key, child]) =>
+    key.endsWith("Env")
+      ? [
+          {
+            key,
+            sample: { [key]: "A_B" },
+            hasTwin: key.replace(/Env$/, "File") in schema.properties,
+          },
+        ]
+      : variableSamples(child).map((each) => ({ ...each, sample: { [key]: each.sample } })),
+  );
+}
+
+test("every variable becomes a file, which can be rotated, and keeps its key in the Secret", () => {
+  const schema = JSON.parse(readFileSync("docs/reference/configuration.schema.json", "utf8"));
+  const samples = variableSamples(schema);
+  const [, validConfig] = textAndConfigOf([{ name: "a", source: { url } }]);
+  expect(samples.length).toBeGreaterThan(7);
+  for (const { key, sample, hasTwin } of samples) {
+    const { config, credentials } = podConfigOf(JSON.stringify(sample), validConfig);
+    const text = JSON.stringify(config);
+    expect(text).toContain(`"${key.replace(/Env$/, "File")}":"/var/run/secrets/lockstep/A_B"`);
+    expect([key, hasTwin, text.includes(key), credentials[0].key]).toEqual([
+      key,
+      true,
+      false,
+      "A_B",
+    ]);
+  }
+});
+
+test.each([
+  [{}, "127.0.0.1:8080 [::]:8081 [::]:8082"],
+  [{ auth: {} }, "[::]:8080 [::]:8081 [::]:8082"],
+  [{ auth: {}, page: "[::]:80", probes: "127.0.0.1:81" }, "[::]:8080 [::]:8081 [::]:8082"],
+  [{ auth: {}, page: "0.0.0.0:80", probes: "0.0.0.0:81" }, "0.0.0.0:8080 0.0.0.0:8081 [::]:8082"],
+  [{ hooks: { secretEnv: "A", listen: "0.0.0.0:82" } }, "127.0.0.1:8080 [::]:8081 0.0.0.0:8082"],
+  [{ page: "[::]:8080" }, "127.0.0.1:8080 [::]:8081 [::]:8082"],
+])("with agent: %j, the pod listens on %s", (settings, addresses) => {
+  const text = JSON.stringify({
+    cluster: { name: "prod", connect: "kubeconfig" },
+    agent: { hooks: { secretEnv: "A" }, ...settings },
+    stacks: [{ name: "a", source: { url } }],
+  });
+  const { agent } = podConfigOf(text, parseConfig(text, "config").value.config).config;
+  expect(`${agent.page} ${agent.probes} ${agent.hooks.listen}`).toBe(addresses);
+});
+
 test("the cluster's labels, annotations and Argo CD's keys reach the pod, but its kubeconfig does not", () => {
   const argocd = { name: "east", servers: ["https://east.example"], projects: { shop: {} } };
   const metadata = { labels: { env: "prod" }, annotations: { region: "eu" }, argocd };
