@@ -1,4 +1,6 @@
+import { X509Certificate } from "node:crypto";
 import { BlockList, isIP } from "node:net";
+import { checkServerIdentity, type PeerCertificate } from "node:tls";
 import { type buildConnector, type Dispatcher, Pool, ProxyAgent } from "undici";
 
 /** The proxy setting is not a usable URL. The message omits the value, which may hold a password. */
@@ -57,10 +59,21 @@ export function openPool(
     readonly connect: buildConnector.BuildOptions;
   },
 ): Dispatcher {
-  if (!isProxied(origin, settings)) return new Pool(origin.origin, options);
+  const connect = { ...options.connect, checkServerIdentity: checkIdentity };
+  if (!isProxied(origin, settings)) return new Pool(origin.origin, { ...options, connect });
   const url = parseProxy(settings.proxy ?? "");
   if (url === undefined) throw new InvalidProxyError();
-  return new ProxyAgent({ ...options, uri: url.href, requestTls: options.connect });
+  return new ProxyAgent({ ...options, uri: url.href, requestTls: connect });
+}
+
+/**
+ * Node 22.23 and 24.17 refuse every certificate for an IPv6 address, such as the API server's in an
+ * IPv6 cluster. Source: issue 64144 of github.com/nodejs/node.
+ */
+function checkIdentity(host: string, certificate: PeerCertificate): Error | undefined {
+  const isMatch =
+    isIP(host) === 6 && new X509Certificate(certificate.raw).checkIP(host) !== undefined;
+  return isMatch ? undefined : checkServerIdentity(host, certificate);
 }
 
 function isInRange(address: string, range: string): boolean {

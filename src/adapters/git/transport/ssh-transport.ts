@@ -1,8 +1,9 @@
+import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import type { GitHttpRequest, GitHttpResponse, HttpClient } from "isomorphic-git";
 import type { SshAddress } from "../../../core/config/git/address.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { type RecordingOptions, readKeyFile } from "../../files/secrets.ts";
-import type { AddressCheck } from "../../http/connections.ts";
+import type { AddressCheck, PinnedAddress } from "../../http/connections.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
 import type { ServerSecrets } from "../../http/server-secrets.ts";
 import { parsePrivateKey } from "../keys/private-key.ts";
@@ -154,11 +155,22 @@ async function checkedAddressArguments({
   const { host, port = 22 } = address;
   const server = `ssh://${host.includes(":") ? `[${host}]` : host}:${port}`;
   const addresses = await checkAddresses?.(new URL(server), "direct");
-  // ssh takes a single address. Prefer IPv4, because many clusters have no IPv6 route.
-  const chosenAddress = addresses?.find(({ family }) => family === 4) ?? addresses?.[0];
+  const chosenAddress = addresses && chooseAddress(addresses, networkInterfaces());
   if (chosenAddress === undefined) return [];
   const alias = port === 22 ? host : `[${host}]:${port}`;
   return ["-o", `HostName=${chosenAddress.address}`, "-o", `HostKeyAlias=${alias}`];
+}
+
+/** ssh takes a single address. IPv4 comes first, as many clusters have no IPv6 route, unless the machine has only IPv6. */
+export function chooseAddress(
+  addresses: readonly PinnedAddress[],
+  interfaces: NodeJS.Dict<readonly Pick<NetworkInterfaceInfo, "family" | "internal">[]>,
+): PinnedAddress | undefined {
+  const own = Object.values(interfaces).flatMap((each = []) =>
+    each.filter(({ internal }) => !internal),
+  );
+  const hasOnlyIpv6 = own.length > 0 && own.every(({ family }) => family === "IPv6");
+  return addresses.find(({ family }) => family === (hasOnlyIpv6 ? 6 : 4)) ?? addresses[0];
 }
 
 function sshArguments(
