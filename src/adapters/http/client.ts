@@ -4,6 +4,7 @@ import {
   createDispatcher,
   findPinnedAddresses,
   type PinnedAddress,
+  readCa,
 } from "./connections.ts";
 import { HttpResponse } from "./response.ts";
 
@@ -55,7 +56,8 @@ export class HttpClient {
    * a second DNS lookup.
    */
   readonly #addressesByOrigin = new Map<string, readonly PinnedAddress[]>();
-  #dispatcher: Promise<Dispatcher> | undefined;
+  readonly #openDispatchers = new Set<Dispatcher>();
+  #current: { readonly ca: string | undefined; readonly dispatcher: Dispatcher } | undefined;
   #isClosed = false;
 
   constructor(settings: ConnectionSettings) {
@@ -79,8 +81,7 @@ export class HttpClient {
   /** Aborts the requests in flight and rejects later ones. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    const dispatcher = await this.#dispatcher?.catch(() => undefined);
-    await dispatcher?.destroy();
+    await Promise.all([...this.#openDispatchers].map(async (each) => each.destroy()));
   }
 
   async #sendOnce(
@@ -90,15 +91,14 @@ export class HttpClient {
   ): Promise<HttpResponse> {
     const addresses = await findPinnedAddresses(this.#settings, url);
     if (addresses !== undefined) this.#addressesByOrigin.set(url.origin, addresses);
+    const requestHeaders = typeof headers === "function" ? await headers(url) : headers;
+    // Nothing may be awaited between these two, or another request could close the dispatcher.
     const dispatcher = await this.#openDispatcher();
     const response = await dispatcher.request({
       origin: url.origin,
       path,
       method,
-      headers: {
-        "user-agent": "lockstep",
-        ...(typeof headers === "function" ? await headers(url) : headers),
-      },
+      headers: { "user-agent": "lockstep", ...requestHeaders },
       body: body ?? null,
       headersTimeout: idleTimeoutMs ?? null,
       bodyTimeout: idleTimeoutMs ?? null,
@@ -107,15 +107,18 @@ export class HttpClient {
     return new HttpResponse(url, response);
   }
 
+  /** Reads the CA file for each request, so that a rotated one takes effect. */
   async #openDispatcher(): Promise<Dispatcher> {
+    const { caFile } = this.#settings;
+    const ca = caFile === undefined ? undefined : await readCa(caFile);
     if (this.#isClosed) throw new ClientClosedError();
-    this.#dispatcher ??= createDispatcher(this.#settings, this.#addressesByOrigin).catch(
-      (error: unknown) => {
-        // The next request tries again: a missing CA file may have been mounted by then.
-        this.#dispatcher = undefined;
-        throw error;
-      },
-    );
-    return await this.#dispatcher;
+    const previous = this.#current;
+    if (previous !== undefined && previous.ca === ca) return previous.dispatcher;
+    const dispatcher = createDispatcher(this.#settings, this.#addressesByOrigin, ca);
+    this.#current = { ca, dispatcher };
+    this.#openDispatchers.add(dispatcher);
+    // The requests in flight may finish.
+    previous?.dispatcher.close(() => this.#openDispatchers.delete(previous.dispatcher));
+    return dispatcher;
   }
 }

@@ -69,14 +69,15 @@ export async function findPinnedAddresses(
 
 /**
  * @param addressesByOrigin The results of `checkAddresses`. The caller adds them before each request.
- * @throws {CaFileError}
+ * @param configuredCa The text of `caFile`.
  */
-export async function createDispatcher(
+export function createDispatcher(
   settings: ConnectionSettings,
   addressesByOrigin: ReadonlyMap<string, readonly PinnedAddress[]>,
-): Promise<Dispatcher> {
-  const { caFile, extraCaFile, certificates, httpsProxy, noProxy, connectTimeoutMs } = settings;
-  const configuredCas = caFile === undefined ? [] : [await readCa(caFile)];
+  configuredCa: string | undefined,
+): Dispatcher {
+  const { extraCaFile, certificates, httpsProxy, noProxy, connectTimeoutMs } = settings;
+  const configuredCas = configuredCa === undefined ? [] : [configuredCa];
   function tlsOptionsFor({ origin }: URL): { readonly secureContext?: SecureContext } {
     const { ca, cert, key } = certificates?.origin === origin ? certificates : {};
     const additionalCas = ca === undefined ? configuredCas : [...configuredCas, ca];
@@ -124,7 +125,8 @@ function fixedLookup(readAddresses: () => readonly PinnedAddress[]): LookupFunct
   };
 }
 
-async function readCa(path: string): Promise<string> {
+/** @throws {CaFileError} */
+export async function readCa(path: string): Promise<string> {
   try {
     return await readFile(path, "utf8");
   } catch (error) {

@@ -33,11 +33,12 @@ export function openIdentityProvider(oidc: OidcConfig, options: ProviderOptions)
   const discovered = new LRUCache<string, openid.Configuration>({
     max: 1,
     ttl: LIMITS.discoveryMs,
-    fetchMethod: async () => discover(oidc, client, await readSecret()),
+    // The key is the client secret, so that a rotated one takes effect at once.
+    fetchMethod: async (secret) => discover(oidc, client, secret || undefined),
   });
   async function use<Result>(step: (provider: openid.Configuration) => Promise<Result>) {
     try {
-      return await step(await discovered.forceFetch(""));
+      return await step(await discovered.forceFetch((await readSecret()) ?? ""));
     } catch (error) {
       if (!(error instanceof Error)) throw error;
       // The cause is left out, because it may hold the tokens.
