@@ -2,6 +2,7 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { parse, parseAllDocuments, stringify } from "yaml";
+import { CREDENTIALS_FOLDER } from "../../../src/core/config/install/pod-config.ts";
 import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace } from "../../support/cli/workspace.ts";
 import {
@@ -254,6 +255,7 @@ describeReal("roles", () => {
 
       const pod = join(folder, "pod");
       await mkdir(pod);
+      await writeFile(join(pod, "GIT_TOKEN"), TOKEN);
       /** Does the kubelet's job of mounting the ConfigMap. Only the connection, paths and ports differ. */
       async function mountConfig() {
         const { data } = await admin().get({
@@ -262,7 +264,7 @@ describeReal("roles", () => {
           namespace,
           name: "lockstep-agent.config",
         });
-        const config = parse(data["agent.config.yaml"]);
+        const config = parse(data["agent.config.yaml"].replaceAll(CREDENTIALS_FOLDER, pod));
         Object.assign(config.cluster, { connect: "kubeconfig", kubeconfig: agentKubeconfig });
         Object.assign(config.agent, {
           workDir: "work",
