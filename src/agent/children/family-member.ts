@@ -69,7 +69,11 @@ export class FamilyMember {
     return (lookup.index().byRoot.get(rootNameOf(setup.config)) ?? []).map(({ name }) => {
       const stack = lookup.running(name);
       if (stack === undefined) return { isUnchecked: lookup.isInTransition(name) };
-      const { isUnchecked, newerCommit, remains } = stack.planning.stateAge;
+      const { stateAge } = stack.planning;
+      const { isUnchecked, remains } = stateAge;
+      const isFormerName = name === setup.config.parent?.formerName;
+      const newerCommit =
+        stateAge.newerCommit ?? (isFormerName ? stateAge.successorsCommit : undefined);
       const hasNoRevision = isUnchecked && stack.isIdle && stack.source.active === undefined;
       const cannotPlan =
         hasNoRevision &&

@@ -18,6 +18,7 @@ export interface RunningStack {
   readonly planning: {
     readonly history: { endBackoffs(): void };
     readonly stateAge: {
+      readonly successorsCommit?: string | undefined;
       readonly isUnchecked: boolean;
       readonly newerCommit?: string | undefined;
       readonly remains?: Remains | undefined;

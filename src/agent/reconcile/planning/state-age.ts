@@ -39,6 +39,8 @@ interface Deps {
 export class StateAge {
   /** A live object's commit that the state did not know. It is stored, because the next status knows it. */
   newerCommit: string | undefined;
+  /** The `newerCommit` of a removed child that runs its tip. It still counts for the child's new name. */
+  successorsCommit: string | undefined;
   /** Whether the tip needs a rollout even without a write. A window would otherwise return to an older one. */
   lacksRollout = false;
   /** Set for a restored state, until the stack runs its tip. */
@@ -66,10 +68,11 @@ export class StateAge {
     return { newerCommit: this.newerCommit, ...(live && { restoredAt: createdAt(live) }) };
   }
 
-  restore({ newerCommit, restoredAt, revision }: StoredState): void {
+  restore({ newerCommit, restoredAt, revision, rollouts }: StoredState): void {
     this.newerCommit = newerCommit;
     this.remains = undefined;
-    this.#stage = revision === "" ? "current" : "unchecked";
+    // A renamed child begins with the rollouts of its former name, which may be stale.
+    this.#stage = revision === "" && !rollouts ? "current" : "unchecked";
     this.#waitsUntilMs = undefined;
     const { live = {} } = this.#deps.state.current ?? {};
     const writtenAt = ownEntryOf(live, this.#setup.rules.manager)?.time ?? "";
@@ -94,9 +97,7 @@ export class StateAge {
     const isAtTip = this.#stage === "current" || family.isLineageAtTip;
     this.lacksRollout = false;
     if (isAtTip && (this.#stage === "current" || this.#isTipRecorded)) {
-      this.#stage = "current";
-      this.newerCommit = undefined;
-      this.remains = undefined;
+      this.#becomeCurrent();
       return undefined;
     }
     if (this.#stage !== "checked") {
@@ -111,6 +112,13 @@ export class StateAge {
     if (this.lacksRollout) this.retryAtMs = this.#setup.ports.clock.now() + RECHECK_MS.stale;
     else this.#stage = "current";
     return undefined;
+  }
+
+  #becomeCurrent(): void {
+    if (this.#setup.config.parent?.isRemoved === true) this.successorsCommit ??= this.newerCommit;
+    this.#stage = "current";
+    this.newerCommit = undefined;
+    this.remains = undefined;
   }
 
   /** Also true for a stack that records no rollouts. */

@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { SourceError } from "../../../../../src/core/model/base/errors.ts";
 import { parseRollouts } from "../../../../../src/core/plan/inventory/rollout-history.ts";
 import { backUp, emptyNamespace, restore } from "../../../../support/agent/backups.ts";
-import { live } from "../../../../support/agent/child-removal.ts";
-import { runParent } from "../../../../support/agent/child-stacks.ts";
+import { child, live } from "../../../../support/agent/child-removal.ts";
+import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { liveValue, requestRollback, stateText } from "../../../../support/agent/pins.ts";
 
@@ -24,12 +24,18 @@ const VERSION_2 = {
 };
 const OUTAGE = new SourceError("unreachable", "Git is down");
 
-async function run() {
-  const agent = await runParent(VERSION_1);
+async function run(files = VERSION_1) {
+  const agent = await runParent(files);
   await agent.clock.advance(10_000);
   return {
     ...agent,
     git: agent.repository("prod"),
+    /** The in-memory cluster gives every write the same time. */
+    dateLastWrite(id) {
+      const object = structuredClone(live(agent, id));
+      object.metadata.managedFields[0].time = new Date(agent.clock.now()).toISOString();
+      agent.cluster.put(object);
+    },
     /** Backs up the agent's namespace, lets something happen, and restores the backup. */
     async restoreStateAfter(action) {
       const backup = backUp(agent.cluster, "agents");
@@ -65,6 +71,30 @@ test.each([
   expect(await agent.start()).toEqual([]);
 });
 
+test.each(["before", "after"])(
+  "a child that is renamed %s the restore does not return to its former name's last good commit",
+  async (time) => {
+    const agent = await run(child("db"));
+    const invalidRename = {
+      "clusters/prod/db.yaml": stackDocument("pg", { source: { path: "db" } }),
+      "db/bad.yaml": "{ apiVersion: v1, kind: Secret }",
+    };
+    await agent.restoreStateAfter(async () => {
+      await agent.push({ "db/a.yaml": configMapText("db", "2") });
+      if (time === "before") await agent.push(invalidRename);
+      agent.dateLastWrite("ConfigMap/shop/db");
+    });
+    expect(await agent.start(invalidRename)).toEqual([]);
+    expect(await agent.start()).toEqual([]);
+    await agent.push({ "db/bad.yaml": null });
+    await agent.clock.advance(30_000);
+    expect([liveValue(agent.cluster, "shop/db"), agent.statusOf("prod").inSync]).toEqual([
+      "2",
+      true,
+    ]);
+  },
+);
+
 test("a stale state writes nothing while Git is slow", async () => {
   const agent = await run();
   await agent.restoreStateAfter(async () => agent.push(VERSION_2));
@@ -82,9 +112,7 @@ test("an object of a kind that the state does not know shows that it is stale", 
   const account = "{ apiVersion: v1, kind: ServiceAccount, metadata: { name: new } }";
   await agent.restoreStateAfter(async () => {
     await agent.push({ "apps/web/worker.yaml": account });
-    const object = structuredClone(live(agent, "ServiceAccount/web/new"));
-    object.metadata.managedFields[0].time = new Date(agent.clock.now()).toISOString();
-    agent.cluster.put(object);
+    agent.dateLastWrite("ServiceAccount/web/new");
   });
   agent.git.error = OUTAGE;
   expect(await agent.start()).toEqual([]);
