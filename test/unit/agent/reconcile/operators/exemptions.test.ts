@@ -47,6 +47,40 @@ test.each<[string, string, JsonObject, JsonObject[]]>([
   expect(replicasOf(stack)).toBe(1);
 });
 
+test.each<[string, JsonObject, string, JsonObject, JsonObject]>([
+  [
+    "DaemonSet.apps/shop/web",
+    { ...WEB, kind: "DaemonSet" },
+    "flagger",
+    CANARY,
+    { spec: { template: { spec: { nodeSelector: { paused: "by-operator" } } } } },
+  ],
+  [
+    "ScaledObject.keda.sh/shop/web",
+    resource("ScaledObject.keda.sh", "web"),
+    "flagger",
+    resource("Canary.flagger.app", "web", { autoscalerRef: { name: "web" } }),
+    { metadata: { annotations: { "autoscaling.keda.sh/paused-replicas": "by-operator" } } },
+  ],
+  [
+    SERVICE_ID,
+    service("web"),
+    "rollouts-controller",
+    resource("Rollout.argoproj.io", "web", { strategy: { blueGreen: { activeService: "web" } } }),
+    { spec: { selector: { app: "web", "rollouts-pod-template-hash": "by-operator" } } },
+  ],
+])("an operator's addition to %s ends with its resource", async (...row) => {
+  const [id, target, manager, owner, patch] = row;
+  const stack = new OperatedStack();
+  await stack.commit(OTHER, target, owner);
+  await stack.editAs(manager, id, patch);
+  const conditions = [{ type: "Ready", status: "True" }];
+  await stack.report(id, { conditions, observedGeneration: generationOf(stack.live(id)) ?? 0 });
+  expect(JSON.stringify(stack.live(id))).toContain("by-operator");
+  await stack.commit(OTHER, target);
+  expect(JSON.stringify(stack.live(id))).not.toContain("by-operator");
+});
+
 test("a Canary outside Git counts until it names another target, also across a restart", async () => {
   const stack = new OperatedStack();
   stack.put(CANARY);

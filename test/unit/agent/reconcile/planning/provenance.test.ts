@@ -4,7 +4,7 @@ import { backUp, emptyNamespace, restore } from "../../../../support/agent/backu
 import { CONFIRM_PRUNE_COMMIT_MESSAGE, live } from "../../../../support/agent/child-removal.ts";
 import { runParent } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
-import { setStateText, stateText } from "../../../../support/agent/pins.ts";
+import { liveValue, setStateText, stateText } from "../../../../support/agent/pins.ts";
 
 const [A, B, COPY] = ["ConfigMap/web/a", "ConfigMap/web/b", "ConfigMap/trial/a"];
 const WITHOUT_B = { "apps/web/b.yaml": null };
@@ -129,4 +129,23 @@ describe.each([0, 2])("with history.revisions: %i", (revisions) => {
     expect([B].filter(agent.has)).toEqual(row.kept);
     expect(agent.named("web")).toEqual(row.kept);
   });
+});
+
+test("of copies in another stack's namespace, that stack takes those that it declares", async () => {
+  const agent = await runParent({
+    "apps/web/a.yaml": configMapText("a", "production"),
+    "apps/web/b.yaml": configMapText("b", "production"),
+    "apps/trial/a.yaml": configMapText("a", "trial"),
+  });
+  await agent.clock.advance(10_000);
+  await agent.uninstall();
+  emptyNamespace(agent.cluster, "trial");
+  restore(agent.cluster, backUp(agent.cluster, "web"), { namespace: "trial" });
+  await agent.restart();
+  await agent.clock.advance(30_000);
+  expect(["trial/a", "trial/b"].map((id) => liveValue(agent.cluster, id))).toEqual([
+    "trial",
+    "production",
+  ]);
+  expect(agent.statusOf("prod").inSync).toBe(true);
 });
