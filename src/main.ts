@@ -26,6 +26,7 @@ import { PullRequestPool } from "./adapters/forge/pull-request-pool.ts";
 import { openPromotion } from "./adapters/git/branches/promotion-branch.ts";
 import { openReportBranch } from "./adapters/git/branches/report-branch.ts";
 import { openStatusReader } from "./adapters/git/branches/status-reader.ts";
+import { CloneCache, DISK_VARIABLE } from "./adapters/git/clones/cache.ts";
 import { openDemoEnvironment } from "./adapters/git/example/demo-environment.ts";
 import { checkPushAccess, locateSource } from "./adapters/git/locator.ts";
 import { chooseAuthorship } from "./adapters/git/signing/commit-signer.ts";
@@ -39,6 +40,11 @@ import { createMetrics } from "./adapters/metrics/metrics.ts";
 import { Receiver } from "./adapters/notifications/receiver.ts";
 import { openArtifactOrRepository } from "./adapters/render/artifact/opener.ts";
 import { abortRenders } from "./adapters/render/process/exit-handlers.ts";
+import {
+  BUDGET_VARIABLE,
+  memoryBudgetFor,
+  watchUnrepeatable,
+} from "./adapters/render/process/memory-budget.ts";
 import { CredentialHelpers } from "./adapters/render/remote/credential-helpers.ts";
 import { openRenderers } from "./adapters/render/renderers.ts";
 import { Shutdown } from "./adapters/runtime/shutdown.ts";
@@ -92,6 +98,11 @@ const environment = { ...readEnvironment(process.env), recordCredentials };
 
 const clock = createSystemClock();
 const credentialHelpers = new CredentialHelpers(process.env, { clock, recordCredentials });
+const clones = new CloneCache({
+  diskMib: process.env[DISK_VARIABLE],
+  watchMemory: (pid, stop) =>
+    watchUnrepeatable(memoryBudgetFor(process.env[BUDGET_VARIABLE]), pid, stop),
+});
 const metrics = createMetrics();
 /** Prints errors and progress to stderr. With `--log-format json`, they go to the log instead. */
 let screen = maskScreen(openScreen(process.stderr, environment), mask);
@@ -414,7 +425,7 @@ function openPreviewPorts(
   { config, stack, stacks }: OpenStackOptions,
   forge: PullRequestConfig,
 ): PublisherPorts {
-  const { workDir } = sourceOptionsOf(config, stack);
+  const { workDir, configFolder } = sourceOptionsOf(config, stack);
   function isolatedOptions(each: StackConfig): SourceOptions {
     const { readSecret, ...options } = sourceOptionsOf(config, each);
     return {
@@ -422,6 +433,7 @@ function openPreviewPorts(
       readSecret:
         readSecret && limitToMergedUses(readSecret, () => stacks?.current.all ?? config.stacks),
       workDir: resolve(workDir, "previews", each.parent?.lineage[0] ?? each.name),
+      cloneFolder: resolve(configFolder, config.agent.workDir, "preview-clones"),
     };
   }
   return {
@@ -564,7 +576,7 @@ function sourceOptionsOf(config: AgentConfig, stack: StackConfig): SourceOptions
   const token = tokenOf(stack.source);
   const options = resolveSourceOptions(
     { config, stack, configFolder },
-    { ...environment, token, clock, credentialHelpers },
+    { ...environment, token, clock, credentialHelpers, clones },
   );
   const readSecret = openSecretReader(async (account) => {
     const { cluster, clusterAs } = await connectOnce(config);

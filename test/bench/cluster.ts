@@ -135,6 +135,18 @@ export class BenchCluster {
   }
 
   async startAgent(scenario: Scenario, preflight: boolean): Promise<AgentProcess> {
+    const stacks = stacksOf(scenario.size, scenario.repository, scenario.chartsUrl);
+    return this.runStacks(
+      scenario,
+      stacks.map((stack) => ({ ...stack, apply: { preflight } })),
+    );
+  }
+
+  async runStacks(
+    program: Pick<AgentOptions, "main" | "profilePrefix">,
+    stacks: readonly JsonObject[],
+    agentSettings: JsonObject = {},
+  ): Promise<AgentProcess> {
     const { folder } = this.address;
     const user = { ...this.address, token: this.#agentUser.token };
     const kubeconfig = await writeKubeconfig(join(folder, "agent.kubeconfig"), user);
@@ -146,14 +158,12 @@ export class BenchCluster {
         probes: `127.0.0.1:${probesPort}`,
         // A restarted pod has an empty work directory.
         workDir: `work-${this.#agents.length}`,
+        ...agentSettings,
       },
-      stacks: stacksOf(scenario.size, scenario.repository, scenario.chartsUrl).map((stack) => ({
-        ...stack,
-        apply: { preflight },
-      })),
+      stacks,
     };
     await writeFile(join(folder, "agent.config.yaml"), JSON.stringify(config));
-    const agent = new AgentProcess({ ...scenario, folder, probesPort });
+    const agent = new AgentProcess({ ...program, folder, probesPort });
     this.#agents.push(agent);
     return agent;
   }

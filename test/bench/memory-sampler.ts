@@ -16,7 +16,9 @@ export class MemorySampler {
   }
 
   get hasChildren(): boolean {
-    return readProcessFile(`${this.#pid}/task/${this.#pid}/children`) !== "";
+    const children = readProcessFile(`${this.#pid}/task/${this.#pid}/children`).match(/\d+/g) ?? [];
+    // The reader of packs waits for further requests.
+    return children.some((child) => !readProcessFile(`${child}/cmdline`).includes("cat-file"));
   }
 
   stop(): void {

@@ -14,7 +14,10 @@ if (import.meta.url.endsWith("?profile")) {
 /** The program and first argument of each child process, such as `helm template`. */
 const processes = [];
 subscribe("child_process", ({ process: child }) => {
-  queueMicrotask(() => processes.push(`${basename(child.spawnfile)} ${child.spawnargs[1]}`));
+  queueMicrotask(() => {
+    const command = child.spawnargs.slice(1).find((each) => each !== "-c" && !each.includes("="));
+    processes.push(`${basename(child.spawnfile)} ${command}`);
+  });
 });
 
 process.on("message", ({ restartProfile, profileFile }) => {

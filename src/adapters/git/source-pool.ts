@@ -5,6 +5,7 @@ import type { SourceConfig } from "../../core/config/agent-config.ts";
 import { SharedPool } from "../../core/model/base/shared-pool.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { overlayFolder } from "../files/folder-source.ts";
+import { locateClone } from "./remote/clone-settings.ts";
 import { openSource, type RepositorySource, type SourceOptions } from "./source.ts";
 
 const COMMIT = /^[0-9a-f]{40}$/;
@@ -30,8 +31,8 @@ export function cloneSettingsOf(config: SourceConfig): object {
 }
 
 /**
- * Lets stacks with the same URL, ref, credentials and trusted keys share a clone, which is kept in
- * the first stack's work folder.
+ * Lets stacks with the same URL, ref, credentials and trusted keys share a source, with its polls and
+ * caches. It uses the first stack's work folder.
  */
 export class SourcePool {
   readonly #repositories = new SharedPool<SharedRepository>();
@@ -55,7 +56,7 @@ export class SourcePool {
 
   /**
    * Opens the source of a child stack that is being removed. Closing it also deletes the stack's
-   * work folder, unless that folder has a clone that other stacks still use.
+   * clone and work folder, unless other stacks still use them.
    */
   openForRemoval(config: SourceConfig, options: SourceOptions): SourcePort {
     const source = this.open(config, options);
@@ -64,6 +65,7 @@ export class SourcePool {
       ...source,
       close: async () => {
         await source.close();
+        options.clones?.removeIfUnused(locateClone(config, options));
         if ([...this.#usedFolders].some((each) => (each + sep).startsWith(workDir + sep))) return;
         // The folder is only a cache, so a failure must not stop the agent.
         await rm(workDir, { recursive: true, force: true }).catch(() => undefined);
@@ -72,9 +74,9 @@ export class SourcePool {
   }
 
   /**
-   * Opens a new shared clone. The stack's work folder may already hold a clone that is in use, for
-   * example from before its settings changed. The new clone then goes into a subfolder, so that no
-   * clone has two writers or two sets of credentials.
+   * Opens a new shared source. Another may still use the stack's work folder, for example from
+   * before its settings changed. The new one then gets a subfolder, so that no file has two writers
+   * or two sets of credentials.
    */
   #openShared(config: SourceConfig, options: SourceOptions): SharedRepository {
     let { workDir } = options;

@@ -1,5 +1,6 @@
 import { dirname, join, resolve } from "node:path";
 import type { AgentConfig, SourceConfig, StackConfig } from "../../core/config/agent-config.ts";
+import type { TreeEntry } from "../../core/manifests/files/source-tree.ts";
 import type { RemoteSettings } from "../../core/manifests/render/settings.ts";
 import type { CredentialHelperPort } from "../../ports/credentials-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -17,10 +18,6 @@ export interface SourceOptions
   /** The allowed hosts and their credentials, if the source is an OCI artifact. */
   readonly remotes?: RemoteSettings | undefined;
   readonly credentialHelpers?: CredentialHelperPort | undefined;
-  /** Where the server may redirect to, if a child chose the repository. */
-  readonly childLimits?:
-    | (Pick<RemoteSettings, "allowHosts"> & { readonly repositories: readonly string[] })
-    | undefined;
 }
 
 /** A source whose `readTree` can list any path. */
@@ -52,6 +49,17 @@ export function openSource(config: SourceConfig, options: SourceOptions): Reposi
     });
   }
 
+  async function list(
+    commit: string,
+    path: string,
+    isStackPath: boolean,
+  ): Promise<readonly TreeEntry[]> {
+    const entries = await readVerified(commit, async (reader) => reader.readTree(commit, path));
+    if ("expectReads" in repository)
+      repository.expectReads(`${commit} ${path}`, { entries, isStackPath });
+    return entries;
+  }
+
   const source: RepositorySource = {
     async findTip() {
       const tip = await repository.findTip();
@@ -60,9 +68,8 @@ export function openSource(config: SourceConfig, options: SourceOptions): Reposi
       return tip;
     },
     findDefaultBranch: async () => repository.findDefaultBranch(),
-    readTree: async (commit, path = config.path) =>
-      readVerified(commit, async (reader) => reader.readTree(commit, path)),
-    readRepositoryTree: async (commit) => source.readTree(commit, "."),
+    readTree: async (commit, path = config.path) => list(commit, path, true),
+    readRepositoryTree: async (commit) => list(commit, "", false),
     findFile: async (commit, path) =>
       readVerified(commit, async (reader) => reader.findFile(commit, path)),
     readBytes: async (blob) => repository.read(undefined, async (reader) => reader.readBytes(blob)),
@@ -102,7 +109,11 @@ export function resolveSourceOptions(
   base: Omit<SourceOptions, "workDir" | "configFolder" | "seedFolder">,
 ): SourceOptions {
   const { config, stack, configFolder } = target;
-  const workDir = join(resolve(configFolder, config.agent.workDir), "stacks", stack.name);
+  const agentFolder = resolve(configFolder, config.agent.workDir);
+  const [workDir, cloneFolder] = [
+    join(agentFolder, "stacks", stack.name),
+    join(agentFolder, "clones"),
+  ];
   const seedFolder = locateExample(config, stack, configFolder)?.manifests;
   const remotes = stack.source.artifact && stack.remotes;
   // The administrator chose the top-level stack's repository, so its redirects are trusted.
@@ -114,7 +125,7 @@ export function resolveSourceOptions(
           allowHosts: stack.remotes.allowHosts,
           repositories: stack.children?.allow.repositories ?? [],
         };
-  return { ...base, workDir, configFolder, seedFolder, remotes, childLimits };
+  return { ...base, workDir, cloneFolder, configFolder, seedFolder, remotes, childLimits };
 }
 
 /**

@@ -26,14 +26,14 @@ export class HttpResponse {
     );
   }
 
-  /** Passes on the body as it arrives. Stops and returns `false` once it exceeds `bytesMax`. */
-  async stream(bytesMax: number, onChunk: (chunk: Buffer) => void): Promise<boolean> {
+  /** Passes on the body as it arrives, waiting for `onChunk`. Stops and returns `false` once it exceeds `bytesMax`. */
+  async stream(bytesMax: number, onChunk: (chunk: Buffer) => unknown): Promise<boolean> {
     const body: AsyncIterable<Buffer> = this.#body;
     let sizeBytes = 0;
     for await (const chunk of body) {
       sizeBytes += chunk.length;
       if (sizeBytes > bytesMax) return false;
-      onChunk(chunk);
+      await onChunk(chunk);
     }
     return true;
   }

@@ -7,6 +7,7 @@ import { tmpdir, userInfo } from "node:os";
 import { join, relative } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
+import { CloneCache } from "../../../src/adapters/git/clones/cache.ts";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
 import { type GitFixture, makeFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
@@ -215,7 +216,7 @@ test.each([
     /^no-such-branch: .*existing branches: main$/,
   ],
   ["a missing ssh program", { searchPath: "" }, /^program-missing: .*install openssh-client/],
-  ["a clone over the limit", { limits: { cloneBytesMax: 100_000 } }, /^too-large: /],
+  ["a clone over the limit", { clones: new CloneCache({ diskMib: "0.05" }) }, /^too-large: /],
 ])("reports %s in one line", async (_, options, expected) => {
   const error = await errorOf(fixture.openSource(shop.url, options).findTip());
   expect(error).toMatch(expected);

@@ -4,11 +4,16 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { ObjectStore } from "../../../src/adapters/git/store/object-store.ts";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
+import { ENVIRONMENT } from "../../support/real/environment.ts";
 
 /** Opens a store of two packs with delta chains, whose objects are at the same offsets. */
-async function openPacks() {
+async function openPacks(searchPath: string) {
   const folder = await makeRepository(await mkdtemp(join(tmpdir(), "lockstep-packs-")));
-  onTestFinished(async () => rm(folder, { recursive: true }));
+  const store = new ObjectStore(folder, { searchPath });
+  onTestFinished(async () => {
+    store.closePacks();
+    await rm(folder, { recursive: true });
+  });
   const texts = new Map<string, string>();
   for (const pack of ["a", "b"]) {
     const files = Array.from({ length: 120 }, (_, index) => [
@@ -24,23 +29,28 @@ async function openPacks() {
     .split("\n")
     .map((line) => line.split(" "))
     .map(([oid, name]) => ({ oid, text: texts.get(name) }));
-  return { store: new ObjectStore(folder), blobs };
+  return { folder, store, blobs };
 }
 
-test("files that are stored as deltas are read whole", async () => {
-  const { store, blobs } = await openPacks();
-  const actualTexts: string[] = [];
-  for (const { oid } of blobs) {
-    actualTexts.push(Buffer.from(await store.read(oid, "blob")).toString());
-  }
-  expect(actualTexts).toEqual(blobs.map(({ text }) => text));
+test.each([
+  ["git", ENVIRONMENT.path],
+  ["isomorphic-git, where git is not installed", ""],
+])("files that are stored as deltas are read whole by %s", async (_, searchPath) => {
+  const { store, blobs } = await openPacks(searchPath);
+  const texts = blobs.map(async ({ oid }) => Buffer.from(await store.read(oid, "blob")).toString());
+  expect(await Promise.all(texts)).toEqual(blobs.map(({ text }) => text));
+  expect(await store.find("1".repeat(40))).toBeUndefined();
+  expect(await store.find("main")).toBeUndefined();
 });
 
-test("an unpacked object is cached", async () => {
-  const { store, blobs } = await openPacks();
-  const [{ oid }] = blobs;
-  // The first read opens the pack, and the second fills the cache.
-  await store.read(oid, "blob");
-  await store.read(oid, "blob");
-  expect(await store.read(oid, "blob")).toBe(await store.read(oid, "blob"));
+test("a file over the limit fails alone, and the reads behind it succeed", async () => {
+  const { folder, store, blobs } = await openPacks(ENVIRONMENT.path);
+  await git(folder, ["config", "fastimport.unpackLimit", "0"]);
+  await git(folder, ["config", "pack.compression", "1"]);
+  await commitFiles(folder, { files: { huge: Buffer.alloc(128 * 2 ** 20 + 1) } });
+  const huge = (await git(folder, ["rev-parse", "main:huge"])).trim();
+  const results = await Promise.allSettled(
+    [huge, blobs[0].oid].map(async (oid) => store.find(oid)),
+  );
+  expect(results).toMatchObject([{ reason: { code: "too-large" } }, { value: { type: "blob" } }]);
 });

@@ -137,10 +137,10 @@ describe("The branch of a pull request", () => {
     const base = await commitFiles(folder, { files: FILES });
     const commit = await rebuild(fixture.openProposalBranch(url), { base, files: EDIT });
     const restarted = fixture.openProposalBranch(url);
-    // The first fetch is for the source branch. Only a listing of refs has `git-protocol`.
+    // The first fetch is for the source branch.
     let fetchCount = 0;
-    fixture.server.intercept = ({ method, headers }, response) => {
-      if (method !== "POST" || headers["git-protocol"] !== undefined) return false;
+    fixture.server.intercept = (_, response, isFetch) => {
+      if (!isFetch) return false;
       fetchCount += 1;
       if (fetchCount === 2) response.writeHead(502).end();
       return fetchCount === 2;

@@ -1,11 +1,15 @@
 import { createHook } from "node:async_hooks";
-import { createHash } from "node:crypto";
 import { appendFile, chmod, readdir, rm, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { errorOf, readFileAt, summarizeTree } from "../../support/git/source-helpers.ts";
+import {
+  errorOf,
+  randomText,
+  readFileAt,
+  summarizeTree,
+} from "../../support/git/source-helpers.ts";
 
 describe("a source over HTTPS", () => {
   let fixture: ServedFixture;
@@ -111,18 +115,18 @@ describe("a source over HTTPS", () => {
   });
 
   test.each([
-    { server: "allows fetching by id", config: ["uploadpack.allowAnySHA1InWant", "true"] },
-    {
-      server: "forbids fetching by id, so the clone is deepened",
-      config: ["uploadpack.allowAnySHA1InWant", "false"],
-    },
-  ])("a commit that the clone lacks is fetched when the server $server", async ({ config }) => {
-    const { folder, url } = await fixture.makeRepository();
-    await git(folder, ["config", ...config]);
+    { server: "allows fetching by id", allowsIds: "true" },
+    { server: "forbids fetching by id, so the clone is deepened", allowsIds: "false" },
+  ])("a commit that the clone lacks is fetched when the server $server", async ({ allowsIds }) => {
+    // Protocol version 2 always allows it.
+    const oldServer = await makeServedFixture({ speaksVersion0: true });
+    onTestFinished(async () => oldServer.close());
+    const { folder, url } = await oldServer.makeRepository();
+    await git(folder, ["config", "uploadpack.allowAnySHA1InWant", allowsIds]);
     const firstCommit = await commitFiles(folder, { files: { "a.yaml": "1" } });
     await commitFiles(folder, { files: { "a.yaml": "2" } });
     const thirdCommit = await commitFiles(folder, { files: { "a.yaml": "3" } });
-    const source = fixture.openSource(url);
+    const source = oldServer.openSource(url);
     await source.findTip();
     expect(await readFileAt(source, firstCommit, "a.yaml")).toBe("1");
     expect(await source.relate(firstCommit, thirdCommit)).toBe("ancestor");
@@ -217,17 +221,21 @@ describe("a source over HTTPS", () => {
     expect(await source.findTip()).toBe(next);
   });
 
-  test("a fetch into a clone that another process is removing fails with unreachable, and the next one succeeds", async () => {
+  test("a fetch succeeds although another process removes the clone meanwhile", async () => {
     const { folder, url } = await fixture.makeRepository();
-    const commit = await commitFiles(folder, { files: { "a.yaml": "1" } });
-    const workDir = join(fixture.root, `replaced-${commit.slice(0, 8)}`);
+    await commitFiles(folder, { files: { "a.yaml": "1", "old/b.yaml": "b" } });
+    const workDir = join(fixture.root, "replaced");
     const source = fixture.openSource(url, { workDir });
     await source.findTip();
-    const [clone = ""] = await readdir(join(workDir, "git"));
-    await rm(join(workDir, "git", clone, "config"));
     const next = await commitFiles(folder, { files: { "a.yaml": "2" } });
-    await expect(source.findTip()).rejects.toMatchObject({ code: "unreachable" });
+    fixture.server.intercept = async (_request, _response, isFetch) => {
+      if (!isFetch) return false;
+      fixture.server.intercept = () => false;
+      await rm(workDir, { recursive: true });
+      return false;
+    };
     expect(await source.findTip()).toBe(next);
+    expect(await readFileAt(source, next, "old/b.yaml")).toBe("b");
   });
 
   test("an interrupted transfer fails with unreachable, and the next one succeeds", async () => {
@@ -235,10 +243,8 @@ describe("a source over HTTPS", () => {
     const commit = await commitFiles(folder, { files: { "a.yaml": "1" } });
     const source = fixture.openSource(url);
     let packCount = 0;
-    fixture.server.intercept = (request, response) => {
-      // Only the listing of refs uses protocol version 2, and so sends this header.
-      const isPack = request.method === "POST" && request.headers["git-protocol"] === undefined;
-      if (!isPack || packCount > 0) return false;
+    fixture.server.intercept = (_, response, isFetch) => {
+      if (!isFetch || packCount > 0) return false;
       packCount += 1;
       response.writeHead(200, {
         "content-type": "application/x-git-upload-pack-result",
@@ -292,15 +298,6 @@ describe("a source over HTTPS", () => {
     fixture.server.intercept = () => false;
   });
 
-  test("a repository over the size limit fails with too-large and leaves no files behind", async () => {
-    const { folder, url } = await fixture.makeRepository();
-    await commitFiles(folder, { files: { "bulk.txt": randomText(50_000, 1) } });
-    const workDir = join(fixture.root, "too-large");
-    const source = fixture.openSource(url, { workDir, limits: { cloneBytesMax: 10_000 } });
-    await expect(source.findTip()).rejects.toMatchObject({ code: "too-large" });
-    expect(await readdir(join(workDir, "git"))).toEqual([]);
-  });
-
   test("an untrusted certificate or a server that is down fails with unreachable, and a missing caFile with not-found", async () => {
     const { url } = await fixture.makeRepository();
     const withoutCa = fixture.openSource(url, { config: { caFile: undefined } });
@@ -328,12 +325,6 @@ describe("a source over HTTPS", () => {
     expect(() => fixture.openSource(url)).toThrow(expect.objectContaining({ code: "unsupported" }));
   });
 });
-
-/** Generates incompressible text from a seed. */
-function randomText(length: number, seed: number): string {
-  const hash = createHash("shake256", { outputLength: Math.ceil(length * 0.75) });
-  return hash.update(String(seed)).digest("base64");
-}
 
 /** Makes a read-only pack file writable, and damages it. */
 async function damageFile(path: string, corrupt: (path: string) => Promise<void>): Promise<void> {

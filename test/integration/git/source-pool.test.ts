@@ -68,10 +68,8 @@ test("a stack that requests the tip during a fetch sees a push made in the meant
   const { folder, a, b } = await openStacks();
   let pushedCommit: string | undefined;
   let secondTip: Promise<string> | undefined;
-  fixture.server.intercept = async ({ method, headers }) => {
-    // Only the listing of refs uses protocol version 2, and so sends this header.
-    const isPackRequest = method === "POST" && headers["git-protocol"] === undefined;
-    if (isPackRequest && secondTip === undefined) {
+  fixture.server.intercept = async (_request, _response, isFetch) => {
+    if (isFetch && secondTip === undefined) {
       pushedCommit = await commitFiles(folder, { files: { "b/y": "3" } });
       secondTip = b.findTip();
     }

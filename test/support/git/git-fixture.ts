@@ -5,6 +5,7 @@ import { openPromotion } from "../../../src/adapters/git/branches/promotion-bran
 import { openProposalBranch } from "../../../src/adapters/git/branches/proposal-branch.ts";
 import { openReportBranch } from "../../../src/adapters/git/branches/report-branch.ts";
 import { openStatusReader } from "../../../src/adapters/git/branches/status-reader.ts";
+import type { CloneCache } from "../../../src/adapters/git/clones/cache.ts";
 import { type GitLimits } from "../../../src/adapters/git/remote/limits.ts";
 import { openSource } from "../../../src/adapters/git/source.ts";
 import type { SourcePool } from "../../../src/adapters/git/source-pool.ts";
@@ -29,6 +30,9 @@ interface OpenOptions {
   /** With `pool`: the working tree that replaces the tip, as for `plan --path`. */
   readonly folder?: string;
   readonly workDir?: string;
+  /** With the same cache and folder, sources share clones as the stacks of one agent do. */
+  readonly clones?: CloneCache;
+  readonly cloneFolder?: string;
   readonly token?: string;
   readonly readSecret?: SecretReader;
   readonly httpsProxy?: string;
@@ -69,7 +73,11 @@ export async function makeFolderFixture(): Promise<GitFixture> {
 
 /** Creates a fixture whose repositories are served over HTTPS. */
 export async function makeServedFixture(
-  options: { readonly token?: string; readonly isReadOnly?: boolean } = {},
+  options: {
+    readonly token?: string;
+    readonly isReadOnly?: boolean;
+    readonly speaksVersion0?: boolean;
+  } = {},
 ): Promise<ServedFixture> {
   const root = await mkdtemp(join(tmpdir(), "git-https-fixture-"));
   const server = await startGitServer({ root, ...options });
@@ -104,6 +112,8 @@ export function makeFixture(hosting: {
     const { workDir = join(root, `work-${counts.workDirs}`), limits } = options;
     return {
       workDir,
+      clones: options.clones,
+      cloneFolder: options.cloneFolder,
       configFolder: root,
       token: options.token,
       readSecret: options.readSecret,

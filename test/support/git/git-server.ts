@@ -11,8 +11,15 @@ import { ENVIRONMENT } from "../real/environment.ts";
 
 const HTTP_BACKEND = "/usr/lib/git-core/git-http-backend";
 
-/** A hook that runs before Git handles a request. Returns true if it has sent the response. */
-type Intercept = (request: IncomingMessage, response: ServerResponse) => boolean | Promise<boolean>;
+/**
+ * A hook that runs before Git handles a request. Returns true if it has sent the response.
+ * `isFetch` says whether the request asks for a pack.
+ */
+type Intercept = (
+  request: IncomingMessage,
+  response: ServerResponse,
+  isFetch: boolean,
+) => boolean | Promise<boolean>;
 
 export interface GitServer {
   /** `https://localhost:<port>`; a repository `shop.git` under the root is `<url>/shop.git`. */
@@ -36,6 +43,8 @@ interface GitServerOptions {
   readonly token?: string;
   /** Pushes get 403. */
   readonly isReadOnly?: boolean;
+  /** Ignores the client's request for protocol version 2, as older servers do. */
+  readonly speaksVersion0?: boolean;
 }
 
 /** Starts Git's smart HTTP server on a free port of localhost, with a new TLS certificate. */
@@ -51,12 +60,14 @@ export async function startGitServer(options: GitServerOptions): Promise<GitServ
     );
   }
   async function respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    if (await state.intercept(request, response)) return;
+    const body = await buffer(request);
+    const isFetch = request.url?.endsWith("upload-pack") === true && body.includes("want ");
+    if (await state.intercept(request, response, isFetch)) return;
     if (!isAuthorized(request, options)) {
       response.writeHead(401, { "www-authenticate": "Basic" }).end();
       return;
     }
-    runBackend(options, { request, body: await buffer(request) }, response);
+    runBackend(options, { request, body }, response);
   }
   const server = createServer(
     { cert: await readFile(caFile), key: await readFile(keyFile) },
@@ -115,7 +126,7 @@ function runBackend(
       GIT_CONFIG_COUNT: "1",
       GIT_CONFIG_KEY_0: "http.receivepack",
       GIT_CONFIG_VALUE_0: String(options.isReadOnly !== true),
-      GIT_PROTOCOL: String(request.headers["git-protocol"] ?? ""),
+      GIT_PROTOCOL: options.speaksVersion0 ? "" : String(request.headers["git-protocol"] ?? ""),
       PATH: ENVIRONMENT.path,
       PATH_INFO: decodeURIComponent(url.pathname),
       QUERY_STRING: url.search.slice(1),

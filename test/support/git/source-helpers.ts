@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { decodeEditableText } from "../../../src/agent/source/editable-text.ts";
 import type { TreeEntry } from "../../../src/core/manifests/files/source-tree.ts";
 import { AgentError } from "../../../src/core/model/base/errors.ts";
@@ -28,4 +29,10 @@ export async function errorOf(call: Promise<unknown>): Promise<string> {
     throw error;
   }
   throw new Error("the call did not fail");
+}
+
+/** Generates incompressible text from a seed. */
+export function randomText(length: number, seed: number): string {
+  const hash = createHash("shake256", { outputLength: Math.ceil(length * 0.75) });
+  return hash.update(String(seed)).digest("base64");
 }

@@ -5,16 +5,13 @@ import { SourceError } from "../../../core/model/base/errors.ts";
 import { shortCommit } from "../../../core/model/base/text.ts";
 import type { PromotionPort } from "../../../ports/promotion-port.ts";
 import type { CommitRelation } from "../../../ports/source-port.ts";
-import { openSeparateClone, type RepositoryOptions } from "../remote/clone-settings.ts";
+import { openSeparateConnection, type RepositoryOptions } from "../remote/clone-settings.ts";
 import { RemoteRepository } from "../remote/repository.ts";
 
-/**
- * Opens a remote repository for promoting commits to its branches. It uses a separate clone, so
- * that fetching history never delays the sync.
- */
+/** Opens a remote repository for promoting commits to its branches. */
 export function openPromotion(config: SourceConfig, options: RepositoryOptions): PromotionPort {
-  const use = { folder: "promote", purpose: "promotion needs", ref: config };
-  const clone = openSeparateClone(config, use, options);
+  const use = { purpose: "promotion needs", ref: config };
+  const clone = openSeparateConnection(config, use, options);
   const repository = new RemoteRepository(clone);
 
   /** The branch's tip, and how it relates to `commit`. Both are unset if the branch is missing. */

@@ -5,7 +5,7 @@ import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { ProposalBranchPort } from "../../../ports/proposal-branch-port.ts";
 import type { PullRequestPorts } from "../../../ports/pull-request-ports.ts";
 import type { RemoteClone } from "../remote/clone.ts";
-import { openSeparateClone, type RepositoryOptions } from "../remote/clone-settings.ts";
+import { openSeparateConnection, type RepositoryOptions } from "../remote/clone-settings.ts";
 import { type GitCommit, parseGitCommit } from "../store/commit-format.ts";
 import { type Authorship, stageCommit } from "../store/commit-writer.ts";
 
@@ -14,8 +14,7 @@ type Options = RepositoryOptions & { readonly clock: ClockPort };
 const PURPOSE = "pull requests need";
 
 /**
- * Opens the branch of a stack's drift pull request (its proposal), with its own clone. Sends no
- * request.
+ * Opens the branch of a stack's drift pull request (its proposal). Sends no request.
  *
  * @throws {SourceError} `unsupported` for an unsupported URL, and for a local repository, which has
  * no forge.
@@ -25,8 +24,7 @@ export function openProposalBranch(
   proposal: Authorship & { readonly branch: string },
   options: Options,
 ): ProposalBranchPort {
-  // The clone is kept in the subfolder `offer` of the stack's work folder.
-  const clone = openSeparateClone(config, { folder: "offer", purpose: PURPOSE }, options);
+  const clone = openSeparateConnection(config, { purpose: PURPOSE }, options);
   const branch = openBranch(clone, { ...proposal, mustBeOnSourceTip: true }, options.clock);
   return { ...branch, close: async () => clone.close() };
 }
@@ -42,7 +40,7 @@ export function openProposalBranches(
   authorship: Authorship,
   options: Options,
 ): Pick<PullRequestPorts, "branchOf" | "close"> {
-  const clone = openSeparateClone(config, { folder: "pull-requests", purpose: PURPOSE }, options);
+  const clone = openSeparateConnection(config, { purpose: PURPOSE }, options);
   // The branches use the clone one at a time. A fetch may replace the clone, which would lose the
   // objects that another branch has written but not yet pushed.
   const runExclusively = pLimit(1);
@@ -79,7 +77,7 @@ function openBranch(
     async findTip() {
       const commit = await clone.findTipOfBranch(branch);
       if (commit === undefined) return undefined;
-      // Called for its side effect: it creates the clone that `tryFetch` fetches into.
+      // The source comes first, so that only the branch's own changes are left to fetch.
       await clone.findAndFetchTip();
       // A listed tip can always be fetched, unless there is an outage or the branch has just moved.
       if (!(await clone.tryFetch(commit))) {
@@ -106,9 +104,12 @@ function openBranch(
       const expectedTip = expected === undefined ? undefined : await readCommit(expected);
       const isUpToDate = expectedTip?.tree === staged.tree && expectedTip.parents.join() === base;
       if (expected !== undefined && isUpToDate) return { kind: "same", commit: expected };
-      const commit = await clone.withRepair(staged.write);
-      const isPushed = await clone.push({ commit, expected, branch });
-      return isPushed ? { kind: "pushed", commit: commit.commit } : { kind: "lost-race" };
+      // If another ref has cleared the clone meanwhile, the staged objects are gone and the push fails.
+      return clone.withRepair(async () => {
+        const commit = await staged.write();
+        const isPushed = await clone.push({ commit, expected, branch });
+        return isPushed ? { kind: "pushed", commit: commit.commit } : { kind: "lost-race" };
+      });
     },
   };
 }

@@ -20,7 +20,8 @@ import {
   stageCommit,
   type WrittenCommit,
 } from "../store/commit-writer.ts";
-import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
+import { DamagedStoreError } from "../store/errors.ts";
+import { ObjectStore } from "../store/object-store.ts";
 
 const TRIES_MAX = 8;
 const BACKOFF_BASE_MS = 50;
@@ -58,9 +59,14 @@ export function openReportBranch(
   const location = parseRepositoryUrl(config.url, configFolder);
   const target =
     location.kind === "folder"
-      ? openLocalBranch(location.path, branch)
+      ? openLocalBranch(location.path, branch, options)
       : openRemoteBranch(
-          openRemoteClone(config, { url: location.url, ref: { branch } }, options),
+          // The branch shares no files with the source, and its many commits would often clear their clone.
+          openRemoteClone(
+            config,
+            { url: location.url, ref: { branch } },
+            { ...options, cloneFolder: join(options.workDir, "reports") },
+          ),
           `${location.url} ${branch}`,
         );
   return {
@@ -152,13 +158,17 @@ function openRemoteBranch(clone: RemoteClone, where: string): Branch {
  * Commits to a local repository without touching its work tree or running its hooks. It writes the
  * objects, then moves the branch under Git's own lock.
  */
-function openLocalBranch(folder: string, branch: string): Branch {
+function openLocalBranch(
+  folder: string,
+  branch: string,
+  { searchPath }: RepositoryOptions,
+): Branch {
   const ref = `refs/heads/${branch}`;
   return {
     async withTip(work) {
       try {
         // A cached store would miss objects that `git gc` has moved.
-        const store = new ObjectStore(await findGitdir(folder));
+        const store = new ObjectStore(await findGitdir(folder), { searchPath });
         return await work(store, await readRef(store.gitdir, ref));
       } catch (error) {
         if (error instanceof DamagedStoreError) throw damagedRepositoryError(folder, error);

@@ -14,21 +14,24 @@ import {
 } from "../../../core/report/fleet/status-file.ts";
 import type { StatusReaderPort } from "../../../ports/status-reader-port.ts";
 import { translateFileError } from "../../files/errors.ts";
+import { CloneCache } from "../clones/cache.ts";
+import { CloneFolder } from "../clones/folder.ts";
 import { findGitdir } from "../local/gitdir.ts";
 import { listLocalRefs } from "../local/ref-files.ts";
 import { listRemoteRefs, openRemote } from "../remote/advertised-refs.ts";
 import { openTransport, type RepositoryOptions } from "../remote/clone-settings.ts";
 import { translateGitError } from "../remote/errors.ts";
+import { Fetcher } from "../remote/fetcher.ts";
 import { DEFAULT_GIT_LIMITS } from "../remote/limits.ts";
 import { parseRepositoryUrl } from "../remote/location.ts";
-import { fetchTips } from "../remote/tips.ts";
 import { findReportRejection, type SignedCommit } from "../signing/commit-verifier.ts";
-import { removeAbandonedFolders } from "../store/clone-folder.ts";
+import { removeAbandonedFolders } from "../store/abandoned-folders.ts";
 import { createEntryFinder, readEntries } from "../store/commit-writer.ts";
-import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
+import { DamagedStoreError } from "../store/errors.ts";
+import { ObjectStore } from "../store/object-store.ts";
 import { type GitRef, HEADS } from "../store/refs.ts";
 
-/** The number of branches in one fetch. It bounds the memory that a pack needs. */
+/** The number of branches in one fetch. It bounds the size of a pack. */
 const BATCH_MAX = 50;
 
 interface Tips {
@@ -50,7 +53,7 @@ export function openStatusReader(
   const location = parseRepositoryUrl(source.url, options.configFolder);
   const tips =
     location.kind === "folder"
-      ? openLocalTips(location.path)
+      ? openLocalTips(location.path, options)
       : openRemoteTips(source, location.url, options);
   const cache = new Map<string, { readonly oid: string; readonly files: readonly ReadFile[] }>();
 
@@ -146,10 +149,10 @@ async function readTip(
   return files;
 }
 
-function openLocalTips(folder: string): Tips {
+function openLocalTips(folder: string, options: RepositoryOptions): Tips {
   return {
     list: async (prefix) => listLocalRefs(await findGitdir(folder), prefix),
-    withStore: async (_, work) => work(new ObjectStore(await findGitdir(folder))),
+    withStore: async (_, work) => work(new ObjectStore(await findGitdir(folder), options)),
     close: async () => undefined,
   };
 }
@@ -158,6 +161,7 @@ function openRemoteTips(source: SourceConfig, url: string, options: RepositoryOp
   const limits = { ...DEFAULT_GIT_LIMITS, ...options.limits };
   const transport = openTransport({ ...source, url }, options, limits, source.url);
   const remote = openRemote(url, transport, limits);
+  const { clones: cache = new CloneCache() } = options;
   const basePath = join(options.workDir, "status", "tips");
   async function translating<Result>(work: () => Promise<Result>): Promise<Result> {
     try {
@@ -172,13 +176,20 @@ function openRemoteTips(source: SourceConfig, url: string, options: RepositoryOp
     list: async (prefix) => translating(async () => listRemoteRefs(remote, prefix)),
     async withStore(commits, work) {
       const gitdir = `${basePath}.new-${randomUUID()}`;
+      const [folder, store] = [new CloneFolder(gitdir), new ObjectStore(gitdir, options)];
       try {
         await translating(async () => {
           await removeAbandonedFolders(basePath);
-          await fetchTips(remote, { commits, blobBytesMax: STATUS_FILE_BYTES_MAX }, gitdir);
+          await new Fetcher({ remote, folder, store, cache }).download({
+            wants: commits.map((oid) => ({ ref: "", oid })),
+            depth: 1,
+            filter: `blob:limit=${STATUS_FILE_BYTES_MAX + 1}`,
+            bytesMax: limits.refsBytesMax,
+          });
         });
-        await work(new ObjectStore(gitdir));
+        await work(store);
       } finally {
+        store.closePacks();
         await rm(gitdir, { recursive: true, force: true });
       }
     },

@@ -3,7 +3,7 @@ import { delimiter, join, resolve } from "node:path";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { translateFileError } from "../../files/errors.ts";
 import { findExecutable } from "../../files/executable.ts";
-import { removeAbandonedFolders } from "../store/clone-folder.ts";
+import { removeAbandonedFolders } from "../store/abandoned-folders.ts";
 
 const INSTALL_ADVICE = {
   ssh: "install OpenSSH (apt-get install openssh-client) to use SSH repositories",

@@ -5,7 +5,8 @@ import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { CommitRelation } from "../../../ports/source-port.ts";
 import { needsSeeding } from "../example/repository.ts";
 import { CommitReader } from "../store/commit-reader.ts";
-import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
+import { DamagedStoreError } from "../store/errors.ts";
+import { ObjectStore } from "../store/object-store.ts";
 import { findRef, missingRefError, peelRef, readCommitTimeIn } from "../store/refs.ts";
 import { expandCommit, shortCommitOf } from "../store/short-commit.ts";
 import { findGitdir } from "./gitdir.ts";
@@ -16,6 +17,8 @@ export interface LocalRepositoryOptions {
   readonly folder: string;
   readonly ref: SourceRef;
   readonly clock: ClockPort;
+  /** The value of PATH. */
+  readonly searchPath: string;
   /**
    * Set only for the example repository: the folder of manifests from which the agent creates that
    * repository on its first start.
@@ -85,6 +88,7 @@ export class LocalRepository {
 
   async close(): Promise<void> {
     for (const watcher of this.#watchers.splice(0)) watcher.stop();
+    this.#reader?.store.closePacks();
   }
 
   async #resolve(store: ObjectStore): Promise<string> {
@@ -118,7 +122,7 @@ export class LocalRepository {
     }
     const gitdir = await findGitdir(folder);
     if (this.#reader?.store.gitdir !== gitdir) {
-      this.#reader = new CommitReader(new ObjectStore(gitdir));
+      this.#reader = new CommitReader(new ObjectStore(gitdir, this.#options));
     }
     return this.#reader;
   }

@@ -1,12 +1,14 @@
 import { join, resolve } from "node:path";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
 import { parseSshAddress } from "../../../core/config/git/address.ts";
-import { followsBranch, type SourceRef } from "../../../core/config/git/ref.ts";
+import type { SourceRef } from "../../../core/config/git/ref.ts";
+import type { RemoteSettings } from "../../../core/manifests/render/settings.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import { openToken } from "../../files/secrets.ts";
 import type { AddressCheck, NetworkSettings } from "../../http/connections.ts";
 import { type SecretOptions, ServerSecrets } from "../../http/server-secrets.ts";
+import { CloneCache } from "../clones/cache.ts";
 import { HttpTransport } from "../transport/http-transport.ts";
 import { SshTransport } from "../transport/ssh-transport.ts";
 import type { GitTransport } from "../transport/transport.ts";
@@ -18,6 +20,14 @@ import { parseRepositoryUrl } from "./location.ts";
 export interface RepositoryOptions extends NetworkSettings, SecretOptions {
   /** The stack's own work folder. */
   readonly workDir: string;
+  /** Where the clones that stacks share are kept. The default is a subfolder of `workDir`. */
+  readonly cloneFolder?: string | undefined;
+  /** The clones of this process. Without it, a clone is treated like one of another process. */
+  readonly clones?: CloneCache | undefined;
+  /** Where the server may redirect to, if a child chose the repository. */
+  readonly childLimits?:
+    | (Pick<RemoteSettings, "allowHosts"> & { readonly repositories: readonly string[] })
+    | undefined;
   /** The folder of the config file; paths in the config are relative to it. */
   readonly configFolder: string;
   /** The value of the variable that `tokenEnv` names. */
@@ -42,41 +52,43 @@ export function openRemoteClone(
   const { url, ref } = target;
   const limits = { ...DEFAULT_GIT_LIMITS, ...options.limits };
   const transport = openTransport({ ...source, url }, options, limits, source.url);
-  // Each branch has its own clone. Tags, commits and `revision` values share one, so that switching
-  // between them leaves no unused clone behind.
-  const branchKey = followsBranch(ref) ? ref.branch : "";
-  // The Secret references are part of the clone's name. Otherwise a stack without the Secret could
-  // read a clone that another stack fetched with it.
-  const { secretRef, certSecretRef } = source;
-  const secretRefsKey =
-    (secretRef ?? certSecretRef) ? JSON.stringify([secretRef, certSecretRef]) : "";
-  const name = sha256Hex(`${url}\0${branchKey}${secretRefsKey}`).slice(0, 20);
-  return new RemoteClone({
-    url,
-    ref,
-    gitdir: join(options.workDir, "git", name),
-    transport,
-    limits,
-  });
+  const { clones: cache = new CloneCache(), searchPath } = options;
+  const gitdir = locateClone(source, options);
+  return new RemoteClone({ url, ref, gitdir, cache, searchPath, transport, limits });
 }
 
 /**
- * Opens another clone of a source, in a subfolder of the stack's work folder.
+ * The folder of a repository's clone. Its name covers all that decides who may read it, so a stack
+ * never reads what another has fetched with other credentials or through other redirects.
+ */
+export function locateClone(source: SourceConfig, options: RepositoryOptions): string {
+  const { url, username, tokenFile, tokenEnv, githubApp, secretRef, certSecretRef } = source;
+  const { sshKeyFile, knownHostsFile, caFile } = source;
+  const access = [
+    [url, options.configFolder, options.childLimits],
+    [username, tokenFile, tokenEnv, githubApp, secretRef, certSecretRef],
+    [sshKeyFile, knownHostsFile, caFile],
+  ];
+  const name = sha256Hex(JSON.stringify(access)).slice(0, 20);
+  return join(options.cloneFolder ?? join(options.workDir, "git"), name);
+}
+
+/**
+ * Opens a source's clone with a connection of its own, so that its requests never delay the sync.
  * @param use.ref The default is the source's branch.
  * @throws {SourceError} `unsupported` for a local repository. `use.purpose` starts the reason.
  */
-export function openSeparateClone(
+export function openSeparateConnection(
   source: SourceConfig,
-  use: { readonly folder: string; readonly purpose: string; readonly ref?: SourceRef },
+  use: { readonly purpose: string; readonly ref?: SourceRef },
   options: RepositoryOptions,
 ): RemoteClone {
   const location = parseRepositoryUrl(source.url, options.configFolder);
   if (location.kind === "folder") {
     throw new SourceError("unsupported", `${source.url}: ${use.purpose} a remote repository`);
   }
-  const target = { url: location.url, ref: use.ref ?? { branch: source.branch } };
-  const workDir = join(options.workDir, use.folder);
-  return openRemoteClone(source, target, { ...options, workDir });
+  const ref = use.ref ?? { branch: source.branch };
+  return openRemoteClone(source, { url: location.url, ref }, options);
 }
 
 /** @param configuredUrl The URL as written in the configuration, before it was normalized. */

@@ -1,6 +1,6 @@
 import { Errors } from "isomorphic-git";
 import { SourceError } from "../../../core/model/base/errors.ts";
-import { DamagedStoreError } from "../store/object-store.ts";
+import { DamagedStoreError } from "../store/errors.ts";
 import type { Remote } from "./advertised-refs.ts";
 
 const MESSAGE_LENGTH_MAX = 500;

@@ -7,10 +7,9 @@ export const DEFAULT_GIT_LIMITS = {
   /** The time limit for a clone or a fetch. */
   packTimeoutMs: 600_000,
   refsBytesMax: 32 * 1024 * 1024,
-  cloneBytesMax: 512 * 1024 * 1024,
   /**
    * The size limit of an incremental fetch. A larger fetch, as after a rewritten branch, is
-   * replaced by a new shallow clone.
+   * replaced by one of the commit alone.
    */
   fetchBytesMax: 64 * 1024 * 1024,
 };

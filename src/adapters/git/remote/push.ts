@@ -11,7 +11,6 @@ const MESSAGE_LENGTH_MAX = 500;
 
 interface PushRequest extends Remote {
   readonly gitdir: string;
-  readonly cache: object;
   readonly branch: string;
   readonly commit: WrittenCommit;
   /** The expected tip, or `undefined` if the branch must not exist. */
@@ -27,12 +26,13 @@ interface PushRequest extends Remote {
  * @throws {SourceError} `push-refused`, with the server's message.
  */
 export async function pushCommit(request: PushRequest): Promise<boolean> {
-  const { gitdir, cache, branch, expected } = request;
+  const { gitdir, branch, expected } = request;
   const { commit, newObjectIds } = request.commit;
   const ref = `refs/heads/${branch}`;
   const tipBeforePush = await readRefForPush(request, ref);
   if (tipBeforePush !== expected) return tipBeforePush === commit;
-  const { packfile } = await packObjects({ fs: atomicFs, gitdir, cache, oids: [...newObjectIds] });
+  // All of these objects are loose, so no pack is loaded.
+  const { packfile } = await packObjects({ fs: atomicFs, gitdir, oids: [...newObjectIds] });
   if (packfile === undefined) throw new Error("the library made no pack");
   const rejection = await updateRemoteRef(request, ref, packfile);
   if (rejection === undefined) return true;

@@ -2,6 +2,7 @@ import { SourceError } from "../../../core/model/base/errors.ts";
 import type { CommitRelation } from "../../../ports/source-port.ts";
 import { CommitReader } from "../store/commit-reader.ts";
 import type { RemoteClone } from "./clone.ts";
+import type { ReadAhead } from "./read-ahead.ts";
 
 /**
  * A remote repository, read through a shallow clone that is fetched, repaired and replaced as
@@ -26,15 +27,19 @@ export class RemoteRepository {
     return await this.#clone.defaultBranch.find();
   }
 
+  /** Notes files that were listed, so that a partial clone can fetch those that belong together. */
+  expectReads(...listing: Parameters<ReadAhead["record"]>): void {
+    this.#clone.missingFiles.readAhead.record(...listing);
+  }
+
   /** Runs a read, after fetching `commit` if one is given. */
   async read<Result>(
     commit: string | undefined,
     work: (reader: CommitReader) => Promise<Result>,
   ): Promise<Result> {
     return await this.#clone.withRepair(async () => {
-      if (commit !== undefined && (await this.#reader.findCommit(commit)) === undefined) {
+      if (commit !== undefined && !(await this.#hasCommit(commit)))
         await this.#clone.fetchCommit(commit);
-      }
       return await work(this.#reader);
     });
   }
@@ -59,5 +64,9 @@ export class RemoteRepository {
 
   async close(): Promise<void> {
     await this.#clone.close();
+  }
+
+  async #hasCommit(commit: string): Promise<boolean> {
+    return this.#clone.hasTip(commit) || (await this.#reader.findCommit(commit)) !== undefined;
   }
 }

@@ -44,8 +44,8 @@ function valuesOf(headers: readonly string[], name: string): readonly string[] {
 }
 
 /**
- * Whether the store has the commit and its root tree. The commit's other objects need no check,
- * because they came in the same pack or an earlier one, and a pack is verified as a whole.
+ * Whether the store has the commit and its root tree. Its other trees need no check, because they
+ * came in the same pack or an earlier one, and a pack is verified as a whole.
  */
 export async function hasCommit(store: ObjectStore, id: string): Promise<boolean> {
   const found = await store.find(id);

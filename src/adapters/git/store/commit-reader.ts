@@ -2,10 +2,10 @@ import { LRUCache } from "lru-cache";
 import { normalizeFolder, type TreeEntry } from "../../../core/manifests/files/source-tree.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { CommitRelation } from "../../../ports/source-port.ts";
-import { checkFileSize } from "../../files/folder-source.ts";
 import { relateCommits } from "./ancestry.ts";
 import { type GitCommit, parseGitCommit } from "./commit-format.ts";
-import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
+import { DamagedStoreError } from "./errors.ts";
+import type { ObjectStore } from "./object-store.ts";
 import { TreeReader } from "./tree-reader.ts";
 
 /**
@@ -90,7 +90,6 @@ export class CommitReader {
     const cachedBytes = this.#blobs.get(blobId);
     if (cachedBytes !== undefined) return cachedBytes;
     const stored = await this.store.read(blobId, "blob");
-    checkFileSize(stored.length);
     // Copied, because a view would keep its whole backing buffer in the cache.
     const bytes = new Uint8Array(stored);
     this.#blobs.set(blobId, bytes);

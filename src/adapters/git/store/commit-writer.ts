@@ -1,17 +1,20 @@
 import { writeObject } from "isomorphic-git";
+import pLimit from "p-limit";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { FileChange } from "../../../ports/proposal-branch-port.ts";
 import { atomicFs } from "./atomic-fs.ts";
 import { parseGitCommit } from "./commit-format.ts";
+import { DamagedStoreError } from "./errors.ts";
 import { isTree, parseGitTree, renderGitTree, type StoredEntry, TREE_MODE } from "./git-tree.ts";
-import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
+import type { ObjectStore } from "./object-store.ts";
 
 const FILE_MODE = "100644";
 const EXECUTABLE_MODE = "100755";
 const SUBMODULE_MODE = "160000";
 const EMPTY_TREE = "4b825dc642cb6eb9a060e54bf8d69288fbee4904";
 const TEXT_BYTES_MAX = 4 * 1024 * 1024;
+const READS_MAX = 64;
 
 interface Committer {
   readonly name: string;
@@ -138,15 +141,18 @@ export async function readFilesAt(
   paths: readonly string[],
 ): Promise<ReadonlyMap<string, string>> {
   const findEntry = createEntryFinder(store);
-  const texts = new Map<string, string>();
+  const files: { readonly path: string; readonly oid: string }[] = [];
   for (const path of paths) {
     const entry = await findEntry(commit, segmentsOf(path));
     // Regular files have the mode 100644 or 100755.
-    if (entry?.mode.startsWith("100") !== true) continue;
-    const bytes = await store.read(entry.oid, "blob");
-    if (bytes.length <= TEXT_BYTES_MAX) texts.set(path, Buffer.from(bytes).toString("utf8"));
+    if (entry?.mode.startsWith("100") === true) files.push({ path, oid: entry.oid });
   }
-  return texts;
+  // A partial clone fetches the files of concurrent reads together.
+  const texts = await pLimit(READS_MAX).map(files, async ({ path, oid }) => {
+    const bytes = await store.read(oid, "blob");
+    return bytes.length > TEXT_BYTES_MAX ? [] : [[path, String(Buffer.from(bytes))] as const];
+  });
+  return new Map(texts.flat());
 }
 
 type FindEntry = (commit: string, segments: readonly string[]) => Promise<StoredEntry | undefined>;
@@ -215,7 +221,7 @@ async function writeEntry(
     // Count a copied blob as new, so that it is pushed. The server may have garbage-collected it if
     // its commit is no longer on a branch.
     const needsPush = leaf.oid !== existing?.oid && leaf.mode !== SUBMODULE_MODE;
-    if (needsPush) writer.newObjectIds.add(leaf.oid);
+    if (needsPush) await storeObject(writer, "blob", await writer.store.read(leaf.oid, "blob"));
     return leaf;
   }
   const children = changes.flatMap((change) =>

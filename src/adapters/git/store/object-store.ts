@@ -1,75 +1,62 @@
-import { statSync } from "node:fs";
-import { readFile } from "node:fs/promises";
+import { existsSync, readdirSync } from "node:fs";
+import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { Errors, readObject } from "isomorphic-git";
 import { SourceError } from "../../../core/model/base/errors.ts";
+import { once } from "../../../core/model/base/memoize.ts";
+import { checkFileSize } from "../../files/folder-source.ts";
 import { atomicFs } from "./atomic-fs.ts";
-import { PackCache } from "./pack-cache.ts";
+import { DamagedStoreError } from "./errors.ts";
+import { findGit } from "./git-program.ts";
+import { closePacks, type GitObject, readPacked } from "./pack-reader.ts";
 
-interface GitObject {
-  readonly type: "blob" | "commit" | "tree" | "tag";
-  readonly bytes: Uint8Array;
-}
-
-/** A required object is missing or corrupt. A remote repository's clone is then replaced. */
-export class DamagedStoreError extends Error {
-  override readonly name = "DamagedStoreError";
-}
-
-/**
- * The pack cache is dropped after serving this many bytes, because isomorphic-git never evicts
- * packs from it.
- */
+/** isomorphic-git never evicts a pack from its cache, so that is dropped after serving this many bytes. */
 const SERVED_BYTES_MAX = 256 * 1024 * 1024;
 
-const NO_SUCH_FILE = Object.assign(new Error("no such file"), { code: "ENOENT" });
-
-/**
- * A faster file system for object reads. For each packed object, isomorphic-git makes two calls to
- * `readFile` that fail: one without a path, and one for the loose object's file. Creating an
- * `Error` for each costs more than reading the object, so one prebuilt error is thrown instead.
- */
-const lookupFs = {
-  promises: {
-    ...atomicFs.promises,
-    async readFile(path?: string, options?: Parameters<typeof readFile>[1]) {
-      if (path === undefined || !statSync(path, { throwIfNoEntry: false })) throw NO_SUCH_FILE;
-      return readFile(path, options);
-    },
-  },
-};
+interface StoreOptions {
+  /** The value of PATH. Without the git program, isomorphic-git loads each pack into memory. */
+  readonly searchPath: string;
+  /** Fetches a blob that a partial clone lacks, or throws. */
+  readonly fetchBlob?: (oid: string) => Promise<void>;
+}
 
 /** Reads the objects of one Git folder. */
 export class ObjectStore {
   readonly gitdir: string;
+  readonly findGit: () => Promise<string | undefined>;
+  readonly #options: StoreOptions;
   /**
    * Reads in progress, by object id. They are shared, because after a push every stack of the
    * repository reads the same commit and root tree.
    */
   readonly #pendingReads = new Map<string, Promise<GitObject | undefined>>();
-  #packCache = new PackCache();
+  #libraryCache = {};
   #servedBytes = 0;
+  #hasPacks = false;
 
-  constructor(gitdir: string) {
+  constructor(gitdir: string, options: StoreOptions) {
     this.gitdir = gitdir;
+    this.findGit = once(async () => findGit(options.searchPath));
+    this.#options = options;
   }
 
-  /** The `cache` option for other isomorphic-git calls on the same folder. */
-  get cache(): object {
-    return this.#packCache.option;
-  }
-
-  dropCache(): void {
-    this.#packCache = new PackCache();
+  /** Forgets the folder's packs. The store can still be used. */
+  closePacks(): void {
+    closePacks(this.gitdir);
+    this.#libraryCache = {};
     this.#servedBytes = 0;
+    this.#hasPacks = false;
   }
 
   /**
-   * The object, or `undefined` if the store does not have it.
+   * The object, or `undefined` if the store does not have it. Fetches nothing.
    *
    * @throws {DamagedStoreError} if it is corrupt.
+   * @throws {SourceError} `too-large` over 128 MiB.
    */
   async find(oid: string): Promise<GitObject | undefined> {
+    // Git would take any other text for an expression.
+    if (!/^[0-9a-f]{40}$/.test(oid)) return undefined;
     const pendingRead = this.#pendingReads.get(oid);
     // If the shared read finds nothing, read again: a fetch may have added the object meanwhile.
     if (pendingRead !== undefined) return (await pendingRead) ?? this.#load(oid);
@@ -78,40 +65,54 @@ export class ObjectStore {
     return newRead;
   }
 
-  async #load(oid: string): Promise<GitObject | undefined> {
-    // Yields to the event loop. Packed objects are read synchronously, so a large checkout would
-    // starve timers.
-    await setImmediate();
-    if (this.#servedBytes > SERVED_BYTES_MAX) this.dropCache();
-    await this.#packCache.enableDeltaBaseCache();
-    try {
-      const found = await readObject({
-        fs: lookupFs,
-        gitdir: this.gitdir,
-        cache: this.cache,
-        oid,
-        format: "content",
-      });
-      // Narrows the result type, which also allows formats that were not requested.
-      if (found.format !== "content") return undefined;
-      this.#servedBytes += found.object.length;
-      return { type: found.type, bytes: found.object };
-    } catch (error) {
-      if (error instanceof Errors.NotFoundError) return undefined;
-      throw translateReadError(error, this.gitdir);
-    }
-  }
-
   /**
-   * Reads an object that must exist.
+   * Reads an object that must exist, after fetching it if a partial clone lacks it.
    * @throws {DamagedStoreError} if it is missing, corrupt or of another type.
    */
   async read(oid: string, type: GitObject["type"]): Promise<Uint8Array> {
-    const found = await this.find(oid);
+    const { fetchBlob } = this.#options;
+    let found = await this.find(oid);
+    if (found === undefined && type === "blob" && fetchBlob !== undefined) {
+      await fetchBlob(oid);
+      found = await this.find(oid);
+    }
     if (found?.type !== type) {
       throw new DamagedStoreError(`${type} ${oid} is missing in ${this.gitdir}`);
     }
     return found.bytes;
+  }
+
+  async #load(oid: string): Promise<GitObject | undefined> {
+    const git = await this.findGit();
+    const isLoose = existsSync(`${this.gitdir}/objects/${oid.slice(0, 2)}/${oid.slice(2)}`);
+    if (git === undefined || isLoose || !this.#checkForPacks()) return this.#loadWithLibrary(oid);
+    return readPacked(git, this.gitdir, oid);
+  }
+
+  #checkForPacks(): boolean {
+    try {
+      this.#hasPacks ||= readdirSync(join(this.gitdir, "objects/pack")).length > 0;
+    } catch {
+      // isomorphic-git then reports the missing object, or the folder that cannot be read.
+    }
+    return this.#hasPacks;
+  }
+
+  async #loadWithLibrary(oid: string): Promise<GitObject | undefined> {
+    // Yields to the event loop. Objects are read synchronously, so a large checkout would starve timers.
+    await setImmediate();
+    if (this.#servedBytes > SERVED_BYTES_MAX) [this.#libraryCache, this.#servedBytes] = [{}, 0];
+    const { gitdir } = this;
+    const request = { fs: atomicFs, gitdir, cache: this.#libraryCache, oid };
+    const found = await readObject({ ...request, format: "content" }).catch((error: unknown) => {
+      if (error instanceof Errors.NotFoundError) return undefined;
+      throw translateReadError(error, gitdir);
+    });
+    // Narrows the result type, which also allows formats that were not requested.
+    if (found?.format !== "content") return undefined;
+    checkFileSize(found.object.length);
+    this.#servedBytes += found.object.length;
+    return { type: found.type, bytes: found.object };
   }
 }
 

@@ -30,9 +30,7 @@ export async function expandCommit(
 
 async function listObjectIds(store: ObjectStore, prefix: string): Promise<readonly string[]> {
   try {
-    return [
-      await expandOid({ fs: atomicFs, gitdir: store.gitdir, cache: store.cache, oid: prefix }),
-    ];
+    return [await expandOid({ fs: atomicFs, gitdir: store.gitdir, oid: prefix })];
   } catch (error) {
     if (error instanceof Errors.AmbiguousError) return error.data.matches;
     if (error instanceof Errors.NotFoundError) return [];

@@ -1,8 +1,9 @@
 import { LRUCache } from "lru-cache";
 import type { TreeEntry } from "../../../core/manifests/files/source-tree.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
+import { DamagedStoreError } from "./errors.ts";
 import { isTree, parseGitTree, type StoredEntry } from "./git-tree.ts";
-import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
+import type { ObjectStore } from "./object-store.ts";
 
 /** The most files in one listing. */
 const FILES_MAX = 500_000;

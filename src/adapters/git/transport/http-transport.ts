@@ -41,7 +41,7 @@ const DEFAULT_USERNAME = "x-access-token";
 
 /**
  * Git's smart HTTP transport for one repository. Credentials go only to the configured origin.
- * Responses are buffered, because isomorphic-git loses the error of a stream that breaks midway.
+ * Responses for isomorphic-git are buffered, because it loses the error of a stream that breaks midway.
  * Network and server errors become `SourceError`.
  */
 export class HttpTransport implements GitTransport {
@@ -113,6 +113,7 @@ export class HttpTransport implements GitTransport {
       if (error instanceof CaFileError) {
         throw new SourceError("not-found", `${error.message}: check source.caFile`, error.cause);
       }
+      if (error instanceof SourceError) throw error;
       throw translateNetworkError(error, this.#access.url, this.#access.httpsProxy) ?? error;
     }
   }
@@ -139,9 +140,10 @@ export class HttpTransport implements GitTransport {
       const message = `${url}: authentication required (HTTP ${response.status}); credentials are not sent across a redirect, so use the new URL`;
       throw new SourceError("unauthorized", message);
     }
-    const chunks = await response.readChunks(requestLimits.responseBytesMax);
-    if (chunks === undefined) {
-      const message = `${this.#access.url}: the response is larger than ${requestLimits.responseBytesMax} bytes`;
+    const chunks: Buffer[] = [];
+    const { responseBytesMax, onChunk = (chunk: Buffer) => chunks.push(chunk) } = requestLimits;
+    if (!(await response.stream(responseBytesMax, onChunk))) {
+      const message = `${this.#access.url}: the response is larger than ${responseBytesMax} bytes`;
       throw new SourceError("too-large", message);
     }
     const serverText = findErrorPacket(chunks);

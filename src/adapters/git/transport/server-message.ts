@@ -30,6 +30,16 @@ export function findErrorPacket(chunks: readonly Uint8Array[]): string | undefin
     ?.slice("ERR ".length);
 }
 
+/** The server has refused a part of a fetch: an object that was wanted by its id, or the filter. */
+export class RefusalError extends SourceError {
+  readonly subject: "object" | "filter";
+
+  constructor(subject: RefusalError["subject"], message: string) {
+    super("unreachable", message);
+    this.subject = subject;
+  }
+}
+
 /**
  * An error that the server reported only as text.
  *
@@ -48,6 +58,12 @@ export function serverError(
   ) {
     return new SourceError("not-found", `${message}; check source.url`);
   }
+  // The texts of Git's upload-pack.c, and of JGit's WantNotValidException and UploadPack.
+  if (!wasListingRefs && /not our ref|want \S+ not valid/.test(maskedMessage)) {
+    return new RefusalError("object", message);
+  }
+  if (!wasListingRefs && /\bfilter/i.test(maskedMessage))
+    return new RefusalError("filter", message);
   const isDenied =
     wasListingRefs && /denied|read.only|not (?:allowed|authorized)|permission/i.test(maskedMessage);
   return new SourceError(isDenied ? "forbidden" : "unreachable", message);

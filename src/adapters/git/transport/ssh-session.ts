@@ -77,7 +77,13 @@ export class SshSession {
   async request(body: Buffer, requestLimits: RequestLimits): Promise<readonly Buffer[]> {
     this.#child.stdin.end(body);
     const chunks: Buffer[] = [];
-    for await (const chunk of this.#read(requestLimits)) chunks.push(chunk);
+    const { onChunk = (chunk: Buffer) => chunks.push(chunk) } = requestLimits;
+    try {
+      for await (const chunk of this.#read(requestLimits)) await onChunk(chunk);
+    } catch (error) {
+      this.abort("unreachable", "the transfer was stopped");
+      throw error;
+    }
     this.#throwOnErrorPacket(chunks, false);
     if ((await this.#exitCode) !== 0) throw await this.#errorAfterExit(false);
     return chunks;

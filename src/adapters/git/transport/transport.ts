@@ -5,6 +5,8 @@ export interface RequestLimits {
   readonly responseBytesMax: number;
   /** The time limit for the whole request, including redirects. */
   readonly timeoutMs: number;
+  /** Receives the response as it arrives, which leaves the body empty. It must report `ERR` packets itself. */
+  readonly onChunk?: (chunk: Buffer) => Promise<void>;
 }
 
 /**

@@ -136,6 +136,8 @@ export class Repositories {
       {
         ...options,
         workDir,
+        // The build's rules for hosts differ from the stack's, so they share no clone.
+        cloneFolder: undefined,
         token: credentials === source ? options.token : token,
         checkAddresses: async (target, route) => access.checkAddresses(target, route),
         checkRedirect(target) {

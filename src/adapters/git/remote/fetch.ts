@@ -1,0 +1,154 @@
+import { SourceError } from "../../../core/model/base/errors.ts";
+import type { GitRef } from "../store/refs.ts";
+import { PackStream } from "../transport/pack-stream.ts";
+import { PKT_FLUSH, parsePktLines, renderPktLine, textOfPkt } from "../transport/pkt-line.ts";
+import { bodyFrom, bytesOf, isomorphicGitUrl } from "../transport/transport.ts";
+import type { Remote } from "./advertised-refs.ts";
+
+const SERVICE = "git-upload-pack";
+const VERSION_2 = { "Git-Protocol": "version=2" };
+const PKT_DELIMITER = Buffer.from("0001", "latin1");
+/** Azure DevOps refuses a client without `multi_ack_detailed`. */
+const VERSION_0_CAPABILITIES = [
+  "multi_ack_detailed",
+  "no-done",
+  "side-band-64k",
+  "ofs-delta",
+  "no-progress",
+  "shallow",
+];
+
+export interface PackRequest {
+  /** An object that is wanted by its id alone has an empty `ref`. */
+  readonly wants: readonly GitRef[];
+  readonly depth?: number | undefined;
+  /** Such as `blob:none`. It is used only if the server also serves the files that it leaves out. */
+  readonly filter?: string | undefined;
+  /** Commits that the clone has. */
+  readonly haves?: readonly string[];
+  /** Commits whose parents the clone lacks. */
+  readonly shallow?: readonly string[];
+  /** Whether an unfiltered pack may build on the files of `haves`. Only then does a `depth` omit them. */
+  readonly mayBeThin?: boolean;
+}
+
+export interface PackResponse {
+  /** The `wants` as they were requested: a ref may have moved since it was listed. */
+  readonly wants: readonly GitRef[];
+  readonly shallow: readonly string[];
+  readonly unshallow: readonly string[];
+  readonly isFiltered: boolean;
+}
+
+interface Offer {
+  readonly isVersion2: boolean;
+  readonly capabilities: ReadonlySet<string>;
+  /** The ids by ref. Version 2 lists none. */
+  readonly refs: ReadonlyMap<string, string>;
+}
+
+/**
+ * Asks for a pack, and passes on its bytes as they arrive. isomorphic-git would collect them in
+ * memory, and knows no filters. `git fetch` would bypass the transport's rules for hosts, redirects,
+ * proxies and credentials.
+ *
+ * @see https://git-scm.com/docs/protocol-v2#_fetch
+ * @see https://git-scm.com/docs/pack-protocol#_packfile_negotiation
+ */
+export async function fetchPack(
+  remote: Remote,
+  request: PackRequest,
+  onPack: (chunk: Buffer) => Promise<void>,
+): Promise<PackResponse> {
+  const { isVersion2, capabilities, refs } = await readOffer(remote);
+  if (request.depth !== undefined && !capabilities.has("shallow")) {
+    const message = `${remote.url}: the server does not support shallow clones`;
+    throw new SourceError("unsupported", message);
+  }
+  const servesFiles = isVersion2 || capabilities.has("allow-reachable-sha1-in-want");
+  const filter = servesFiles && capabilities.has("filter") ? request.filter : undefined;
+  const wants = request.wants.map(({ ref, oid }) => ({ ref, oid: refs.get(ref) ?? oid }));
+  const mayBeThin = request.mayBeThin === true && filter === undefined;
+  const actual = { ...request, wants, filter, mayBeThin };
+  const stream = new PackStream(remote, onPack);
+  await remote
+    .download(async (chunk) => stream.push(chunk))
+    .request({
+      method: "POST",
+      url: `${isomorphicGitUrl(remote.url)}/${SERVICE}`,
+      headers: {
+        "content-type": `application/x-${SERVICE}-request`,
+        accept: `application/x-${SERVICE}-result`,
+        ...(isVersion2 && VERSION_2),
+      },
+      body: bodyFrom([
+        Buffer.concat(isVersion2 ? renderVersion2(actual) : renderVersion0(actual, capabilities)),
+      ]),
+    });
+  const { shallow, unshallow } = stream;
+  return { wants, shallow, unshallow, isFiltered: filter !== undefined };
+}
+
+async function readOffer({ url, http }: Remote): Promise<Offer> {
+  const response = await http.request({
+    method: "GET",
+    url: `${isomorphicGitUrl(url)}/info/refs?service=${SERVICE}`,
+    headers: VERSION_2,
+  });
+  const [first, ...others] = (parsePktLines(await bytesOf(response.body)) ?? [])
+    .map(textOfPkt)
+    .filter((line) => line !== "" && !line.startsWith("# service=") && line !== "version 1");
+  if (first === "version 2") {
+    const features = others.find((line) => line.startsWith("fetch="))?.slice("fetch=".length);
+    return { isVersion2: true, capabilities: new Set(features?.split(" ")), refs: new Map() };
+  }
+  const [firstRef = "", capabilities] = first?.split("\0") ?? [];
+  if (capabilities === undefined) {
+    const message = `${url}: the response is not from a Git server; check source.url`;
+    throw new SourceError("not-found", message);
+  }
+  const refs = [firstRef, ...others].map((line) => [line.slice(41), line.slice(0, 40)] as const);
+  return { isVersion2: false, capabilities: new Set(capabilities.split(" ")), refs: new Map(refs) };
+}
+
+function renderVersion2(request: PackRequest): readonly Buffer[] {
+  const options = [
+    "no-progress",
+    "ofs-delta",
+    ...(request.mayBeThin === true ? ["thin-pack"] : []),
+  ];
+  const lines = [...options, ...wantLines(request), ...haveLines(request)];
+  return [renderLine("command=fetch"), PKT_DELIMITER, ...lines.map(renderLine), PKT_FLUSH];
+}
+
+function renderVersion0(request: PackRequest, offered: ReadonlySet<string>): readonly Buffer[] {
+  const capabilities = [
+    ...VERSION_0_CAPABILITIES,
+    ...(request.mayBeThin === true ? ["thin-pack"] : []),
+    ...(request.filter === undefined ? [] : ["filter"]),
+  ].filter((each) => offered.has(each));
+  const [first = "", ...others] = wantLines(request);
+  return [
+    ...[[first, ...capabilities].join(" "), ...others].map(renderLine),
+    PKT_FLUSH,
+    ...haveLines(request).map(renderLine),
+  ];
+}
+
+function wantLines({ wants, shallow = [], depth, filter }: PackRequest): readonly string[] {
+  return [
+    ...new Set(wants.map(({ oid }) => `want ${oid}`)),
+    ...shallow.map((commit) => `shallow ${commit}`),
+    ...(depth === undefined ? [] : [`deepen ${depth}`]),
+    ...(filter === undefined ? [] : [`filter ${filter}`]),
+  ];
+}
+
+/** All are sent at once, so the server answers with the pack. */
+function haveLines({ haves = [] }: PackRequest): readonly string[] {
+  return [...new Set(haves.map((commit) => `have ${commit}`)), "done"];
+}
+
+function renderLine(text: string): Buffer {
+  return renderPktLine(`${text}\n`);
+}

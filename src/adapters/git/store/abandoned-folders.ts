@@ -1,0 +1,24 @@
+import { mkdir, readdir, rm, stat } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+
+/** A temporary folder older than this was left by a crashed process. */
+const ABANDONED_AFTER_MS = 3_600_000;
+
+/** Removes the temporary folders (`<basePath>.new-…`) that crashed processes left. */
+export async function removeAbandonedFolders(basePath: string): Promise<void> {
+  const parent = dirname(basePath);
+  await mkdir(parent, { recursive: true });
+  const temporaryFolders = (await readdir(parent)).filter((name) =>
+    name.startsWith(`${basename(basePath)}.new-`),
+  );
+  for (const name of temporaryFolders) {
+    const path = join(parent, name);
+    if (await isAbandoned(path)) await rm(path, { recursive: true, force: true });
+  }
+}
+
+async function isAbandoned(path: string): Promise<boolean> {
+  // The process that created the folder may have removed it since it was listed.
+  const stats = await stat(path).catch(() => undefined);
+  return stats !== undefined && stats.mtimeMs < Date.now() - ABANDONED_AFTER_MS;
+}
