@@ -26,7 +26,6 @@ import { PullRequestPool } from "./adapters/forge/pull-request-pool.ts";
 import { openPromotion } from "./adapters/git/branches/promotion-branch.ts";
 import { openReportBranch } from "./adapters/git/branches/report-branch.ts";
 import { openStatusReader } from "./adapters/git/branches/status-reader.ts";
-import { CloneCache, DISK_VARIABLE } from "./adapters/git/clones/cache.ts";
 import { openDemoEnvironment } from "./adapters/git/example/demo-environment.ts";
 import { checkPushAccess, locateSource } from "./adapters/git/locator.ts";
 import { chooseAuthorship } from "./adapters/git/signing/commit-signer.ts";
@@ -39,12 +38,8 @@ import { createLog, createLogSink } from "./adapters/log/log.ts";
 import { createMetrics } from "./adapters/metrics/metrics.ts";
 import { Receiver } from "./adapters/notifications/receiver.ts";
 import { openArtifactOrRepository } from "./adapters/render/artifact/opener.ts";
+import { openCloneCache } from "./adapters/render/process/clone-cache.ts";
 import { abortRenders } from "./adapters/render/process/exit-handlers.ts";
-import {
-  BUDGET_VARIABLE,
-  memoryBudgetFor,
-  watchUnrepeatable,
-} from "./adapters/render/process/memory-budget.ts";
 import { CredentialHelpers } from "./adapters/render/remote/credential-helpers.ts";
 import { openRenderers } from "./adapters/render/renderers.ts";
 import { Shutdown } from "./adapters/runtime/shutdown.ts";
@@ -67,7 +62,7 @@ import type {
 import { readEnvironment } from "./cli/context/environment.ts";
 import { watchForOverrun } from "./cli/context/overrun.ts";
 import { maskScreen, openLogScreen, openScreen } from "./cli/context/screen.ts";
-import { openPinned, previewOfOtherStack } from "./cli/context/stacks.ts";
+import { openPinned, previewOfOtherStack, topLevelStackOf } from "./cli/context/stacks.ts";
 import { runCommand } from "./cli/dispatch.ts";
 import { renderValidationErrors, showApiError } from "./cli/output/errors.ts";
 import { EXIT_CODES } from "./cli/output/exit-code.ts";
@@ -98,11 +93,7 @@ const environment = { ...readEnvironment(process.env), recordCredentials };
 
 const clock = createSystemClock();
 const credentialHelpers = new CredentialHelpers(process.env, { clock, recordCredentials });
-const clones = new CloneCache({
-  diskMib: process.env[DISK_VARIABLE],
-  watchMemory: (pid, stop) =>
-    watchUnrepeatable(memoryBudgetFor(process.env[BUDGET_VARIABLE]), pid, stop),
-});
+const clones = openCloneCache(process.env);
 const metrics = createMetrics();
 /** Prints errors and progress to stderr. With `--log-format json`, they go to the log instead. */
 let screen = maskScreen(openScreen(process.stderr, environment), mask);
@@ -425,7 +416,7 @@ function openPreviewPorts(
   { config, stack, stacks }: OpenStackOptions,
   forge: PullRequestConfig,
 ): PublisherPorts {
-  const { workDir, configFolder } = sourceOptionsOf(config, stack);
+  const { workDir } = sourceOptionsOf(config, stack);
   function isolatedOptions(each: StackConfig): SourceOptions {
     const { readSecret, ...options } = sourceOptionsOf(config, each);
     return {
@@ -433,7 +424,7 @@ function openPreviewPorts(
       readSecret:
         readSecret && limitToMergedUses(readSecret, () => stacks?.current.all ?? config.stacks),
       workDir: resolve(workDir, "previews", each.parent?.lineage[0] ?? each.name),
-      cloneFolder: resolve(configFolder, config.agent.workDir, "preview-clones"),
+      cloneFolder: `${options.cloneFolder}-previews`,
     };
   }
   return {
@@ -448,12 +439,6 @@ function openPreviewPorts(
     openRenderers: (each) =>
       openRenderers(each, { ...isolatedOptions(each), isUnmerged: true }, process.env),
   };
-}
-
-/** The top-level stack that a child descends from, or else the stack itself. */
-function topLevelStackOf({ config, stack, stacks }: OpenStackOptions): StackConfig {
-  const allStacks = stacks?.current.all ?? config.stacks;
-  return allStacks.find(({ name }) => name === stack.parent?.lineage[0]) ?? stack;
 }
 
 function openForgeOf(forge: PullRequestConfig, section: string): ReturnType<typeof openForge> {

@@ -68,11 +68,11 @@ async function createRepository(mib: number): Promise<Repository> {
   return repository;
 }
 
-function stackOf({ url }: Repository, branch: string): { namespace: string; name: string } {
+function stackOf({ url }: Repository, branch: string) {
   stackCount += 1;
   const name = `stack-${stackCount}`;
   const source = { url, branch, path: "app", caFile: fixture.server.caFile };
-  return { name, namespace: name, ...{ createNamespace: true, source } };
+  return { name, namespace: name, createNamespace: true, source };
 }
 
 async function measureFirstSync(

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { PackStream } from "../../src/adapters/git/transport/pack-stream.ts";
 import { renderPktLine } from "../../src/adapters/git/transport/pkt-line.ts";

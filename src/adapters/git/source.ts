@@ -55,8 +55,9 @@ export function openSource(config: SourceConfig, options: SourceOptions): Reposi
     isStackPath: boolean,
   ): Promise<readonly TreeEntry[]> {
     const entries = await readVerified(commit, async (reader) => reader.readTree(commit, path));
-    if ("expectReads" in repository)
+    if ("expectReads" in repository) {
       repository.expectReads(`${commit} ${path}`, { entries, isStackPath });
+    }
     return entries;
   }
 

@@ -40,3 +40,9 @@ export function openPinned(
     },
   };
 }
+
+/** The top-level stack that a child descends from, or else the stack itself. */
+export function topLevelStackOf({ config, stack, stacks }: OpenStackOptions): StackConfig {
+  const allStacks = stacks?.current.all ?? config.stacks;
+  return allStacks.find(({ name }) => name === stack.parent?.lineage[0]) ?? stack;
+}

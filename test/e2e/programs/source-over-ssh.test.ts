@@ -69,6 +69,18 @@ describe.each([
     expect(await readFileAt(source, old, "a")).toBe("old");
   });
 
+  test("with filters serves a file only when it is read", async () => {
+    await server.intercept(script);
+    const { folder, url } = await fixture.makeRepository();
+    await git(folder, ["config", "uploadpack.allowFilter", "true"]);
+    await git(folder, ["config", "uploadpack.allowAnySHA1InWant", "true"]);
+    await commitFiles(folder, { files: { "a.yaml": "1", bulk: randomBytes(300_000) } });
+    const source = fixture.openSource(url, { clones: new CloneCache({ diskMib: "0.05" }) });
+    const commit = await source.findTip();
+    expect(await readFileAt(source, commit, "a.yaml")).toBe("1");
+    expect(await errorOf(readFileAt(source, commit, "bulk"))).toMatch(/^no-work-folder: .* MiB/);
+  });
+
   test("serves a commit that only an annotated tag reaches, by version range or by its hash", async () => {
     await server.intercept(script);
     const { folder, url } = await fixture.makeRepository();

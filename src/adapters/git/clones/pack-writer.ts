@@ -112,8 +112,8 @@ export class PackWriter {
   #startIndexing(git: string): GitProcess {
     const { gitdir, url, watchMemory } = this.#target;
     const args = ["index-pack", "--stdin", "--fix-thin", `${this.#path}.pack`];
-    const process = startGit(git, gitdir, args);
-    const { child, failure } = process;
+    const started = startGit(git, gitdir, args);
+    const { child, failure } = started;
     child.stdout.resume();
     const stop = (error: SourceError): void => {
       this.#stopReason ??= error;
@@ -128,11 +128,11 @@ export class PackWriter {
       const error = new SourceError("timed-out", `${url}: git took too long to index the clone`);
       timer = setTimeout(stop, INDEX_TIMEOUT_MS, error).unref();
     });
-    void failure.then(() => {
+    void failure.finally(() => {
       unwatch?.();
       clearTimeout(timer);
     });
-    return process;
+    return started;
   }
 
   #errorFor(cause: string): Error {

@@ -66,8 +66,9 @@ export class Fetcher {
         mayBeThin: hasGit && !isPartial,
       });
     } catch (error) {
-      if (!(error instanceof RefusalError) || error.subject !== "filter" || !usesFilters)
+      if (!(error instanceof RefusalError) || error.subject !== "filter" || !usesFilters) {
         throw error;
+      }
       folder.usesFilters = false;
       return this.fetchCommits(request);
     }

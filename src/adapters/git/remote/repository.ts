@@ -38,8 +38,9 @@ export class RemoteRepository {
     work: (reader: CommitReader) => Promise<Result>,
   ): Promise<Result> {
     return await this.#clone.withRepair(async () => {
-      if (commit !== undefined && !(await this.#hasCommit(commit)))
+      if (commit !== undefined && !(await this.#hasCommit(commit))) {
         await this.#clone.fetchCommit(commit);
+      }
       return await work(this.#reader);
     });
   }

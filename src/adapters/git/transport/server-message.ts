@@ -62,8 +62,9 @@ export function serverError(
   if (!wasListingRefs && /not our ref|want \S+ not valid/.test(maskedMessage)) {
     return new RefusalError("object", message);
   }
-  if (!wasListingRefs && /\bfilter/i.test(maskedMessage))
+  if (!wasListingRefs && /\bfilter/i.test(maskedMessage)) {
     return new RefusalError("filter", message);
+  }
   const isDenied =
     wasListingRefs && /denied|read.only|not (?:allowed|authorized)|permission/i.test(maskedMessage);
   return new SourceError(isDenied ? "forbidden" : "unreachable", message);

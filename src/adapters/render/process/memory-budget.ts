@@ -114,33 +114,6 @@ export function memoryBudgetFor(setting: string | undefined): MemoryBudget {
   return budget;
 }
 
-/**
- * Watches a program that cannot run again, such as git while it receives a pack. A small one is never
- * displaced.
- * @param stop Receives what the program needs, and whether a later attempt could succeed.
- * @returns a function to call when the program has ended.
- */
-export function watchUnrepeatable(
-  budget: MemoryBudget,
-  pid: number,
-  stop: (cause: string, isTransient: boolean) => void,
-): () => void {
-  const readBytes = (): number => readTreeBytes(pid);
-  return budget.watch({
-    hasTurn: false,
-    readBytes,
-    stop(shortage) {
-      const advice = "raise the container's memory limit";
-      if (shortage.kind === "over-budget") {
-        const mib = Math.floor(shortage.bytes / MIB);
-        stop(`needs more than ${mib} MiB of memory; ${advice}, or ${BUDGET_VARIABLE}`, false);
-      } else if (readBytes() > ROOM_BYTES_MIN) {
-        stop(`needs more memory than the agent has free; ${advice}`, true);
-      }
-    },
-  });
-}
-
 /** One build runs for each core, as far as the budget allows. With two, a wait for `lookup` leaves no core idle. */
 export function countBuildSlots(budgetBytes: number, cores: number): number {
   return Math.max(2, Math.min(cores, Math.floor(budgetBytes / BUILD_BYTES)));
