@@ -37,6 +37,7 @@ service:
 readinessPort: probes
 
 # The volume of agent.workDir, such as a persistentVolumeClaim or an ephemeral volume. If empty, an emptyDir of 2Gi.
+# For a volume of your own, set LOCKSTEP_CLONE_DISK_MIB in env to three quarters of its size.
 workVolume: {}
 # More volumes of the pod, and their mounts in the agent's container.
 extraVolumes: []

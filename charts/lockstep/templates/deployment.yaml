@@ -6,6 +6,10 @@
 {{- range $key, $_ := pick (.Values.podLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" }}
 {{- fail (printf "podLabels cannot set %s, which the chart sets" $key) }}
 {{- end }}
+{{- $env := .Values.env | default list }}
+{{- if not (or .Values.workVolume (contains "\"LOCKSTEP_CLONE_DISK_MIB\"" (toJson $env))) }}
+{{- $env = append $env (dict "name" "LOCKSTEP_CLONE_DISK_MIB" "value" "1536") }}
+{{- end }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -41,7 +45,7 @@ spec:
         - name: lockstep
           image: {{ required "image is required: generate the values with `lockstep install --output helm-values`" .Values.image | quote }}
           args: [run, --config, /etc/lockstep/agent.config.yaml, --log-format, json]
-          {{- if or .Values.credentials.env .Values.env }}
+          {{- if or .Values.credentials.env $env }}
           env:
             {{- range .Values.credentials.env }}
             - name: {{ . | quote }}
@@ -50,7 +54,7 @@ spec:
                   name: {{ $secret | quote }}
                   key: {{ . | quote }}
             {{- end }}
-            {{- with .Values.env }}
+            {{- with $env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
           {{- end }}

@@ -63,6 +63,8 @@ const LISTENING_INSTALLS = [
   listeningOn("[::]:8081", "[::]:8080", "0.0.0.0:8082"),
 ];
 
+const CLONE_LIMIT = { name: "LOCKSTEP_CLONE_DISK_MIB", value: "1536" };
+
 const HARDENING = { runAsNonRoot: true, seccompProfile: { type: "RuntimeDefault" } };
 
 const CLUSTER_WIDE_INSTALL = { ...MINIMAL_INSTALL, rules: rulesByNamespace([EVERY_PERMISSION]) };
@@ -101,7 +103,7 @@ describe.each(["helm", "helm3"])("the chart with %s", (helm) => {
     const { objects } = template({ ...helmValuesOf(MINIMAL_INSTALL), ...pod, env, replicas: 0 });
     expect(objects.at(-1).spec).toMatchObject({
       replicas: 0,
-      template: { spec: { ...pod, containers: [{ env }] } },
+      template: { spec: { ...pod, containers: [{ env: [...env, CLONE_LIMIT] }] } },
     });
   });
 
@@ -109,6 +111,12 @@ describe.each(["helm", "helm3"])("the chart with %s", (helm) => {
     const { objects } = template({ ...helmValuesOf(FULL_INSTALL), ...values }, "gitops", chart);
     return objects.at(-1).spec.template;
   }
+
+  test("limits clones only on its own work volume, and only unless the user does", () => {
+    const env = [{ ...CLONE_LIMIT, value: "1000" }];
+    const pods = [{ env }, { workVolume: { emptyDir: {} } }].map((values) => podOf(values));
+    expect(pods.map(({ spec }) => spec.containers[0].env)).toEqual([env, undefined]);
+  });
 
   test("adds volumes and mounts to its own, and turns labels into strings", () => {
     const { metadata, spec } = podOf({
@@ -151,7 +159,7 @@ describe.each(["helm", "helm3"])("the chart with %s", (helm) => {
       expect(spec.securityContext).toEqual({ ...HARDENING, runAsUser: 65_532, fsGroup: 65_532 });
       expect(spec.containers[0]).not.toHaveProperty("command");
       expect(spec.containers[0]).toMatchObject({
-        env: [{ name: "HOOK", valueFrom: { secretKeyRef: { key: "HOOK" } } }],
+        env: [{ name: "HOOK", valueFrom: { secretKeyRef: { key: "HOOK" } } }, CLONE_LIMIT],
         readinessProbe: { httpGet: { port: "probes" } },
       });
     }

@@ -188,6 +188,8 @@ function podSpecOf(install: Installation): JsonObject {
     name: "lockstep",
     image: install.image,
     args: ["run", "--config", "/etc/lockstep/agent.config.yaml", "--log-format", "json"],
+    // The rest of the work volume is for downloads and renders. A pod that outgrows it is evicted.
+    env: [{ name: "LOCKSTEP_CLONE_DISK_MIB", value: "1536" }],
     ports: portsOf(install).map(({ name, port }) => ({ name, containerPort: port })),
     startupProbe: { ...livenessProbe, periodSeconds: 2, failureThreshold: 150 },
     livenessProbe,
