@@ -121,6 +121,8 @@ test("init connects with an SSH key and known hosts, and writes their paths rela
 });
 
 test("a pinned commit is found once it is pushed", async () => {
+  // Protocol version 2 would serve the commit although no ref reaches it.
+  await server.intercept("unset GIT_PROTOCOL");
   const { folder, url } = await fixture.makeRepository();
   await commitFiles(folder, { files: { a: "1" } });
   const commit = await commitFiles(folder, { files: { a: "2" } });
