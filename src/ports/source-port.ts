@@ -42,7 +42,10 @@ export interface SourcePort {
    * file's parent folders.
    */
   findFile(commit: string, path: string): Promise<TreeEntry | undefined>;
-  /** A blob's exact bytes; throws `too-large` over 128 MiB. For a symlink: its target. */
+  /**
+   * A blob's exact bytes. For a symlink: its target. Throws `too-large` over 128 MiB, and
+   * `UnfetchedFileError` if a partial clone lacks it during an outage.
+   */
   readBytes(blob: string): Promise<Uint8Array>;
   readCommit(commit: string): Promise<{
     readonly message: string;

@@ -2,6 +2,7 @@ import { dirname, join, resolve } from "node:path";
 import type { AgentConfig, SourceConfig, StackConfig } from "../../core/config/agent-config.ts";
 import type { TreeEntry } from "../../core/manifests/files/source-tree.ts";
 import type { RemoteSettings } from "../../core/manifests/render/settings.ts";
+import { SourceError, UnfetchedFileError } from "../../core/model/base/errors.ts";
 import type { CredentialHelperPort } from "../../ports/credentials-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { seedRepository } from "./example/repository.ts";
@@ -73,7 +74,13 @@ export function openSource(config: SourceConfig, options: SourceOptions): Reposi
     readRepositoryTree: async (commit) => list(commit, "", false),
     findFile: async (commit, path) =>
       readVerified(commit, async (reader) => reader.findFile(commit, path)),
-    readBytes: async (blob) => repository.read(undefined, async (reader) => reader.readBytes(blob)),
+    readBytes: async (blob) =>
+      repository
+        .read(undefined, async (reader) => reader.readBytes(blob))
+        .catch((error: unknown) => {
+          const isOutage = error instanceof SourceError && error.retry === "after-wait";
+          throw isOutage ? new UnfetchedFileError(error.code, error.message, error) : error;
+        }),
     readCommit: async (commit) => readVerified(commit, async (reader) => reader.readCommit(commit)),
     readSignedCommit: async (commit) =>
       readVerified(commit, async ({ store }) => verifier?.copy(store, commit)),

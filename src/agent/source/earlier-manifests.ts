@@ -1,7 +1,7 @@
 import { hasDigestVersion } from "../../core/manifests/inputs/render-digest.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
-import { SourceError } from "../../core/model/base/errors.ts";
+import { SourceError, UnfetchedFileError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import type { EarlierManifest } from "../../core/plan/model/snapshot.ts";
@@ -160,7 +160,9 @@ function isWanted(
  * do not count, because they may never end: a registry that only the earlier commit uses may be
  * gone permanently.
  */
-function isTemporaryFailure({ code, retry }: SourceError, hasReadTree: boolean): boolean {
+function isTemporaryFailure(error: SourceError, hasReadTree: boolean): boolean {
+  const { code, retry } = error;
+  if (error instanceof UnfetchedFileError) return true;
   return code === "no-work-folder" || (retry === "after-wait" && !hasReadTree);
 }
 

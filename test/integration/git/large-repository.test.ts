@@ -4,6 +4,8 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { CloneCache } from "../../../src/adapters/git/clones/cache.ts";
 import { SourcePool } from "../../../src/adapters/git/source-pool.ts";
+import { renderPktLine } from "../../../src/adapters/git/transport/pkt-line.ts";
+import { UnfetchedFileError } from "../../../src/core/model/base/errors.ts";
 import type { SourcePort } from "../../../src/ports/source-port.ts";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
@@ -99,7 +101,11 @@ describe("a server with filters", () => {
     const source = open();
     await source.findTip();
     fixture.server.intercept = (_, response) => Boolean(response.writeHead(status).end());
-    await expect(readFileAt(source, commit, "app/a.yaml")).rejects.toMatchObject({ code });
+    const error = await readFileAt(source, commit, "app/a.yaml").catch((each: unknown) => each);
+    expect([error.code, error instanceof UnfetchedFileError]).toEqual([
+      code,
+      code === "unreachable",
+    ]);
     fixture.server.intercept = () => false;
     expect(await readFileAt(source, commit, "app/a.yaml")).toBe("1");
   });
@@ -137,6 +143,21 @@ describe("a server with filters", () => {
     const tip = await source.findTip();
     await git(folder, ["config", "uploadpack.allowAnySHA1InWant", "false"]);
     expect(await readFileAt(source, tip, "app/a.yaml")).toBe("1");
+  });
+
+  test("sends the whole commit if it refuses the files that it has left out", async () => {
+    const { open, bytes } = await setUp([FILTER]);
+    const source = open();
+    const tip = await source.findTip();
+    // The files together, the file alone, and the tip's tree.
+    let refusals = 3;
+    fixture.server.intercept = (_, response, isFetch) => {
+      if (!isFetch || refusals === 0) return false;
+      refusals -= 1;
+      return Boolean(response.end(renderPktLine(`ERR want ${tip} not valid`)));
+    };
+    expect(await readFileAt(source, tip, "app/a.yaml")).toBe("1");
+    expect(await bytes()).toBeGreaterThan(200_000);
   });
 
   test("gets a pull request that restores a file which was never read", async () => {

@@ -19,6 +19,7 @@ type Intercept = (
   request: IncomingMessage,
   response: ServerResponse,
   isFetch: boolean,
+  body: string,
 ) => boolean | Promise<boolean>;
 
 export interface GitServer {
@@ -62,7 +63,7 @@ export async function startGitServer(options: GitServerOptions): Promise<GitServ
   async function respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const body = await buffer(request);
     const isFetch = request.url?.endsWith("upload-pack") === true && body.includes("want ");
-    if (await state.intercept(request, response, isFetch)) return;
+    if (await state.intercept(request, response, isFetch, body.toString("latin1"))) return;
     if (!isAuthorized(request, options)) {
       response.writeHead(401, { "www-authenticate": "Basic" }).end();
       return;

@@ -83,7 +83,7 @@ class PackReader {
         this.stop(error);
       }
     });
-    void this.#process.failure.then((cause = "") => this.stop(this.#errorFor(cause)));
+    void this.#process.failure.then((cause = "") => this.#handleExit(cause));
   }
 
   add(read: Read): void {
@@ -159,6 +159,16 @@ class PackReader {
       () => this.stop(new SourceError("timed-out", `${this.#gitdir}: git did not answer`)),
       isBusy ? ANSWER_TIMEOUT_MS : idleMs,
     ).unref();
+  }
+
+  #handleExit(cause: string): void {
+    if (this.#isStopped) return;
+    // A clone that was cleared has no objects until its next fetch.
+    if (cause.includes("not a git repository")) {
+      for (const read of this.#reads) read.resolve(undefined);
+      this.#reads.clear();
+    }
+    this.stop(this.#errorFor(cause));
   }
 
   #errorFor(cause: string): Error {

@@ -4,7 +4,7 @@ import { parseSshAddress } from "../../../core/config/git/address.ts";
 import { checkTag } from "../../../core/config/values/git.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { UnpinnedError } from "../../../core/manifests/render/unpinned.ts";
-import { SourceError } from "../../../core/model/base/errors.ts";
+import { SourceError, UnfetchedFileError } from "../../../core/model/base/errors.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { openSource, type SourceOptions } from "../../git/source.ts";
 import { CommitFileSystem } from "../build/tree.ts";
@@ -120,7 +120,7 @@ export class Repositories {
         : (stackSourceOnSameServer ?? entry);
     const { username, tokenFile, tokenEnv, caFile } = credentials ?? {};
     const { sshKeyFile, knownHostsFile, branch } = source;
-    return openSource(
+    const repository = openSource(
       {
         branch,
         ...location,
@@ -149,6 +149,15 @@ export class Repositories {
         },
       },
     );
+    return {
+      ...repository,
+      // Unlike the stack's own repository, one that only an earlier commit uses may be gone for good.
+      readBytes: async (blob) =>
+        repository.readBytes(blob).catch((error: unknown) => {
+          if (!(error instanceof UnfetchedFileError)) throw error;
+          throw new SourceError(error.code, error.message, error);
+        }),
+    };
   }
 }
 

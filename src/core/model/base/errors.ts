@@ -151,6 +151,9 @@ export class SourceError extends AgentError {
   }
 }
 
+/** A file of the stack's own repository cannot be fetched for now, although its commit was. */
+export class UnfetchedFileError extends SourceError {}
+
 /** The codes of forge API errors, each with its retry policy. */
 const FORGE_RETRY = {
   /** A connection failure, an untrusted certificate or a 5xx. */

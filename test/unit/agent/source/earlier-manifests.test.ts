@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { EarlierManifests } from "../../../../src/agent/source/earlier-manifests.ts";
-import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import { SourceError, UnfetchedFileError } from "../../../../src/core/model/base/errors.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 
 async function readOne({ setup, source }, commit, readManifests) {
@@ -49,6 +49,16 @@ test.each(["fetch", "render"])(
     expect(await readOne(fake.reconciler, commit, fail)).toBe("unreachable");
   },
 );
+
+test.each([
+  ["a file of the stack's repository", "unreachable", UnfetchedFileError],
+  ["a registry", "lost", SourceError],
+])("a commit whose render cannot fetch %s counts as %s", async (_, result, Type) => {
+  const fake = openFakeStack();
+  const fail = vi.fn<() => Promise<never>>().mockRejectedValue(new Type("unreachable", "HTTP 503"));
+
+  expect(await readOne(fake.reconciler, fake.source.commit({}), fail)).toBe(result);
+});
 
 test("the secret values of a stored manifest are masked, as after a render", async () => {
   const { setup, source } = openFakeStack().reconciler;
