@@ -12,6 +12,7 @@ export const FLAGGER_OPERATOR: Operator = {
   version: "v1beta1",
   suffixes: ["-primary", "-canary"],
   marks: ["kustomize.toolkit.fluxcd.io/reconcile", "helm.toolkit.fluxcd.io/driftDetection"],
+  ignoresDeletion: true,
   targets: new Map<string, OperatorTarget>([
     ["Deployment.apps", { fields: ["spec.targetRef"] }],
     ["DaemonSet.apps", { fields: ["spec.targetRef"] }],

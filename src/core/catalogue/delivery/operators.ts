@@ -18,6 +18,11 @@ export function findOperators(live: JsonObject): readonly Operator[] {
   );
 }
 
+/** Whether a resource's operator would work against a deletion in the foreground. */
+export function isDeletionIgnored(id: ObjectId): boolean {
+  return OPERATORS.some(({ kind, ignoresDeletion }) => ignoresDeletion && kind === kindKey(id));
+}
+
 /** The objects that the operator may edit for one of its resources. */
 export function findOperatorTargets(
   { targets, suffixes = [] }: Operator,

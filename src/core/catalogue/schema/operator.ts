@@ -11,6 +11,8 @@ export interface Operator {
   readonly suffixes?: readonly string[];
   /** The annotations by which it asks other tools to leave a whole object alone. */
   readonly marks?: readonly string[];
+  /** It goes on working for a resource that is being deleted, and creates what that owns again. */
+  readonly ignoresDeletion?: true;
 }
 
 export interface OperatorTarget {

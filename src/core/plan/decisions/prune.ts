@@ -1,3 +1,4 @@
+import { isDeletionIgnored } from "../../catalogue/delivery/operators.ts";
 import { isHookTask } from "../../manifests/hook-annotations.ts";
 import { isActiveHook } from "../../manifests/hooks/task.ts";
 import { once } from "../../model/base/memoize.ts";
@@ -102,7 +103,7 @@ function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {
       uid: uidOf(object),
       resourceVersion: resourceVersionOf(object),
       after,
-      ...(hasOperatorFinalizer(object) && { isBackground: true }),
+      ...((hasOperatorFinalizer(object) || isDeletionIgnored(ref.id)) && { isBackground: true }),
       ...(successor !== undefined && { keepsDependents: true }),
     },
   };

@@ -261,7 +261,7 @@ export interface DeleteStep {
   readonly ref: ObjectRef;
   readonly uid: string;
   readonly resourceVersion: string;
-  /** What the object owns is deleted after its finalizers have run, instead of at once. */
+  /** What the object owns is deleted once the object is gone, instead of before it. */
   readonly isBackground?: true;
   /** What the object owns stays. */
   readonly keepsDependents?: true;

@@ -161,16 +161,19 @@ test("a Service that leaves Git stays for its Canary, and is pruned after it", a
 });
 
 test.each([
-  [["finalizer.flagger.app"], true],
-  [[], undefined],
+  ["Cache.example.org", ["example.org/drain"], true],
+  ["Cache.example.org", [], undefined],
+  ["Rollout.argoproj.io", [], undefined],
+  ["Canary.flagger.app", [], true],
 ])(
-  "a resource with the finalizers %j is deleted before what it owns: %s",
-  async (finalizers, expected) => {
-    const stack = await openWithService();
-    const live = stack.live(CANARY_ID);
+  "a %s with the finalizers %j is deleted before what it owns: %s",
+  async (kind, finalizers, expected) => {
+    const stack = new OperatedStack();
+    await stack.commit(OTHER, resource(kind, "web"));
+    const live = stack.live(`${kind}/shop/web`);
     stack.cluster.put({ ...live, metadata: { ...objectAt(live, "metadata"), finalizers } });
-    await stack.report(CANARY_ID, { phase: "Succeeded" });
-    await stack.commit(OTHER, service("web"));
+    await stack.report(`${kind}/shop/web`, { phase: "Succeeded" });
+    await stack.commit(OTHER);
     expect(stack.deletes.map(({ isBackground }) => isBackground)).toEqual([expected]);
   },
 );
