@@ -43,6 +43,7 @@ const PROGRAMS = {
   gitea: { conda: "gitea=1.25.5" },
   actionlint: { conda: "actionlint=1.7.12" },
   shellcheck: { conda: "shellcheck=0.11.0" },
+  jq: { conda: "jq=1.8.2" },
   "node-20": { file: "node", conda: "nodejs=20.19.6", isSoakOnly: true },
   "node-24": { file: "node", conda: "nodejs=24.16.0", isSoakOnly: true },
   "node-26": { file: "node", conda: "nodejs=26.10.0", isSoakOnly: true },

@@ -1,0 +1,146 @@
+import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { execPath } from "node:process";
+import { promisify } from "node:util";
+import { expect, type TestContext, test } from "vitest";
+import { openInstalledAgent } from "../../support/cli/installed-agent.ts";
+import { MAIN } from "../../support/cli/run-lockstep.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/audit-log.ts";
+import { describeReal, realCluster } from "../../support/cluster/real-cluster.ts";
+import { type Files, git } from "../../support/git/git-repository.ts";
+import { kubectl } from "../../support/kubectl/kubectl.ts";
+import { deployment, service } from "../../support/manifests/kube-manifests.ts";
+import { pathWith } from "../../support/real/programs.ts";
+
+const GUIDE = readFileSync(join(import.meta.dirname, "../../../docs/guides/backup.md"), "utf8");
+const UPGRADE = [
+  "patch deployments/db 200",
+  "patch deployments/api 200",
+  "delete deployments/worker 200",
+];
+
+/** The shell blocks below a heading of the guide. */
+function stepsOf(heading: string): readonly string[] {
+  const section = GUIDE.split("\n## ").find((each) => each.startsWith(heading)) ?? "";
+  return Array.from(section.matchAll(/```sh\n(.*?)```/gs), ([, steps = ""]) => steps);
+}
+
+function workload(name: string, version: string, annotations = {}): string {
+  const pod = { containers: [{ name: "main", image: `${name}:${version}` }] };
+  return JSON.stringify(deployment(name, { metadata: { annotations }, pod }));
+}
+
+function release(version: string): Files {
+  return {
+    "db.yaml": workload("db", version),
+    "api.yaml": workload("api", version, { "lockstep.dev/after": "Deployment.apps/db@lockstep" }),
+    "service.yaml": JSON.stringify(service("api")),
+    "worker.yaml": version === "1.0.0" ? workload("worker", version) : null,
+  };
+}
+
+/** Runs version 1, takes the guide's backup, and upgrades to version 2, which has no `worker`. */
+async function upgradeAfterBackup({ onTestFinished }: TestContext) {
+  const agent = await openInstalledAgent({});
+  onTestFinished(async () => agent.close());
+  const { workspace } = agent;
+  const { folder, namespace, agentNamespace } = workspace;
+  const [backUp = "", restoreFunction] = stepsOf("What to back up");
+  async function follow(steps: string): Promise<void> {
+    const script = `lockstep() { "${execPath}" "${MAIN}" "$@"; }\n${restoreFunction}${steps}`
+      .replaceAll(/(?<=-n |namespace |\.json )shop\b/g, namespace)
+      .replaceAll("lockstep-system", agentNamespace);
+    const env = { ...agent.env, PATH: pathWith("kubectl", "jq"), HOME: folder };
+    const options = { cwd: folder, env: { ...env, KUBECONFIG: realCluster().kubeconfig } };
+    await promisify(execFile)("sh", ["-c", script], options);
+  }
+  const user = `system:serviceaccount:${agentNamespace}:lockstep`;
+  /** The agent's writes to workloads since a mark, in any namespace. */
+  async function writesSince(mark: number): Promise<readonly string[]> {
+    const entries = await auditSince(mark, { user, resource: "deployments", isWrite: true });
+    return entries.map(summarizeEntry);
+  }
+  const first = await workspace.commit(release("1.0.0"));
+  await agent.install();
+  await agent.restart();
+  await agent.waitUntilInSync(first);
+  await follow(backUp);
+  const mark = await auditMark();
+  const tip = await workspace.commit(release("2.0.0"));
+  await agent.waitUntilInSync(tip);
+  expect(await writesSince(mark)).toEqual(UPGRADE);
+  const images = "jsonpath={.items[*].spec.template.spec.containers[0].image}";
+  return {
+    ...agent,
+    tip,
+    follow,
+    writesSince,
+    images: async (where = namespace) =>
+      (await kubectl(["-n", where, "get", "deployments", "-o", images])).stdout,
+  };
+}
+
+describeReal("the steps of the guide to backups, under generated roles", () => {
+  test.concurrent("restore a namespace, whose objects are then upgraded in order and enforced", async (context) => {
+    const agent = await upgradeAfterBackup(context);
+    const [steps = ""] = stepsOf("Restore a namespace");
+    const mark = await auditMark();
+    await agent.follow(steps.replace("# Delete what is damaged.", "kubectl delete namespace shop"));
+    await agent.until(
+      "version 2 runs",
+      async () => (await agent.images()) === "api:2.0.0 db:2.0.0",
+    );
+    await agent.waitUntilInSync(agent.tip);
+    expect(await agent.writesSince(mark)).toEqual(UPGRADE);
+
+    await agent.kubectl("set", "image", "deployment/api", "main=api:edited");
+    const report = ["show", "lockstep/test/shop:drift-reports/test/shop.md"];
+    await agent.until(
+      "the edit is reverted",
+      async () => !(await agent.images()).includes("edited"),
+    );
+    await agent.stop();
+    expect(await git(agent.workspace.repository, report)).toMatch(/reverted.*api:edited/);
+  }, 300_000);
+
+  test.concurrent("restore a copy, which the stack names and leaves alone", async (context) => {
+    const agent = await upgradeAfterBackup(context);
+    const { namespace, agentNamespace } = agent.workspace;
+    // Generated roles would not show the copy to the agent.
+    const account = `--serviceaccount=${agentNamespace}:lockstep`;
+    await kubectl([
+      "create",
+      "clusterrolebinding",
+      namespace,
+      "--clusterrole=cluster-admin",
+      account,
+    ]);
+    await agent.restart();
+    const mark = await auditMark();
+    await agent.follow(stepsOf("Restore a copy").join(""));
+    await agent.until("the copy is named", async () =>
+      JSON.stringify(await agent.statusOf()).includes(`${namespace}-copy/worker`),
+    );
+    await agent.waitUntilInSync(await agent.workspace.commit({ "service.yaml": null }));
+    expect(await agent.writesSince(mark)).toEqual([]);
+    expect(await agent.images(`${namespace}-copy`)).toBe("api:1.0.0 db:1.0.0 worker:1.0.0");
+  }, 300_000);
+
+  test.concurrent("restore the agent, whose older state writes nothing while Git is down", async (context) => {
+    const agent = await upgradeAfterBackup(context);
+    await agent.stop();
+    await kubectl(["delete", "namespace", agent.workspace.agentNamespace]);
+    const mark = await auditMark();
+    await agent.follow(stepsOf("Restore the agent").join(""));
+    await agent.install();
+    agent.setGitDown(true);
+    await agent.restart();
+    await agent.until("the state is found stale", async () =>
+      JSON.stringify(await agent.statusOf()).includes("StaleState"),
+    );
+    agent.setGitDown(false);
+    await agent.waitUntilInSync(agent.tip);
+    expect(await agent.writesSince(mark)).toEqual([]);
+  }, 300_000);
+});
