@@ -102,6 +102,7 @@ function summarizePod(pod: JsonObject, mask: (text: string) => string): PodSumma
   const containers = listContainers(pod).map((each) => ({
     ...each,
     image: mask(each.image),
+    imageId: mask(each.imageId),
     waitingMessage: mask(each.waitingMessage),
   }));
   return { name, namespace, createdAt: createdAt(pod), containers, ...assess(pod, containers) };

@@ -68,6 +68,9 @@ export interface StallCause {
   readonly lastExit?: { readonly reason: string; readonly code: number };
 }
 
+/** A container that has exited with an error, and its pod. */
+export type FailedContainer = Required<Pick<StallCause, "pod" | "container" | "lastExit">>;
+
 export const OK: Verdict = { kind: "ok" };
 
 export function waiting(reason: ReasonCode, message: string, facts?: ObservedFacts): Verdict {

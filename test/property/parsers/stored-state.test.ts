@@ -301,6 +301,7 @@ describeParser("hook runs", {
   write: serializeHookState,
   samples: [
     "install a1 b2 100,200 resetting\nJob.batch/shop/migrate complete c3 d4 300 isSkipped",
+    "upgrade a1 b2\nJob.batch/shop/migrate failed c3 d4 300 exit=migrate-x7,main,137,OOMKilled",
     "upgrade a1 b2\npause apply 100 200 Deployment.apps/shop/web ConfigMap/shop/app",
   ],
   worstCases: [["install a b ", "1"]],

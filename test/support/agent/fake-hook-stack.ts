@@ -1,9 +1,11 @@
 import { assert } from "vitest";
 import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import { type JsonObject, objectAt, valueAt } from "../../../src/core/model/object/json.ts";
-import { idOf } from "../../../src/core/model/object/live-object.ts";
+import { idOf, uidOf } from "../../../src/core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../src/core/model/object/object-id.ts";
+import type { RolloutStatus } from "../../../src/core/rollout/rollout-status.ts";
 import { configMapManifest } from "../manifests/kube-manifests.ts";
+import type { Frame } from "../pods/playback.ts";
 import { type FakeStack, openFakeStack } from "./fake-stack.ts";
 import { applyObject, editObject } from "./server-side-apply.ts";
 
@@ -109,6 +111,33 @@ export class FakeHookStack {
       { ...live, metadata: { ...objectAt(live, "metadata"), creationTimestamp } },
       { active: 1 },
     );
+  }
+
+  /** Plays a recorded Job as a live Job and its pods, or its first pod as a live Pod. A pass follows each frame. */
+  async play(task: JsonObject, frames: readonly Frame[]): Promise<void> {
+    const { cluster } = this.#fake;
+    for (const { rollout } of frames) {
+      const live = this.find(task);
+      if (live === undefined) return;
+      const { object, pods }: RolloutStatus = JSON.parse(
+        JSON.stringify(rollout).replaceAll(uidOf(rollout.object), uidOf(live)),
+      );
+      if (task["kind"] === "Pod") this.setStatus(live, objectAt(pods[0], "status") ?? {});
+      else {
+        for (const key of cluster.objects.keys()) {
+          if (key.startsWith("Pod/") && !pods.some((pod) => keyOf(pod) === key)) {
+            cluster.remove(key);
+          }
+        }
+        for (const pod of pods) cluster.put(pod);
+        const spec = {
+          ...objectAt(live, "spec"),
+          selector: objectAt(object, "spec", "selector") ?? {},
+        };
+        this.setStatus({ ...live, spec }, objectAt(object, "status") ?? {});
+      }
+      await this.passes(1);
+    }
   }
 
   /** Replaces a live object's status. A Job with a status no longer completes by itself. */

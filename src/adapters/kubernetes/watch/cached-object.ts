@@ -109,7 +109,7 @@ export function trimPod(pod: JsonObject): JsonObject {
     spec: {
       containers,
       ...(initContainers.length === 0 ? {} : { initContainers }),
-      ...pick(objectAt(pod, "spec"), ["restartPolicy"]),
+      ...pick(objectAt(pod, "spec"), ["nodeName", "restartPolicy"]),
     },
     status: pick(objectAt(pod, "status"), KEPT_POD_STATUS_FIELDS),
   };

@@ -1,4 +1,5 @@
 import { type ObjectKey, objectKey, parseObjectId } from "../../model/object/object-id.ts";
+import type { FailedContainer } from "../../rollout/verdict.ts";
 import type { HookOperation } from "../hook-annotations.ts";
 
 /** An annotation on the state ConfigMap. Each new value retries the failed hooks once. */
@@ -27,6 +28,11 @@ export interface Run {
    * an existing installation.
    */
   readonly isSkipped?: boolean;
+  /**
+   * The last failure that was seen. It is recorded because the pod may not outlive the run: a delete
+   * policy removes it, and so does the Job controller under `restartPolicy: OnFailure`.
+   */
+  readonly failure?: FailedContainer | undefined;
 }
 
 /** None of these is the status of a run, so an earlier release ignores the line of a pause. */
@@ -71,7 +77,10 @@ export function serializeHookState(state: HookState): string {
     state;
   const lines = [...runs].map(([key, run]) => {
     const flags = RUN_FLAGS.filter((flag) => run[flag] === true);
-    return [key, run.status, run.id, run.contentDigest, run.endedAtMs, ...flags].join(" ");
+    const failure = run.failure === undefined ? [] : [formatFailure(run.failure)];
+    return [key, run.status, run.id, run.contentDigest, run.endedAtMs, ...flags, ...failure].join(
+      " ",
+    );
   });
   if (pause !== undefined) {
     const { stage, startedAtMs, hookEndedAtMs, keys } = pause;
@@ -92,9 +101,22 @@ export function parseHookState(text: string): HookState | undefined {
       const status = STATUSES.find((each) => each === statusText);
       const endedAtMs = Number(time);
       const flags = Object.fromEntries(RUN_FLAGS.map((each) => [each, flagNames.includes(each)]));
+      const [failure] = flagNames.flatMap(readFailure);
       return status === undefined || Number.isNaN(endedAtMs)
         ? []
-        : [[key, { status, id, contentDigest: digest, endedAtMs, ...flags }]];
+        : [
+            [
+              key,
+              {
+                status,
+                id,
+                contentDigest: digest,
+                endedAtMs,
+                ...flags,
+                ...(failure && { failure }),
+              },
+            ],
+          ];
     },
   );
   return {
@@ -117,6 +139,17 @@ export function isHookStateIntact(text: string): boolean {
       (line) => line.startsWith("pause ") || STATUSES.some((each) => line.includes(` ${each} `)),
     )
   );
+}
+
+/** An earlier release takes this word for an unknown flag, and ignores it. */
+function formatFailure({ pod, container, lastExit: { code, reason } }: FailedContainer): string {
+  return `exit=${pod},${container},${code},${reason.replaceAll(/\W/g, "").slice(0, 64)}`;
+}
+
+function readFailure(word: string): readonly FailedContainer[] {
+  const [, pod, container = "", code, reason = ""] =
+    /^exit=([\w.-]+),([\w-]+),(-?\d{1,10}),(\w{0,64})$/.exec(word) ?? [];
+  return pod === undefined ? [] : [{ pod, container, lastExit: { code: Number(code), reason } }];
 }
 
 function readPause(words: readonly string[]): RecordedPause | undefined {

@@ -1,13 +1,6 @@
 import type { Profile } from "../../catalogue/profiles/profiles.ts";
 import { parseTime } from "../../model/base/time.ts";
-import {
-  type JsonObject,
-  listAt,
-  numberAt,
-  objectAt,
-  textAt,
-  valueAt,
-} from "../../model/object/json.ts";
+import { type JsonObject, numberAt, textAt, valueAt } from "../../model/object/json.ts";
 import { annotationOf, createdAt, isTerminating, uidOf } from "../../model/object/live-object.ts";
 import { conditionStatus } from "../../rollout/status-fields.ts";
 import { findWriteTime } from "../../rollout/write-times.ts";
@@ -23,13 +16,6 @@ const RUN_ID_ANNOTATION = "lockstep.dev/hook-run";
  * outcome is lost. The agent enforces shorter TTLs itself.
  */
 const TTL_SECONDS_MIN = 7 * 24 * 60 * 60;
-
-const START_ERRORS: ReadonlySet<string> = new Set([
-  "ErrImagePull",
-  "ImagePullBackOff",
-  "InvalidImageName",
-  "CreateContainerConfigError",
-]);
 
 /** The Job or Pod to create for a run. */
 export function buildRunTask(body: JsonObject, run: Run): JsonObject {
@@ -80,16 +66,4 @@ export function findDeadlineMs(task: JsonObject, progressDeadlineMs: number): nu
   const hasProgressed = (numberAt(task, "status", "succeeded") ?? 0) > 0;
   const sinceMs = hasProgressed ? findWriteTime(task, "status") : parseTime(createdAt(task));
   return (sinceMs ?? Infinity) + progressDeadlineMs;
-}
-
-/** Whether a pod cannot start and runs no container, so that deleting it interrupts nothing. */
-export function cannotStart(pod: JsonObject): boolean {
-  if (conditionStatus(pod, "PodScheduled") === "False") return true;
-  const states = ["initContainerStatuses", "containerStatuses"]
-    .flatMap((field) => listAt(pod, "status", field))
-    .map((status) => objectAt(status, "state"));
-  return (
-    states.some((state) => START_ERRORS.has(textAt(state, "waiting", "reason") ?? "")) &&
-    states.every((state) => valueAt(state, "running") === undefined)
-  );
 }

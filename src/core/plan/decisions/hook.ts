@@ -3,6 +3,9 @@ import { RETRY_HOOKS_ANNOTATION } from "../../manifests/hooks/state.ts";
 import { isActiveHook } from "../../manifests/hooks/task.ts";
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
+import { findUnreadyPod } from "../../rollout/health/stall-cause.ts";
+import { describeExit } from "../../rollout/pods/containers.ts";
+import type { StallCause } from "../../rollout/verdict.ts";
 import { planStep } from "../apply/step.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
@@ -63,8 +66,28 @@ function planHook(item: ObjectState, context: PlanContext): ObjectPlan {
     return { ...plan, conditions: plan.conditions.filter(({ type }) => type === "Waiting") };
   }
   const retry = `to retry, commit a change or set the annotation ${RETRY_HOOKS_ANNOTATION} of ConfigMap ${stackObjectName(context.snapshot.rules.name)} to a new value`;
-  const message = `${describeFailure(item, context)}; ${retry}`;
-  return { ...plan, conditions: [], cause: { pod: "", reason: "Failed", message } };
+  const podCause = findFailedPod(item, context);
+  const message = [podCause?.message, describeFailure(item, context), retry]
+    .filter(Boolean)
+    .join("; ");
+  return { ...plan, conditions: [], cause: { pod: "", ...podCause, reason: "Failed", message } };
+}
+
+/** The pod of a failed run. Once it is gone, the run's record stands in. */
+function findFailedPod(
+  { hook, key }: ObjectState,
+  { snapshot }: PlanContext,
+): Omit<StallCause, "reason"> | undefined {
+  if (hook?.status !== "failed") return undefined;
+  const rollout = snapshot.rollouts.get(key);
+  const { failure } = hook;
+  return (
+    (rollout && findUnreadyPod(rollout)) ??
+    (failure && {
+      ...failure,
+      message: `container ${failure.container} ${describeExit(failure.lastExit)}`,
+    })
+  );
 }
 
 function describeFailure({ hook, key }: ObjectState, { snapshot }: PlanContext): string {

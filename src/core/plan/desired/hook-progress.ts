@@ -12,6 +12,7 @@ export interface HookProgress {
   readonly status: Run["status"] | "idle" | "unknown" | "managed";
   /** What gates see instead of the live object, which may belong to an earlier run. */
   readonly verdict?: Verdict;
+  readonly failure?: Run["failure"];
   /** The rollout is an install, or a Job or Pod of the install has yet to complete. */
   readonly isInstall?: boolean;
   /** A Job or Pod that counts as complete, although Lockstep has not run it. */

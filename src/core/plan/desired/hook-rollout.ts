@@ -154,7 +154,12 @@ function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapsho
     // `lost`: the task was deleted before its outcome was recorded.
     case "failed":
     case "lost": {
-      const hook = { status, verdict: failed("the hook did not complete"), deleteAtMs };
+      const hook = {
+        status,
+        verdict: failed("the hook did not complete"),
+        deleteAtMs,
+        failure: run.failure,
+      };
       return { ...item, jobOutcome: "failed", isPending: false, hook };
     }
   }

@@ -13,6 +13,7 @@ import type { Memos } from "../../model/base/memoize.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, idOf, uidOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey } from "../../model/object/object-id.ts";
+import { findFailedContainer } from "../../rollout/health/stall-cause.ts";
 import { findLive, type Snapshot } from "../model/snapshot.ts";
 import { isProtectedKind } from "../policy/keep.ts";
 import { hasEarlierDigest, isHeldAfterUpgrade } from "../policy/upgrade.ts";
@@ -342,7 +343,10 @@ function observeRun(run: Run, item: ObjectState, snapshot: Snapshot): Run {
   if (run.status !== "pending" && run.status !== "running") return run;
   const status = observeStatus(run, item, snapshot);
   const isOpen = status === "pending" || status === "running";
-  return { ...run, status, endedAtMs: isOpen ? 0 : snapshot.nowMs };
+  const rollout = belongsToRun(item.live, run) ? snapshot.rollouts.get(item.key) : undefined;
+  const failure =
+    status === "complete" ? undefined : ((rollout && findFailedContainer(rollout)) ?? run.failure);
+  return { ...run, status, endedAtMs: isOpen ? 0 : snapshot.nowMs, failure };
 }
 
 /** The status of a run. `lost`: its task was deleted before its outcome was recorded. */

@@ -1,7 +1,10 @@
 import { type Hook } from "../../manifests/hook-annotations.ts";
-import { cannotStart, taskStatusOf } from "../../manifests/hooks/task.ts";
+import { taskStatusOf } from "../../manifests/hooks/task.ts";
+import type { JsonObject } from "../../model/object/json.ts";
 import { isTerminating, refOf, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
 import type { ObjectId, ObjectKey } from "../../model/object/object-id.ts";
+import { listContainers, START_ERRORS } from "../../rollout/pods/containers.ts";
+import { conditionStatus } from "../../rollout/status-fields.ts";
 import { findFreshQueries } from "../context/endpoints.ts";
 import { type PlanContext, type Queried } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
@@ -66,8 +69,26 @@ export function findActiveTask(
   const object = findLive(key, context.snapshot);
   if (object === undefined || taskStatusOf(object) !== "running") return undefined;
   const ref = refOf(object);
-  const pods = ref.id.kind === "Pod" ? [object] : (context.snapshot.rollouts.get(key)?.pods ?? []);
+  const allPods =
+    ref.id.kind === "Pod" ? [object] : (context.snapshot.rollouts.get(key)?.pods ?? []);
+  // A Job keeps the pods of its failed attempts.
+  const pods = allPods.filter((pod) => taskStatusOf(pod) !== "failed");
   if (pods.length === 0 || !pods.every(cannotStart)) return { value: ref.id, queries: [] };
   const queries = findFreshQueries(context, [ref]);
   return queries.length === 0 ? undefined : { value: ref.id, queries };
+}
+
+/**
+ * Whether a pod cannot start and runs no container, so that deleting it interrupts nothing. A
+ * sidecar only serves the others, so it may run. If it keeps crashing, they do not start.
+ */
+function cannotStart(pod: JsonObject): boolean {
+  if (conditionStatus(pod, "PodScheduled") === "False") return true;
+  const containers = listContainers(pod);
+  return (
+    containers.some(
+      ({ role, state }) =>
+        START_ERRORS.has(state) || (role === "sidecar" && state === "CrashLoopBackOff"),
+    ) && containers.every(({ role, state }) => role === "sidecar" || state !== "Running")
+  );
 }

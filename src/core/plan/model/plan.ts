@@ -178,7 +178,7 @@ export interface ObjectPlan {
   readonly error: WriteError | undefined;
   readonly cause: StallCause | undefined;
   readonly warning?: WarningEvent;
-  /** Set while the object runs a higher version than a `lockstep` target. */
+  /** Set while it runs a higher version than a `lockstep` target, or several builds of a tag. */
   readonly skewWarnings?: readonly Warning[];
   readonly mode: ChosenMode;
   /** Set while a label or annotation on the live object stops all writes. */

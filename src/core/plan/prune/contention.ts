@@ -12,6 +12,7 @@ import { matchesLabelSelector } from "../../model/object/label-index.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
+import { isSidecar } from "../../rollout/pods/containers.ts";
 import { findPodRevisions } from "../../rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { conditionOf, conditionStatus } from "../../rollout/status-fields.ts";
@@ -127,7 +128,7 @@ function claimKeysOf(workload: JsonObject): readonly ObjectKey[] {
 function hostPortsOf(workload: JsonObject): readonly number[] {
   const spec = objectAt(podTemplateOrPodOf(workload), "spec");
   const field = valueAt(spec, "hostNetwork") === true ? "containerPort" : "hostPort";
-  return listAt(spec, "containers")
+  return [...listAt(spec, "containers"), ...listAt(spec, "initContainers").filter(isSidecar)]
     .flatMap((container) => listAt(container, "ports"))
     .flatMap((port) => numberAt(port, field) ?? []);
 }

@@ -9,16 +9,15 @@ import {
 } from "../../rollout/versions/version.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
-import type { ObjectPlan } from "../model/plan.ts";
 
 /** Warns of each `lockstep` target that runs a lower version than the object, as after a manual edit. */
 export function warnOfExistingSkew(
   { key, manifest, mode }: ObjectState,
   versions: VersionStatus | undefined,
   { edgesFrom, snapshot }: PlanContext,
-): Pick<ObjectPlan, "skewWarnings"> {
-  if (versions === undefined || mode.mode === "off") return {};
-  const skewWarnings = (edgesFrom.get(key) ?? []).flatMap((edge): Warning | [] => {
+): readonly Warning[] {
+  if (versions === undefined || mode.mode === "off") return [];
+  return (edgesFrom.get(key) ?? []).flatMap((edge): Warning | [] => {
     if (edge.gate.kind !== "lockstep" || edge.externalKind !== "") return [];
     const targetKey = objectKey(edge.target);
     const target = snapshot.rollouts.get(targetKey);
@@ -32,5 +31,4 @@ export function warnOfExistingSkew(
       what: `version skew: ${key} runs ${highest.text}, but its target ${targetKey} runs ${lowest.text}; raise the target or lower the dependent`,
     };
   });
-  return skewWarnings.length === 0 ? {} : { skewWarnings };
 }

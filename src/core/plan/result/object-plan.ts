@@ -38,6 +38,7 @@ import type { Decision } from "./decision.ts";
 import { describeFight, planDrifts } from "./drifts.ts";
 import { warnOfExistingSkew } from "./existing-skew.ts";
 import { describeFailingPod } from "./failing-pod.ts";
+import { warnOfMixedBuilds } from "./mixed-builds.ts";
 import { choosePhase } from "./phase.ts";
 import { restartsPods } from "./pod-replacement.ts";
 import { describeRestartRateLimit } from "./restarts.ts";
@@ -100,7 +101,7 @@ export function buildObjectPlan(
     error: decision.error,
     cause: phase.cause,
     ...(failingPod.warning && { warning: failingPod.warning }),
-    ...warnOfExistingSkew(item, versions, context),
+    ...warnOfSkew(item, versions, context),
     mode: item.mode,
     skip: item.mode.mode === "off" ? undefined : item.skipStatus.skip,
     step: permittedDecision.step,
@@ -116,6 +117,18 @@ export function buildObjectPlan(
     nextHistory: updateHistory(item, decision, nextHistory, context.snapshot),
   };
   return { value: plan, queries: [phase, failingPod].flatMap(({ queries = [] }) => queries) };
+}
+
+function warnOfSkew(
+  item: ObjectState,
+  versions: VersionStatus | undefined,
+  context: PlanContext,
+): Pick<ObjectPlan, "skewWarnings"> {
+  const skewWarnings = [
+    ...warnOfExistingSkew(item, versions, context),
+    ...warnOfMixedBuilds(item, context.snapshot),
+  ];
+  return skewWarnings.length === 0 ? {} : { skewWarnings };
 }
 
 function markSensitive(planned: PlannedDrift, item: ObjectState): PlannedDrift {

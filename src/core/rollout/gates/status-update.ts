@@ -4,6 +4,8 @@ import type { VersionPaths } from "../graph/declared-version.ts";
 import { assessHealth } from "../health/health.ts";
 import { fingerprintProgress } from "../health/progress.ts";
 import { findStallCause } from "../health/stall-cause.ts";
+import { findOwnedWorkloads } from "../owned/workloads.ts";
+import { findMixedImages } from "../pods/builds.ts";
 import { isPodFinished } from "../pods/owned-pods.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { readVersions } from "../versions/running.ts";
@@ -36,7 +38,11 @@ function healthAndVersionsOf(rollout: RolloutStatus, paths: VersionPaths): reado
   const health = assessHealth(rollout);
   const options = { paths, trust: "status" } as const;
   const podOptions = { paths, trust: "pods" } as const;
-  const versions = [readVersions(rollout, options), readVersions(rollout, podOptions)];
+  const versions = [
+    readVersions(rollout, options),
+    readVersions(rollout, podOptions),
+    [rollout, ...findOwnedWorkloads(rollout)].map(findMixedImages),
+  ];
   if (health.kind === "ok") return versions;
   // Progress postpones the deadline of a rollout, and the cause is shown once it has stalled.
   return [...versions, health, fingerprintProgress(rollout, options), findStallCause(rollout)];

@@ -2,24 +2,20 @@ import { type Json, type JsonObject, textAt } from "../../model/object/json.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { createdAt, idOf, isTerminating } from "../../model/object/live-object.ts";
 import { findOwnedWorkloads, isOldReplicaSet } from "../owned/workloads.ts";
-import { type ContainerState, describeExit, listContainers } from "../pods/containers.ts";
+import {
+  type ContainerState,
+  describeExit,
+  listContainers,
+  START_ERRORS,
+} from "../pods/containers.ts";
 import { findAllOwnedPods } from "../pods/owned-pods.ts";
 import { currentReplicaSet, findPodRevisions } from "../pods/revisions.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { conditionOf, conditionStatus, formatCondition } from "../status-fields.ts";
-import type { StallCause } from "../verdict.ts";
+import type { FailedContainer, StallCause } from "../verdict.ts";
 
 /** The `state.waiting.reason` values of a container that is not expected to recover by itself. */
-const STUCK_CONTAINER_REASONS: ReadonlySet<string> = new Set([
-  "ImagePullBackOff",
-  "ErrImagePull",
-  "ErrImageNeverPull",
-  "InvalidImageName",
-  "ImageInspectError",
-  "CreateContainerConfigError",
-  "CreateContainerError",
-  "CrashLoopBackOff",
-]);
+const STUCK_CONTAINER_REASONS: ReadonlySet<string> = new Set([...START_ERRORS, "CrashLoopBackOff"]);
 
 /**
  * Why a rollout is stuck: the first pod of the new revision that cannot start or be scheduled, or
@@ -65,15 +61,41 @@ export function findUnreadyPod(rollout: RolloutStatus): StallCause | undefined {
   return pod && unreadyCauseOf(pod);
 }
 
+/**
+ * The container that last failed in a Job's pods, or in a Pod. An exit that ends a terminating
+ * pod does not count, because the deletion may have caused it.
+ */
+export function findFailedContainer(rollout: RolloutStatus): FailedContainer | undefined {
+  return findAllOwnedPods(rollout)
+    .toSorted((a, b) => (createdAt(a) > createdAt(b) ? -1 : 1))
+    .flatMap((pod) =>
+      listContainers(pod).flatMap(({ name, role, state, lastExit }): FailedContainer | [] => {
+        const isStopped = isTerminating(pod) && state !== "Running" && state !== "CrashLoopBackOff";
+        if (role === "sidecar" || isStopped || lastExit === undefined || lastExit.code === 0) {
+          return [];
+        }
+        return { pod: idOf(pod).name, container: name, lastExit };
+      }),
+    )[0];
+}
+
 function unreadyCauseOf(pod: JsonObject): StallCause {
   const unhealthy = listContainers(pod).filter(({ isHealthy, state }) => !isHealthy && state);
   const container = unhealthy.find(({ lastExit }) => lastExit !== undefined) ?? unhealthy[0];
-  const cause = { pod: idOf(pod).name, reason: "NotReady", message: formatCondition(pod, "Ready") };
+  // The kubelet gives the pod itself a reason if it has evicted or rejected it.
+  const podText = ["reason", "message"]
+    .flatMap((key) => textAt(pod, "status", key)?.trim() || [])
+    .join(": ");
+  const cause = {
+    pod: idOf(pod).name,
+    reason: "NotReady",
+    message: podText || formatCondition(pod, "Ready"),
+  };
   if (container === undefined) return cause;
   const { lastExit, name, state } = container;
   const stateText = state === "Running" ? "runs, but is not ready" : `waits (${state})`;
   const message = lastExit === undefined ? `container ${name} ${stateText}` : "";
-  return withContainer({ ...cause, message }, container);
+  return withContainer({ ...cause, message: podText || message }, container);
 }
 
 /** The exit comes first in the message, because a commit status cuts it short. */

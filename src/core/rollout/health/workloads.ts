@@ -1,5 +1,6 @@
 import { countText } from "../../model/base/text.ts";
 import { type JsonObject, numberAt, textAt, valueAt } from "../../model/object/json.ts";
+import { isTerminating } from "../../model/object/live-object.ts";
 import { findPodRevisions, type PodRevisions } from "../pods/revisions.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import {
@@ -29,6 +30,7 @@ export function assessDeployment(rollout: RolloutStatus): Verdict {
   const requireCount = createCountCheck(object, desiredCount);
   const isOverdue =
     textAt(conditionOf(object, "Progressing"), "reason") === "ProgressDeadlineExceeded";
+  const pods = findPodRevisions(rollout);
   const surgeCount = (statusCount(object, "replicas") ?? 0) - desiredCount;
   const surgeText = `${countText(surgeCount, "pod")} more than the desired ${desiredCount}`;
   return firstNotOk([
@@ -36,13 +38,14 @@ export function assessDeployment(rollout: RolloutStatus): Verdict {
       ? waiting("RollingOut", "it is paused (spec.paused)")
       : OK,
     isOverdue ? failed(formatCondition(object, "Progressing")) : OK,
-    assessRevisions(findPodRevisions(rollout), desiredCount),
+    assessRevisions(pods, desiredCount),
     requireCount("replicas", "created", "RollingOut"),
     requireCount("updatedReplicas", "updated", "RollingOut"),
     surgeCount > 0 ? waiting("RollingOut", surgeText) : OK,
     requireCount("availableReplicas", "available", "NotReady"),
     requireCount("readyReplicas", "ready", "NotReady"),
     assessDeploymentConditions(object),
+    assessPodReadiness(pods, desiredCount),
   ]);
 }
 
@@ -80,6 +83,7 @@ export function assessStatefulSet(rollout: RolloutStatus): Verdict {
     assessSurplus(object, desiredCount, pods.updated.length + pods.old.length),
     requireCount("readyReplicas", "ready", "NotReady"),
     requireCount("availableReplicas", "available", "NotReady"),
+    assessPodReadiness(pods, desiredCount),
   ]);
 }
 
@@ -94,12 +98,14 @@ export function assessDaemonSet(rollout: RolloutStatus): Verdict {
   const desiredCount = statusCount(object, "desiredNumberScheduled");
   if (desiredCount === undefined) return waiting("NotObserved", "its status has no node count yet");
   const requireCount = createCountCheck(object, desiredCount);
+  const pods = findPodRevisions(rollout);
   return firstNotOk([
     requireCount("currentNumberScheduled", "created", "RollingOut"),
-    withStrategyNote(object, assessRevisions(findPodRevisions(rollout), desiredCount)),
+    withStrategyNote(object, assessRevisions(pods, desiredCount)),
     withStrategyNote(object, requireCount("updatedNumberScheduled", "updated", "RollingOut")),
     requireCount("numberAvailable", "available", "NotReady"),
     requireCount("numberReady", "ready", "NotReady"),
+    assessPodReadiness(pods, desiredCount),
   ]);
 }
 
@@ -121,6 +127,7 @@ export function assessReplicaSet(rollout: RolloutStatus): Verdict {
     requireCount("availableReplicas", "available", "NotReady"),
     requireCount("readyReplicas", "ready", "NotReady"),
     assessSurplus(object, desiredCount),
+    assessPodReadiness(findPodRevisions(rollout), desiredCount),
   ]);
 }
 
@@ -159,6 +166,22 @@ function assessRevisions(
   const updatedText = `${Math.min(updatedNotTerminating, desiredCount)} of ${desiredCount} pods updated`;
   const oldText = old.length === 0 ? "" : `, ${countText(old.length, "old pod")} remaining`;
   return waiting("RollingOut", updatedText + oldText);
+}
+
+/** After a crash or an eviction, the pods show that they are not ready before their workload's status does. */
+function assessPodReadiness(
+  { updated, updatedNotTerminating }: PodRevisions,
+  desiredCount: number,
+): Verdict {
+  const unready = updated.filter(
+    (pod) =>
+      !isTerminating(pod) &&
+      (conditionStatus(pod, "Ready") === "False" || textAt(pod, "status", "phase") === "Pending"),
+  );
+  const readyCount = updatedNotTerminating - unready.length;
+  return unready.length === 0 || readyCount >= desiredCount
+    ? OK
+    : waiting("NotReady", `${readyCount} of ${desiredCount} pods ready`);
 }
 
 /**

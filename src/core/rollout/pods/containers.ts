@@ -6,12 +6,31 @@ import {
   textAt,
   valueAt,
 } from "../../model/object/json.ts";
+import { conditionOf, conditionStatus } from "../status-fields.ts";
+import { isPodFinished } from "./owned-pods.ts";
+
+/** The `state.waiting.reason` values of a container that cannot be created as it is specified. */
+export const START_ERRORS: ReadonlySet<string> = new Set([
+  "ImagePullBackOff",
+  "ErrImagePull",
+  "ErrImageNeverPull",
+  "InvalidImageName",
+  "ImageInspectError",
+  "CreateContainerConfigError",
+  "CreateContainerError",
+]);
 
 /** What the kubelet says about a container. None of it is text that the container wrote. */
 export interface ContainerState {
   readonly name: string;
   readonly image: string;
-  /** It is ready, or has completed successfully. */
+  /** The image that it last ran, as its node knows it. Empty until it has been created. */
+  readonly imageId: string;
+  /** `containerd` or `cri-o`. Empty until it has been created. */
+  readonly runtime: string;
+  /** An `init` container runs once. A `sidecar` is listed with those, but runs beside the others. */
+  readonly role: "init" | "sidecar" | "main";
+  /** It is ready, or has completed successfully, or is a sidecar whose pod has ended. */
   readonly isHealthy: boolean;
   /** `Running`, or why it waits or has ended. Empty until the kubelet reports it. */
   readonly state: string;
@@ -24,25 +43,75 @@ export interface ContainerState {
 export function listContainers(pod: JsonObject): readonly ContainerState[] {
   const specs = [...listAt(pod, "spec", "initContainers"), ...listAt(pod, "spec", "containers")];
   const names = new Set([...specs, ...statusesOf(pod)].map((each) => textAt(each, "name") ?? ""));
-  return [...names].map((name) => {
-    const status = findNamed(statusesOf(pod), name);
-    const exit = lastExitOf(status);
-    const code = numberAt(exit, "exitCode");
-    const isRunning = valueAt(status, "state", "running") !== undefined;
-    const hasCompleted = numberAt(status, "state", "terminated", "exitCode") === 0;
-    const [reason = ""] = ["waiting", "terminated"].flatMap(
-      (state) => textAt(status, "state", state, "reason") ?? [],
-    );
-    return {
-      name,
-      image: textAt(findNamed(specs, name), "image") ?? "",
-      isHealthy: hasCompleted || valueAt(status, "ready") === true,
-      state: isRunning ? "Running" : reason,
-      waitingMessage: withoutPodId(textAt(status, "state", "waiting", "message") ?? ""),
-      restarts: numberAt(status, "restartCount") ?? 0,
-      lastExit: code === undefined ? undefined : { code, reason: textAt(exit, "reason") ?? "" },
-    };
-  });
+  return [...names].map((name) => readContainer(pod, name, findNamed(specs, name)));
+}
+
+function readContainer(pod: JsonObject, name: string, spec: Json | undefined): ContainerState {
+  const status = findNamed(statusesOf(pod), name);
+  const role = roleOf(pod, name);
+  const exit = lastExitOf(status);
+  const code = numberAt(exit, "exitCode");
+  const isHealthy = valueAt(status, "ready") === true || isDone(pod, role, status);
+  const isBackingOff = role === "sidecar" && !isHealthy && keepsPodFromStarting(pod, status);
+  return {
+    name,
+    image: textAt(spec, "image") ?? "",
+    imageId: textAt(status, "imageID") ?? "",
+    runtime: textAt(status, "containerID")?.split(":")[0] ?? "",
+    role,
+    isHealthy,
+    state: isBackingOff ? "CrashLoopBackOff" : stateOf(status),
+    waitingMessage: withoutPodId(textAt(status, "state", "waiting", "message") ?? ""),
+    restarts: numberAt(status, "restartCount") ?? 0,
+    lastExit: code === undefined ? undefined : { code, reason: textAt(exit, "reason") ?? "" },
+  };
+}
+
+/**
+ * Whether an item of `initContainers` is a native sidecar.
+ *
+ * @see https://kubernetes.io/docs/concepts/workloads/pods/sidecar-containers/
+ */
+export function isSidecar(initContainer: Json | undefined): boolean {
+  return textAt(initContainer, "restartPolicy") === "Always";
+}
+
+function roleOf(pod: JsonObject, name: string): ContainerState["role"] {
+  const spec = findNamed(listAt(pod, "spec", "initContainers"), name);
+  if (isSidecar(spec)) return "sidecar";
+  return (spec ?? findNamed(listAt(pod, "status", "initContainerStatuses"), name))
+    ? "init"
+    : "main";
+}
+
+function stateOf(status: Json | undefined): string {
+  if (valueAt(status, "state", "running") !== undefined) return "Running";
+  return (
+    textAt(status, "state", "waiting", "reason") ??
+    textAt(status, "state", "terminated", "reason") ??
+    ""
+  );
+}
+
+/** Whether a sidecar has exited again before its pod could start. The kubelet then backs off without saying so. */
+function keepsPodFromStarting(pod: JsonObject, status: Json | undefined): boolean {
+  return (
+    valueAt(status, "state", "terminated") !== undefined &&
+    (numberAt(status, "restartCount") ?? 0) > 0 &&
+    conditionStatus(pod, "Initialized") === "False"
+  );
+}
+
+/** Whether the container has ended as it should, and will not be restarted. */
+function isDone(pod: JsonObject, role: ContainerState["role"], status: Json | undefined): boolean {
+  // The kubelet stops sidecars last, with any exit code. It sets the final phase seconds later.
+  const readyReason = textAt(conditionOf(pod, "Ready"), "reason");
+  const hasEnded =
+    isPodFinished(pod) || readyReason === "PodFailed" || readyReason === "PodCompleted";
+  if (role === "sidecar") return hasEnded;
+  // A server also exits with 0 when it is killed for a failed liveness probe.
+  const runsOnce = role === "init" || hasEnded || textAt(pod, "spec", "restartPolicy") !== "Always";
+  return runsOnce && numberAt(status, "state", "terminated", "exitCode") === 0;
 }
 
 /** `last exited with code 137 (OOMKilled)`. */

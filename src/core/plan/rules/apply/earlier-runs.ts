@@ -1,6 +1,7 @@
 import { isHookTask } from "../../../manifests/hook-annotations.ts";
 import { findDeadlineMs } from "../../../manifests/hooks/task.ts";
-import type { ObjectId } from "../../../model/object/object-id.ts";
+import { type ObjectId, objectKey } from "../../../model/object/object-id.ts";
+import { findStallCause } from "../../../rollout/health/stall-cause.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
 import { type PlanContext, type Queried, selectOrphan } from "../../context/plan-context.ts";
 import { isOverdue } from "../../desired/hook-runs.ts";
@@ -28,7 +29,7 @@ export function checkEarlierRuns({ item, context }: ObjectSubject): ApplyCheck {
       origin: "hook:earlier-run",
       reason: "NotReady",
       want: "finished",
-      have: "an earlier run has not finished",
+      have: `an earlier run has not finished${describeStuckPod(to, context)}`,
     }),
   );
   return holdWith(
@@ -36,6 +37,12 @@ export function checkEarlierRuns({ item, context }: ObjectSubject): ApplyCheck {
     ownRun === undefined || deadlineMs === Infinity ? "event" : deadlineMs,
     runs.flatMap(({ queries }) => queries),
   );
+}
+
+function describeStuckPod(task: ObjectId, { snapshot }: PlanContext): string {
+  const rollout = snapshot.rollouts.get(objectKey(task));
+  const cause = rollout && findStallCause(rollout);
+  return cause?.pod ? ` (pod ${cause.pod}: ${cause.reason})` : "";
 }
 
 /**

@@ -36,7 +36,7 @@ test("a cached pod keeps only the fields that are needed to assess a rollout", (
     apiVersion: "v1",
     kind: "Pod",
     metadata,
-    spec: { containers: [{ name: "web", image: "web:1.2.3" }] },
+    spec: { containers: [{ name: "web", image: "web:1.2.3" }], nodeName: "n" },
     status,
   });
 });

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { listAt, objectAt } from "../../../../../src/core/model/object/json.ts";
+import { needsPodResourceOf } from "../../../../../src/core/plan/prune/contention.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
@@ -12,6 +13,7 @@ import {
   OLD_COMMIT,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
+import { workload as rolloutOf } from "../../../../support/rollout/builders.ts";
 
 // A dropped object is one that Git no longer has, and its successor is the new object that takes over
 // its traffic. `query <type> <id>` is a query that the planner sends.
@@ -251,5 +253,29 @@ test.each([
     expect(planWithQueryResults({ ...snapshot, rollouts, history, rules }).queries).toContain(
       `query rollout ${key}`,
     );
+  },
+);
+
+test.each([
+  ["a container", true, "containers", {}],
+  ["a native sidecar", true, "initContainers", { restartPolicy: "Always" }],
+  ["an init container", false, "initContainers", {}],
+])(
+  "a host port of %s keeps the successor from being scheduled: %s",
+  (_, isNeeded, list, fields) => {
+    const template = {
+      spec: { [list]: [{ name: "proxy", ports: [{ hostPort: 9471 }], ...fields }] },
+    };
+    const condition = {
+      type: "PodScheduled",
+      status: "False",
+      message: "1 node(s) didn't have free ports",
+    };
+    const rollout = rolloutOf("StatefulSet", "1.0.0", {
+      spec: JSON.stringify({ template }),
+      pods: [{ version: "1.0.0", status: JSON.stringify({ conditions: [condition] }) }],
+    });
+    const facts = { findClaim: () => undefined, overdueIfScheduledByMs: 0 };
+    expect(needsPodResourceOf(rollout, rollout.object, facts)).toBe(isNeeded);
   },
 );
