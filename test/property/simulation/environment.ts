@@ -14,6 +14,7 @@ import { isMember } from "./delete-check.ts";
 import { type DesiredSpec, manifestOf, readSpec, revisionText } from "./desired-spec.ts";
 import { currentState, highestVersion } from "./observer.ts";
 import type { Random } from "./random.ts";
+import { findHealthyPod, POD_FAULTS, startReplay } from "./sim-kubelet.ts";
 import { isSettled, podsOf, type SimObject } from "./sim-object.ts";
 import { stepOperator } from "./sim-operator.ts";
 import type { SimServer } from "./sim-server.ts";
@@ -245,6 +246,17 @@ export function disruptOperator(environment: SimEnvironment): void {
   if (roll === 0) object.isStuck = !object.isStuck;
   else if (roll === 1) object.isSilent = !object.isSilent;
   else object.isHanging = !object.isHanging;
+}
+
+/** A ready pod crashes, is killed, evicted or drained, as in a recording. */
+export function disruptPod({ random, server, trace }: SimEnvironment): void {
+  const [first, ...rest] = server.objects.filter((each) => findHealthyPod(each) !== undefined);
+  if (first === undefined) return;
+  const object = random.pick([first, ...rest]);
+  const name = random.pick(POD_FAULTS);
+  startReplay(object, name);
+  server.recordChange(object);
+  trace(() => `${name} of a pod of o${object.identity.index}: ${formatObject(object)}`);
 }
 
 /**

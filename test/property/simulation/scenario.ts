@@ -8,6 +8,7 @@ import {
   addFinalCommit,
   addRandomCommit,
   disruptOperator,
+  disruptPod,
   editExternally,
   isAllWritten,
   isWritten,
@@ -62,6 +63,9 @@ const OPERATOR_STEPS_MAX = { perEvent: 30, betweenRequests: 14 } as const;
  * others, but find few bugs.
  */
 const IDLE_PASS_PROBABILITY = 0.2;
+
+/** The probability that a pod fails before an event. */
+const POD_FAULT_PROBABILITY = 0.15;
 
 /** One seed in this many has incidents: rollbacks, hot-fixes and deployment windows. */
 const INCIDENT_SEED_INTERVAL = 5;
@@ -148,6 +152,7 @@ export class Scenario {
       this.#onCall.actRandomly();
       if (this.#random.chance(0.5)) await this.#passIfTriggered();
     }
+    if (this.#random.chance(POD_FAULT_PROBABILITY)) disruptPod(this.#environment);
     const roll = this.#random.int(100);
     if (roll < 29) await this.#passIfUseful();
     else if (roll < 48) runRandomOperatorSteps(this.#environment, OPERATOR_STEPS_MAX.perEvent);
@@ -329,6 +334,7 @@ export class Scenario {
     const roll = this.#random.int(this.#onCall === undefined ? 9 : 12);
     this.#environment.trace(() => "  meanwhile:");
     this.#mayHaveUnseenChange = true;
+    if (this.#random.chance(POD_FAULT_PROBABILITY)) disruptPod(this.#environment);
     if (roll >= 9) this.#onCall?.actRandomly();
     else if (roll < 4) {
       runRandomOperatorSteps(this.#environment, OPERATOR_STEPS_MAX.betweenRequests);
@@ -366,6 +372,7 @@ export class Scenario {
   async #rollBackManually(): Promise<void> {
     if (this.#monitor.violations.length > 0) return;
     if (!rollBackDependentAndTarget(this.#environment)) return;
+    if (this.#random.chance(0.5)) disruptPod(this.#environment);
     for (let step = 0; step < 6; step += 1) {
       await this.#passIfTriggered();
       runRandomOperatorSteps(this.#environment, OPERATOR_STEPS_MAX.betweenRequests);

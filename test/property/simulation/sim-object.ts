@@ -15,6 +15,17 @@ export interface SimPod {
   readonly isTerminating: boolean;
   /** The indexes of the objects that its owner depended on when the pod was created. */
   readonly targets: readonly number[];
+  /** Set once a fault has struck it. The first item is its state now, and the others follow. */
+  readonly replay?: readonly RecordedState[];
+}
+
+/** What the kubelet wrote about a pod in a recording. */
+export interface RecordedState {
+  readonly status: JsonObject;
+  readonly isReady: boolean;
+  readonly isTerminating: boolean;
+  /** The pod has ended, or is gone. Either way it no longer counts. */
+  readonly end: "finished" | "deleted" | undefined;
 }
 
 /** An object's true state: what the server stores, and what runs. */
@@ -24,6 +35,8 @@ export interface SimObject {
   /** The operator's view of the object, which may lag behind the server. */
   observed: JsonObject | undefined;
   pods: readonly SimPod[];
+  /** Evicted pods. They run nothing, but the API lists them. */
+  finishedPods: readonly SimPod[];
   replicaSets: readonly JsonObject[];
   /** Its operator does nothing. */
   isStuck: boolean;
@@ -49,6 +62,7 @@ export function newObject(
     live: undefined,
     observed: undefined,
     pods: [],
+    finishedPods: [],
     replicaSets: [],
     isStuck: false,
     isHanging: false,

@@ -2,11 +2,13 @@ import { type JsonObject, objectAt, valueAt } from "../../../src/core/model/obje
 import { isTerminating, uidOf } from "../../../src/core/model/object/live-object.ts";
 import { type LiveSpec, readSpec } from "./desired-spec.ts";
 import type { Random } from "./random.ts";
+import { stepKubelet } from "./sim-kubelet.ts";
 import { podsOf, replicaSetName, type SimObject, type SimPod } from "./sim-object.ts";
 import { writeStatus } from "./sim-status.ts";
 
-/** Runs one step of the object's operator. @returns whether anything changed. */
+/** Runs one step of the object's operator or kubelet. @returns whether anything changed. */
 export function stepOperator(object: SimObject, random: Random): boolean {
+  if (stepKubelet(object, random)) return true;
   if (object.isStuck) return false;
   const { live, pods } = object;
   const orphanedPod = pods.find(({ ownerUid }) => live === undefined || ownerUid !== uidOf(live));
@@ -79,7 +81,9 @@ function choosePodToTerminate(podSets: {
 }
 
 function markReadyUnlessBroken(object: SimObject, unreadyPod: SimPod, spec: LiveSpec): void {
-  if (!spec.neverGetsReady) updatePod(object, unreadyPod, { isReady: true });
+  if (!spec.neverGetsReady && unreadyPod.replay === undefined) {
+    updatePod(object, unreadyPod, { isReady: true });
+  }
 }
 
 /**

@@ -16,6 +16,7 @@ import {
   replaceObject,
 } from "../../support/agent/server-side-apply.ts";
 import { hasHiddenPods, type ObjectIdentity, objectIdOf, versionText } from "./desired-spec.ts";
+import { POD_SPEC, statusOfPod } from "./sim-kubelet.ts";
 import { newObject, podsOf, replicaSetName, type SimObject, type SimPod } from "./sim-object.ts";
 
 /** The API server, which holds the true state. */
@@ -202,7 +203,11 @@ const bodiesByPod = new WeakMap<SimPod, KeyedObject>();
  */
 const bodiesByPodList = new WeakMap<readonly SimPod[], readonly KeyedObject[]>();
 
-function podBodies({ identity, pods }: SimObject): readonly KeyedObject[] {
+function podBodies({ identity, pods, finishedPods }: SimObject): readonly KeyedObject[] {
+  return [pods, finishedPods].flatMap((each) => bodiesOfList(identity, each));
+}
+
+function bodiesOfList(identity: ObjectIdentity, pods: readonly SimPod[]): readonly KeyedObject[] {
   const cached = bodiesByPodList.get(pods);
   if (cached !== undefined) return cached;
   const podObjects = pods.map((pod) => {
@@ -244,5 +249,5 @@ function podBody(identity: ObjectIdentity, pod: SimPod): JsonObject {
     ownerReferences: [owner],
     ...(pod.isTerminating ? { deletionTimestamp: "2026-01-01T00:00:00Z" } : {}),
   };
-  return { apiVersion: "v1", kind: "Pod", metadata, status: { phase: "Running" } };
+  return { apiVersion: "v1", kind: "Pod", metadata, spec: POD_SPEC, status: statusOfPod(pod) };
 }

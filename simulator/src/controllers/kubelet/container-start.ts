@@ -13,6 +13,7 @@ import { normalEvent, type Write, warningEvent } from "../runtime/writes.ts";
 import {
   type Container,
   crashLoopStatus,
+  isSidecar,
   restartCount,
   runningStatus,
   terminatedStatus,
@@ -104,6 +105,15 @@ function simulatePullFailure(container: Container, { pod, failures }: StartAttem
 function simulateCrash(container: Container, attempt: StartAttempt): StartResult {
   const { pod, now, failures, backOffMs } = attempt;
   const events = startedEvents(container, attempt);
+  // A sidecar is restarted under any policy of its pod, and never shows `CrashLoopBackOff` meanwhile.
+  if (isSidecar(container.spec)) {
+    const restarts = failures === 0 ? 0 : restartCount(container) + 1;
+    return {
+      status: { ...terminatedStatus(container, 1, now), restartCount: restarts },
+      events,
+      needsRetry: true,
+    };
+  }
   if (textAt(pod, "spec", "restartPolicy") === "Never") {
     return { status: terminatedStatus(container, 1, now), events, needsRetry: false };
   }

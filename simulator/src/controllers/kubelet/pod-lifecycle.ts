@@ -25,6 +25,7 @@ import {
   type ContainerStatuses,
   containersOf,
   isInitialized,
+  isSidecar,
   lastStatuses,
   podStatus,
   restartCount,
@@ -105,8 +106,7 @@ function startInitContainer(container: Container, sync: PodSync): StartResult {
     return unchangedResult(container);
   }
   const startResult = startContainer(container, attemptOf(sync));
-  const isSidecar = textAt(container.spec, "restartPolicy") === "Always";
-  if (valueAt(startResult.status, "state", "running") === undefined || isSidecar) {
+  if (valueAt(startResult.status, "state", "running") === undefined || isSidecar(container.spec)) {
     return startResult;
   }
   const status = { ...terminatedStatus(container, 0, sync.view.now), ready: true };

@@ -52,6 +52,7 @@ export function podStatus(
   { now, hostIp }: { readonly now: number; readonly hostIp: string },
 ): JsonObject {
   const phase = phaseOf(pod, containers, initContainers);
+  const hasEnded = phase === "Succeeded" || phase === "Failed";
   const ip = podIp ?? textAt(pod, "status", "podIP");
   return {
     ...objectAt(pod, "status"),
@@ -64,21 +65,43 @@ export function podStatus(
       podIPs: ip === undefined ? undefined : [{ ip }],
       startTime: textAt(pod, "status", "startTime") ?? formatTimestamp(now),
       containerStatuses: containers,
-      initContainerStatuses: initContainers.length === 0 ? undefined : initContainers,
+      initContainerStatuses:
+        initContainers.length === 0
+          ? undefined
+          : initContainers.map((each) => (hasEnded ? stopSidecar(each, now) : each)),
     }),
     conditions: conditionsFor(
       pod,
-      { containers, initContainers, phase, hasIp: ip !== undefined },
+      { containers, initContainers, phase, hasSandbox: ip !== undefined && !hasEnded },
       now,
     ),
   };
+}
+
+/** The kubelet stops the sidecars of a pod that has ended. Many exit with this code on SIGTERM. */
+const SIGTERM_EXIT_CODE = 143;
+
+function stopSidecar(status: JsonObject, now: number): JsonObject {
+  if (valueAt(status, "state", "running") === undefined) return status;
+  const [name = "", image = ""] = [textAt(status, "name"), textAt(status, "image")];
+  return terminatedStatus({ name, image, spec: {}, lastStatus: status }, SIGTERM_EXIT_CODE, now);
+}
+
+function belongsToSidecar(pod: JsonObject, status: JsonObject): boolean {
+  return listAt(pod, "spec", "initContainers").some(
+    (spec) => isSidecar(spec) && textAt(spec, "name") === status["name"],
+  );
+}
+
+export function isSidecar(spec: Json): boolean {
+  return textAt(spec, "restartPolicy") === "Always";
 }
 
 interface PodObservation {
   readonly containers: readonly JsonObject[];
   readonly initContainers: readonly JsonObject[];
   readonly phase: string;
-  readonly hasIp: boolean;
+  readonly hasSandbox: boolean;
 }
 
 function phaseOf(
@@ -88,7 +111,8 @@ function phaseOf(
 ): string {
   if (!initContainers.every(isInitialized)) {
     const hasInitFailure = initContainers.some(
-      (each) => exitCodeOf(each) !== undefined && exitCodeOf(each) !== 0,
+      (each) =>
+        exitCodeOf(each) !== undefined && exitCodeOf(each) !== 0 && !belongsToSidecar(pod, each),
     );
     return hasInitFailure && textAt(pod, "spec", "restartPolicy") === "Never"
       ? "Failed"
@@ -119,15 +143,22 @@ function conditionsFor(
   observation: PodObservation,
   now: number,
 ): readonly JsonObject[] {
-  const unreadyNames = namesOf(observation.containers.filter((each) => each["ready"] !== true));
+  const sidecars = observation.initContainers.filter((each) => belongsToSidecar(pod, each));
+  const unreadyNames = namesOf(
+    [...sidecars, ...observation.containers].filter((each) => each["ready"] !== true),
+  );
   const incompleteNames = namesOf(
     observation.initContainers.filter((each) => !isInitialized(each)),
   );
   const readinessFields = readiness(observation.phase, unreadyNames);
   const desiredConditions: readonly JsonObject[] = [
-    { type: "PodReadyToStartContainers", status: observation.hasIp ? "True" : "False" },
+    { type: "PodReadyToStartContainers", status: observation.hasSandbox ? "True" : "False" },
     incompleteNames === ""
-      ? { type: "Initialized", status: "True" }
+      ? {
+          type: "Initialized",
+          status: "True",
+          ...(observation.phase === "Succeeded" && { reason: "PodCompleted" }),
+        }
       : {
           type: "Initialized",
           status: "False",
@@ -263,7 +294,7 @@ function containerIds(container: Container): JsonObject {
   const { name, image } = container;
   return {
     containerID: `containerd://${sha256(`${name} ${image} ${restartCount(container)}`)}`,
-    imageID: `${image.split("@")[0] ?? image}@sha256:${sha256(image)}`,
+    imageID: `${image.replace(/(?::[^/@]*)?(?:@.*)?$/, "")}@sha256:${sha256(image)}`,
   };
 }
 

@@ -24,6 +24,9 @@ const PRE_SYNC = argoHook("PreSync");
 const MIGRATE = hookJob("migrate", PRE_SYNC);
 const SUSPENDED = { spec: { suspend: true } };
 const RESUMED = { spec: { suspend: false } };
+const WITH_SIDECAR = {
+  initContainers: [{ name: "proxy", image: "proxy:1", restartPolicy: "Always" }],
+};
 const NOT_IN_SYNC = { inSync: false };
 /**
  * The writes when the hook runs again. In this file, `+` is a create, `~` an update and `-` a
@@ -217,8 +220,12 @@ describeReal("hook failures", () => {
 
   test.concurrent.for(
     sampleRows(
-      [{ tag: "broken-1" }, { pod: { nodeSelector: { pool: "none" } } }],
-      (fault) => "tag" in fault,
+      [
+        { tag: "broken-1", pod: WITH_SIDECAR },
+        { tag: "broken-1" },
+        { pod: { nodeSelector: { pool: "none" } } },
+      ],
+      (fault) => "tag" in fault && "pod" in fault,
     ),
   )("a commit replaces an install hook whose pod cannot start: %j", async (fault, context) => {
     const stack = await HookStack.open(context);
@@ -231,6 +238,19 @@ describeReal("hook failures", () => {
       "+jobs/migrate",
       "+configmaps/app",
     ]);
+  });
+
+  test.concurrent("a failed hook names its pod and the exit of its main container", async (context) => {
+    const stack = await HookStack.open(context);
+    await stack.commit(hookJob("migrate", PRE_SYNC, { tag: "fail-1", pod: WITH_SIDECAR }), app(1));
+    const { objects } = await passUntil(stack.agent, "the hook has failed", (status) =>
+      status.objects.some(({ cause }) => cause?.message.includes("the hook failed")),
+    );
+    expect(objects.find(({ cause }) => cause !== undefined)?.cause).toMatchObject({
+      pod: expect.stringMatching(/^migrate-/),
+      container: "main",
+      lastExit: { code: 1, reason: "Error" },
+    });
   });
 });
 

@@ -7,6 +7,8 @@
 #   test.lockstep.dev/ready: never          runs, but never becomes Ready
 #   test.lockstep.dev/completes-after: 2s   for a Job's pod, the delay from Ready to its end (default 200 ms)
 #   test.lockstep.dev/stops-after: 5s       the delay from deletion to removal (default 50 ms)
+#
+# A native sidecar runs until its pod ends, and then exits with 143, as in test/fixtures/pods.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:
@@ -56,9 +58,15 @@ spec:
       {{ range .spec.initContainers }}
       - name: {{ .name | Quote }}
         image: {{ .image | Quote }}
-        ready: true
         restartCount: 0
+        {{ if .restartPolicy }}
+        ready: true
+        started: true
+        state: { running: { startedAt: {{ $now | Quote }} } }
+        {{ else }}
+        ready: true
         state: { terminated: { exitCode: 0, reason: Completed, startedAt: {{ $now | Quote }}, finishedAt: {{ $now | Quote }} } }
+        {{ end }}
       {{ end }}
       {{ end }}
       podIP: {{ PodIPWith .spec.nodeName ( or .spec.hostNetwork false ) ( or .metadata.uid "" ) ( or .metadata.name "" ) ( or .metadata.namespace "" ) | Quote }}
@@ -97,6 +105,22 @@ spec:
         restartCount: 0
         state: { running: { startedAt: {{ $now | Quote }} } }
       {{ end }}
+      {{ if .spec.initContainers }}
+      initContainerStatuses:
+      {{ range .spec.initContainers }}
+      - name: {{ .name | Quote }}
+        image: {{ .image | Quote }}
+        restartCount: 0
+        {{ if .restartPolicy }}
+        ready: true
+        started: true
+        state: { running: { startedAt: {{ $now | Quote }} } }
+        {{ else }}
+        ready: true
+        state: { terminated: { exitCode: 0, reason: Completed, startedAt: {{ $now | Quote }}, finishedAt: {{ $now | Quote }} } }
+        {{ end }}
+      {{ end }}
+      {{ end }}
 ---
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
@@ -130,6 +154,22 @@ spec:
           waiting:
             reason: ImagePullBackOff
             message: {{ printf "Back-off pulling image \"%s\"" .image | Quote }}
+      {{ end }}
+      {{ if .spec.initContainers }}
+      initContainerStatuses:
+      {{ range .spec.initContainers }}
+      - name: {{ .name | Quote }}
+        image: {{ .image | Quote }}
+        restartCount: 0
+        {{ if .restartPolicy }}
+        ready: true
+        started: true
+        state: { running: { startedAt: {{ $now | Quote }} } }
+        {{ else }}
+        ready: true
+        state: { terminated: { exitCode: 0, reason: Completed, startedAt: {{ $now | Quote }}, finishedAt: {{ $now | Quote }} } }
+        {{ end }}
+      {{ end }}
       {{ end }}
 ---
 apiVersion: kwok.x-k8s.io/v1alpha1
@@ -167,6 +207,22 @@ spec:
             reason: CrashLoopBackOff
             message: {{ printf "back-off 40s restarting failed container=%s" .name | Quote }}
       {{ end }}
+      {{ if .spec.initContainers }}
+      initContainerStatuses:
+      {{ range .spec.initContainers }}
+      - name: {{ .name | Quote }}
+        image: {{ .image | Quote }}
+        restartCount: 0
+        {{ if .restartPolicy }}
+        ready: true
+        started: true
+        state: { running: { startedAt: {{ $now | Quote }} } }
+        {{ else }}
+        ready: true
+        state: { terminated: { exitCode: 0, reason: Completed, startedAt: {{ $now | Quote }}, finishedAt: {{ $now | Quote }} } }
+        {{ end }}
+      {{ end }}
+      {{ end }}
 ---
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
@@ -196,7 +252,7 @@ spec:
       phase: {{ if $fails }}Failed{{ else }}Succeeded{{ end }}
       conditions:
       {{ range $type := list "ContainersReady" "Ready" }}
-      - { type: {{ $type }}, status: "False", reason: PodCompleted, lastTransitionTime: {{ $now | Quote }} }
+      - { type: {{ $type }}, status: "False", reason: {{ if $fails }}PodFailed{{ else }}PodCompleted{{ end }}, lastTransitionTime: {{ $now | Quote }} }
       {{ end }}
       containerStatuses:
       {{ range .spec.containers }}
@@ -211,6 +267,22 @@ spec:
             reason: {{ if $fails }}Error{{ else }}Completed{{ end }}
             startedAt: {{ $now | Quote }}
             finishedAt: {{ $now | Quote }}
+      {{ end }}
+      {{ if .spec.initContainers }}
+      initContainerStatuses:
+      {{ range .spec.initContainers }}
+      - name: {{ .name | Quote }}
+        image: {{ .image | Quote }}
+        restartCount: 0
+        {{ if .restartPolicy }}
+        ready: false
+        started: false
+        state: { terminated: { exitCode: 143, reason: Error, startedAt: {{ $now | Quote }}, finishedAt: {{ $now | Quote }} } }
+        {{ else }}
+        ready: true
+        state: { terminated: { exitCode: 0, reason: Completed, startedAt: {{ $now | Quote }}, finishedAt: {{ $now | Quote }} } }
+        {{ end }}
+      {{ end }}
       {{ end }}
 ---
 apiVersion: kwok.x-k8s.io/v1alpha1
