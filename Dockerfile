@@ -49,13 +49,14 @@ ENV NODE_OPTIONS=--max-old-space-size-percentage=80
 ENV AWS_ECR_DISABLE_CACHE=true
 # A user id that the platform assigns has no home folder of its own.
 ENV HOME=/work
+# This comes before libnss-unknown, with which useradd would find every id taken.
+RUN groupadd --gid 65532 lockstep \
+    && useradd --no-log-init --uid 65532 --gid 65532 --home-dir /work --shell /usr/sbin/nologin lockstep \
+    && install -d -o 65532 -g 65532 -m 1777 /work
 # ssh and ssh-keygen refuse to run as a user that has no passwd entry. libnss-unknown supplies one for any user id.
 RUN apt-get update \
     && apt-get install --yes --no-install-recommends ca-certificates git gnupg gpgv libnss-unknown openssh-client tini \
     && rm -rf /var/lib/apt/lists/*
-RUN groupadd --gid 65532 lockstep \
-    && useradd --no-log-init --uid 65532 --gid 65532 --home-dir /work --shell /usr/sbin/nologin lockstep \
-    && install -d -o 65532 -g 65532 -m 1777 /work
 COPY --from=tools /tools/ /usr/local/bin/
 WORKDIR /app
 COPY --from=build --chown=root:root /app/node_modules ./node_modules
