@@ -101,6 +101,7 @@ jobs:
     with:
       image: ${{ needs.image.outputs.name }}@${{ needs.image.outputs.digest }}
       platform: ${{ matrix.platform }}
+      script: test:cluster
 
   image-tag:
     name: Tag the image

@@ -4,7 +4,7 @@ import { mkdir, readdir, rename, rm, stat, utimes } from "node:fs/promises";
 import { join } from "node:path";
 import { ENVIRONMENT } from "../../support/real/environment.ts";
 
-export const CACHE_FOLDER = join(ENVIRONMENT.cacheDir, "cluster");
+const CACHE_FOLDER = join(ENVIRONMENT.cacheDir, "cluster");
 
 /** Another checkout may still be using an entry that is younger than this. */
 const UNUSED_MS_MAX = 30 * 60_000;

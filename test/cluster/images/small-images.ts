@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { goProgramPath } from "../../support/real/go-programs.ts";
 import { run } from "../../support/real/run.ts";
 import { cached } from "./cache.ts";
+import { ARCHITECTURE } from "./engine.ts";
 
 /** The image configuration for each tag. */
 type Configs = Readonly<Record<string, object>>;
@@ -43,7 +44,7 @@ async function archive(name: string, program: string, configs: Configs, links: s
     await run(["tar", "--mode=a+rX", "-cf", "layer.tar", "bin"], { cwd });
     const layer = createHash("sha256").update(await readFile(join(cwd, "layer.tar")));
     const shared = {
-      architecture: process.arch === "x64" ? "amd64" : process.arch,
+      architecture: ARCHITECTURE,
       os: "linux",
       rootfs: { type: "layers", diff_ids: [`sha256:${layer.digest("hex")}`] },
     };

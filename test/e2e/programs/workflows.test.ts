@@ -23,6 +23,11 @@ test("actionlint accepts the workflows, and ShellCheck the scripts that they run
   expect(run(shellcheck, ".ci/run", ".ci/release")).toEqual(clean);
 });
 
+test("ShellCheck accepts the scripts of the cluster tests", () => {
+  const scripts = run("git", "ls-files", "test/cluster/*.sh").output.trim().split("\n");
+  expect(run(programPath("shellcheck"), ...scripts)).toEqual({ status: 0, output: "" });
+});
+
 test.for(WORKFLOWS)("%s pins each action to a commit", (path) => {
   const actions = readFileSync(join(ROOT, path), "utf8").match(/(?<=uses: )[^.]\S+/g) ?? [];
   expect(actions).not.toEqual([]);

@@ -9,8 +9,12 @@ export const ENVIRONMENT = {
   path: variable("PATH") ?? "/usr/local/bin:/usr/bin:/bin",
   /** The minor version of the control plane, such as `1.34`. */
   kubernetes: variable("LOCKSTEP_TEST_KUBERNETES"),
-  /** A built image for `npm run test:image`, which otherwise builds one. */
+  /** A built image for `npm run test:cluster`, which otherwise builds one. */
   image: variable("LOCKSTEP_TEST_IMAGE"),
+  /** The kubeconfig of a disposable cluster for `npm run test:cluster`, which otherwise starts a node. */
+  cluster: variable("LOCKSTEP_TEST_CLUSTER"),
+  /** The shell command that loads an image archive, its last argument, into that cluster. */
+  loadImage: variable("LOCKSTEP_TEST_LOAD_IMAGE"),
 } as const;
 
 function variable(name: string): string | undefined {

@@ -17,7 +17,7 @@ interface Program {
   readonly debian?: string;
   /** What `<file> version` must print for a program on the PATH to be accepted. */
   readonly version?: RegExp;
-  /** Installed and required only for `npm run test:full`. */
+  /** Installed and required only for `npm run test:full`, or on request. */
   readonly isSoakOnly?: boolean;
 }
 
@@ -47,6 +47,8 @@ const PROGRAMS = {
   "node-20": { file: "node", conda: "nodejs=20.19.6", isSoakOnly: true },
   "node-24": { file: "node", conda: "nodejs=24.16.0", isSoakOnly: true },
   "node-26": { file: "node", conda: "nodejs=26.10.0", isSoakOnly: true },
+  // It stands in for the image's Node.js, so `npm run test:cluster` installs it when it needs it.
+  "node-22": { file: "node", conda: "nodejs=22.22.3", isSoakOnly: true },
   "age-keygen": { debian: "age" },
   chromium: { debian: "chromium" },
   "docker-registry": { debian: "docker-registry" },
@@ -91,7 +93,8 @@ export function installPrograms(names?: readonly ProgramName[]): string[] {
   const [micromamba] = onPath("micromamba");
   return Object.entries<Program>(PROGRAMS).flatMap(([name, program]) => {
     const { conda, isSoakOnly = false } = program;
-    if ((isSoakOnly && !IS_SOAK) || names?.every((each) => each !== name) === true) return [];
+    const isWanted = names?.some((each) => each === name) ?? (IS_SOAK || !isSoakOnly);
+    if (!isWanted) return [];
     if (micromamba !== undefined && conda !== undefined && !isInstalled(conda)) {
       installPackage(micromamba, conda);
     }

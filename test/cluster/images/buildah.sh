@@ -1,0 +1,57 @@
+#!/bin/bash
+# Usage: buildah.sh STORAGE CONTEXT TAG ARCHIVE
+# Builds a Dockerfile without an image registry, and saves the image. Two stand-ins replace what would be pulled or
+# compiled: the Debian archive $BASE and the folder $NODE stand for the Node.js image, and the programs on the lines of
+# $TOOLS for the stage "tools".
+# The caller provides a mount namespace, so that an interrupted build leaves no mount.
+set -euo pipefail
+storage=$1 context=$2 tag=$3 archive=$4
+NODE_IMAGE=docker.io/library/node:22-bookworm-slim
+
+# buildah writes a cache there, whatever its storage.
+mount -t tmpfs tmpfs /var/lib
+mkdir -p "$storage"/{tmp,npm}
+rm -rf "${storage:?}"/tmp/*
+export TMPDIR=$storage/tmp BUILDAH_ISOLATION=chroot
+
+buildah() { command buildah --root "$storage/images" --runroot /var/lib/run --storage-driver overlay "$@"; }
+
+has_image() { buildah inspect --type image "$1" >/dev/null 2>&1; }
+
+if ! has_image $NODE_IMAGE; then
+  container=$(buildah from scratch)
+  buildah add --quiet "$container" "$BASE" /
+  for part in bin lib; do buildah copy --quiet "$container" "$NODE/$part" "/opt/node/$part"; done
+  buildah config --env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$container"
+  # This Node.js looks for openssl.cnf where it was installed, and fails if it may not look into /root.
+  buildah run "$container" sh -c 'chmod -R a+rX /root /opt/node && ln -s /opt/node/bin/node /opt/node/bin/npm /usr/local/bin/'
+  buildah commit --quiet --rm "$container" $NODE_IMAGE
+fi
+
+# Each path has its program's version.
+tools_image=localhost/tools:$(sha256sum <<<"$TOOLS" | cut -c1-16)
+if ! has_image "$tools_image"; then
+  container=$(buildah from scratch)
+  while read -r program; do
+    buildah copy --quiet --chmod 755 "$container" "$(realpath "$program")" "/tools/${program##*/}"
+  done <<<"$TOOLS"
+  buildah commit --quiet --rm "$container" "$tools_image"
+fi
+awk -v image="$tools_image" '/^FROM / { skip = / AS tools$/; if (skip) print "FROM " image " AS tools" } !skip' \
+  "$context/Dockerfile" >"$TMPDIR/Dockerfile"
+
+# npm finds its registry as it does on this machine. Its cache stays out of the layers.
+printf 'registry=%s\nprefer-offline=true\n' "$(npm config get registry)" >"$TMPDIR/npmrc"
+volumes=(--volume "$TMPDIR/npmrc:/root/.npmrc:ro" --volume "$storage/npm:/root/.npm")
+certificates=$(npm config get cafile)
+if [ -f "$certificates" ]; then
+  echo "cafile=/root/.npm-ca.crt" >>"$TMPDIR/npmrc"
+  volumes+=(--volume "$certificates:/root/.npm-ca.crt:ro")
+fi
+
+buildah build --layers --pull-never --format docker --file "$TMPDIR/Dockerfile" "${volumes[@]}" --tag "$tag" "$context"
+buildah push --quiet "$tag" "docker-archive:$archive:$tag"
+
+# The newest untagged images hold the layers of the stage "build", which the next build uses again.
+buildah rm --all
+for image in $(buildah images --quiet --filter dangling=true | tail -n +7); do buildah rmi "$image"; done

@@ -1,0 +1,67 @@
+import { existsSync } from "node:fs";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ENVIRONMENT } from "../../support/real/environment.ts";
+import { run } from "../../support/real/run.ts";
+import { cached } from "./cache.ts";
+import { buildImage, engineInputs, saveImage } from "./engine.ts";
+
+export const ROOT = join(import.meta.dirname, "../../..");
+
+/** The release from which an upgrade is tested. */
+export const EARLIER_RELEASE = "87d3b7f";
+
+export const IMAGES = {
+  agent: "registry.example/lockstep:test",
+  earlierAgent: `registry.example/lockstep:${EARLIER_RELEASE}`,
+  gitServer: "registry.example/git-server:test",
+};
+
+/** An archive with the image of the checkout, or with the one that `LOCKSTEP_TEST_IMAGE` names. */
+export async function agentImage(): Promise<string> {
+  const { image } = ENVIRONMENT;
+  if (image !== undefined) {
+    // A tag may have moved, so only a digest finds an earlier archive.
+    const inputs = [image, image.includes("@") ? "" : String(Date.now())];
+    return cached("agent", inputs, async (path) => saveImage(image, IMAGES.agent, path));
+  }
+  const inputs = await contentOf(ROOT, [":!test", ":!simulator/test", ":!docs/*.md"]);
+  return cached("agent", inputs, async (path) => buildImage(ROOT, IMAGES.agent, path));
+}
+
+/** An archive with the image of the earlier release, built from Git history with its own Dockerfile. */
+export async function earlierAgentImage(): Promise<string> {
+  return cached("earlier-agent", [...engineInputs(), EARLIER_RELEASE], async (path) => {
+    const folder = await mkdtemp(join(tmpdir(), "lockstep-release-"));
+    try {
+      await extractEarlierRelease(folder, ".");
+      await buildImage(folder, IMAGES.earlierAgent, path);
+    } finally {
+      await rm(folder, { recursive: true });
+    }
+  });
+}
+
+export async function extractEarlierRelease(folder: string, path: string): Promise<void> {
+  const archive = join(folder, "source.tar");
+  await run(["git", "archive", "--output", archive, EARLIER_RELEASE, path], { cwd: ROOT });
+  await run(["tar", "-xf", archive], { cwd: folder });
+}
+
+export async function gitServerImage(): Promise<string> {
+  const context = join(import.meta.dirname, "git-server");
+  const inputs = await contentOf(context, []);
+  return cached("git-server", inputs, async (path) => buildImage(context, IMAGES.gitServer, path));
+}
+
+/** The engine, and the names and contents of the files in a folder that Git does not ignore. */
+async function contentOf(cwd: string, pathspecs: readonly string[]) {
+  const list = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard", "--"];
+  const names = (await run([...list, ...pathspecs], { cwd })).split("\0").filter(Boolean);
+  const content: (string | Buffer)[] = engineInputs();
+  for (const name of names.toSorted()) {
+    if (existsSync(join(cwd, name))) content.push(name, await readFile(join(cwd, name)));
+  }
+  return content;
+}
