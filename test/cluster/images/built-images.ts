@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ENVIRONMENT } from "../../support/real/environment.ts";
 import { run } from "../../support/real/run.ts";
@@ -33,7 +32,8 @@ export async function agentImage(): Promise<string> {
 /** An archive with the image of the earlier release, built from Git history with its own Dockerfile. */
 export async function earlierAgentImage(): Promise<string> {
   return cached("earlier-agent", [...engineInputs(), EARLIER_RELEASE], async (path) => {
-    const folder = await mkdtemp(join(tmpdir(), "lockstep-release-"));
+    // If the build is interrupted, the next one removes this folder from the cache.
+    const folder = await mkdtemp(`${path}-source-`);
     try {
       await extractEarlierRelease(folder, ".");
       await buildImage(folder, IMAGES.earlierAgent, path);
