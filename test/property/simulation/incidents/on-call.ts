@@ -3,9 +3,9 @@ import { isTerminating, uidOf } from "../../../../src/core/model/object/live-obj
 import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
 import type { StoredRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
-import { editConfig } from "../commit.ts";
+import { type Commit, editConfig } from "../commit.ts";
 import { isMember } from "../delete-check.ts";
-import { readSpec } from "../desired-spec.ts";
+import { readSpec, type SimEdge } from "../desired-spec.ts";
 import {
   addCommit,
   matchesGit,
@@ -101,12 +101,20 @@ export class OnCall {
         const spec = specs[each.identity.index];
         return spec === undefined ? isMember(each) : scalesDownDatabase(each, spec.replicas);
       });
+    const isAutomatic = readRollback(server)?.automatic === true;
+    function listKept(): readonly SimObject[] {
+      return server.objects.filter((each) => isAutomatic && isUpgradedDatabase(each, specs));
+    }
+    const kept = listKept();
+    const staying = withGatedObjects(kept, specs);
+    const others = server.objects.filter(({ identity }) => !staying.has(identity.index));
     const isRolledBack = await runUntil(
-      () =>
-        server.objects.every((each) => matchesGit({ ...environment, commits: goodCommits }, each)),
+      () => others.every((each) => matchesGit({ ...environment, commits: goodCommits }, each)),
       mayBeBlocked ? 4 : undefined,
     );
     if (!isRolledBack && !mayBeBlocked) violations.push("a rollback does not finish");
+    if (listKept().length < kept.length)
+      violations.push("an automatic rollback downgrades a database");
   }
 
   async #runHotfixIncident(): Promise<void> {
@@ -169,6 +177,33 @@ export class OnCall {
     });
     trace(() => `a user hot-fixes o${identity.index} until ${until}`);
   }
+}
+
+/** An automatic rollback keeps such an object, and takes back the rest. */
+function isUpgradedDatabase({ identity, live }: SimObject, specs: Commit["specs"]): boolean {
+  const isDatabase = identity.kind === "Elasticsearch" || identity.kind === "Kibana";
+  const version = specs[identity.index]?.version ?? Infinity;
+  return isDatabase && live !== undefined && readSpec(live).version > version;
+}
+
+/**
+ * The indexes of kept databases, and of what their gates hold: a `lockstep` target must not go below its
+ * dependent, and a dependent waits for a target that is still broken.
+ */
+function withGatedObjects(kept: readonly SimObject[], specs: Commit["specs"]): ReadonlySet<number> {
+  function edgesOf(index: number): readonly SimEdge[] {
+    return specs[index]?.edges ?? [];
+  }
+  const targets = new Set(kept.map(({ identity }) => identity.index));
+  for (const index of targets) {
+    for (const { gate, target } of edgesOf(index)) if (gate === "lockstep") targets.add(target);
+  }
+  const broken = kept.filter(({ live }) => live !== undefined && readSpec(live).neverGetsReady);
+  const waiting = new Set(broken.map(({ identity }) => identity.index));
+  for (const index of specs.keys()) {
+    if (edgesOf(index).some(({ target }) => waiting.has(target))) waiting.add(index);
+  }
+  return new Set([...targets, ...waiting]);
 }
 
 function scalesDownDatabase({ identity, live }: SimObject, replicas: number): boolean {
