@@ -62,7 +62,8 @@ test("the agent syncs a chart with encrypted values, and stops on SIGTERM", asyn
 
   const pod = addressOf(await scenario.agentPod());
   // The container may end before the shell does.
-  await cluster.shell(pod, "kill -TERM 1").catch(() => {});
+  const kill = ["exec", "-n", agentNamespace, pod.name, "--", "sh", "-c", "kill -TERM 1"];
+  await cluster.kubectl(kill).catch(() => {});
   const exit = await until("the container restarts", async () =>
     lastExitOf(await cluster.api.get({ apiVersion: "v1", kind: "Pod", ...pod })),
   );

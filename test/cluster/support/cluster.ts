@@ -8,6 +8,7 @@ import { eventually } from "../../support/runner/eventually.ts";
 
 /** Every wait is generous, because all scenarios share the machine. */
 const WAIT_MS = 300_000;
+const EXEC_TRIES_MAX = 3;
 const RUN_LABEL = "test.lockstep.dev/run";
 
 /** How to reach the cluster under test. It is plain data, so it can be passed between processes. */
@@ -86,11 +87,21 @@ export class Cluster {
     await run(["sh", "-c", `${this.access.loadImage} "$0"`, archive]);
   }
 
-  /** Runs a shell script in a pod, and returns its output. */
+  /**
+   * Runs a shell script in a pod, and returns its output. It must be safe to repeat, because on a busy
+   * machine the connection sometimes breaks before the exit code arrives.
+   */
   async shell({ namespace, name }: PodAddress, script: string, input?: string): Promise<string> {
     const flags = input === undefined ? [] : ["--stdin"];
     const exec = ["exec", "--namespace", namespace, name, ...flags];
-    return this.kubectl([...exec, "--", "sh", "-ec", script], input);
+    for (let tries = 1; ; tries += 1) {
+      try {
+        return await this.kubectl([...exec, "--", "sh", "-ec", script], input);
+      } catch (error) {
+        const hasExitCode = String(error).includes("command terminated with exit code");
+        if (hasExitCode || tries === EXEC_TRIES_MAX) throw error;
+      }
+    }
   }
 
   /** Creates a pod of one container, and waits until it is ready. */

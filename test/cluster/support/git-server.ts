@@ -6,7 +6,7 @@ import type { Cluster, PodAddress } from "./cluster.ts";
 export type Files = Readonly<Record<string, string>>;
 
 const COMMIT_HEAD = "committer developer <developer@example.com> now\ndata 7\nChange\n";
-const IMPORT = "git fast-import --quiet --date-format=now";
+const IMPORT = "git fast-import --quiet --force --date-format=now";
 
 /** The Git server of a run, which is a pod. */
 export interface GitServer {
