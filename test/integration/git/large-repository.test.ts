@@ -266,6 +266,20 @@ describe("the limit on all clones", () => {
     });
     expect(await readTip(source)).toBe("2");
   });
+
+  test("does not let a branch that no longer fits evict the one that does", async () => {
+    const { folder, commit, open } = await setUp([], fixture, { diskMib: "0.5" });
+    await commitFiles(folder, { branch: "other", from: commit, files: { "app/a.yaml": "other" } });
+    const [source, other] = [open(), open({ branch: "other" })];
+    await Promise.all([source.findTip(), other.findTip()]);
+    await commitFiles(folder, {
+      files: { "app/a.yaml": "2", "media/bulk": randomText(420_000, 2) },
+    });
+    expect(await readTip(source)).toBe("2");
+    expect(await errorOf(other.findTip())).toMatch(/^too-large: /);
+    const fetches = countFetches();
+    expect([await readTip(source), fetches.count]).toEqual(["2", 0]);
+  });
 });
 
 test("a clone that needs too much memory fails with its size and the cause", async () => {

@@ -110,7 +110,7 @@ export class CloneCache {
     ].map((bytes) => Math.floor(bytes / MIB));
     const share = others === 0 ? "" : `, of which others use ${others} MiB`;
     return new CloneLimitError(
-      `${url}: the clone needs more than ${own} MiB, and all clones may use ${limit} MiB${share}; raise ${DISK_VARIABLE} and the size of the work volume`,
+      `${url}: the clone needs more than ${own} MiB, and all clones may use ${limit} MiB${share}; raise ${DISK_VARIABLE} and the size of the work volume, or allow partial clones on the server`,
       folder.bytes > downloadBytes,
     );
   }

@@ -341,34 +341,30 @@ export class RemoteClone {
     const folder = this.#folder;
     if (folder.hasTooManyFetches()) folder.clear();
     const { tips } = readCloneState(folder.gitdir);
-    if (tips.some(([name, commit]) => name === ref.ref || commit === this.#lastTip)) {
-      try {
-        return await this.#fetcher.fetchCommits({
-          wants: [ref],
-          bytesMax: this.#historyBytesMax(),
-        });
-      } catch (error) {
-        if (!isTooLarge(error)) throw error;
-      }
+    const hasEarlierTip = tips.some(([name, tip]) => name === ref.ref || tip === this.#lastTip);
+    if (!hasEarlierTip) return await this.#fetchSnapshot(ref);
+    try {
+      return await this.#fetcher.fetchCommits({ wants: [ref], bytesMax: this.#historyBytesMax() });
+    } catch (error) {
+      if (!isTooLarge(error)) throw error;
     }
+    try {
+      return await this.#fetchSnapshot(ref);
+    } catch (error) {
+      // Only a ref that replaces files of its own may clear the clone, or two would evict each other.
+      if (!(error instanceof CloneLimitError) || !error.mayFitAfterClearing) throw error;
+    }
+    folder.clear();
+    this.#fetcher.forgetLimitErrors();
     return await this.#fetchSnapshot(ref);
   }
 
-  /** Fetches one commit without its history. If earlier commits fill the disk, it drops them. */
+  /** Fetches one commit without its history, unless another ref has brought it meanwhile. */
   async #fetchSnapshot(ref: GitRef): Promise<string> {
-    const folder = this.#folder;
-    const fetch = async (): Promise<string> =>
-      this.#fetcher.fetchCommits({ wants: [ref], depth: 1 });
-    return await folder.inTurn(async () => {
-      try {
-        return (await this.#localCommitOf(ref)) ?? (await fetch());
-      } catch (error) {
-        if (!(error instanceof CloneLimitError) || !error.mayFitAfterClearing) throw error;
-        folder.clear();
-        this.#fetcher.forgetLimitErrors();
-        return await fetch();
-      }
-    });
+    return await this.#folder.inTurn(
+      async () =>
+        (await this.#localCommitOf(ref)) ?? this.#fetcher.fetchCommits({ wants: [ref], depth: 1 }),
+    );
   }
 
   /**
