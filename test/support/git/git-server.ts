@@ -61,14 +61,15 @@ export async function startGitServer(options: GitServerOptions): Promise<GitServ
     );
   }
   async function respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const body = await buffer(request);
-    const isFetch = request.url?.endsWith("upload-pack") === true && body.includes("want ");
-    if (await state.intercept(request, response, isFetch, body.toString("latin1"))) return;
+    // The hook may need to read the body of any other request itself.
+    const body = request.url?.endsWith("/git-upload-pack") ? await buffer(request) : undefined;
+    const text = body?.toString("latin1") ?? "";
+    if (await state.intercept(request, response, text.includes("want "), text)) return;
     if (!isAuthorized(request, options)) {
       response.writeHead(401, { "www-authenticate": "Basic" }).end();
       return;
     }
-    runBackend(options, { request, body }, response);
+    runBackend(options, { request, body: body ?? (await buffer(request)) }, response);
   }
   const server = createServer(
     { cert: await readFile(caFile), key: await readFile(keyFile) },
