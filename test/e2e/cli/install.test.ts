@@ -260,7 +260,9 @@ describeReal("init, check and install", () => {
     await waitUntilInSyncAt(await workspace.commit({ "README.md": "before" }));
     gitOptions.token = `${TOKEN}-rotated`;
     await writeFile(join(pod.folder, "GIT_TOKEN"), gitOptions.token);
-    await waitUntilInSyncAt(await workspace.commit({ "README.md": "after" }));
+    const commit = await workspace.commit({ "README.md": "after" });
+    await waitUntilInSyncAt(commit);
+    expect((await run("status")).stdout).toContain(`in sync at ${commit.slice(0, 7)}`);
   });
 
   test("the API server accepts the options for a platform, and install names an empty credential", async () => {

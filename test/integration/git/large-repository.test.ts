@@ -282,12 +282,13 @@ describe("the limit on all clones", () => {
   });
 });
 
+function stopAtOnce(_: number, stop: (cause: string, isTransient: boolean) => void) {
+  stop("needs more than 9 MiB of memory", false);
+  return () => undefined;
+}
+
 test("a clone that needs too much memory fails with its size and the cause", async () => {
-  function watchMemory(_: number, stop: (cause: string, isTransient: boolean) => void) {
-    stop("needs more than 9 MiB of memory", false);
-    return () => undefined;
-  }
-  const { open, bytes } = await setUp([], fixture, { watchMemory });
+  const { open, bytes } = await setUp([], fixture, { watchMemory: stopAtOnce });
   expect(await errorOf(open().findTip())).toMatch(
     /^too-large: .*a clone of 1 MiB or more, git needs more than 9 MiB of memory$/,
   );

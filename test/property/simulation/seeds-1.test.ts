@@ -32,6 +32,7 @@ describe("a wave promotes only what ran healthy in both clusters, and in the end
 });
 
 test("an automatic rollback keeps an upgraded database and what its gates hold, and takes back the rest", async () => {
-  for (const from of [225, 840])
+  for (const from of [225, 840]) {
     expect(await runSeeds(ONE_STACK, { from, to: from + 1 })).toEqual([]);
+  }
 });

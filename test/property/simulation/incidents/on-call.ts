@@ -92,6 +92,13 @@ export class OnCall {
     this.#rollBack();
     if (readRollback(server) === undefined) return;
     if (random.chance(0.5)) this.#commitUnrelatedChange();
+    await this.#expectRollbackTo(goodCommits);
+  }
+
+  async #expectRollbackTo(goodCommits: Commit[]): Promise<void> {
+    const environment = this.#environment;
+    const { server } = environment;
+    const { runUntil, violations } = this.#options;
     // A rollback may be blocked for good reason: a range gate may exclude the newer running versions,
     // and an orphan that is not pruned may still need them. A rollback also never scales down a database.
     const specs = goodCommits[0]?.specs ?? [];
@@ -113,8 +120,9 @@ export class OnCall {
       mayBeBlocked ? 4 : undefined,
     );
     if (!isRolledBack && !mayBeBlocked) violations.push("a rollback does not finish");
-    if (listKept().length < kept.length)
+    if (listKept().length < kept.length) {
       violations.push("an automatic rollback downgrades a database");
+    }
   }
 
   async #runHotfixIncident(): Promise<void> {
