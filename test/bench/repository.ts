@@ -125,12 +125,14 @@ async function measureCommits(
   const timesMs = [];
   for (const sample of range(COMMITS)) {
     const mode = `commit-${sample}`;
-    await commitFiles(run.folder, {
-      files: Object.fromEntries([manifestOf(sample % MANIFESTS, mode)]),
-    });
+    const files = Object.fromEntries([manifestOf(sample % MANIFESTS, mode)]);
+    // The branch moves last, or a scheduled poll could apply the commit before it is awaited.
+    const commit = await commitFiles(run.folder, { files, branch: "next", from: "main^0" });
     // Webhooks that follow each other closely are delayed.
     await delay(1_200);
-    const [start, applied] = [performance.now(), once(events, mode)];
+    const applied = once(events, mode);
+    await git(run.folder, ["update-ref", "refs/heads/main", commit]);
+    const start = performance.now();
     await sendWebhook(run.port, { headers: gitlabHeaders(HOOK_SECRET), body: "{}" });
     await run.agent.whileAlive(applied);
     timesMs.push(performance.now() - start);
