@@ -42,11 +42,13 @@ awk -v image="$tools_image" '/^FROM / { skip = / AS tools$/; if (skip) print "FR
 
 # npm finds its registry as it does on this machine. Its cache stays out of the layers.
 printf 'registry=%s\nprefer-offline=true\n' "$(npm config get registry)" >"$TMPDIR/npmrc"
-volumes=(--volume "$TMPDIR/npmrc:/root/.npmrc:ro" --volume "$storage/npm:/root/.npm")
+# The home folder inside the build container.
+build_home=/root
+volumes=(--volume "$TMPDIR/npmrc:$build_home/.npmrc:ro" --volume "$storage/npm:$build_home/.npm")
 certificates=$(npm config get cafile)
 if [ -f "$certificates" ]; then
-  echo "cafile=/root/.npm-ca.crt" >>"$TMPDIR/npmrc"
-  volumes+=(--volume "$certificates:/root/.npm-ca.crt:ro")
+  echo "cafile=$build_home/.npm-ca.crt" >>"$TMPDIR/npmrc"
+  volumes+=(--volume "$certificates:$build_home/.npm-ca.crt:ro")
 fi
 
 buildah build --layers --pull-never --format docker --file "$TMPDIR/Dockerfile" "${volumes[@]}" --tag "$tag" "$context"
