@@ -46,6 +46,8 @@ export interface EdgeEndpoint {
    * it looks ready.
    */
   readonly operatorLag?: Verdict | undefined;
+  /** Why the object does not count as ready although it may look so at this moment. */
+  readonly instability?: Verdict | undefined;
   /**
    * If true, a failure that the object reports does not count as a stall yet, because it is recent
    * and the operator may still retry.

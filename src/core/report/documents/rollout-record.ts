@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { periodSchema } from "./judgement.ts";
 import type { ReadonlyOutput } from "./schema-types.ts";
 
 /** In a record's `held` ids, the prefix of a child stack's name. */
@@ -37,6 +38,12 @@ export const rolloutRecordSchema = z.object({
   partial: z.literal(true).exactOptional(),
   /** Why it failed. */
   cause: z.string().exactOptional(),
+  /** It had succeeded before it failed. */
+  failedLate: z.literal(true).exactOptional(),
+  /** For how long the stack's own objects have run it healthy. Absent until they do, and while they fail. */
+  healthy: periodSchema.exactOptional(),
+  /** What last started `healthy` again. */
+  interruption: z.string().exactOptional(),
   /** The ids of the objects and child stacks whose changes the failure held back. Bounded. */
   held: z.array(z.string()).exactOptional(),
   /** The objects whose version changes. `null`: it has none, or does not exist. Bounded. */

@@ -4,6 +4,7 @@ import type { Json } from "../../model/object/json.ts";
 import { childrenSchema } from "./children-status.ts";
 import { healthCheckSchema } from "./health-check-status.ts";
 import { incidentFields } from "./incident-status.ts";
+import { checkSchema, crashesSchema } from "./judgement.ts";
 import { type ReadonlyOutput, redactedValueSchema, unadoptedReason } from "./schema-types.ts";
 
 /** How many reverted drifts `StackStatus.drift` keeps. */
@@ -170,6 +171,7 @@ const object = z.object({
     notStarted: z.array(z.string()).exactOptional(),
   }),
   blockers: z.array(blockerSchema),
+  crashes: crashesSchema.exactOptional(),
   /** The commit that was last applied to the object; empty if none was. */
   appliedRevision: z.string(),
   /**
@@ -533,6 +535,8 @@ export const stackSchema = z.object({
   declined: z.array(declined).exactOptional(),
   /** The entries of `gates.healthChecks` that keep the stack from counting as rolled out. */
   healthChecks: z.array(healthCheckSchema).exactOptional(),
+  /** The entries of `gates.analysis` that judge the newest rollout. Absent once they have stopped. */
+  checks: z.array(checkSchema).exactOptional(),
   /** Set while `lockstep suspend` stops all writes, or a manual stack has changes to apply. */
   suspended: suspension.exactOptional(),
   /** The Flux or Argo CD field in Git that suspends the stack, which is then only observed. */

@@ -67,9 +67,10 @@ export function assessReady(endpoint: EdgeEndpoint): Verdict {
   // failure counts. A failure has a `cause` only if it comes from pods or workloads.
   const mayReflectOldPods =
     health.kind === "ok" || (health.kind === "failed" && health.cause !== undefined);
+  const verdict = mayReflectOldPods ? (endpoint.operatorLag ?? health) : health;
   return withRecreationNote(
     endpoint,
-    mayReflectOldPods ? (endpoint.operatorLag ?? health) : health,
+    verdict.kind === "ok" ? (endpoint.instability ?? verdict) : verdict,
   );
 }
 
