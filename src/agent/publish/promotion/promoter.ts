@@ -1,11 +1,10 @@
 import { dequal } from "dequal";
 import type { PromoteConfig, StackConfig } from "../../../core/config/agent-config.ts";
-import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
+import { declaresChildren } from "../../../core/config/children/tree.ts";
 import { hideInRollout } from "../../../core/drift/proposals/private-values.ts";
 import { AgentError, SourceError } from "../../../core/model/base/errors.ts";
 import { memoize } from "../../../core/model/base/memoize.ts";
 import { formatTime } from "../../../core/model/base/time.ts";
-import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
 import type {
   PromotionStatus,
   StackStatus,
@@ -31,6 +30,7 @@ import type { PublisherContext } from "../context.ts";
 import type { Notifier } from "../notifier.ts";
 import { pageLink } from "../pull-request-content.ts";
 import { HealthMonitor, type MonitorDeps, SAMPLE_INTERVAL_MS } from "./health-monitor.ts";
+import { findRequiredStacks } from "./required-stacks.ts";
 import { createHider, StatusPublisher } from "./status-publisher.ts";
 import { type WaveDeps, WaveReports } from "./wave-reports.ts";
 
@@ -307,20 +307,6 @@ export class Promoter {
     }
     queue.requestPass();
   }
-}
-
-/**
- * The stacks that are promoted together, with their children and what all of them depend on. Only
- * the first of them promotes, so the result is empty for the others.
- */
-function findRequiredStacks(stacks: StackSet, config: StackConfig): readonly StackConfig[] {
-  const promoted = stacks.findPromotedTogether(config);
-  if (promoted[0]?.name !== config.name) return [];
-  const names = new Set(promoted.map(({ name }) => name));
-  const children = stacks.all.filter(
-    (each) => each.parent !== undefined && names.has(rootNameOf(each)),
-  );
-  return stacks.withDependencies([...promoted, ...children]);
 }
 
 function describeWait(decision: Exclude<PromotionDecision, { state: "due" }>): Outcome {

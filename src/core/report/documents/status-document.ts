@@ -5,6 +5,7 @@ import { childrenSchema } from "./children-status.ts";
 import { healthCheckSchema } from "./health-check-status.ts";
 import { incidentFields } from "./incident-status.ts";
 import { checkSchema, crashesSchema } from "./judgement.ts";
+import { promotionLogSchema } from "./promotion-log.ts";
 import { type ReadonlyOutput, redactedValueSchema, unadoptedReason } from "./schema-types.ts";
 
 /** How many reverted drifts `StackStatus.drift` keeps. */
@@ -387,8 +388,10 @@ const promotion = z.object({
   branch: z.string(),
   commit: z.string(),
   state: z.enum(["held", "waiting", "proposed", "promoted", "failed"]),
-  /** With `held` and `failed`. */
+  /** With `held` and `failed`, and with `proposed` while the commit does not qualify. */
   reason: z.string().exactOptional(),
+  /** With `waiting`: what last started the healthy time again. */
+  interruption: z.string().exactOptional(),
   /** RFC 3339, with `waiting`. */
   dueAt: z.string().exactOptional(),
   /** The pull request, with `proposed`. */
@@ -396,7 +399,14 @@ const promotion = z.object({
   /** The branches of `promote.clusters` that have had a report. One that vanishes holds the wave. */
   reportBranches: z.array(z.string()).exactOptional(),
   /** The commit of the pull request that is not merged yet, and what it moves. */
-  proposal: z.object({ commit: z.string(), changes: z.array(z.string()) }).exactOptional(),
+  proposal: z
+    .object({
+      commit: z.string(),
+      changes: z.array(z.string()),
+      /** Why the pull request is about to be closed. */
+      withdrawn: z.string().exactOptional(),
+    })
+    .exactOptional(),
 });
 export type PromotionStatus = ReadonlyOutput<typeof promotion>;
 
@@ -493,6 +503,8 @@ export const stackSchema = z.object({
   /** Only from `sync` and `wait`: the timeout passed while the stack was still making progress. */
   timedOut: z.literal(true).exactOptional(),
   promotion: promotion.exactOptional(),
+  /** With `promote` or `reports.status`: the recent commits, which a new leader goes on with. */
+  promotionLog: promotionLogSchema.exactOptional(),
   /** With `promote` or `reports.status`: the last commits that were rolled back. None is promoted. */
   rolledBackCommits: z.array(z.string()).exactOptional(),
   chart: chart.exactOptional(),

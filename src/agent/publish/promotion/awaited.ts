@@ -1,0 +1,44 @@
+import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { addTo } from "../../../core/model/base/group-by.ts";
+import { memoize } from "../../../core/model/base/memoize.ts";
+import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
+import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
+import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
+import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
+import type { StackRegistry } from "../../stacks/registry.ts";
+import { findRequiredStacks } from "./required-stacks.ts";
+
+/** By stack: the promoting stacks that it counts towards. */
+const indexPromoters = memoize((stacks: StackSet): ReadonlyMap<string, readonly string[]> => {
+  const promoters = new Map<string, string[]>();
+  for (const config of stacks.all) {
+    for (const { name } of findRequiredStacks(stacks, config)) addTo(promoters, name, config.name);
+  }
+  return promoters;
+});
+
+const readPromoted = memoize(
+  ({ status }: StoredState) => readStatus(status)?.promotionLog?.promoted,
+);
+
+/**
+ * Whether the stack counts towards a `promote` whose branch is not known to have the record's change.
+ * It reads the promoting stack's stored status, which a standby has too.
+ */
+export function isAwaitingPromotion(
+  config: StackConfig,
+  record: RolloutRecord,
+  registry: Pick<StackRegistry, "get">,
+): boolean {
+  const stacks = registry.get(config.name)?.setup.stacks.current;
+  if (stacks === undefined) return config.promote !== undefined;
+  return (indexPromoters(stacks).get(config.name) ?? []).some((name) => {
+    const stored = registry.get(name)?.state.current?.content;
+    const promoted = stored && readPromoted(stored);
+    if (promoted === undefined) return true;
+    const isIncluded =
+      record.commit === promoted.commit ||
+      Date.parse(record.start) <= Date.parse(promoted.healthyAt);
+    return !isIncluded;
+  });
+}
