@@ -1,6 +1,7 @@
 import type { EndpointEntry } from "../core/catalogue/schema/integration.ts";
-import type { ExternalHost } from "../core/config/agent-config.ts";
+import type { AnalysisCheck, ExternalHost } from "../core/config/agent-config.ts";
 import type { JsonObject } from "../core/model/object/json.ts";
+import type { CheckResponse } from "../core/report/checks/response.ts";
 import type { ExternalResult } from "../core/rollout/versions/external.ts";
 
 export interface ExternalQuery {
@@ -18,11 +19,19 @@ export interface ExternalQuery {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Reads the versions of dependency targets that run outside the cluster. */
+export interface CheckRequest extends Pick<ExternalQuery, "allow" | "signal"> {
+  readonly check: AnalysisCheck;
+  /** The Secret that the check names. */
+  readonly secret?: JsonObject | undefined;
+}
+
+/** Asks the hosts of `external.allow`: dependency targets outside the cluster, and the servers of checks. */
 export interface ExternalPort {
   /**
    * Queries one target's version once, with a timeout. Network and HTTP errors are returned as
    * results, not thrown.
    */
   query(query: ExternalQuery): Promise<ExternalResult>;
+  /** Sends one check's request, in the same way. */
+  check(request: CheckRequest): Promise<CheckResponse>;
 }

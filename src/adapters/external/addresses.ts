@@ -67,7 +67,8 @@ export function includesAddress(address: string, addresses: readonly string[]): 
 
 /** Whether an entry matches the URL's host, in any notation, and its port if the entry has one. */
 export function isAllowedHost(url: URL, allow: readonly ExternalHost[]): boolean {
-  const port = url.port === "" ? 443 : Number(url.port);
+  const defaultPort = url.protocol === "http:" ? 80 : 443;
+  const port = url.port === "" ? defaultPort : Number(url.port);
   return allow.some(
     (each) => canonicalHost(each.host) === hostOf(url) && (each.port ?? port) === port,
   );

@@ -42,6 +42,20 @@ export function parseExternalTargetSecret(secret: JsonObject): ParsedAccess {
   return { ok: true, access: { url: parsedUrl, authorization, ca } };
 }
 
+/** Reads the Secret of a check. The keys are those of a source's `secretRef`. */
+export function parseCheckSecret(
+  secret: JsonObject,
+):
+  | { readonly authorization?: string | undefined; readonly ca?: string | undefined }
+  | { readonly error: "no-credentials" | "bad-ca" } {
+  const token = secretValue(secret, "bearerToken")?.trim();
+  if (token !== undefined && !HEADER_VALUE.test(token)) return { error: "no-credentials" };
+  const authorization = token === undefined ? basicAuthorizationOf(secret) : `Bearer ${token}`;
+  const ca = secretValue(secret, "ca.crt");
+  if ((authorization ?? ca) === undefined) return { error: "no-credentials" };
+  return ca === undefined || isCertificate(ca) ? { authorization, ca } : { error: "bad-ca" };
+}
+
 /** The decoded value of a key. An empty value counts as missing. */
 function secretValue(secret: JsonObject, key: string): string | undefined {
   const text = Buffer.from(textAt(secret, "data", key) ?? "", "base64").toString("utf8");
@@ -51,6 +65,10 @@ function secretValue(secret: JsonObject, key: string): string | undefined {
 function authorizationOf(secret: JsonObject): string | undefined {
   const apiKey = secretValue(secret, "api-key")?.trim();
   if (apiKey !== undefined && HEADER_VALUE.test(apiKey)) return `ApiKey ${apiKey}`;
+  return basicAuthorizationOf(secret);
+}
+
+function basicAuthorizationOf(secret: JsonObject): string | undefined {
   const username = secretValue(secret, "username");
   const password = secretValue(secret, "password");
   if (username === undefined || password === undefined) return undefined;

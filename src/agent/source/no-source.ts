@@ -17,7 +17,7 @@ async function refuse(): Promise<never> {
   throw noCredentialsError();
 }
 
-export const NO_EXTERNAL: ExternalPort = { query: refuse };
+export const NO_EXTERNAL: ExternalPort = { query: refuse, check: refuse };
 
 /** A source that rejects every read, without contacting the repository. */
 export const NO_SOURCE: SourcePort = {

@@ -7,6 +7,7 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
+import { CheckLimiter } from "../analysis/check-limiter.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import { ChildStacks } from "../children/child-stacks.ts";
 import type { RunningStack } from "../children/running-stack.ts";
@@ -67,6 +68,7 @@ export class StackRegistry {
   readonly memos = new Memos();
   readonly secrets = new SecretCollector();
   readonly workingSets = new WorkingSets();
+  readonly checkLimiter = new CheckLimiter();
   readonly calendar = new WindowCalendar();
   /** Whether the configuration file is invalid, so that the stacks run with an earlier version of it. */
   isConfigRejected = false;

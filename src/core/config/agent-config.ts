@@ -115,7 +115,8 @@ interface NormalisedStackKeys {
   readonly windows?: readonly DeploymentWindow[] | undefined;
   /** The service account to impersonate in every request for the stack's objects. */
   readonly serviceAccount?: { readonly namespace: string; readonly name: string } | undefined;
-  readonly gates: Without<ConfigFileStack["gates"], "progressDeadline"> & {
+  readonly gates: Without<ConfigFileStack["gates"], "progressDeadline" | "analysis"> & {
+    readonly analysis?: readonly AnalysisCheck[] | undefined;
     readonly progressDeadlineMs: number;
     /** Set for a child: the deadline of its top-level stack, which no declaration can change. */
     readonly configuredDeadlineMs?: number;
@@ -373,6 +374,12 @@ export function forgeSectionOf({ previews, reports }: StackConfig): string {
 /** `source.githubApp`, with the repository on which the app is installed. */
 export type GitHubAppConfig = Immutable<NonNullable<ConfigFileStack["source"]["githubApp"]>> &
   Pick<PullRequestConfig, "api" | "repository" | "caFile">;
+
+/** An entry of `gates.analysis`, with either `prometheus` or `http`. `every` is in milliseconds. */
+export type AnalysisCheck = Immutable<NonNullable<ConfigFileStack["gates"]["analysis"]>[number]> & {
+  /** Set for a check from `children.gates`: the top-level stack, whose rights read its Secret. */
+  readonly givenBy?: string;
+};
 
 /** An entry of `health`. Each kind appears at most once. */
 export type HealthConfig = StackConfig["health"][number];

@@ -1,5 +1,6 @@
 import type { SecretRef, SecretRefs, TrustedSigners } from "../manifests/render/settings.ts";
 import type { StackConfig } from "./agent-config.ts";
+import { endpointOfCheck } from "./analysis.ts";
 import { findRepositorySecret } from "./surroundings/credentials.ts";
 import type { ArgoObject } from "./surroundings/objects.ts";
 
@@ -26,7 +27,26 @@ export function listSecretUses(stack: StackConfig): readonly SecretUse[] {
     ...(helm.chart ? registryUsesOf("helm.chart", helm.chart.repository, helm.chart) : []),
     ...(keysSecret ? [{ key: "decryption.secretRef", ref: keysSecret }] : []),
     ...(parent?.tool?.chartSecrets?.secrets ?? []).map(toDependencyUse),
+    ...checkUsesOf(stack),
   ];
+}
+
+/** The Secrets of the checks that the stack's own settings name, for itself or for its children. */
+function checkUsesOf({
+  gates,
+  children,
+  parent,
+  serviceAccount,
+}: StackConfig): readonly SecretUse[] {
+  const own = (gates.analysis ?? []).filter(({ givenBy }) => givenBy === undefined);
+  const given = parent ? [] : (children?.gates ?? []).flatMap(({ analysis = [] }) => analysis);
+  return [...own, ...given]
+    .map(endpointOfCheck)
+    .flatMap(({ url, secretRef }) =>
+      secretRef
+        ? { key: "gates.analysis", ref: { ...secretRef, account: serviceAccount }, url }
+        : [],
+    );
 }
 
 /** Argo CD's Secret for the repository of a chart's dependency, if it has one. */

@@ -135,7 +135,10 @@ export function portsOf(
     cluster: port,
     source,
     reportBranch: new FakeReportBranch(),
-    external: { query: async () => ({ kind: "unpolled" }) },
+    external: {
+      query: async () => ({ kind: "unpolled" }),
+      check: async () => ({ error: "not-allowed" }),
+    },
     clock,
     log: { debug: noop, info: noop, warn: noop, error: noop },
     metrics: {

@@ -1,9 +1,5 @@
-import {
-  classifyError,
-  createExternalClient,
-  type ExternalOptions,
-  fetchVersion,
-} from "../../../src/adapters/external/client.ts";
+import { createExternalClient, fetchVersion } from "../../../src/adapters/external/client.ts";
+import { classifyError, type ExternalOptions } from "../../../src/adapters/external/connection.ts";
 import { checkHostAndPort } from "../../../src/core/config/values/network.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { ExternalResult } from "../../../src/core/rollout/versions/external.ts";

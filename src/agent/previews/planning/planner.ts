@@ -390,7 +390,10 @@ export class PreviewPlanner {
       },
       ports: {
         ...setup.ports,
-        external: { query: async () => ({ kind: "unpolled" }) },
+        external: {
+          query: async () => ({ kind: "unpolled" }),
+          check: async () => ({ error: "not-allowed" }),
+        },
         log: { debug, info: debug, warn: debug, error: debug },
       },
     };

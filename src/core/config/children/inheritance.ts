@@ -18,6 +18,7 @@ import { repositoryOrFolderKey } from "../values/git.ts";
 import { checkHostAndPort, findCredentials } from "../values/network.ts";
 import type { Declaration } from "./declarations.ts";
 import { withDefaultBranch } from "./default-branch.ts";
+import { mergeAnalysisGates } from "./gates.ts";
 import { ownAndInheritedTools } from "./tools.ts";
 
 /** A validated declaration. */
@@ -94,6 +95,7 @@ export function inherit(configuredParent: StackConfig, declared: ParsedDeclarati
         .progressDeadlineMs,
       configuredDeadlineMs: configuredDeadlineMsOf(parent),
       unknownVersion: inherited.gates.unknownVersion,
+      ...mergeAnalysisGates(inherited, { own, info, namespace }),
     },
     ...(own.onFailure && { onFailure: { ...inherited.onFailure, ...own.onFailure } }),
     prune: { ...inherited.prune, isEnabled: inherited.prune.isEnabled && own.prune.isEnabled },

@@ -2,6 +2,8 @@ import { isWithin } from "../../manifests/files/source-tree.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { textAt } from "../../model/object/json.ts";
 import { isInAllow, type StackConfig, toolChildDefaultsOf } from "../agent-config.ts";
+import { endpointOfCheck } from "../analysis.ts";
+import { ANALYSIS_CHECKS_MAX } from "../schema/analysis.ts";
 import { listSecretUses } from "../secret-refs.ts";
 import { VERIFY_FIELDS } from "../tools/flux/verification.ts";
 import { hasSameRepositoryAndRef, isSameRepository } from "../tools/repositories.ts";
@@ -32,6 +34,8 @@ const CHECKS: readonly ((request: ChildRequest) => Denial | undefined)[] = [
   checkIgnore,
   checkStorageNamespace,
   checkSelfHeal,
+  checkOwnAnalysis,
+  checkAnalysisList,
 ];
 
 /** Reports the rights that a declaration asks for and its parent cannot grant. */
@@ -212,6 +216,44 @@ function checkSecretRefs({ parent, declared, agentNamespace }: ChildRequest): De
       expected: "a Secret that the parent's allow permits, outside the agent's namespace",
     }
   );
+}
+
+/** A query can read the metrics of other teams, so checks from Git need the administrator's consent. */
+function checkOwnAnalysis({ parent, child, declared }: ChildRequest): Denial | undefined {
+  const { analysis = [] } = declared.own.gates;
+  if (analysis.length > 0 && parent.children?.allow.analysis !== true) {
+    return {
+      what: "spec.gates.analysis is not allowed",
+      expected:
+        "the checks in children.gates, or children.allow.analysis: true, in the agent's configuration",
+    };
+  }
+  const deniedRef = analysis
+    .flatMap((check) => endpointOfCheck(check).secretRef ?? [])
+    .find(({ namespace }) => !isInAllow(child.allow, "Secret", namespace));
+  return (
+    deniedRef && {
+      what: `spec.gates.analysis may not read the Secret ${deniedRef.namespace}/${deniedRef.name}`,
+      expected: "a Secret that the stack's allow permits",
+    }
+  );
+}
+
+/** Checks the declared checks together with those of `children.gates`. */
+function checkAnalysisList({ child }: ChildRequest): Denial | undefined {
+  const names = (child.gates.analysis ?? []).map(({ name }) => name);
+  const repeated = names.find((name, index) => names.indexOf(name) < index);
+  if (repeated !== undefined) {
+    return {
+      what: `spec.gates.analysis cannot replace the check ${repeated} of children.gates`,
+      expected: "another name",
+    };
+  }
+  if (names.length <= ANALYSIS_CHECKS_MAX) return undefined;
+  return {
+    what: `the stack has ${names.length} checks, with those of children.gates`,
+    expected: `at most ${ANALYSIS_CHECKS_MAX}`,
+  };
 }
 
 /** Only the administrator may name files of the agent, and which Sigstore instance it trusts. */

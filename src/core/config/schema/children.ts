@@ -7,7 +7,8 @@ import {
 import { CONVENTIONS } from "../../manifests/files/conventions.ts";
 import { type Checked, invalid } from "../values/checked.ts";
 import { STRING_CHECKS } from "../values/text.ts";
-import { plainString, section, stackName, text, wholeNumber } from "./fields.ts";
+import { childGatesConfig } from "./analysis.ts";
+import { optionalFlag, plainString, section, stackName, text, wholeNumber } from "./fields.ts";
 
 /** The formats in which rendered manifests may declare child stacks. */
 const DECLARATION_FORMATS = ["lockstep", ...CONVENTIONS] as const;
@@ -65,7 +66,11 @@ export const childrenConfig = section({
       .array(stackName)
       .default([])
       .describe("Names of former stacks whose state and objects a child may take over."),
+    analysis: optionalFlag.describe(
+      "If `true`, a declaration in Git may set `gates.analysis`. Its queries can read any metric.",
+    ),
   }).prefault({}),
+  gates: childGatesConfig.optional(),
   limit: section({
     stacks: wholeNumber({ min: 1, max: 100_000 })
       .default(2_000)

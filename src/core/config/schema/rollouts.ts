@@ -22,6 +22,11 @@ export const onFailureConfig = section({
     .describe(
       "How long an object must be stalled before either happens, 0s to 24h. 2m unless set or inherited.",
     ),
+  within: text(checkDuration("0s", "24h"))
+    .optional()
+    .describe(
+      "How long after its end a crash loop or a check can still fail a rollout, 0s (never) to 24h. 10m unless set or inherited.",
+    ),
 });
 
 /** `stacks[].windows`: when rollouts may begin. */

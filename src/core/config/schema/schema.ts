@@ -13,6 +13,7 @@ import {
 import { checkSchedule } from "../values/schedule.ts";
 import { checkFieldPattern, STRING_CHECKS } from "../values/text.ts";
 import { agentConfig, clusterConfig } from "./agent.ts";
+import { analysisConfig, stableForConfig } from "./analysis.ts";
 import { namespaceMetadataConfig, projectConfig } from "./argocd.ts";
 import { childrenConfig } from "./children.ts";
 import {
@@ -227,7 +228,9 @@ const external = section({
   allow: z
     .array(text(STRING_CHECKS.externalHost))
     .default([])
-    .describe("External hosts that may be polled for a version, as `host` or `host:port`."),
+    .describe(
+      "Hosts that may be polled for a version or asked by a check, as `host` or `host:port`.",
+    ),
   poll: text(checkDuration("1s", "1h"))
     .prefault("30s")
     .describe("Polling interval while an object waits, 1s to 1h."),
@@ -410,6 +413,10 @@ const stack = section({
       "`hold` or `allow` dependents when a target's version is unknown.",
     ),
     healthChecks: healthChecksConfig.optional(),
+    stableFor: stableForConfig.describe(
+      "How long a changed workload must stay up, with its checks passing, before it has rolled out, 0s to 24h. 0s unless set or inherited.",
+    ),
+    analysis: analysisConfig.optional(),
   }).prefault({}),
   dependsOn: z.array(stackName).optional().describe("Stacks that roll out first."),
   children: childrenConfig.optional(),

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { classifyError } from "../../../../src/adapters/external/client.ts";
+import { classifyError } from "../../../../src/adapters/external/connection.ts";
 
 /** An error as Node or undici throws it. */
 function errorOf(code: string | undefined, properties: object = {}): Error {
