@@ -120,13 +120,13 @@ async function recordKeptSecrets(
  */
 function removeReport(
   { orphans }: Plan,
-  { reports }: RunningStack,
+  { readers }: RunningStack,
   mayWrite: () => boolean,
 ): boolean {
   return (
     orphans.every(({ action }) => action === "keep") &&
     mayWrite() &&
-    reports.removeReportInBackground()
+    readers.reports.removeReportInBackground()
   );
 }
 

@@ -26,7 +26,7 @@ export interface RunningStack {
   };
   readonly cache: Pick<ClusterCache, "orphans" | "rollouts">;
   /** The method starts deleting the drift report, and returns whether the attempt has ended. */
-  readonly reports: { removeReportInBackground(): boolean };
+  readonly readers: { readonly reports: { removeReportInBackground(): boolean } };
   readonly rollouts: {
     /** Newest first. */
     readonly records: readonly RolloutRecord[];

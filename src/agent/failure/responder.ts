@@ -43,6 +43,13 @@ interface Deps extends RevertDeps {
   };
 }
 
+interface Pass {
+  readonly snapshot: Snapshot;
+  /** Without the stack's children. */
+  readonly status: StackStatus;
+  readonly isLeader: () => boolean;
+}
+
 /** The stalls of one rollout that this leader has seen. */
 interface TrackedStalls extends Pick<FailedRollout, "records" | "stalled"> {
   /** Measures how long the objects have been stalled. */
@@ -65,9 +72,9 @@ export class FailureResponder {
   #leadershipTerm: number | undefined;
   #lastFailureText = "";
 
-  constructor(stack: Omit<Deps, "registry">, registry: Deps["registry"]) {
-    const { elector, errors, queue, rollouts, setup, source, state } = stack;
-    this.#deps = { elector, errors, queue, registry, rollouts, setup, source, state };
+  constructor(deps: Deps) {
+    const { setup } = deps;
+    this.#deps = deps;
     this.#timer = new Timer(setup.ports.clock);
     this.#revertPublisher = setup.config.parent ? undefined : new RevertPublisher(this.#deps);
   }
@@ -114,11 +121,9 @@ export class FailureResponder {
 
   /**
    * Acts on a failed rollout if leading. Every replica calls it after a pass with a complete plan.
-   *
-   * @param status Without the stack's children.
    * @throws {ClusterError}
    */
-  async respond(snapshot: Snapshot, status: StackStatus, isLeader: () => boolean): Promise<void> {
+  async onPass({ isLeader, snapshot, status }: Pass): Promise<void> {
     const { elector, queue, setup, state } = this.#deps;
     if (setup.config.onFailure === undefined && !state.current?.content.failure) return;
     if (!isLeader() || this.#leadershipTerm !== elector.term) {

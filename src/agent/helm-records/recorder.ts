@@ -91,9 +91,13 @@ export class HelmRecorder {
     );
   }
 
-  get retryAtMs(): number | undefined {
+  get requeueAtMs(): number | undefined {
     const { retryAtMs = 0 } = this.#failure ?? {};
     return retryAtMs > this.#deps.setup.ports.clock.now() ? retryAtMs : undefined;
+  }
+
+  restore(): void {
+    this.reset();
   }
 
   /** Makes the next pass read the records again, because another process may have written them. */
@@ -107,7 +111,7 @@ export class HelmRecorder {
     this.#watch?.relist();
   }
 
-  close(): void {
+  stop(): void {
     this.#watch?.stop();
   }
 
@@ -115,7 +119,7 @@ export class HelmRecorder {
    * Call it in each pass of the leader, before the status is stored.
    * @throws {ClusterError} if the records of a pruned release may still have to be deleted.
    */
-  async update(pass: Pass): Promise<void> {
+  async onPass(pass: Pass): Promise<void> {
     const { setup, source, state } = this.#deps;
     function mayWrite(): boolean {
       return pass.isLeader() && state.allowsWrites && source.isCurrent(pass.plan.revision);
@@ -154,7 +158,7 @@ export class HelmRecorder {
       checked?.id !== idOf(rollout) ||
       (progress.isDone && !checked.isDeployed) ||
       (this.#awaitsRevert && !hasDrift(plan)) ||
-      (this.#failure !== undefined && this.retryAtMs === undefined);
+      (this.#failure !== undefined && this.requeueAtMs === undefined);
     return isDue ? rollout : undefined;
   }
 

@@ -186,8 +186,8 @@ class LeaseGroup {
     await warnOnApiError(this.#deps.log, this.root, async () => {
       // Flush first, because the next leader continues from the stored state. That state includes
       // the reports that are still to be written.
-      await this.#forEachStack(async ({ notifier, recorder }) => {
-        await notifier.settle();
+      await this.#forEachStack(async ({ readers, recorder }) => {
+        await readers.notifier?.settle();
         await recorder.flush();
       });
       if (

@@ -105,7 +105,7 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
         .finally(stopRun),
       // A one-shot `lockstep sync` ends with the rollout, so it cannot observe the healthy period
       // that a promotion needs.
-      options.isDone === undefined ? stack.promoter.run(signal) : undefined,
+      options.isDone === undefined ? stack.readers.promoter?.run(signal) : undefined,
       stack.planning.external.poll(signal, () => queue.requestPass()),
       lease && elector.runRenewLoop(renewLease, signal),
     ]);
@@ -115,7 +115,7 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
     stopWatching?.();
     stopSchedule?.();
     await requests.disableBackgroundAndDrain();
-    await stack.notifier.settle();
+    await stack.readers.notifier?.settle();
     if (elector.isLeader) await flushStatus(stack);
     if (lease !== undefined && options.keepsLease !== true) await elector.release(lease);
   }

@@ -31,10 +31,10 @@ export class WebhookRouter {
   add(
     {
       hotfixes,
-      pullRequests,
+      readers,
       setup,
       source,
-    }: Pick<Reconciler, "hotfixes" | "pullRequests" | "setup" | "source">,
+    }: Pick<Reconciler, "hotfixes" | "readers" | "setup" | "source">,
     refreshPreviews: () => void = () => undefined,
   ): () => void {
     const timers = [new Timer(setup.ports.clock), new Timer(setup.ports.clock)] as const;
@@ -46,7 +46,7 @@ export class WebhookRouter {
         refreshPreviews,
         throttle(timers[0], FETCH_INTERVAL_MS, () => source.fetchTrigger.fire()),
         throttle(timers[1], FORGE_INTERVAL_MS, () => {
-          pullRequests.refresh();
+          readers.pullRequests.refresh();
           hotfixes.pullRequests.refresh();
         }),
       ],

@@ -1,6 +1,7 @@
 import { LRUCache } from "lru-cache";
 import { ForgeError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
+import type { StateConfigMap } from "../../core/plan/inventory/state-config-map.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import {
@@ -83,7 +84,7 @@ export class CommitStatusPublisher {
   }
 
   /** Posts the next status that differs from the one on the forge. */
-  publish(): void {
+  onPass(): void {
     const { elector, errors, setup } = this.#context;
     // The forge client is in `proposals`, the ports for the drift pull request.
     const { clock, proposals } = setup.ports;
@@ -101,12 +102,12 @@ export class CommitStatusPublisher {
     if (next === undefined) return;
     const waitMs = Math.max(next.dueAtMs, this.#rateLimitedUntilMs) - clock.now();
     if (waitMs > 0) {
-      this.#timer.set(waitMs, () => this.publish());
+      this.#timer.set(waitMs, () => this.onPass());
       return;
     }
     this.#delivery = this.#deliver(proposals.forge, next).finally(() => {
       this.#delivery = undefined;
-      this.publish();
+      this.onPass();
     });
   }
 
@@ -114,14 +115,14 @@ export class CommitStatusPublisher {
    * Forgets what was posted, because another leader may have changed it. Also tracks the commits that it
    * may have left as "pending": the recorded one, one that a window holds, and a parent's overtaken ones.
    */
-  restore(recordedRevision: string, stored?: StackStatus): void {
+  restore(stored: StackStatus | undefined, { content }: StateConfigMap): void {
     for (const trackedCommit of this.#commits.values()) trackedCommit.postedStatus = "unknown";
     const records = stored?.children === undefined ? [] : this.#context.rollouts.records;
     const commits = [
       ...records
         .slice(0, OVERTAKEN_MAX)
         .flatMap((each) => (each.outcome === "superseded" ? each.commit : [])),
-      recordedRevision,
+      content.revision,
       stored?.window === undefined ? "" : stored.tip,
     ];
     for (const commit of commits) if (commit !== "") this.#track(commit);

@@ -1,6 +1,10 @@
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import { ClusterError, SourceError, tolerate } from "../../core/model/base/errors.ts";
-import { activeSuspension, type StoredState } from "../../core/plan/inventory/state-config-map.ts";
+import {
+  activeSuspension,
+  type StateConfigMap,
+  type StoredState,
+} from "../../core/plan/inventory/state-config-map.ts";
 import { parseFailure } from "../../core/plan/inventory/stored-failure.ts";
 import {
   type Change,
@@ -43,7 +47,7 @@ interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "queue
     readonly children: readonly ChildRollout[];
   };
   readonly pullRequests: { readonly hasProposals: boolean };
-  readonly failures: { explainNoRollback(status: StackStatus): string | undefined };
+  readonly failures: { explainNoRollback(status: StackStatus): string | undefined } | undefined;
 }
 
 /**
@@ -59,7 +63,7 @@ export class Notifier {
   /** The leadership term in which `notified` was read. */
   #restoredTerm: number | undefined;
   /**
-   * Whether `onPassEnded` has reported an outage since the last `publish`. Storing that report
+   * Whether `onPassEnded` has reported an outage since the last `onPass`. Storing that report
    * needs the Lease and the API server, so other replicas may not know of it.
    */
   #mayHaveUnstoredOutage = false;
@@ -89,16 +93,15 @@ export class Notifier {
    * leadership term, so that the previous leader's value is not overwritten.
    */
   get fieldsToStore(): Pick<StoredState, "notified"> {
-    if (!this.#hasReceivers) return { notified: "" };
     if (this.#restoredTerm !== this.#deps.elector.term) return {};
     const { notified } = this.#stateChanges;
     const count = this.#notificationCount === 0 ? undefined : this.#notificationCount;
     return { notified: serializeNotified({ ...notified, count, outbox: this.#outbox.pending }) };
   }
 
-  restore(content: StoredState, status: StackStatus | undefined): void {
+  restore(status: StackStatus | undefined, { content }: StateConfigMap): void {
     const { elector } = this.#deps;
-    if (!this.#hasReceivers || !elector.isLeader) return;
+    if (!elector.isLeader) return;
     const stored = parseNotified(content.notified);
     // After a lost connection, this process may have sent notifications that it could not store.
     // Keep the state in memory, unless another leader has sent more.
@@ -115,9 +118,9 @@ export class Notifier {
     this.#outbox.replace(stored?.outbox ?? []);
   }
 
-  /** Reports a pass of the leader. @param drift `undefined` if no revision is active. */
-  async publish(drift: readonly DriftStatus[] | undefined): Promise<void> {
-    if (!this.#hasReceivers) return;
+  /** Reports a pass of the leader. @param pass `undefined` if no revision is active. */
+  async onPass(pass: { readonly drift: readonly DriftStatus[] } | undefined): Promise<void> {
+    const drift = pass?.drift;
     await this.#readRejectedTip();
     // A write conflict clears the cached state. Read it again, or a suspended stack would be reported as
     // resumed.
@@ -135,12 +138,12 @@ export class Notifier {
     );
   }
 
-  /** Reports a pass that `publish` was not called for: it threw, was incomplete, or had no Lease. */
+  /** Reports a pass that `onPass` was not called for: it threw, was incomplete, or had no Lease. */
   onPassEnded(): void {
     const { currentStatus, elector, setup } = this.#deps;
     const wasPublished = this.#hasPublishedPass;
     this.#hasPublishedPass = false;
-    if (wasPublished || !this.#hasReceivers) return;
+    if (wasPublished) return;
     if (elector.otherHolder !== undefined) return this.#yieldToOtherLeader();
     // No replica can hold the Lease while the API server is down, so a top-level stack reports the outage
     // without the Lease. A child does not.
@@ -160,7 +163,6 @@ export class Notifier {
 
   /** Reports an action of the leader, which no later status shows. */
   announce(change: Change): void {
-    if (!this.#hasReceivers) return;
     this.#send([change]);
     this.#storeInBackground();
   }
@@ -174,10 +176,6 @@ export class Notifier {
   stop(): void {
     this.#deadlineTimer.stop();
     this.#outbox.stop();
-  }
-
-  get #hasReceivers(): boolean {
-    return (this.#deps.setup.ports.receivers?.length ?? 0) > 0;
   }
 
   #yieldToOtherLeader(): void {
@@ -203,7 +201,7 @@ export class Notifier {
       rollouts: rollouts.records,
       listChildren: () => rollouts.children,
       isAutomaticRollbackOn: setup.config.onFailure?.rollback === true,
-      explainNoRollback: () => this.#deps.failures.explainNoRollback(status),
+      explainNoRollback: () => this.#deps.failures?.explainNoRollback(status),
       hasOnFailureActed: parseFailure(state.current?.content.failure).failure !== undefined,
       isObserveMode: ["observe", "off"].includes(setup.config.parent?.modeMax ?? setup.config.mode),
       failingAncestorServices: ancestorErrors.map(({ service }) => service),

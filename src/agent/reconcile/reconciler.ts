@@ -1,5 +1,6 @@
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { Planner } from "../../core/plan/planner.ts";
+import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { healthOfStatus, passOutcomeOf } from "../../core/report/status/health.ts";
@@ -8,16 +9,9 @@ import { findAwaitedStacks } from "../../core/report/status/waits.ts";
 import { hasRollbackChanged } from "../../core/target/target.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import { Announcer } from "../apply/announcer.ts";
-import { Executor } from "../apply/executor.ts";
+import { type Execution, Executor } from "../apply/executor.ts";
 import { ClusterCache } from "../cache/cluster-cache.ts";
-import { FailureResponder } from "../failure/responder.ts";
-import { HelmRecorder } from "../helm-records/recorder.ts";
 import { HotfixTracker } from "../hotfixes/tracker.ts";
-import { CommitStatusPublisher } from "../publish/commit-statuses.ts";
-import { Notifier } from "../publish/notifier.ts";
-import { Promoter } from "../publish/promotion/promoter.ts";
-import { PullRequestPublisher } from "../publish/pull-request/publisher.ts";
-import { ReportPublisher } from "../publish/reports.ts";
 import { StackErrors } from "../runtime/errors.ts";
 import { closePorts, type StackSetup } from "../runtime/setup.ts";
 import { SlowRequests } from "../runtime/slow-requests.ts";
@@ -36,6 +30,7 @@ import { ManualSync } from "./manual-sync.ts";
 import type { PassOptions, PassOutcome } from "./pass.ts";
 import { type PlannedPass, PlannerState } from "./planning/planner-state.ts";
 import { hasStoppedProgressing } from "./progress.ts";
+import { type AppliedPass, Readers } from "./readers.ts";
 import { Recorder } from "./recorder.ts";
 import { RolloutRecorder } from "./rollout-recorder.ts";
 import { PassSecretCollector } from "./secret-collector.ts";
@@ -59,6 +54,16 @@ type PassResult = Omit<PassOutcome, "status" | "startedAtMs" | "durationMs"> & {
   readonly waits?: StackWaits;
 };
 
+/** What the steps of one pass share. */
+interface Run extends Required<PassOptions> {
+  /** Whether the leadership term in which the pass began still lasts. */
+  readonly isLeader: () => boolean;
+  /** Whether it lasted until the plan was complete. */
+  readonly mayWrite: boolean;
+  /** The configured stacks when the pass began. */
+  readonly stacks: StackSet;
+}
+
 /** Reconciles one stack: wires up the components, which own their state, and runs the passes. */
 export class Reconciler {
   readonly setup: StackSetup;
@@ -71,22 +76,16 @@ export class Reconciler {
   readonly source: SourceTracker;
   readonly cache: ClusterCache;
   readonly otherStacks: OtherStacks;
-  readonly promoter: Promoter;
   readonly planning: PlannerState;
   readonly executor: Executor;
-  readonly reports: ReportPublisher;
-  readonly pullRequests: PullRequestPublisher;
-  readonly commitStatuses: CommitStatusPublisher;
-  readonly notifier: Notifier;
+  readonly readers: Readers;
   readonly recorder: Recorder;
   readonly hotfixes: HotfixTracker;
   readonly rollouts: RolloutRecorder;
-  readonly failures: FailureResponder;
   readonly #status: StatusTracker;
   readonly #registry: StackRegistry;
   readonly #dependencies: StackDependencies;
   readonly #healthChecks: HealthChecks;
-  readonly #helmRecords: HelmRecorder;
   readonly #manualSync: ManualSync;
   readonly #secretCollector: PassSecretCollector;
   /** The leadership term for which the stored state has been restored. */
@@ -140,24 +139,17 @@ export class Reconciler {
     this.rollouts = new RolloutRecorder({ ...deps, stateAge: this.planning.stateAge });
     const { executor, hotfixes, planning, rollouts } = this;
 
-    this.reports = new ReportPublisher({ ...deps, rollouts });
-    this.pullRequests = new PullRequestPublisher(deps, this.reports);
-    this.commitStatuses = new CommitStatusPublisher({ ...deps, rollouts });
-    this.failures = new FailureResponder(this, registry);
-    const { commitStatuses, pullRequests, reports } = this;
-    const notifier = new Notifier({ ...deps, rollouts, pullRequests, failures: this.failures });
-    [this.notifier, this.promoter] = [notifier, new Promoter({ ...deps, notifier })];
-    const publishers = { commitStatuses, notifier, promoter: this.promoter, pullRequests, reports };
-    this.recorder = new Recorder({ ...deps, ...publishers, executor, planning, rollouts });
-    this.#manualSync = new ManualSync({ ...deps, recorder: this.recorder });
-    this.#helmRecords = new HelmRecorder({
+    const readers = new Readers({
       ...deps,
+      rollouts,
       history: planning.history,
       onNewOrphans: () => this.#status.markUnknown({ reconciling: true }),
     });
-    const trackers = { healthChecks: this.#healthChecks, helmRecords: this.#helmRecords, hotfixes };
+    this.readers = readers;
+    this.recorder = new Recorder({ ...deps, executor, planning, readers, rollouts });
+    this.#manualSync = new ManualSync({ ...deps, recorder: this.recorder });
     this.#status = new StatusTracker(
-      { ...deps, ...publishers, ...trackers, failures: this.failures, planning, rollouts },
+      { ...deps, healthChecks: this.#healthChecks, hotfixes, planning, readers, rollouts },
       registry.children,
       overrides.summarizer,
     );
@@ -211,7 +203,9 @@ export class Reconciler {
 
   /** Whether no pass, slow write or report commit is running. */
   get isIdle(): boolean {
-    return !this.#isInPass && this.executor.slowKeys.length === 0 && !this.reports.isDelivering;
+    return (
+      !this.#isInPass && this.executor.slowKeys.length === 0 && !this.readers.reports.isDelivering
+    );
   }
 
   get health(): StackHealth {
@@ -231,7 +225,7 @@ export class Reconciler {
   }
 
   /**
-   * One pass: observe, plan, apply, record. An API error becomes the stack's status; an internal
+   * One pass: choose the target, plan, apply, judge, publish. An API error becomes the stack's status; an internal
    * error is thrown.
    */
   async pass(options: PassOptions = {}): Promise<PassOutcome> {
@@ -265,7 +259,7 @@ export class Reconciler {
       outcome: this.errors.has("cluster") ? "refusal" : passOutcomeOf(status),
       durationMs,
     });
-    if (options.isPreview !== true) this.notifier.onPassEnded();
+    if (options.isPreview !== true) this.readers.notifier?.onPassEnded();
     this.#registry.onPassEnded(stack, waits);
     this.#registry.children.onStatus(this.setup.config);
     return { ...result, status, startedAtMs, durationMs };
@@ -274,7 +268,7 @@ export class Reconciler {
   /** Reads the cluster again, because it may have been restored from a backup. */
   relist(): void {
     this.cache.relist();
-    this.#helmRecords.relist();
+    this.readers.helmRecords?.relist();
   }
 
   /** Leaves an idle stack with its revision, its status and what its watches have seen. */
@@ -360,7 +354,8 @@ export class Reconciler {
     const { term } = this.elector;
     if (this.#restoredTerm === term) return;
     const status = await this.state.readStatus();
-    const { content, live } = await this.state.read();
+    const stored = await this.state.read();
+    const { content } = stored;
     if (status !== undefined) {
       this.#status.restore(status);
       this.recorder.restore();
@@ -368,106 +363,59 @@ export class Reconciler {
     this.#restoredInSyncAt = status?.inSync === true ? status.revision : undefined;
     this.planning.restore(status, content);
     this.rollouts.restore(status);
-    this.#helmRecords.reset();
-    // `queue` holds the unsent drift reports, and `offers` the changes for the drift pull request.
-    if (this.elector.isLeader) this.reports.restore(content.queue);
-    this.pullRequests.restore(live && content.offers);
-    this.notifier.restore(content, status);
-    this.commitStatuses.restore(content.revision, status);
-    this.promoter.restore(status);
+    this.readers.restore(status, stored);
+    const { proposals } = this.readers.pullRequests.pullRequestState;
+    // `queue` holds the unsent drift reports.
     this.#secretCollector.restore(
-      (status?.drift.length ?? 0) + this.pullRequests.pullRequestState.proposals.length > 0 ||
-        content.queue !== "",
+      (status?.drift.length ?? 0) + proposals.length > 0 || content.queue !== "",
     );
     this.#restoredTerm = term;
   }
 
   /** Waits for the publishers. */
   async flush(): Promise<void> {
-    await this.notifier.settle();
-    await this.reports.flush();
-    await this.pullRequests.settle();
+    await this.readers.settle();
     await this.hotfixes.pullRequests.settle();
-    await this.commitStatuses.settle();
-    await this.failures.settle();
   }
 
   async close(): Promise<void> {
     const { config, ports } = this.setup;
     this.cache.close();
-    this.#helmRecords.close();
     this.planning.otherAgent.close();
     this.source.inputs.close();
     this.#registry.delete(config.name);
-    this.notifier.stop();
-    this.failures.stop();
+    this.readers.stop();
     await this.flush();
-    this.hotfixes.stop();
-    this.errors.stop();
-    for (const part of [this.recorder, this.reports, this.pullRequests, this.commitStatuses]) {
-      part.stop();
-    }
+    // A delivery that ended meanwhile may have set a timer.
+    for (const part of [this.hotfixes, this.errors, this.recorder, this.readers]) part.stop();
     await Promise.all([closePorts(ports), this.otherStacks.close()]);
   }
 
   async #pass({ isPreview = false, isSinglePass = false }: PassOptions): Promise<PassResult> {
-    const { elector, errors, executor, planning, source, state } = this;
+    const { elector, source, state } = this;
     const { term } = elector;
     const stacks = this.setup.stacks.current;
     function isLeader(): boolean {
       return !isPreview && elector.isLeader && elector.term === term;
     }
-    this.requests.throwInternalError();
-    await this.setup.rules.health.load();
-    await this.restore();
-    planning.history.mergeFights((await state.read()).content);
-    await state.followFormerRollback(isLeader);
+    await this.#readState(isLeader);
+
     source.pins.beginPass(isPreview);
     const planned = await this.#activateAndPlan(isLeader, isSinglePass || isPreview);
     if (planned === undefined) return this.#passWithoutRevision(isLeader);
-    if (!planned.isComplete) {
-      errors.clear("cluster");
-      this.#status.markUnknown({ reconciling: true });
-      return {
-        ...this.#idleResult(),
-        needsRequeue: true,
-        waits: { stacks: findAwaitedStacks(planned.plan, planned.snapshot), orphans: new Map() },
-      };
-    }
+    if (!planned.isComplete) return this.#passWithoutPlan(planned);
 
     const recordedRevision = (await state.read()).content.revision;
     const mayWrite = isLeader();
     if (mayWrite && !(await source.checkHistory(recordedRevision))) {
       return this.#passWithoutRevision(isLeader);
     }
-    const rawExecution = await executor.execute(
-      planned.plan,
-      { scope: planned.index.scope, stacks, rollouts: async () => this.rollouts.prepare(planned) },
-      () =>
-        mayWrite &&
-        isLeader() &&
-        !planning.otherAgent.hasStartedSincePlan &&
-        !this.hotfixes.hasNewRequest,
-    );
-    const execution = isPreview ? { ...rawExecution, results: new Map() } : rawExecution;
-    const { plan } = execution;
+    const run = { isLeader, isPreview, isSinglePass, mayWrite, stacks };
+    const execution = await this.#apply(planned, run);
+    const { applied, drifts } = await this.#judge(planned, execution, run);
+    await this.#publish(planned, applied, run);
 
-    errors.clear("cluster");
-    planning.updateHistory({ ...planned, plan }, execution.results);
-    const executionToReport = await this.#secretCollector.collect(execution, planned);
-    await this.#healthChecks.update(planned, isSinglePass || isPreview);
-    await this.hotfixes.update(plan, () => mayWrite && isLeader(), executionToReport.withheldEdits);
-    const previous = this.status;
-    const summary = this.#status.summarize(planned.snapshot, executionToReport, isPreview);
-    if (mayWrite) {
-      const ended = { manifests: planning.plannedManifests, status: this.ownStatus, isLeader };
-      await this.#helmRecords.update({ ...planned, ...execution, ...ended });
-      await this.rollouts.recordOutcome(planned.snapshot, execution, this.ownStatus);
-      await this.recorder.record({ ...summary, ...planned, plan, previous }, isLeader);
-      await source.storeRevision(planned.plan);
-      await planning.family.onRecorded(planned, stacks, isLeader);
-    }
-    if (!isPreview) await this.failures.respond(planned.snapshot, this.ownStatus, isLeader);
+    const { plan } = execution;
     const needsRequeue =
       execution.needsRequeue || plan.active.some(({ isDriftUnknown }) => isDriftUnknown);
     const hasManualSyncEnded = await this.#manualSync.onPassEnded({
@@ -478,11 +426,19 @@ export class Reconciler {
     return {
       steps: execution.steps,
       planned: isPreview ? planned : undefined,
-      drifts: executionToReport.plan.active.flatMap(({ drifts }) => drifts),
+      drifts,
       needsRequeue: needsRequeue || hasManualSyncEnded,
       requeueAtMs: this.#nextRequeueAtMs(plan.requeueAtMs, planned.snapshot.nowMs),
       waits: this.#dependencies.describeWaits(plan, planned.snapshot),
     };
+  }
+
+  async #readState(isLeader: () => boolean): Promise<void> {
+    this.requests.throwInternalError();
+    await this.setup.rules.health.load();
+    await this.restore();
+    this.planning.history.mergeFights((await this.state.read()).content);
+    await this.state.followFormerRollback(isLeader);
   }
 
   /**
@@ -510,6 +466,67 @@ export class Reconciler {
         !hasRollbackChanged(source.target) && (await source.confirmRelease(planned.snapshot));
       if (isComplete || attempt === PLANS_MAX) return { ...planned, isComplete };
     }
+  }
+
+  async #apply(planned: PlannedPass, run: Run): Promise<Execution> {
+    const { isLeader, isPreview, mayWrite, stacks } = run;
+    const { errors, executor, hotfixes, planning } = this;
+    const rawExecution = await executor.execute(
+      planned.plan,
+      { scope: planned.index.scope, stacks, rollouts: async () => this.rollouts.prepare(planned) },
+      () =>
+        mayWrite &&
+        isLeader() &&
+        !planning.otherAgent.hasStartedSincePlan &&
+        !hotfixes.hasNewRequest,
+    );
+    const execution = isPreview ? { ...rawExecution, results: new Map() } : rawExecution;
+    errors.clear("cluster");
+    planning.updateHistory({ ...planned, plan: execution.plan }, execution.results);
+    return execution;
+  }
+
+  /** Turns what the pass did and saw into the stack's status, and advances the rollout's record. */
+  async #judge(
+    planned: PlannedPass,
+    execution: Execution,
+    { isLeader, isPreview, isSinglePass, mayWrite }: Run,
+  ): Promise<Pick<PassResult, "drifts"> & { readonly applied: AppliedPass }> {
+    const { plan, results } = execution;
+    const executionToReport = await this.#secretCollector.collect(execution, planned);
+    await this.#healthChecks.update(planned, isSinglePass || isPreview);
+    await this.hotfixes.update(plan, () => mayWrite && isLeader(), executionToReport.withheldEdits);
+    const previous = this.status;
+    const summary = this.#status.summarize(planned.snapshot, executionToReport, isPreview);
+    const manifests = this.planning.plannedManifests;
+    const applied = { ...summary, ...planned, plan, results, manifests, previous, isLeader };
+    if (mayWrite) {
+      await this.readers.onApplied({ ...applied, status: this.ownStatus });
+      await this.rollouts.recordOutcome(planned.snapshot, execution, this.ownStatus);
+    }
+    return {
+      applied: { ...applied, status: this.ownStatus },
+      drifts: executionToReport.plan.active.flatMap(({ drifts }) => drifts),
+    };
+  }
+
+  async #publish(planned: PlannedPass, applied: AppliedPass, run: Run): Promise<void> {
+    const { isLeader, isPreview, mayWrite, stacks } = run;
+    if (mayWrite) {
+      await this.recorder.record(applied, isLeader);
+      await this.source.storeRevision(planned.plan);
+      await this.planning.family.onRecorded(planned, stacks, isLeader);
+    }
+    // A change that arrived meanwhile may have cleared the status's verdict.
+    if (!isPreview) await this.readers.onStored({ ...applied, status: this.ownStatus });
+  }
+
+  /** Ends a pass whose plan has unanswered queries, or is for the wrong revision. */
+  #passWithoutPlan({ plan, snapshot }: PlannedPass): PassResult {
+    this.errors.clear("cluster");
+    this.#status.markUnknown({ reconciling: true });
+    const waits = { stacks: findAwaitedStacks(plan, snapshot), orphans: new Map() };
+    return { ...this.#idleResult(), needsRequeue: true, waits };
   }
 
   /** Ends a pass if no revision is active, or the active revision failed the history check. */
@@ -554,7 +571,7 @@ export class Reconciler {
       this.#dependencies.retryAtMs,
       this.#healthChecks.retryAtMs,
       this.#manualSync.retryAtMs,
-      this.#helmRecords.retryAtMs,
+      ...this.readers.requeueTimesMs,
       ...futureTimesMs,
     ].reduce<number>((earliest, atMs) => Math.min(earliest, atMs ?? Infinity), Infinity);
     return earliestMs === Infinity ? undefined : earliestMs;

@@ -9,21 +9,17 @@ import { renderStatusText } from "../../core/plan/inventory/stored-status.ts";
 import { listConfirmedOrphans } from "../../core/plan/policy/confirmation.ts";
 import type { DriftStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
-import type { PassSummary } from "../../core/report/status/summary.ts";
 import type { Announcer } from "../apply/announcer.ts";
 import type { Executor } from "../apply/executor.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
-import type { CommitStatusPublisher } from "../publish/commit-statuses.ts";
 import type { PublisherContext } from "../publish/context.ts";
 import { recordEvents } from "../publish/events.ts";
-import type { Notifier } from "../publish/notifier.ts";
-import type { PullRequestPublisher } from "../publish/pull-request/publisher.ts";
-import type { ReportPublisher } from "../publish/reports.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
-import type { PlannedPass, PlannerState } from "./planning/planner-state.ts";
+import type { PlannerState } from "./planning/planner-state.ts";
+import type { AppliedPass, Readers } from "./readers.ts";
 import type { RolloutRecorder } from "./rollout-recorder.ts";
 import { findUnlisted, scopeOfUnlisted } from "./unlisted-members.ts";
 
@@ -47,15 +43,8 @@ interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "elect
   readonly executor: Pick<Executor, "slowKeys">;
   readonly announcer: Pick<Announcer, "endPass" | "textToStore">;
   readonly requests: SlowRequests;
-  readonly reports: ReportPublisher;
   readonly rollouts: Pick<RolloutRecorder, "historyToStore">;
-  readonly pullRequests: PullRequestPublisher;
-  readonly commitStatuses: CommitStatusPublisher;
-  readonly notifier: Notifier;
-}
-
-interface RecordedPass extends Omit<PassSummary, "status">, PlannedPass {
-  readonly previous: StackStatus;
+  readonly readers: Pick<Readers, "notifier" | "onJudged" | "pullRequests" | "reports">;
 }
 
 /**
@@ -81,18 +70,15 @@ export class Recorder {
   }
 
   /** Records one pass. @param pass `undefined` if there was no revision to enforce. */
-  async record(pass: RecordedPass | undefined, isLeader: () => boolean): Promise<void> {
-    const { cache, commitStatuses, pullRequests, reports, requests, setup, state } = this.#deps;
+  async record(pass: AppliedPass | undefined, isLeader: () => boolean): Promise<void> {
+    const { cache, readers, requests, setup, state } = this.#deps;
     const status = this.#deps.currentStatus();
     this.#recordMetrics(pass?.drift ?? []);
     // Report the drift even after losing the Lease, because this pass may have reverted it.
-    if (pass !== undefined) reports.publish([...pass.drift, ...pass.stillContested]);
+    if (pass !== undefined) readers.reports.publish([...pass.drift, ...pass.stillContested]);
     if (!isLeader()) return;
     this.#deps.announcer.endPass(pass?.plan);
-    // The pull request comes first, so that a notification knows whether to wait for its link.
-    if (pass !== undefined) pullRequests.publish(pass);
-    await this.#deps.notifier.publish(pass?.drift);
-    commitStatuses.publish();
+    await readers.onJudged(pass);
     if (pass !== undefined) {
       await requests.run({
         keys: [],
@@ -134,7 +120,7 @@ export class Recorder {
     this.#timer.stop();
   }
 
-  async #store(pass: RecordedPass | undefined, isLeader: () => boolean): Promise<void> {
+  async #store(pass: AppliedPass | undefined, isLeader: () => boolean): Promise<void> {
     const {
       planning: { history },
       queue,
@@ -212,7 +198,7 @@ export class Recorder {
    * `offers` the pull request's proposals, and `queue` the unsent drift reports.
    */
   #deferrableFields(stored: StoredState): Partial<StoredState> {
-    const { pullRequests, reports } = this.#deps;
+    const { notifier, pullRequests, reports } = this.#deps.readers;
     const status = this.#deps.currentStatus();
     if (this.#serializedStatus?.status !== status) {
       this.#serializedStatus = { status, text: intern(renderStatusText(status)) };
@@ -224,14 +210,14 @@ export class Recorder {
       offers: pullRequests.proposalsToStore,
       queue: reports.queueToStore,
       announced: this.#deps.announcer.textToStore(stored),
-      ...this.#deps.notifier.fieldsToStore,
+      ...(notifier?.fieldsToStore ?? { notified: "" }),
       rollouts: this.#deps.rollouts.historyToStore(stored),
     };
   }
 
   /** The inventory shrinks only where a complete list shows that no member is left. */
   async #computeInventory(
-    pass: RecordedPass,
+    pass: AppliedPass,
     stored: StoredState,
   ): Promise<Pick<StoredState, "scope" | "unlisted">> {
     const { previous, index } = pass;
@@ -246,7 +232,7 @@ export class Recorder {
    * and namespaces that may still have members.
    */
   async #computeScope(
-    { plan, index, snapshot }: RecordedPass,
+    { plan, index, snapshot }: AppliedPass,
     recordedScope: ApplySetScope,
   ): Promise<ApplySetScope> {
     const { executor, setup } = this.#deps;

@@ -19,11 +19,7 @@ import { assess, type StackVerdict, withVerdict } from "../../core/report/verdic
 import type { Execution } from "../apply/executor.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { ChildStacks } from "../children/child-stacks.ts";
-import type { FailureResponder } from "../failure/responder.ts";
-import type { HelmRecorder } from "../helm-records/recorder.ts";
 import type { HotfixTracker } from "../hotfixes/tracker.ts";
-import type { Promoter } from "../publish/promotion/promoter.ts";
-import type { PullRequestPublisher } from "../publish/pull-request/publisher.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import { reuseIfEqual } from "../runtime/reuse.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -31,6 +27,7 @@ import type { SourceTracker } from "../source/tracker.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import type { HealthChecks } from "./health-checks.ts";
 import type { PlannerState } from "./planning/planner-state.ts";
+import type { Readers } from "./readers.ts";
 import type { RolloutRecorder } from "./rollout-recorder.ts";
 
 interface Deps {
@@ -45,12 +42,9 @@ interface Deps {
     PlannerState,
     "history" | "hasSlowObjects" | "otherAgent" | "overrideWarnings"
   >;
-  readonly helmRecords: Pick<HelmRecorder, "warnings">;
   readonly hotfixes: Pick<HotfixTracker, "status">;
-  readonly failures: Pick<FailureResponder, "status">;
   readonly rollouts: Pick<RolloutRecorder, "lastChange" | "withManualRepairs">;
-  readonly promoter: Pick<Promoter, "statusFields">;
-  readonly pullRequests: Pick<PullRequestPublisher, "pullRequestState">;
+  readonly readers: Pick<Readers, "failures" | "helmRecords" | "promoter" | "pullRequests">;
 }
 
 /**
@@ -198,8 +192,8 @@ export class StatusTracker {
     execution: Execution,
     isPreview: boolean,
   ): Omit<PassSummary, "status"> {
-    const { cache, errors, planning, pullRequests, setup, source } = this.#deps;
-    const { pullRequestState } = pullRequests;
+    const { cache, errors, planning, readers, setup, source } = this.#deps;
+    const { pullRequestState } = readers.pullRequests;
     const { plan } = execution;
     const nowMs = setup.ports.clock.now();
     this.#lastComparedAt = timeText(nowMs);
@@ -221,7 +215,7 @@ export class StatusTracker {
         ...planning.overrideWarnings,
         ...explainListForbidden(snapshot.listForbidden.keys()),
         ...source.warnings,
-        ...this.#deps.helmRecords.warnings,
+        ...this.#helmWarnings,
         ...this.#configWarnings,
         ...staleWarnings,
         ...orphanWarnings,
@@ -265,7 +259,7 @@ export class StatusTracker {
       ...(source.movedCommits.length > 0 && { movedCommits: source.movedCommits }),
       ...(suspendedInGit !== undefined && { suspendedInGit }),
       ...source.target.status,
-      ...this.#deps.failures.status,
+      ...this.#failureFields,
       ...(promotion && !isOutdatedHold(promotion, { ...status, rollout }) && { promotion }),
     };
     const isVerified = status.inSync && hasCompleteLists && this.#isUpToDate(plan.revision);
@@ -284,7 +278,10 @@ export class StatusTracker {
   /** The fields that only a running agent knows. */
   #describeOutputs(): Pick<StackStatus, "promotion" | "rolledBackCommits" | "lastOwnChange"> {
     const { own: lastOwnChange } = this.#deps.rollouts.lastChange;
-    return { ...this.#deps.promoter.statusFields, ...(lastOwnChange && { lastOwnChange }) };
+    return {
+      ...this.#deps.readers.promoter?.statusFields,
+      ...(lastOwnChange && { lastOwnChange }),
+    };
   }
 
   /** Whether nothing newer than this revision may be waiting, and no object had a slow request. */
@@ -323,6 +320,14 @@ export class StatusTracker {
   get #configWarnings(): StackStatus["lints"] {
     const { registry, setup } = this.#deps;
     return registry.isConfigRejected && setup.config.parent === undefined ? [CONFIG_REJECTED] : [];
+  }
+
+  get #failureFields(): Pick<StackStatus, "onFailure" | "revertPullRequest"> {
+    return this.#deps.readers.failures?.status ?? {};
+  }
+
+  get #helmWarnings(): StackStatus["lints"] {
+    return this.#deps.readers.helmRecords?.warnings ?? [];
   }
 
   get #otherAgent(): Pick<StackStatus, "otherAgent"> {

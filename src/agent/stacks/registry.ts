@@ -31,7 +31,9 @@ export interface RegisteredStack extends RunningStack {
     Pick<ClusterCache, "crossStackReferrerKeys" | "version" | "watches">;
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder">;
   readonly requests: Pick<SlowRequests, "hasLoopStopped">;
-  readonly pullRequests: { readonly exchange: { onPassEnded(): void } };
+  readonly readers: RunningStack["readers"] & {
+    readonly pullRequests: { readonly exchange: { onPassEnded(): void } };
+  };
   readonly hasFinished: boolean;
 }
 
@@ -212,7 +214,7 @@ export class StackRegistry {
     this.#setWaits(name, currentWaits);
     this.objects.invalidate(name);
     const stack = this.#stacks.get(name);
-    stack?.pullRequests.exchange.onPassEnded();
+    stack?.readers.pullRequests.exchange.onPassEnded();
     for (const listener of this.passListeners) listener(name);
     if (stack?.cache.crossStackReferrerKeys.size === 0) this.#referringStacks.delete(name);
     if (stack !== undefined) this.#requeueNamespaceHeirs(stack);

@@ -28,7 +28,7 @@ export async function openProposalStack(...configLines: readonly string[]): Prom
   });
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
   await pass(fake);
-  await fake.reconciler.pullRequests.settle();
+  await fake.reconciler.readers.pullRequests.settle();
   fake.forge.writes.splice(0);
   return fake;
 }
@@ -53,25 +53,22 @@ export async function publishAllReverted(
   drifts: readonly ProposedDrift[],
 ): Promise<void> {
   const candidates = drifts.map((drift) => proposalCandidate(drift, "reverted"));
-  reconciler.pullRequests.publish({ proposalCandidates: candidates, checkedKeys: new Set() });
-  await reconciler.pullRequests.settle();
+  reconciler.readers.pullRequests.publish({
+    proposalCandidates: candidates,
+    checkedKeys: new Set(),
+  });
+  await reconciler.readers.pullRequests.settle();
 }
 
 /** Restarts the agent on the same cluster, repository and forge. */
 export async function restartAgent(fake: FakeStack): Promise<FakeStack> {
   const { reconciler } = fake;
-  for (const component of [
-    reconciler.pullRequests,
-    reconciler.reports,
-    reconciler.commitStatuses,
-    reconciler.recorder,
-  ]) {
-    component.stop();
-  }
+  reconciler.readers.stop();
+  reconciler.recorder.stop();
   fake.forge.onRequest = () => undefined;
   const restartedStack = openFakeStack({ config: PROPOSAL_CONFIG, reuseFrom: fake });
   await pass(restartedStack);
-  await restartedStack.reconciler.pullRequests.settle();
+  await restartedStack.reconciler.readers.pullRequests.settle();
   return restartedStack;
 }
 
@@ -80,9 +77,9 @@ export async function publishObserved(
   { reconciler }: FakeStack,
   ...drifts: readonly ProposedDrift[]
 ): Promise<void> {
-  reconciler.pullRequests.publish({
+  reconciler.readers.pullRequests.publish({
     proposalCandidates: drifts.map((drift) => proposalCandidate(drift, "observed")),
     checkedKeys: new Set<string>([objectKey(proposedDrift("x").id)]),
   });
-  await reconciler.pullRequests.settle();
+  await reconciler.readers.pullRequests.settle();
 }

@@ -23,7 +23,7 @@ export interface ReportBranchContent {
 
 /** Waits for pending reports, then reads the report branch. */
 export async function readReportBranch(stack: TestStack): Promise<ReportBranchContent> {
-  await stack.reconciler.reports.settle();
+  await stack.reconciler.readers.reports.settle();
   return readBranch(stack.repository, stack.name);
 }
 

@@ -133,9 +133,9 @@ function toGiteaStack(
 
 /** Waits until pending reports, pull requests and commit statuses are published. */
 export async function settle({ reconciler }: TestStack): Promise<void> {
-  await reconciler.reports.settle();
-  await reconciler.pullRequests.settle();
-  await reconciler.commitStatuses.settle();
+  await reconciler.readers.reports.settle();
+  await reconciler.readers.pullRequests.settle();
+  await reconciler.readers.commitStatuses?.settle();
 }
 
 function toPullRequest(pull: JsonObject): GiteaPullRequest {

@@ -59,7 +59,7 @@ describeReal("An open pull request on Gitea", () => {
     const { repository, clock, stack } = giteaStack;
     // The state ConfigMap's `offers` (the proposed changes) records the last pushed commit.
     expect(stack.reconciler.state.current?.content.offers).toContain(
-      stack.reconciler.pullRequests.pullRequestState.notes.pushed,
+      stack.reconciler.readers.pullRequests.pullRequestState.notes.pushed,
     );
 
     const reports = {

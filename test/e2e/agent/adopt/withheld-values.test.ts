@@ -117,7 +117,7 @@ describeReal("Values withheld from reports and pull requests", () => {
     expect(await giteaStack.pass()).toMatchObject({ inSync: true, drift: [], fights: [] });
 
     expect(await giteaStack.listPullRequests()).toEqual([]);
-    expect(giteaStack.stack.reconciler.reports.files.size).toBe(0);
+    expect(giteaStack.stack.reconciler.readers.reports.files.size).toBe(0);
     const annotation = "kubectl.kubernetes.io/last-applied-configuration";
     expect(
       textAt(await admin().get(target), "metadata", "annotations", annotation),

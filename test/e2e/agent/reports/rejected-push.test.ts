@@ -154,7 +154,7 @@ async function editConfigMap(stack: TestStack, data: JsonObject): Promise<void> 
 /** Runs a pass, waits for its report attempt, and runs another pass to update the status. */
 async function passAndPublish(stack: TestStack): Promise<StackStatus> {
   await stack.pass();
-  await stack.reconciler.reports.settle();
+  await stack.reconciler.readers.reports.settle();
   return stack.pass();
 }
 

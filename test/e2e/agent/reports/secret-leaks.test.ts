@@ -104,7 +104,7 @@ describeReal("The agent's output", () => {
       await refuseReports(repository);
       await changeSensitiveValues(stack);
       await stack.pass();
-      await stack.reconciler.reports.settle();
+      await stack.reconciler.readers.reports.settle();
       await stack.commit(manifestFiles(...INVALID_SECRETS));
       await runPasses(stack, 2);
       if (server !== undefined) {

@@ -41,7 +41,7 @@ async function openWithWebhookServer(): Promise<{
   await stack.commit(manifestFiles(configMapManifest("colours", { sky: "blue" })));
   stack.start();
   await stack.until("the stack is in sync", ({ inSync }) => inSync);
-  await stack.reconciler.reports.settle();
+  await stack.reconciler.readers.reports.settle();
   return { stack, port: webhookServer.port };
 }
 

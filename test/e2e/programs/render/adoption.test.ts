@@ -335,7 +335,7 @@ test("polling an unchanged pull request renders nothing", async () => {
   await publishReverted(fixture, "2");
   renderCount = 0;
   await fixture.clock.advance(REPORT_INTERVAL_MS);
-  await fixture.reconciler.pullRequests.settle();
+  await fixture.reconciler.readers.pullRequests.settle();
   expect(fixture.forge.pulls[0]?.title).toMatch(/^Adopt 1 change/);
   expect(renderCount).toBe(0);
 });

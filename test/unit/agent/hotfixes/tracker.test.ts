@@ -300,7 +300,7 @@ describe("the pull request of a hot-fix", () => {
     const shop = await openShop([PULL_REQUEST_CONFIG]);
     shop.edit("kubectl-edit", { data: { x: "fix" } });
     await shop.wait();
-    const { pullRequestState } = shop.fake().reconciler.pullRequests;
+    const { pullRequestState } = shop.fake().reconciler.readers.pullRequests;
     expect(pullRequestState.proposals).toHaveLength(1);
     shop.edit("kubectl-edit", withHotfixAnnotation("1h INC-43", { x: "fix" }));
     await shop.wait(1_000);
@@ -319,7 +319,7 @@ describe("the pull request of a hot-fix", () => {
     expect(shop.status().endedHotfixes).toMatchObject([
       { why: "closed", pullRequest: { number: 1 } },
     ]);
-    expect(shop.fake().reconciler.pullRequests.pullRequestState.proposals).toEqual([]);
+    expect(shop.fake().reconciler.readers.pullRequests.pullRequestState.proposals).toEqual([]);
   });
 
   test("is closed once the forge recovers, if the hot-fix expired during an outage", async () => {

@@ -24,7 +24,7 @@ function openPublisher() {
     restart: (recordedRevision: string) => {
       publisher.stop();
       publisher = new CommitStatusPublisher(context);
-      publisher.restore(recordedRevision);
+      publisher.restore(undefined, { content: { revision: recordedRevision } });
     },
     /** Publishes a status, then lets 61 seconds pass. */
     publish: async (revision: string, phase: string, overrides = {}) => {
@@ -36,7 +36,7 @@ function openPublisher() {
         inSync: phase === "Ready",
         ...overrides,
       });
-      publisher.publish();
+      publisher.onPass();
       await publisher.settle();
       await clock.advance(61_000);
       await publisher.settle();

@@ -353,7 +353,7 @@ test("invalidating the cached state does not report a suspended stack as resumed
   await agent.editState("prod", SUSPENSION);
   const stack = agent.stackOf("prod");
   stack.state.invalidate();
-  await stack.notifier.publish([]);
+  await stack.readers.notifier.onPass({ drift: [] });
   expect(await agent.sentWithin(10_000)).toMatchObject([{ event: "suspended" }]);
 });
 
@@ -366,7 +366,7 @@ test("a hot-fix's message waits for the link to its pull request, and is then se
     {
       setup: stack.setup,
       elector: stack.elector,
-      pullRequests: stack.pullRequests,
+      pullRequests: stack.readers.pullRequests,
       currentStatus: () => status,
     },
     () => undefined,

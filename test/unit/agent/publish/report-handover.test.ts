@@ -23,9 +23,9 @@ async function openCrashedWithQueuedReport(): Promise<FakeStack> {
   const crashed = openFakeStack();
   crashed.reportBranch.error = new SourceError("unreachable", "the remote is down");
   await crashed.reconciler.restore();
-  crashed.reconciler.reports.publish(revertedDrifts("a"));
-  await crashed.reconciler.reports.settle();
-  crashed.reconciler.reports.publish(revertedDrifts("a"));
+  crashed.reconciler.readers.reports.publish(revertedDrifts("a"));
+  await crashed.reconciler.readers.reports.settle();
+  crashed.reconciler.readers.reports.publish(revertedDrifts("a"));
   await crashed.reconciler.recorder.flush();
   crashed.reportBranch.error = undefined;
   return crashed;
@@ -46,12 +46,12 @@ async function openReplicas(): Promise<{ readonly first: FakeStack; readonly sec
  */
 async function openAfterHandOver(): ReturnType<typeof openReplicas> {
   const { first, second } = await openReplicas();
-  first.reconciler.reports.publish(revertedDrifts("a"));
-  await first.reconciler.reports.settle();
-  first.reconciler.reports.publish(revertedDrifts("b"));
+  first.reconciler.readers.reports.publish(revertedDrifts("a"));
+  await first.reconciler.readers.reports.settle();
+  first.reconciler.readers.reports.publish(revertedDrifts("b"));
   await handOver(first.reconciler, second.reconciler);
-  second.reconciler.reports.publish([]);
-  await second.reconciler.reports.settle();
+  second.reconciler.readers.reports.publish([]);
+  await second.reconciler.readers.reports.settle();
   return { first, second };
 }
 
@@ -61,7 +61,7 @@ test("after a hand-over, only the new leader pushes the queued entries", async (
   // The summary starts with whether the last pass found drift (`found` or `none`).
   expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted, b reverted");
   await clock.advance(2 * REPORT_INTERVAL_MS);
-  await first.reconciler.reports.flush();
+  await first.reconciler.readers.reports.flush();
   expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted, b reverted");
   expect(reportBranch.commits).toHaveLength(2);
 });
@@ -70,14 +70,14 @@ test("a replica that lost the Lease during a Git outage does not push its old qu
   const { first, second } = await openReplicas();
   const { reportBranch, clock } = first;
   reportBranch.error = new SourceError("unreachable", "the remote is down");
-  first.reconciler.reports.publish(revertedDrifts("a"));
-  await first.reconciler.reports.settle();
+  first.reconciler.readers.reports.publish(revertedDrifts("a"));
+  await first.reconciler.readers.reports.settle();
   // Simulates the pass that the error triggers.
-  first.reconciler.reports.publish(revertedDrifts("a"));
+  first.reconciler.readers.reports.publish(revertedDrifts("a"));
   await handOver(first.reconciler, second.reconciler);
   reportBranch.error = undefined;
-  second.reconciler.reports.publish([]);
-  await second.reconciler.reports.settle();
+  second.reconciler.readers.reports.publish([]);
+  await second.reconciler.readers.reports.settle();
   expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted");
   Object.assign(second.reconciler.status, { revision: "another" });
   await clock.advance(4 * HALF_MINUTE_MS);
@@ -87,16 +87,16 @@ test("a replica that lost the Lease during a Git outage does not push its old qu
 test("a replica that leads again continues from the current report branch", async () => {
   const { first, second } = await openReplicas();
   const { reportBranch, clock } = first;
-  first.reconciler.reports.publish(revertedDrifts("a"));
-  await first.reconciler.reports.settle();
+  first.reconciler.readers.reports.publish(revertedDrifts("a"));
+  await first.reconciler.readers.reports.settle();
   await handOver(first.reconciler, second.reconciler);
-  second.reconciler.reports.publish([]);
-  await second.reconciler.reports.settle();
+  second.reconciler.readers.reports.publish([]);
+  await second.reconciler.readers.reports.settle();
   expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted");
   await handOver(second.reconciler, first.reconciler);
   await clock.advance(2 * REPORT_INTERVAL_MS);
-  first.reconciler.reports.publish(revertedDrifts("a"));
-  await first.reconciler.reports.settle();
+  first.reconciler.readers.reports.publish(revertedDrifts("a"));
+  await first.reconciler.readers.reports.settle();
   expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
 });
 
@@ -104,9 +104,9 @@ test("a replica that leads again does not repeat what the other one reported", a
   const { first, second } = await openAfterHandOver();
   const { reportBranch, clock } = first;
   await handOver(second.reconciler, first.reconciler);
-  first.reconciler.reports.publish([]);
+  first.reconciler.readers.reports.publish([]);
   await clock.advance(2 * REPORT_INTERVAL_MS);
-  first.reconciler.reports.publish(revertedDrifts("c"));
+  first.reconciler.readers.reports.publish(revertedDrifts("c"));
   await clock.advance(2 * REPORT_INTERVAL_MS);
   expect(reportBranch.commits).toHaveLength(3);
   expect(summarizeStoredReport(reportBranch)).toBe("found: c reverted");
@@ -115,20 +115,20 @@ test("a replica that leads again does not repeat what the other one reported", a
 test("drift found by the pass that lost the Lease is pushed at once, because the new leader never saw it", async () => {
   const { first } = await openReplicas();
   const { reportBranch } = first;
-  first.reconciler.reports.publish(revertedDrifts("a"));
-  await first.reconciler.reports.settle();
+  first.reconciler.readers.reports.publish(revertedDrifts("a"));
+  await first.reconciler.readers.reports.settle();
   setLeader(first.reconciler, false);
-  first.reconciler.reports.publish(revertedDrifts("b"));
-  await first.reconciler.reports.settle();
+  first.reconciler.readers.reports.publish(revertedDrifts("b"));
+  await first.reconciler.readers.reports.settle();
   expect(summarizeStoredReport(reportBranch)).toBe("found: b reverted");
 });
 
 test("a late Lease renewal delays the report, but does not lose it", async () => {
   const { first } = await openReplicas();
   const { reportBranch, clock, reconciler } = first;
-  reconciler.reports.publish(revertedDrifts("a"));
-  await reconciler.reports.settle();
-  reconciler.reports.publish(revertedDrifts("a", "b"));
+  reconciler.readers.reports.publish(revertedDrifts("a"));
+  await reconciler.readers.reports.settle();
+  reconciler.readers.reports.publish(revertedDrifts("a", "b"));
   expireLease(reconciler);
   await clock.advance(REPORT_INTERVAL_MS);
   expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
@@ -141,11 +141,11 @@ test("a restored queue stays in the state ConfigMap until it is pushed, even acr
   const crashed = await openCrashedWithQueuedReport();
   const next = openFakeStack({ reuseFrom: crashed });
   await next.reconciler.restore();
-  next.reconciler.reports.publish([]);
+  next.reconciler.readers.reports.publish([]);
   // The process crashes before the repository responds.
   await next.reconciler.recorder.flush();
   expect(next.reconciler.state.current?.content.queue).toContain("ConfigMap/shop/a");
-  await next.reconciler.reports.settle();
+  await next.reconciler.readers.reports.settle();
   await next.reconciler.recorder.flush();
   expect(summarizeStoredReport(next.reportBranch)).toBe("none: a reverted");
   expect(next.reconciler.state.current?.content.queue).toBe("");
@@ -154,10 +154,10 @@ test("a restored queue stays in the state ConfigMap until it is pushed, even acr
 test("the first pass's reverts are stored even before the report branch has been read", async () => {
   const { reconciler } = openFakeStack();
   await reconciler.restore();
-  reconciler.reports.publish(revertedDrifts("a"));
-  expect(reconciler.reports.files.size).toBe(0);
-  expect(reconciler.reports.queueToStore).toContain("ConfigMap/shop/a");
-  await reconciler.reports.settle();
+  reconciler.readers.reports.publish(revertedDrifts("a"));
+  expect(reconciler.readers.reports.files.size).toBe(0);
+  expect(reconciler.readers.reports.queueToStore).toContain("ConfigMap/shop/a");
+  await reconciler.readers.reports.settle();
   await reconciler.recorder.flush();
   expect(reconciler.state.current?.content.queue).toBe("");
 });

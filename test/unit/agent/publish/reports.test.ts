@@ -26,52 +26,52 @@ function blockNextCommit(reportBranch: FakeReportBranch): () => void {
 describe("ReportPublisher", () => {
   test("the first drift is committed at once, without blocking the pass", async () => {
     const { reconciler, reportBranch } = openFakeStack();
-    reconciler.reports.publish(revertedDrifts("a"));
+    reconciler.readers.reports.publish(revertedDrifts("a"));
     expect(reportBranch.requests).not.toContain("commit");
-    await reconciler.reports.settle();
+    await reconciler.readers.reports.settle();
     // `found` means that the last pass found drift. The entries of the report follow.
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
   });
 
   test("repeated drift commits nothing", async () => {
     const { reconciler, reportBranch, clock } = openFakeStack();
-    reconciler.reports.publish(revertedDrifts("a"));
-    await reconciler.reports.settle();
-    reconciler.reports.publish(revertedDrifts("a"));
+    reconciler.readers.reports.publish(revertedDrifts("a"));
+    await reconciler.readers.reports.settle();
+    reconciler.readers.reports.publish(revertedDrifts("a"));
     await clock.advance(2 * REPORT_INTERVAL_MS);
     expect(reportBranch.commits).toHaveLength(1);
   });
 
   test("drift that is already reported starts no delivery, unless an earlier error has to be cleared", async () => {
     const { reconciler, reportBranch } = openFakeStack();
-    reconciler.reports.publish(revertedDrifts("a"));
-    await reconciler.reports.settle();
-    reconciler.reports.publish(revertedDrifts("a"));
-    expect(reconciler.reports.isDelivering).toBe(false);
+    reconciler.readers.reports.publish(revertedDrifts("a"));
+    await reconciler.readers.reports.settle();
+    reconciler.readers.reports.publish(revertedDrifts("a"));
+    expect(reconciler.readers.reports.isDelivering).toBe(false);
     reconciler.errors.set("reports", { code: "unreachable", message: "queued" });
-    reconciler.reports.publish(revertedDrifts("a"));
-    expect(reconciler.reports.isDelivering).toBe(true);
-    await reconciler.reports.settle();
+    reconciler.readers.reports.publish(revertedDrifts("a"));
+    expect(reconciler.readers.reports.isDelivering).toBe(true);
+    await reconciler.readers.reports.settle();
     expect(reconciler.errors.has("reports")).toBe(false);
     expect(reportBranch.commits).toHaveLength(1);
   });
 
   test("deferred entries are committed on shutdown, so a restart loses none", async () => {
     const { reconciler, reportBranch } = openFakeStack();
-    reconciler.reports.publish(revertedDrifts("a"));
-    await reconciler.reports.settle();
-    reconciler.reports.publish(revertedDrifts("a", "b"));
-    await reconciler.reports.flush();
+    reconciler.readers.reports.publish(revertedDrifts("a"));
+    await reconciler.readers.reports.settle();
+    reconciler.readers.reports.publish(revertedDrifts("a", "b"));
+    await reconciler.readers.reports.flush();
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted");
-    await reconciler.reports.flush();
+    await reconciler.readers.reports.flush();
     expect(reportBranch.commits).toHaveLength(2);
   });
 
   test("later drift waits for reports.every, and is then committed without another pass", async () => {
     const { reconciler, reportBranch, clock } = openFakeStack();
-    reconciler.reports.publish(revertedDrifts("a"));
-    await reconciler.reports.settle();
-    reconciler.reports.publish(revertedDrifts("a", "b"));
+    reconciler.readers.reports.publish(revertedDrifts("a"));
+    await reconciler.readers.reports.settle();
+    reconciler.readers.reports.publish(revertedDrifts("a", "b"));
     await clock.advance(REPORT_INTERVAL_MS - 1);
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
     await clock.advance(1);
@@ -81,12 +81,12 @@ describe("ReportPublisher", () => {
   test("drift that appears or disappears during a commit is not lost", async () => {
     const { reconciler, reportBranch, clock } = openFakeStack();
     const unblock = blockNextCommit(reportBranch);
-    reconciler.reports.publish(revertedDrifts("a"));
+    reconciler.readers.reports.publish(revertedDrifts("a"));
     await settle();
-    reconciler.reports.publish(revertedDrifts("a", "b"));
-    reconciler.reports.publish(revertedDrifts("a", "c"));
+    reconciler.readers.reports.publish(revertedDrifts("a", "b"));
+    reconciler.readers.reports.publish(revertedDrifts("a", "c"));
     unblock();
-    await reconciler.reports.settle();
+    await reconciler.readers.reports.settle();
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
     await clock.advance(REPORT_INTERVAL_MS);
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted, c reverted");
@@ -96,37 +96,37 @@ describe("ReportPublisher", () => {
   test("two commits never run at once", async () => {
     const { reconciler, reportBranch } = openFakeStack();
     const unblock = blockNextCommit(reportBranch);
-    reconciler.reports.publish(revertedDrifts("a"));
+    reconciler.readers.reports.publish(revertedDrifts("a"));
     await settle();
-    reconciler.reports.publish(revertedDrifts("b"));
+    reconciler.readers.reports.publish(revertedDrifts("b"));
     await settle();
     expect(reportBranch.requests).toEqual(["read", "commit"]);
     unblock();
-    await reconciler.reports.settle();
+    await reconciler.readers.reports.settle();
   });
 
   test("closing a stack waits for the running commit", async () => {
     const { reconciler, reportBranch } = openFakeStack();
-    reconciler.reports.publish(revertedDrifts("a"));
+    reconciler.readers.reports.publish(revertedDrifts("a"));
     await reconciler.close();
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
   });
 
   test("after a restart, drift that is already reported is not committed again", async () => {
     const before = openFakeStack();
-    before.reconciler.reports.publish(revertedDrifts("a"));
-    await before.reconciler.reports.settle();
+    before.reconciler.readers.reports.publish(revertedDrifts("a"));
+    await before.reconciler.readers.reports.settle();
     const { reconciler, reportBranch } = openFakeStack({ reuseFrom: before });
-    reconciler.reports.publish(revertedDrifts("a"));
-    await reconciler.reports.settle();
+    reconciler.readers.reports.publish(revertedDrifts("a"));
+    await reconciler.readers.reports.settle();
     expect(reportBranch.commits).toHaveLength(1);
   });
 
   test("a corrupted report is rewritten", async () => {
     const { reconciler, reportBranch } = openFakeStack();
     reportBranch.files.set(JSON_FILE, "{ not json");
-    reconciler.reports.publish(revertedDrifts("a"));
-    await reconciler.reports.settle();
+    reconciler.readers.reports.publish(revertedDrifts("a"));
+    await reconciler.readers.reports.settle();
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
   });
 });
@@ -135,8 +135,8 @@ describe("ReportPublisher, Git errors", () => {
   test("the report is queued with one warning, and retried after 30 seconds", async () => {
     const { reconciler, reportBranch, clock, warnings } = openFakeStack();
     reportBranch.error = REMOTE_DOWN;
-    reconciler.reports.publish(revertedDrifts("a"));
-    await reconciler.reports.settle();
+    reconciler.readers.reports.publish(revertedDrifts("a"));
+    await reconciler.readers.reports.settle();
     expect(reconciler.errors.get("reports")?.code).toBe("unreachable");
     await clock.advance(RETRY_MS - 1);
     expect(reportBranch.requests).toHaveLength(1);
@@ -148,9 +148,9 @@ describe("ReportPublisher, Git errors", () => {
   test("passes do not trigger an earlier retry", async () => {
     const { reconciler, reportBranch } = openFakeStack();
     reportBranch.error = REMOTE_DOWN;
-    reconciler.reports.publish(revertedDrifts("a"));
-    await reconciler.reports.settle();
-    reconciler.reports.publish(revertedDrifts("b"));
+    reconciler.readers.reports.publish(revertedDrifts("a"));
+    await reconciler.readers.reports.settle();
+    reconciler.readers.reports.publish(revertedDrifts("b"));
     await settle();
     expect(reportBranch.requests).toHaveLength(1);
   });
@@ -158,10 +158,10 @@ describe("ReportPublisher, Git errors", () => {
   test("after the outage, one commit reports the current drift and all that occurred meanwhile", async () => {
     const { reconciler, reportBranch, clock } = openFakeStack();
     reportBranch.error = REMOTE_DOWN;
-    reconciler.reports.publish(revertedDrifts("a"));
-    await reconciler.reports.settle();
-    reconciler.reports.publish(revertedDrifts("b"));
-    reconciler.reports.publish(revertedDrifts("c"));
+    reconciler.readers.reports.publish(revertedDrifts("a"));
+    await reconciler.readers.reports.settle();
+    reconciler.readers.reports.publish(revertedDrifts("b"));
+    reconciler.readers.reports.publish(revertedDrifts("c"));
     reportBranch.error = undefined;
     await clock.advance(RETRY_MS);
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted, c reverted");
@@ -171,8 +171,8 @@ describe("ReportPublisher, Git errors", () => {
   test("recovery clears the error and requests a pass", async () => {
     const { reconciler, reportBranch, clock } = openFakeStack();
     reportBranch.error = REMOTE_DOWN;
-    reconciler.reports.publish(revertedDrifts("a"));
-    await reconciler.reports.settle();
+    reconciler.readers.reports.publish(revertedDrifts("a"));
+    await reconciler.readers.reports.settle();
     // `wait` resolves once a pass is requested. The error requests one, and the recovery another.
     await reconciler.queue.wait();
     reportBranch.error = undefined;
@@ -184,12 +184,12 @@ describe("ReportPublisher, Git errors", () => {
   test("drift that is found during a commit that then fails is not lost", async () => {
     const { reconciler, reportBranch, clock } = openFakeStack();
     const unblock = blockNextCommit(reportBranch);
-    reconciler.reports.publish(revertedDrifts("a"));
+    reconciler.readers.reports.publish(revertedDrifts("a"));
     await settle();
     reportBranch.error = REMOTE_DOWN;
-    reconciler.reports.publish(revertedDrifts("b"));
+    reconciler.readers.reports.publish(revertedDrifts("b"));
     unblock();
-    await reconciler.reports.settle();
+    await reconciler.readers.reports.settle();
     reportBranch.error = undefined;
     await clock.advance(RETRY_MS);
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted");

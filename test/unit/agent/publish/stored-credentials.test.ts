@@ -72,5 +72,7 @@ test("credentials in an earlier release's report on the branch are left out of t
 
   await runOnce(fake);
 
-  expect(valuesIn([...fake.reconciler.reports.files.values()].join("\n"))).toEqual(["harmless"]);
+  expect(valuesIn([...fake.reconciler.readers.reports.files.values()].join("\n"))).toEqual([
+    "harmless",
+  ]);
 });

@@ -112,7 +112,7 @@ describe("a stack that another process leads", () => {
       if (line === `apply ${A}`) setLeader(fake.reconciler, false);
     };
     await pass(fake);
-    await fake.reconciler.reports.settle();
+    await fake.reconciler.readers.reports.settle();
     const sent = fake.cluster.requests.filter(
       (line) => line === STATE_WRITE || line.startsWith("event"),
     );

@@ -81,14 +81,14 @@ describe("a pull request whose creation was not confirmed", () => {
       fake.forge.editPullRequest(1, { state: "closed" });
       const restarted = await resumeAgent(fake);
       await restarted.clock.advance(REPORT_INTERVAL_MS);
-      await restarted.reconciler.pullRequests.settle();
-      expect(restarted.reconciler.pullRequests.pullRequestState.proposals).toMatchObject([
+      await restarted.reconciler.readers.pullRequests.settle();
+      expect(restarted.reconciler.readers.pullRequests.pullRequestState.proposals).toMatchObject([
         { pullRequest: 1, isDeclined: true },
       ]);
       expect(restarted.forge.pulls).toHaveLength(1);
       await publishReverted(restarted, "3");
       await restarted.clock.advance(REPORT_INTERVAL_MS);
-      await restarted.reconciler.pullRequests.settle();
+      await restarted.reconciler.readers.pullRequests.settle();
       expect(restarted.forge.pulls).toHaveLength(2);
     },
   );
@@ -98,7 +98,7 @@ describe("a pull request whose creation was not confirmed", () => {
     await publishReverted(fake, "2");
     fake.forge.editPullRequest(1, { state: "closed" });
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     fake.forge.onRequest = (name) => {
       if (name === "create") throw new ForgeError("unreachable", "killed");
     };
@@ -106,7 +106,7 @@ describe("a pull request whose creation was not confirmed", () => {
     // Forges report the branch's current tip even for a pull request that was closed earlier.
     fake.forge.editPullRequest(1, { headCommit: fake.forge.branchTip?.commit ?? "" });
     const restarted = await restartAgent(fake);
-    expect(restarted.reconciler.pullRequests.pullRequestState.proposals).toMatchObject([
+    expect(restarted.reconciler.readers.pullRequests.pullRequestState.proposals).toMatchObject([
       { pullRequest: 2, isDeclined: false },
     ]);
     expect(restarted.forge.pulls.map(({ state }) => state)).toEqual(["closed", "open"]);
@@ -121,14 +121,14 @@ test("after a crash that follows the agent closing its pull request, recurring d
   };
   await publishObserved(fake);
   await fake.clock.advance(REPORT_INTERVAL_MS);
-  await fake.reconciler.pullRequests.settle();
+  await fake.reconciler.readers.pullRequests.settle();
   expect(fake.forge.writes.at(-1)).toBe("close 1");
-  fake.reconciler.pullRequests.stop();
+  fake.reconciler.readers.pullRequests.stop();
   fake.forge.onRequest = () => undefined;
   const restarted = openFakeStack({ config: PROPOSAL_CONFIG, reuseFrom: fake });
   await restarted.reconciler.restore();
   await publishObserved(restarted, proposedDrift("x"));
-  expect(restarted.reconciler.pullRequests.pullRequestState.proposals).toMatchObject([
+  expect(restarted.reconciler.readers.pullRequests.pullRequestState.proposals).toMatchObject([
     { isDeclined: false },
   ]);
 });

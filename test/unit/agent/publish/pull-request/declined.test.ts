@@ -26,7 +26,7 @@ async function openDeclined(): Promise<FakeStack> {
 async function setPullRequestState(fake: FakeStack, state: "open" | "closed"): Promise<void> {
   fake.forge.editPullRequest(1, { state });
   await fake.clock.advance(REPORT_INTERVAL_MS);
-  await fake.reconciler.pullRequests.settle();
+  await fake.reconciler.readers.pullRequests.settle();
   await pass(fake);
 }
 

@@ -24,7 +24,7 @@ describe("forge errors", () => {
     expect(fake.reconciler.errors.get("forge")?.code).toBe("unreachable");
     fake.forge.error = undefined;
     await fake.clock.advance(RETRY_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     expect(fake.forge.pulls).toHaveLength(1);
     expect(fake.reconciler.errors.has("forge")).toBe(false);
   });
@@ -67,7 +67,7 @@ describe("forge errors", () => {
     const restarted = await restartAgent(fake);
     await publishObserved(restarted, proposedDrift("x", { live: "3" }));
     await restarted.clock.advance(REPORT_INTERVAL_MS);
-    await restarted.reconciler.pullRequests.settle();
+    await restarted.reconciler.readers.pullRequests.settle();
     expect(restarted.reconciler.errors.list().length).toBe(0);
     const rebuiltTip = restarted.forge.branchTip;
     expect(rebuiltTip?.files.get("a.yaml")).toBe(configMapText("a", "3"));

@@ -14,7 +14,7 @@ import {
  */
 async function readPullRequestNumber(fake: FakeStack): Promise<number | undefined> {
   await pass(fake);
-  await fake.reconciler.pullRequests.settle();
+  await fake.reconciler.readers.pullRequests.settle();
   await pass(fake);
   return fake.reconciler.status.pullRequest?.number;
 }
@@ -55,7 +55,7 @@ describe("the pull request in the status", () => {
     const { clock, reconciler } = fake;
     setLeader(reconciler, false);
     await clock.advance(REPORT_INTERVAL_MS);
-    expect(reconciler.pullRequests.pullRequestState.pullRequest).toBeUndefined();
+    expect(reconciler.readers.pullRequests.pullRequestState.pullRequest).toBeUndefined();
     setLeader(reconciler, true);
     expect(await readPullRequestNumber(fake)).toBe(1);
   });

@@ -29,10 +29,10 @@ test("a failure to label is reported with the pull request's number, and retried
   const fake = await openUnlabelled();
   await pass(fake);
   expect(fake.reconciler.errors.get("forge")?.message).toMatch(/may not label pull request 1$/);
-  expect(fake.reconciler.pullRequests.pullRequestState.pullRequest?.number).toBe(1);
+  expect(fake.reconciler.readers.pullRequests.pullRequestState.pullRequest?.number).toBe(1);
   fake.forge.onRequest = () => undefined;
   await fake.clock.advance(REPORT_INTERVAL_MS);
-  await fake.reconciler.pullRequests.settle();
+  await fake.reconciler.readers.pullRequests.settle();
   expect(fake.forge.labels).toEqual(["drift"]);
   expect(fake.reconciler.errors.has("forge")).toBe(false);
 });
@@ -42,7 +42,7 @@ test("a lasting failure to label does not change the rate of updates", async () 
   for (let live = 3; live < 20; live += 1) {
     await publishObserved(fake, proposedDrift("x", { live: String(live) }));
     await fake.clock.advance(RETRY_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
   }
   const pushes = fake.forge.writes.filter((each) => each.startsWith("push"));
   // The first push, and then one for each report interval that the 17 rounds span.
@@ -63,9 +63,9 @@ test("labels are not added again after the state is lost, because a user may hav
   const fake = await openProposalStack();
   await publishReverted(fake, "2");
   fake.forge.labels.splice(0);
-  fake.reconciler.pullRequests.restore(
+  fake.reconciler.readers.pullRequests.restore(
     serializeProposals({
-      ...fake.reconciler.pullRequests.pullRequestState,
+      ...fake.reconciler.readers.pullRequests.pullRequestState,
       // `notes` is the agent's stored record of its pull request.
       notes: EMPTY_PULL_REQUEST_RECORD,
     }),

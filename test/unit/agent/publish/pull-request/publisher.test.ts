@@ -37,7 +37,7 @@ describe("the drift pull request", () => {
     ["is not due yet", ["earlier"]],
   ])("includes the newest drift in its copy of a report that %s", async (_, earlierNames) => {
     const fake = await openProposalStack();
-    const { reports } = fake.reconciler;
+    const { reports } = fake.reconciler.readers;
     reports.publish(revertedDrifts(...earlierNames));
     await reports.settle();
     const commit = fake.reportBranch.commit.bind(fake.reportBranch);
@@ -55,7 +55,7 @@ describe("the drift pull request", () => {
     // The first two writes are always the push and the creation of the pull request.
     expect(fake.forge.writes).toHaveLength(2);
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     expect(fake.forge.writes.slice(2)).toEqual([
       "push a.yaml",
       "update 1: Adopt 1 change made in demo into stack shop",
@@ -68,9 +68,9 @@ describe("the drift pull request", () => {
     await publishObserved(fake, proposedDrift("x"));
     await publishObserved(fake);
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     expect(fake.forge.writes.slice(2)).toEqual(["close 1", "comment 1"]);
-    expect(fake.reconciler.pullRequests.pullRequestState.pullRequest).toBeUndefined();
+    expect(fake.reconciler.readers.pullRequests.pullRequestState.pullRequest).toBeUndefined();
     await fake.clock.advance(REPORT_INTERVAL_MS);
     await publishObserved(fake, proposedDrift("x"));
     // The branch still has this edit, so the push is left out.
@@ -84,26 +84,26 @@ describe("the drift pull request", () => {
     await publishObserved(fake, proposedDrift("x"));
     fake.forge.editPullRequest(1, { state: "closed" });
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     await publishObserved(fake, proposedDrift("x"));
     await fake.clock.advance(3 * REPORT_INTERVAL_MS);
     expect(fake.forge.pulls).toHaveLength(1);
     await publishObserved(fake, proposedDrift("x", { live: "3" }));
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     expect(fake.forge.pulls).toHaveLength(2);
   });
 
   test("a restarted agent remembers that a user closed it", async () => {
     const fake = await openProposalStack();
-    fake.reconciler.pullRequests.publish({
+    fake.reconciler.readers.pullRequests.publish({
       proposalCandidates: [proposalCandidate(proposedDrift("x"), "reverted")],
       checkedKeys: new Set(),
     });
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     fake.forge.editPullRequest(1, { state: "closed" });
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     await fake.clock.advance(2_000);
     await pass(fake);
     // The key `offers` of the state ConfigMap holds the proposals.
@@ -111,7 +111,7 @@ describe("the drift pull request", () => {
     expect(parseProposals(text).proposals).toMatchObject([{ isDeclined: true, pullRequest: 1 }]);
     const restarted = openFakeStack({ config: PROPOSAL_CONFIG, reuseFrom: fake });
     await pass(restarted);
-    expect(restarted.reconciler.pullRequests.pullRequestState.proposals).toMatchObject([
+    expect(restarted.reconciler.readers.pullRequests.pullRequestState.proposals).toMatchObject([
       { isDeclined: true },
     ]);
   });
@@ -124,9 +124,9 @@ describe("the drift pull request", () => {
     await pass(fake);
     await publishObserved(fake);
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     expect(fake.forge.writes).toHaveLength(2);
-    expect(fake.reconciler.pullRequests.pullRequestState.proposals).toEqual([]);
+    expect(fake.reconciler.readers.pullRequests.pullRequestState.proposals).toEqual([]);
   });
 
   test("is closed when a commit sets the field to another value", async () => {
@@ -135,7 +135,7 @@ describe("the drift pull request", () => {
     fake.source.commit({ "a.yaml": configMapText("a", "7") });
     await pass(fake);
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     expect(fake.forge.writes.slice(2)).toEqual(["close 1", "comment 1"]);
   });
 
@@ -146,7 +146,7 @@ describe("the drift pull request", () => {
     await pass(fake);
     await publishObserved(fake, proposedDrift("x"));
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     expect(fake.forge.branchTip?.base).toBe(tip);
     expect(fake.forge.writes.slice(2)).toEqual(["push a.yaml"]);
   });
@@ -164,7 +164,7 @@ describe("the drift pull request", () => {
     expect(fake.forge.writes).toEqual([]);
     await pass(fake);
     await fake.clock.advance(2_000);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     expect([fake.forge.pulls, fake.reconciler.errors.list().length]).toEqual([[], 0]);
   });
 
@@ -181,7 +181,7 @@ describe("the drift pull request", () => {
         proposedDrift("y", { path: "/data/y", class: "added", live: "5" }),
       );
       await fake.clock.advance(REPORT_INTERVAL_MS);
-      await fake.reconciler.pullRequests.settle();
+      await fake.reconciler.readers.pullRequests.settle();
       expect(fake.forge.pulls.map(({ title }) => title)).toEqual([
         `${draftPrefix}Adopt 2 changes made in demo into stack shop`,
       ]);
@@ -192,9 +192,9 @@ describe("the drift pull request", () => {
     const fake = await openProposalStack();
     await publishObserved(fake, proposedDrift("x"));
     fake.forge.editPullRequest(1, { state: "closed" });
-    fake.reconciler.pullRequests.refresh();
+    fake.reconciler.readers.pullRequests.refresh();
     await publishObserved(fake, proposedDrift("x"));
-    expect(fake.reconciler.pullRequests.pullRequestState.proposals).toMatchObject([
+    expect(fake.reconciler.readers.pullRequests.pullRequestState.proposals).toMatchObject([
       { isDeclined: true },
     ]);
   });
@@ -217,14 +217,14 @@ describe("the drift pull request", () => {
     fake.forge.onRequest = (name) => {
       if (name !== "create") return;
       fake.forge.onRequest = () => undefined;
-      fake.reconciler.pullRequests.publish({
+      fake.reconciler.readers.pullRequests.publish({
         proposalCandidates: [proposalCandidate(proposedDrift("x", { live: "3" }), "observed")],
         checkedKeys: new Set<string>([objectKey(proposedDrift("x").id)]),
       });
     };
     await publishObserved(fake, proposedDrift("x"));
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     expect(fake.forge.branchTip?.files.get("a.yaml")).toBe(configMapText("a", "3"));
     expect(fake.forge.pulls).toHaveLength(1);
   });

@@ -19,15 +19,15 @@ describe("the rate limit of pull requests", () => {
   test("webhooks caused by our own pushes do not speed up the rebuilds", async () => {
     const fake = await openProposalStack();
     for (let live = 2; live < 22; live += 1) {
-      fake.reconciler.pullRequests.refresh();
+      fake.reconciler.readers.pullRequests.refresh();
       await publishObserved(fake, proposedDrift("x", { live: String(live) }));
       await fake.clock.advance(10_000);
     }
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     // Opening the pull request takes two writes, and so does each rebuild.
     expect(fake.forge.writes).toHaveLength(2);
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     expect(fake.forge.branchTip?.files.get("a.yaml")).toBe(configMapText("a", "21"));
     expect(fake.forge.writes).toHaveLength(4);
   });
@@ -37,15 +37,15 @@ describe("the rate limit of pull requests", () => {
     async (hasWebhooks) => {
       const fake = await openProposalStack();
       await simulateFlappingDrift(fake, async (drifts) => {
-        if (hasWebhooks) fake.reconciler.pullRequests.refresh();
+        if (hasWebhooks) fake.reconciler.readers.pullRequests.refresh();
         await publishObserved(fake, ...drifts);
       });
       expect(fake.forge.pulls.length).toBeLessThanOrEqual(10);
       await publishObserved(fake, proposedDrift("x"));
       await fake.clock.advance(100 * REPORT_INTERVAL_MS);
-      await fake.reconciler.pullRequests.settle();
+      await fake.reconciler.readers.pullRequests.settle();
       // `offered` is the number of proposed changes.
-      expect(fake.reconciler.pullRequests.pullRequestState.pullRequest).toMatchObject({
+      expect(fake.reconciler.readers.pullRequests.pullRequestState.pullRequest).toMatchObject({
         offered: 1,
       });
     },
@@ -57,16 +57,18 @@ test("drift that comes and goes twenty times, with a restart each time, opens at
   for (let round = 0; round < 20; round += 1) {
     await publishObserved(fake, proposedDrift("x"));
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     fake = await restartAgent(fake);
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
   }
   expect(fake.forge.pulls.length).toBeLessThanOrEqual(6);
   await publishObserved(fake, proposedDrift("x"));
   await fake.clock.advance(40 * REPORT_INTERVAL_MS);
-  await fake.reconciler.pullRequests.settle();
-  expect(fake.reconciler.pullRequests.pullRequestState.pullRequest).toMatchObject({ offered: 1 });
+  await fake.reconciler.readers.pullRequests.settle();
+  expect(fake.reconciler.readers.pullRequests.pullRequestState.pullRequest).toMatchObject({
+    offered: 1,
+  });
 });
 
 describe("a drift that comes and goes for a day opens at most ten pull requests", () => {
@@ -80,8 +82,8 @@ describe("a drift that comes and goes for a day opens at most ten pull requests"
     await publishObserved(fake, declinedDrift);
     fake.forge.editPullRequest(1, { state: "closed" });
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
-    expect(fake.reconciler.pullRequests.pullRequestState.proposals).toMatchObject([
+    await fake.reconciler.readers.pullRequests.settle();
+    expect(fake.reconciler.readers.pullRequests.pullRequestState.proposals).toMatchObject([
       { isDeclined: true },
     ]);
     await simulateFlappingDrift(fake, async (drifts) => {
@@ -90,8 +92,8 @@ describe("a drift that comes and goes for a day opens at most ten pull requests"
     expect(fake.forge.pulls.length).toBeLessThanOrEqual(1 + 10);
     fake.forge.editPullRequest(1, { state: "open" });
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
-    expect(fake.reconciler.pullRequests.pullRequestState.proposals).toMatchObject([
+    await fake.reconciler.readers.pullRequests.settle();
+    expect(fake.reconciler.readers.pullRequests.pullRequestState.proposals).toMatchObject([
       { isDeclined: false },
     ]);
   });
@@ -113,7 +115,7 @@ describe("a drift that comes and goes for a day opens at most ten pull requests"
     await simulateFlappingDrift(fake, async (drifts) => {
       if (drifts.length > 0) {
         fake.forge.error = new ForgeError("unreachable", "the forge is down");
-        fake.reconciler.pullRequests.refresh();
+        fake.reconciler.readers.pullRequests.refresh();
       }
       await publishObserved(fake, ...drifts);
       fake.forge.error = undefined;
@@ -130,7 +132,7 @@ async function simulateFlappingDrift(
   for (let round = 0; round < 288; round += 1) {
     await publish(round % 2 === 0 ? [proposedDrift("x")] : []);
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
   }
 }
 
@@ -138,12 +140,12 @@ test("after a webhook, the agent notices that a user closed the pull request, ev
   const fake = await openProposalStack();
   await publishObserved(fake, proposedDrift("x"));
   const otherDrift = proposedDrift("y", { path: "/data/y", class: "added", desired: undefined });
-  fake.reconciler.pullRequests.refresh();
+  fake.reconciler.readers.pullRequests.refresh();
   await publishObserved(fake, proposedDrift("x"), otherDrift);
   fake.forge.editPullRequest(1, { state: "closed" });
-  fake.reconciler.pullRequests.refresh();
+  fake.reconciler.readers.pullRequests.refresh();
   await publishObserved(fake, proposedDrift("x"), otherDrift);
-  expect(fake.reconciler.pullRequests.pullRequestState.proposals).toMatchObject([
+  expect(fake.reconciler.readers.pullRequests.pullRequestState.proposals).toMatchObject([
     { isDeclined: true },
     { isDeclined: false },
   ]);
@@ -175,22 +177,22 @@ describe("after another process takes the Lease", () => {
     const { requestCount } = fake.forge;
     expireLease(fake.reconciler);
     await fake.clock.advance(10 * REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
-    fake.reconciler.commitStatuses.publish();
+    await fake.reconciler.readers.pullRequests.settle();
+    fake.reconciler.readers.commitStatuses.onPass();
     expect(fake.forge.requestCount).toBe(requestCount);
     setLeader(fake.reconciler, true);
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     expect(fake.forge.requestCount).toBeGreaterThan(requestCount);
   });
 
   test("proposals that the other leader removed are not proposed again", async () => {
     const fake = await openProposalStack();
-    fake.reconciler.pullRequests.publish({
+    fake.reconciler.readers.pullRequests.publish({
       proposalCandidates: [proposalCandidate(proposedDrift("x"), "reverted")],
       checkedKeys: new Set(),
     });
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     await fake.clock.advance(2_000);
     await pass(fake);
     // The key `offers` of the state ConfigMap holds the proposals.
@@ -198,6 +200,6 @@ describe("after another process takes the Lease", () => {
     setLeader(fake.reconciler, false);
     setLeader(fake.reconciler, true);
     await pass(fake);
-    expect(fake.reconciler.pullRequests.pullRequestState.proposals).toEqual([]);
+    expect(fake.reconciler.readers.pullRequests.pullRequestState.proposals).toEqual([]);
   });
 });

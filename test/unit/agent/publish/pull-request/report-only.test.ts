@@ -15,21 +15,21 @@ const URL_WITH_PASSWORD = "https://anna:hunter2@db.example/";
 
 async function waitForNextPoll(fake: FakeStack): Promise<void> {
   await fake.clock.advance(REPORT_INTERVAL_MS);
-  await fake.reconciler.pullRequests.settle();
+  await fake.reconciler.readers.pullRequests.settle();
 }
 
 test("drift with a credential is reported and stored without its value", async () => {
   const fake = await openProposalStack();
   await publishReverted(fake, URL_WITH_PASSWORD);
   await waitForNextPoll(fake);
-  const { proposalsToStore: storedText } = fake.reconciler.pullRequests;
+  const { proposalsToStore: storedText } = fake.reconciler.readers.pullRequests;
   expect(fake.forge.pulls).toMatchObject([
     { state: "open", body: expect.stringContaining("holds a credential") },
   ]);
   expect(fake.forge.branchTip?.files.has("a.yaml")).toBe(false);
   expect(JSON.stringify([fake.forge.pulls, storedText])).not.toContain("hunter2");
   expect(parseProposals(storedText).proposals).toEqual(
-    fake.reconciler.pullRequests.pullRequestState.proposals,
+    fake.reconciler.readers.pullRequests.pullRequestState.proposals,
   );
 });
 

@@ -17,7 +17,7 @@ async function openRetargeted(): Promise<FakeStack> {
   await publishObserved(fake, proposedDrift("x"));
   fake.forge.editPullRequest(1, { base: "release" });
   await fake.clock.advance(REPORT_INTERVAL_MS);
-  await fake.reconciler.pullRequests.settle();
+  await fake.reconciler.readers.pullRequests.settle();
   return fake;
 }
 
@@ -28,7 +28,7 @@ describe("a pull request that a user retargeted to another branch", () => {
     await fake.clock.advance(REPORT_INTERVAL_MS);
     await publishObserved(fake);
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     expect(fake.forge.writes).toEqual(OPENING_WRITES);
     await publishObserved(fake, proposedDrift("x"));
     await pass(fake);
@@ -44,9 +44,9 @@ describe("a pull request that a user retargeted to another branch", () => {
     await publishObserved(fake, proposedDrift("x", { live: "3" }));
     fake.forge.editPullRequest(1, { base: "main" });
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     expect(fake.forge.branchTip?.files.get("a.yaml")).toBe(configMapText("a", "3"));
-    expect(fake.reconciler.pullRequests.pullRequestState.pullRequest).toEqual({
+    expect(fake.reconciler.readers.pullRequests.pullRequestState.pullRequest).toEqual({
       number: 1,
       url: fake.forge.pulls[0]?.url,
       // `offered` is the number of proposed changes.
@@ -62,14 +62,14 @@ describe("a pull request that a user retargeted to another branch", () => {
       await fake.clock.advance(REPORT_INTERVAL_MS);
       await publishObserved(fake, proposedDrift("x"));
       await fake.clock.advance(REPORT_INTERVAL_MS);
-      await fake.reconciler.pullRequests.settle();
+      await fake.reconciler.readers.pullRequests.settle();
       expect(fake.forge.writes).toEqual(OPENING_WRITES);
-      expect(fake.reconciler.pullRequests.pullRequestState.proposals).toMatchObject([
+      expect(fake.reconciler.readers.pullRequests.pullRequestState.proposals).toMatchObject([
         { isDeclined: true },
       ]);
       await publishObserved(fake, proposedDrift("x", { live: "3" }));
       await fake.clock.advance(REPORT_INTERVAL_MS);
-      await fake.reconciler.pullRequests.settle();
+      await fake.reconciler.readers.pullRequests.settle();
       expect(fake.forge.pulls).toMatchObject([{ state }, { state: "open", base: "main" }]);
     },
   );

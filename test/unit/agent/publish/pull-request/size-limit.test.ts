@@ -51,7 +51,9 @@ describe("more drift than fits in one pull request", () => {
     const fake = await openLargeStack(2);
     await publishObserved(fake, ...driftsOf("a", 2), ...driftsOf("b", 150));
     // `offered` is the number of proposed changes.
-    expect(fake.reconciler.pullRequests.pullRequestState.pullRequest).toMatchObject({ offered: 2 });
+    expect(fake.reconciler.readers.pullRequests.pullRequestState.pullRequest).toMatchObject({
+      offered: 2,
+    });
     expect([...(fake.forge.branchTip?.files.keys() ?? [])]).toContain("a.yaml");
     const body = fake.forge.pulls[0]?.body ?? "";
     expect(body).toContain("Not included: 150 more differences");
@@ -61,7 +63,7 @@ describe("more drift than fits in one pull request", () => {
   test("the newest adoptable drift is proposed, and the body mentions the rest", async () => {
     const fake = await openLargeStack(PROPOSALS_MAX + 5);
     await publishObserved(fake, ...driftsOf("b", 1), ...driftsOf("a", PROPOSALS_MAX + 5));
-    expect(fake.reconciler.pullRequests.pullRequestState.pullRequest).toMatchObject({
+    expect(fake.reconciler.readers.pullRequests.pullRequestState.pullRequest).toMatchObject({
       offered: PROPOSALS_MAX,
     });
     const text = fake.forge.branchTip?.files.get("a.yaml") ?? "";
@@ -82,22 +84,22 @@ describe("more drift than fits in one pull request", () => {
     }));
     await publishAllReverted(fake, drifts);
     const { offered: proposedCount = 0 } =
-      fake.reconciler.pullRequests.pullRequestState.pullRequest ?? {};
+      fake.reconciler.readers.pullRequests.pullRequestState.pullRequest ?? {};
     expect(proposedCount).toBeGreaterThan(40);
     fake.forge.editPullRequest(1, { state: "closed" });
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.pullRequests.settle();
+    await fake.reconciler.readers.pullRequests.settle();
     await pass(fake);
     const restarted = await restartAgent(fake);
     await restarted.clock.advance(REPORT_INTERVAL_MS);
     await publishAllReverted(restarted, drifts);
-    const declined = restarted.reconciler.pullRequests.pullRequestState.proposals.filter(
+    const declined = restarted.reconciler.readers.pullRequests.pullRequestState.proposals.filter(
       ({ isDeclined }) => isDeclined,
     );
     expect(declined).toHaveLength(proposedCount);
     // The declined proposals leave almost no room for others.
     expect(
-      restarted.reconciler.pullRequests.pullRequestState.pullRequest?.offered ?? 0,
+      restarted.reconciler.readers.pullRequests.pullRequestState.pullRequest?.offered ?? 0,
     ).toBeLessThan(3);
   });
 

@@ -1,0 +1,165 @@
+import type { Manifest } from "../../core/manifests/manifest.ts";
+import type { StateConfigMap } from "../../core/plan/inventory/state-config-map.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { PassSummary } from "../../core/report/status/summary.ts";
+import type { Execution } from "../apply/executor.ts";
+import { FailureResponder } from "../failure/responder.ts";
+import { HelmRecorder } from "../helm-records/recorder.ts";
+import { CommitStatusPublisher } from "../publish/commit-statuses.ts";
+import { Notifier } from "../publish/notifier.ts";
+import { Promoter } from "../publish/promotion/promoter.ts";
+import { PullRequestPublisher } from "../publish/pull-request/publisher.ts";
+import { ReportPublisher } from "../publish/reports.ts";
+import type { PlannedPass } from "./planning/planner-state.ts";
+
+/** The result of a pass with a complete plan. */
+export interface AppliedPass extends PlannedPass, Omit<PassSummary, "status"> {
+  /** With the generated values that were applied. */
+  readonly manifests: readonly Manifest[];
+  readonly results: Execution["results"];
+  /** The status before the pass, with the stack's children. */
+  readonly previous: StackStatus;
+  /** The present status, without the stack's children. */
+  readonly status: StackStatus;
+  readonly isLeader: () => boolean;
+}
+
+/** A part that acts on what became of a stack's rollouts. It implements only what it needs. */
+interface RolloutReader<Pass = AppliedPass> {
+  /** Continues from what an earlier run or another leader stored, once per leadership term. */
+  restore?(status: StackStatus | undefined, state: StateConfigMap): void;
+  /** @throws {ClusterError} */
+  onPass?(pass: Pass): void | Promise<void>;
+  /** When it needs a pass, if no event causes one first. */
+  readonly requeueAtMs?: number | undefined;
+  /** Waits until its background work is done, has failed or is due later. */
+  settle?(): Promise<void>;
+  /** Stops its timers and watches. It may be called again. */
+  stop?(): void;
+}
+
+type DepsOf<Reader extends new (deps: never) => unknown> = ConstructorParameters<Reader>[0];
+
+type Deps = DepsOf<typeof HelmRecorder> &
+  DepsOf<typeof ReportPublisher> &
+  DepsOf<typeof CommitStatusPublisher> &
+  DepsOf<typeof FailureResponder> &
+  ConstructorParameters<typeof PullRequestPublisher>[0] &
+  Omit<DepsOf<typeof Notifier>, "failures" | "pullRequests"> &
+  Omit<DepsOf<typeof Promoter>, "notifier">;
+
+/** The readers of one stack. It has those that it configures, and those whose stored state is left. */
+export class Readers {
+  readonly reports: ReportPublisher;
+  readonly pullRequests: PullRequestPublisher;
+  readonly commitStatuses: CommitStatusPublisher | undefined;
+  readonly notifier: Notifier | undefined;
+  helmRecords: HelmRecorder | undefined;
+  failures: FailureResponder | undefined;
+  promoter: Promoter | undefined;
+  readonly #deps: Deps;
+  readonly #driftReports: RolloutReader;
+  readonly #driftPullRequest: RolloutReader<AppliedPass | undefined>;
+
+  constructor(deps: Deps) {
+    const { proposals, receivers = [] } = deps.setup.ports;
+    const reports = new ReportPublisher(deps);
+    const pullRequests = new PullRequestPublisher(deps, reports);
+    this.#deps = deps;
+    this.reports = reports;
+    this.pullRequests = pullRequests;
+    this.#driftReports = {
+      restore: (_, { content }) =>
+        deps.elector.isLeader ? reports.restore(content.queue) : undefined,
+      settle: async () => reports.flush(),
+      stop: () => reports.stop(),
+    };
+    this.#driftPullRequest = {
+      restore: (_, { content, live }) => pullRequests.restore(live && content.offers),
+      onPass: (pass) => pass && pullRequests.publish(pass),
+      settle: async () => pullRequests.settle(),
+      stop: () => pullRequests.stop(),
+    };
+    this.#addNeeded();
+    this.commitStatuses = proposals && new CommitStatusPublisher(deps);
+    this.notifier =
+      receivers.length === 0
+        ? undefined
+        : new Notifier({ ...deps, pullRequests, failures: this.failures });
+  }
+
+  get requeueTimesMs(): readonly number[] {
+    return this.#all.flatMap(({ requeueAtMs }) => requeueAtMs ?? []);
+  }
+
+  restore(status: StackStatus | undefined, state: StateConfigMap): void {
+    this.#addNeeded(status);
+    for (const reader of this.#all) reader.restore?.(status, state);
+  }
+
+  /** For the leader, before the rollout is judged: Helm's records may reveal orphans that it must wait for. */
+  async onApplied(pass: AppliedPass): Promise<void> {
+    this.#addNeeded();
+    await show(pass, [this.helmRecords]);
+  }
+
+  /**
+   * For the leader, before the status is stored together with what these readers have queued.
+   * @param pass `undefined` if there was no revision to enforce.
+   */
+  async onJudged(pass: AppliedPass | undefined): Promise<void> {
+    // The pull request comes first, so that a notification knows whether to wait for its link.
+    await show(pass, [this.#driftPullRequest, this.notifier, this.commitStatuses]);
+  }
+
+  /** For every replica, after the leader has stored the pass. */
+  async onStored(pass: AppliedPass): Promise<void> {
+    this.#addNeeded();
+    await show(pass, [this.failures]);
+  }
+
+  async settle(): Promise<void> {
+    for (const reader of this.#all) await reader.settle?.();
+  }
+
+  stop(): void {
+    for (const reader of this.#all) reader.stop?.();
+  }
+
+  get #all(): readonly RolloutReader[] {
+    return [
+      this.helmRecords,
+      this.notifier,
+      this.#driftReports,
+      this.#driftPullRequest,
+      this.commitStatuses,
+      this.failures,
+      this.promoter,
+    ].filter((each) => each !== undefined);
+  }
+
+  /** Whether a stack needs these readers also depends on its revision and its stored state. */
+  #addNeeded(stored?: StackStatus): void {
+    const deps = this.#deps;
+    const { onFailure, promote, reports } = deps.setup.config;
+    const { failure = "", helmRecords } = deps.state.current?.content ?? {};
+    if (deps.source.inputs.release !== undefined || helmRecords !== undefined) {
+      this.helmRecords ??= new HelmRecorder(deps);
+    }
+    if (onFailure !== undefined || failure !== "") this.failures ??= new FailureResponder(deps);
+    // Commits that were rolled back must stay unpromoted if `promote` is removed for a while.
+    if (promote !== undefined || reports.status === true || stored?.rolledBackCommits) {
+      this.promoter ??= new Promoter({
+        ...deps,
+        notifier: { announce: (change) => this.notifier?.announce(change) },
+      });
+    }
+  }
+}
+
+async function show<Pass>(
+  pass: Pass,
+  readers: readonly (RolloutReader<Pass> | undefined)[],
+): Promise<void> {
+  for (const reader of readers) await reader?.onPass?.(pass);
+}
