@@ -1,11 +1,12 @@
 import { readdirSync } from "node:fs";
-import { dirname, isAbsolute, join, relative, resolve } from "node:path";
+import { basename, dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build, type Plugin } from "rolldown";
 import type { Vite } from "vitest/node";
 
 const ROOT = resolve(import.meta.dirname, "../../..");
-const OUTPUT_FOLDER = join(ROOT, "node_modules/.cache/lockstep-modules");
+/** Worktrees may share `node_modules` by links, and must not run each other's modules. */
+const OUTPUT_FOLDER = join(ROOT, "node_modules/.cache/lockstep-modules", basename(ROOT));
 
 /** Keeps `import.meta` pointing at the source file, because data files are found relative to it. */
 const sourceLocations: Plugin = {
