@@ -6,6 +6,7 @@ import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { healthOfStatus, passOutcomeOf } from "../../core/report/status/health.ts";
 import type { StatusSummarizer } from "../../core/report/status/summary.ts";
 import { findAwaitedStacks } from "../../core/report/status/waits.ts";
+import { findWriteTime } from "../../core/rollout/write-times.ts";
 import { hasRollbackChanged } from "../../core/target/target.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import { Announcer } from "../apply/announcer.ts";
@@ -361,7 +362,7 @@ export class Reconciler {
       this.recorder.restore();
     }
     this.#restoredInSyncAt = status?.inSync === true ? status.revision : undefined;
-    this.planning.restore(status, content);
+    this.planning.restore(status, content, live && findWriteTime(live));
     this.rollouts.restore(status);
     this.readers.restore(status, stored);
     const { proposals } = this.readers.pullRequests.pullRequestState;

@@ -8,6 +8,7 @@ import {
 import { readFights, renderFights } from "../../../core/plan/inventory/stored-fights.ts";
 import { NO_HISTORY, type ObjectHistory } from "../../../core/plan/model/snapshot.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { restoreCrashLog } from "../../../core/rollout/crashes/streak.ts";
 
 export type StoredFights = Pick<StoredState, "fights" | "restarts">;
 
@@ -84,8 +85,8 @@ export class ObjectHistoryStore {
     this.#onChange(key);
   }
 
-  /** Restores the history that an earlier run or another leader stored. */
-  restore(status: StackStatus | undefined, { endedJobs }: StoredState): void {
+  /** Restores the history that an earlier run or another leader stored, last at `storedAtMs`. */
+  restore(status: StackStatus | undefined, { endedJobs }: StoredState, storedAtMs?: number): void {
     if (status !== undefined) {
       for (const key of this.#entries.keys()) this.set(key, undefined);
       for (const object of status.objects) {
@@ -94,6 +95,7 @@ export class ObjectHistoryStore {
           appliedDigest: object.appliedDigest,
           ownMode: ownModeOf(object),
           unappliedMark: object.unappliedMark,
+          crashes: crashLogOf(object, storedAtMs),
         }));
       }
       for (const { id, mode, unappliedMark, unproven } of status.orphans) {
@@ -142,6 +144,15 @@ export class ObjectHistoryStore {
     for (const [key, entry] of this.#nonTrivialEntries) setOrDelete(values, key, valueOf(entry));
     return values;
   }
+}
+
+function crashLogOf(
+  { crashes, disruptions, phase }: StackStatus["objects"][number],
+  atMs: number | undefined,
+): ObjectHistory["crashes"] {
+  const restarts = disruptions?.restarts ?? 0;
+  const wasReady = phase === "Ready" && atMs !== undefined;
+  return restoreCrashLog(crashes, wasReady ? { atMs, restarts } : undefined);
 }
 
 function lastOccurrenceMs({ whole }: ObjectFights): number {

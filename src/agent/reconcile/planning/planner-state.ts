@@ -186,8 +186,8 @@ export class PlannerState {
     ];
   }
 
-  restore(status: StackStatus | undefined, stored: StoredState): void {
-    this.history.restore(status, stored);
+  restore(status: StackStatus | undefined, stored: StoredState, storedAtMs?: number): void {
+    this.history.restore(status, stored, storedAtMs);
     this.#provenance.restore(status);
     this.stateAge.restore(stored);
     this.receipts.restore(stored.receipts);

@@ -15,6 +15,7 @@ import { isSyncedExternally } from "../desired/live-match.ts";
 import { isTreatedAsExternal, type ObjectState } from "../desired/object-state.ts";
 import { isBookkeeping, type ObjectPlan, type Query } from "../model/plan.ts";
 import { type FoundDependents, type Snapshot } from "../model/snapshot.ts";
+import { observeCrashes } from "./crashes.ts";
 import { findLockstepEdgesTo } from "./live-edges.ts";
 import { type PlanContext } from "./plan-context.ts";
 
@@ -43,12 +44,17 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
       templateChange === "sent"
         ? WAITING_FOR_NEW_TEMPLATE
         : findOperatorLag(item, observed.rollout, context.snapshot),
+    instability: findInstability(item, context.snapshot),
     isRecreated: item?.isRecreated === true,
     hasNothingToRun: item?.jobOutcome === "complete",
     hookVerdict: item?.hook?.verdict,
     ...(plan === undefined ? NOT_PLANNED_YET : describePlannedEndpoint(context, plan)),
     ...(isNeverUpdated || isSyncedByOthers ? { isDrifted: false } : {}),
   };
+}
+
+function findInstability(item: ObjectState | undefined, snapshot: Snapshot): Verdict | undefined {
+  return item && observeCrashes(item, snapshot).streak?.verdict;
 }
 
 function staysAsItIs(item: ObjectState | undefined, plan: ObjectPlan | undefined): boolean {

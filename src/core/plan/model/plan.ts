@@ -8,6 +8,7 @@ import type { Warning } from "../../manifests/manifest.ts";
 import type { Mode } from "../../model/base/mode.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectKey, ObjectRef } from "../../model/object/object-id.ts";
+import type { CrashStatus, DisruptionStatus } from "../../report/documents/judgement.ts";
 import type {
   ConditionStatus,
   ObjectAction,
@@ -178,6 +179,8 @@ export interface ObjectPlan {
   readonly error: WriteError | undefined;
   readonly cause: StallCause | undefined;
   readonly warning?: WarningEvent;
+  readonly crashes?: CrashStatus;
+  readonly disruptions?: DisruptionStatus;
   /** Set while it runs a higher version than a `lockstep` target, or several builds of a tag. */
   readonly skewWarnings?: readonly Warning[];
   readonly mode: ChosenMode;

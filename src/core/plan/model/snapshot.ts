@@ -17,6 +17,7 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { idOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { Observation } from "../../model/object/observation.ts";
+import type { CrashLog } from "../../rollout/crashes/streak.ts";
 import type { Association } from "../../rollout/graph/associations/association-index.ts";
 import type { VersionPaths } from "../../rollout/graph/declared-version.ts";
 import type { Edge, Graph } from "../../rollout/graph/model/edge.ts";
@@ -448,6 +449,8 @@ export interface ObjectHistory {
         readonly reaction?: AwaitedReaction;
       }
     | undefined;
+  /** The exits of its containers since their pods were first Ready. Restored from the status. */
+  readonly crashes?: CrashLog | undefined;
   /** The active rollback cannot apply this object's change, so the object's targets do not wait for it. */
   readonly isRollbackStuck?: true;
   /** A change that the active rollback has given up. `id` has the object's uid, revision and digest. */
@@ -506,6 +509,7 @@ export const NO_HISTORY: ObjectHistory = {
   preflight: undefined,
   refused: undefined,
   progress: undefined,
+  crashes: undefined,
   ended: undefined,
   ownMode: undefined,
   unappliedMark: undefined,

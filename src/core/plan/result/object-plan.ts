@@ -41,6 +41,7 @@ import { describeFailingPod } from "./failing-pod.ts";
 import { warnOfMixedBuilds } from "./mixed-builds.ts";
 import { choosePhase } from "./phase.ts";
 import { restartsPods } from "./pod-replacement.ts";
+import { reportPods } from "./pod-report.ts";
 import { describeRestartRateLimit } from "./restarts.ts";
 
 /**
@@ -56,7 +57,9 @@ export function buildObjectPlan(
   const phase = choosePhase(item, permittedDecision, context);
   const fight = describeFight(item, decision, context.snapshot);
   const rateLimit = describeRestartRateLimit(item, context.snapshot);
+  const pods = reportPods(item, phase.phase, context.snapshot);
   const nextHistory = {
+    crashes: pods.nextHistory,
     progress: phase.progress,
     fights: fight.nextHistory,
     restarts: rateLimit.nextHistory,
@@ -101,6 +104,7 @@ export function buildObjectPlan(
     error: decision.error,
     cause: phase.cause,
     ...(failingPod.warning && { warning: failingPod.warning }),
+    ...pods.fields,
     ...warnOfSkew(item, versions, context),
     mode: item.mode,
     skip: item.mode.mode === "off" ? undefined : item.skipStatus.skip,
@@ -113,7 +117,7 @@ export function buildObjectPlan(
     unenforced: fight.unenforced,
     waitsForNextPass: decision.waitsForNextPass && isWritable(item),
     isDriftUnknown: decision.drift.isDriftUnknown,
-    requeueAtMs: findRequeueTime(item, decision, [phase, fight, rateLimit, failingPod]),
+    requeueAtMs: findRequeueTime(item, decision, [phase, fight, rateLimit, failingPod, pods]),
     nextHistory: updateHistory(item, decision, nextHistory, context.snapshot),
   };
   return { value: plan, queries: [phase, failingPod].flatMap(({ queries = [] }) => queries) };
@@ -156,7 +160,7 @@ function versionsOf(item: ObjectState, { snapshot }: PlanContext): VersionStatus
 function updateHistory(
   item: ObjectState,
   decision: Decision,
-  updates: Pick<ObjectHistory, "progress" | "fights" | "restarts">,
+  updates: Pick<ObjectHistory, "progress" | "crashes" | "fights" | "restarts">,
   { rules, nowMs }: Snapshot,
 ): ObjectHistory {
   const ownLive = findOwnLiveObject(item);

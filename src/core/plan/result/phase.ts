@@ -110,7 +110,7 @@ export function phaseOfRollout(
   }
   const progress = trackProgress(item.history.progress, verdict, rollout, context.snapshot);
   const { sinceMs, failsAtMs, reaction } = progress;
-  if (isHealthUnknown(rollout)) {
+  if (verdict.kind !== "failed" && isHealthUnknown(rollout)) {
     const graceEndsAtMs = sinceMs + HEALTH_GRACE_MS;
     if (nowMs < graceEndsAtMs) {
       return { ...plainPhase("ApplyingChanges"), progress, requeueAtMs: graceEndsAtMs };

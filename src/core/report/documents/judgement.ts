@@ -21,8 +21,23 @@ export const crashesSchema = z.object({
   longestRunMs: z.int(),
   /** The container does not count as ready, even between its crashes. */
   isLoop: z.literal(true).exactOptional(),
+  /** With `exits`, the number of the container's ended runs, it lets a new leader count on. */
+  podUid: z.string().exactOptional(),
+  exits: z.int().exactOptional(),
 });
 export type CrashStatus = ReadonlyOutput<typeof crashesSchema>;
+
+/** A remark on a Ready workload whose pods were restarted or evicted within the last hour. */
+export const disruptionsSchema = z.object({
+  /** All restarts of the containers that have restarted in that time. */
+  restarts: z.int(),
+  evictions: z.int(),
+  /** When the last of them happened, by the node's clock. RFC 3339. */
+  lastAt: z.string(),
+  /** What happened then. */
+  message: z.string(),
+});
+export type DisruptionStatus = ReadonlyOutput<typeof disruptionsSchema>;
 
 /** An entry of `gates.analysis`, as far as one rollout has asked it. */
 export const checkSchema = z.object({

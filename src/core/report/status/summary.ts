@@ -282,6 +282,8 @@ function summarizeObject(
     conditions: plan.conditions.map((each) => toConditionStatus(each, before, pass.now)),
     version: { ...plan.version, declared: plan.version.declared ?? null },
     blockers: plan.blockers.map((each) => toBlockerStatus(each, before, pass.now)),
+    ...(plan.crashes && { crashes: plan.crashes }),
+    ...(plan.disruptions && { disruptions: plan.disruptions }),
     ...describeHandling(plan),
     ...unappliedProtectionOf(plan.nextHistory),
     appliedRevision: appliedRevisionOf(plan, pass),

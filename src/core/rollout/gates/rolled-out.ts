@@ -68,10 +68,18 @@ export function assessReady(endpoint: EdgeEndpoint): Verdict {
   const mayReflectOldPods =
     health.kind === "ok" || (health.kind === "failed" && health.cause !== undefined);
   const verdict = mayReflectOldPods ? (endpoint.operatorLag ?? health) : health;
-  return withRecreationNote(
-    endpoint,
-    verdict.kind === "ok" ? (endpoint.instability ?? verdict) : verdict,
-  );
+  return withRecreationNote(endpoint, withInstability(verdict, endpoint));
+}
+
+/**
+ * A failure also outranks the wait for a crashed pod to become ready again, unless the pods may be
+ * about to be replaced.
+ */
+function withInstability(verdict: Verdict, { instability, operatorLag }: EdgeEndpoint): Verdict {
+  if (instability === undefined || verdict.kind === "failed") return verdict;
+  if (verdict.kind === "ok") return instability;
+  const mayBeReplaced = verdict.reason === "NotObserved" || operatorLag !== undefined;
+  return instability.kind === "failed" && !mayBeReplaced ? instability : verdict;
 }
 
 /**

@@ -1,5 +1,6 @@
 import { dequal } from "dequal";
 import { isJsonEqual, type JsonObject, listAt, objectAt, textAt } from "../../model/object/json.ts";
+import { listRuns } from "../crashes/runs.ts";
 import type { VersionPaths } from "../graph/declared-version.ts";
 import { assessHealth } from "../health/health.ts";
 import { fingerprintProgress } from "../health/progress.ts";
@@ -42,6 +43,8 @@ function healthAndVersionsOf(rollout: RolloutStatus, paths: VersionPaths): reado
     readVersions(rollout, options),
     readVersions(rollout, podOptions),
     [rollout, ...findOwnedWorkloads(rollout)].map(findMixedImages),
+    // A restart may leave the pod Ready.
+    listRuns(rollout).filter(({ exits }) => exits > 0),
   ];
   if (health.kind === "ok") return versions;
   // Progress postpones the deadline of a rollout, and the cause is shown once it has stalled.

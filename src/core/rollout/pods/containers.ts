@@ -1,3 +1,4 @@
+import { parseTime } from "../../model/base/time.ts";
 import {
   type Json,
   type JsonObject,
@@ -37,6 +38,9 @@ export interface ContainerState {
   readonly waitingMessage: string;
   readonly restarts: number;
   readonly lastExit: { readonly reason: string; readonly code: number } | undefined;
+  /** The run that `lastExit` ended, by the node's clock. */
+  readonly lastRun: { readonly fromMs: number; readonly toMs: number } | undefined;
+  readonly runningSinceMs: number | undefined;
 }
 
 /** A pod's containers, with the init containers first. */
@@ -64,7 +68,16 @@ function readContainer(pod: JsonObject, name: string, spec: Json | undefined): C
     waitingMessage: withoutPodId(textAt(status, "state", "waiting", "message") ?? ""),
     restarts: numberAt(status, "restartCount") ?? 0,
     lastExit: code === undefined ? undefined : { code, reason: textAt(exit, "reason") ?? "" },
+    lastRun: runOf(exit),
+    runningSinceMs: parseTime(textAt(status, "state", "running", "startedAt") ?? ""),
   };
+}
+
+function runOf(exit: Json | undefined): ContainerState["lastRun"] {
+  const toMs = parseTime(textAt(exit, "finishedAt") ?? "");
+  if (toMs === undefined) return undefined;
+  // A container that could not be started has no start time, or that of the epoch.
+  return { fromMs: Math.min(toMs, parseTime(textAt(exit, "startedAt") ?? "") || toMs), toMs };
 }
 
 /**

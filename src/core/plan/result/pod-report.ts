@@ -1,0 +1,27 @@
+import type { Phase } from "../../report/documents/status-document.ts";
+import { listDisruptions, summarizeDisruptions } from "../../rollout/crashes/disruptions.ts";
+import { observeCrashes } from "../context/crashes.ts";
+import type { ObjectState } from "../desired/object-state.ts";
+import { earliest, type ObjectPlan } from "../model/plan.ts";
+import type { ObjectHistory, Snapshot } from "../model/snapshot.ts";
+
+interface PodReport {
+  readonly fields: Pick<ObjectPlan, "crashes" | "disruptions">;
+  readonly nextHistory: ObjectHistory["crashes"];
+  readonly requeueAtMs: number | undefined;
+}
+
+/** The open streak of crashes, and for a Ready object its recent restarts and evictions. */
+export function reportPods(item: ObjectState, phase: Phase, snapshot: Snapshot): PodReport {
+  const { log, streak } = observeCrashes(item, snapshot);
+  const rollout = phase === "Ready" ? snapshot.rollouts.get(item.key) : undefined;
+  const recent = rollout && summarizeDisruptions(listDisruptions(rollout), snapshot.nowMs);
+  return {
+    fields: {
+      ...(streak && phase !== "Skipped" && { crashes: streak.status }),
+      ...(recent && { disruptions: recent.status }),
+    },
+    nextHistory: log,
+    requeueAtMs: earliest([streak?.endsAtMs, recent?.endsAtMs]),
+  };
+}

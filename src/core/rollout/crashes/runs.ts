@@ -1,0 +1,87 @@
+import { parseTime } from "../../model/base/time.ts";
+import { type JsonObject, textAt } from "../../model/object/json.ts";
+import { workloadFamilyOf } from "../../model/object/kind-family.ts";
+import { createdAt, idOf, isTerminating, uidOf } from "../../model/object/live-object.ts";
+import { findOwnedWorkloads, isOldReplicaSet } from "../owned/workloads.ts";
+import { type ContainerState, listContainers } from "../pods/containers.ts";
+import { findPodRevisions } from "../pods/revisions.ts";
+import type { RolloutStatus } from "../rollout-status.ts";
+import { conditionOf, conditionStatus } from "../status-fields.ts";
+
+/** What a pod's status says about the runs of a container that should keep running. Times are the node's. */
+export interface ContainerRuns
+  extends Pick<ContainerState, "image" | "restarts" | "lastExit" | "lastRun" | "runningSinceMs"> {
+  readonly pod: string;
+  readonly podUid: string;
+  readonly podCreatedAtMs: number;
+  readonly container: string;
+  /** How many runs have ended. The kubelet counts a restart only when the next run starts. */
+  readonly exits: number;
+  readonly isPodReady: boolean;
+  /** The pod's Ready condition shows that it was true at some time before the last run ended. */
+  readonly wasPodReady: boolean;
+}
+
+/**
+ * The containers and sidecars of an object's current pods, also of those that a custom resource
+ * owns. Pods that run to completion, have an old template or are being stopped are left out.
+ */
+export function listRuns(rollout: RolloutStatus): readonly ContainerRuns[] {
+  return listWorkloads(rollout)
+    .flatMap((each) => findPodRevisions(each).updated)
+    .filter(
+      (pod) =>
+        isLongRunning(pod) &&
+        !isTerminating(pod) &&
+        conditionStatus(pod, "DisruptionTarget") !== "True",
+    )
+    .flatMap((pod) =>
+      listContainers(pod)
+        .filter(({ role }) => role !== "init")
+        .map((each) => readRuns(pod, each)),
+    );
+}
+
+/** The object itself if it is a workload or a Pod, or else the workloads that it owns. */
+export function listWorkloads(rollout: RolloutStatus): readonly RolloutStatus[] {
+  if (workloadFamilyOf(rollout.object) !== undefined) return [rollout];
+  return findOwnedWorkloads(rollout).filter((each) => !isOldReplicaSet(each));
+}
+
+/** A quick check that spares most objects the search for their pods. */
+export function hasPods({ object, pods, owned }: RolloutStatus): boolean {
+  return pods.length > 0 || owned !== undefined || object["kind"] === "Pod";
+}
+
+export function isLongRunning(pod: JsonObject): boolean {
+  return (textAt(pod, "spec", "restartPolicy") ?? "Always") === "Always";
+}
+
+/** When the pod last became ready or unready, or got its first status. */
+export function readinessChangeMsOf(pod: JsonObject): number | undefined {
+  return parseTime(textAt(conditionOf(pod, "Ready"), "lastTransitionTime") ?? "");
+}
+
+function readRuns(pod: JsonObject, state: ContainerState): ContainerRuns {
+  const { name, image, restarts, lastExit, lastRun, runningSinceMs } = state;
+  const isPodReady = conditionStatus(pod, "Ready") === "True";
+  const changedAtMs = readinessChangeMsOf(pod);
+  return {
+    pod: idOf(pod).name,
+    podUid: uidOf(pod),
+    podCreatedAtMs: parseTime(createdAt(pod)) ?? 0,
+    container: name,
+    image,
+    restarts,
+    exits: restarts + (runningSinceMs === undefined && lastRun !== undefined ? 1 : 0),
+    lastExit,
+    lastRun,
+    runningSinceMs,
+    isPodReady,
+    // The condition of a pod that has never been ready is older than all runs of its containers.
+    wasPodReady:
+      lastRun !== undefined &&
+      changedAtMs !== undefined &&
+      (isPodReady ? changedAtMs < lastRun.toMs : changedAtMs > lastRun.fromMs),
+  };
+}

@@ -1,0 +1,155 @@
+import { expect, test } from "vitest";
+import type { ObjectStatus } from "../../../../src/core/report/documents/status-document.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
+import { type Frame, playRecording } from "../../../support/pods/playback.ts";
+import { RECORDING_START_MS, showFrame } from "../../../support/pods/played-stack.ts";
+import { type RecordingName, SCENARIOS } from "../../../support/pods/scenarios.ts";
+
+const HOUR_MS = 3_600_000;
+
+function filesOf(name: RecordingName): Readonly<Record<string, string>> {
+  return { "web.yaml": JSON.stringify(SCENARIOS[name].workload) };
+}
+
+async function deploy(name: RecordingName): Promise<FakeStack> {
+  const stack = openFakeStack();
+  await stack.clock.advance(RECORDING_START_MS - stack.clock.now());
+  stack.source.commit(filesOf(name));
+  await pass(stack);
+  return stack;
+}
+
+async function pass({ reconciler }: FakeStack): Promise<void> {
+  await reconciler.source.fetch();
+  await reconciler.pass();
+}
+
+/** The status is written at most once a second. */
+async function storeStatus(stack: FakeStack): Promise<void> {
+  await stack.clock.advance(1_000);
+  await pass(stack);
+}
+
+function web({ reconciler }: FakeStack): ObjectStatus | undefined {
+  return reconciler.status.objects.find(({ id }) => id.endsWith("/web"));
+}
+
+function framesOf(name: RecordingName, fromSeconds: number, toSeconds: number): readonly Frame[] {
+  return playRecording(name).filter(
+    ({ atMs }) => atMs >= fromSeconds * 1_000 && atMs < toSeconds * 1_000,
+  );
+}
+
+/** The Deployment's status after a pass for each frame. */
+async function play(
+  stack: FakeStack,
+  frames: readonly Frame[],
+): Promise<readonly (ObjectStatus | undefined)[]> {
+  const statuses = [];
+  for (const frame of frames) {
+    await showFrame(stack, frame);
+    await pass(stack);
+    statuses.push(web(stack));
+  }
+  return statuses;
+}
+
+test.each(["late-crash", "liveness-kill", "out-of-memory"] as const)(
+  "%s is Stalled in every pass from the third crash on",
+  async (name) => {
+    const statuses = await play(await deploy(name), playRecording(name));
+    const third = statuses.findIndex((each) => each?.crashes?.count === 3);
+    expect(statuses.slice(0, third).findLast((each) => each?.crashes?.count === 2)?.phase).toBe(
+      "Ready",
+    );
+    const looks = statuses.slice(third).map((each) => [each?.phase, each?.crashes?.isLoop].join());
+    expect(new Set(looks)).toEqual(new Set(["Stalled,true"]));
+  },
+);
+
+test("a loop holds dependents between its crashes, and ends without an event", async () => {
+  const stack = await deploy("late-crash");
+  await play(stack, framesOf("late-crash", 0, 110));
+  expect(web(stack)?.cause).toEqual({
+    pod: "web-r1-1",
+    container: "web",
+    reason: "CrashLoop",
+    lastExit: { code: 1, reason: "Error" },
+    message:
+      "container web last exited with code 1 (Error); it has crashed 3 times in a row, and counts as ready once it has stayed up for 1m",
+  });
+  const dependent = configMapText("next", "1", "{ lockstep.dev/after: Deployment.apps/web }");
+  stack.source.commit({ ...filesOf("late-crash"), "next.yaml": dependent });
+  const running = runFakeStack(stack);
+  // The fourth run began after 106 seconds.
+  await stack.clock.advance(RECORDING_START_MS + 165_000 - stack.clock.now());
+  expect(running.statuses.at(-1)?.objects.map(({ phase }) => phase)).toEqual([
+    "Stalled",
+    "DelayingChanges",
+  ]);
+  await stack.clock.advance(2_000);
+  expect(stack.reconciler.status.inSync).toBe(true);
+  expect(web(stack)).not.toHaveProperty("crashes");
+});
+
+test("a new pod template is not blamed for the loop of the old one", async () => {
+  const stack = await deploy("late-crash");
+  await play(stack, framesOf("late-crash", 0, 110));
+  const fixed = JSON.stringify(SCENARIOS["late-crash"].workload).replace("1.4.0", "1.4.1");
+  stack.source.commit({ "web.yaml": fixed });
+  await pass(stack);
+  await pass(stack);
+  expect(web(stack)?.phase).toBe("ApplyingChanges");
+  expect(web(stack)).not.toHaveProperty("crashes");
+});
+
+test.each([
+  ["before the first crash", 10],
+  ["after the first crash", 30],
+  ["in the loop", 110],
+])("an agent that stopped %s counts the crashes that it missed", async (_, seconds) => {
+  const first = await deploy("late-crash");
+  await play(first, framesOf("late-crash", 0, seconds));
+  await storeStatus(first);
+  const stack = openFakeStack({ reuseFrom: first });
+  const [status] = await play(stack, framesOf("late-crash", 0, 180).slice(-1));
+  expect(status).toMatchObject({ phase: "Stalled", crashes: { count: 4, isLoop: true } });
+});
+
+test("crashes before the first Ready are only a remark, also for the next agent", async () => {
+  const first = await deploy("slow-dependency");
+  await play(first, playRecording("slow-dependency"));
+  await storeStatus(first);
+  const stack = openFakeStack({ reuseFrom: first });
+  await pass(stack);
+  expect(web(stack)).toMatchObject({ phase: "Ready", disruptions: { restarts: 2 } });
+  expect(web(stack)).not.toHaveProperty("crashes");
+});
+
+test.each([
+  ["sidecar", { restarts: 1, evictions: 0 }, "container proxy last exited with code 1 (Error)"],
+  ["eviction", { restarts: 0, evictions: 1 }, "pod web-r1-1 was evicted: Usage of EmptyDir"],
+  ["graceful-eviction", { restarts: 0, evictions: 1 }, "pod web-r1-1 was evicted"],
+] as const)("%s leaves a remark for an hour, and the stack in sync", async (name, counts, text) => {
+  const stack = await deploy(name);
+  await play(stack, playRecording(name));
+  expect(stack.reconciler.status.inSync).toBe(true);
+  expect(web(stack)?.disruptions).toMatchObject({
+    ...counts,
+    message: expect.stringContaining(text),
+  });
+  const before = web(stack);
+  await stack.clock.advance(HOUR_MS - 60_000);
+  await pass(stack);
+  expect(web(stack)).toEqual(before);
+  await stack.clock.advance(60_000);
+  await pass(stack);
+  expect([web(stack)?.disruptions, web(stack)?.crashes]).toEqual([undefined, undefined]);
+});
+
+test("a drain leaves no trace", async () => {
+  const statuses = await play(await deploy("drain"), playRecording("drain"));
+  expect(statuses.filter((each) => each?.crashes ?? each?.disruptions)).toEqual([]);
+  expect(statuses.at(-1)?.phase).toBe("Ready");
+});

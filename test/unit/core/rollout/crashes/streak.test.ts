@@ -1,0 +1,170 @@
+import { describe, expect, test } from "vitest";
+import { formatTime } from "../../../../../src/core/model/base/time.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import {
+  advanceCrashLog,
+  type CrashLog,
+  findOpenStreak,
+  restoreCrashLog,
+} from "../../../../../src/core/rollout/crashes/streak.ts";
+import { hasSameRollout } from "../../../../../src/core/rollout/gates/status-update.ts";
+import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
+import { type Frame, playRecording } from "../../../../support/pods/playback.ts";
+import { rolloutStatusOf } from "../../../../support/rollout/builders.ts";
+
+const START_MS = Date.UTC(2026, 0, 1);
+const HOUR_S = 3_600;
+
+function at(seconds: number): string {
+  return formatTime(START_MS + seconds * 1_000);
+}
+
+function logAfter(rollouts: readonly RolloutStatus[], start?: CrashLog): CrashLog | undefined {
+  let log = start;
+  for (const each of rollouts) log = advanceCrashLog(each, log);
+  return log;
+}
+
+/** The counts that the frames lead to, without repeats. */
+function countsOf(frames: readonly Frame[]): readonly number[] {
+  let log: CrashLog | undefined;
+  const counts = frames.map(({ atMs, rollout }) => {
+    log = advanceCrashLog(rollout, log);
+    return findOpenStreak(log, START_MS + atMs)?.status.count ?? 0;
+  });
+  return counts.filter((count, index) => count !== counts[index - 1]);
+}
+
+/** A Ready Pod that was restarted at once at each of these times, in seconds. */
+function podAfter(
+  crashTimes: readonly number[],
+  { metadata = {}, conditions = [], spec = {} }: PodFields = {},
+): RolloutStatus {
+  const [startedAt, finishedAt] = [at(crashTimes.at(-2) ?? 0), at(crashTimes.at(-1) ?? 0)];
+  const terminated = { exitCode: 1, reason: "Error", startedAt, finishedAt };
+  const container = {
+    name: "web",
+    ready: true,
+    restartCount: crashTimes.length,
+    state: { running: { startedAt: finishedAt } },
+    lastState: crashTimes.length === 0 ? {} : { terminated },
+  };
+  return rolloutStatusOf({
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name: "web", uid: "1", creationTimestamp: at(0), ...metadata },
+    spec: { containers: [{ name: "web", image: "web:1" }], ...spec },
+    status: {
+      phase: "Running",
+      conditions: [
+        { type: "Ready", status: "True", lastTransitionTime: finishedAt },
+        ...conditions,
+      ],
+      containerStatuses: [container],
+    },
+  });
+}
+
+interface PodFields {
+  readonly metadata?: JsonObject;
+  readonly spec?: JsonObject;
+  readonly conditions?: readonly JsonObject[];
+}
+
+function watch(crashTimes: readonly number[], fields?: PodFields): CrashLog | undefined {
+  const later = crashTimes.map((_, index) => podAfter(crashTimes.slice(0, index + 1), fields));
+  return logAfter([podAfter([]), ...later]);
+}
+
+function countAt(log: CrashLog | undefined, seconds: number): number {
+  return findOpenStreak(log, START_MS + seconds * 1_000)?.status.count ?? 0;
+}
+
+test.each([
+  ["late-crash", [0, 1, 2, 3, 4, 5]],
+  ["out-of-memory", [0, 1, 2, 3, 4, 5]],
+  ["liveness-kill", [0, 1, 2, 3, 4, 5, 6]],
+  ["sidecar", [0, 1]],
+  ["crash-at-start", [0]],
+  ["slow-dependency", [0]],
+  ["drain", [0]],
+  ["eviction", [0]],
+  ["graceful-eviction", [0]],
+  ["job-restarts", [0]],
+  ["job-sidecar-crash", [0]],
+] as const)("the recording %s has the crashes %j", (name, counts) => {
+  expect(countsOf(playRecording(name))).toEqual(counts);
+});
+
+test("the pods that a custom resource owns count", () => {
+  const owner = { apiVersion: "example.com/v1", kind: "Shop", metadata: { name: "shop" } };
+  const frames = playRecording("late-crash").map(({ rollout, ...frame }) => {
+    const objects = [rollout.object, ...rollout.replicaSets, ...rollout.pods];
+    const owned = { objects, templateWorkload: undefined, isPartial: false, unreadable: undefined };
+    return { ...frame, rollout: { ...rolloutStatusOf(owner), owned } };
+  });
+  expect(countsOf(frames).at(-1)).toBe(5);
+});
+
+describe("a streak ends", () => {
+  test.each([
+    ["after a minute, for a loop of short runs", [10, 20, 30], 90],
+    ["after twice the longest run, for a loop", [10, 110, 120], 320],
+    ["after an hour at most", [3_000, 6_000, 9_000], 9_000 + HOUR_S],
+    ["only after an hour, below three crashes", [10, 20], 20 + HOUR_S],
+    ["after a minute, if only the run before the loop was long", [9_000, 9_010, 9_020], 9_080],
+  ])("%s", (_, crashTimes, endsAt) => {
+    const log = watch(crashTimes);
+    expect([countAt(log, endsAt - 1), countAt(log, endsAt)]).toEqual([crashTimes.length, 0]);
+  });
+});
+
+test.each([
+  ["crashes that are an hour apart are no loop", [HOUR_S, 2 * HOUR_S, 3 * HOUR_S], 1],
+  ["a crash after the end of a loop is the first again", [10, 20, 30, 90], 1],
+  ["a crash just before it continues the loop", [10, 20, 30, 89], 4],
+])("%s", (_, crashTimes, count) => {
+  expect(countAt(watch(crashTimes), crashTimes.at(-1) ?? 0)).toBe(count);
+});
+
+test.each<[string, PodFields]>([
+  ["terminates", { metadata: { deletionTimestamp: at(5) } }],
+  ["is preempted", { conditions: [{ type: "DisruptionTarget", status: "True" }] }],
+  ["runs to completion", { spec: { restartPolicy: "OnFailure" } }],
+])("the exits of a pod that %s do not count", (_, fields) => {
+  expect(countAt(watch([10, 20, 30], fields), 31)).toBe(0);
+});
+
+test("a Pod's new image starts afresh, and the restart for it is no crash", () => {
+  const fields = { spec: { containers: [{ name: "web", image: "web:2" }] } };
+  const updates = [podAfter([10, 20, 30], fields), podAfter([10, 20, 30, 40], fields)];
+  expect(countAt(logAfter(updates, watch([10, 20, 30])), 41)).toBe(0);
+});
+
+test("a watch that lags does not count a crash twice", () => {
+  expect(countAt(logAfter([podAfter([10]), podAfter([10, 20])], watch([10, 20])), 21)).toBe(2);
+});
+
+describe("a new leader", () => {
+  test("counts on from the published streak", () => {
+    const stored = findOpenStreak(watch([10]), START_MS)?.status;
+    const log = logAfter([podAfter([10, 20, 30, 40])], restoreCrashLog(stored, undefined));
+    expect(findOpenStreak(log, START_MS)?.status).toMatchObject({ count: 4, firstAt: at(10) });
+  });
+
+  test.each([
+    ["counts the crashes since the object was left Ready", 5, 0, [10, 20, 30], 3],
+    ["does not count the restarts that it had by then", 25, 2, [10, 20, 30], 1],
+    ["does not count them if an older version stored no number", 35, 0, [10, 20, 30], 0],
+    ["counts one crash of an old pod", 2 * HOUR_S, 0, [10, 20, 7_300, 7_310], 1],
+    ["counts none of a pod that it never saw Ready", -5, 0, [10, 20, 30], 0],
+    ["makes no loop of crashes hours apart", 5, 0, [9_000, 18_000, 18_010], 1],
+  ])("%s", (_, ...[leftAt, restarts, crashTimes, count]) => {
+    const stored = restoreCrashLog(undefined, { atMs: START_MS + leftAt * 1_000, restarts });
+    expect(countAt(logAfter([podAfter(crashTimes)], stored), crashTimes.at(-1) ?? 0)).toBe(count);
+  });
+});
+
+test("a restart that leaves the pod Ready needs a pass", () => {
+  expect(hasSameRollout(podAfter([10]), podAfter([10, 20]), new Map())).toBe(false);
+});
