@@ -79,7 +79,7 @@ function startLog(
     if (lastRun === undefined || lastRun.toMs <= leftReady.atMs) return log;
     // An older pod may have had restarts that were no longer recent.
     const isYoung = leftReady.atMs - podCreatedAtMs < LONG_RUN_MS;
-    const earlierExits = isYoung ? Math.min(leftReady.restarts, exits - 1) : exits - 1;
+    const earlierExits = isYoung ? Math.min(leftReady.restarts, exits) : exits - 1;
     return { ...log, exits: earlierExits, sinceMs: leftReady.atMs };
   }
   if (runs.wasPodReady) return { ...log, exits: exits - 1 };
