@@ -356,7 +356,7 @@ export class Reconciler {
     if (this.#restoredTerm === term) return;
     const status = await this.state.readStatus();
     const stored = await this.state.read();
-    const { content } = stored;
+    const { content, live } = stored;
     if (status !== undefined) {
       this.#status.restore(status);
       this.recorder.restore();
