@@ -1,8 +1,9 @@
 import { dequal } from "dequal";
 import { declaresChildren } from "../../core/config/children/tree.ts";
-import type { Manifest } from "../../core/manifests/manifest.ts";
+import { type Manifest, withoutTests } from "../../core/manifests/manifest.ts";
 import { type ResolvedInput, unpinnedKeyOf } from "../../core/manifests/render/unpinned.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
+import { memoize } from "../../core/model/base/memoize.ts";
 import { withEditedValues } from "../../core/plan/desired/live-release.ts";
 import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
 import { describeValidationError } from "../../core/report/messages/errors.ts";
@@ -40,6 +41,7 @@ export class RevisionLoader {
   readonly #setup: StackSetup;
   readonly #deps: Deps;
   readonly #digestContent: (manifests: readonly Manifest[]) => string;
+  readonly #digestWithoutTests: (manifests: readonly Manifest[]) => string | undefined;
   /** Once this process has rendered the tip, its cache of files is cheaper than the store. */
   hasRenderedTip = false;
 
@@ -47,6 +49,10 @@ export class RevisionLoader {
     this.#setup = setup;
     this.#deps = deps;
     this.#digestContent = createContentDigest(setup.ports.digest);
+    this.#digestWithoutTests = memoize((manifests: readonly Manifest[]) => {
+      const others = withoutTests(manifests);
+      return others === manifests ? undefined : createContentDigest(setup.ports.digest)(others);
+    });
   }
 
   get history(): RolloutHistory {
@@ -56,7 +62,10 @@ export class RevisionLoader {
 
   /** The digest that a rollout's record stores as `content`. */
   digestContent({ manifests }: DesiredState): string {
-    return this.#digestContent(manifests);
+    // A rollout that was recorded without its tests, as by an earlier agent, keeps its content.
+    const untested = this.#digestWithoutTests(manifests);
+    const isRecorded = untested !== undefined && untested === this.#deps.state.rollouts[0]?.content;
+    return isRecorded ? untested : this.#digestContent(manifests);
   }
 
   /**

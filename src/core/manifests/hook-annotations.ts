@@ -10,6 +10,10 @@ export interface Hook {
   /** Whose rules it runs by. Argo CD runs Helm's hooks as its own. */
   readonly tool: "helm" | "argo";
   readonly phase: "pre" | "sync" | "post";
+  /** A test of Helm, or an object for tests. It is a post hook that comes after all others. */
+  readonly isTest?: true;
+  /** A support object of an earlier phase that tests need too. */
+  readonly servesTests?: true;
   readonly operations: readonly HookOperation[];
   readonly weight: number;
   /**
@@ -28,7 +32,10 @@ const HELM_HOOK = "helm.sh/hook";
 const HOOK_KEYS = { argo: ARGO_HOOK, helm: HELM_HOOK } as const;
 const OPERATIONS = ["install", "upgrade"] as const;
 
-export const PHASE_RANK = { pre: 0, sync: 1, post: 2 } as const;
+export const PHASE_RANK = { pre: 0, sync: 1, post: 2, test: 3 } as const;
+
+/** Source: `events` in pkg/release/v1/util/manifest_sorter.go in github.com/helm/helm. */
+const TEST_EVENTS: ReadonlySet<string> = new Set(["test", "test-success"]);
 
 /** Kinds that run to completion. */
 export const TASK_KINDS: ReadonlySet<string> = new Set(["Job.batch", "Pod"]);
@@ -84,7 +91,10 @@ function toEvents(names: readonly string[]): readonly string[] {
   return names.map((name) => name.toLowerCase()).filter((event) => event !== "crd-install");
 }
 
-/** One entry for each phase in which the object is a hook, earliest first. */
+/**
+ * One entry for each phase in which the object is a hook, earliest first. It includes a test that the
+ * stack does not run, so that a live one is recognized after tests are turned off.
+ */
 export function readHooks(body: JsonObject, profile: Profile = PROFILES.Lockstep): readonly Hook[] {
   const annotation = readHookAnnotation(body, profile);
   if (annotation === undefined) return [];
@@ -101,7 +111,7 @@ export function readHooks(body: JsonObject, profile: Profile = PROFILES.Lockstep
       failed: deletePolicies.includes("hookfailed"),
     },
   } as const;
-  return PHASES.flatMap((entry) => {
+  const hooks = PHASES.flatMap((entry): readonly Hook[] => {
     const operations = OPERATIONS.filter((operation) =>
       entry[operation].some((event) => annotation.activeEvents.includes(event)),
     );
@@ -109,6 +119,33 @@ export function readHooks(body: JsonObject, profile: Profile = PROFILES.Lockstep
       ? []
       : [{ ...common, phase: entry.phase, operations: runsOnEverySync ? OPERATIONS : operations }];
   });
+  const hasTestEvent =
+    annotation.tool === "helm" && annotation.activeEvents.some((event) => TEST_EVENTS.has(event));
+  return hasTestEvent
+    ? [...hooks, { ...common, phase: "post", isTest: true, operations: OPERATIONS }]
+    : hooks;
+}
+
+/** `readHooks`, without a test that the stack does not run. */
+export function readEnabledHooks(body: JsonObject, profile: Profile): readonly Hook[] {
+  return readHooks(body, profile).filter(({ isTest }) => !isTest || isTestSelected(body, profile));
+}
+
+/** Helm's filters also apply to support objects. Source: pkg/action/release_testing.go. */
+function isTestSelected(body: JsonObject, { tests }: Profile): boolean {
+  const name = textAt(body, "metadata", "name") ?? "";
+  if (tests === undefined || tests.exclude.includes(name)) return false;
+  return tests.include.length === 0 || tests.include.includes(name);
+}
+
+/** Whether the object is a hook only for tests. */
+export function isTestOnly(body: JsonObject, profile: Profile): boolean {
+  return readHooks(body, profile)[0]?.isTest === true;
+}
+
+/** The phase as users see it. */
+export function phaseNameOf({ phase, isTest }: Hook): keyof typeof PHASE_RANK {
+  return isTest ? "test" : phase;
 }
 
 export function isHookTask(body: JsonObject, profile: Profile): boolean {
@@ -130,10 +167,10 @@ export function isSkipHook(body: JsonObject, profile: Profile): boolean {
     : events.includes("skip");
 }
 
-/** Why a test, delete, rollback or failure hook is left out; `undefined` for any other object. */
+/** Why a hook that the stack never runs is left out; `undefined` for any other object. */
 export function explainExcludedHook(body: JsonObject, profile: Profile): string | undefined {
   const hasNonSyncEvent = hookEventsOf(body, profile).some((event) => NON_SYNC_EVENT.test(event));
-  return hasNonSyncEvent && readHooks(body, profile).length === 0
+  return hasNonSyncEvent && readEnabledHooks(body, profile).length === 0
     ? describeUnappliedHook(body, profile)
     : undefined;
 }

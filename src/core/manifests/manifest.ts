@@ -182,3 +182,10 @@ export type ManifestResult<Value, Readable> =
        */
       readonly readableManifests: readonly Readable[];
     };
+
+/** The manifests without Helm's tests. It is the same array if there are none. */
+export function withoutTests(manifests: readonly Manifest[]): readonly Manifest[] {
+  return manifests.some(({ hook }) => hook?.isTest)
+    ? manifests.filter(({ hook }) => !hook?.isTest)
+    : manifests;
+}

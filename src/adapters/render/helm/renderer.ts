@@ -23,6 +23,7 @@ import { CrdApis } from "./crds.ts";
 import { assumeCapabilities, HELM, withCapabilityOverrides } from "./program.ts";
 import { addPublishedChart, type ChartSources, resolveVersion } from "./published.ts";
 import { type ChartBuild, TemplateRun, type TemplateTools } from "./template.ts";
+import { withOnlyTestHooks } from "./test-hooks.ts";
 import { addValues } from "./values.ts";
 import { addVersionCounter, addVersionSuffix } from "./version-suffix.ts";
 
@@ -198,7 +199,10 @@ async function render(
   // The counter is the 4 in `1.2.3+4`, kept from the last release that Flux made.
   addVersionCounter(build, release, settings);
   const crdPolicy = chooseCrdPolicy(release, settings);
-  const args = build.args.filter((each) => each !== "--include-crds" || crdPolicy !== "skip");
+  const keepsOnlyTests = settings.skipHooks === true && tools.profile.tests !== undefined;
+  const args = build.args
+    .filter((each) => each !== "--include-crds" || crdPolicy !== "skip")
+    .filter((each) => each !== "--no-hooks" || !keepsOnlyTests);
   // When Helm is connected to a server for `lookup`, it also takes the API versions from there. So
   // overriding `apiVersions` disables lookups.
   const lookups = settings.apiVersions === undefined ? release.lookups : undefined;
@@ -211,10 +215,11 @@ async function render(
   const { repository } = settings.chart ?? {};
   const isFromChartServer = repository !== undefined && gitUrlOf(repository) === undefined;
   const downloads = isFromChartServer ? tools.downloadsFrom(repository) : tools.downloads;
-  const files = await new TemplateRun({ ...build, args }, releaseForTemplates, {
+  const output = await new TemplateRun({ ...build, args }, releaseForTemplates, {
     ...tools,
     downloads,
   }).render();
+  const files = keepsOnlyTests ? output.map(withOnlyTestHooks) : output;
   const crdRules = {
     ...(crdPolicy && { crdPolicy }),
     ...(settings.crds?.skipOtherKinds === true && { skipsNonCrds: true }),

@@ -13,6 +13,7 @@ import { withLookupValues } from "../../../core/plan/desired/live-release.ts";
 import { findHistoryUpdates } from "../../../core/plan/history.ts";
 import { Receipts } from "../../../core/plan/inventory/receipts.ts";
 import { confirmsPrune, type StoredState } from "../../../core/plan/inventory/state-config-map.ts";
+import { wasUpgraded } from "../../../core/plan/inventory/stored-upgrade.ts";
 import type { Plan } from "../../../core/plan/model/plan.ts";
 import { findLive, type Snapshot } from "../../../core/plan/model/snapshot.ts";
 import type { Planner } from "../../../core/plan/planner.ts";
@@ -381,6 +382,7 @@ export class PlannerState {
       hooks: {
         state: content.hooks || family.findInheritedHookState(desired, content.revision === ""),
         retry: live && annotationOf(live, RETRY_HOOKS_ANNOTATION),
+        isFromEarlierAgent: wasUpgraded(content.upgrade),
       },
       hasReceipt: this.receipts.createCheck(
         this.#deps.source.inputs.receiptSecret ?? observed.sources?.keys?.digest(NO_CONTENT),

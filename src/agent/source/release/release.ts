@@ -3,7 +3,7 @@ import {
   DIGEST_VERSION,
   hasGeneratedFields,
 } from "../../../core/manifests/inputs/render-digest.ts";
-import type { Manifest, Warning } from "../../../core/manifests/manifest.ts";
+import { type Manifest, type Warning, withoutTests } from "../../../core/manifests/manifest.ts";
 import type { Lookup } from "../../../core/manifests/render/lookup.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import type { Digest } from "../../../core/model/base/digest.ts";
@@ -68,8 +68,12 @@ export function toStoredRelease({ lookups, ...release }: ReleaseRevision): Store
   return { ...release, lookups: takeFitting(smallestFirst, STORED_LOOKUPS_BYTES_MAX) };
 }
 
-/** Identifies the rendered objects of the release. `undefined` if any of them has no digest. */
-export function digestOutput(manifests: readonly Manifest[], digest: Digest): string | undefined {
+/**
+ * Identifies the rendered objects of the release. `undefined` if any of them has no digest. Tests do not
+ * count, because turning them on starts no Helm revision.
+ */
+export function digestOutput(desired: readonly Manifest[], digest: Digest): string | undefined {
+  const manifests = withoutTests(desired);
   const digests = manifests
     .filter(({ rendering }) => rendering?.isInRelease === true)
     .map((each) => each.digest);

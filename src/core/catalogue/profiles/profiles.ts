@@ -53,6 +53,17 @@ export interface Profile {
    * with `v`, so those then count only if no other matches.
    */
   readonly chartRanges: "helm" | "tags";
+  /** Set if the stack runs Helm's tests. It comes from the stack's settings, so no row has it. */
+  readonly tests?: HelmTests | undefined;
+}
+
+/** `helm.testOptions`. */
+export interface HelmTests {
+  readonly timeoutMs: number;
+  /** If there are any, no other test runs. */
+  readonly include: readonly string[];
+  readonly exclude: readonly string[];
+  readonly ignoreFailures: readonly ("install" | "upgrade")[];
 }
 
 const SYNC_WAVE = "argocd.argoproj.io/sync-wave";
@@ -151,8 +162,10 @@ const PROFILES_BY_KIND: ReadonlyMap<string, Profile> = new Map<string, Profile>(
 /** The part of a stack's configuration that selects its profile. */
 interface ProfiledStack {
   readonly parent?: { readonly tool?: { readonly id: { readonly kind: string } } } | undefined;
+  readonly helmTests?: HelmTests | undefined;
 }
 
-export function profileOf({ parent }: ProfiledStack): Profile {
-  return PROFILES_BY_KIND.get(parent?.tool?.id.kind ?? "") ?? PROFILES.Lockstep;
+export function profileOf({ parent, helmTests }: ProfiledStack): Profile {
+  const row = PROFILES_BY_KIND.get(parent?.tool?.id.kind ?? "") ?? PROFILES.Lockstep;
+  return helmTests === undefined ? row : { ...row, tests: helmTests };
 }

@@ -76,6 +76,7 @@ export function inherit(configuredParent: StackConfig, declared: ParsedDeclarati
     helm: own.helm,
     takesOverCrds: own.takesOverCrds,
     helmRecords: own.helmRecords,
+    helmTests: own.helmTests,
     kustomize: own.kustomize,
     applicationSet: own.applicationSet,
     resourceSet: own.resourceSet,

@@ -21,6 +21,9 @@ import { describeIssue } from "./issues.ts";
 import { compareLocations, type LocatedYaml, parseLocatedYaml } from "./locations.ts";
 import { warnAboutSlowRegexes } from "./regexes.ts";
 
+/** The default of `helm test --timeout`. */
+const TEST_TIMEOUT_MS = 300_000;
+
 /** A valid configuration and its warnings. */
 interface ParsedConfig {
   readonly config: AgentConfig;
@@ -96,8 +99,17 @@ function keysBesideHelm({
   takeOverCrds,
   record,
   maxHistory,
+  test,
+  testOptions = {},
 }: ConfigFileStack["helm"]): Partial<StackConfig> {
+  const {
+    timeout = TEST_TIMEOUT_MS,
+    include = [],
+    exclude = [],
+    ignoreFailures = [],
+  } = testOptions;
   return {
+    ...(test === true && { helmTests: { timeoutMs: timeout, include, exclude, ignoreFailures } }),
     ...(takeOverCrds === true && { takesOverCrds: true }),
     ...((record ?? maxHistory) !== undefined && { helmRecords: { record, maxHistory } }),
   };
@@ -109,7 +121,8 @@ function normaliseKeys(input: ConfigFileStack, cluster: string): StackConfig {
   const { strict, ...ownership } = input.ownership;
   // `offer` is how long a reverted change stays proposed in the pull request.
   const { every, offer, ...reports } = input.reports;
-  const { takeOverCrds: _, record: __, maxHistory: ___, wait, ...helm } = input.helm;
+  const { takeOverCrds: _, record: __, maxHistory: ___, wait, ...helmAndTests } = input.helm;
+  const { test: _test, testOptions: _testOptions, ...helm } = helmAndTests;
   const { allowHosts, credentials, trustedRootFile, allowUnpinned, ...source } = input.source;
   const conventions = CONVENTIONS.find((each) => input.children?.from.includes(each));
   return {

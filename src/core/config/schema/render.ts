@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { type Checked, invalid } from "../values/checked.ts";
+import { checkDuration } from "../values/duration.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { chartConfig } from "./chart.ts";
 import { dnsLabel, optionalFlag, plainString, section, stringMap, text } from "./fields.ts";
@@ -69,7 +70,9 @@ export const helmRenderKeys = {
   templateOnly: optionalFlag.describe(
     "If true, every render is an install and `lookup` finds nothing, as in Argo CD.",
   ),
-  skipHooks: optionalFlag.describe("If true, leaves out Helm's hooks."),
+  skipHooks: optionalFlag.describe(
+    "If true, leaves out Helm's hooks, apart from the tests of `helm.test`.",
+  ),
   skipSchemaValidation: optionalFlag.describe(
     "If true, ignores `values.schema.json`. Needs Helm 3.16.",
   ),
@@ -126,6 +129,21 @@ export const helmConfig = section({
     .boolean()
     .default(true)
     .describe("If false, Helm's post hooks start without waiting for readiness."),
+  test: optionalFlag.describe(
+    "If true, Helm's tests run at the end of each rollout, and a failure fails it.",
+  ),
+  testOptions: section({
+    timeout: text(checkDuration("1s", "168h"))
+      .optional()
+      .describe("How long each test may take, 1s to 168h. If unset, 5m."),
+    include: entries(plainString)
+      .optional()
+      .describe("Names of the only tests, and objects for tests, to apply."),
+    exclude: entries(plainString).optional().describe("Names of tests to leave out."),
+    ignoreFailures: entries(z.enum(["install", "upgrade"]))
+      .optional()
+      .describe("`install`, `upgrade` or both: the rollouts that a failed test does not fail."),
+  }).optional(),
   ...helmRenderKeys,
 });
 

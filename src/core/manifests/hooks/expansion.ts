@@ -8,10 +8,11 @@ import {
   type Hook,
   hookEventsOf,
   isSkipHook,
-  readHooks,
+  phaseNameOf,
+  readEnabledHooks,
 } from "../hook-annotations.ts";
 import { formatLocation, type Manifest, type Warning } from "../manifest.ts";
-import { resolveTwins } from "./twins.ts";
+import { combineEvents, resolveTwins } from "./twins.ts";
 
 /** The most hooks in a stack. Each hook takes one line of the state ConfigMap. */
 const HOOKS_MAX = 500;
@@ -59,12 +60,11 @@ function expand(
   usedKeys: Set<ObjectKey>,
   profile: Profile,
 ): readonly Manifest[] {
-  const hooks = readHooks(manifest.body, profile);
+  const hooks = readEnabledHooks(manifest.body, profile);
   const [first] = hooks;
   if (first === undefined) return [manifest];
-  const operations = [...new Set(hooks.flatMap((hook) => hook.operations))];
   const isNamed = textAt(manifest.body, "metadata", "name") !== undefined;
-  return (first.isTask ? hooks : [{ ...first, operations }]).map((hook, index) =>
+  return (first.isTask ? hooks : [{ ...first, ...combineEvents(hooks) }]).map((hook, index) =>
     isNamed && index === 0 ? { ...manifest, hook } : withUniqueName(manifest, hook, usedKeys),
   );
 }
@@ -75,8 +75,9 @@ function expand(
  */
 function withUniqueName(manifest: Manifest, hook: Hook, usedKeys: Set<ObjectKey>): Manifest {
   let { id } = manifest;
+  const phase = phaseNameOf(hook);
   for (let count = 1; usedKeys.has(objectKey(id)) && count <= HOOKS_MAX; count += 1) {
-    const suffix = count === 1 ? `-${hook.phase}` : `-${hook.phase}-${count}`;
+    const suffix = count === 1 ? `-${phase}` : `-${phase}-${count}`;
     const namePrefix = manifest.id.name
       .slice(0, NAME_LENGTH_MAX - suffix.length)
       .replace(/[-.]$/, "");

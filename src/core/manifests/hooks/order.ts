@@ -10,7 +10,7 @@ import {
   type RolloutPosition,
 } from "../../rollout/graph/model/edge.ts";
 import { isFoundByLabels, isPodSetupEdge } from "../../rollout/graph/structure/edges.ts";
-import { PHASE_RANK, waveOf } from "../hook-annotations.ts";
+import { PHASE_RANK, phaseNameOf, waveOf } from "../hook-annotations.ts";
 import type { Manifest } from "../manifest.ts";
 
 /**
@@ -65,7 +65,7 @@ function rankPositions(
       const { id, body, hook } = manifest;
       return {
         position: { key: objectKey(id), id, hook },
-        phase: PHASE_RANK[hook?.phase ?? "sync"],
+        phase: PHASE_RANK[hook ? phaseNameOf(hook) : "sync"],
         weight: hook?.weight ?? waveOf(body, profile),
         ...findTwinRank(manifest),
         // Within a stage, Jobs and Pods come last, and objects are sorted by name.

@@ -38,7 +38,9 @@ export function retentionOf(
   if (hook.isTask) return "disposable";
   if (hook.tool !== "helm") return "ordinary";
   const id = idOf(object);
-  const runsOnUpgrade = hooks.some(({ operations }) => operations.includes("upgrade"));
+  const runsOnUpgrade = hooks.some(
+    ({ isTest, operations }) => isTest === hook.isTest && operations.includes("upgrade"),
+  );
   const isDeletedOnSuccess = hook.deleteWhen.complete;
   if (kindKey(id) === "Secret") return runsOnUpgrade && isDeletedOnSuccess ? "disposable" : "kept";
   if (isDisposableKind(id)) return runsOnUpgrade || isDeletedOnSuccess ? "disposable" : "kept";

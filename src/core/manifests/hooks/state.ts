@@ -5,10 +5,19 @@ import type { HookOperation } from "../hook-annotations.ts";
 /** An annotation on the state ConfigMap. Each new value retries the failed hooks once. */
 export const RETRY_HOOKS_ANNOTATION = "lockstep.dev/retry-hooks";
 
+/** The reason in the cause of a failed test. Unlike a stall, it cannot pass by itself. */
+export const TEST_FAILED = "TestFailed";
+
 /** The states of a run. `lost`: the Job or Pod was deleted before its outcome was observed. */
 const STATUSES = ["pending", "running", "complete", "failed", "lost"] as const;
 
-const RUN_FLAGS = ["isSuperseded", "continuesInstall", "isSkipped"] as const;
+const RUN_FLAGS = [
+  "isSuperseded",
+  "continuesInstall",
+  "isSkipped",
+  "isTimedOut",
+  "isRepeat",
+] as const;
 
 /** The latest run of one hook. */
 export interface Run {
@@ -28,6 +37,10 @@ export interface Run {
    * an existing installation.
    */
   readonly isSkipped?: boolean;
+  /** A test that failed by running for too long. */
+  readonly isTimedOut?: boolean;
+  /** A test that runs a second time, because its first run was interrupted. */
+  readonly isRepeat?: boolean;
   /**
    * The last failure that was seen. It is recorded because the pod may not outlive the run: a delete
    * policy removes it, and so does the Job controller under `restartPolicy: OnFailure`.

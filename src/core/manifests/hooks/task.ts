@@ -4,7 +4,7 @@ import { type JsonObject, numberAt, textAt, valueAt } from "../../model/object/j
 import { annotationOf, createdAt, isTerminating, uidOf } from "../../model/object/live-object.ts";
 import { conditionStatus } from "../../rollout/status-fields.ts";
 import { findWriteTime } from "../../rollout/write-times.ts";
-import { isHookTask } from "../hook-annotations.ts";
+import { isHookTask, isTestOnly } from "../hook-annotations.ts";
 import { setField } from "../inputs/generated/generated-fields.ts";
 import type { Run } from "./state.ts";
 
@@ -46,8 +46,9 @@ export function taskStatusOf(task: JsonObject): "running" | "complete" | "failed
   return hasSucceeded || conditionStatus(task, "Complete") === "True" ? "complete" : "running";
 }
 
-/** Whether the object is a hook Job or Pod that has not finished, and is not being deleted. */
+/** Whether the object is a hook Job or Pod that has not finished, and is not being deleted. Tests do not count. */
 export function isActiveHook(object: JsonObject, profile: Profile): boolean {
+  if (isTestOnly(object, profile)) return false;
   return (
     isHookTask(object, profile) && taskStatusOf(object) === "running" && !isTerminating(object)
   );

@@ -7,7 +7,7 @@ import {
   objectAt,
 } from "../../model/object/json.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
-import { type Hook, PHASE_RANK } from "../hook-annotations.ts";
+import { type Hook, PHASE_RANK, phaseNameOf } from "../hook-annotations.ts";
 import { formatLocation, type Manifest, type Warning } from "../manifest.ts";
 
 type HookManifest = Manifest & { readonly hook: Hook };
@@ -83,7 +83,8 @@ function findTwins(manifests: readonly Manifest[]): readonly Twins[] {
   if (hookKeys.size === 0) return [];
   const candidates = manifests.filter(({ id }) => hookKeys.has(objectKey(id)));
   return [...groupBy(candidates, ({ id }) => objectKey(id)).values()].flatMap((group) => {
-    const primary = group.find((each) => !isHook(each)) ?? group[0];
+    const primary =
+      group.find((each) => !isHook(each)) ?? group.find(({ hook }) => !hook?.isTest) ?? group[0];
     const others = group.filter((each) => each !== primary);
     const argoPhases = group.flatMap(({ hook }) => (hook?.tool === "argo" ? [hook.phase] : []));
     const hasDuplicateArgoPhase = new Set(argoPhases).size < argoPhases.length;
@@ -112,12 +113,21 @@ function merge(primary: Manifest, twins: readonly Hook[]): Manifest {
   if (primary.hook === undefined) return { ...primary, twins };
   const hooks = [primary.hook, ...twins];
   const [earliest = primary.hook] = hooks.toSorted(
-    (a, b) => PHASE_RANK[a.phase] - PHASE_RANK[b.phase] || a.weight - b.weight,
+    (a, b) => PHASE_RANK[phaseNameOf(a)] - PHASE_RANK[phaseNameOf(b)] || a.weight - b.weight,
   );
-  const operations = [...new Set(hooks.flatMap((each) => each.operations))].toSorted();
+  const events = combineEvents(hooks);
+  const operations = events.operations.toSorted();
   const complete = hooks.every(({ deleteWhen }) => deleteWhen.complete);
   const deleteWhen = { ...earliest.deleteWhen, complete };
-  return { ...primary, twins, hook: { ...earliest, operations, deleteWhen } };
+  return { ...primary, twins, hook: { ...earliest, ...events, operations, deleteWhen } };
+}
+
+/** When a support object that stands for all these hooks is due. A test adds no operation to another hook. */
+export function combineEvents(hooks: readonly Hook[]): Pick<Hook, "operations" | "servesTests"> {
+  const others = hooks.filter(({ isTest }) => !isTest);
+  const operations = (others.length > 0 ? others : hooks).flatMap((each) => each.operations);
+  const servesTests = others.length > 0 && hooks.some((each) => each.isTest ?? each.servesTests);
+  return { operations: [...new Set(operations)], ...(servesTests && { servesTests }) };
 }
 
 /** Whether the manifest is a hook Job or Pod that refers to the twin, in the same phase and operation. */
@@ -126,7 +136,7 @@ function usesTwin(manifest: Manifest, { id, hook }: HookManifest): manifest is H
   return (
     manifest.hook?.isTask === true &&
     manifest.id.namespace === id.namespace &&
-    manifest.hook.phase === hook.phase &&
+    phaseNameOf(manifest.hook) === phaseNameOf(hook) &&
     manifest.hook.operations.some((each) => hook.operations.includes(each)) &&
     !isJsonEqual(spec, replaceReferences(spec, id, ""))
   );
@@ -178,6 +188,6 @@ function warnOfIgnoredContent(twin: HookManifest, primary: Manifest): Warning {
   const primaryDescription = primary.hook === undefined ? "the main object" : "the first hook";
   return {
     where: formatLocation(twin.location),
-    what: `${objectKey(twin.id)}: this ${twin.hook.phase} hook differs from ${primaryDescription} of the same name, which is applied in its place`,
+    what: `${objectKey(twin.id)}: this ${phaseNameOf(twin.hook)} hook differs from ${primaryDescription} of the same name, which is applied in its place`,
   };
 }

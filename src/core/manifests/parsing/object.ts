@@ -14,7 +14,7 @@ import {
 import { idOf, labelOf } from "../../model/object/live-object.ts";
 import { groupOf } from "../../model/object/object-id.ts";
 import { findCiphertext } from "../files/ciphertext.ts";
-import { explainExcludedHook, hookEventsOf } from "../hook-annotations.ts";
+import { explainExcludedHook, hookEventsOf, isTestOnly } from "../hook-annotations.ts";
 import { findSubstituted, substitute, type Variables } from "../inputs/variables/substitution.ts";
 import {
   formatLocation,
@@ -214,6 +214,8 @@ function resemblesToolObject(object: JsonObject): boolean {
 function toManifest(value: JsonObject, context: ParseContext): ParsedObjects {
   const exclusion = explainExcludedHook(value, context.profile);
   if (exclusion !== undefined) {
+    // The user's own filter has left out this test.
+    if (context.profile.tests && isTestOnly(value, context.profile)) return NO_OBJECTS;
     // The location of rendered output omits the object's name here, because a test Pod's random
     // name would change the stored status on every render.
     const where = context.isBuilt === true ? context.file : whereOf(context, []);

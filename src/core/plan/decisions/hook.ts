@@ -1,5 +1,5 @@
-import type { Hook } from "../../manifests/hook-annotations.ts";
-import { RETRY_HOOKS_ANNOTATION } from "../../manifests/hooks/state.ts";
+import { type Hook, phaseNameOf } from "../../manifests/hook-annotations.ts";
+import { RETRY_HOOKS_ANNOTATION, TEST_FAILED } from "../../manifests/hooks/state.ts";
 import { isActiveHook } from "../../manifests/hooks/task.ts";
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
@@ -8,6 +8,7 @@ import { describeExit } from "../../rollout/pods/containers.ts";
 import type { StallCause } from "../../rollout/verdict.ts";
 import { planStep } from "../apply/step.ts";
 import type { PlanContext } from "../context/plan-context.ts";
+import { isTest } from "../desired/hook-tests.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { describeReadinessWait } from "../hooks/readiness.ts";
 import { earliest, type ObjectPlan } from "../model/plan.ts";
@@ -32,7 +33,7 @@ const BLOCKERS_MAX = 20;
 export function decideHook(item: ObjectState, hook: Hook, context: PlanContext): ObjectPlan {
   const plan = planHook(item, context);
   const deleteAtMs = item.hook?.deleteAtMs ?? 0;
-  const message = `${hook.phase} phase, on ${hook.operations.join(" and ")}`;
+  const message = `${phaseNameOf(hook)} phase, on ${hook.operations.join(" and ")}`;
   const isDoneOrReady = plan.phase === "Done" || plan.phase === "Ready";
   const wait = describeReadinessWait(item, plan.blockers, context);
   const conditions = wait === undefined ? plan.conditions : [wait.condition, ...plan.conditions];
@@ -47,7 +48,7 @@ export function decideHook(item: ObjectState, hook: Hook, context: PlanContext):
     requeueAtMs:
       deleteAtMs > context.snapshot.nowMs
         ? deleteAtMs
-        : earliest([plan.requeueAtMs, wait?.untilMs]),
+        : earliest([plan.requeueAtMs, wait?.untilMs, item.hook?.timeoutAtMs]),
   };
 }
 
@@ -61,16 +62,29 @@ function planHook(item: ObjectState, context: PlanContext): ObjectPlan {
     const blockers = [upgradeBlocker(item, "run it")];
     return { ...plan, action: "hold", phase: "DelayingChanges", blockers };
   }
-  if (item.jobOutcome !== "failed") {
-    // A hook Job or Pod has no drift, so keep only the conditions that say what its pod waits for.
-    return { ...plan, conditions: plan.conditions.filter(({ type }) => type === "Waiting") };
-  }
+  if (status === "failed" || status === "lost") return withFailure(plan, item, context);
+  if (status === "running" && isTest(item) && plan.phase === "Stalled") return asWaiting(plan);
+  // A hook Job or Pod has no drift, so keep only the conditions that say what its pod waits for.
+  return { ...plan, conditions: plan.conditions.filter(({ type }) => type === "Waiting") };
+}
+
+/** As in Helm, a running test fails only by its outcome or its timeout. */
+function asWaiting(plan: ObjectPlan): ObjectPlan {
+  const message = `${plan.cause?.message ?? "it has not finished"}; the test fails at its timeout`;
+  const conditions = [{ type: "Waiting", message }] as const;
+  return { ...plan, phase: "ApplyingChanges", cause: undefined, conditions };
+}
+
+function withFailure(plan: ObjectPlan, item: ObjectState, context: PlanContext): ObjectPlan {
   const retry = `to retry, commit a change or set the annotation ${RETRY_HOOKS_ANNOTATION} of ConfigMap ${stackObjectName(context.snapshot.rules.name)} to a new value`;
   const podCause = findFailedPod(item, context);
-  const message = [podCause?.message, describeFailure(item, context), retry]
-    .filter(Boolean)
-    .join("; ");
-  return { ...plan, conditions: [], cause: { pod: "", ...podCause, reason: "Failed", message } };
+  const failure = [podCause?.message, describeFailure(item, context)].filter(Boolean).join("; ");
+  if (item.jobOutcome === "complete") {
+    return { ...plan, conditions: [{ type: "Hook", message: `${failure}; this is ignored` }] };
+  }
+  const reason = isTest(item) ? TEST_FAILED : "Failed";
+  const message = `${failure}; ${retry}`;
+  return { ...plan, conditions: [], cause: { pod: "", ...podCause, reason, message } };
 }
 
 /** The pod of a failed run. Once it is gone, the run's record stands in. */
@@ -90,11 +104,14 @@ function findFailedPod(
   );
 }
 
-function describeFailure({ hook, key }: ObjectState, { snapshot }: PlanContext): string {
-  if (hook?.status === "lost") return "the hook was deleted before its outcome was recorded";
+function describeFailure(item: ObjectState, { snapshot }: PlanContext): string {
+  const { hook, key } = item;
+  const subject = isTest(item) ? "the test" : "the hook";
+  if (hook?.isTimedOut === true) return "the test did not finish within its timeout";
+  if (hook?.status === "lost") return `${subject} was deleted before its outcome was recorded`;
   const rollout = snapshot.rollouts.get(key);
   const health = rollout && assessHealth(rollout);
-  return health?.kind === "failed" ? `the hook failed (${health.message})` : "the hook failed";
+  return health?.kind === "failed" ? `${subject} failed (${health.message})` : `${subject} failed`;
 }
 
 function planPendingRun(item: ObjectState, context: PlanContext): ObjectPlan {

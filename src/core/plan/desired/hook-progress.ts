@@ -13,6 +13,9 @@ export interface HookProgress {
   /** What gates see instead of the live object, which may belong to an earlier run. */
   readonly verdict?: Verdict;
   readonly failure?: Run["failure"];
+  /** When a running test fails. */
+  readonly timeoutAtMs?: number | undefined;
+  readonly isTimedOut?: boolean | undefined;
   /** The rollout is an install, or a Job or Pod of the install has yet to complete. */
   readonly isInstall?: boolean;
   /** A Job or Pod that counts as complete, although Lockstep has not run it. */

@@ -30,6 +30,7 @@ import {
   type ObjectStates,
   skipsHooks,
 } from "./hook-runs.ts";
+import { findTimeoutTime, hasIgnoredFailure, isTest } from "./hook-tests.ts";
 import type { ObjectState } from "./object-state.ts";
 import { asNeverApplied } from "./reinstall.ts";
 
@@ -97,18 +98,21 @@ function describeHooks(
   state: HookState,
   order: HookOrder,
 ): readonly ObjectState[] {
+  const hasStoppedTests = hasIgnoredFailure(hooks, state, snapshot);
   const tasks = hooks
     .filter(({ manifest }) => manifest.hook?.isTask === true)
     .map((item) =>
       isRunHeldAfterUpgrade(item, state, snapshot)
         ? asDone(item, { status: "idle", isHeldAfterUpgrade: true })
         : describeTask(item, state.runs.get(item.key), snapshot),
-    );
+    )
+    .map((item) => (hasStoppedTests && isTest(item) ? asStoppedTest(item) : item));
   const unfinishedTasks = tasks.filter(({ jobOutcome }) => jobOutcome !== "complete");
   const context = {
     state,
     isSkippingHooks: skipsHooks(snapshot, state.operation),
-    hasUnfinishedTask: unfinishedTasks.length > 0,
+    hasUnfinishedTask: unfinishedTasks.some((item) => !isTest(item)),
+    hasUnfinishedTest: unfinishedTasks.some(isTest),
     isInstalling: unfinishedTasks.some(
       ({ manifest }) => manifest.hook?.operations.includes("upgrade") === false,
     ),
@@ -146,7 +150,11 @@ function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapsho
         ...asNeverApplied(item),
         isPending: false,
         queries: isUpToDate ? item.queries : [{ type: "object", ref: item.ref }],
-        hook: { status, verdict: waiting("NotReady", "the hook has not completed") },
+        hook: {
+          status,
+          verdict: waiting("NotReady", "the hook has not completed"),
+          timeoutAtMs: findTimeoutTime(item, run, snapshot),
+        },
       };
     }
     case "complete":
@@ -159,10 +167,18 @@ function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapsho
         verdict: failed("the hook did not complete"),
         deleteAtMs,
         failure: run.failure,
+        isTimedOut: run.isTimedOut,
       };
       return { ...item, jobOutcome: "failed", isPending: false, hook };
     }
   }
+}
+
+/** A test after an ignored failure. It holds nothing, and does not start any more. */
+function asStoppedTest(item: ObjectState): ObjectState {
+  const { verdict: _, ...hook } = item.hook ?? { status: "idle" };
+  if (hook.status === "running") return item;
+  return asDone(item, hook.status === "pending" ? { status: "idle", isNotRun: true } : hook);
 }
 
 /** When the task's delete policy or TTL removes it. 0 means at once. */
@@ -183,7 +199,9 @@ interface SupportContext {
    * meanwhile, because a Job or Pod of the commit that is rolled back may still need them.
    */
   readonly isSkippingHooks: boolean;
+  /** Tests do not count. */
   readonly hasUnfinishedTask: boolean;
+  readonly hasUnfinishedTest: boolean;
   /** An install-only task has yet to complete. */
   readonly isInstalling: boolean;
   /** The objects that non-hook objects depend on. */
@@ -196,25 +214,43 @@ function describeSupportHook(item: ObjectState, hook: Hook, context: SupportCont
   const isDisposable = servesOnlyTasks && isDisposableKind(item.ref.id);
   // A rollback runs no task, and a workload such as an image puller could not start without the
   // disposable hooks, which are gone.
-  if (context.isSkippingHooks ? servesOnlyTasks : isDisposable && !context.hasUnfinishedTask) {
+  if (context.isSkippingHooks ? servesOnlyTasks : isDisposable && !isNeededByTask(hook, context)) {
     return asDone(item, { status: "idle", ...(!context.isSkippingHooks && { deleteAtMs: 0 }) });
   }
   const isMissing = item.live === undefined || isTerminating(item.live);
   const isDue = isMissing
-    ? isUsedByMainObject || (!context.isSkippingHooks && isSupportDue(item, hook, context))
+    ? isUsedByMainObject || isCreateDue(item, hook, context)
     : isSupportDue(item, hook, context);
   if (!isDue) return asDone(item, { status: "idle" });
   return {
-    ...(isDisposable && isMissing ? asNeverApplied(item) : item),
+    ...((isDisposable || hook.isTest) && isMissing ? asNeverApplied(item) : item),
     hook: { status: "managed" },
   };
 }
 
+function isNeededByTest(
+  { isTest: isOnlyForTests, servesTests }: Hook,
+  context: SupportContext,
+): boolean {
+  return context.hasUnfinishedTest && (isOnlyForTests ?? servesTests) === true;
+}
+
+function isNeededByTask(hook: Hook, context: SupportContext): boolean {
+  return isNeededByTest(hook, context) || (context.hasUnfinishedTask && !hook.isTest);
+}
+
+function isCreateDue(item: ObjectState, hook: Hook, context: SupportContext): boolean {
+  if (isNeededByTest(hook, context)) return true;
+  return !context.isSkippingHooks && isSupportDue(item, hook, context);
+}
+
 function isSupportDue(
   { key }: ObjectState,
-  { operations }: Hook,
-  { state, isInstalling }: SupportContext,
+  hook: Hook,
+  { state, isInstalling, hasUnfinishedTest }: SupportContext,
 ): boolean {
+  if (hook.isTest) return hasUnfinishedTest;
+  const { operations } = hook;
   if (operations.includes(state.operation) || state.runs.get(key)?.status === "pending") {
     return true;
   }

@@ -19,6 +19,7 @@ import { isProtectedKind } from "../policy/keep.ts";
 import { hasEarlierDigest, isHeldAfterUpgrade } from "../policy/upgrade.ts";
 import { digestsOf, serializeManifest, shortDigest } from "./content-digests.ts";
 import { markedReleaseOf } from "./helm-marks.ts";
+import { isRepeatDue, isTest, judgeTestRun } from "./hook-tests.ts";
 import { mayHaveOutlivedRemoval } from "./installation.ts";
 import { isDesiredApplied, isStoredAs, isSyncedExternally } from "./live-match.ts";
 import type { ObjectState } from "./object-state.ts";
@@ -67,7 +68,7 @@ export function advanceRuns(snapshot: Snapshot, states: ObjectStates): HookState
   const runs = new Map<string, Run>();
   for (const item of states.hooks) {
     const { hook } = item.manifest;
-    const run = hook && findRun(item, hook, context);
+    const run = hook?.isTest ? findTestRun(item, context) : hook && findRun(item, hook, context);
     if (run !== undefined) runs.set(item.key, run);
   }
   const { reinstallTimesMs = [], isResetting = false } = recordedState ?? {};
@@ -162,8 +163,7 @@ export function provesInstall(key: ObjectKey, snapshot: Snapshot): boolean {
 }
 
 function findRun(item: ObjectState, hook: Hook, context: RunInputs): Run | undefined {
-  const recordedRun = context.recordedState?.runs.get(item.key);
-  const lastRun = recordedRun && observeRun(recordedRun, item, context.snapshot);
+  const lastRun = findLastRun(item, context);
   // An install hook that never completed is still due after the next commit.
   const isUnfinishedInstallHook =
     lastRun !== undefined && lastRun.status !== "complete" && hook.operations.includes("install");
@@ -175,6 +175,36 @@ function findRun(item: ObjectState, hook: Hook, context: RunInputs): Run | undef
   // The first release recorded no runs, so only a Job shows that its hook has run.
   const hasRunUnrecorded = context.recordedState === undefined && run?.status !== "pending";
   return !hasRunUnrecorded && keepsRunAfterUpgrade(item, lastRun, context) ? lastRun : run;
+}
+
+function findLastRun(item: ObjectState, { recordedState, snapshot }: RunInputs): Run | undefined {
+  const recordedRun = recordedState?.runs.get(item.key);
+  return recordedRun && observeRun(recordedRun, item, snapshot);
+}
+
+function findTestRun(item: ObjectState, context: RunInputs): Run | undefined {
+  const lastRun = findLastRun(item, context);
+  if (context.snapshot.isRollback === true || (lastRun === undefined && predatesTests(context))) {
+    return skipRun(item, lastRun, context);
+  }
+  return findRunByOtherTool(item, lastRun, context) ?? keepOrAddRun(item, lastRun, context);
+}
+
+/**
+ * Whether the release may have been rolled out by an agent that ran no tests. The hold after an upgrade
+ * cannot tell, because it may end before a parent has declared its child's tests.
+ */
+function predatesTests({ snapshot, states, recordedState }: RunInputs): boolean {
+  return (
+    snapshot.hooks?.isFromEarlierAgent === true &&
+    !states.hooks.some((each) => isTest(each) && recordedState?.runs.has(each.key) === true) &&
+    !states.some(
+      (each) =>
+        each.manifest.hook === undefined &&
+        hasChange(each, snapshot.memos) &&
+        !isHeldAfterUpgrade(each.key, snapshot),
+    )
+  );
 }
 
 /** An upgrade of the agent starts no run. A reinstall does, and so does a retry of a failed run. */
@@ -194,7 +224,7 @@ export function isRunHeldAfterUpgrade(
   { operation, runs }: HookState,
   snapshot: Snapshot,
 ): boolean {
-  if (!isHeldAfterUpgrade(item.key, snapshot) || isReadOnly(item)) return false;
+  if (!isHeldAfterUpgrade(item.key, snapshot) || isReadOnly(item) || isTest(item)) return false;
   const run = runs.get(item.key);
   // Such a run's digest differs only because it cannot be computed any more.
   if (run !== undefined && hasEarlierDigest(item.key, snapshot)) return false;
@@ -233,8 +263,9 @@ function keepOrAddRun(
 ): Run | undefined {
   const { snapshot } = context;
   const contentDigest = contentDigestOf(item.manifest, snapshot);
+  const isRepeat = isRepeatDue(item, lastRun, contentDigest);
   const keptRun =
-    lastRun?.contentDigest === contentDigest
+    lastRun?.contentDigest === contentDigest && !isRepeat
       ? keepRunUnlessRetried(lastRun, item, context)
       : undefined;
   if (keptRun !== undefined) return keptRun;
@@ -249,7 +280,8 @@ function keepOrAddRun(
     id,
     contentDigest,
     endedAtMs: 0,
-    continuesInstall: continuesInstall(lastRun, context),
+    continuesInstall: !isTest(item) && continuesInstall(lastRun, context),
+    isRepeat,
   };
   const newRun = context.recordedState === undefined ? reuseAppliedTask(run, item, context) : run;
   return observeRun(newRun, item, snapshot);
@@ -346,7 +378,8 @@ function observeRun(run: Run, item: ObjectState, snapshot: Snapshot): Run {
   const rollout = belongsToRun(item.live, run) ? snapshot.rollouts.get(item.key) : undefined;
   const failure =
     status === "complete" ? undefined : ((rollout && findFailedContainer(rollout)) ?? run.failure);
-  return { ...run, status, endedAtMs: isOpen ? 0 : snapshot.nowMs, failure };
+  const observed = { ...run, status, endedAtMs: isOpen ? 0 : snapshot.nowMs, failure };
+  return isTest(item) ? judgeTestRun(observed, item, snapshot) : observed;
 }
 
 /** The status of a run. `lost`: its task was deleted before its outcome was recorded. */
@@ -367,6 +400,7 @@ function observeStatus(run: Run, item: ObjectState, snapshot: Snapshot): Run["st
  * other objects, so the hook runs once however often they change during the install.
  */
 function contentDigestOf(manifest: Manifest, snapshot: Snapshot): string {
+  if (manifest.hook?.isTest) return digestsOf(snapshot).withTests;
   const nonTaskDigest =
     manifest.hook?.operations.includes("upgrade") === true ? digestsOf(snapshot).nonTask : "";
   return shortDigest(snapshot, nonTaskDigest + serializeManifest(manifest));

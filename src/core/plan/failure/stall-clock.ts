@@ -1,8 +1,11 @@
+import { TEST_FAILED } from "../../manifests/hooks/state.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
 
 /** How long an object must be stalled before `onFailure` acts, unless `onFailure.after` is set. */
 export const DEFAULT_ON_FAILURE_AFTER_MS = 120_000;
+
+const FINAL_REASONS: ReadonlySet<unknown> = new Set(["ProgressDeadlineExceeded", TEST_FAILED]);
 
 /** How long each object of one rollout has been stalled. */
 export interface StallClock {
@@ -31,7 +34,7 @@ export function restoreStallClock(
  * Adds up the time for which each object is stalled, until it is ready. The time need not be
  * continuous, because a crash-looping workload is not stalled while its container runs. An object
  * that has missed its progress deadline triggers `onFailure` at once, because it has already waited
- * for that deadline.
+ * for that deadline. So does a failed test, as in Flux.
  *
  * @param unready The objects that are not ready.
  */
@@ -51,7 +54,7 @@ export function advanceStallClock(
       (previousStall?.totalMs ?? 0) + (previousStall?.isStalled === true ? elapsedMs : 0);
     objects.set(id, { totalMs, isStalled });
     if (!isStalled) continue;
-    const waitMs = cause?.reason === "ProgressDeadlineExceeded" ? 0 : afterMs - totalMs;
+    const waitMs = FINAL_REASONS.has(cause?.reason) ? 0 : afterMs - totalMs;
     dueAtMs = Math.min(dueAtMs ?? Infinity, nowMs + waitMs);
   }
   return { atMs: nowMs, objects, dueAtMs };

@@ -1,4 +1,4 @@
-import { type Hook } from "../../manifests/hook-annotations.ts";
+import { type Hook, isTestOnly } from "../../manifests/hook-annotations.ts";
 import { taskStatusOf } from "../../manifests/hooks/task.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { isTerminating, refOf, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
@@ -60,7 +60,8 @@ function selectHook(key: ObjectKey, { states }: PlanContext): Hook | undefined {
 
 /**
  * Returns the object's id if it is a running Job or Pod, which a delete would interrupt. It stops
- * counting as running once a fresh read confirms that none of its pods can start.
+ * counting as running once a fresh read confirms that none of its pods can start. A test may always
+ * be interrupted.
  */
 export function findActiveTask(
   key: ObjectKey,
@@ -68,6 +69,7 @@ export function findActiveTask(
 ): Queried<ObjectId> | undefined {
   const object = findLive(key, context.snapshot);
   if (object === undefined || taskStatusOf(object) !== "running") return undefined;
+  if (isTestOnly(object, context.snapshot.rules.profile)) return undefined;
   const ref = refOf(object);
   const allPods =
     ref.id.kind === "Pod" ? [object] : (context.snapshot.rollouts.get(key)?.pods ?? []);

@@ -54,7 +54,7 @@ export function describeReadinessWait(
 }
 
 function isHelmPostHook({ manifest: { hook } }: ObjectState): boolean {
-  return hook?.tool === "helm" && hook.phase === "post";
+  return hook?.tool === "helm" && hook.phase === "post" && !hook.isTest;
 }
 
 function waitsForMainObject(origin: string, target: ObjectId, { states }: PlanContext): boolean {

@@ -66,6 +66,11 @@ export function parseUpgrade(text: string): StoredUpgrade | undefined {
   return upgradeSchema.safeParse(parseJson(text)).data;
 }
 
+/** Whether a stack with this stored record has run under an earlier edition. */
+export function wasUpgraded(text: string): boolean {
+  return text !== NO_UPGRADE && parseUpgrade(text)?.from !== undefined;
+}
+
 /** Whether a child with this stored record may still ask if its declaration has changed since the upgrade. */
 export function mayNeedDeclarations(text: string | undefined): boolean {
   if (text === NO_UPGRADE) return false;

@@ -211,7 +211,12 @@ export interface Snapshot {
   readonly memos: Memos;
   readonly desired: DesiredState;
   /** From the state ConfigMap: the recorded hook runs, and the value of the retry annotation. */
-  readonly hooks?: { readonly state: string; readonly retry: string | undefined };
+  readonly hooks?: {
+    readonly state: string;
+    readonly retry: string | undefined;
+    /** The stack has run under an earlier edition of the rules, none of which ran Helm's tests. */
+    readonly isFromEarlierAgent?: boolean;
+  };
   /**
    * Objects in Git, members of the stack, and targets outside it. A missing key means that the
    * object was not read yet.

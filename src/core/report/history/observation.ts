@@ -97,10 +97,14 @@ export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Roll
       step ? findVersionChange(objectKey(ref.id), undefined) : [],
     ),
   ];
-  // A recreate does not start a hook: it only deletes the previous run.
-  const startsHook = writtenPlans.some(
-    (each) => hookKeys.has(objectKey(each.ref.id)) && each.action !== "recreate",
+  const testKeys = new Set(
+    desired.graph.hooks &&
+      desired.manifests.flatMap(({ id, hook }) => (hook?.isTest ? objectKey(id) : [])),
   );
+  // A recreate does not start a hook: it only deletes the previous run. A test leaves nothing to undo.
+  const startsHook = writtenPlans
+    .flatMap(({ action, ref }) => (action === "recreate" ? [] : objectKey(ref.id)))
+    .some((key) => hookKeys.has(key) && !testKeys.has(key));
   // Include Secrets to be pruned: a kustomize generator replaces a Secret under another name.
   const secrets = [
     ...writtenPlans.filter((each) => isSecret(each) && replacesData(each)),

@@ -164,6 +164,21 @@ test.each([
   },
 );
 
+test("skipHooks keeps the tests of helm.test", async () => {
+  const tests = pod("check-{{ randAlpha 5 | lower }}", "{ helm.sh/hook: test }");
+  const files = {
+    ...CHART,
+    "app/templates/pods.yaml": `${pod("hook", "{ helm.sh/hook: pre-install }")}---\n${pod("main")}---\n${tests}`,
+  };
+  const { objects } = await renderOnce(files, {
+    config: { helm: { skipHooks: true, test: true } },
+  });
+  expect(objects.filter(({ kind }) => kind === "Pod")).toMatchObject([
+    { metadata: { name: "main" } },
+    { metadata: { name: expect.stringMatching(/^check-/) } },
+  ]);
+});
+
 // Columns: Helm revision, `helm.crds`, and the policy.
 test.each([
   [4, {}, "create"],

@@ -35,7 +35,7 @@ const SOURCE_FIELDS: FieldTable = {
   "helm.releaseName": honoured("helm.releaseName"),
   "helm.skipCrds": honoured("helm.skipCrds"),
   "helm.skipSchemaValidation": honoured("helm.skipSchemaValidation"),
-  "helm.skipTests": noEffect("tests never run"),
+  "helm.skipTests": noEffect("an Application's tests never run"),
   "helm.valueFiles": honoured("helm.valuesFiles; no URLs or globs"),
   ...sameRuleFor("helm", "values valuesObject", honoured("helm.values")),
   "helm.version": { ...honoured("only v3"), values: ["v3"] },

@@ -40,12 +40,12 @@ export function mapHelmRelease(object: ToolObject, context: MappingContext): Map
     source: chart.value.source,
     namespace: targetNamespace ?? object.id.namespace,
     createNamespace: targetNamespace === undefined ? undefined : trueIfAny(install.createNamespace),
-    helm: { ...chart.value.helm, ...helmKeysOf(release) },
+    helm: { ...chart.value.helm, ...helmKeysOf(release), ...testKeysOf(spec) },
     ...commonKeysOf(release, chart.value.isSuspended),
     apply: (driftDetection.mode ?? "enabled") === "enabled" ? undefined : { selfHeal: false },
     gates: { progressDeadline: toProgressDeadline(timeoutSeconds) },
     // Flux treats an upgrade as failed only after its timeout, so roll back no earlier.
-    onFailure: rollsBack(upgrade)
+    onFailure: rollsBack(spec)
       ? { rollback: true, after: toProgressDeadline(rollbackAfterSeconds) }
       : undefined,
     ignore: ignoreKeysOf(driftDetection.ignore).map((rule) => ({ ...rule, driftOnly: true })),
@@ -66,18 +66,40 @@ export function mapHelmRelease(object: ToolObject, context: MappingContext): Map
 /**
  * Whether helm-controller would leave a stalled upgrade rolled back. It rolls back before each retry,
  * and after the last one only with `remediateLastFailure`. Negative `retries` are unlimited. With
- * `disableWait`, it never notices a stall.
+ * `disableWait`, only a test can show it a stall.
  *
  * Source: `UpgradeRemediation`, and `actionForState` in internal/reconcile/atomic_release.go.
  */
-function rollsBack({ remediation, strategy, disableWait }: HelmReleaseSpec["upgrade"]): boolean {
+function rollsBack(spec: HelmReleaseSpec): boolean {
+  const { remediation, strategy, disableWait } = spec.upgrade;
+  const isTested = spec.test.enable === true && !ignoresTestFailures(spec, "upgrade");
   const {
     retries,
     remediateLastFailure = retries > 0,
     strategy: remediationStrategy = "rollback",
   } = remediation;
-  if (strategy.name === "RetryOnFailure" || disableWait === true) return false;
+  if (strategy.name === "RetryOnFailure" || (disableWait === true && !isTested)) return false;
   return remediationStrategy === "rollback" && (retries < 0 || remediateLastFailure);
+}
+
+/** Source: `MustIgnoreTestFailures`. */
+function ignoresTestFailures(spec: HelmReleaseSpec, operation: "install" | "upgrade"): boolean {
+  return spec[operation].remediation.ignoreTestFailures ?? spec.test.ignoreFailures ?? false;
+}
+
+/** Source: `newTest` in internal/action/test.go. */
+function testKeysOf(spec: HelmReleaseSpec): JsonObject {
+  const { enable, filters, timeout = spec.timeout ?? "5m" } = spec.test;
+  if (enable !== true) return {};
+  const testOptions = {
+    timeout: toProgressDeadline(secondsOf(timeout)),
+    include: filters.flatMap(({ exclude, name }) => (exclude === true ? [] : name)),
+    exclude: filters.flatMap(({ exclude, name }) => (exclude === true ? name : [])),
+    ignoreFailures: (["install", "upgrade"] as const).filter((each) =>
+      ignoresTestFailures(spec, each),
+    ),
+  };
+  return { test: true, testOptions };
 }
 
 function helmKeysOf({ object: { id }, spec }: FluxDeployable<HelmReleaseSpec>): JsonObject {

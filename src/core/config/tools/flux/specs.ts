@@ -104,17 +104,36 @@ export const HELM_RELEASE_SPEC = deployable.extend({
   driftDetection: z
     .object({ mode: z.enum(["enabled", "warn", "disabled"]).optional(), ignore: ignoreRules })
     .prefault({}),
-  install: installOrUpgrade.extend({ createNamespace: flag, serverSideApply: flag }).prefault({}),
+  install: installOrUpgrade
+    .extend({
+      createNamespace: flag,
+      remediation: z.object({ ignoreTestFailures: flag }).prefault({}),
+      serverSideApply: flag,
+    })
+    .prefault({}),
   maxHistory: z.int().optional(),
   postRenderers: list(z.object({ kustomize: overlay.optional() })),
   postRenderStrategy: text,
   releaseName: text,
   storageNamespace: text,
+  test: z
+    .object({
+      enable: flag,
+      filters: list(z.object({ exclude: flag, name: z.string() })),
+      ignoreFailures: flag,
+      timeout: duration,
+    })
+    .prefault({}),
   uninstall: z.object({ deletionPropagation: text }).prefault({}),
   upgrade: installOrUpgrade
     .extend({
       remediation: z
-        .object({ remediateLastFailure: flag, retries: z.int().default(0), strategy: text })
+        .object({
+          ignoreTestFailures: flag,
+          remediateLastFailure: flag,
+          retries: z.int().default(0),
+          strategy: text,
+        })
         .prefault({}),
       serverSideApply: z.enum(["auto", "enabled", "disabled"]).optional(),
       strategy: z.object({ name: text }).prefault({}),

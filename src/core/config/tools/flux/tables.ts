@@ -19,6 +19,7 @@ function onlyInOlderVersions(table: FieldTable): FieldTable {
 }
 
 const NO_UNINSTALL = warns("Lockstep retries, and never uninstalls");
+const TEST_OPTION = honoured("`helm.testOptions`");
 const VERIFY: FieldRule = {
   ...unsupported("Lockstep cannot check this signature"),
   countsWhenEmpty: true,
@@ -116,7 +117,12 @@ const HELM_RELEASE: FieldTable = {
   "spec.driftDetection.mode": honoured("`apply.selfHeal`; if it is not set, drift is reverted"),
   ...installOrUpgradeFields("spec.install"),
   "spec.install.timeout": honoured("`gates.progressDeadline`"),
-  ...sameRuleFor("spec.install", "remediation strategy", NO_UNINSTALL),
+  ...sameRuleFor(
+    "spec.install",
+    "remediation.remediateLastFailure remediation.retries strategy",
+    NO_UNINSTALL,
+  ),
+  "spec.install.remediation.ignoreTestFailures": TEST_OPTION,
   "spec.install.createNamespace": honoured("`createNamespace`"),
   // helm-controller ignores `skipCRDs`.
   ...sameRuleFor("spec.install", "replace skipCRDs", NO_EFFECT),
@@ -132,7 +138,8 @@ const HELM_RELEASE: FieldTable = {
   "spec.rollback": warns("a rollback has the settings of an upgrade, and runs no hooks"),
   "spec.storageNamespace": honoured("`helm.storageNamespace`"),
   "spec.targetNamespace": honoured("`namespace`"),
-  "spec.test": warns("Lockstep runs no Helm tests"),
+  "spec.test.enable": honoured("`helm.test`"),
+  ...sameRuleFor("spec.test", "filters.exclude filters.name ignoreFailures timeout", TEST_OPTION),
   "spec.uninstall.deletionPropagation": honoured("`orphan` deletes nothing"),
   ...sameRuleFor("spec.uninstall", "disableHooks disableWait keepHistory timeout", NO_EFFECT),
   ...installOrUpgradeFields("spec.upgrade"),
@@ -156,7 +163,7 @@ const HELM_RELEASE: FieldTable = {
       "`onFailure.rollback`, if Flux would leave the release rolled back; the upgrade is not tried again",
     ),
   ),
-  "spec.upgrade.remediation.ignoreTestFailures": NO_EFFECT,
+  "spec.upgrade.remediation.ignoreTestFailures": TEST_OPTION,
   "spec.upgrade.remediation.strategy": { ...NO_UNINSTALL, values: ["rollback"] },
   "spec.upgrade.strategy.name": honoured("`RetryOnFailure` turns the remediation off"),
   "spec.upgrade.strategy.retryInterval": NO_EFFECT,

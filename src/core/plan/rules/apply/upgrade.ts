@@ -13,6 +13,8 @@ import { type ApplyCheck, blockWith, selfBlocker, type WriteSubject } from "./su
 export function checkUpgradeHold({ item, write, context }: WriteSubject): ApplyCheck {
   const { snapshot } = context;
   if (!isHeldAfterUpgrade(item.key, snapshot) || item.manifest.hook?.isTask === true) return PASS;
+  // An object for tests is written only while a test is due.
+  if (item.manifest.hook?.isTest) return PASS;
   if (item.live === undefined) return checkCreate(item, snapshot);
   // Earlier rules left what an operator had set, even after its resource was gone.
   if ((item.unmanaged.exemptions?.formerOperators ?? []).length > 0) {

@@ -1,73 +1,23 @@
 import { createHash } from "node:crypto";
 import { describe, expect, test } from "vitest";
-import {
-  type StackConfig,
-  toolChildDefaultsOf,
-} from "../../../../../../src/core/config/agent-config.ts";
-import { parseSpec } from "../../../../../../src/core/config/children/spec.ts";
+import { toolChildDefaultsOf } from "../../../../../../src/core/config/agent-config.ts";
 import { readToolObject } from "../../../../../../src/core/config/children/tools.ts";
 import { FLUX } from "../../../../../../src/core/config/tools/flux/flux.ts";
 import { shortenReleaseName } from "../../../../../../src/core/config/tools/flux/names.ts";
-import { sourceKeysOf } from "../../../../../../src/core/config/tools/repositories.ts";
-import type { ToolObject } from "../../../../../../src/core/config/tools/tool.ts";
-import { invariant } from "../../../../../../src/core/model/base/invariant.ts";
-import { type JsonObject, textAt } from "../../../../../../src/core/model/object/json.ts";
-import { idOf } from "../../../../../../src/core/model/object/live-object.ts";
-import { type ObjectId, objectKey } from "../../../../../../src/core/model/object/object-id.ts";
+import { type JsonObject } from "../../../../../../src/core/model/object/json.ts";
+import {
+  manifestOf,
+  mapToStack,
+  mapToStackBelow,
+  PARENT,
+  PROD_URL,
+  parse,
+} from "../../../../../support/stack/flux-mapping.ts";
 import { fluxObject, kustomization } from "../../../../../support/stack/flux-objects.ts";
 
-const PROD_URL = "https://git.example/team/prod";
 const OTHER_URL = "https://git.example/team/other";
 const DIGEST = `sha256:${"a".repeat(64)}`;
 const COMMIT = "b".repeat(40);
-
-function parse(name: string, spec: JsonObject) {
-  const parsed = parseSpec({ name, spec, file: "a.yaml", where: "a.yaml", problems: [] }, PROD_URL);
-  if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
-  return parsed.value;
-}
-
-const PARENT = parse("prod", { source: { path: "clusters/prod", branch: "main" } });
-
-function manifestOf(body: JsonObject) {
-  const location = { file: "a.yaml", line: 1, column: 1 };
-  return { id: idOf(body), apiVersion: textAt(body, "apiVersion") ?? "", body, location };
-}
-
-/**
- * Converts the first object to a stack's spec, and checks that the spec is valid. It may refer to
- * the other objects. `findings` lists the fields that are unknown, unsupported or give a warning.
- */
-function mapToStack(...bodies: readonly JsonObject[]) {
-  return mapToStackBelow(PARENT, bodies);
-}
-
-function mapToStackBelow(parent: StackConfig, bodies: readonly JsonObject[]) {
-  const siblings = bodies.flatMap((each) => readToolObject(manifestOf(each), [FLUX], "x") ?? []);
-  function find(id: ObjectId): ToolObject | undefined {
-    return siblings.find((each) =>
-      [each.id, ...(FLUX.generatedIdsOf?.(each) ?? [])].map(objectKey).includes(objectKey(id)),
-    );
-  }
-  const [object] = siblings;
-  invariant(object !== undefined, "the first object has a table");
-  const [name = ""] = FLUX.stackNamesOf(object);
-  const mapping = FLUX.map(object, name, {
-    parent,
-    siblings,
-    find,
-    peek: find,
-    toSourceSettings: (source) => sourceKeysOf(source, parent),
-  });
-  if (mapping.type === "stack") parse(name, mapping.spec);
-  return {
-    ...mapping,
-    name,
-    spec: mapping.type === "stack" ? mapping.spec : {},
-    errors: mapping.type === "invalid" ? mapping.problems.map(({ what }) => what) : [],
-    findings: siblings.flatMap((each) => each.findings.map((f) => `${f.status} ${f.field}`)),
-  };
-}
 
 function kustomizationFrom(kind: string, spec: JsonObject = {}): JsonObject {
   return kustomization("web", { sourceRef: { kind, name: "origin" }, ...spec });
@@ -524,6 +474,37 @@ describe("a HelmRelease", () => {
     const { spec } = mapToStack(release({ upgrade }), repository);
     expect(spec["onFailure"]).toEqual(after && { rollback: true, after });
   });
+
+  const IGNORES = { remediation: { ignoreTestFailures: true } };
+  const COUNTS = { remediation: { ignoreTestFailures: false } };
+  test.each<[JsonObject, JsonObject, JsonObject]>([
+    [{}, {}, { timeout: "300s", include: [], exclude: [], ignoreFailures: [] }],
+    [{}, { timeout: "2m", upgrade: { timeout: "1h" } }, { timeout: "120s" }],
+    [{ timeout: "1m" }, { timeout: "2m" }, { timeout: "60s" }],
+    [
+      { filters: [{ name: "a" }, { name: "b", exclude: true }] },
+      {},
+      { include: ["a"], exclude: ["b"] },
+    ],
+    [{ ignoreFailures: true }, {}, { ignoreFailures: ["install", "upgrade"] }],
+    [{ ignoreFailures: true }, { upgrade: COUNTS }, { ignoreFailures: ["install"] }],
+    [{}, { install: IGNORES }, { ignoreFailures: ["install"] }],
+  ])("with the tests %j and %j has the options %j", (tests, spec, testOptions) => {
+    const result = mapToStack(release({ ...spec, test: { enable: true, ...tests } }), repository);
+    expect(result).toMatchObject({ findings: [], spec: { helm: { test: true, testOptions } } });
+  });
+
+  test.each([false, true])(
+    "without waiting and with ignoreFailures: %s, a test decides on a rollback",
+    (ignoreFailures) => {
+      const upgrade = { remediation: { retries: 1 }, disableWait: true };
+      const { spec } = mapToStack(
+        release({ upgrade, test: { enable: true, ignoreFailures } }),
+        repository,
+      );
+      expect(spec["onFailure"] === undefined).toBe(ignoreFailures);
+    },
+  );
 
   test("shortens a release name of more than 53 characters, and appends the start of its SHA-256", () => {
     expect(shortenReleaseName("a".repeat(53))).toBe("a".repeat(53));
