@@ -6,13 +6,6 @@ import {
   type FailedRollout,
   findHistoryObstacle,
 } from "../../core/plan/failure/response.ts";
-import {
-  advanceStallClock,
-  DEFAULT_ON_FAILURE_AFTER_MS,
-  restoreStallClock,
-  type StallClock,
-} from "../../core/plan/failure/stall-clock.ts";
-import { mayHaveFailed } from "../../core/plan/inventory/rollout-history.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import {
   parseFailure,
@@ -25,7 +18,7 @@ import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { withoutReady } from "../../core/report/documents/status-predicates.ts";
+import { DEFAULT_ON_FAILURE_AFTER_MS, findActionTime } from "../../core/report/judgement/stalls.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
@@ -34,7 +27,7 @@ import { findRevertObstacle, type RevertDeps, RevertPublisher } from "./revert-p
 
 interface Deps extends RevertDeps {
   readonly source: SourceTracker;
-  readonly elector: Pick<LeaderElector, "isLeader" | "term">;
+  readonly elector: Pick<LeaderElector, "isLeader">;
   readonly state: InheritingStateStore;
   readonly rollouts: {
     /** Newest first. */
@@ -50,12 +43,6 @@ interface Pass {
   readonly isLeader: () => boolean;
 }
 
-/** The stalls of one rollout that this leader has seen. */
-interface TrackedStalls extends Pick<FailedRollout, "records" | "stalled"> {
-  /** Measures how long the objects have been stalled. */
-  readonly clock: StallClock;
-}
-
 /**
  * Carries out `onFailure`. A stack responds only to stalls of its own objects and health checks, so only
  * the failed child is rolled back, not its parent. The top-level stack opens the revert pull request.
@@ -64,12 +51,10 @@ export class FailureResponder {
   readonly #deps: Deps;
   readonly #timer: Timer;
   readonly #revertPublisher: RevertPublisher | undefined;
-  #trackedStalls: TrackedStalls | undefined;
   /** When the current stall will have lasted for `onFailure.after`. */
   #actsAtMs: number | undefined;
   /** Why no rollback will start at `#actsAtMs`, if that is already known. */
   #knownObstacle: string | undefined;
-  #leadershipTerm: number | undefined;
   #lastFailureText = "";
 
   constructor(deps: Deps) {
@@ -124,13 +109,9 @@ export class FailureResponder {
    * @throws {ClusterError}
    */
   async onPass({ isLeader, snapshot, status }: Pass): Promise<void> {
-    const { elector, queue, setup, state } = this.#deps;
+    const { queue, setup, state } = this.#deps;
     if (setup.config.onFailure === undefined && !state.current?.content.failure) return;
-    if (!isLeader() || this.#leadershipTerm !== elector.term) {
-      this.#trackedStalls = undefined;
-      this.#actsAtMs = undefined;
-      this.#leadershipTerm = elector.term;
-    }
+    this.#actsAtMs = undefined;
     if (isLeader()) {
       await this.#updateFailureAndRollback(snapshot, status, isLeader);
       await this.#revertPublisher?.update(isLeader);
@@ -174,9 +155,7 @@ export class FailureResponder {
     const { queue, rollouts, setup, source, state } = this.#deps;
     const { name, onFailure: { pullRequest, rollback } = {}, parent } = setup.config;
     const isEnabled = (pullRequest === true || rollback === true) && parent?.isRemoved !== true;
-    this.#actsAtMs = undefined;
     if (!isEnabled || this.#hasRecovered(snapshot, status)) {
-      this.#trackedStalls = undefined;
       if (this.#storedFailure.failure === undefined) return;
       const cleared = { failure: undefined, rolledBack: undefined };
       await state.write(({ failure }) =>
@@ -184,7 +163,7 @@ export class FailureResponder {
       );
       return;
     }
-    const failedRollout = this.#findFailedRollout(snapshot, status);
+    const failedRollout = this.#findFailedRollout(snapshot);
     if (failedRollout === undefined || !source.isCurrent(status.revision)) return;
     const isWritten = await state.write((newest) => {
       if (!isLeader()) return {};
@@ -225,50 +204,22 @@ export class FailureResponder {
    * The newest rollout, if it has stalled for long enough or was rolled back while stalled. If it
    * is too early to tell, a pass is scheduled.
    */
-  #findFailedRollout(
-    { isRollback, nowMs }: Snapshot,
-    status: StackStatus,
-  ): TrackedStalls | undefined {
-    const previous = this.#trackedStalls;
-    const trackedStalls = isRollback === true ? previous : this.#trackStalls(status, nowMs);
-    this.#trackedStalls = isRollback === true ? undefined : trackedStalls;
-    const isRecorded = trackedStalls?.records[0].number === this.#storedFailure.failure?.number;
+  #findFailedRollout({ isRollback, nowMs }: Snapshot): Pick<FailedRollout, "records" | "stalled"> | undefined {
+    const { queue, rollouts, setup } = this.#deps;
+    const hasRollbackBegun = isRollback === true && rollouts.records[0]?.trigger === "rollback";
+    const [record, ...earlier] = rollouts.records.slice(hasRollbackBegun ? 1 : 0);
+    if (record?.stalls === undefined) return undefined;
+    const failed = { records: [record, ...earlier], stalled: record.stalls } as const;
+    const isRecorded = record.number === this.#storedFailure.failure?.number;
     // A user who rolls back a stalled rollout has decided that it failed.
-    if (isRollback === true) return isRecorded ? undefined : trackedStalls;
-    const dueAtMs = trackedStalls?.clock.dueAtMs;
-    if (dueAtMs === undefined) return undefined;
-    if (dueAtMs <= nowMs || isRecorded) return trackedStalls;
-    this.#actsAtMs = dueAtMs;
-    this.#timer.set(dueAtMs - nowMs, () => this.#deps.queue.requestPass());
-    return undefined;
-  }
-
-  #trackStalls(
-    { healthChecks = [], objects }: StackStatus,
-    nowMs: number,
-  ): TrackedStalls | undefined {
-    const { rollouts, setup } = this.#deps;
-    const [newest, ...earlier] = rollouts.records;
-    if (newest === undefined || !mayHaveFailed(newest, earlier)) return undefined;
-    const previous =
-      this.#trackedStalls?.records[0].number === newest.number ? this.#trackedStalls : undefined;
-    const isPastDeadline = nowMs >= Date.parse(newest.start) + setup.rules.progressDeadlineMs;
-    const reason = isPastDeadline ? "ProgressDeadlineExceeded" : "HealthCheckFailed";
-    const unready = [
-      ...withoutReady(objects).filter(({ mode }) => mode !== "observe"),
-      ...healthChecks.map(({ target, message, isProgressing }) => ({
-        id: target,
-        phase: isProgressing ? ("ApplyingChanges" as const) : ("Stalled" as const),
-        cause: { pod: "", reason, message },
-      })),
-    ];
-    const stalled = unready.filter(({ phase }) => phase === "Stalled");
-    const ids = stalled.map(({ id }) => id);
-    const previousClock = previous?.clock ?? restoreStallClock(newest, ids);
+    if (isRollback === true) return isRecorded ? undefined : failed;
     const afterMs = setup.config.onFailure?.after ?? DEFAULT_ON_FAILURE_AFTER_MS;
-    const clock = advanceStallClock(previousClock, unready, { nowMs, afterMs });
-    if (stalled.length === 0) return previous && { ...previous, clock };
-    return { records: [newest, ...earlier], stalled, clock };
+    const dueAtMs = findActionTime(record.stalls, afterMs);
+    if (dueAtMs === undefined) return undefined;
+    if (dueAtMs <= nowMs || isRecorded) return failed;
+    this.#actsAtMs = dueAtMs;
+    this.#timer.set(dueAtMs - nowMs, () => queue.requestPass());
+    return undefined;
   }
 
   #findRollbackObstacle(status: StackStatus): string | undefined {

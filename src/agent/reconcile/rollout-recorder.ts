@@ -34,7 +34,6 @@ import {
   addChanges,
   addPrunes,
   beginRollout,
-  endRolloutIfDoneOrFailed,
   findFirstFailedCommit,
   findRolloutForCommit,
   hasMoved,
@@ -42,30 +41,32 @@ import {
   isRolloutOf,
   type RolloutOrigin,
 } from "../../core/report/history/transitions.ts";
+import { advanceRollout, type FamilyObservation, isSameForPlanAndStatus, findNextJudgementTime } from "../../core/report/judgement/advance.ts";
+import { findBlame } from "../../core/report/judgement/blame.ts";
+import { pauseHealthyTime } from "../../core/report/judgement/healthy-time.ts";
+import type { RolloutObservation } from "../../core/report/judgement/observation.ts";
+import { beginWatch, watchWrites } from "../../core/report/judgement/watch.ts";
 import type { Execution } from "../apply/executor.ts";
-import type { StackSetup } from "../runtime/setup.ts";
 import { locationOf } from "../source/revision.ts";
 import { digestDeclarations, mayContainSecret } from "../source/revision-content.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
-import type { LeaderElector } from "../state/leader-elector.ts";
-import { listChildRollouts, type RolloutRegistry } from "./child-rollouts.ts";
+import { listChildRollouts } from "./child-rollouts.ts";
 import { LastChange } from "./last-change.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
 import type { StateAge } from "./planning/state-age.ts";
+import { findNotable, type ObserverDeps, RolloutObserver } from "./rollout-observer.ts";
 
 type Records = readonly RolloutRecord[];
 
-interface Deps {
-  readonly setup: StackSetup;
+interface Deps extends ObserverDeps {
   readonly source: SourceTracker;
   readonly state: Pick<
     InheritingStateStore,
     "allowsWrites" | "ancestorHistories" | "current" | "rollouts" | "suspension" | "write"
   >;
-  readonly elector: Pick<LeaderElector, "isLeader">;
+  readonly currentStatus: () => StackStatus;
   readonly stateAge: Pick<StateAge, "lacksRollout">;
-  readonly registry: RolloutRegistry;
 }
 
 /**
@@ -75,7 +76,10 @@ interface Deps {
  */
 export class RolloutRecorder {
   readonly lastChange: LastChange;
+  /** When the judgement may change without any event. */
+  retryAtMs: number | undefined;
   readonly #deps: Deps;
+  readonly #observer: RolloutObserver;
   /** A history that is not stored yet. It is valid only while the stored history equals `base`. */
   #unstored:
     | { readonly base: string; readonly text: string; readonly records: Records }
@@ -86,6 +90,7 @@ export class RolloutRecorder {
   constructor(deps: Deps) {
     this.#deps = deps;
     this.lastChange = new LastChange(deps);
+    this.#observer = new RolloutObserver(deps, () => this.records[0]);
   }
 
   get children(): readonly ChildRollout[] {
@@ -108,16 +113,28 @@ export class RolloutRecorder {
 
   restore(status: StackStatus | undefined): void {
     this.#unstored = undefined;
+    this.stop();
     this.lastChange.restore(status);
     this.#rolledOutCommit = status && rolloutOf(status) === "complete" ? status.revision : "";
+  }
+
+  stop(): void {
+    this.retryAtMs = undefined;
+    this.#observer.stop();
   }
 
   /** The history to store before the plan's steps, or `undefined` if it is unchanged. */
   async prepare(planned: PlannedPass): Promise<string | undefined> {
     const { children, records } = this;
     const descendantRollouts = listDescendants(children).flatMap((each) => each.records[0] ?? []);
-    const next = addPrunes(await this.#withPlan(records, children, planned), descendantRollouts);
-    return next === records ? undefined : this.#serialize(next);
+    const next = watchWrites(
+      addPrunes(await this.#withPlan(records, children, planned), descendantRollouts),
+      planned,
+      { ...this.#judgementContext, before: findNotable(this.#deps.currentStatus()) },
+    );
+    if (next === records) return undefined;
+    this.#observer.runChecks(next[0]);
+    return this.#serialize(next);
   }
 
   async #withPlan(
@@ -191,37 +208,54 @@ export class RolloutRecorder {
   }
 
   /**
-   * Ends the newest rollout if a pass of the leader shows that it succeeded or failed.
+   * Judges the newest rollout by a pass of the leader.
    * @param status The stack's own status, without its children.
    */
-  async recordOutcome(
-    snapshot: Snapshot,
-    execution: Execution,
-    status: StackStatus,
-  ): Promise<void> {
-    const { source, state } = this.#deps;
-    if (state.current === undefined || state.suspension !== undefined) return;
-    if (status.otherAgent !== undefined || !source.isCurrent(status.revision)) return;
+  async judge(planned: PlannedPass, execution: Execution, status: StackStatus): Promise<void> {
+    const { currentStatus, queue, setup, source, state } = this.#deps;
+    if (state.current === undefined) return;
     const { rollouts: base = "" } = state.current.content;
     const { records } = this;
-    if (isGoodRollout(records[0])) {
-      if (status.rollout === "complete") this.#rolledOutCommit = status.revision;
-      return;
+    let next = records;
+    if ((state.suspension ?? status.otherAgent) !== undefined) {
+      this.stop();
+      next = pauseHealthyTime(records, setup.ports.clock.now());
+    } else if (source.isCurrent(status.revision)) {
+      const observation = this.#observer.observe(planned, status);
+      const ending = await this.#assessEnd(records, planned.snapshot, execution, observation);
+      const { inSync, total } = currentStatus().children ?? {};
+      const descendants = inSync === total ? [] : listDescendants(this.children);
+      const { progress } = ending;
+      next = advanceRollout(ending.records, { ...observation, progress, descendants, mask: this.#mask });
+      this.retryAtMs = findNextJudgementTime(next[0], observation);
+      this.#observer.runChecks(next[0]);
     }
-    const { children } = this;
-    const ownProgress = this.#withFirstFailure(assessProgress(status, execution.results), records);
-    const progress = assessFamilyProgress(ownProgress, status, { children, records });
-    const currentRecords = await this.#findRecordsToEnd(records, snapshot, progress);
-    if (currentRecords === undefined) return;
-    if (progress.isDone) this.#rolledOutCommit = status.revision;
-    const next = endRolloutIfDoneOrFailed(
-      currentRecords,
-      { ...progress, now: this.#now },
-      this.#mask,
-    );
     if (next === records) return;
     const text = this.#serialize(next);
     this.#unstored = { base, text, records: parseRollouts(text) };
+    if (!isSameForPlanAndStatus(records[0], next[0])) queue.requestPass();
+  }
+
+  /** The history with the active revision's rollout first, and the progress if that rollout may end. */
+  async #assessEnd(
+    records: Records,
+    snapshot: Snapshot,
+    { results }: Execution,
+    { rules, status }: RolloutObservation,
+  ): Promise<Pick<FamilyObservation, "progress"> & { readonly records: Records }> {
+    if (isGoodRollout(records[0])) {
+      if (status.rollout === "complete") this.#rolledOutCommit = status.revision;
+      return { records, progress: undefined };
+    }
+    const own = assessProgress(status, results, (each) => findBlame(each, records[0]?.watch, rules));
+    const family = { children: this.children, records };
+    const progress = assessFamilyProgress(this.#withFirstFailure(own, records), status, family);
+    const recordsToEnd = await this.#findRecordsToEnd(records, snapshot, progress);
+    if (recordsToEnd === undefined) return { records, progress: undefined };
+    if (progress.isDone) this.#rolledOutCommit = status.revision;
+    // A rollout that has only now got its record must still pass its checks.
+    const hasNewChecks = recordsToEnd !== records && recordsToEnd[0]?.watch?.checks !== undefined;
+    return { records: recordsToEnd, progress: hasNewChecks ? undefined : progress };
   }
 
   /**
@@ -372,11 +406,12 @@ export class RolloutRecorder {
             };
           });
     const rollback = origin.trigger === "rollback" ? source.target.pin.rollback : undefined;
-    return beginRollout(
-      records,
-      { ...origin, message, author, rollback, now: this.#now },
-      this.#mask,
-    );
+    const details = { ...origin, message, author, rollback, now: this.#now };
+    return beginWatch(beginRollout(records, details, this.#mask), this.#judgementContext);
+  }
+
+  get #judgementContext(): Pick<RolloutObservation, "nowMs" | "rules"> {
+    return { rules: this.#observer.rules, nowMs: this.#deps.setup.ports.clock.now() };
   }
 
   #serialize(records: Records): string {

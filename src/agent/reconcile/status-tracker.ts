@@ -7,6 +7,7 @@ import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { parseActions } from "../../core/report/documents/actions.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { describeFights } from "../../core/report/entries/drift.ts";
+import { describeChecks } from "../../core/report/judgement/checks.ts";
 import { CONFIG_REJECTED, explainListForbidden } from "../../core/report/messages/errors.ts";
 import { markServiceAccountDenial } from "../../core/report/messages/permissions.ts";
 import { isOutdatedHold } from "../../core/report/promotion/obstacles.ts";
@@ -43,7 +44,7 @@ interface Deps {
     "history" | "hasSlowObjects" | "otherAgent" | "overrideWarnings"
   >;
   readonly hotfixes: Pick<HotfixTracker, "status">;
-  readonly rollouts: Pick<RolloutRecorder, "lastChange" | "withManualRepairs">;
+  readonly rollouts: Pick<RolloutRecorder, "lastChange" | "records" | "withManualRepairs">;
   readonly readers: Pick<Readers, "failures" | "helmRecords" | "promoter" | "pullRequests">;
 }
 
@@ -293,8 +294,10 @@ export class StatusTracker {
   /** Adds the other reasons to be out of sync: unmet health checks, hot-fixes, manual repairs. */
   #withOtherSyncConditions(summarized: StackStatus, snapshot: Snapshot): StackStatus {
     const { healthChecks, hotfixes, rollouts } = this.#deps;
+    const checks = snapshot.isRollback === true ? [] : describeChecks(rollouts.records[0]);
     const status = withHotfixes(
       {
+        ...(checks.length > 0 && { checks }),
         ...withoutNeedlessManualSuspension(summarized),
         ...(healthChecks.unmet.length > 0 && { healthChecks: healthChecks.unmet }),
       },

@@ -31,7 +31,7 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "../source/checkout.ts";
 import { readStoredStatus } from "../state/stored-status.ts";
 import { findLoadFailure, UNKNOWN_CHILDREN } from "./load-failures.ts";
-import { findFaults, type RegisteredStack, type StackRegistry } from "./registry.ts";
+import { findFaults, findInstabilities, type RegisteredStack, type StackRegistry } from "./registry.ts";
 import { type SourceView, StackReader } from "./stack-reader.ts";
 
 const NO_MANIFESTS: OtherStack["manifests"] = [];
@@ -128,6 +128,7 @@ export class OtherStacks {
       version: isFinal && followsGit(definition) ? publicVersionOf(definition) : undefined,
       hold,
       fault: isFinal ? findFaults(local).get(key) : undefined,
+      instability: findInstabilities(local).get(key),
     };
   }
 

@@ -6,6 +6,8 @@ import type { ForeignObject, OtherStack } from "../../core/plan/model/snapshot.t
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
+import { findUnproven } from "../../core/report/judgement/workloads.ts";
+import { failed, type Verdict } from "../../core/rollout/verdict.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import { CheckLimiter } from "../analysis/check-limiter.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
@@ -50,6 +52,16 @@ export function findFaults(
   ]);
 }
 
+/** The objects that do not count as rolled out even while they look ready. */
+export function findInstabilities(stack: RegisteredStack | undefined): ReadonlyMap<string, Verdict> {
+  if (stack === undefined) return new Map();
+  const loops = withoutReady(stack.ownStatus.objects).filter(({ crashes }) => crashes?.isLoop);
+  return new Map([
+    ...findUnproven(stack.rollouts.records[0]),
+    ...loops.map(({ id }) => [id, failed("its pods keep crashing")] as const),
+  ]);
+}
+
 /** What a stack's last pass waited for. */
 export interface StackWaits {
   readonly stacks: ReadonlySet<string>;
@@ -80,7 +92,7 @@ export class StackRegistry {
       const stack = this.#stacks.get(name);
       const { desired, target } = stack?.source ?? {};
       const holds = Object.keys(target?.status ?? {}).join();
-      const faults = [...findFaults(stack)].join();
+      const faults = JSON.stringify([...findFaults(stack), ...findInstabilities(stack)]);
       const versions = [desired, target?.kind, target?.state, target?.tip.commit, holds, faults];
       return desired && { graph: desired.graph, versions };
     },

@@ -99,6 +99,14 @@ export const REASONS = {
     becomesStalled: true,
     message: summaryWithDetail("it is not ready"),
   },
+  NotStable: {
+    cause: "The target is ready, but has not yet stayed up for `stableFor` with its checks passing.",
+    nextStep: "Wait, or see the checks in the status.",
+    endsBy: "progress",
+    failsPreview: "never",
+    becomesStalled: true,
+    message: summaryWithDetail("it has not proved stable"),
+  },
   NoReadyPods: {
     cause: "A Service's new selector matches no ready pod, while its old one does.",
     nextStep: "Wait, or fix the workload.",

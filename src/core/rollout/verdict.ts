@@ -10,6 +10,9 @@ export const SELF_BLOCKER_ORIGIN = "structure:object";
 /** The origin of a blocker that is about another stack: `to` is `Stack/<name>`. */
 export const STACK_ORIGIN = "config:dependsOn";
 
+/** The `reason` of a stall that an entry of `gates.analysis` causes. */
+export const CHECK_FAILED = "CheckFailed";
+
 /** Machine-readable details of why a gate is closed. */
 export interface ObservedFacts {
   /** With `Unreadable`: RBAC or the stack's access policy forbids the read. */

@@ -1,6 +1,7 @@
 import { ClusterError } from "../../../src/core/model/base/errors.ts";
 import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
 import type { Notification } from "../../../src/core/report/documents/notification.ts";
+import type { ExternalPort } from "../../../src/ports/external-port.ts";
 import { keyFrom } from "../plan/snapshot-builder.ts";
 import { CHART_RENDERER } from "./chart-renderer.ts";
 import { runParent } from "./child-stacks.ts";
@@ -18,6 +19,7 @@ export async function runFailingParent(
   files: Parameters<typeof runParent>[0],
   settings: JsonObject = {},
   chartRenderer = CHART_RENDERER,
+  ports: { external?: ExternalPort } = {},
 ) {
   const manager = runFakeManager();
   const { cluster, hooks } = manager;
@@ -33,7 +35,7 @@ export async function runFailingParent(
     send: async (each: Notification) => notifications.push(each) > 0,
     close: async () => undefined,
   };
-  hooks.portsOf = () => ({ pullRequests: forge, receivers: [receiver] });
+  hooks.portsOf = () => ({ pullRequests: forge, receivers: [receiver], ...ports });
   hooks.renderers = [...PLAIN_RENDERERS, chartRenderer];
   const onFailure = { pullRequest: true, rollback: true, after: "30s" };
   const agent = await runParent(

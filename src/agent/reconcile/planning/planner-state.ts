@@ -19,6 +19,8 @@ import { findLive, type Snapshot } from "../../../core/plan/model/snapshot.ts";
 import type { Planner } from "../../../core/plan/planner.ts";
 import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
+import { findUnproven } from "../../../core/report/judgement/workloads.ts";
 import { findUnmanagedBlockers } from "../../../core/report/status/waits.ts";
 import { listSteps } from "../../apply/executor.ts";
 import type { ClusterCache } from "../../cache/cluster-cache.ts";
@@ -81,6 +83,7 @@ interface Deps extends QueryDeps {
   readonly hotfixes: Pick<HotfixTracker, "beginPlan">;
   readonly cache: ClusterCache;
   readonly queue: WorkQueue;
+  readonly newestRollout: () => RolloutRecord | undefined;
   readonly createPlanner: () => Pick<Planner, "planInSteps">;
 }
 
@@ -345,8 +348,10 @@ export class PlannerState {
     const liveOrphans = [...cache.orphans]
       .map((key) => findLive(key, observed))
       .filter((each) => each !== undefined);
+    const unproven = findUnproven(isRollback ? undefined : this.#deps.newestRollout());
     return {
       ...clusterState,
+      ...(unproven.size > 0 && { unproven }),
       ...this.#builder.parts,
       listFailed: findIncompleteLists(observed, slowWriteKeys),
       nowMs,

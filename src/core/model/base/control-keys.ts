@@ -14,6 +14,7 @@ export const CONTROL_KEYS = {
   skipUntil: "lockstep.dev/skip-until",
   revert: "lockstep.dev/revert",
   hotfix: "lockstep.dev/hotfix",
+  stableFor: "lockstep.dev/stable-for",
   watchedBy: "lockstep.dev/watched-by",
   /** Label on every applied object: the stack's name. */
   stack: "lockstep.dev/stack",

@@ -1,8 +1,8 @@
-import { shortCommit, truncate } from "../../model/base/text.ts";
+import { shortCommit } from "../../model/base/text.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { textAt } from "../../model/object/json.ts";
 import { changedSecretsField, type RolloutRecord } from "../../report/documents/rollout-record.ts";
-import type { ObjectStatus } from "../../report/documents/status-document.ts";
+import type { Stall } from "../../report/documents/judgement.ts";
 import {
   type ChosenRollback,
   chooseRollback,
@@ -19,7 +19,6 @@ const NO_GOOD_ROLLOUT = "no earlier rollout succeeded";
 const STALLED_MAX = 5;
 const NEW_DATA_MAX = 20;
 const ROLLED_BACK_MAX = 20;
-const MESSAGE_LENGTH_MAX = 500;
 /** How far the API server's clock may be behind the agent's. */
 const CLOCK_SKEW_MS = 300_000;
 
@@ -29,7 +28,7 @@ export interface FailedRollout {
   readonly hasChildren: boolean;
   /** The stack's rollouts, newest first. The first is the failed one. */
   readonly records: readonly [RolloutRecord, ...RolloutRecord[]];
-  readonly stalled: readonly Pick<ObjectStatus, "id" | "cause">[];
+  readonly stalled: readonly Stall[];
   readonly snapshot: Pick<Snapshot, "rollouts" | "members" | "rules" | "nowMs">;
   /** Why the stack's settings or state forbid a rollback. `findObstacle` checks its history. */
   readonly obstacle: string | undefined;
@@ -46,11 +45,11 @@ export function decideFailureResponse(
   stored: StoredFailure,
 ): FailureResponse {
   const { stack, records, snapshot, hasChildren } = failed;
-  const [{ id, cause } = { id: "the rollout" }] = failed.stalled;
+  const [{ id, reason } = { id: "the rollout", reason: "Stalled" }] = failed.stalled;
   const choice = chooseRollback({
     stack,
     records,
-    reason: `${id} stalled: ${cause?.reason ?? "Stalled"}`,
+    reason: `${id} stalled: ${reason}`,
     nowMs: snapshot.nowMs,
     comparesContent: !hasChildren,
     isAutomatic: true,
@@ -90,11 +89,7 @@ function describeRollout(
     const { noRollback: _, ...description } = storedFailure;
     return { ...description, number };
   }
-  const causes = stalled.slice(0, STALLED_MAX).map(({ id, cause }) => ({
-    id,
-    reason: cause?.reason ?? "Stalled",
-    message: truncate(cause?.message ?? "", MESSAGE_LENGTH_MAX),
-  }));
+  const causes = stalled.slice(0, STALLED_MAX).map(({ id, message, reason }) => ({ id, reason, message }));
   const rollout = { number, commit, subject, author, content, versions, ...(held && { held }) };
   return { ...rollout, stalled: causes, newData: [] };
 }

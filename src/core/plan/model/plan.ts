@@ -173,6 +173,8 @@ export interface ObjectPlan {
   readonly isNotRun?: true;
   /** The live object is a hook Job or Pod that has not finished. */
   readonly isActiveHook?: true;
+  /** It would be ready, but for `stableFor` or a check. */
+  readonly isUnproven?: true;
   /** Whether the step replaces pods; `undefined` if that is unknown or the object has none. */
   readonly restartsPods?: boolean | undefined;
   readonly pending?: PendingChange | undefined;

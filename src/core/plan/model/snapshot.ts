@@ -29,7 +29,7 @@ import type { RestartRateLimit } from "../../rollout/restart/rate-limit.ts";
 import type { RestartRules } from "../../rollout/restart/rules.ts";
 import type { ConfigSourceView } from "../../rollout/restart/source-view.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
-import type { Blocker } from "../../rollout/verdict.ts";
+import type { Blocker, Verdict } from "../../rollout/verdict.ts";
 import type { ExternalStatus } from "../../rollout/versions/external.ts";
 import type { Version } from "../../rollout/versions/version.ts";
 import type { ReceiptCheck, Verification } from "../inventory/receipts.ts";
@@ -146,6 +146,8 @@ export interface ForeignObject {
   readonly hold?: "rollback" | "window" | undefined;
   /** Why its stack does not get it to what Git declares. `rejected` includes a change that closes a cycle. */
   readonly fault?: "rejected" | "stalled" | undefined;
+  /** Why its stack does not count it as rolled out, even while it looks ready. */
+  readonly instability?: Verdict | undefined;
 }
 
 /** Another stack of the same agent. */
@@ -297,6 +299,8 @@ export interface Snapshot {
   /** The stack's first recorded path and its current one (`describeSourcePath`). */
   readonly sourcePaths?: { readonly first: string; readonly current: string };
   readonly hotfixes?: HotfixView;
+  /** The workloads that `stableFor` or a check keeps from counting as rolled out. Absent if there are none. */
+  readonly unproven?: ReadonlyMap<string, Verdict>;
   /** The stacks of `dependsOn` that have not rolled out. `unread` until a `stacks` query is answered. */
   readonly stackWaits?: readonly StackWait[] | "unread";
   /**

@@ -56,3 +56,58 @@ export const checkSchema = z.object({
   holds: z.literal(true).exactOptional(),
 });
 export type CheckStatus = ReadonlyOutput<typeof checkSchema>;
+
+/** A workload that this rollout changed, or one shortly before it. All times are RFC 3339. */
+const watchedWorkloadSchema = z.object({
+  id: z.string(),
+  /** The number of the rollout that last changed it. */
+  rollout: z.int(),
+  /** The change replaces its pods. */
+  hasNewPods: z.literal(true).exactOptional(),
+  /** It was crashing before the change, and no rollout was to blame for that. */
+  wasCrashing: z.literal(true).exactOptional(),
+  /** It has not rolled out until it has been `up` for this long. Absent if it has no such wait and no check. */
+  stableForMs: z.int().exactOptional(),
+  up: periodSchema.exactOptional(),
+  /** The last crash that started `up` again. */
+  crashedAt: z.string().exactOptional(),
+  isStable: z.literal(true).exactOptional(),
+  /** When its rollout succeeded, which starts `onFailure.within`. Absent again while it has failed late. */
+  endedAt: z.string().exactOptional(),
+});
+export type WatchedWorkload = ReadonlyOutput<typeof watchedWorkloadSchema>;
+
+const watchedCheckSchema = checkSchema.omit({ holds: true }).extend({
+  /** How many results in a row have spoken against `state`. */
+  streak: z.int(),
+  /** When the change that it judges was about to be written. */
+  changedAt: z.string(),
+  /** When the old pods were gone. Only later results count. */
+  upAt: z.string().exactOptional(),
+  /** It failed before the change, and has not passed since. */
+  failedBefore: z.literal(true).exactOptional(),
+  /** It judges a first installation. */
+  isFirst: z.literal(true).exactOptional(),
+});
+export type WatchedCheck = ReadonlyOutput<typeof watchedCheckSchema>;
+
+/** What is needed to go on judging a rollout. */
+export const rolloutWatchSchema = z.object({
+  workloads: z.array(watchedWorkloadSchema),
+  /** It changed more workloads than are listed. */
+  isTruncated: z.literal(true).exactOptional(),
+  checks: z.array(watchedCheckSchema).exactOptional(),
+  /** The checks are known to have run until this time. It is updated at growing intervals. */
+  checkedAt: z.string().exactOptional(),
+});
+export type RolloutWatch = ReadonlyOutput<typeof rolloutWatchSchema>;
+
+/** An object or check that keeps a rollout failed. */
+export const stallSchema = z.object({
+  id: z.string(),
+  reason: z.string(),
+  message: z.string(),
+  /** For how long it has been stalled since it was last ready. */
+  stalled: periodSchema,
+});
+export type Stall = ReadonlyOutput<typeof stallSchema>;

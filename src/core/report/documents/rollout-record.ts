@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { periodSchema } from "./judgement.ts";
+import { periodSchema, rolloutWatchSchema, stallSchema } from "./judgement.ts";
 import type { ReadonlyOutput } from "./schema-types.ts";
 
 /** In a record's `held` ids, the prefix of a child stack's name. */
@@ -44,6 +44,10 @@ export const rolloutRecordSchema = z.object({
   healthy: periodSchema.exactOptional(),
   /** What last started `healthy` again. */
   interruption: z.string().exactOptional(),
+  /** What keeps it failed. Bounded, and only in the two newest rollouts. */
+  stalls: z.array(stallSchema).exactOptional(),
+  /** Only in the newest rollout. Absent in one that an earlier release of Lockstep began. */
+  watch: rolloutWatchSchema.exactOptional(),
   /** The ids of the objects and child stacks whose changes the failure held back. Bounded. */
   held: z.array(z.string()).exactOptional(),
   /** The objects whose version changes. `null`: it has none, or does not exist. Bounded. */

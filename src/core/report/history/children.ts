@@ -140,10 +140,10 @@ export function listDescendants(children: readonly ChildRollout[]): readonly Chi
  * An unmet health check counts against every commit, because it may name an object of any child.
  */
 export function changesOwnObjects(
-  { healthChecks = [], lastOwnChange }: StackStatus,
+  { checks = [], healthChecks = [], lastOwnChange }: StackStatus,
   commits: readonly string[],
 ): boolean {
-  if (healthChecks.length > 0) return true;
+  if (healthChecks.length > 0 || checks.some(({ holds }) => holds)) return true;
   return lastOwnChange === undefined || commits.includes(lastOwnChange.commit);
 }
 

@@ -14,6 +14,14 @@ import { assess } from "../verdict/assessment.ts";
 /** The part of a rollout's changes that comes from one plan or one child. */
 export type RolloutChanges = Pick<RolloutRecord, "versions" | "secrets" | "startedHooks">;
 
+/**
+ * What an object that is not ready means for a rollout.
+ * - `blamed`: if it is stalled, the rollout has failed.
+ * - `excused`: the rollout waits for it, but does not fail.
+ * - `unrelated`: the rollout did not cause it, and may succeed.
+ */
+export type Blame = "blamed" | "excused" | "unrelated";
+
 /** The progress of a stack, or of one of its children, in rolling out the active revision. */
 export interface RolloutProgress {
   readonly isDone: boolean;
@@ -124,9 +132,10 @@ export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Roll
 export function assessProgress(
   status: StackStatus,
   results: ReadonlyMap<ObjectKey, StepResult> = new Map(),
+  blameOf: (object: ObjectStatus) => Blame = () => "blamed",
 ): RolloutProgress {
   const unsettled = withoutReady(status.objects).filter(
-    (each) => each.mode !== "observe" && !isSettled(each),
+    (each) => each.mode !== "observe" && !isSettled(each) && blameOf(each) !== "unrelated",
   );
   const { manualRepairs: [repairedId] = [], ...unrepaired } = status;
   const { history } = assess({ ...unrepaired, objects: unsettled });
@@ -135,7 +144,7 @@ export function assessProgress(
   const repairCause = isFinished && repairedId ? explainManualRepair(repairedId) : undefined;
   const cause =
     repairCause ??
-    unsettled.map((each) => explainFailure(each, results)).find((each) => each !== undefined) ??
+    unsettled.filter((each) => blameOf(each) === "blamed").map((each) => explainFailure(each, results)).find((each) => each !== undefined) ??
     (failedCheck && `${failedCheck.target}: ${failedCheck.message}`);
   const held = unsettled.filter(({ blockers }) => blockers.length > 0).map(({ id }) => id);
   return { isDone: isFinished && repairCause === undefined, cause, held };

@@ -179,7 +179,7 @@ export function endRolloutIfDoneOrFailed(
   const { isDone, isPartial, cause, held, now } = progress;
   const [newest, ...older] = records;
   if (newest === undefined || isGoodRollout(newest)) return records;
-  const { cause: _, held: __, partial: ___, ...rest } = newest;
+  const { cause: _, held: __, partial: ___, failedLate: ____, ...rest } = newest;
   if (newest.outcome === "succeeded") return isDone && !isPartial ? [rest, ...older] : records;
   const end = now > newest.start ? now : newest.start;
   if (isDone) {
@@ -187,10 +187,14 @@ export function endRolloutIfDoneOrFailed(
   }
   if (cause === undefined || newest.outcome === "failed") return records;
   const failure = {
-    cause: toMaskedLine(cause, LENGTHS_MAX.cause, mask),
+    cause: toCauseLine(cause, mask),
     ...(held.length > 0 && { held: held.slice(0, LISTED_MAX) }),
   };
   return [{ ...newest, end, outcome: "failed", ...failure }, ...older];
+}
+
+export function toCauseLine(text: string, mask: Mask): string {
+  return toMaskedLine(text, LENGTHS_MAX.cause, mask);
 }
 
 /**

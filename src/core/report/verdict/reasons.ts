@@ -24,6 +24,7 @@ export function findReasons(status: StackStatus): ReadonlySet<Reason> {
     ...status.refusals.map(reasonOfError),
     ...findStackReasons(status),
     ...findObjectReasons(status),
+    ...findCheckReasons(status),
     ...findChildReasons(status),
   ]);
   const keepsOrphans = HOLDS_THAT_KEEP_ORPHANS.some((each) => reasons.has(each));
@@ -74,6 +75,17 @@ function findStackReasons(status: StackStatus): readonly Reason[] {
     Hotfixed: hotfixes?.some(({ edits = 0 }) => edits > 0),
     RepairedByHand: status.manualRepairs !== undefined,
     Removed: status.removed,
+  });
+}
+
+/** Until the objects have rolled out, they decide whether a check can still pass. */
+function findCheckReasons({ checks, objects }: StackStatus): readonly Reason[] {
+  if (checks === undefined) return [];
+  const isPending = checks.some(({ holds, state }) => holds && state !== "failed");
+  return applicable({
+    HealthCheckFailed: checks.some(({ state }) => state === "failed"),
+    HealthCheckPending:
+      isPending && withoutReady(objects).every((each) => each.mode === "observe" || isSettled(each)),
   });
 }
 

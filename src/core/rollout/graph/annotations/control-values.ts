@@ -1,3 +1,4 @@
+import { checkDuration } from "../../../config/values/duration.ts";
 import { CONTROL_KEYS } from "../../../model/base/control-keys.ts";
 import { maskedExcerpt } from "../../../model/base/masking.ts";
 import { MODES } from "../../../model/base/mode.ts";
@@ -12,13 +13,18 @@ const QUOTE_HINT = '; quote "off", because YAML reads it as false otherwise';
 /** The name of a stack or of another tool's ApplySet. It must be a valid label value. */
 const OWNER_NAME = /^[A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?$/;
 
+type AllowedValues = readonly string[] | "owner" | "duration";
+
+const checkStableFor = checkDuration("0s", "24h");
+
 /** Lockstep's annotations that accept only certain values. */
-const ALLOWED_VALUES = new Map<string, readonly string[] | "owner">([
+const ALLOWED_VALUES = new Map<string, AllowedValues>([
   [CONTROL_KEYS.mode, MODES],
   [CONTROL_KEYS.restart, ["on", "off"]],
   [CONTROL_KEYS.recreate, ["allowed"]],
   [CONTROL_KEYS.prune, ["disabled"]],
   [CONTROL_KEYS.takeOver, "owner"],
+  [CONTROL_KEYS.stableFor, "duration"],
 ]);
 
 /**
@@ -38,12 +44,16 @@ export function checkControlValues({ objects }: ObjectSet, findings: Findings): 
 /** @param text `undefined` if the value is not a string. */
 function findValueError(
   text: string | undefined,
-  allowed: readonly string[] | "owner",
+  allowed: AllowedValues,
 ): AnnotationError | undefined {
   const what = text === undefined ? "is not a string" : `is "${maskedExcerpt(text)}"`;
   if (allowed === "owner") {
     const expected = "the name of the stack that owns the object now";
     return OWNER_NAME.test(text ?? "") ? undefined : { what, expected };
+  }
+  if (allowed === "duration") {
+    const expected = "a duration such as 30s or 2m, up to 24h";
+    return checkStableFor(text ?? "").ok ? undefined : { what, expected };
   }
   if (allowed.includes(text ?? "")) return undefined;
   const suggestion = text === undefined ? undefined : suggestKey(text.trim(), allowed);

@@ -1,8 +1,6 @@
 import { expect, test } from "vitest";
-import {
-  advanceStallClock,
-  type StallClock,
-} from "../../../../../src/core/plan/failure/stall-clock.ts";
+import type { Stall } from "../../../../../src/core/report/documents/judgement.ts";
+import { advanceStalls, findActionTime } from "../../../../../src/core/report/judgement/stalls.ts";
 
 const PHASES = { S: "Stalled", D: "Stalled", a: "ApplyingChanges" } as const;
 
@@ -21,7 +19,7 @@ test.each<[string, number | undefined]>([
 ])(
   "with the phases %s, the second at which the rollout is due to fail is %s",
   (phaseLetters, expected) => {
-    let clock: StallClock | undefined;
+    let stalls: readonly Stall[] = [];
     for (const [second, letter] of Array.from(phaseLetters).entries()) {
       const cause = {
         pod: "",
@@ -29,8 +27,8 @@ test.each<[string, number | undefined]>([
         message: "",
       };
       const unready = letter === "-" ? [] : [{ id: "web", phase: PHASES[letter], cause }];
-      clock = advanceStallClock(clock, unready, { nowMs: second * 1_000, afterMs: 3_000 });
+      stalls = advanceStalls(stalls, unready, second * 1_000);
     }
-    expect(clock?.dueAtMs).toBe(expected && expected * 1_000);
+    expect(findActionTime(stalls, 3_000)).toBe(expected && expected * 1_000);
   },
 );

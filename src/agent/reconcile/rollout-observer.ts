@@ -1,0 +1,158 @@
+import type { AnalysisCheck } from "../../core/config/agent-config.ts";
+import { objectKeyOfCheck } from "../../core/config/analysis.ts";
+import { memoizeScan } from "../../core/model/base/memoize.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
+import type { WatchedCheck } from "../../core/report/documents/judgement.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
+import { isSettled } from "../../core/report/documents/status-predicates.ts";
+import type { CheckResult } from "../../core/report/judgement/check-result.ts";
+import { checkpointTimeOf } from "../../core/report/judgement/checks.ts";
+import {
+  DEFAULT_WITHIN_MS,
+  type JudgementRules,
+  type RolloutObservation,
+} from "../../core/report/judgement/observation.ts";
+import { assessPromotionHealth } from "../../core/report/promotion/obstacles.ts";
+import { findPodRevisions } from "../../core/rollout/pods/revisions.ts";
+import type { RolloutStatus } from "../../core/rollout/rollout-status.ts";
+import { rootNameOf } from "../../core/config/children/tree.ts";
+import { isBuiltInKind } from "../../core/model/object/kind-family.ts";
+import { CheckRunner } from "../analysis/check-runner.ts";
+import { isAwaitingPromotion } from "../publish/promotion/awaited.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { WorkQueue } from "../runtime/work-queue.ts";
+import type { StackRegistry } from "../stacks/registry.ts";
+import type { PlannedPass } from "./planning/planner-state.ts";
+
+/** The results that wait for a pass. Older ones are dropped. */
+const RESULTS_MAX = 100;
+
+export interface ObserverDeps {
+  readonly setup: StackSetup;
+  readonly registry: StackRegistry;
+  readonly queue: Pick<WorkQueue, "requestPass">;
+  readonly elector: { readonly isLeader: boolean };
+}
+
+const listNotable = memoizeScan((objects: readonly ObjectStatus[]) =>
+  objects.filter((each) => each.crashes !== undefined || !isSettled(each)),
+);
+
+/** The objects that are not ready, or have crashed lately. */
+export function findNotable({ objects }: StackStatus): ReadonlyMap<string, ObjectStatus> {
+  return new Map(listNotable(objects).map((each) => [each.id, each]));
+}
+
+/** Gathers what `advanceRollout` judges by, and runs the checks that the newest rollout still has. */
+export class RolloutObserver {
+  readonly #deps: ObserverDeps;
+  readonly #newest: () => RolloutRecord | undefined;
+  #runner: CheckRunner | undefined;
+  #results: RolloutObservation["results"] = [];
+  readonly #answered = new Set<string>();
+  /** By check: the `changedAt` or `upAt` for which a run was last started, and whether it has ended. */
+  readonly #started = new Map<string, { readonly at: string; hasEnded: boolean }>();
+
+  constructor(deps: ObserverDeps, newest: () => RolloutRecord | undefined) {
+    this.#deps = deps;
+    this.#newest = newest;
+  }
+
+  get rules(): JudgementRules {
+    const { config, rules, stacks } = this.#deps.setup;
+    const { analysis = [], stableFor = 0 } = config.gates;
+    const root = analysis.length === 0 ? undefined : stacks.current.get(rootNameOf(config));
+    return {
+      withinMs: config.onFailure?.within ?? DEFAULT_WITHIN_MS,
+      stableForMs: stableFor,
+      progressDeadlineMs: rules.progressDeadlineMs,
+      checks: analysis.map((each) => ({ ...each, id: objectKeyOfCheck(each, config) })),
+      reportsStatus: root?.reports.status === true,
+    };
+  }
+
+  /** Takes the results that have arrived. @param status The stack's own status after the pass. */
+  observe({ plan, snapshot }: PlannedPass, status: StackStatus): RolloutObservation {
+    const { registry, setup } = this.#deps;
+    const results = this.#results;
+    this.#results = [];
+    const rollouts: ReadonlyMap<string, RolloutStatus> = snapshot.rollouts;
+    const unproven = snapshot.unproven === undefined ? [] : plan.objects.filter((each) => each.isUnproven);
+    return {
+      nowMs: setup.ports.clock.now(),
+      rules: this.rules,
+      status,
+      notable: findNotable(status),
+      unproven: new Set(unproven.map(({ ref }) => objectKey(ref.id))),
+      podsOf: (id) => describePods(rollouts.get(id)),
+      health: assessPromotionHealth(status).state,
+      results,
+      answered: this.#answered,
+      awaitsPromotion: () => {
+        const record = this.#newest();
+        return record !== undefined && isAwaitingPromotion(setup.config, record, registry);
+      },
+    };
+  }
+
+  /** Runs a record's checks: once before the change, again when the old pods are gone, and at their intervals. */
+  runChecks(record: RolloutRecord | undefined): void {
+    const { checks = [] } = record?.watch ?? {};
+    if (checks.length === 0) return this.stop();
+    const { registry, setup } = this.#deps;
+    function find({ name }: WatchedCheck): AnalysisCheck | [] {
+      return setup.config.gates.analysis?.find((each) => each.name === name) ?? [];
+    }
+    this.#runner ??= new CheckRunner({ setup, registry, onResult: (name, result) => this.#onResult(name, result) });
+    // A check that is new to the runner runs at once anyway.
+    const known = new Set(this.#started.keys());
+    const repeated = checks.filter((each) => this.#takeStart(each) && known.has(each.name));
+    this.#runner.run(checks.flatMap(find));
+    if (repeated.length > 0) this.#runner.restart(repeated.flatMap(find));
+  }
+
+  stop(): void {
+    this.#runner?.stop();
+    this.#runner = undefined;
+    this.#results = [];
+    this.#answered.clear();
+    this.#started.clear();
+  }
+
+  /** Whether the check needs a run now. The run from before the change is left to end first. */
+  #takeStart({ changedAt, name, upAt }: WatchedCheck): boolean {
+    const last = this.#started.get(name);
+    const at = upAt === undefined ? changedAt : `${changedAt} ${upAt}`;
+    if (last?.at === at || (last?.at === changedAt && !last.hasEnded)) return false;
+    this.#started.set(name, { at, hasEnded: false });
+    return true;
+  }
+
+  /** A result that only confirms the record needs no pass. */
+  #onResult(name: string, result: CheckResult): void {
+    const { elector, queue, setup } = this.#deps;
+    if (!elector.isLeader) return this.stop();
+    const record = this.#newest();
+    const check = record?.watch?.checks?.find((each) => each.name === name);
+    const started = this.#started.get(name);
+    if (started !== undefined) started.hasEnded = true;
+    const confirms =
+      check?.state === "passing" &&
+      result.outcome === "passed" &&
+      this.#answered.has(name) &&
+      this.#results.length === 0;
+    this.#answered.add(name);
+    if (record && confirms && setup.ports.clock.now() < checkpointTimeOf(record)) return;
+    this.#results = [...this.#results, { ...result, name }].slice(-RESULTS_MAX);
+    queue.requestPass();
+  }
+}
+
+function describePods(rollout: RolloutStatus | undefined): ReturnType<RolloutObservation["podsOf"]> {
+  if (rollout === undefined) return "unknown";
+  if (isBuiltInKind(rollout.object)) {
+    return findPodRevisions(rollout).old.length > 0 ? "replaced" : "current";
+  }
+  return (rollout.owned?.objects.length ?? 0) > 0 ? "current" : "none";
+}

@@ -1,0 +1,44 @@
+import { mayDeclareVersion, workloadFamilyOfKind } from "../../model/object/kind-family.ts";
+import { CHECK_FAILED } from "../../rollout/verdict.ts";
+import type { RolloutWatch } from "../documents/judgement.ts";
+import type { ObjectStatus } from "../documents/status-document.ts";
+import type { Blame } from "../history/observation.ts";
+import { isWithin, type JudgementRules } from "./observation.ts";
+
+/** Whether a rollout has caused what keeps an object from being ready. */
+export function findBlame(
+  { cause, crashes, id, phase }: ObjectStatus,
+  watch: RolloutWatch | undefined,
+  rules: JudgementRules,
+): Blame {
+  if (watch === undefined || phase !== "Stalled" || !mayRunPods(id)) return "blamed";
+  if (cause?.reason === CHECK_FAILED) {
+    // The plan may be from before a new rollout began to ask the check again.
+    const hasFailed = watch.checks?.some(({ object, state }) => object === id && state === "failed");
+    return hasFailed === true ? "blamed" : "excused";
+  }
+  // Not its pods, but a rejected write or its operator says that it is stalled.
+  if (crashes?.isLoop !== true && (cause?.pod ?? "") === "") return "blamed";
+  const workload = watch.workloads.find((each) => each.id === id);
+  if (workload === undefined) return watch.isTruncated === true ? "blamed" : "unrelated";
+  const { endedAt, hasNewPods, wasCrashing } = workload;
+  if (crashes?.isLoop !== true) return endedAt === undefined ? "blamed" : "unrelated";
+  if (hasNewPods !== true) return "unrelated";
+  if (endedAt === undefined) return wasCrashing === true ? "excused" : "blamed";
+  const hasBegunSoon = isWithin(Date.parse(crashes.firstAt), endedAt, rules);
+  return hasBegunSoon && wasCrashing !== true ? "blamed" : "unrelated";
+}
+
+/** Whether an object's kind may keep pods running: a custom resource, or a workload other than a Job. */
+export function mayRunPods(id: string): boolean {
+  const kind = kindOf(id);
+  return mayDeclareVersion(kind) && !kind.endsWith("Job.batch");
+}
+
+export function isCustomResource(id: string): boolean {
+  return mayRunPods(id) && workloadFamilyOfKind(kindOf(id)) === undefined;
+}
+
+function kindOf(id: string): string {
+  return id.slice(0, id.indexOf("/"));
+}

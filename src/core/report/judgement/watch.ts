@@ -1,0 +1,190 @@
+import { dequal } from "dequal";
+import { parseDuration } from "../../config/values/duration.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { isJsonEqual } from "../../model/object/json.ts";
+import { annotationOf } from "../../model/object/live-object.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import { isRevertOrBookkeeping, type ObjectPlan, type Plan } from "../../plan/model/plan.ts";
+import type { Snapshot } from "../../plan/model/snapshot.ts";
+import type { RolloutWatch, WatchedWorkload } from "../documents/judgement.ts";
+import { isGoodRollout, type RolloutRecord } from "../documents/rollout-record.ts";
+import type { ObjectStatus } from "../documents/status-document.ts";
+import { isCustomResource, mayRunPods } from "./blame.ts";
+import { beginCheck, isFailing } from "./checks.ts";
+import { isWithin, type JudgementRules, type RolloutObservation } from "./observation.ts";
+import { pausePeriod } from "./period.ts";
+
+const WORKLOADS_MAX = 500;
+/** A crash loop that begins with a crash shows after two more runs, each shorter than an hour. */
+const LOOP_SHOWS_MS = 7_200_000;
+
+type Records = readonly RolloutRecord[];
+
+interface Context {
+  readonly rules: JudgementRules;
+  readonly nowMs: number;
+}
+
+/**
+ * Hands the judgement over to a rollout that has just begun. It contains the earlier changes, so it
+ * goes on watching those that may still fail.
+ */
+export function beginWatch(records: Records, context: Context): Records {
+  const [newest, previous, ...older] = records;
+  if (newest === undefined) return records;
+  const watch = inheritWatch(records, context);
+  if (previous === undefined) return [{ ...newest, watch }];
+  const { watch: _, healthy, ...earlier } = previous;
+  const { interruption } = previous;
+  const keepsContent = previous.content === newest.content;
+  const ended = pausePeriod(healthy, context.nowMs);
+  return [
+    { ...newest, watch, ...(keepsContent && healthy && { healthy, ...(interruption && { interruption }) }) },
+    { ...earlier, ...(ended && { healthy: ended }) },
+    ...older.map(({ stalls: __, ...rest }) => rest),
+  ];
+}
+
+function inheritWatch([newest, ...earlier]: Records, { nowMs, rules }: Context): RolloutWatch {
+  const [previous] = earlier;
+  const { checks: previousChecks = [], workloads: all = [] } = previous?.watch ?? {};
+  // The changes of an unfinished rollout may be missing from its list, or it may have no list.
+  const isTruncated =
+    previous !== undefined &&
+    previous.outcome !== "succeeded" &&
+    (previous.watch === undefined || previous.watch.isTruncated === true);
+  const truncation = isTruncated && ({ isTruncated } as const);
+  if (newest?.trigger === "rollback") {
+    // What a rollback leaves as it is, such as a database, is still part of it.
+    const workloads = all.flatMap(({ endedAt, id }) => (endedAt ? [] : { id, rollout: newest.number }));
+    return { workloads, ...truncation };
+  }
+  const workloads = all.filter(
+    ({ endedAt, hasNewPods, id }) =>
+      endedAt === undefined ||
+      previousChecks.some(({ object }) => object === id) ||
+      (hasNewPods === true && isWithin(nowMs - LOOP_SHOWS_MS, endedAt, rules)),
+  );
+  const isFirst = !earlier.some(isGoodRollout);
+  const checks = rules.checks.flatMap((rule) => {
+    const check = previousChecks.find(({ name }) => name === rule.name);
+    // Any change may be the fix of a failing check.
+    const beginsAgain = rule.id === undefined || (check !== undefined && isFailing(check));
+    if (newest?.trigger === "found") return [];
+    return beginsAgain ? beginCheck(rule, check, { isFirst, nowMs }) : (check ?? []);
+  });
+  return { workloads, ...truncation, ...(checks.length > 0 && { checks }) };
+}
+
+/**
+ * Adds the workloads that a plan is about to write to the newest rollout.
+ * @param before The objects that were not ready, or had crashed, before this pass.
+ */
+export function watchWrites(
+  records: Records,
+  { plan, snapshot }: { readonly plan: Plan; readonly snapshot: Snapshot },
+  { before, ...context }: Context & { readonly before: ReadonlyMap<string, ObjectStatus> },
+): Records {
+  const [newest, ...earlier] = records;
+  if (newest?.watch === undefined || isGoodRollout(newest)) return records;
+  const { nowMs, rules } = context;
+  const isGated = newest.trigger !== "rollback";
+  const workloads = new Map(newest.watch.workloads.map((each) => [each.id, each]));
+  const checks = new Map(newest.watch.checks?.map((each) => [each.name, each]));
+  for (const object of plan.active) {
+    const id = objectKey(object.ref.id);
+    const ownChecks = rules.checks.filter((rule) => isGated && rule.id === id);
+    const change = describeChange(object, snapshot, ownChecks.length > 0);
+    if (change === undefined) continue;
+    const known = workloads.get(id);
+    if (!change.hasNewPods) {
+      workloads.set(id, known ?? { id, rollout: newest.number });
+      continue;
+    }
+    const stableForMs = isGated ? (change.stableForMs ?? rules.stableForMs) : 0;
+    workloads.set(id, {
+      id,
+      rollout: newest.number,
+      hasNewPods: true,
+      ...(wasCrashing(before.get(id), known, rules) && { wasCrashing: true }),
+      ...((stableForMs > 0 || ownChecks.length > 0) && { stableForMs }),
+    });
+    const isFirst = object.appliedRevision === "" || !earlier.some(isGoodRollout);
+    for (const rule of ownChecks) {
+      checks.set(rule.name, beginCheck(rule, checks.get(rule.name), { isFirst, nowMs }));
+    }
+  }
+  const watch = withWorkloads(
+    { ...newest.watch, ...(checks.size > 0 && { checks: [...checks.values()] }) },
+    [...workloads.values()],
+  );
+  return dequal(watch, newest.watch) ? records : [{ ...newest, watch }, ...earlier];
+}
+
+/** `undefined` unless the plan changes or restarts a workload, or an object that a check names. */
+function describeChange(
+  { ref, restartsPods, step }: ObjectPlan,
+  { desired, rollouts }: Snapshot,
+  hasCheck: boolean,
+): { readonly hasNewPods: boolean; readonly stableForMs: number | undefined } | undefined {
+  if (step === undefined || isRevertOrBookkeeping(step)) return undefined;
+  const id = objectKey(ref.id);
+  if (!mayRunPods(id) && !hasCheck) return undefined;
+  if (desired.graph.hooks && desired.manifests.some((each) => each.hook && objectKey(each.id) === id)) {
+    return undefined;
+  }
+  const { expected, live } = step;
+  const runsNothing = live && isCustomResource(id) && rollouts.get(id)?.owned === undefined;
+  if (runsNothing === true && !hasCheck) return undefined;
+  // Without a dry run, the live object's defaults hide whether the template changes.
+  const keepsSpec = live?.["spec"] !== undefined && isJsonEqual(live["spec"], expected["spec"]);
+  return {
+    hasNewPods: step.restartsFor.length > 0 || (restartsPods ?? !keepsSpec),
+    stableForMs: parseDuration(annotationOf(step.desired, CONTROL_KEYS.stableFor) ?? ""),
+  };
+}
+
+/** Whether it has crashed repeatedly, and not because of a rollout. */
+function wasCrashing(
+  object: ObjectStatus | undefined,
+  known: WatchedWorkload | undefined,
+  rules: JudgementRules,
+): boolean {
+  const { count = 0, firstAt = "" } = object?.crashes ?? {};
+  if (known?.hasNewPods !== true) return count > 1;
+  if (known.endedAt === undefined) return known.wasCrashing === true;
+  return count > 1 && (known.wasCrashing ?? !isWithin(Date.parse(firstAt), known.endedAt, rules));
+}
+
+/**
+ * Adds the workloads that move without a write of ours while the rollout is under way, as when an
+ * operator reacts to a changed Secret.
+ */
+export function watchReactions(
+  { number, outcome, watch }: RolloutRecord & { readonly watch: RolloutWatch },
+  { notable, podsOf }: RolloutObservation,
+): RolloutWatch {
+  if (outcome !== "in-progress") return watch;
+  const added = [...notable.values()].filter(
+    ({ id, phase }) =>
+      phase === "ApplyingChanges" &&
+      mayRunPods(id) &&
+      (podsOf(id) === "replaced" || (isCustomResource(id) && podsOf(id) === "current")) &&
+      !watch.workloads.some((each) => each.id === id && each.endedAt === undefined),
+  );
+  if (added.length === 0) return watch;
+  return withWorkloads(watch, [
+    ...watch.workloads.filter(({ id }) => added.every((each) => each.id !== id)),
+    ...added.map(({ id }) => ({ id, rollout: number, hasNewPods: true }) as const),
+  ]);
+}
+
+/** Above the limit, workloads that hold their dependents are kept first, and custom resources last. */
+function withWorkloads(watch: RolloutWatch, workloads: readonly WatchedWorkload[]): RolloutWatch {
+  if (workloads.length <= WORKLOADS_MAX) return { ...watch, workloads: [...workloads] };
+  function rankOf({ endedAt, id, stableForMs }: WatchedWorkload): number {
+    return (endedAt ? 4 : 0) + (stableForMs === undefined ? 2 : 0) + Number(isCustomResource(id));
+  }
+  const kept = workloads.toSorted((a, b) => rankOf(a) - rankOf(b)).slice(0, WORKLOADS_MAX);
+  return { ...watch, workloads: kept, isTruncated: true };
+}

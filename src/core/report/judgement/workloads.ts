@@ -1,0 +1,109 @@
+import { durationText } from "../../model/base/text.ts";
+import { formatTime } from "../../model/base/time.ts";
+import { CHECK_FAILED, failed, type Verdict, waiting } from "../../rollout/verdict.ts";
+import type { RolloutWatch, WatchedCheck, WatchedWorkload } from "../documents/judgement.ts";
+import type { RolloutRecord } from "../documents/rollout-record.ts";
+import { isCustomResource } from "./blame.ts";
+import { holdsRollout } from "./checks.ts";
+import { isUp, type RolloutObservation } from "./observation.ts";
+import { lengthOf, pausePeriod, runPeriod } from "./period.ts";
+
+/** Measures for how long each changed workload has stayed up with its checks passing. */
+export function advanceWorkloads(
+  { checks = [], workloads }: RolloutWatch,
+  observation: RolloutObservation,
+  unobservedSinceMs: number | undefined,
+): readonly WatchedWorkload[] {
+  return workloads.flatMap((workload) => {
+    const own = checks.filter(({ object }) => object === workload.id);
+    if (own.some(({ state }) => state === "failed")) {
+      const { endedAt: _, isStable: __, up: ___, ...rest } = workload;
+      return rest;
+    }
+    if (!isUnproven(workload)) return workload;
+    const phase = observation.status.objects.find(({ id }) => id === workload.id)?.phase;
+    if (phase === undefined || phase === "Skipped") return [];
+    const up = unobservedSinceMs ? pausePeriod(workload.up, unobservedSinceMs) : workload.up;
+    return measure({ ...workload, ...(up && { up }) }, own, observation);
+  });
+}
+
+function isUnproven({ isStable, stableForMs }: WatchedWorkload): boolean {
+  return stableForMs !== undefined && isStable !== true;
+}
+
+function measure(
+  { up: previous, ...stored }: WatchedWorkload,
+  checks: readonly WatchedCheck[],
+  observation: RolloutObservation,
+): WatchedWorkload {
+  const { answered, notable, nowMs, podsOf } = observation;
+  const { id, stableForMs = 0 } = stored;
+  const { lastAt } = notable.get(id)?.crashes ?? {};
+  // Times are only compared for equality, because the node's clock may differ from the agent's.
+  const hasCrashed = lastAt !== undefined && lastAt !== stored.crashedAt;
+  const workload = { ...stored, ...(hasCrashed && { crashedAt: lastAt }) };
+  const isBroken = hasCrashed || checks.some(({ state }) => state === "failing");
+  const kept = isBroken ? undefined : previous;
+  if (!isUp(id, observation) || checks.some(holdsRollout)) {
+    const up = pausePeriod(kept, nowMs);
+    return { ...workload, ...(up && { up }) };
+  }
+  // Whether a new custom resource is a workload shows only once it is ready.
+  const runsNothing = checks.length === 0 && isCustomResource(id) && podsOf(id) === "none";
+  const hasLasted =
+    lengthOf(kept, nowMs) >= stableForMs && checks.every(({ name }) => answered.has(name));
+  return hasLasted || runsNothing
+    ? { ...workload, isStable: true }
+    : { ...workload, up: runPeriod(kept, nowMs) };
+}
+
+/** When each workload that is up will have been so for long enough. */
+export function listStableTimes({ workloads }: RolloutWatch): readonly number[] {
+  return workloads.flatMap(({ stableForMs = 0, up }) =>
+    up !== undefined && up.to === undefined ? Date.parse(up.from) + stableForMs : [],
+  );
+}
+
+/** Why workloads have not rolled out, even if they are ready, by their ids. */
+export function findUnproven(record: RolloutRecord | undefined): ReadonlyMap<string, Verdict> {
+  const { checks = [], workloads = [] } = record?.watch ?? {};
+  return new Map(
+    workloads.filter(isUnproven).map((workload) => {
+      const holding = checks.filter((each) => each.object === workload.id && holdsRollout(each));
+      const check = holding.find(({ state }) => state === "failed") ?? holding[0];
+      return [workload.id, check ? verdictOfCheck(check) : verdictOfWait(workload)];
+    }),
+  );
+}
+
+const CHECK_STATES: Readonly<Record<WatchedCheck["state"], string>> = {
+  waiting: "has no result",
+  passing: "passes",
+  unknown: "is unknown",
+  failing: "is failing",
+  failed: "has failed",
+};
+
+export function explainCheck({
+  message,
+  name,
+  state,
+}: Pick<WatchedCheck, "message" | "name" | "state">): string {
+  return `check ${name} ${CHECK_STATES[state]}: ${message}`;
+}
+
+function verdictOfCheck(check: WatchedCheck): Verdict {
+  const message = explainCheck(check);
+  return check.state === "failed"
+    ? failed(message, { pod: "", reason: CHECK_FAILED, message })
+    : waiting("NotStable", message);
+}
+
+function verdictOfWait({ stableForMs = 0, up }: WatchedWorkload): Verdict {
+  // `durationText` would round 90 seconds down to a minute.
+  const length = stableForMs % 60_000 === 0 ? durationText(stableForMs) : `${stableForMs / 1_000}s`;
+  const isRunning = up !== undefined && up.to === undefined;
+  const until = isRunning ? `, until ${formatTime(Date.parse(up.from) + stableForMs)}` : "";
+  return waiting("NotStable", `it must stay up for ${length} (stableFor)${until}`);
+}

@@ -1,0 +1,126 @@
+import { formatTime } from "../../../src/core/model/base/time.ts";
+import { type JsonObject, objectAt, textAt } from "../../../src/core/model/object/json.ts";
+import { generationOf, idOf, uidOf } from "../../../src/core/model/object/live-object.ts";
+import type { FakeCluster } from "./fake-cluster.ts";
+import { withStatus } from "./server-side-apply.ts";
+
+const START_MS = 2_000;
+const BACK_OFF_MS = 10_000;
+
+interface Pod {
+  readonly uid: string;
+  readonly revision: string;
+  readonly createdAtMs: number;
+  /** When the present or next run starts. */
+  startsAtMs: number;
+  exits: number;
+  lastRun?: { readonly fromMs: number; readonly toMs: number };
+  written?: string;
+}
+
+export function tagOf(live: JsonObject | undefined): string {
+  return /"image":"[^:]+:([^"]+)/.exec(JSON.stringify(live?.["spec"] ?? {}))?.[1] ?? "";
+}
+
+/** The controller and kubelet of StatefulSets with one pod. A container is ready while it runs. */
+export class FakeNode {
+  /** For how long the containers of an image run, by `name:tag`. Others run for good. */
+  readonly runsMs = new Map<string, number>();
+  readonly #cluster: FakeCluster;
+  readonly #pods = new Map<string, Pod>();
+  #nowMs = 0;
+
+  constructor(cluster: FakeCluster) {
+    this.#cluster = cluster;
+  }
+
+  /** Replaces a pod with one that starts after `downMs`. */
+  evict(name: string, downMs: number): void {
+    this.#create(name, this.#pods.get(name)?.revision ?? "", downMs);
+  }
+
+  crash(name: string): void {
+    const pod = this.#pods.get(name);
+    if (pod === undefined) return;
+    pod.lastRun = { fromMs: pod.startsAtMs, toMs: this.#nowMs };
+    // The kubelet backs off only from the second exit.
+    pod.startsAtMs = this.#nowMs + (pod.exits === 0 ? START_MS : BACK_OFF_MS);
+    pod.exits += 1;
+  }
+
+  tick(nowMs: number): void {
+    this.#nowMs = nowMs;
+    for (const live of this.#cluster.objects.values()) {
+      if (live["kind"] !== "StatefulSet") continue;
+      const { name } = idOf(live);
+      const revision = `${name}-${tagOf(live)}`;
+      const known = this.#pods.get(name);
+      const pod = known?.revision === revision ? known : this.#create(name, revision, START_MS);
+      const runMs = this.runsMs.get(`${name}:${tagOf(live)}`) ?? Infinity;
+      if (nowMs >= pod.startsAtMs + runMs) this.crash(name);
+      this.#write(live, pod);
+    }
+  }
+
+  #create(name: string, revision: string, downMs: number): Pod {
+    const createdAtMs = this.#nowMs;
+    const uid = `${revision}-${createdAtMs}`;
+    const pod = { uid, revision, createdAtMs, startsAtMs: createdAtMs + downMs, exits: 0 };
+    this.#pods.set(name, pod);
+    return pod;
+  }
+
+  #write(live: JsonObject, pod: Pod): void {
+    const { name, namespace } = idOf(live);
+    const isReady = this.#nowMs >= pod.startsAtMs;
+    const written = [generationOf(live), uidOf(live), isReady, pod.exits].join();
+    if (pod.written === written) return;
+    pod.written = written;
+    const updated = withStatus(live, {
+      observedGeneration: generationOf(live) ?? 1,
+      updateRevision: pod.revision,
+      currentRevision: pod.revision,
+      replicas: 1,
+      updatedReplicas: 1,
+      readyReplicas: Number(isReady),
+      availableReplicas: Number(isReady),
+    });
+    const owner = { apiVersion: "apps/v1", kind: "StatefulSet", name, uid: uidOf(live) };
+    const metadata = {
+      name: `${name}-0`,
+      namespace,
+      uid: pod.uid,
+      creationTimestamp: formatTime(pod.createdAtMs),
+      resourceVersion: textAt(updated, "metadata", "resourceVersion") ?? "",
+      labels: { app: name, "controller-revision-hash": pod.revision },
+      ownerReferences: [{ ...owner, controller: true }],
+    };
+    const spec = objectAt(live, "spec", "template", "spec") ?? {};
+    const status = podStatus(pod, isReady);
+    this.#cluster.put({ apiVersion: "v1", kind: "Pod", metadata, spec, status });
+    this.#cluster.put(updated);
+  }
+}
+
+function podStatus({ createdAtMs, exits, lastRun, startsAtMs }: Pod, isReady: boolean): JsonObject {
+  const terminated = lastRun && {
+    exitCode: 1,
+    reason: "Error",
+    startedAt: formatTime(lastRun.fromMs),
+    finishedAt: formatTime(lastRun.toMs),
+  };
+  const waiting = { reason: exits > 1 ? "CrashLoopBackOff" : "ContainerCreating" };
+  const container = {
+    name: "main",
+    ready: isReady,
+    restartCount: isReady ? exits : Math.max(0, exits - 1),
+    state: isReady ? { running: { startedAt: formatTime(startsAtMs) } } : { waiting },
+    lastState: terminated ? { terminated } : {},
+  };
+  const ready = {
+    type: "Ready",
+    status: isReady ? "True" : "False",
+    lastTransitionTime: formatTime(isReady ? startsAtMs : (lastRun?.toMs ?? createdAtMs)),
+  };
+  return { phase: "Running", conditions: [ready], containerStatuses: [container] };
+}

@@ -1,0 +1,148 @@
+import { expect, test } from "vitest";
+import { findLastGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { lengthOf } from "../../../../src/core/report/judgement/period.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { release, runReleasingParent } from "../../../support/agent/releasing-parent.ts";
+
+const NO_ROLLBACK = { onFailure: { rollback: false } };
+
+async function start(...settings: Parameters<typeof runReleasingParent>) {
+  const agent = await runReleasingParent(...settings);
+  await agent.wait(20);
+  agent.node.runsMs.set("db:2.0.0", 20_000);
+  return agent;
+}
+
+test("a release that crashes late succeeds at once, then fails in the child and the parent, and is rolled back after onFailure.after", async () => {
+  const agent = await start();
+  const bad = await agent.deploy(release({ db: "2.0.0" }), 15);
+  expect(agent.records()[0]).toMatchObject({ commit: bad, outcome: "succeeded" });
+  expect(agent.statusOf("prod")?.inSync).toBe(true);
+
+  await agent.wait(50);
+  expect(agent.records()[0]?.outcome).toBe("succeeded");
+  await agent.wait(25);
+  const failed = { commit: bad, outcome: "failed", failedLate: true };
+  expect([agent.records()[0], agent.records("prod")[0]]).toMatchObject([failed, failed]);
+  expect(agent.records()[0]?.healthy).toBeUndefined();
+  expect(agent.tags()).toBe("2.0.0 1.0.0 1.0.0");
+
+  await agent.wait(40);
+  expect(agent.tags()).toBe("1.0.0 1.0.0 1.0.0");
+  expect(agent.pulls()).toMatchObject([{ state: "open" }]);
+  expect(findLastGood(agent.records("prod"))?.commit).toBe(agent.firstCommit);
+});
+
+test("a fix that crashes too goes back past the version that crashed late", async () => {
+  const agent = await start({ onFailure: { after: "3m" } });
+  agent.node.runsMs.set("db:3.0.0", 20_000);
+  await agent.deploy(release({ db: "2.0.0" }), 100);
+  await agent.deploy(release({ db: "3.0.0" }), 300);
+  expect(agent.tags()).toBe("1.0.0 1.0.0 1.0.0");
+});
+
+test("later rollouts that contain the crashing change are no target either", async () => {
+  const agent = await start();
+  await agent.deploy(release({ db: "2.0.0" }), 15);
+  await agent.deploy({ "shop/map.yaml": configMapText("map", "1") }, 15);
+  await agent.deploy({ "front/map.yaml": configMapText("other", "1") }, 15);
+  expect(agent.records("prod").map(({ outcome }) => outcome)).not.toContain("failed");
+  await agent.wait(90);
+  expect(agent.statusOf("shop")?.rollback?.to).toBe(agent.firstCommit);
+  expect(findLastGood(agent.records("prod"))?.commit).toBe(agent.firstCommit);
+});
+
+test("restarts of the agent reset neither the crashes nor the wait for the rollback", async () => {
+  const agent = await start();
+  await agent.deploy(release({ db: "2.0.0" }), 15);
+  for (let round = 0; round < 6; round += 1) {
+    await agent.interrupt(5);
+    await agent.wait(10);
+  }
+  expect(agent.statusOf("shop")?.rollback?.to).toBe(agent.firstCommit);
+});
+
+test("a loop that ends makes the rollout good again", async () => {
+  const agent = await start(NO_ROLLBACK);
+  await agent.deploy(release({ db: "2.0.0" }), 90);
+  expect(agent.records()[0]?.outcome).toBe("failed");
+  agent.node.runsMs.clear();
+  await agent.wait(90);
+  for (const stack of ["shop", "prod"]) {
+    expect(agent.records(stack)[0]).toMatchObject({ outcome: "succeeded" });
+    expect(agent.records(stack)[0]).not.toHaveProperty("failedLate");
+  }
+});
+
+test.each([
+  ["0s", 0],
+  ["1m", 70],
+])("with onFailure.within %s, a loop that begins after %s seconds fails nothing", async (within, seconds) => {
+  const agent = await start({ onFailure: { within } });
+  await agent.deploy(release({ db: "1.1.0" }), 10 + seconds);
+  agent.node.runsMs.set("db:1.1.0", 10_000);
+  await agent.wait(150);
+  expect(agent.statusOf("shop")?.inSync).toBe(false);
+  expect(agent.records().map(({ outcome }) => outcome)).toEqual(["succeeded", "succeeded"]);
+});
+
+test.each([
+  ["it did not change", { "shop/map.yaml": configMapText("map", "1") }],
+  ["crashed before it", release({ db: "2.0.0" })],
+])("a rollout is not blamed for a workload that %s", async (_, change) => {
+  const agent = await start({ onFailure: { within: "1m" } });
+  await agent.wait(70);
+  agent.node.runsMs.set("db:1.0.0", 20_000);
+  await agent.wait(90);
+  const commit = await agent.deploy(change, 200);
+  expect(agent.records()[0]).toMatchObject({ commit, outcome: "succeeded" });
+  expect(agent.statusOf("shop")).toMatchObject({ inSync: false });
+  expect(agent.statusOf("shop")?.rollback).toBeUndefined();
+});
+
+test("an eviction, one crash and a restart of the agent at most pause the healthy time, and a second crash starts it again", async () => {
+  const agent = await start();
+  function healthySeconds(): number {
+    return lengthOf(agent.records()[0]?.healthy, agent.clock.now()) / 1_000;
+  }
+  await agent.deploy(release({ db: "1.1.0" }), 60);
+  const before = healthySeconds();
+  expect(before).toBeGreaterThan(45);
+  agent.node.evict("db", 20_000);
+  await agent.wait(30);
+  expect(healthySeconds()).toBeCloseTo(before + 10, -1);
+  agent.node.crash("db");
+  await agent.wait(15);
+  expect(healthySeconds()).toBeCloseTo(before + 10, -1);
+  await agent.interrupt(20);
+  await agent.wait(20);
+  expect(healthySeconds()).toBeGreaterThan(before + 25);
+
+  agent.node.crash("db");
+  await agent.wait(200);
+  expect(healthySeconds()).toBeLessThan(200 - before);
+  expect(agent.records()[0]).toMatchObject({ outcome: "succeeded", interruption: expect.stringContaining("shop/db") });
+});
+
+test("an idle stack writes nothing for its healthy time", async () => {
+  const agent = await start();
+  await agent.deploy(release({ db: "1.1.0" }), 30);
+  function countWrites(): number {
+    return agent.cluster.writes().filter((line) => !line.includes("Lease")).length;
+  }
+  const before = countWrites();
+  await agent.clock.advance(900_000);
+  expect(countWrites()).toBe(before);
+});
+
+test("a rollout that an earlier release recorded does not fail late", async () => {
+  const agent = await start();
+  await agent.deploy(release({ db: "2.0.0" }), 15);
+  const lines = agent.records().map(({ watch: _, healthy: __, ...rest }) => JSON.stringify(rest));
+  await agent.uninstall();
+  await agent.editState("shop", { rollouts: lines.join("\n") });
+  await agent.install({ prod: agent.prod });
+  await agent.wait(200);
+  expect(agent.statusOf("shop")?.objects[0]?.crashes?.isLoop).toBe(true);
+  expect(agent.records()[0]).toMatchObject({ number: 2, outcome: "succeeded" });
+});
