@@ -204,7 +204,10 @@ export class FailureResponder {
    * The newest rollout, if it has stalled for long enough or was rolled back while stalled. If it
    * is too early to tell, a pass is scheduled.
    */
-  #findFailedRollout({ isRollback, nowMs }: Snapshot): Pick<FailedRollout, "records" | "stalled"> | undefined {
+  #findFailedRollout({
+    isRollback,
+    nowMs,
+  }: Snapshot): Pick<FailedRollout, "records" | "stalled"> | undefined {
     const { queue, rollouts, setup } = this.#deps;
     const hasRollbackBegun = isRollback === true && rollouts.records[0]?.trigger === "rollback";
     const [record, ...earlier] = rollouts.records.slice(hasRollbackBegun ? 1 : 0);

@@ -134,6 +134,7 @@ export class Reconciler {
       family: registry.children.createFamilyMember(setup, this),
       otherAgent: new OtherAgent(setup, queue, registry),
       dependencies: this.#dependencies,
+      newestRollout: () => this.rollouts.records[0],
       createPlanner: () => overrides.planner ?? new Planner(),
     });
     this.executor = new Executor(setup, deps);
@@ -388,7 +389,8 @@ export class Reconciler {
     this.readers.stop();
     await this.flush();
     // A delivery that ended meanwhile may have set a timer.
-    for (const part of [this.hotfixes, this.errors, this.recorder, this.readers]) part.stop();
+    for (const part of [this.hotfixes, this.errors, this.recorder, this.rollouts, this.readers])
+      part.stop();
     await Promise.all([closePorts(ports), this.otherStacks.close()]);
   }
 
@@ -503,7 +505,7 @@ export class Reconciler {
     const applied = { ...summary, ...planned, plan, results, manifests, previous, isLeader };
     if (mayWrite) {
       await this.readers.onApplied({ ...applied, status: this.ownStatus });
-      await this.rollouts.recordOutcome(planned.snapshot, execution, this.ownStatus);
+      await this.rollouts.judge(planned, execution, this.ownStatus);
     }
     return {
       applied: { ...applied, status: this.ownStatus },
@@ -563,7 +565,9 @@ export class Reconciler {
     const futureTimesMs = [
       ...[Date.parse(this.state.suspension?.until ?? "")].filter((atMs) => atMs > nowMs),
       // A retry that became due during the pass has not been attempted yet.
-      ...this.planning.retryTimesMs.filter((atMs) => atMs > (passStartMs ?? nowMs)),
+      ...[...this.planning.retryTimesMs, this.rollouts.retryAtMs].filter(
+        (atMs) => atMs > (passStartMs ?? nowMs),
+      ),
     ];
     const earliestMs = [
       planRequeueAtMs,

@@ -1,6 +1,8 @@
 import type { AnalysisCheck } from "../../core/config/agent-config.ts";
 import { objectKeyOfCheck } from "../../core/config/analysis.ts";
+import { rootNameOf } from "../../core/config/children/tree.ts";
 import { memoizeScan } from "../../core/model/base/memoize.ts";
+import { isBuiltInKind } from "../../core/model/object/kind-family.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { WatchedCheck } from "../../core/report/documents/judgement.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
@@ -16,8 +18,6 @@ import {
 import { assessPromotionHealth } from "../../core/report/promotion/obstacles.ts";
 import { findPodRevisions } from "../../core/rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../core/rollout/rollout-status.ts";
-import { rootNameOf } from "../../core/config/children/tree.ts";
-import { isBuiltInKind } from "../../core/model/object/kind-family.ts";
 import { CheckRunner } from "../analysis/check-runner.ts";
 import { isAwaitingPromotion } from "../publish/promotion/awaited.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -78,7 +78,8 @@ export class RolloutObserver {
     const results = this.#results;
     this.#results = [];
     const rollouts: ReadonlyMap<string, RolloutStatus> = snapshot.rollouts;
-    const unproven = snapshot.unproven === undefined ? [] : plan.objects.filter((each) => each.isUnproven);
+    const unproven =
+      snapshot.unproven === undefined ? [] : plan.objects.filter((each) => each.isUnproven);
     return {
       nowMs: setup.ports.clock.now(),
       rules: this.rules,
@@ -104,7 +105,11 @@ export class RolloutObserver {
     function find({ name }: WatchedCheck): AnalysisCheck | [] {
       return setup.config.gates.analysis?.find((each) => each.name === name) ?? [];
     }
-    this.#runner ??= new CheckRunner({ setup, registry, onResult: (name, result) => this.#onResult(name, result) });
+    this.#runner ??= new CheckRunner({
+      setup,
+      registry,
+      onResult: (name, result) => this.#onResult(name, result),
+    });
     // A check that is new to the runner runs at once anyway.
     const known = new Set(this.#started.keys());
     const repeated = checks.filter((each) => this.#takeStart(each) && known.has(each.name));
@@ -149,7 +154,9 @@ export class RolloutObserver {
   }
 }
 
-function describePods(rollout: RolloutStatus | undefined): ReturnType<RolloutObservation["podsOf"]> {
+function describePods(
+  rollout: RolloutStatus | undefined,
+): ReturnType<RolloutObservation["podsOf"]> {
   if (rollout === undefined) return "unknown";
   if (isBuiltInKind(rollout.object)) {
     return findPodRevisions(rollout).old.length > 0 ? "replaced" : "current";

@@ -41,7 +41,12 @@ import {
   isRolloutOf,
   type RolloutOrigin,
 } from "../../core/report/history/transitions.ts";
-import { advanceRollout, type FamilyObservation, isSameForPlanAndStatus, findNextJudgementTime } from "../../core/report/judgement/advance.ts";
+import {
+  advanceRollout,
+  type FamilyObservation,
+  findNextJudgementTime,
+  isSameForPlanAndStatus,
+} from "../../core/report/judgement/advance.ts";
 import { findBlame } from "../../core/report/judgement/blame.ts";
 import { pauseHealthyTime } from "../../core/report/judgement/healthy-time.ts";
 import type { RolloutObservation } from "../../core/report/judgement/observation.ts";
@@ -77,7 +82,7 @@ interface Deps extends ObserverDeps {
 export class RolloutRecorder {
   readonly lastChange: LastChange;
   /** When the judgement may change without any event. */
-  retryAtMs: number | undefined;
+  retryAtMs = 0;
   readonly #deps: Deps;
   readonly #observer: RolloutObserver;
   /** A history that is not stored yet. It is valid only while the stored history equals `base`. */
@@ -119,7 +124,7 @@ export class RolloutRecorder {
   }
 
   stop(): void {
-    this.retryAtMs = undefined;
+    this.retryAtMs = 0;
     this.#observer.stop();
   }
 
@@ -226,8 +231,13 @@ export class RolloutRecorder {
       const { inSync, total } = currentStatus().children ?? {};
       const descendants = inSync === total ? [] : listDescendants(this.children);
       const { progress } = ending;
-      next = advanceRollout(ending.records, { ...observation, progress, descendants, mask: this.#mask });
-      this.retryAtMs = findNextJudgementTime(next[0], observation);
+      next = advanceRollout(ending.records, {
+        ...observation,
+        progress,
+        descendants,
+        mask: this.#mask,
+      });
+      this.retryAtMs = findNextJudgementTime(next[0], observation) ?? 0;
       this.#observer.runChecks(next[0]);
     }
     if (next === records) return;
@@ -247,7 +257,9 @@ export class RolloutRecorder {
       if (status.rollout === "complete") this.#rolledOutCommit = status.revision;
       return { records, progress: undefined };
     }
-    const own = assessProgress(status, results, (each) => findBlame(each, records[0]?.watch, rules));
+    const own = assessProgress(status, results, (each) =>
+      findBlame(each, records[0]?.watch, rules),
+    );
     const family = { children: this.children, records };
     const progress = assessFamilyProgress(this.#withFirstFailure(own, records), status, family);
     const recordsToEnd = await this.#findRecordsToEnd(records, snapshot, progress);

@@ -31,7 +31,12 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "../source/checkout.ts";
 import { readStoredStatus } from "../state/stored-status.ts";
 import { findLoadFailure, UNKNOWN_CHILDREN } from "./load-failures.ts";
-import { findFaults, findInstabilities, type RegisteredStack, type StackRegistry } from "./registry.ts";
+import {
+  findFaults,
+  findInstabilities,
+  type RegisteredStack,
+  type StackRegistry,
+} from "./registry.ts";
 import { type SourceView, StackReader } from "./stack-reader.ts";
 
 const NO_MANIFESTS: OtherStack["manifests"] = [];

@@ -5,8 +5,8 @@ import { Memos } from "../../core/model/base/memoize.ts";
 import type { ForeignObject, OtherStack } from "../../core/plan/model/snapshot.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
-import { assess } from "../../core/report/verdict/assessment.ts";
 import { findUnproven } from "../../core/report/judgement/workloads.ts";
+import { assess } from "../../core/report/verdict/assessment.ts";
 import { failed, type Verdict } from "../../core/rollout/verdict.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import { CheckLimiter } from "../analysis/check-limiter.ts";
@@ -53,7 +53,9 @@ export function findFaults(
 }
 
 /** The objects that do not count as rolled out even while they look ready. */
-export function findInstabilities(stack: RegisteredStack | undefined): ReadonlyMap<string, Verdict> {
+export function findInstabilities(
+  stack: RegisteredStack | undefined,
+): ReadonlyMap<string, Verdict> {
   if (stack === undefined) return new Map();
   const loops = withoutReady(stack.ownStatus.objects).filter(({ crashes }) => crashes?.isLoop);
   return new Map([

@@ -100,7 +100,8 @@ export const REASONS = {
     message: summaryWithDetail("it is not ready"),
   },
   NotStable: {
-    cause: "The target is ready, but has not yet stayed up for `stableFor` with its checks passing.",
+    cause:
+      "The target is ready, but has not yet stayed up for `stableFor` with its checks passing.",
     nextStep: "Wait, or see the checks in the status.",
     endsBy: "progress",
     failsPreview: "never",

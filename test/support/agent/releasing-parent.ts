@@ -25,8 +25,15 @@ export async function runReleasingParent(shop: JsonObject = {}, settings: JsonOb
   const external = new FakeExternal();
   const agent = await runFailingParent(
     {
-      "clusters/prod/shop.yaml": stackDocument("shop", { source: { path: "shop" }, namespace: "shop", ...shop }),
-      "clusters/prod/front.yaml": stackDocument("front", { source: { path: "front" }, namespace: "shop" }),
+      "clusters/prod/shop.yaml": stackDocument("shop", {
+        source: { path: "shop" },
+        namespace: "shop",
+        ...shop,
+      }),
+      "clusters/prod/front.yaml": stackDocument("front", {
+        source: { path: "front" },
+        namespace: "shop",
+      }),
       ...release({ db: "1.0.0", api: "1.0.0", web: "1.0.0" }),
     },
     { children: { from: ["lockstep"], allow: { analysis: true } }, ...settings },
@@ -58,7 +65,10 @@ export async function runReleasingParent(shop: JsonObject = {}, settings: JsonOb
       await wait(seconds);
       await agent.install({ prod: agent.prod });
     },
-    tags: () => ["db", "api", "web"].map((name) => tagOf(cluster.objects.get(keyFrom(`StatefulSet.apps/shop/${name}`)))).join(" "),
+    tags: () =>
+      ["db", "api", "web"]
+        .map((name) => tagOf(cluster.objects.get(keyFrom(`StatefulSet.apps/shop/${name}`))))
+        .join(" "),
     records: (stack = "shop") => agent.stackOf(stack)?.rollouts.records ?? [],
   };
 }

@@ -1,8 +1,8 @@
 import { shortCommit } from "../../model/base/text.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { textAt } from "../../model/object/json.ts";
-import { changedSecretsField, type RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { Stall } from "../../report/documents/judgement.ts";
+import { changedSecretsField, type RolloutRecord } from "../../report/documents/rollout-record.ts";
 import {
   type ChosenRollback,
   chooseRollback,
@@ -89,7 +89,9 @@ function describeRollout(
     const { noRollback: _, ...description } = storedFailure;
     return { ...description, number };
   }
-  const causes = stalled.slice(0, STALLED_MAX).map(({ id, message, reason }) => ({ id, reason, message }));
+  const causes = stalled
+    .slice(0, STALLED_MAX)
+    .map(({ id, message, reason }) => ({ id, reason, message }));
   const rollout = { number, commit, subject, author, content, versions, ...(held && { held }) };
   return { ...rollout, stalled: causes, newData: [] };
 }

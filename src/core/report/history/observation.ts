@@ -144,7 +144,10 @@ export function assessProgress(
   const repairCause = isFinished && repairedId ? explainManualRepair(repairedId) : undefined;
   const cause =
     repairCause ??
-    unsettled.filter((each) => blameOf(each) === "blamed").map((each) => explainFailure(each, results)).find((each) => each !== undefined) ??
+    unsettled
+      .filter((each) => blameOf(each) === "blamed")
+      .map((each) => explainFailure(each, results))
+      .find((each) => each !== undefined) ??
     (failedCheck && `${failedCheck.target}: ${failedCheck.message}`);
   const held = unsettled.filter(({ blockers }) => blockers.length > 0).map(({ id }) => id);
   return { isDone: isFinished && repairCause === undefined, cause, held };

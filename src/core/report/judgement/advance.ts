@@ -11,7 +11,12 @@ import { endRolloutIfDoneOrFailed, toCauseLine } from "../history/transitions.ts
 import { findBlame } from "./blame.ts";
 import { advanceChecks, describeChecks, findUnobservedSince } from "./checks.ts";
 import { advanceHealthyTime, listCrashPauses } from "./healthy-time.ts";
-import { failLate, findLateFailure, type LateFailure, withLateChildFailures } from "./late-failure.ts";
+import {
+  failLate,
+  findLateFailure,
+  type LateFailure,
+  withLateChildFailures,
+} from "./late-failure.ts";
 import type { RolloutObservation } from "./observation.ts";
 import { preciseTime } from "./period.ts";
 import { advanceStalls, type UnreadyPart } from "./stalls.ts";
@@ -57,7 +62,10 @@ export function advanceRollout(records: Records, observation: FamilyObservation)
   const judged = { ...rest, ...(stalls.length > 0 && { stalls: [...stalls] }) };
   const { healthy, interruption } = stored;
   const before = { ...judged, ...(healthy && { healthy }), ...(interruption && { interruption }) };
-  const next = [{ ...judged, ...advanceHealthyTime(before, observation, unobservedSinceMs) }, ...earlier];
+  const next = [
+    { ...judged, ...advanceHealthyTime(before, observation, unobservedSinceMs) },
+    ...earlier,
+  ];
   return dequal(next, records) ? records : next;
 }
 
@@ -68,7 +76,9 @@ function advanceWatch(
   const { notable, rules } = observation;
   const isStackUp = [...notable.values()].every(
     (each) =>
-      each.mode === "observe" || isSettled(each) || findBlame(each, record.watch, rules) === "unrelated",
+      each.mode === "observe" ||
+      isSettled(each) ||
+      findBlame(each, record.watch, rules) === "unrelated",
   );
   const { checks: _, checkedAt: __, ...rest } = watchReactions(record, observation);
   const watch = { ...rest, ...advanceChecks(record, observation, isStackUp) };
@@ -77,7 +87,11 @@ function advanceWatch(
 }
 
 /** Starts `onFailure.within` for the workloads. After a late failure, it starts again with the recovery. */
-function withEndTimes(record: RolloutRecord, late: LateFailure | undefined, now: string): RolloutRecord {
+function withEndTimes(
+  record: RolloutRecord,
+  late: LateFailure | undefined,
+  now: string,
+): RolloutRecord {
   const { outcome, watch } = record;
   if (watch === undefined) return record;
   const workloads = watch.workloads.map((workload) => {
@@ -99,7 +113,9 @@ function findStalls(record: RolloutRecord, observation: FamilyObservation): read
     const isOwn = object.phase !== "Ready" && object.mode !== "observe";
     return isOwn && findBlame(object, record.watch, rules) === "blamed";
   }
-  const checks = (record.watch?.checks ?? []).filter(({ object, state }) => !object && state !== "passing");
+  const checks = (record.watch?.checks ?? []).filter(
+    ({ object, state }) => !object && state !== "passing",
+  );
   const unready: readonly UnreadyPart[] = [
     ...[...notable.values()].filter(counts),
     ...(status.healthChecks ?? []).map(({ isProgressing, message, target }) => ({
@@ -132,7 +148,9 @@ export function findNextJudgementTime(
   if (record?.watch === undefined) return undefined;
   const { nowMs, rules } = observation;
   const { checks = [], workloads } = record.watch;
-  const endTimes = checks.map(({ object }) => workloads.find(({ id }) => id === object)?.endedAt ?? record.end);
+  const endTimes = checks.map(
+    ({ object }) => workloads.find(({ id }) => id === object)?.endedAt ?? record.end,
+  );
   const timesMs = [
     ...listStableTimes(record.watch),
     ...listCrashPauses(record, observation),
@@ -142,6 +160,9 @@ export function findNextJudgementTime(
 }
 
 /** Whether the planner and the status read the same from both records. */
-export function isSameForPlanAndStatus(a: RolloutRecord | undefined, b: RolloutRecord | undefined): boolean {
+export function isSameForPlanAndStatus(
+  a: RolloutRecord | undefined,
+  b: RolloutRecord | undefined,
+): boolean {
   return dequal([findUnproven(a), describeChecks(a)], [findUnproven(b), describeChecks(b)]);
 }

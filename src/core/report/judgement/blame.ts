@@ -14,7 +14,9 @@ export function findBlame(
   if (watch === undefined || phase !== "Stalled" || !mayRunPods(id)) return "blamed";
   if (cause?.reason === CHECK_FAILED) {
     // The plan may be from before a new rollout began to ask the check again.
-    const hasFailed = watch.checks?.some(({ object, state }) => object === id && state === "failed");
+    const hasFailed = watch.checks?.some(
+      ({ object, state }) => object === id && state === "failed",
+    );
     return hasFailed === true ? "blamed" : "excused";
   }
   // Not its pods, but a rejected write or its operator says that it is stalled.

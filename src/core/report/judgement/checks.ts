@@ -13,7 +13,11 @@ const GAP_MS = 60_000;
 /** Another cluster's `promote.after` is unknown here, so the checks run this long for its sake. */
 const REPORTED_MS = 86_400_000;
 
-const WAITING = { state: "waiting", message: "it has not run since the change", streak: 0 } as const;
+const WAITING = {
+  state: "waiting",
+  message: "it has not run since the change",
+  streak: 0,
+} as const;
 
 /** A check that is about to judge a change. @param previous Its state before the change. */
 export function beginCheck(
@@ -43,7 +47,13 @@ export function describeChecks(record: RolloutRecord | undefined): readonly Chec
   return (record?.watch?.checks ?? []).map((check) => {
     const { message, name, object, state } = check;
     const holds = holdsRollout(check);
-    return { name, ...(object !== undefined && { object }), state, message, ...(holds && { holds }) };
+    return {
+      name,
+      ...(object !== undefined && { object }),
+      state,
+      message,
+      ...(holds && { holds }),
+    };
   });
 }
 
@@ -127,7 +137,12 @@ export function countResult(
   switch (outcome) {
     case "unknown":
       // This also stops the clock of an automatic rollback.
-      return { ...check, state: "unknown", message, streak: state === "failed" ? failures - 1 : streak };
+      return {
+        ...check,
+        state: "unknown",
+        message,
+        streak: state === "failed" ? failures - 1 : streak,
+      };
     case "passed": {
       if (state === "failed" && streak + 1 < failures) return { ...check, streak: streak + 1 };
       const { failedBefore: _, ...rest } = check;
@@ -135,7 +150,11 @@ export function countResult(
     }
     case "failed": {
       if (check.failedBefore === true) {
-        return { ...check, state: "failing", message: `${message}; it failed before the rollout too` };
+        return {
+          ...check,
+          state: "failing",
+          message: `${message}; it failed before the rollout too`,
+        };
       }
       const hasFailed = state === "failed" || streak + 1 >= failures;
       return hasFailed

@@ -30,10 +30,15 @@ export function advanceHealthyTime(
 }
 
 /** For a stack that is not judged at present, such as a suspended one. */
-export function pauseHealthyTime(records: readonly RolloutRecord[], nowMs: number): readonly RolloutRecord[] {
+export function pauseHealthyTime(
+  records: readonly RolloutRecord[],
+  nowMs: number,
+): readonly RolloutRecord[] {
   const [newest, ...older] = records;
   const healthy = pausePeriod(newest?.healthy, nowMs);
-  return newest && healthy && healthy !== newest.healthy ? [{ ...newest, healthy }, ...older] : records;
+  return newest && healthy && healthy !== newest.healthy
+    ? [{ ...newest, healthy }, ...older]
+    : records;
 }
 
 function findInterruption(
@@ -46,24 +51,35 @@ function findInterruption(
     return { text: record.cause ?? "it failed", lasts: true };
   }
   const stalled = [...notable.values()].find(
-    ({ id, phase }) => phase === "Stalled" && (watch?.workloads.some((each) => each.id === id) ?? true),
+    ({ id, phase }) =>
+      phase === "Stalled" && (watch?.workloads.some((each) => each.id === id) ?? true),
   );
   if (stalled !== undefined) return { text: `${stalled.id} stalled`, lasts: true };
   const unmet = status.healthChecks?.find(({ isProgressing }) => !isProgressing);
   if (unmet !== undefined) return { text: `${unmet.target} was not healthy`, lasts: true };
   const check = watch?.checks?.find(
     ({ name, state, streak }) =>
-      state === "failing" && rules.checks.some((rule) => rule.name === name && streak >= rule.failures),
+      state === "failing" &&
+      rules.checks.some((rule) => rule.name === name && streak >= rule.failures),
   );
   if (check !== undefined) return { text: explainCheck(check), lasts: true };
   const [id, crashes] = listCrashes(record, observation).find(([, { count }]) => count > 1) ?? [];
-  return crashes && { text: `${id} crashed again at ${formatTime(Date.parse(crashes.lastAt))}`, lasts: false };
+  return (
+    crashes && {
+      text: `${id} crashed again at ${formatTime(Date.parse(crashes.lastAt))}`,
+      lasts: false,
+    }
+  );
 }
 
 /** One crash may be the first of a loop, so the time waits until the container has outlived that run. */
-export function listCrashPauses(record: RolloutRecord, observation: RolloutObservation): readonly number[] {
+export function listCrashPauses(
+  record: RolloutRecord,
+  observation: RolloutObservation,
+): readonly number[] {
   return listCrashes(record, observation).map(
-    ([, { lastAt, longestRunMs }]) => Date.parse(lastAt) + Math.min(2 * longestRunMs, CRASH_PAUSE_MS_MAX),
+    ([, { lastAt, longestRunMs }]) =>
+      Date.parse(lastAt) + Math.min(2 * longestRunMs, CRASH_PAUSE_MS_MAX),
   );
 }
 

@@ -32,7 +32,9 @@ export function advanceStalls(
       known?.reason === reason ? known.message : truncate(cause?.message ?? "", MESSAGE_LENGTH_MAX);
     return { id, reason, message, stalled: runPeriod(known?.stalled, nowMs) };
   });
-  return stalls.toSorted((a, b) => a.stalled.from.localeCompare(b.stalled.from)).slice(0, STALLS_MAX);
+  return stalls
+    .toSorted((a, b) => a.stalled.from.localeCompare(b.stalled.from))
+    .slice(0, STALLS_MAX);
 }
 
 /**
@@ -41,7 +43,9 @@ export function advanceStalls(
  */
 export function findActionTime(stalls: readonly Stall[], afterMs: number): number | undefined {
   const timesMs = stalls.flatMap(({ reason, stalled: { from, to } }) =>
-    to === undefined ? Date.parse(from) + (reason === "ProgressDeadlineExceeded" ? 0 : afterMs) : [],
+    to === undefined
+      ? Date.parse(from) + (reason === "ProgressDeadlineExceeded" ? 0 : afterMs)
+      : [],
   );
   return timesMs.length === 0 ? undefined : Math.min(...timesMs);
 }

@@ -39,7 +39,11 @@ export function beginWatch(records: Records, context: Context): Records {
   const keepsContent = previous.content === newest.content;
   const ended = pausePeriod(healthy, context.nowMs);
   return [
-    { ...newest, watch, ...(keepsContent && healthy && { healthy, ...(interruption && { interruption }) }) },
+    {
+      ...newest,
+      watch,
+      ...(keepsContent && healthy && { healthy, ...(interruption && { interruption }) }),
+    },
     { ...earlier, ...(ended && { healthy: ended }) },
     ...older.map(({ stalls: __, ...rest }) => rest),
   ];
@@ -56,7 +60,9 @@ function inheritWatch([newest, ...earlier]: Records, { nowMs, rules }: Context):
   const truncation = isTruncated && ({ isTruncated } as const);
   if (newest?.trigger === "rollback") {
     // What a rollback leaves as it is, such as a database, is still part of it.
-    const workloads = all.flatMap(({ endedAt, id }) => (endedAt ? [] : { id, rollout: newest.number }));
+    const workloads = all.flatMap(({ endedAt, id }) =>
+      endedAt ? [] : { id, rollout: newest.number },
+    );
     return { workloads, ...truncation };
   }
   const workloads = all.filter(
@@ -130,7 +136,10 @@ function describeChange(
   if (step === undefined || isRevertOrBookkeeping(step)) return undefined;
   const id = objectKey(ref.id);
   if (!mayRunPods(id) && !hasCheck) return undefined;
-  if (desired.graph.hooks && desired.manifests.some((each) => each.hook && objectKey(each.id) === id)) {
+  if (
+    desired.graph.hooks &&
+    desired.manifests.some((each) => each.hook && objectKey(each.id) === id)
+  ) {
     return undefined;
   }
   const { expected, live } = step;

@@ -85,7 +85,8 @@ function findCheckReasons({ checks, objects }: StackStatus): readonly Reason[] {
   return applicable({
     HealthCheckFailed: checks.some(({ state }) => state === "failed"),
     HealthCheckPending:
-      isPending && withoutReady(objects).every((each) => each.mode === "observe" || isSettled(each)),
+      isPending &&
+      withoutReady(objects).every((each) => each.mode === "observe" || isSettled(each)),
   });
 }
 

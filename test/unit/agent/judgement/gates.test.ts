@@ -18,7 +18,9 @@ const DB_CHECK = { ...STACK_CHECK, object: "StatefulSet.apps/db" };
 /** The check fails while `db` has the tag 2.0.0, if `isBad`. */
 async function start(gates: JsonObject, { isBad = false, shop = {} } = {}) {
   const agent = await runReleasingParent({ gates, ...shop });
-  agent.external.answer("errors", () => series(isBad && agent.tags().startsWith("2.0.0") ? 0.5 : 0));
+  agent.external.answer("errors", () =>
+    series(isBad && agent.tags().startsWith("2.0.0") ? 0.5 : 0),
+  );
   await agent.wait(150);
   expect(agent.statusOf("prod")?.inSync).toBe(true);
   return agent;
@@ -66,7 +68,10 @@ test("a version that serves errors fails at the third result, reaches no depende
   await agent.deploy(ALL, 11);
   expect(agent.statusOf("shop")?.checks).toMatchObject([{ state: "failing", holds: true }]);
   await agent.wait(15);
-  expect(agent.records()[0]).toMatchObject({ outcome: "failed", cause: expect.stringContaining("0.5") });
+  expect(agent.records()[0]).toMatchObject({
+    outcome: "failed",
+    cause: expect.stringContaining("0.5"),
+  });
   expect(agent.tags()).toBe("2.0.0 1.0.0 1.0.0");
   await agent.wait(40);
   expect(agent.tags()).toBe("1.0.0 1.0.0 1.0.0");
@@ -74,7 +79,9 @@ test("a version that serves errors fails at the third result, reaches no depende
 });
 
 test("an unknown check holds, says so and never rolls back, but holds no first installation", async () => {
-  const agent = await runReleasingParent({ gates: { analysis: [DB_CHECK], progressDeadline: "20s" } });
+  const agent = await runReleasingParent({
+    gates: { analysis: [DB_CHECK], progressDeadline: "20s" },
+  });
   agent.external.answer("errors", series());
   await agent.wait(30);
   expect(agent.statusOf("prod")?.inSync).toBe(true);
@@ -113,7 +120,11 @@ test("failures do not count while a drain has taken the pods", async () => {
 test("a stack's check starts after its objects, and holds only dependent stacks", async () => {
   const agent = await start({ analysis: [STACK_CHECK] });
   await agent.deploy({
-    "clusters/prod/late.yaml": stackDocument("late", { source: { path: "late" }, namespace: "late", dependsOn: ["shop"] }),
+    "clusters/prod/late.yaml": stackDocument("late", {
+      source: { path: "late" },
+      namespace: "late",
+      dependsOn: ["shop"],
+    }),
     "late/map.yaml": configMapText("a", "1"),
   });
   agent.external.answer("errors", () => series(agent.tags().startsWith("2.0.0 2.0.0") ? 0.5 : 0));
@@ -126,7 +137,10 @@ test("a stack's check starts after its objects, and holds only dependent stacks"
 });
 
 test("a fix is applied while the check has failed, and the errors that linger do not fail it", async () => {
-  const agent = await start({ analysis: [DB_CHECK] }, { isBad: true, shop: { onFailure: { after: "1m" } } });
+  const agent = await start(
+    { analysis: [DB_CHECK] },
+    { isBad: true, shop: { onFailure: { after: "1m" } } },
+  );
   await agent.deploy(ALL, 30);
   agent.external.answer("errors", series(0.2));
   await agent.deploy(release({ db: "2.0.1" }), 120);
@@ -134,10 +148,16 @@ test("a fix is applied while the check has failed, and the errors that linger do
 });
 
 test("the checks stop after onFailure.within", async () => {
-  const agent = await start({ analysis: [DB_CHECK, { ...STACK_CHECK, name: "all" }] }, { shop: { onFailure: { within: "1m" } } });
+  const agent = await start(
+    { analysis: [DB_CHECK, { ...STACK_CHECK, name: "all" }] },
+    { shop: { onFailure: { within: "1m" } } },
+  );
   const { length } = agent.external.checkRequests;
   await agent.wait(30);
-  expect([agent.external.checkRequests.length, agent.statusOf("shop")?.checks]).toEqual([length, undefined]);
+  expect([agent.external.checkRequests.length, agent.statusOf("shop")?.checks]).toEqual([
+    length,
+    undefined,
+  ]);
 });
 
 test("a long time without the agent is no healthy time of a checked stack", async () => {

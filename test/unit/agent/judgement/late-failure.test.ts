@@ -77,14 +77,17 @@ test("a loop that ends makes the rollout good again", async () => {
 test.each([
   ["0s", 0],
   ["1m", 70],
-])("with onFailure.within %s, a loop that begins after %s seconds fails nothing", async (within, seconds) => {
-  const agent = await start({ onFailure: { within } });
-  await agent.deploy(release({ db: "1.1.0" }), 10 + seconds);
-  agent.node.runsMs.set("db:1.1.0", 10_000);
-  await agent.wait(150);
-  expect(agent.statusOf("shop")?.inSync).toBe(false);
-  expect(agent.records().map(({ outcome }) => outcome)).toEqual(["succeeded", "succeeded"]);
-});
+])(
+  "with onFailure.within %s, a loop that begins after %s seconds fails nothing",
+  async (within, seconds) => {
+    const agent = await start({ onFailure: { within } });
+    await agent.deploy(release({ db: "1.1.0" }), 10 + seconds);
+    agent.node.runsMs.set("db:1.1.0", 10_000);
+    await agent.wait(150);
+    expect(agent.statusOf("shop")?.inSync).toBe(false);
+    expect(agent.records().map(({ outcome }) => outcome)).toEqual(["succeeded", "succeeded"]);
+  },
+);
 
 test.each([
   ["it did not change", { "shop/map.yaml": configMapText("map", "1") }],
@@ -121,7 +124,10 @@ test("an eviction, one crash and a restart of the agent at most pause the health
   agent.node.crash("db");
   await agent.wait(200);
   expect(healthySeconds()).toBeLessThan(200 - before);
-  expect(agent.records()[0]).toMatchObject({ outcome: "succeeded", interruption: expect.stringContaining("shop/db") });
+  expect(agent.records()[0]).toMatchObject({
+    outcome: "succeeded",
+    interruption: expect.stringContaining("shop/db"),
+  });
 });
 
 test("an idle stack writes nothing for its healthy time", async () => {
