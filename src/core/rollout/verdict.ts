@@ -88,3 +88,9 @@ export function failed(message: string, cause?: StallCause): Verdict {
 export function firstNotOk(verdicts: readonly Verdict[]): Verdict {
   return verdicts.find((each) => each.kind !== "ok") ?? OK;
 }
+
+/** Whether only `stableFor` or a check keeps the object from being ready. */
+export function isUnproven(verdict: Verdict): boolean {
+  if (verdict.kind === "waiting") return verdict.reason === "NotStable";
+  return verdict.kind === "failed" && verdict.cause?.reason === CHECK_FAILED;
+}

@@ -7,13 +7,14 @@ import { FakeNode, tagOf } from "./fake-node.ts";
 import { workload } from "./workload-parent.ts";
 
 const AFTER_DB = { "lockstep.dev/after": "StatefulSet.apps/shop/db" };
+const WITH_DB = { "lockstep.dev/after": "StatefulSet.apps/shop/db@lockstep" };
 
 /** The files that set the tags of `db` and `api` in the child `shop`, and of `web` in the child `front`. */
 export function release(tags: { db?: string; api?: string; web?: string }, db: JsonObject = {}) {
   return {
     ...(tags.db && { "shop/db.yaml": workload("db", tags.db, db) }),
     ...(tags.api && { "shop/api.yaml": workload("api", tags.api, AFTER_DB) }),
-    ...(tags.web && { "front/web.yaml": workload("web", tags.web, AFTER_DB) }),
+    ...(tags.web && { "front/web.yaml": workload("web", tags.web, WITH_DB) }),
   };
 }
 

@@ -44,7 +44,7 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
       templateChange === "sent"
         ? WAITING_FOR_NEW_TEMPLATE
         : findOperatorLag(item, observed.rollout, context.snapshot),
-    instability: findInstability(item, context.snapshot),
+    instability: observed.rollout && findInstability(key, item, context.snapshot),
     isRecreated: item?.isRecreated === true,
     hasNothingToRun: item?.jobOutcome === "complete",
     hookVerdict: item?.hook?.verdict,
@@ -53,8 +53,16 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
   };
 }
 
-function findInstability(item: ObjectState | undefined, snapshot: Snapshot): Verdict | undefined {
-  return item && observeCrashes(item, snapshot).streak?.verdict;
+/** A crash loop, or a wait for `stableFor` or a check. No such wait holds a rollback. */
+function findInstability(
+  key: ObjectKey,
+  item: ObjectState | undefined,
+  snapshot: Snapshot,
+): EdgeEndpoint["instability"] {
+  if (item !== undefined) {
+    return observeCrashes(item, snapshot).streak?.verdict ?? snapshot.unproven?.get(key);
+  }
+  return snapshot.isRollback === true ? undefined : snapshot.foreign?.find(key)?.instability;
 }
 
 function staysAsItIs(item: ObjectState | undefined, plan: ObjectPlan | undefined): boolean {

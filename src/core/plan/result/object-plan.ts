@@ -76,6 +76,7 @@ export function buildObjectPlan(
     ref: item.ref,
     tier: item.tier,
     phase: phase.phase,
+    ...(phase.isUnproven && { isUnproven: true }),
     action: chooseAction(item, decision),
     blockers: decision.blockers,
     conditions: [

@@ -7,7 +7,7 @@ import { fingerprintProgress } from "../../rollout/health/progress.ts";
 import { continueAwaitingReaction } from "../../rollout/owned/operator-reaction.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { hasStatus } from "../../rollout/status-fields.ts";
-import type { StallCause } from "../../rollout/verdict.ts";
+import { isUnproven, type StallCause } from "../../rollout/verdict.ts";
 import { assessLiveRollout } from "../context/endpoints.ts";
 import { type PlanContext } from "../context/plan-context.ts";
 import { isSyncedExternally } from "../desired/live-match.ts";
@@ -33,6 +33,7 @@ export interface PhaseDecision {
   readonly progress: ObjectHistory["progress"];
   /** When to plan again, because a timer that affects the phase expires. */
   readonly requeueAtMs: number | undefined;
+  readonly isUnproven?: true;
   /** Reads whose results add detail to `cause`. They never change the phase. */
   readonly queries?: readonly Query[];
 }
@@ -108,6 +109,7 @@ export function phaseOfRollout(
   if (verdict.kind === "ok") {
     return plainPhase(kindKey(item.manifest.id) === "Job.batch" ? "Done" : "Ready");
   }
+  if (isUnproven(verdict)) return unprovenPhase(verdict);
   const progress = trackProgress(item.history.progress, verdict, rollout, context.snapshot);
   const { sinceMs, failsAtMs, reaction } = progress;
   if (verdict.kind !== "failed" && isHealthUnknown(rollout)) {
@@ -132,6 +134,15 @@ export function phaseOfRollout(
       : [{ type: "Waiting", message: verdict.message }],
     requeueAtMs: Math.min(deadlineMs, reaction?.untilMs ?? Infinity),
   };
+}
+
+/** The rollout's record measures this wait, and no progress deadline applies to it. */
+function unprovenPhase(verdict: Unready): PhaseDecision {
+  if (verdict.kind === "failed") {
+    return { ...plainPhase("Stalled"), cause: verdict.cause, isUnproven: true };
+  }
+  const conditions = [{ type: "Waiting", message: verdict.message }] as const;
+  return { ...plainPhase("ApplyingChanges"), conditions, isUnproven: true };
 }
 
 function trackProgress(

@@ -97,11 +97,15 @@ export function watchWrites(
   const isGated = newest.trigger !== "rollback";
   const workloads = new Map(newest.watch.workloads.map((each) => [each.id, each]));
   const checks = new Map(newest.watch.checks?.map((each) => [each.name, each]));
+  const { graph, manifests } = snapshot.desired;
+  const hookKeys = new Set(
+    graph.hooks && manifests.flatMap(({ hook, id }) => (hook ? objectKey(id) : [])),
+  );
   for (const object of plan.active) {
     const id = objectKey(object.ref.id);
     const ownChecks = rules.checks.filter((rule) => isGated && rule.id === id);
     const change = describeChange(object, snapshot, ownChecks.length > 0);
-    if (change === undefined) continue;
+    if (change === undefined || hookKeys.has(id)) continue;
     const known = workloads.get(id);
     if (!change.hasNewPods) {
       workloads.set(id, known ?? { id, rollout: newest.number });
@@ -130,18 +134,12 @@ export function watchWrites(
 /** `undefined` unless the plan changes or restarts a workload, or an object that a check names. */
 function describeChange(
   { ref, restartsPods, step }: ObjectPlan,
-  { desired, rollouts }: Snapshot,
+  { rollouts }: Snapshot,
   hasCheck: boolean,
 ): { readonly hasNewPods: boolean; readonly stableForMs: number | undefined } | undefined {
   if (step === undefined || isRevertOrBookkeeping(step)) return undefined;
   const id = objectKey(ref.id);
   if (!mayRunPods(id) && !hasCheck) return undefined;
-  if (
-    desired.graph.hooks &&
-    desired.manifests.some((each) => each.hook && objectKey(each.id) === id)
-  ) {
-    return undefined;
-  }
   const { expected, live } = step;
   const runsNothing = live && isCustomResource(id) && rollouts.get(id)?.owned === undefined;
   if (runsNothing === true && !hasCheck) return undefined;

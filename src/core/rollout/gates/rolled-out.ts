@@ -6,7 +6,7 @@ import type { EdgeEndpoint } from "../edge-endpoint.ts";
 import { versionRuleOf } from "../graph/declared-version.ts";
 import { assessHealth } from "../health/health.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
-import { failed, OK, type Verdict, waiting } from "../verdict.ts";
+import { failed, firstNotOk, isUnproven, OK, type Verdict, waiting } from "../verdict.ts";
 import { readVersions, type VersionOptions } from "../versions/running.ts";
 import {
   compareVersions,
@@ -78,6 +78,7 @@ export function assessReady(endpoint: EdgeEndpoint): Verdict {
 function withInstability(verdict: Verdict, { instability, operatorLag }: EdgeEndpoint): Verdict {
   if (instability === undefined || verdict.kind === "failed") return verdict;
   if (verdict.kind === "ok") return instability;
+  if (isUnproven(instability)) return verdict;
   const mayBeReplaced = verdict.reason === "NotObserved" || operatorLag !== undefined;
   return instability.kind === "failed" && !mayBeReplaced ? instability : verdict;
 }
@@ -89,8 +90,10 @@ function withInstability(verdict: Verdict, { instability, operatorLag }: EdgeEnd
  */
 export function assessRolledOut(endpoint: EdgeEndpoint, options: VersionOptions): Verdict {
   const ready = assessReady(endpoint);
-  if (ready.kind !== "ok" || endpoint.rollout === undefined) return ready;
-  return withRecreationNote(endpoint, assessVersions(endpoint.rollout, options, endpoint.memos));
+  if ((ready.kind !== "ok" && !isUnproven(ready)) || endpoint.rollout === undefined) return ready;
+  // The time of `stableFor` starts only once the new version runs.
+  const versions = assessVersions(endpoint.rollout, options, endpoint.memos);
+  return firstNotOk([withRecreationNote(endpoint, versions), ready]);
 }
 
 function assessVersions(rollout: RolloutStatus, options: VersionOptions, memos: Memos): Verdict {
