@@ -1,3 +1,4 @@
+import { TEST_FAILED } from "../../manifests/hooks/state.ts";
 import { truncate } from "../../model/base/text.ts";
 import type { Stall } from "../documents/judgement.ts";
 import type { ObjectStatus } from "../documents/status-document.ts";
@@ -6,6 +7,7 @@ import { pausePeriod, runPeriod } from "./period.ts";
 /** How long an object must be stalled before `onFailure` acts, unless `onFailure.after` is set. */
 export const DEFAULT_ON_FAILURE_AFTER_MS = 120_000;
 
+const FINAL_REASONS: ReadonlySet<string> = new Set(["ProgressDeadlineExceeded", TEST_FAILED]);
 const STALLS_MAX = 10;
 const MESSAGE_LENGTH_MAX = 500;
 
@@ -39,13 +41,11 @@ export function advanceStalls(
 
 /**
  * When `onFailure` acts if the stalls continue; `undefined` while nothing is stalled. An object that
- * has missed its progress deadline has waited long enough.
+ * has missed its progress deadline has waited long enough. A failed test acts at once too, as in Flux.
  */
 export function findActionTime(stalls: readonly Stall[], afterMs: number): number | undefined {
   const timesMs = stalls.flatMap(({ reason, stalled: { from, to } }) =>
-    to === undefined
-      ? Date.parse(from) + (reason === "ProgressDeadlineExceeded" ? 0 : afterMs)
-      : [],
+    to === undefined ? Date.parse(from) + (FINAL_REASONS.has(reason) ? 0 : afterMs) : [],
   );
   return timesMs.length === 0 ? undefined : Math.min(...timesMs);
 }

@@ -105,10 +105,10 @@ export function watchWrites(
     const id = objectKey(object.ref.id);
     const ownChecks = rules.checks.filter((rule) => isGated && rule.id === id);
     const change = describeChange(object, snapshot, ownChecks.length > 0);
-    if (change === undefined || hookKeys.has(id)) continue;
+    if (change === undefined) continue;
     const known = workloads.get(id);
-    if (!change.hasNewPods) {
-      workloads.set(id, known ?? { id, rollout: newest.number });
+    if (!change.hasNewPods || hookKeys.has(id)) {
+      workloads.set(id, reopen(known, context) ?? { id, rollout: newest.number });
       continue;
     }
     const stableForMs = isGated ? (change.stableForMs ?? rules.stableForMs) : 0;
@@ -129,6 +129,16 @@ export function watchWrites(
     [...workloads.values()],
   );
   return dequal(watch, newest.watch) ? records : [{ ...newest, watch }, ...earlier];
+}
+
+/** A change that keeps the pods goes on watching them, if their own rollout may still fail. */
+function reopen(
+  known: WatchedWorkload | undefined,
+  { nowMs, rules }: Context,
+): WatchedWorkload | undefined {
+  if (known?.endedAt === undefined) return known;
+  const { endedAt, ...rest } = known;
+  return isWithin(nowMs, endedAt, rules) ? rest : undefined;
 }
 
 /** `undefined` unless the plan changes or restarts a workload, or an object that a check names. */
