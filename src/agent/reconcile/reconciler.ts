@@ -363,7 +363,7 @@ export class Reconciler {
       this.recorder.restore();
     }
     this.#restoredInSyncAt = status?.inSync === true ? status.revision : undefined;
-    this.planning.restore(status, content, stored.live && findWriteTime(stored.live));
+    this.planning.restore(status, content, live && findWriteTime(live));
     this.rollouts.restore(status);
     this.readers.restore(status, stored);
     const { proposals } = this.readers.pullRequests.pullRequestState;

@@ -122,18 +122,18 @@ test("a stack's check starts after its objects, and holds only dependent stacks"
   await agent.deploy({
     "clusters/prod/late.yaml": stackDocument("late", {
       source: { path: "late" },
-      namespace: "late",
+      namespace: "shop",
       dependsOn: ["shop"],
     }),
     "late/map.yaml": configMapText("a", "1"),
   });
   agent.external.answer("errors", () => series(agent.tags().startsWith("2.0.0 2.0.0") ? 0.5 : 0));
   await agent.deploy({ ...ALL, "late/map.yaml": configMapText("a", "2") }, 35);
-  expect([agent.tags(), agent.valueOf("late/a")]).toEqual(["2.0.0 2.0.0 2.0.0", "1"]);
+  expect([agent.tags(), agent.valueOf("shop/a")]).toEqual(["2.0.0 2.0.0 2.0.0", "1"]);
   expect(agent.records()[0]?.cause).toMatch(/^check errors has failed/);
   await agent.wait(40);
   expect(agent.statusOf("shop")?.rollback).toMatchObject({ automatic: true });
-  expect(agent.valueOf("late/a")).toBe("1");
+  expect(agent.valueOf("shop/a")).toBe("1");
 });
 
 test("a fix is applied while the check has failed, and the errors that linger do not fail it", async () => {
