@@ -1,3 +1,4 @@
+import { warnAboutChecks } from "../../core/config/analysis.ts";
 import { describeDeclined } from "../../core/drift/proposals/tracking.ts";
 import type { Masked } from "../../core/model/masking/output-mask.ts";
 import { hasJustDroppedChange } from "../../core/plan/desired/rollback.ts";
@@ -321,8 +322,13 @@ export class StatusTracker {
    * does not rewrite the status of thousands of children.
    */
   get #configWarnings(): StackStatus["lints"] {
-    const { registry, setup } = this.#deps;
-    return registry.isConfigRejected && setup.config.parent === undefined ? [CONFIG_REJECTED] : [];
+    const { registry, setup, source } = this.#deps;
+    const { config, workingSet } = setup;
+    const manifests = source.active?.desired.manifests;
+    return [
+      ...(registry.isConfigRejected && config.parent === undefined ? [CONFIG_REJECTED] : []),
+      ...(manifests ? workingSet.call(warnAboutChecks, manifests, config) : []),
+    ];
   }
 
   get #failureFields(): Pick<StackStatus, "onFailure" | "revertPullRequest"> {

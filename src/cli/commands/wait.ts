@@ -5,6 +5,12 @@ import { countText, durationText, shortCommit } from "../../core/model/base/text
 import { followSameRef } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isStackOff } from "../../core/report/documents/status-predicates.ts";
+import {
+  explainCheck,
+  findFailedCheck,
+  findHoldingCheck,
+} from "../../core/report/messages/checks.ts";
+import { createObjectNamer } from "../../core/report/messages/objects.ts";
 import { DETAILED_STACKS_MAX, groupStacks } from "../../core/report/messages/overview.ts";
 import { describeState, explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
@@ -134,8 +140,15 @@ function describeFailure(status: StackStatus, hasCommit: boolean | undefined): s
   if ((status.rollback ?? status.window ?? assess(status).hold) !== undefined) {
     return `is not rolled out: ${describeState(status).text}`;
   }
-  if (hasCommit) return "did not finish rolling out in time";
+  if (hasCommit) return describeUnfinished(status);
   return status.revision === ""
     ? "is not rolled out: the stack has no active revision"
     : `is not rolled out: it was not found in the history of the active revision ${shortCommit(status.revision)}`;
+}
+
+function describeUnfinished(status: StackStatus): string {
+  const check = findFailedCheck(status) ?? findHoldingCheck(status);
+  return check === undefined
+    ? "did not finish rolling out in time"
+    : `is not rolled out: the check ${explainCheck(check, createObjectNamer(status))}`;
 }

@@ -16,6 +16,7 @@ import {
   withoutReady,
 } from "../../core/report/documents/status-predicates.ts";
 import { explainCause } from "../../core/report/messages/blockers.ts";
+import { explainCheck } from "../../core/report/messages/checks.ts";
 import {
   explainRollback,
   listIncidentNotes,
@@ -77,6 +78,7 @@ export function progressLines(
     // Drift is printed before the changes that it causes.
     ...describeNewDrift(previous, next, times).map((text) => `drift: ${text}`),
     ...tierLines(transition, findDeniedObjects(next)),
+    ...checkLines(transition),
     ...orphanLines(transition),
     ...incidentLines(transition),
   ]
@@ -361,6 +363,14 @@ function phaseChanges(
 function phaseReasonOf(object: ObjectStatus): string | undefined {
   if (object.skip !== undefined) return explainSkip(object.skip);
   return object.cause === undefined ? undefined : explainCause(object.cause);
+}
+
+/** A line for each check whose state has changed. Its value changes at every run. */
+function checkLines({ previous, next, name }: StatusTransition): readonly string[] {
+  const results = (next.checks ?? []).filter(({ state }) => state !== "waiting");
+  return findNew(results, previous?.checks, (each) => `${each.name} ${each.state}`).map(
+    (each) => `check: ${explainCheck(each, name)}`,
+  );
 }
 
 function orphanLines({ previous, next, name }: StatusTransition): readonly string[] {

@@ -6,6 +6,7 @@ import type {
 } from "../../core/report/documents/status-document.ts";
 import { explainDeclined, explainPullRequest } from "../../core/report/messages/adoption.ts";
 import { describeChart } from "../../core/report/messages/chart.ts";
+import { CHECK_STATES, explainCheck } from "../../core/report/messages/checks.ts";
 import { ALLOW_HINT, explainFight } from "../../core/report/messages/drift.ts";
 import { createObjectNamer, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import { explainRestart } from "../../core/report/messages/outcomes.ts";
@@ -37,7 +38,7 @@ const DECLINED_MAX = 10;
 const RESTARTS_MAX = 5;
 
 /**
- * The lines for a stack's chart, Helm revision, drift, fights, restarts, pull request, promotion,
+ * The lines for a stack's checks, chart, Helm revision, drift, fights, restarts, pull request, promotion,
  * declined proposals, orphans and manifest warnings (`lints`).
  */
 export function listFindings(
@@ -72,12 +73,19 @@ export function listFindings(
   const declinedTexts = declined.slice(0, DECLINED_MAX).map((each) => explainDeclined(each, name));
   add("declined", "faint", ...declinedTexts, ...overflowNotice(declined.length - DECLINED_MAX));
   return [
+    ...listChecks(stack, name),
     ...lines,
     ...groupOrphans(stack, tense).flatMap((each) => listOrphanGroup(each, name)),
     ...stack.lints.map(({ where, what }) =>
       findingLine("warning", where === "" ? what : `${where}: ${what}`, "faint"),
     ),
   ];
+}
+
+function listChecks({ checks = [] }: StackStatus, name: ObjectNamer): readonly Line[] {
+  return checks.map((each) =>
+    findingLine("check", explainCheck(each, name), CHECK_STATES[each.state].tone),
+  );
 }
 
 /** A single orphan is named on the line of its explanation. Several are listed below it. */

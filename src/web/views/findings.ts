@@ -2,6 +2,7 @@ import { countText } from "../../core/model/base/text.ts";
 import { readablePath } from "../../core/model/object/pointer.ts";
 import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import { findDriftTime } from "../../core/report/documents/drift-entries.ts";
+import type { CheckStatus } from "../../core/report/documents/judgement.ts";
 import {
   DRIFTS_KEPT_MAX,
   type DriftStatus,
@@ -12,6 +13,7 @@ import {
 } from "../../core/report/documents/status-document.ts";
 import { isOpenDrift, isStackOff } from "../../core/report/documents/status-predicates.ts";
 import { explainDeclined, explainPullRequest } from "../../core/report/messages/adoption.ts";
+import { CHECK_STATES, explainCheck } from "../../core/report/messages/checks.ts";
 import {
   ALLOW_HINT,
   explainAction,
@@ -47,7 +49,7 @@ const RESTARTS_MAX = 5;
 const WORKLOADS_PER_RESTART_MAX = 5;
 
 /**
- * The lists below the objects: promotion, drift, fights, restarts, the pull request that proposes
+ * The lists below the objects: checks, promotion, drift, fights, restarts, the pull request that proposes
  * drift as a change in Git, declined proposals, orphans, and warnings (the status field `lints`).
  */
 export function renderFindings(context: StackContext): ElementContent {
@@ -56,6 +58,7 @@ export function renderFindings(context: StackContext): ElementContent {
   const warnings = [...lints, ...(stack.status.children?.warnings ?? [])];
   const proposal = pullRequest && linkUrl(explainPullRequest(pullRequest), pullRequest.url);
   return Object.entries<FindingList>({
+    Checks: { entries: (stack.status.checks ?? []).map((each) => renderCheck(each, context)) },
     Promotion: { entries: renderPromotion(stack.status) },
     Drift: listDrifts(context),
     Fights: { entries: fights.map((each) => renderFight(each, context)) },
@@ -73,6 +76,13 @@ export function renderFindings(context: StackContext): ElementContent {
       entries: warnings.map(({ where, what }) => quietEntry("alert", html.code(where), " ", what)),
     },
   }).map(([title, list]) => renderList(context, title, list));
+}
+
+function renderCheck(check: CheckStatus, { name }: StackContext): PageNode {
+  const { tone } = CHECK_STATES[check.state];
+  const text = explainCheck(check, name);
+  if (tone === "wait") return quietEntry(check.state === "waiting" ? "clock" : "alert", text);
+  return entryElement({ iconName: tone === "good" ? "ready" : "alert", tone }, html.p(text));
 }
 
 function renderPromotion({ promotion }: StackStatus): readonly PageNode[] {

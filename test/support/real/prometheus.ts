@@ -16,20 +16,17 @@ interface Sample {
 }
 
 /**
- * Starts Prometheus on loopback for one test, and returns a function that queries it. It loads
- * `monitoring/alerts.yaml` with each alert's `for` duration set to one second. The promtool tests
- * cover the real durations.
+ * Starts Prometheus on loopback for one test, and returns its URL. It loads `monitoring/alerts.yaml`
+ * with each alert's `for` duration set to one second. The promtool tests cover the real durations.
  */
-export async function startPrometheus(
-  target: string,
-): Promise<(query: string) => Promise<Sample[]>> {
+export async function startPrometheusServer(targets: readonly string[]): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-prometheus-"));
   const [port] = await freePorts(1);
   const rules = await readFile(join(MONITORING_FOLDER, "alerts.yaml"), "utf8");
   const config = {
     global: { scrape_interval: "1s", evaluation_interval: "1s" },
     rule_files: ["alerts.yaml"],
-    scrape_configs: [{ job_name: "lockstep", static_configs: [{ targets: [target] }] }],
+    scrape_configs: [{ job_name: "lockstep", static_configs: [{ targets }] }],
   };
   await writeFile(join(folder, "alerts.yaml"), rules.replaceAll(/ for: \w+/g, " for: 1s"));
   await writeFile(join(folder, "prometheus.yaml"), stringify(config));
@@ -45,10 +42,16 @@ export async function startPrometheus(
     await closed;
     await rm(folder, { recursive: true });
   });
+  return `http://127.0.0.1:${port}`;
+}
+
+/** Starts Prometheus with one target, and returns a function that queries it. */
+export async function startPrometheus(
+  target: string,
+): Promise<(query: string) => Promise<Sample[]>> {
+  const url = await startPrometheusServer([target]);
   return async (query) => {
-    const response = await fetch(
-      `http://127.0.0.1:${port}/api/v1/query?query=${encodeURIComponent(query)}`,
-    );
+    const response = await fetch(`${url}/api/v1/query?query=${encodeURIComponent(query)}`);
     if (!response.ok) throw new Error(await response.text());
     return (await response.json()).data.result;
   };

@@ -17,6 +17,7 @@ import {
   type Permission,
   rulesByNamespace,
 } from "../../../core/config/install/rbac.ts";
+import { uniqueBy } from "../../../core/model/base/collections.ts";
 import { AgentError } from "../../../core/model/base/errors.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
@@ -35,6 +36,7 @@ import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";
 import { shellQuote } from "../../terminal/shell-quote.ts";
+import { runAnalysisOnce } from "./analysis.ts";
 import { type StacksByRef, withStacksByRef } from "./commits.ts";
 import {
   adaptToWorkstation,
@@ -50,7 +52,7 @@ type CheckCommand = CommandOf<"check">;
 
 /** One entry of `checks` in the JSON output. */
 interface Finding {
-  readonly check: "cluster" | "git" | "push" | "forge" | "manifests" | "permissions";
+  readonly check: "cluster" | "git" | "push" | "forge" | "manifests" | "analysis" | "permissions";
   readonly stack?: string;
   readonly result: "ok" | "warning" | "failed";
   readonly message: string;
@@ -161,6 +163,13 @@ async function checkStacks(
       return ok(`found ${refs.join(", ")}`);
     });
     checks.push(refsFinding);
+  }
+  if (isClusterCheckOk) {
+    const rendered = uniqueBy(
+      contents.map(({ stack }) => stack),
+      ({ name }) => name,
+    );
+    checks.push(...(await runAnalysisOnce(rendered, stacksByRef)));
   }
   return { checks, contents };
 }

@@ -1,6 +1,7 @@
 import { type CheckOutResult, checkOutSettingsOf } from "../../../agent/source/checkout.ts";
 import { METADATA_WITHOUT_CREATE } from "../../../agent/source/render/namespace.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { warnAboutChecks } from "../../../core/config/analysis.ts";
 import { buildDependsOnCheck } from "../../../core/config/children/dependencies.ts";
 import { rootNameOf } from "../../../core/config/children/tree.ts";
 import { describeMissingLogin } from "../../../core/config/tools/flux/cloud-login.ts";
@@ -273,6 +274,7 @@ function listWarnings(
             checkout.value.desired.manifests,
             stack.ownership.autoscalers,
           ),
+          ...warnAboutChecks(checkout.value.desired.manifests, stack),
         ]
       : [],
   );

@@ -4,6 +4,7 @@ import { shortCommit } from "../../model/base/text.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import type { StackStatus } from "../../report/documents/status-document.ts";
 import { isSettled } from "../../report/documents/status-predicates.ts";
+import { CHECK_STATES, findFailedCheck, findHoldingCheck } from "../../report/messages/checks.ts";
 import { createObjectNamer } from "../../report/messages/objects.ts";
 import { assess } from "../../report/verdict/assessment.ts";
 import type { Graph } from "../../rollout/graph/model/edge.ts";
@@ -111,7 +112,7 @@ function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Ex
   const detail = isVisible ? pointAtCause(status, first?.id) : "";
   // A stored status that is too large lists no objects, and would wrongly look quiescent.
   if (
-    (status.objects.length > 0 || status.healthChecks !== undefined) &&
+    (status.objects.length > 0 || (status.healthChecks ?? status.checks) !== undefined) &&
     assess(status).isQuiescent
   ) {
     return ["Stalled", `its rollout of ${commit} is making no progress${detail}`];
@@ -123,6 +124,9 @@ function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Ex
 }
 
 function pointAtCause(status: StackStatus, objectId: string | undefined): string {
+  const check = findFailedCheck(status) ?? findHoldingCheck(status);
+  // Without the value, which would change the status of every dependent at each run.
+  if (check !== undefined) return `; its check ${check.name} ${CHECK_STATES[check.state].words}`;
   const cause = objectId ? createObjectNamer(status)(objectId) : status.healthChecks?.[0]?.target;
   return cause === undefined ? "" : `; see ${cause}`;
 }

@@ -11,6 +11,7 @@ import { assess, type StackVerdict } from "../verdict/assessment.ts";
 import type { StackGroup } from "../verdict/effects.ts";
 import { findRequiredAction, reasonOfError } from "../verdict/reasons.ts";
 import { explainCause, explainHeld } from "./blockers.ts";
+import { explainCheck, findFailedCheck, findHoldingCheck } from "./checks.ts";
 import { explainDriftWithValues } from "./drift.ts";
 import { describeApiError, describeValidationError } from "./errors.ts";
 import { createObjectNamer, type ObjectNamer, PHASE_NAMES } from "./objects.ts";
@@ -120,8 +121,10 @@ function findFault(stack: StackStatus, nameOf: ObjectNamer): string | undefined 
   return otherError && describeApiError(otherError);
 }
 
-function findObjectFault({ objects }: StackStatus, nameOf: ObjectNamer): string | undefined {
-  const unready = withoutReady(objects);
+function findObjectFault(stack: StackStatus, nameOf: ObjectNamer): string | undefined {
+  const check = findFailedCheck(stack);
+  if (check !== undefined) return `the check ${explainCheck(check, nameOf)}`;
+  const unready = withoutReady(stack.objects);
   const stalled = unready.filter(({ phase }) => phase === "Stalled");
   const stalledObject = stalled.find(({ cause }) => cause !== undefined) ?? stalled[0];
   if (stalledObject !== undefined) return describeObject(stalledObject, nameOf);
@@ -139,6 +142,8 @@ function findObjectFault({ objects }: StackStatus, nameOf: ObjectNamer): string 
  * lowest tier, because higher tiers may be waiting for it.
  */
 function findDelay(stack: StackStatus, nameOf: ObjectNamer): string | undefined {
+  const check = findHoldingCheck(stack);
+  if (check !== undefined) return `the check ${explainCheck(check, nameOf)}`;
   const [object] = withoutReady(stack.objects)
     .filter((each) => !isSettled(each))
     .toSorted((a, b) => a.tier - b.tier);

@@ -13,6 +13,7 @@ import {
 } from "../documents/status-predicates.ts";
 import { assess, type StackVerdict } from "../verdict/assessment.ts";
 import { EFFECTS } from "../verdict/effects.ts";
+import { explainCheck, findFailedCheck, findHoldingCheck } from "./checks.ts";
 import { explainFailedRequests } from "./errors.ts";
 import {
   explainRollback,
@@ -50,9 +51,11 @@ function explainSevereState(stack: StackStatus, verdict: StackVerdict): string |
     explainSuspension(stack) ??
     explainRejectedTip(stack) ??
     explainGitSuspension(stack, verdict) ??
+    explainFailedCheck(stack) ??
     explainStall(stack) ??
     explainErrors(stack) ??
     explainUnmetHealthCheck(stack) ??
+    explainHoldingCheck(stack) ??
     explainRepairedRollout(stack) ??
     explainHoldAfterUpgrade(stack)
   );
@@ -94,6 +97,22 @@ function explainRepairedRollout(stack: StackStatus): string | undefined {
   const [first] = stack.manualRepairs ?? [];
   if (first === undefined || !withoutReady(stack.objects).every(isSettled)) return undefined;
   return `${shortCommit(stack.revision)} has not succeeded: ${explainManualRepair(createObjectNamer(stack)(first))}`;
+}
+
+function explainFailedCheck(stack: StackStatus): string | undefined {
+  const check = findFailedCheck(stack);
+  return (
+    check &&
+    `failed at ${shortCommit(stack.revision)}, the check ${explainCheck(check, createObjectNamer(stack))}`
+  );
+}
+
+function explainHoldingCheck(stack: StackStatus): string | undefined {
+  const check = findHoldingCheck(stack);
+  return (
+    check &&
+    `${shortCommit(stack.revision)} has not rolled out, the check ${explainCheck(check, createObjectNamer(stack))}`
+  );
 }
 
 function explainUnmetHealthCheck({ healthChecks = [], revision }: StackStatus): string | undefined {

@@ -248,3 +248,20 @@ test("the last line counts a set that yields nothing", async () => {
   const { stdout } = await runFakeCommand(fake, "validate", { config });
   expect(stdout).toMatch(/^0 of 0 applications can run; 1 set yielded nothing\n$/m);
 });
+
+test.each(["validate", "plan"])("%s warns about checks that cannot run", async (command) => {
+  const config = [
+    "external: { allow: ['shop.example:80'] }",
+    "gates:",
+    "  analysis:",
+    "    - { name: good, object: ConfigMap/sky, http: { url: 'http://shop.example' } }",
+    "    - { name: bad, object: ConfigMap/sea, http: { url: 'https://shop.example' } }",
+  ];
+  const fake = openFakeStack({ config });
+  fake.source.commit({ "sky.yaml": configMapText("sky", "blue") });
+  const { stdout } = await runFakeCommand(fake, command, { config });
+  expect(stdout.match(/the check .*/g)).toEqual([
+    "the check bad cannot run, because ConfigMap/shop/sea is not in the stack",
+    "the check bad cannot run, because shop.example:443 is not in external.allow",
+  ]);
+});
