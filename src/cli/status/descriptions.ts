@@ -15,6 +15,7 @@ import {
 import type { ObjectNamer } from "../../core/report/messages/objects.ts";
 import { explainOrphan } from "../../core/report/messages/outcomes.ts";
 import { explainMode } from "../../core/report/messages/stack-state.ts";
+import { explainDisruptions } from "../../core/rollout/crashes/disruptions.ts";
 import { quoteWarning } from "../../core/rollout/owned/warning-event.ts";
 import type { Line } from "../terminal/line.ts";
 
@@ -79,7 +80,7 @@ export function driftAgeSuffix(
  * object's own mode and its conditions.
  */
 function describeNotes(object: ObjectStatus, nowMs: number): readonly string[] {
-  const { cause, conditions, releases = [], warning } = object;
+  const { cause, conditions, disruptions, releases = [], warning } = object;
   const unmanagedNotes = releases.length === 0 ? [] : [explainUnmanagedPaths({ releases })];
   return [
     ...unmanagedNotes,
@@ -91,6 +92,7 @@ function describeNotes(object: ObjectStatus, nowMs: number): readonly string[] {
       return message === "" ? head : `${head}: ${message}`;
     }),
     ...(warning === undefined ? [] : [quoteWarning(warning)]),
+    ...(disruptions ? [explainDisruptions(disruptions, ageText(disruptions.lastAt, nowMs))] : []),
   ];
 }
 

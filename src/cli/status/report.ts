@@ -131,9 +131,10 @@ function describeUnlisted(objects: readonly ObjectStatus[], isStale: boolean): L
     });
 }
 
-/** Whether an object is settled (ready, done or skipped) and has no condition or cause to show. */
+/** Whether an object is settled (ready, done or skipped) and has no condition, cause or remark to show. */
 function hasNothingToReport(object: ObjectStatus): boolean {
-  return isSettled(object) && object.conditions.length === 0 && object.cause === undefined;
+  const { conditions, cause, disruptions } = object;
+  return isSettled(object) && conditions.length === 0 && (cause ?? disruptions) === undefined;
 }
 
 interface ObjectView extends TextOptions {

@@ -9,6 +9,7 @@ import { explainCause, heldSentence } from "../../core/report/messages/blockers.
 import { explainUnmanagedPaths } from "../../core/report/messages/drift.ts";
 import { describeVersion } from "../../core/report/messages/objects.ts";
 import { explainMode } from "../../core/report/messages/stack-state.ts";
+import { explainDisruptions } from "../../core/rollout/crashes/disruptions.ts";
 import { ago, timeElement } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
 import { type ElementContent, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
@@ -103,7 +104,7 @@ function targetCardIds({ id, blockers }: ObjectStatus, context: StackContext): s
 
 /** The notes that are visible while the card is collapsed. */
 export function renderNotes(object: ObjectStatus, context: StackContext): ElementContent {
-  const { blockers, conditions, cause, takesOver = [], warning } = object;
+  const { blockers, conditions, cause, disruptions, takesOver = [], warning } = object;
   const modeText = explainMode(object);
   const unmanagedPathsText = explainUnmanagedPaths(object);
   const omittedCount = blockers.length - BLOCKERS_MAX;
@@ -115,6 +116,13 @@ export function renderNotes(object: ObjectStatus, context: StackContext): Elemen
     modeText !== undefined && note("alert", "quiet", modeText),
     conditions.map(renderCondition),
     warning && renderWarning(warning),
+    disruptions &&
+      note(
+        "alert",
+        "quiet",
+        explainDisruptions(disruptions),
+        smallDetails(ago(disruptions.lastAt)),
+      ),
     takesOver.length > 0 && note("drift", "drift", `taken over from ${takesOver.join(", ")}`),
     unmanagedPathsText !== "" && note("drift", "drift", unmanagedPathsText),
   );

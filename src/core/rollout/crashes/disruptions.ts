@@ -59,10 +59,17 @@ export function summarizeDisruptions(
   return { status, endsAtMs: oldest.atMs + LONG_RUN_MS };
 }
 
-/** `2 restarts and 1 eviction`. */
-export function countDisruptions({ restarts, evictions }: DisruptionStatus): string {
-  return [
+/** The remark, with `ageText` such as `3m`: `2 restarts and 1 eviction, the last 3m ago: pod web-1 was evicted`. */
+export function explainDisruptions(
+  { restarts, evictions, message }: DisruptionStatus,
+  ageText = "",
+): string {
+  const counts = [
     ...(restarts > 0 ? [countText(restarts, "restart")] : []),
     ...(evictions > 0 ? [countText(evictions, "eviction")] : []),
   ].join(" and ");
+  const when = [restarts + evictions > 1 && "the last", ageText && `${ageText} ago`].filter(
+    Boolean,
+  );
+  return `${counts}${when.length === 0 ? "" : `, ${when.join(" ")}`}: ${message}`;
 }

@@ -19,6 +19,14 @@ function render(...stacks: readonly StackStatus[]): string {
   return renderStatus({ stacks }, { nowMs: NOW_MS, palette: PLAIN });
 }
 
+test("a ready workload's restarts are listed, even among many ready objects", () => {
+  const disruptions = { restarts: 2, evictions: 1, lastAt: ago(180), message: "pod a was evicted" };
+  const others = Array.from({ length: 30 }, (_, index) => objectStatus(`ConfigMap/shop/${index}`));
+  const text = render(stackStatus({ objects: [objectStatus(WEB, { disruptions }), ...others] }));
+  expect(text).toContain("in sync");
+  expect(text).toContain("  2 restarts and 1 eviction, the last 3m ago: pod a was evicted\n");
+});
+
 describe("the summary of a stack", () => {
   const held = objectStatus(KB, { phase: "DelayingChanges", blockers: [blockerStatus(ES)] });
   const applying = objectStatus(ES, { phase: "ApplyingChanges" });

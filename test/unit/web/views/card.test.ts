@@ -30,6 +30,10 @@ const UPGRADE = { declared: "9.1.0", running: ["8.19.2"] };
 
 test.each<[Partial<ObjectStatus>, readonly string[]]>([
   [{}, ["ready", "web Ready Deployment in shop"]],
+  [
+    { disruptions: { restarts: 0, evictions: 1, lastAt: ago(180), message: "pod a was evicted" } },
+    ["ready", "web Ready Deployment in shop", "1 eviction: pod a was evicted 3m ago"],
+  ],
   [{ phase: "Done" }, ["ready", "web Done Deployment in shop"]],
   [{ phase: "Skipped" }, ["ready", "web Skipped Deployment in shop"]],
   [
