@@ -43,6 +43,8 @@ export function taskStatusOf(task: JsonObject): "running" | "complete" | "failed
   if (phase === "Failed" || conditionStatus(task, "Failed") === "True") return "failed";
   // A Pod that is deleted while running also reports Succeeded if it exits with 0 on SIGTERM.
   const hasSucceeded = phase === "Succeeded" && !isTerminating(task);
+  // So does one that its node evicts or shuts down.
+  if (hasSucceeded && conditionStatus(task, "DisruptionTarget") === "True") return "failed";
   return hasSucceeded || conditionStatus(task, "Complete") === "True" ? "complete" : "running";
 }
 

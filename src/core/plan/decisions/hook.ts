@@ -2,6 +2,7 @@ import { type Hook, phaseNameOf } from "../../manifests/hook-annotations.ts";
 import { RETRY_HOOKS_ANNOTATION, TEST_FAILED } from "../../manifests/hooks/state.ts";
 import { isActiveHook } from "../../manifests/hooks/task.ts";
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
+import { textAt } from "../../model/object/json.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
 import { findUnreadyPod } from "../../rollout/health/stall-cause.ts";
 import { describeExit } from "../../rollout/pods/containers.ts";
@@ -110,6 +111,9 @@ function describeFailure(item: ObjectState, { snapshot }: PlanContext): string {
   if (hook?.isTimedOut === true) return "the test did not finish within its timeout";
   if (hook?.status === "lost") return `${subject} was deleted before its outcome was recorded`;
   const rollout = snapshot.rollouts.get(key);
+  if (textAt(rollout?.object, "status", "phase") === "Succeeded") {
+    return `${subject} was evicted, so its exit code 0 does not show that it finished`;
+  }
   const health = rollout && assessHealth(rollout);
   return health?.kind === "failed" ? `${subject} failed (${health.message})` : `${subject} failed`;
 }

@@ -20,6 +20,7 @@ import {
 import { assessHealth } from "../../rollout/health/health.ts";
 import { failed, waiting } from "../../rollout/verdict.ts";
 import type { Snapshot } from "../model/snapshot.ts";
+import { checkStorageEviction } from "./hook-eviction.ts";
 import { type HookProgress } from "./hook-progress.ts";
 import {
   advanceRuns,
@@ -146,10 +147,12 @@ function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapsho
     }
     case "running": {
       const isUpToDate = belongsToRun(item.live, run) || snapshot.freshlyRead.has(item.key);
+      const { query } = checkStorageEviction(item.live, snapshot);
+      const queries = query === undefined ? item.queries : [...item.queries, query];
       return {
         ...asNeverApplied(item),
         isPending: false,
-        queries: isUpToDate ? item.queries : [{ type: "object", ref: item.ref }],
+        queries: isUpToDate ? queries : [{ type: "object", ref: item.ref }],
         hook: {
           status,
           verdict: waiting("NotReady", "the hook has not completed"),

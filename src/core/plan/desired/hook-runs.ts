@@ -19,6 +19,7 @@ import { isProtectedKind } from "../policy/keep.ts";
 import { hasEarlierDigest, isHeldAfterUpgrade } from "../policy/upgrade.ts";
 import { digestsOf, serializeManifest, shortDigest } from "./content-digests.ts";
 import { markedReleaseOf } from "./helm-marks.ts";
+import { checkStorageEviction } from "./hook-eviction.ts";
 import { isRepeatDue, isTest, judgeTestRun } from "./hook-tests.ts";
 import { mayHaveOutlivedRemoval } from "./installation.ts";
 import { isDesiredApplied, isStoredAs, isSyncedExternally } from "./live-match.ts";
@@ -386,13 +387,21 @@ function observeRun(run: Run, item: ObjectState, snapshot: Snapshot): Run {
 function observeStatus(run: Run, item: ObjectState, snapshot: Snapshot): Run["status"] {
   const { key, live, manifest } = item;
   if (manifest.hook?.isTask === false) return item.isPending ? "pending" : "complete";
-  if (live !== undefined && belongsToRun(live, run)) return taskStatusOf(live);
+  if (live !== undefined && belongsToRun(live, run)) return liveStatusOf(live, snapshot);
   const deletedJob = snapshot.deletedJobs.get(key);
   if (deletedJob !== undefined && belongsToRun(deletedJob, run)) {
     return taskStatusOf(deletedJob) === "running" ? "lost" : taskStatusOf(deletedJob);
   }
   const isCertainlyGone = snapshot.freshlyRead.has(key) && item.observation?.kind !== "unreadable";
   return run.status === "running" && isCertainlyGone ? "lost" : run.status;
+}
+
+function liveStatusOf(task: JsonObject, snapshot: Snapshot): Run["status"] {
+  const status = taskStatusOf(task);
+  if (status !== "complete") return status;
+  const { isEvicted, query } = checkStorageEviction(task, snapshot);
+  if (query !== undefined) return "running";
+  return isEvicted ? "failed" : status;
 }
 
 /**

@@ -20,7 +20,10 @@ export function assessPod({ object }: RolloutStatus): Verdict {
   const phase = textAt(object, "status", "phase");
   switch (phase) {
     case "Succeeded":
-      return OK;
+      // Such a Pod ends only if its node stops it, and nothing starts it again.
+      return textAt(object, "spec", "restartPolicy") === "Always"
+        ? failed("phase Succeeded: it was evicted, and should keep running")
+        : OK;
     case "Failed":
       return isOwnedByJob(object)
         ? OK

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
+import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
 import { argoHook, helmHook } from "../../../support/manifests/hook-manifests.ts";
@@ -100,6 +101,40 @@ describe.each([
         /^container migrate last exited with code 3 \(Error\); the hook failed \(.+\); to retry/,
       ),
     });
+  });
+});
+
+describe("a hook Pod that exits with 0", () => {
+  const recorded = hookOf("graceful-eviction", helmHook("pre-install"), "Pod");
+  const hook = { ...recorded, spec: { ...objectAt(recorded, "spec"), restartPolicy: "Never" } };
+  const frames = until("graceful-eviction", '"phase":"Succeeded"');
+  const ended = objectAt(frames.at(-1)?.rollout.pods[0], "status") ?? {};
+  const failure = {
+    phase: "Stalled",
+    cause: { message: expect.stringContaining("the hook was evicted") },
+  };
+
+  test("has failed if it has the condition DisruptionTarget", async () => {
+    const stack = await stackAfter(hook, frames.slice(0, -1));
+    const condition = { type: "DisruptionTarget", status: "True", reason: "TerminationByKubelet" };
+    stack.setStatus(stack.find(hook), { ...ended, conditions: [condition] });
+    expect(await stack.sync({ inSync: false })).toEqual([]);
+    expect(statusOfHook(stack)).toMatchObject(failure);
+  });
+
+  test("has failed if only an Event shows its eviction", async () => {
+    const stack = await stackAfter(hook, frames.slice(0, -1));
+    const involvedObject = { kind: "Pod", name: "migrate", uid: uidOf(stack.find(hook) ?? {}) };
+    stack.cluster.put({ ...frames.at(-1)?.events[0], involvedObject });
+    stack.setStatus(stack.find(hook), ended);
+    expect(await stack.sync({ inSync: false })).toEqual([]);
+    expect(statusOfHook(stack)).toMatchObject(failure);
+  });
+
+  test("has completed otherwise", async () => {
+    const stack = await stackAfter(hook, frames);
+    await stack.sync();
+    expect(statusOfHook(stack)?.phase).toBe("Done");
   });
 });
 

@@ -35,6 +35,7 @@ describe("verdicts by kind, and where kstatus differs", () => {
     Pod/n/x | {status: {phase: Running, conditions: [{type: Ready, status: "True"}, {type: PodResizePending, status: "True", reason: Infeasible, message: Node did not have enough capacity}]}} | Current | RollingOut: PodResizePending is True: Infeasible: Node did not have enough capacity
     Pod/n/x | {status: {phase: Running, conditions: [{type: Ready, status: "True"}, {type: PodResizeInProgress, status: "True"}]}} | Current | RollingOut: PodResizeInProgress is True
     Pod/n/x | {status: {phase: Succeeded}} | = | ok
+    Pod/n/x | {spec: {restartPolicy: Always}, status: {phase: Succeeded}} | Current | failed: phase Succeeded: it was evicted, and should keep running
     Pod/n/x | {status: {phase: Failed, reason: Evicted}} | Current | failed: phase Failed: Evicted
     Pod/n/x | {metadata: {ownerReferences: [{kind: Job, uid: j}]}, status: {phase: Failed}} | = | ok
     Pod/n/x | {status: {phase: Pending, conditions: [{type: PodScheduled, status: "False", reason: Unschedulable, message: 0/3 nodes}]}} | Failed | NotReady: PodScheduled is False: Unschedulable: 0/3 nodes
