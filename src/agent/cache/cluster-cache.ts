@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Warning } from "../../core/manifests/manifest.ts";
 import { setMembership, setOrDelete } from "../../core/model/base/collections.ts";
-import { haveSameItems } from "../../core/model/base/memoize.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
 import {
@@ -39,11 +38,12 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { StateStore } from "../state/store.ts";
 import { Autoscalers, indexReplicasPaths } from "./autoscalers.ts";
+import { findCopiedSourceReads } from "./copied-sources.ts";
 import { DigestKeys } from "./digest-keys.ts";
 import { KindFactsCache } from "./kind-facts.ts";
 import { MemberKinds, withoutUnservedKinds } from "./member-kinds.ts";
 import { OperatorWatches } from "./operator-watches.ts";
-import { isSameOwned, type OwnedLists } from "./owned-lists.ts";
+import { type OwnedLists } from "./owned-lists.ts";
 import { OwnedObjects } from "./owned-objects.ts";
 import { PodIndex, podSelectionsOfRef } from "./pod-index.ts";
 import { ReferencedObjects } from "./referenced-objects.ts";
@@ -51,6 +51,7 @@ import { RelatedObjects } from "./related-objects.ts";
 import { RemainingMembers } from "./remaining-members.ts";
 import { ResponseCache } from "./response-cache.ts";
 import { haveSameIndex, indexRevision, type RevisionIndex } from "./revision-index.ts";
+import { RolloutStatuses } from "./rollout-statuses.ts";
 import { WatchedPast } from "./watched-past.ts";
 import { Watches } from "./watches.ts";
 
@@ -123,12 +124,13 @@ export class ClusterCache {
   readonly #referencedObjects: ReferencedObjects;
   readonly #digestKeys: DigestKeys;
   readonly #relatedObjects: RelatedObjects;
+  readonly #copiedSources: RelatedObjects;
   readonly #ownedObjects: OwnedObjects;
   readonly #associations: AssociationIndex;
   readonly #responses = new ResponseCache();
   readonly #podIndex = new PodIndex();
   readonly #observations = new Map<ObjectKey, Observation>();
-  readonly #rolloutStatuses = new Map<ObjectKey, RolloutStatus>();
+  readonly #statuses: RolloutStatuses;
   readonly #referringKeys = new Set<ObjectKey>();
   readonly #past = new WatchedPast();
   readonly #members = new Set<ObjectKey>();
@@ -161,7 +163,9 @@ export class ClusterCache {
     this.#operators = new OperatorWatches(setup, this.watches, known);
     this.#referencedObjects = new ReferencedObjects(setup, this.watches);
     this.#relatedObjects = new RelatedObjects(this.watches);
+    this.#copiedSources = new RelatedObjects(this.watches);
     this.#ownedObjects = new OwnedObjects(setup.ports, queue);
+    this.#statuses = new RolloutStatuses(setup);
     this.#kindFacts = new KindFactsCache(setup.ports.cluster);
     this.#digestKeys = new DigestKeys(setup);
     this.#associations = indexAssociations(setup.rules.associations);
@@ -169,7 +173,7 @@ export class ClusterCache {
 
   /** The rollout status of each object. `undefined` before the first observation. */
   get rollouts(): Snapshot["rollouts"] | undefined {
-    return this.#version === 0 ? undefined : this.#rolloutStatuses;
+    return this.#version === 0 ? undefined : this.#statuses.all;
   }
 
   /** The objects that may refer to objects of other stacks. */
@@ -219,26 +223,11 @@ export class ClusterCache {
     this.#refresh(index);
     await this.#setCopiesAside(options);
     this.#refresh(index);
-    if (this.#needsNewWatch) {
-      // The related objects to watch depend on the live objects, so their watches start only now.
-      this.watches.set([
-        ...this.watches.all.map(({ selection }) => selection),
-        ...this.#relatedObjects.selections,
-        ...(await this.#operators.select()),
-      ]);
-      await this.watches.waitForInitialLists();
-      this.#refresh(index);
-      if (this.#needsNewWatch) this.#queue.requestPass();
-    }
-    for (
-      let depth = 0;
-      this.#ownedObjects.needsWatchUpdate && depth < OWNER_DEPTH_MAX;
-      depth += 1
-    ) {
-      await this.#ownedObjects.updateWatches();
+    for (let depth = 0; this.#needsWatchUpdate && depth < OWNER_DEPTH_MAX; depth += 1) {
+      await (this.#needsNewWatch ? this.#addWatches() : this.#ownedObjects.updateWatches());
       this.#refresh(index);
     }
-    if (this.#ownedObjects.needsWatchUpdate) this.#queue.requestPass();
+    if (this.#needsWatchUpdate) this.#queue.requestPass();
     const changedKeys = this.#changedKeys;
     this.#changedKeys = new Set();
     if (changedKeys.size > 0 || this.#version === 0) this.#version += 1;
@@ -247,7 +236,7 @@ export class ClusterCache {
       index: withoutUnservedKinds(index, unservedKinds),
       changedKeys,
       observations: this.#observations,
-      rollouts: this.#rolloutStatuses,
+      rollouts: this.#statuses.all,
       deletedJobs: this.#past.deletedJobs,
       edits: this.#past.edits,
       members: this.#members,
@@ -270,15 +259,13 @@ export class ClusterCache {
     const { health, versionPaths } = this.#setup.rules;
     const replaced = new Map<ObjectKey, RolloutStatus | undefined>();
     for (const key of this.#refresh(this.#revision.index, replaced)) {
-      const [before, after] = [replaced.get(key), this.#rolloutStatuses.get(key)];
+      const [before, after] = [replaced.get(key), this.#statuses.all.get(key)];
       const rule = after && health.get(kindKey(idOf(after.object)));
       const isSame =
         before && after && hasSameRollout({ ...before, rule }, { ...after, rule }, versionPaths);
       if (isSame !== true) this.#queue.add(key);
     }
-    if (this.#relatedObjects.needsNewWatch || this.#ownedObjects.needsWatchUpdate) {
-      this.#queue.requestPass();
-    }
+    if (this.#needsWatchUpdate) this.#queue.requestPass();
   }
 
   /**
@@ -335,10 +322,15 @@ export class ClusterCache {
     );
   }
 
+  /** The resource whose primary serves in place of a workload, as of the last observation. */
+  servedBy(key: ObjectKey): RolloutStatus | undefined {
+    return this.#statuses.all.get(key)?.servedBy;
+  }
+
   /** Lists what a freshly read custom resource owns. */
   async readOwned(object: JsonObject, lists: OwnedLists): Promise<OwnedResources | undefined> {
     const { namespace } = idOf(object);
-    const cachedStatus = this.#rolloutStatuses.get(objectKey(idOf(object)));
+    const cachedStatus = this.#statuses.all.get(objectKey(idOf(object)));
     // For a cluster-scoped resource, search only the namespaces known to have its workloads,
     // because listing all would take too long.
     const usedNamespaces = new Set(
@@ -379,7 +371,24 @@ export class ClusterCache {
   }
 
   get #needsNewWatch(): boolean {
-    return this.#relatedObjects.needsNewWatch || this.#operators.needsNewWatch;
+    return [this.#relatedObjects, this.#copiedSources, this.#operators].some(
+      (each) => each.needsNewWatch,
+    );
+  }
+
+  get #needsWatchUpdate(): boolean {
+    return this.#needsNewWatch || this.#ownedObjects.needsWatchUpdate;
+  }
+
+  /** Starts the watches that depend on the live objects. */
+  async #addWatches(): Promise<void> {
+    this.watches.set([
+      ...this.watches.all.map(({ selection }) => selection),
+      ...this.#relatedObjects.selections,
+      ...this.#copiedSources.selections,
+      ...(await this.#operators.select()),
+    ]);
+    await this.watches.waitForInitialLists();
   }
 
   #updateIndex(desired: DesiredState): RevisionIndex {
@@ -425,6 +434,7 @@ export class ClusterCache {
       ...index.podSelections,
       ...refs.flatMap((ref) => podSelectionsOfRef(ref, this.#setup.rules.versionPaths)),
       ...this.#relatedObjects.selections,
+      ...this.#copiedSources.selections,
       ...(await this.#autoscalers.select(index)),
       ...(await this.#operators.select()),
       ...this.#referencedObjects.selections,
@@ -480,10 +490,11 @@ export class ClusterCache {
     for (const key of keys) {
       for (const workload of this.#podIndex.update(key, this.watches)) keys.add(workload);
       for (const dependent of this.#relatedObjects.dependentsOf(key)) keys.add(dependent);
+      for (const dependent of this.#copiedSources.dependentsOf(key)) keys.add(dependent);
     }
     for (const key of keys) {
       const watches = this.watches.covering(key);
-      replaced?.set(key, this.#rolloutStatuses.get(key));
+      replaced?.set(key, this.#statuses.all.get(key));
       const changes = [
         this.#referencedObjects.update(key, writtenObjects.get(key)),
         this.#refreshObject(key, index.refs.get(key), watches),
@@ -492,16 +503,21 @@ export class ClusterCache {
       ];
       if (!changes.includes(true)) keys.delete(key);
     }
-    // Refresh the custom resources that take their pod template from a changed workload. The loop
-    // above may have refreshed such a resource before its workload.
-    for (const key of keys) {
-      this.#changedKeys.add(key);
-      for (const dependent of this.#ownedObjects.dependentsOf(key)) {
-        if (this.#refreshRolloutStatus(dependent)) keys.add(dependent);
-      }
-    }
+    // The loop above may have refreshed a status before an object that it includes.
+    this.#statuses.propagate(keys, this.#findDependents, (key) => {
+      if (replaced?.has(key) === false) replaced.set(key, this.#statuses.all.get(key));
+      return this.#refreshRolloutStatus(key);
+    });
+    for (const key of keys) this.#changedKeys.add(key);
     return keys;
   }
+
+  /** The resources whose rollout status includes an object. */
+  readonly #findDependents = (key: ObjectKey): readonly ObjectKey[] => [
+    ...this.#ownedObjects.dependentsOf(key),
+    ...this.#operators.resourcesOf(key),
+    ...this.#copiedSources.dependentsOf(key),
+  ];
 
   #refreshObject(
     key: ObjectKey,
@@ -529,14 +545,14 @@ export class ClusterCache {
       ? { kind: "present", object: member }
       : observed;
     if (observation === undefined) this.#responses.forget(key);
-    setMembership(this.#orphans, key, isOrphan);
+    const hasNewRole = setMembership(this.#orphans, key, isOrphan);
     const previous = this.#observations.get(key);
     const isSame =
       previous?.kind === "present" && observation?.kind === "present"
         ? previous.object === observation.object
         : isDeepStrictEqual(previous, observation);
     if (!isSame) setOrDelete(this.#observations, key, observation);
-    return setMembership(this.#members, key, member !== undefined) || !isSame;
+    return setMembership(this.#members, key, member !== undefined) || hasNewRole || !isSame;
   }
 
   async #setCopiesAside(options: ObserveOptions): Promise<void> {
@@ -569,40 +585,26 @@ export class ClusterCache {
   };
 
   #refreshRolloutStatus(key: ObjectKey): boolean {
-    const object = this.#findLive(key);
-    this.#operators.track(key, object);
+    const live = this.#findLive(key);
+    this.#operators.track(key, live);
+    const object = live ?? this.#operators.findServingResource(key);
     const { pods, replicaSets } = this.#podIndex.track(key, object, this.#setup.rules.versionPaths);
     const related = this.#relatedObjects.track(key, object && this.relatedReadsOf(key, object));
     const resource = object && { object, namespaces: this.#namespacesOf(object) };
     const owned = this.#ownedObjects.track(key, resource, this.#findLive);
+    const sourceReads = object && findCopiedSourceReads({ object, owned }, this.#findLive);
+    const copiedSources = this.#copiedSources.track(key, sourceReads);
     setMembership(
       this.#referringKeys,
       key,
-      object !== undefined && mayHaveReferences(object, this.#associations),
+      live !== undefined && mayHaveReferences(live, this.#associations),
     );
-    if (object === undefined) return this.#rolloutStatuses.delete(key);
-    const facts = this.#kindFacts.factsOf(object);
-    const previous = this.#rolloutStatuses.get(key);
-    if (
-      previous?.object === object &&
-      previous.facts === facts &&
-      isSameOwned(previous.owned, owned) &&
-      haveSameItems(previous.pods, pods) &&
-      haveSameItems(previous.related ?? [], related ?? []) &&
-      haveSameItems(previous.replicaSets, replicaSets)
-    ) {
-      return false;
-    }
-    this.#rolloutStatuses.set(key, {
-      object,
-      pods,
-      replicaSets,
-      related,
-      owned,
-      facts,
-      readAtMs: this.#setup.ports.clock.now(),
-      freshness: "cache",
-    });
-    return true;
+    const parts = { pods, replicaSets, related, owned, copiedSources };
+    // An orphan does not serve for a workload, because its prune waits for that workload.
+    return this.#statuses.update(
+      key,
+      object && { object, facts: this.#kindFacts.factsOf(object), ...parts },
+      [...this.#ownedObjects.dependentsOf(key)].filter((each) => !this.#orphans.has(each)),
+    );
   }
 }

@@ -1,4 +1,5 @@
 import { findOperators, findOperatorTargets } from "../../core/catalogue/delivery/operators.ts";
+import { rolloutFactsOf } from "../../core/catalogue/rollouts.ts";
 import type { Operator } from "../../core/catalogue/schema/operator.ts";
 import type { OperatorResources } from "../../core/drift/unmanaged/operator-fields.ts";
 import { uniqueBy } from "../../core/model/base/collections.ts";
@@ -14,6 +15,7 @@ import {
   parseKind,
 } from "../../core/model/object/object-id.ts";
 import { isMember } from "../../core/plan/inventory/membership.ts";
+import { findTemplateWorkload } from "../../core/rollout/owned/template-workload.ts";
 import type { ObjectSelection } from "../../ports/cluster-port.ts";
 import { selectionKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -48,6 +50,27 @@ export class OperatorWatches {
     const operated = live && findOperators(live).map((operator) => ({ id: idOf(live), operator }));
     if (operated === undefined || operated.length === 0) this.#objects.delete(key);
     else this.#objects.set(key, operated);
+  }
+
+  /** A resource outside the stack, if its operator runs a primary in place of a tracked workload. */
+  findServingResource(key: ObjectKey): JsonObject | undefined {
+    if (this.#objects.size === 0) return undefined;
+    const body = this.#watches
+      .covering(key)
+      .map((each) => each.state().objects.get(key))
+      .find((each) => each !== undefined);
+    if (body === undefined || rolloutFactsOf(body).primary === undefined) return undefined;
+    const target = findTemplateWorkload(body);
+    const isServing = target !== undefined && this.#objects.has(target);
+    return isServing && !isMember(body, this.#setup.rules) ? body : undefined;
+  }
+
+  /** The watched resources that take their pod template from a workload. */
+  resourcesOf(key: ObjectKey): readonly ObjectKey[] {
+    return (this.#objects.get(key) ?? [])
+      .flatMap((each) => this.#selectionsOf(each))
+      .flatMap((selection) => [...(this.#watches.stateOf(selection)?.objects ?? [])])
+      .flatMap(([resource, body]) => (findTemplateWorkload(body) === key ? resource : []));
   }
 
   get needsNewWatch(): boolean {

@@ -79,11 +79,12 @@ export async function listRelated(
 }
 
 function selectionsOf({ sources }: RelatedReads): readonly ObjectSelection[] {
-  return sources.map(({ apiVersion, kind, namespace, name }) => ({
+  return sources.map(({ apiVersion, kind, namespace, name, isDenialSilent }) => ({
     apiVersion,
     kind,
     namespace,
     name,
     labelSelector: "",
+    ...(isDenialSilent === true && { isOptional: true }),
   }));
 }

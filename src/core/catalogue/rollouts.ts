@@ -11,6 +11,13 @@ interface RolloutFacts {
   readonly templateRef?: string;
   /** The suffix that the operator appends to ConfigMap and Secret names in the copied template. */
   readonly copySuffix?: string;
+  /**
+   * The copy of the workload (the primary) serves in its place, and gets a change only after an analysis.
+   * `manager` writes the primary. `ignoredKeys` matches the keys in which the two templates may differ.
+   */
+  readonly primary?: { readonly manager: string; readonly ignoredKeys: RegExp };
+  /** Status fields of this kind that change as a rollout moves towards its end. */
+  readonly progressFields?: readonly string[];
   /** The annotation that marks an old ReplicaSet as kept running for a rollback. */
   readonly rollbackAnnotation?: string;
   /** The operator does not advance `status.observedGeneration` when a reconciliation fails. */
@@ -38,8 +45,22 @@ const ROLLOUT_FACTS: ReadonlyMap<string, RolloutFacts> = new Map<string, Rollout
   ],
   [
     // https://github.com/fluxcd/flagger/blob/HEAD/pkg/canary/config_tracker.go
+    // https://github.com/fluxcd/flagger/blob/HEAD/pkg/canary/util.go
+    // https://github.com/fluxcd/flagger/blob/HEAD/pkg/canary/daemonset_controller.go
+    // https://github.com/fluxcd/flagger/blob/HEAD/pkg/controller/scheduler.go
     "Canary.flagger.app",
-    { templateRef: "targetRef", copySuffix: "-primary" },
+    {
+      templateRef: "targetRef",
+      copySuffix: "-primary",
+      primary: {
+        manager: "flagger",
+        // `kubectl rollout restart` may be used on either workload.
+        ignoredKeys:
+          /toolkit\.fluxcd\.io|^(?:flagger-id|flagger\.app\/scale-to-zero|kubectl\.kubernetes\.io\/restartedAt)$/,
+      },
+      // `failedChecks` ends the analysis when it reaches the threshold.
+      progressFields: ["iterations", "failedChecks"],
+    },
   ],
   [
     // https://github.com/rabbitmq/cluster-operator/blob/HEAD/internal/controller/rabbitmqcluster_controller.go

@@ -51,6 +51,10 @@ export interface RolloutStatus {
   readonly related?: readonly JsonObject[] | undefined;
   /** Absent for a built-in kind, and for a custom resource that runs nothing. */
   readonly owned?: OwnedResources | undefined;
+  /** For a resource with a primary: those objects of `findCopiedSources` that could be read. */
+  readonly copiedSources?: readonly JsonObject[] | undefined;
+  /** For a workload: the resource, such as a Canary, whose primary serves in its place. */
+  readonly servedBy?: RolloutStatus | undefined;
   readonly facts: KindFacts;
   /** The configured health rule for the kind. */
   readonly rule?: HealthRule | undefined;

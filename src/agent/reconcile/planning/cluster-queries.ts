@@ -1,4 +1,5 @@
 import { ClusterError } from "../../../core/model/base/errors.ts";
+import { refOf } from "../../../core/model/object/live-object.ts";
 import {
   type ObjectKey,
   type ObjectRef,
@@ -25,6 +26,7 @@ import type { ConfigSourceRead } from "../../../core/rollout/restart/source-view
 import type { RolloutStatus } from "../../../core/rollout/rollout-status.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { ClusterCache } from "../../cache/cluster-cache.ts";
+import { findCopiedSourceReads } from "../../cache/copied-sources.ts";
 import { NO_FACTS } from "../../cache/kind-facts.ts";
 import type { OwnedLists } from "../../cache/owned-lists.ts";
 import { listRelated } from "../../cache/related-objects.ts";
@@ -69,7 +71,7 @@ type Ports = Pick<StackPorts, "cluster" | "clock">;
 /** The inputs for finding the pods, Events and other objects that an object's health depends on. */
 interface RolloutScope {
   readonly paths: VersionPaths;
-  readonly cache: Pick<ClusterCache, "relatedReadsOf" | "readOwned">;
+  readonly cache: Pick<ClusterCache, "relatedReadsOf" | "readOwned" | "servedBy">;
   readonly lists: OwnedLists;
   /** The agent's field manager names, under which it also records Events. */
   readonly managers: readonly string[];
@@ -126,12 +128,32 @@ async function listByName(ref: ObjectRef, cluster: ClusterPort): Promise<Observa
   return object === undefined ? { kind: "absent" } : { kind: "present", object };
 }
 
+interface RolloutRead {
+  readonly value: Observation;
+  readonly rollout?: RolloutStatus;
+}
+
 /** Reads an object with everything that its health depends on. */
 export async function readWithRolloutStatus(
   ref: ObjectRef,
+  ports: Ports,
+  scope: RolloutScope,
+): Promise<RolloutRead> {
+  const { value, rollout } = await readOwnStatus(ref, ports, scope);
+  const cached = scope.cache.servedBy(objectKey(ref.id));
+  if (rollout === undefined) return { value };
+  if (cached === undefined) return { value, rollout };
+  const serving = await readOwnStatus(refOf(cached.object), ports, scope);
+  if (serving.value.kind === "unreadable") return serving;
+  const servedBy = serving.rollout && { ...serving.rollout, rule: cached.rule };
+  return { value, rollout: { ...rollout, servedBy } };
+}
+
+async function readOwnStatus(
+  ref: ObjectRef,
   { cluster, clock }: Ports,
   { paths, cache, lists }: RolloutScope,
-): Promise<{ readonly value: Observation; readonly rollout?: RolloutStatus }> {
+): Promise<RolloutRead> {
   const readAtMs = clock.now();
   try {
     const servedKind = await cluster.findKind({
@@ -145,13 +167,16 @@ export async function readWithRolloutStatus(
     const pods = await readPods(ref, podSelectionOf(object, paths), cluster);
     const selection = cache.relatedReadsOf(objectKey(ref.id), object);
     const related = selection && (await listRelated(selection, cluster));
+    const owned = await cache.readOwned(object, lists);
+    const sourceReads = findCopiedSourceReads({ object, owned });
     return {
       value,
       rollout: {
         object,
         ...pods,
         related,
-        owned: await cache.readOwned(object, lists),
+        owned,
+        copiedSources: sourceReads && (await listRelated(sourceReads, cluster)),
         facts: servedKind?.facts ?? NO_FACTS,
         readAtMs,
         freshness: "fresh",

@@ -37,7 +37,7 @@ export interface QueryDeps {
   readonly otherStacks: Pick<OtherStacks, "refresh">;
   readonly requests: SlowRequests;
   readonly announcer: Announcer;
-  readonly cache: Pick<ClusterCache, "relatedReadsOf" | "readOwned">;
+  readonly cache: Pick<ClusterCache, "relatedReadsOf" | "readOwned" | "servedBy">;
 }
 
 /** Runs the planner's queries against the cluster, Git and the other stacks. */

@@ -9,14 +9,14 @@ import {
 import type { EdgeEndpoint } from "../../rollout/edge-endpoint.ts";
 import { assessRolledOut } from "../../rollout/gates/rolled-out.ts";
 import { continueAwaitingReaction } from "../../rollout/owned/operator-reaction.ts";
-import { findTemplateWorkload } from "../../rollout/owned/template-workload.ts";
 import { type Verdict, waiting } from "../../rollout/verdict.ts";
-import { isSyncedExternally } from "../desired/live-match.ts";
+import { isObservedOrSkipped, isSyncedExternally } from "../desired/live-match.ts";
 import { isTreatedAsExternal, type ObjectState } from "../desired/object-state.ts";
 import { isBookkeeping, type ObjectPlan, type Query } from "../model/plan.ts";
 import { type FoundDependents, type Snapshot } from "../model/snapshot.ts";
 import { observeCrashes } from "./crashes.ts";
 import { findLockstepEdgesTo } from "./live-edges.ts";
+import { changesContent, findOperatorInputs } from "./operator-inputs.ts";
 import { type PlanContext } from "./plan-context.ts";
 
 /**
@@ -33,17 +33,15 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
   const isSyncedByOthers = isSyncedExternally(item, memos);
   const observed = resolveRolloutStatus(context, key);
   const change = isSyncedByOthers ? "none" : findChange(item, plan);
-  const templateChange = findTemplateChange(context, observed.rollout);
+  const inputChange = findInputChange(key, observed.rollout, context);
   return {
     id,
     memos,
     ...observed,
     desired: isNeverUpdated ? undefined : item?.wanted.expected,
-    change: change === "none" && templateChange === "pending" ? templateChange : change,
+    change: change === "none" && inputChange === "pending" ? inputChange : change,
     operatorLag:
-      templateChange === "sent"
-        ? WAITING_FOR_NEW_TEMPLATE
-        : findOperatorLag(item, observed.rollout, context.snapshot),
+      INPUT_LAGS[inputChange] ?? findOperatorLag(item, observed.rollout, context.snapshot),
     instability: observed.rollout && findInstability(key, item, context.snapshot),
     isRecreated: item?.isRecreated === true,
     hasNothingToRun: item?.jobOutcome === "complete",
@@ -86,20 +84,37 @@ const WAITING_FOR_OPERATOR = waiting(
   "its operator has not updated its workloads yet",
 );
 
+/** `copied` and `referenced` mean that this plan writes such an input. See `OperatorInputs`. */
+type InputChange = "none" | "pending" | "copied" | "referenced";
+
+const INPUT_LAGS: Readonly<Partial<Record<InputChange, Verdict>>> = {
+  copied: WAITING_FOR_NEW_TEMPLATE,
+  referenced: WAITING_FOR_OPERATOR,
+};
+
 /**
- * The change state of the workload from which a custom resource takes its pod template. A workload
- * that is decided later is ignored, because it may itself wait for the resource.
+ * The change state of the objects from which an operator builds a resource's workloads. An object that is
+ * decided later is ignored, because it may itself wait for the resource.
  */
-function findTemplateChange(
-  context: PlanContext,
+export function findInputChange(
+  key: ObjectKey,
   rollout: EdgeEndpoint["rollout"],
-): EdgeEndpoint["change"] {
-  const workloadKey =
-    rollout?.owned === undefined ? undefined : findTemplateWorkload(rollout.object);
-  const plan = workloadKey && context.decided.get(workloadKey);
-  if (workloadKey === undefined || plan === undefined) return "none";
-  const item = context.states.get(workloadKey);
-  return isSyncedExternally(item, context.snapshot.memos) ? "none" : findChange(item, plan);
+  context: PlanContext,
+): InputChange {
+  const { copied, referenced } = findOperatorInputs(key, rollout, context);
+  const copiedChanges = copied.map((each) => findChangeOfInput(each, context));
+  const referencedChanges = referenced.map((each) => findChangeOfInput(each, context));
+  if (referencedChanges.includes("sent")) return "referenced";
+  if ([...copiedChanges, ...referencedChanges].includes("pending")) return "pending";
+  return copiedChanges.includes("sent") ? "copied" : "none";
+}
+
+function findChangeOfInput(key: ObjectKey, context: PlanContext): EdgeEndpoint["change"] {
+  const [item, plan] = [context.states.get(key), context.decided.get(key)];
+  if (item === undefined || plan === undefined || isObservedOrSkipped(item)) return "none";
+  if (isSyncedExternally(item, context.snapshot.memos)) return "none";
+  const change = findChange(item, plan);
+  return change === "sent" && plan.step && !changesContent(plan.step) ? "none" : change;
 }
 
 /** A `waiting` verdict while a changed resource's operator has yet to update its workloads. */

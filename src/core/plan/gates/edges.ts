@@ -1,3 +1,4 @@
+import { idOf } from "../../model/object/live-object.ts";
 import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import type { EdgeEndpoint } from "../../rollout/edge-endpoint.ts";
 import { mayLowerMaxVersion, mayLowerMinVersion } from "../../rollout/gates/dependent-skew.ts";
@@ -154,8 +155,17 @@ function findDependentEdges(
 function resolveEdge(context: PlanContext, edge: Edge, endpointId: ObjectId): ResolvedEdge {
   return {
     edge: withUnknownVersionPolicy(context, edge),
-    endpoint: resolveEndpoint(context, endpointId),
+    endpoint: asSeenBy(edge.dependent, resolveEndpoint(context, endpointId)),
   };
+}
+
+/** A Canary that waits for its own target does not wait for itself, because its change may be the fix. */
+function asSeenBy(dependent: ObjectId, endpoint: EdgeEndpoint): EdgeEndpoint {
+  const { rollout } = endpoint;
+  if (!rollout?.servedBy || objectKey(idOf(rollout.servedBy.object)) !== objectKey(dependent)) {
+    return endpoint;
+  }
+  return { ...endpoint, rollout: { ...rollout, servedBy: undefined }, stall: undefined };
 }
 
 function withUnknownVersionPolicy(context: PlanContext, edge: Edge): Edge {

@@ -4,11 +4,11 @@ import { kindKey } from "../../model/object/object-id.ts";
 import type { Phase } from "../../report/documents/status-document.ts";
 import { isHealthUnknown } from "../../rollout/health/health.ts";
 import { fingerprintProgress } from "../../rollout/health/progress.ts";
-import { continueAwaitingReaction } from "../../rollout/owned/operator-reaction.ts";
+import { awaitReaction, continueAwaitingReaction } from "../../rollout/owned/operator-reaction.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { hasStatus } from "../../rollout/status-fields.ts";
 import { isUnproven, type StallCause } from "../../rollout/verdict.ts";
-import { assessLiveRollout } from "../context/endpoints.ts";
+import { assessLiveRollout, findInputChange } from "../context/endpoints.ts";
 import { type PlanContext } from "../context/plan-context.ts";
 import { isSyncedExternally } from "../desired/live-match.ts";
 import type { ObjectState } from "../desired/object-state.ts";
@@ -109,6 +109,8 @@ export function phaseOfRollout(
   if (verdict.kind === "ok") {
     return plainPhase(kindKey(item.manifest.id) === "Job.batch" ? "Done" : "Ready");
   }
+  const inputPhase = phaseOfInputChange(item, verdict, rollout, context);
+  if (inputPhase !== undefined) return inputPhase;
   if (isUnproven(verdict)) return unprovenPhase(verdict);
   const progress = trackProgress(item.history.progress, verdict, rollout, context.snapshot);
   const { sinceMs, failsAtMs, reaction } = progress;
@@ -145,6 +147,24 @@ function unprovenPhase(verdict: Unready): PhaseDecision {
   return { ...plainPhase("ApplyingChanges"), conditions, isUnproven: true };
 }
 
+/** A change of an operator's input counts like one of the resource: it ends a failure and restarts the timers. */
+function phaseOfInputChange(
+  { key }: ObjectState,
+  verdict: Unready,
+  rollout: RolloutStatus,
+  context: PlanContext,
+): PhaseDecision | undefined {
+  const change = findInputChange(key, rollout, context);
+  if (change === "none") return undefined;
+  if (change === "pending") return verdict.kind === "failed" ? plainPhase("Pending") : undefined;
+  const reaction = change === "referenced" ? awaitReaction(rollout) : undefined;
+  const progress = { fingerprint: "", sinceMs: context.snapshot.nowMs };
+  return {
+    ...plainPhase("ApplyingChanges"),
+    progress: { ...progress, ...(reaction && { reaction }) },
+  };
+}
+
 function trackProgress(
   previous: ObjectHistory["progress"],
   verdict: Unready,
@@ -153,7 +173,7 @@ function trackProgress(
 ): NonNullable<ObjectHistory["progress"]> {
   const fingerprint = fingerprintProgress(rollout, { paths: rules.versionPaths, trust: "status" });
   const sinceMs = previous?.fingerprint === fingerprint ? previous.sinceMs : nowMs;
-  const failsAtMs = findFailureTime(verdict, rollout, previous?.failsAtMs, nowMs);
+  const failsAtMs = findFailureTime(verdict, rollout, previous, nowMs);
   const reaction = continueAwaitingReaction(previous?.reaction, rollout, nowMs);
   return {
     fingerprint,

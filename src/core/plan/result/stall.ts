@@ -14,7 +14,7 @@ import { findWriteTime } from "../../rollout/write-times.ts";
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { ownEntryOf } from "../inventory/membership.ts";
-import { findLive, type Snapshot } from "../model/snapshot.ts";
+import { findLive, type ObjectHistory, type Snapshot } from "../model/snapshot.ts";
 
 /**
  * How long the failure of a custom resource must last before the resource is `Stalled`. Operators
@@ -30,16 +30,20 @@ export type Unready = Exclude<Verdict, { kind: "ok" }>;
 /** When the object becomes `Stalled` because of its failure; `undefined` if it has not failed. */
 export function findFailureTime(
   verdict: Unready,
-  { object }: RolloutStatus,
-  previousFailsAtMs: number | undefined,
+  rollout: RolloutStatus,
+  previous: ObjectHistory["progress"],
   nowMs: number,
 ): number | undefined {
   if (verdict.kind !== "failed") return undefined;
-  if (isBuiltInKind(object)) return previousFailsAtMs ?? nowMs;
+  if (previous?.failsAtMs !== undefined) return previous.failsAtMs;
+  const { object } = rollout.servedBy ?? rollout;
+  if (isBuiltInKind(object)) return nowMs;
   // Without history, as in a single-pass command, the failure is assumed to have started at the
   // resource's last write.
   const sinceMs = Math.min(nowMs, (findWriteTime(object) ?? nowMs) + ROUNDING_MS);
-  return previousFailsAtMs ?? sinceMs + ERROR_GRACE_MS;
+  // An empty fingerprint marks our own write, which may have been to a Secret that the resource names.
+  const writtenAtMs = previous?.fingerprint === "" ? previous.sinceMs : 0;
+  return Math.max(sinceMs, writtenAtMs) + ERROR_GRACE_MS;
 }
 
 /** The cause of a stall. For a custom resource it quotes the last Warning Event since its last change. */

@@ -2,6 +2,7 @@ import { parseTime } from "../../model/base/time.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { createdAt, idOf, isTerminating, uidOf } from "../../model/object/live-object.ts";
+import { findServingWorkload } from "../owned/primary.ts";
 import { findOwnedWorkloads, isOldReplicaSet } from "../owned/workloads.ts";
 import { type ContainerState, listContainers } from "../pods/containers.ts";
 import { findPodRevisions } from "../pods/revisions.ts";
@@ -42,15 +43,17 @@ export function listRuns(rollout: RolloutStatus): readonly ContainerRuns[] {
     );
 }
 
-/** The object itself if it is a workload or a Pod, or else the workloads that it owns. */
+/** A workload or a Pod with any primary that serves in its place, or else the workloads that the object owns. */
 export function listWorkloads(rollout: RolloutStatus): readonly RolloutStatus[] {
-  if (workloadFamilyOf(rollout.object) !== undefined) return [rollout];
+  if (workloadFamilyOf(rollout.object) !== undefined) {
+    return [rollout, findServingWorkload(rollout)].filter((each) => each !== undefined);
+  }
   return findOwnedWorkloads(rollout).filter((each) => !isOldReplicaSet(each));
 }
 
 /** A quick check that spares most objects the search for their pods. */
-export function hasPods({ object, pods, owned }: RolloutStatus): boolean {
-  return pods.length > 0 || owned !== undefined || object["kind"] === "Pod";
+export function hasPods({ object, pods, owned, servedBy }: RolloutStatus): boolean {
+  return pods.length > 0 || (owned ?? servedBy) !== undefined || object["kind"] === "Pod";
 }
 
 export function isLongRunning(pod: JsonObject): boolean {

@@ -18,13 +18,14 @@ import {
   valueAt,
 } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
-import { isTerminating } from "../../model/object/live-object.ts";
+import { idOf, isTerminating } from "../../model/object/live-object.ts";
 import { findCatalogueRule, type HealthRule } from "../health-rule.ts";
 import {
   describeUnobservedGeneration,
   isGenerationObserved,
   mayFailureConcernCurrentSpec,
 } from "../observed-generation.ts";
+import { reassessFailure } from "../owned/primary.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { conditionStatus, formatCondition, hasStatus, NO_STATUS } from "../status-fields.ts";
 import { failed, firstNotOk, OK, type Verdict, waiting } from "../verdict.ts";
@@ -43,6 +44,16 @@ import { findStallCause, isFailFast } from "./stall-cause.ts";
  * that these extend
  */
 export function assessHealth(rollout: RolloutStatus): Verdict {
+  const verdict = assessOwnHealth(rollout);
+  const { servedBy } = rollout;
+  if (servedBy === undefined || verdict.kind === "failed") return verdict;
+  const servingVerdict = assessOwnHealth(servedBy);
+  if (servingVerdict.kind === "ok") return verdict;
+  const { kind, name } = idOf(servedBy.object);
+  return { ...servingVerdict, message: `${kind} ${name}: ${servingVerdict.message}` };
+}
+
+function assessOwnHealth(rollout: RolloutStatus): Verdict {
   const genericVerdict = assessGeneric(rollout);
   if (isBuiltInKind(rollout.object)) {
     return genericVerdict.kind === "ok"
@@ -139,7 +150,7 @@ function assessCustomKind(rollout: RolloutStatus): Verdict {
   const malformed = findMalformedField(object);
   if (malformed !== undefined) return waiting("NotReady", `${malformed} has an unexpected type`);
   const rule = findCatalogueRule(object) ?? {};
-  const verdict = assessByCatalogueRule(object, rule);
+  const verdict = reassessFailure(rollout, assessByCatalogueRule(object, rule));
   return verdict.kind === "ok" && rule.ready === undefined ? assessByConventions(rollout) : verdict;
 }
 

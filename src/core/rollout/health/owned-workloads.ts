@@ -2,6 +2,7 @@ import { type JsonObject, listAt, textAt } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { describeUnobservedGeneration, isGenerationObserved } from "../observed-generation.ts";
+import { assessPrimary } from "../owned/primary.ts";
 import { assessTemplateCopies } from "../owned/template-workload.ts";
 import {
   assessReplicaSetCutover,
@@ -39,6 +40,7 @@ export function assessOwnedWorkloads(
     ...verdicts,
     assessReplicaSetCutover(workloads),
     templateVerdict,
+    assessPrimary(rollout),
     ...owned.objects
       .filter((each) => !isBuiltInKind(each))
       .map((each) => assessIntermediateOwner(each, rollout)),

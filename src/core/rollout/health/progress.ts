@@ -1,7 +1,9 @@
 import { describeFieldsWithoutMessages } from "../../catalogue/expression/description.ts";
+import { rolloutFactsOf } from "../../catalogue/rollouts.ts";
 import { canonicalText, objectAt, valueAt } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { isTerminating } from "../../model/object/live-object.ts";
+import { findTargetChangeTime } from "../owned/primary.ts";
 import { findOwnedWorkloads } from "../owned/workloads.ts";
 import { findPodRevisions } from "../pods/revisions.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
@@ -44,10 +46,11 @@ const PROGRESS_FIELDS = [
  * are counted rather than named, so that replacing one repeatedly is not progress.
  */
 export function fingerprintProgress(rollout: RolloutStatus, options: VersionOptions): string {
-  const { object, rule } = rollout;
+  const { object, rule, servedBy } = rollout;
+  const fields = [...PROGRESS_FIELDS, ...(rolloutFactsOf(object).progressFields ?? [])];
   const { updated, old, updatedNotTerminating } = findPodRevisions(rollout);
   return canonicalText({
-    status: PROGRESS_FIELDS.map((field) => valueAt(object, "status", field) ?? null),
+    status: fields.map((field) => valueAt(object, "status", field) ?? null),
     conditions: summarizeConditions(object).toSorted(),
     rule: rule?.ready === undefined ? "" : describeFieldsWithoutMessages(rule.ready, object),
     states: isBuiltInKind(object)
@@ -57,6 +60,8 @@ export function fingerprintProgress(rollout: RolloutStatus, options: VersionOpti
     workloads: findOwnedWorkloads(rollout)
       .map((each) => fingerprintProgress(each, options))
       .toSorted(),
+    target: findTargetChangeTime(rollout),
+    servedBy: servedBy === undefined ? "" : fingerprintProgress(servedBy, options),
     pods: [
       updated.length,
       updatedNotTerminating,

@@ -32,9 +32,14 @@ export function expectReaction(
   appliedObject: JsonObject,
 ): AwaitedReaction | undefined {
   if (beforeWrite?.owned === undefined) return undefined;
-  const fingerprint = fingerprintWorkloads(beforeWrite);
   const isNewSpec = generationOf(appliedObject) !== generationOf(beforeWrite.object);
-  return isNewSpec && fingerprint !== "" ? { fingerprint } : undefined;
+  return isNewSpec ? awaitReaction(beforeWrite) : undefined;
+}
+
+/** Starts waiting for the operator to change a workload. Returns `undefined` if there is none. */
+export function awaitReaction(rollout: RolloutStatus): AwaitedReaction | undefined {
+  const fingerprint = fingerprintWorkloads(rollout);
+  return fingerprint === "" ? undefined : { fingerprint };
 }
 
 /** Continues a wait. Returns `undefined` once a workload has changed or the wait has expired. */

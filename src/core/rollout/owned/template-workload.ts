@@ -75,7 +75,7 @@ function containerNamesOf(podSpec: JsonObject | undefined): readonly (string | u
  * Whether a copy contains everything in the original. An operator may add to it, for example a
  * sidecar, and may append `suffix` to strings.
  */
-function containsOriginal(
+export function containsOriginal(
   copy: Json | undefined,
   original: Json | undefined,
   suffix: string,

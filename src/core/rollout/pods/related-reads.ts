@@ -21,6 +21,8 @@ export interface RelatedReads {
     readonly name: string;
     /** The other reads are still useful if this one fails. */
     readonly isOptional?: boolean;
+    /** A missing permission is not reported as an error of the stack. */
+    readonly isDenialSilent?: boolean;
   }[];
   /** Picks the related objects from the combined results of the reads. */
   readonly pick: (objects: readonly JsonObject[]) => readonly JsonObject[];

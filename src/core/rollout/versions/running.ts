@@ -18,6 +18,7 @@ import {
 } from "../graph/declared-version.ts";
 import type { Edge } from "../graph/model/edge.ts";
 import { isGenerationObserved } from "../observed-generation.ts";
+import { findServingWorkload } from "../owned/primary.ts";
 import { findLivePods } from "../pods/owned-pods.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { compareVersions, lowestOf, parseVersion, parseVersions } from "./version.ts";
@@ -99,7 +100,8 @@ function computeVersions(
 
 function readFromPods(rollout: RolloutStatus, options: VersionOptions): VersionStatus {
   const { object } = rollout;
-  const pods = findLivePods(rollout);
+  const primary = findServingWorkload(rollout);
+  const pods = [...findLivePods(rollout), ...(primary === undefined ? [] : findLivePods(primary))];
   const podTemplate = podTemplateOrPodOf(object);
   const location = podTemplate === undefined ? undefined : findVersionLocation(podTemplate);
   const declared = declaredVersion(object, options.paths);

@@ -125,7 +125,7 @@ function describeUnfinishedRollback(item: ObjectState, context: PlanContext): st
   const rollout = rollouts.get(item.key);
   const isRollingOut =
     rollout !== undefined &&
-    mayRunOlderSpec(rollout) &&
+    (rollout.servedBy !== undefined || mayRunOlderSpec(rollout)) &&
     choosePhase(item, NOTHING_DECIDED, context).phase === "ApplyingChanges";
   return isRollingOut ? "it is rolling out" : undefined;
 }
