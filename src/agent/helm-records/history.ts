@@ -1,7 +1,7 @@
 // Writes to a release's records. Source: pkg/storage and pkg/action in github.com/helm/helm.
 
 import { ClusterError } from "../../core/model/base/errors.ts";
-import { type JsonObject, objectAt } from "../../core/model/object/json.ts";
+import { type JsonObject, objectAt, textAt } from "../../core/model/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import {
@@ -16,6 +16,9 @@ import {
 
 /** The 1 MiB of a Secret, in the base64 of `data`. */
 const ENCODED_LENGTH_MAX = Math.floor(2 ** 20 / 3) * 4;
+
+/** Ends the description of a record that was deployed before it failed. */
+const FAILED_LATE = ", then failed";
 
 /** Functions that take one throw `ClusterError`. */
 export interface RecordWriter {
@@ -81,6 +84,36 @@ async function setStatus(
     value,
   }));
   await cluster.patchMetadata({ ref: { id: idOf(secret), apiVersion: "v1" }, patch, mayWrite });
+}
+
+/**
+ * Turns the deployed record into a failed one. As after a failed upgrade, the one before it is deployed.
+ * @param earlier Newest first.
+ */
+export async function markFailedLate(
+  writer: RecordWriter,
+  record: ReleaseSecret,
+  earlier: readonly ReleaseSecret[],
+): Promise<void> {
+  const previous = earlier.find(({ status }) => status === "superseded" || status === "deployed");
+  // This comes first, so that an interruption leaves a record that still has to be marked.
+  if (previous?.status === "superseded") await setStatus(writer, previous, { status: "deployed" });
+  const description = descriptionOf(record) + FAILED_LATE;
+  await setStatus(writer, record, { status: "failed", description });
+}
+
+export function isMarkedFailedLate(record: ReleaseSecret): boolean {
+  return record.status === "failed" && descriptionOf(record).endsWith(FAILED_LATE);
+}
+
+/** Undoes `markFailedLate` in place, so that a release that keeps recovering fills no history. */
+export async function markRecovered(writer: RecordWriter, record: ReleaseSecret): Promise<void> {
+  const description = descriptionOf(record).slice(0, -FAILED_LATE.length);
+  await setStatus(writer, record, { status: "deployed", description });
+}
+
+function descriptionOf(record: ReleaseSecret): string {
+  return textAt(decodeRelease(record), "info", "description") ?? "";
 }
 
 /**

@@ -1,4 +1,5 @@
 import { dequal } from "dequal";
+import { declaresChildren } from "../../core/config/children/tree.ts";
 import { helmRecordSettingsOf } from "../../core/config/helm-records.ts";
 import type { Manifest, Warning } from "../../core/manifests/manifest.ts";
 import { RenderError } from "../../core/manifests/render/error.ts";
@@ -10,6 +11,7 @@ import { createdAt, uidOf } from "../../core/model/object/live-object.ts";
 import type { ObjectId } from "../../core/model/object/object-id.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { assessProgress } from "../../core/report/history/observation.ts";
 import type { ResourceWatch } from "../../ports/cluster-port.ts";
@@ -28,7 +30,16 @@ import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
 import { type AdoptionDeps, adoptRevivedObjects } from "./adoption.ts";
 import { hasObjects, selectReleaseObjects } from "./content.ts";
-import { createRecord, isUnfinished, type RecordWriter, retireRecords } from "./history.ts";
+import {
+  createRecord,
+  isMarkedFailedLate,
+  isUnfinished,
+  markFailedLate,
+  markRecovered,
+  type RecordWriter,
+  retireRecords,
+} from "./history.ts";
+import { findReleaseOutcome, type ReleaseOutcome } from "./outcome.ts";
 import { buildRelease, type EndedRollout } from "./release.ts";
 import { deleteRecordsIfPruned } from "./removal.ts";
 
@@ -48,6 +59,8 @@ const RELEASES_MAX = 5;
 interface Deps extends AdoptionDeps {
   readonly source: SourceTracker;
   readonly state: Pick<StateStore, "allowsWrites" | "current" | "rollouts" | "write">;
+  /** Newest first, and already judged for this pass. */
+  readonly rollouts: { readonly records: readonly RolloutRecord[] };
   readonly queue: Pick<WorkQueue, "requestPass">;
   /** The status of this pass lacks them, and so must not say "in sync". */
   readonly onNewOrphans: () => void;
@@ -71,7 +84,7 @@ export class HelmRecorder {
     digest(canonicalText(selectReleaseObjects(manifests).map(({ body }) => body))).slice(-16),
   );
   /** The rollout that was last compared with the records. */
-  #checked: { readonly id: string; readonly isDeployed: boolean } | undefined;
+  #checked: { readonly id: string; readonly outcome: ReleaseOutcome } | undefined;
   #failure: { readonly what: string; readonly retryAtMs: number } | undefined;
   /** What Helm did outside Lockstep. It is reported until the next rollout. */
   #manualChange: { readonly id: string; readonly what: string } | undefined;
@@ -116,7 +129,7 @@ export class HelmRecorder {
   }
 
   /**
-   * Call it in each pass of the leader, before the status is stored.
+   * Call it in each pass of the leader, after the rollout is judged and before the status is stored.
    * @throws {ClusterError} if the records of a pruned release may still have to be deleted.
    */
   async onPass(pass: Pass): Promise<void> {
@@ -143,29 +156,38 @@ export class HelmRecorder {
       this.#failure = undefined;
       return undefined;
     }
+    const record = this.#findRollout(snapshot);
     const progress = assessProgress(status, results);
-    if (!progress.isDone && progress.cause === undefined) return undefined;
+    const outcome = findReleaseOutcome(record, progress, declaresChildren(config));
+    if (outcome === undefined) return undefined;
     const content = this.#digestObjects(manifests, ports.digest);
     const rollout = {
       commit: plan.revision,
       manifests,
       origin: { revision: release.revision, key: release.key.slice(-16), content },
       isRollback: snapshot.isRollback === true,
-      isDone: progress.isDone,
+      outcome,
     };
     const checked = this.#checked;
     const isDue =
       checked?.id !== idOf(rollout) ||
-      (progress.isDone && !checked.isDeployed) ||
+      checked.outcome !== outcome ||
       (this.#awaitsRevert && !hasDrift(plan)) ||
       (this.#failure !== undefined && this.requeueAtMs === undefined);
     return isDue ? rollout : undefined;
   }
 
+  /** The newest rollout, if it is of the active revision's objects. */
+  #findRollout({ desired }: Snapshot): RolloutRecord | undefined {
+    const { rollouts, source } = this.#deps;
+    const [newest] = rollouts.records;
+    return newest?.content === source.loader.digestContent(desired) ? newest : undefined;
+  }
+
   async #tryToRecord(writer: RecordWriter, rollout: EndedRollout, pass: Pass): Promise<void> {
     const { config, ports } = this.#deps.setup;
     const id = idOf(rollout);
-    this.#checked = { id, isDeployed: rollout.isDone };
+    this.#checked = { id, outcome: rollout.outcome };
     this.#awaitsRevert = false;
     if (this.#manualChange?.id !== id) this.#manualChange = undefined;
     try {
@@ -187,20 +209,43 @@ export class HelmRecorder {
     const current = await this.#listIfRecorded(writer);
     if (current === undefined) return;
     this.#watchHelm();
-    if (current.length === 1 && this.#isRecordOf(current[0], rollout)) return;
+    const isLate = rollout.outcome === "failed-late";
+    if (current.length === 1 && !isLate && this.#isRecordOf(current[0], rollout)) return;
     const records = await listRecords(writer.cluster, location, "all");
     const [newest] = records;
     if (newest !== undefined && this.#mustWaitFor(newest, rollout, pass.plan)) return;
     // Helm's record stays the newest for one more pass, so that a crash meanwhile repeats the search.
     if (await this.#adopt(writer, records, pass.snapshot)) return this.reset();
+    await this.#write(writer, rollout, records);
+  }
+
+  /** @param records All of the release's, newest first. */
+  async #write(
+    writer: RecordWriter,
+    rollout: EndedRollout,
+    records: readonly ReleaseSecret[],
+  ): Promise<void> {
+    const { config } = this.#deps.setup;
+    const [newest, ...earlier] = records;
+    const countMax = helmRecordSettingsOf(config).maxHistory;
+    const isDeployed = rollout.outcome === "deployed";
+    if (newest !== undefined && dequal(newest.origin, rollout.origin)) {
+      if (rollout.outcome === "failed-late" && newest.status === "deployed") {
+        return markFailedLate(writer, newest, earlier);
+      }
+      if (isDeployed && isMarkedFailedLate(newest)) {
+        await markRecovered(writer, newest);
+        return retireRecords(writer, earlier, { isNewestDeployed: true, countMax });
+      }
+    }
     const isRecorded = this.#isRecordOf(newest, rollout);
     if (!isRecorded) {
       const release = await buildRelease(this.#deps, rollout, records);
-      await createRecord(writer, location, release, rollout.origin);
+      await createRecord(writer, recordLocationOf(config), release, rollout.origin);
     }
     await retireRecords(writer, records.slice(isRecorded ? 1 : 0), {
-      isNewestDeployed: isRecorded ? newest?.status === "deployed" : rollout.isDone,
-      countMax: helmRecordSettingsOf(config).maxHistory,
+      isNewestDeployed: isRecorded ? newest?.status === "deployed" : isDeployed,
+      countMax,
     });
   }
 
@@ -236,8 +281,8 @@ export class HelmRecorder {
 
   /** Helm's own record counts after a take-over that changed nothing. Flux can then resume without an upgrade. */
   #isRecordOf(record: ReleaseSecret | undefined, rollout: EndedRollout): boolean {
-    const { isDone, manifests, origin } = rollout;
-    const statuses = isDone ? ["deployed"] : ["deployed", "failed"];
+    const { manifests, origin, outcome } = rollout;
+    const statuses = outcome === "deployed" ? ["deployed"] : ["deployed", "failed"];
     if (record === undefined || !statuses.includes(record.status)) return false;
     if (record.origin !== undefined) return dequal(record.origin, origin);
     return (

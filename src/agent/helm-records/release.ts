@@ -24,6 +24,7 @@ import {
   selectReleaseObjects,
 } from "./content.ts";
 import type { NewRecord, RecordStatus } from "./history.ts";
+import type { ReleaseOutcome } from "./outcome.ts";
 
 /** A rollout that has ended. */
 export interface EndedRollout {
@@ -32,8 +33,7 @@ export interface EndedRollout {
   readonly manifests: readonly Manifest[];
   readonly origin: RecordOrigin;
   readonly isRollback: boolean;
-  /** False if it has failed. */
-  readonly isDone: boolean;
+  readonly outcome: ReleaseOutcome;
 }
 
 interface ChartWithHooks extends ChartContent {
@@ -88,13 +88,13 @@ export async function buildRelease(
 }
 
 function statusOf(
-  { commit, isDone, isRollback, origin }: EndedRollout,
+  { commit, outcome, isRollback, origin }: EndedRollout,
   rolledBackTo?: number,
 ): RecordStatus {
   const upgrade = origin.revision === 1 ? "Install" : "Upgrade";
   const operation = isRollback ? "Rollback" : upgrade;
   const by = `(Lockstep, ${shortCommit(commit)})`;
-  if (!isDone) return { status: "failed", description: `${operation} failed ${by}` };
+  if (outcome !== "deployed") return { status: "failed", description: `${operation} failed ${by}` };
   const result = rolledBackTo === undefined ? "complete" : `to ${rolledBackTo}`;
   return { status: "deployed", description: `${operation} ${result} ${by}` };
 }

@@ -97,7 +97,7 @@ export class Readers {
     for (const reader of this.#all) reader.restore?.(status, state);
   }
 
-  /** For the leader, before the rollout is judged: Helm's records may reveal orphans that it must wait for. */
+  /** For the leader, before other readers see the status: Helm's records may reveal orphans that it lacks. */
   async onApplied(pass: AppliedPass): Promise<void> {
     this.#addNeeded();
     await show(pass, [this.helmRecords]);

@@ -504,8 +504,8 @@ export class Reconciler {
     const manifests = this.planning.plannedManifests;
     const applied = { ...summary, ...planned, plan, results, manifests, previous, isLeader };
     if (mayWrite) {
-      await this.readers.onApplied({ ...applied, status: this.ownStatus });
       await this.rollouts.judge(planned, execution, this.ownStatus);
+      await this.readers.onApplied({ ...applied, status: this.ownStatus });
     }
     return {
       applied: { ...applied, status: this.ownStatus },

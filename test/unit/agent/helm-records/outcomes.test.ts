@@ -1,12 +1,15 @@
 import { expect, test } from "vitest";
+import { decodeRelease, listRecords } from "../../../../src/agent/source/release/helm-storage.ts";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import type { Renderer } from "../../../../src/ports/renderer.ts";
 import { CHART_RENDERER } from "../../../support/agent/chart-renderer.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { FakeNode } from "../../../support/agent/fake-node.ts";
 import { FLUX_PARENT, FLUX_SOURCES, helmRelease } from "../../../support/agent/flux-inputs.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { heldIn, upgradeFromPrevious } from "../../../support/agent/upgrades.ts";
+import { workload } from "../../../support/agent/workload-parent.ts";
 import { helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
 import { configMapManifest } from "../../../support/manifests/kube-manifests.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
@@ -24,8 +27,8 @@ function releaseAt(x: string, spec: JsonObject = {}): Record<string, string> {
   return { "clusters/prod/db.yaml": helmRelease("db", { values: { x }, ...spec }) };
 }
 
-async function runRelease(spec: JsonObject, hooks: readonly JsonObject[] = TESTS) {
-  const hookText = hooks.map((each) => `\n---\n${JSON.stringify(each)}`).join("");
+async function runRelease(spec: JsonObject, others: readonly JsonObject[] = TESTS) {
+  const otherText = others.map((each) => `\n---\n${JSON.stringify(each)}`).join("");
   const renderer: Renderer = {
     ...CHART_RENDERER,
     async prepare(file, context) {
@@ -36,7 +39,7 @@ async function runRelease(spec: JsonObject, hooks: readonly JsonObject[] = TESTS
         run: async () =>
           (await job.run()).map((each) => ({
             ...each,
-            text: each.text + hookText,
+            text: each.text + otherText.replace(":TAG", `:${textAt(context.helm.values, "x")}`),
             isInRelease: true,
           })),
         readChart: async () => ({ chart: {}, config: context.helm.values }),
@@ -50,6 +53,14 @@ async function runRelease(spec: JsonObject, hooks: readonly JsonObject[] = TESTS
   return {
     ...agent,
     value: () => textAt(objects.get(keyFrom("ConfigMap/shop/db")), "data", "x"),
+    /** Each of Helm's records with its status and description, oldest first. */
+    async history(): Promise<readonly string[]> {
+      const all = await listRecords(agent.cluster, { namespace: "shop", name: "db" }, "all");
+      return all.toReversed().map((each) => {
+        const description = textAt(decodeRelease(each), "info", "description") ?? "";
+        return `${each.status}: ${description.replace(/ \(.*\)/, "")}`;
+      });
+    },
     async end(type: "Complete" | "Failed", key = JOB): Promise<void> {
       const job = objects.get(key);
       expect(job).toBeDefined();
@@ -67,9 +78,43 @@ test("a HelmRelease whose test fails is rolled back by its remediation", async (
   expect([agent.value(), agent.statusOf(CHILD)?.inSync]).toEqual(["b", false]);
   await agent.end("Failed");
   expect([agent.value(), agent.statusOf(CHILD)?.rollout]).toEqual(["a", "complete"]);
+  expect(await agent.history()).toEqual([
+    "superseded: Install complete",
+    "failed: Upgrade failed",
+    "deployed: Rollback to 1",
+  ]);
   await agent.push(releaseAt("c", TESTED));
   await agent.end("Complete");
   expect([agent.value(), agent.statusOf(CHILD)?.inSync]).toEqual(["c", true]);
+});
+
+test("Helm's record follows a late failure and its recovery, and is not written meanwhile", async () => {
+  const agent = await runRelease({}, [JSON.parse(workload("db", "TAG"))]);
+  const node = new FakeNode(agent.cluster);
+  async function wait(seconds: number): Promise<void> {
+    for (let second = 0; second < seconds; second += 2) {
+      node.tick(agent.clock.now());
+      await agent.clock.advance(2_000);
+    }
+  }
+  const deployed = ["superseded: Install complete", "deployed: Upgrade complete"];
+  await wait(10);
+  node.runsMs.set("db:2.0.0", 20_000);
+  agent.commit(releaseAt("2.0.0"));
+  await wait(20);
+  expect(await agent.history()).toEqual(deployed);
+  await wait(80);
+  expect(await agent.history()).toEqual([
+    "deployed: Install complete",
+    "failed: Upgrade complete, then failed",
+  ]);
+  agent.cluster.requests.length = 0;
+  await agent.restart();
+  await wait(20);
+  expect(agent.cluster.requests.filter((line) => line.includes("sh.helm.release"))).toEqual([]);
+  node.runsMs.clear();
+  await wait(100);
+  expect(await agent.history()).toEqual(deployed);
 });
 
 test("turning tests on runs them and no other hook, and turning them off removes them", async () => {
@@ -93,6 +138,7 @@ test.each([[TESTS], [[...TESTS, POST_UPGRADE]]])(
     expect([writes, heldIn(agent, CHILD), agent.statusOf(CHILD)?.inSync]).toEqual([[], [], true]);
     const { rollouts, source } = agent.stackOf(CHILD);
     expect(rollouts.records).toHaveLength(1);
+    expect(await agent.history()).toEqual(["deployed: Install complete"]);
     expect(source.loader.digestContent(source.desired)).toBe(records[0].content);
 
     await agent.push(releaseAt("b", TESTED));
