@@ -278,7 +278,10 @@ export class StatusTracker {
   }
 
   /** The fields that only a running agent knows. */
-  #describeOutputs(): Pick<StackStatus, "promotion" | "rolledBackCommits" | "lastOwnChange"> {
+  #describeOutputs(): Pick<
+    StackStatus,
+    "promotion" | "promotionLog" | "rolledBackCommits" | "lastOwnChange"
+  > {
     const { own: lastOwnChange } = this.#deps.rollouts.lastChange;
     return {
       ...this.#deps.readers.promoter?.statusFields,

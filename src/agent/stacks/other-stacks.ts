@@ -5,6 +5,7 @@ import { findSuspensionInGit } from "../../core/config/children/suspension.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { once } from "../../core/model/base/memoize.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
+import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import {
   type ForeignObject,
   keysOf,
@@ -23,6 +24,7 @@ import { positionsByKey, withoutOverriddenKeys } from "../../core/plan/stacks/ov
 import type { LoadProblem, StackWithLoadProblem } from "../../core/plan/stacks/possible-scope.ts";
 import type { Dependency } from "../../core/plan/stacks/rollout.ts";
 import { descendsFrom, followSameRef, type StackSet } from "../../core/plan/stacks/stack-set.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
@@ -220,10 +222,14 @@ export class OtherStacks {
   /**
    * Returns the status that the stack's leader reports. Without a leader the stored status may be
    * stale, so the stack is planned instead. `hasAgent` is false if nothing will apply its pending
-   * changes.
+   * changes. `records` are those of a stack that another process judges.
    * @throws {AgentError}
    */
-  async readStatus(stack: StackConfig): Promise<Pick<Dependency, "status" | "hasAgent">> {
+  async readStatus(
+    stack: StackConfig,
+  ): Promise<
+    Pick<Dependency, "status" | "hasAgent"> & { readonly records?: readonly RolloutRecord[] }
+  > {
     // Ignore the stored status of a stack that is starting, restarting or stopping, because it was computed
     // with the previous settings.
     if (this.#registry.isInTransition(stack.name)) {
@@ -241,9 +247,10 @@ export class OtherStacks {
       const status = isAncestor ? localStack.ownStatus : localStack.status;
       return { status, hasAgent: !localStack.requests.hasLoopStopped };
     }
-    const { status: storedStatus, isInherited } = await readStoredStatus(this.#setup, stack.name);
-    if (storedStatus.watch?.state === "watched") {
-      return { status: isInherited ? await this.plan(stack) : storedStatus, hasAgent: true };
+    const stored = await readStoredStatus(this.#setup, stack.name);
+    if (stored.status.watch?.state === "watched") {
+      const status = stored.isInherited ? await this.plan(stack) : stored.status;
+      return { status, hasAgent: true, records: parseRollouts(stored.rollouts) };
     }
     const status = await this.plan(stack);
     const needsWrites = status.objects.some(({ writes }) => writes !== undefined);

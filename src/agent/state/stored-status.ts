@@ -26,7 +26,11 @@ import { readStateObject } from "./store.ts";
 export async function readStoredStatus(
   { agentNamespace, config, ports, rules, stacks }: StackSetup,
   name: string,
-): Promise<{ readonly status: StackStatus; readonly isInherited: boolean }> {
+): Promise<{
+  readonly status: StackStatus;
+  readonly isInherited: boolean;
+  readonly rollouts: string | undefined;
+}> {
   const id = stateConfigMapId(name, agentNamespace);
   const stack = name === config.name ? config : (stacks.current.get(name) ?? { name });
   const [stateConfigMap, lease] = await Promise.all([
@@ -53,5 +57,6 @@ export async function readStoredStatus(
     // `watch` tells whether a running agent holds the stack's Lease.
     status: { ...checkedStatus, watch: assessAgentLiveness(livenessInputs) },
     isInherited: isStatusInherited(livenessInputs),
+    rollouts: storedState?.rollouts,
   };
 }

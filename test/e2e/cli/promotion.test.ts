@@ -206,7 +206,7 @@ describeReal("Promotion through Gitea", () => {
     expect(await giteaAdmin.tipOf(repository, "production")).toBe(merged);
   }, 300_000);
 
-  test.concurrent("a promotion pull request contains only commits that were healthy", async (context) => {
+  test.concurrent("a promotion pull request contains only commits that were healthy, and is closed by a revert", async (context) => {
     const { expect } = context;
     const { repository, giteaAdmin, forge, openCluster, commitVersion } =
       await openRepository(context);
@@ -234,8 +234,15 @@ describeReal("Promotion through Gitea", () => {
       },
     ]);
     await giteaAdmin.merge(repository, 1);
-    expect((await staging.promotion(await commitVersion("main", "1.2.1"), "proposed")).url).toMatch(
-      /pulls\/2$/,
+    const reverted = await commitVersion("main", "1.2.1");
+    expect((await staging.promotion(reverted, "proposed")).url).toMatch(/pulls\/2$/);
+    const revert = await commitVersion("main", "1.1.0");
+    expect((await staging.promotion(revert, "proposed")).url).toMatch(/pulls\/3$/);
+    expect(await fixture().commentsOf(repository, 2)).toEqual([
+      expect.stringContaining("is withdrawn: it was reverted by a later commit"),
+    ]);
+    expect(await giteaAdmin.statusesOf(repository, reverted)).toContain(
+      "lockstep/staging/shop/promotion failure it was reverted by a later commit",
     );
   }, 300_000);
 });

@@ -7,6 +7,10 @@ const DAY_MS = 86_400_000;
 /** How long the last commit may take: a retry of a failed push, and a report at a doubled interval. */
 const SETTLING_SECONDS = 150;
 
+/** The `progressDeadline` of `runWaveAgent`, and the time to notice it. A shorter break is only a pause. */
+const STALL_SECONDS = 22;
+
+type Readiness = Readonly<Record<"seconds" | "longest" | "unready", number>>;
 type Versions = Readonly<Record<string, string>>;
 
 /** Judges by the clusters' objects, not by what an agent reports. */
@@ -16,8 +20,8 @@ class WaveScenario {
   readonly #random: Random;
   readonly #agents: readonly [WaveAgent, WaveAgent];
   readonly #commits: { id: string; versions: Versions; atSecond: number; isReverted?: true }[];
-  /** For each cluster, by application and version: the seconds for which it is ready, and the most so far. */
-  readonly #readiness = [0, 1].map(() => new Map<string, { seconds: number; longest: number }>());
+  /** For each cluster, by application and version: the seconds for which it has been ready since its rollout or last stall, and the most so far. */
+  readonly #readiness = [0, 1].map(() => new Map<string, Readiness>());
   #second = 0;
   #checkedCount = 0;
 
@@ -135,9 +139,12 @@ class WaveScenario {
       return text.includes('"readyReplicas":1') ? `${app} ${version}` : [];
     });
     for (const key of new Set([...readiness.keys(), ...ready])) {
-      const { seconds = 0, longest = 0 } = readiness.get(key) ?? {};
-      const next = ready.includes(key) ? seconds + 1 : 0;
-      readiness.set(key, { seconds: next, longest: Math.max(longest, next) });
+      const { seconds = 0, longest = 0, unready = 0 } = readiness.get(key) ?? {};
+      const kept = unready >= STALL_SECONDS ? 0 : seconds;
+      const next = ready.includes(key)
+        ? { seconds: kept + 1, unready: 0 }
+        : { seconds: kept, unready: unready + 1 };
+      readiness.set(key, { ...next, longest: Math.max(longest, next.seconds) });
     }
   }
 

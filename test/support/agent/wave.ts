@@ -112,6 +112,13 @@ export async function runWaveAgent(
     fetch(): void {
       if (source.tip !== history.at(-1)) agent.commit({}, `change ${history.length - 1}`);
     },
+    /** Stops the stacks for a second. Unlike `restart`, it makes no commit. */
+    async bounce(whileStopped?: () => unknown): Promise<void> {
+      agent.manager.setStacks([]);
+      await clock.advance(1_000);
+      whileStopped?.();
+      agent.declare({ prod: agent.prod });
+    },
     setGitDown(isDown: boolean): void {
       source.error = isDown ? new SourceError("unreachable", "Git is down") : undefined;
       reportBranch.error = source.error;

@@ -1,12 +1,24 @@
+import { dequal } from "dequal";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { Footprint } from "../../../core/manifests/files/footprint.ts";
 import { AgentError } from "../../../core/model/base/errors.ts";
-import { haveSameItems, memoize } from "../../../core/model/base/memoize.ts";
+import { memoize } from "../../../core/model/base/memoize.ts";
 import { followSameRef } from "../../../core/plan/stacks/stack-set.ts";
+import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import {
+  CandidateLog,
+  CHILDREN,
+  type Scope,
+  type StackSample,
+  type StoredCandidates,
+} from "../../../core/report/promotion/candidate-log.ts";
 import type { FamilyHealth } from "../../../core/report/promotion/decision.ts";
-import { HealthLog, type StackSample } from "../../../core/report/promotion/health-log.ts";
-import { assessPromotionHealth, findLag } from "../../../core/report/promotion/obstacles.ts";
+import {
+  assessPromotionHealth,
+  findLag,
+  isOnlyPaused,
+} from "../../../core/report/promotion/obstacles.ts";
 import { emptyStatus } from "../../../core/report/status/empty-status.ts";
 import { pause } from "../../runtime/timers.ts";
 import type { Checkout } from "../../source/checkout.ts";
@@ -20,58 +32,73 @@ export const SAMPLE_INTERVAL_MS = 1_000;
 /** For a stack that does not run in this process, because reading its status takes requests. */
 const READ_INTERVAL_MS = 5_000;
 
-export interface MonitorDeps extends Pick<PublisherContext, "setup"> {
+export interface MonitorDeps extends Pick<PublisherContext, "queue" | "setup"> {
   readonly elector: Pick<LeaderElector, "isLeader" | "term">;
-  readonly registry: Pick<StackRegistry, "get" | "isInTransition" | "passListeners">;
+  readonly registry: Pick<StackRegistry, "children" | "get" | "isInTransition" | "passListeners">;
   readonly otherStacks: Pick<OtherStacks, "readStatus">;
-  /** The commits that were rolled back, oldest first. */
-  readonly rolledBack: Set<string>;
 }
 
-/** Samples a top-level stack and the stacks that count with it. Only time that this leader observes counts. */
+/** Each parent comes before its children. */
+type Stacks = readonly StackConfig[];
+
+interface ReadStack {
+  readonly status: StackStatus;
+  readonly records?: readonly RolloutRecord[] | undefined;
+}
+
+/** Keeps the `CandidateLog` of a top-level stack up to date, for its promotion and its status file. */
 export class HealthMonitor {
   readonly #deps: MonitorDeps;
-  readonly #listStacks: () => readonly StackConfig[];
+  readonly #listGroups: () => readonly Stacks[];
   readonly #assess = memoize(assessPromotionHealth);
-  readonly #readStatuses = new Map<string, StackStatus>();
+  readonly #readStacks = new Map<string, ReadStack>();
   readonly #listValues = memoize((objects: StackStatus["objects"], tip: Checkout | undefined) => {
     const { digest } = this.#deps.setup.ports;
     const values = new Map<string, string>();
     for (const { id, version } of objects) if (version.declared) values.set(id, version.declared);
-    if (tip?.declarations) {
-      values.set("children", digestDeclarations(tip.declarations, digest) ?? "");
-    }
+    if (tip?.declarations) values.set(CHILDREN, digestDeclarations(tip.declarations, digest) ?? "");
     return values;
   });
-  /** It is replaced when the scope changes. */
-  log: HealthLog;
-  /** The leadership term and the top-level stacks that the log is valid for. */
-  #scope: readonly unknown[] = [];
+  log = new CandidateLog();
+  /** The leadership term that the log was restored for. */
+  #term: number | undefined;
+  #announced: StoredCandidates = {};
   #names: ReadonlySet<string> = new Set();
   #sampledTip = "";
 
-  /** @param listStacks Each parent comes before its children. */
-  constructor(deps: MonitorDeps, listStacks: () => readonly StackConfig[]) {
+  /** @param listGroups The groups of stacks that are judged together. They may overlap. */
+  constructor(deps: MonitorDeps, listGroups: () => readonly Stacks[]) {
     this.#deps = deps;
-    this.#listStacks = listStacks;
-    this.log = new HealthLog(deps.rolledBack);
+    this.#listGroups = listGroups;
   }
 
-  /** Samples until aborted. It waits for no push, so that an outage of Git ends no healthy period. */
+  /** Whether this process leads the stack, and has what earlier leaders knew. */
+  get isCurrent(): boolean {
+    const { isLeader, term } = this.#deps.elector;
+    return isLeader && term === this.#term;
+  }
+
+  restore(stored: StoredCandidates): void {
+    this.log = new CandidateLog(stored);
+    this.#announced = this.log.stored;
+    this.#term = this.#deps.elector.term;
+  }
+
+  /** Samples until aborted. It waits for no push, so that it sees every tip during an outage of Git. */
   async run(signal: AbortSignal): Promise<void> {
     const { registry, setup } = this.#deps;
     const { clock } = setup.ports;
     const onPassEnded = (name: string): void => {
       // A child may finish a commit before its parent, and its change belongs to that commit.
-      if (name === setup.config.name || this.#fetchedTip !== this.#sampledTip) this.sample();
+      if (name === setup.config.name || this.#fetchedTip !== this.#sampledTip) this.#sample();
       else if (this.#names.has(name)) this.log.recordStack(this.#sampleStack(name), clock.now());
     };
     registry.passListeners.add(onPassEnded);
     try {
       while (!signal.aborted) {
         await this.#readOtherStacks();
-        this.sample();
-        const intervalMs = this.#readStatuses.size > 0 ? READ_INTERVAL_MS : SAMPLE_INTERVAL_MS;
+        this.#sample();
+        const intervalMs = this.#readStacks.size > 0 ? READ_INTERVAL_MS : SAMPLE_INTERVAL_MS;
         await pause(clock, intervalMs, signal);
       }
     } finally {
@@ -79,86 +106,154 @@ export class HealthMonitor {
     }
   }
 
-  /** Adds a sample to the log. @returns `undefined` on a standby, or if there are no stacks. */
-  sample(): FamilyHealth | undefined {
-    const { elector, rolledBack, setup } = this.#deps;
-    const tip = this.#fetchedTip;
-    this.#sampledTip = tip;
-    const stacks = elector.isLeader ? this.#listStacks() : [];
-    const topLevel = stacks.filter(({ parent }) => parent === undefined);
-    const scope = [elector.term, ...topLevel];
-    if (!haveSameItems(scope, this.#scope)) this.log = new HealthLog(rolledBack);
-    this.#scope = scope;
-    this.#names = new Set(stacks.map(({ name }) => name));
-    if (stacks.length === 0) return undefined;
-    const { revision: commit } = this.#statusOf(setup.config.name);
-    // The deepest child comes first, because it is also what holds up its ancestors.
-    const children = stacks.filter(({ parent }) => parent !== undefined).toReversed();
-    const checks = [...children, ...topLevel].map((stack) => {
-      const status = this.#statusOf(stack.name);
-      const health = this.#assess(status);
-      const lag = findLag(status, followSameRef(stack, setup.config) ? commit : undefined);
-      return { ...health, obstacle: lag ?? health.fault };
-    });
-    // Children inherit a hold, so the topmost stack is the one to resume.
-    const hold = checks.findLast((each) => each.hold)?.hold;
-    const obstacle = hold ?? checks.find((each) => each.obstacle)?.obstacle;
-    const isHealthy = obstacle === undefined && checks.every(({ state }) => state === "healthy");
-    const samples = stacks.map(({ name }) => this.#sampleStack(name));
-    this.log.record({ tip, commit, isHealthy, stacks: samples }, setup.ports.clock.now());
-    return { commit, obstacle, hold };
+  /** Takes a fresh sample, and describes one of the groups. @returns `undefined` on a standby. */
+  observe(stacks: Stacks): FamilyHealth | undefined {
+    if (!this.#deps.elector.isLeader || stacks.length === 0) return undefined;
+    this.#sample();
+    const scope = scopeOf(stacks);
+    const candidates = this.isCurrent ? this.log.listCandidates(scope) : [];
+    return { ...this.#assessGroup(stacks), candidates, isDeciding: this.log.isDeciding(scope) };
   }
 
+  #sample(): void {
+    const { queue, setup } = this.#deps;
+    const tip = this.#fetchedTip;
+    this.#sampledTip = tip;
+    const groups = this.isCurrent ? this.#listGroups() : [];
+    this.#names = new Set(groups.flat().map(({ name }) => name));
+    if (groups.length === 0) return;
+    const { revision: commit } = this.#statusOf(setup.config.name);
+    const samples = new Map([...this.#names].map((name) => [name, this.#sampleStack(name)]));
+    this.log.record({ tip, commit, stacks: [...samples.values()] }, setup.ports.clock.now());
+    for (const stacks of groups) {
+      const isRolledOut = stacks.every((each) => this.#hasRolledOut(each, { samples, stacks }));
+      if (isRolledOut) this.log.recordRolledOut(commit, scopeOf(stacks));
+    }
+    const { stored } = this.log;
+    if (dequal(stored, this.#announced)) return;
+    this.#announced = stored;
+    queue.requestPass();
+  }
+
+  #assessGroup(stacks: Stacks): Omit<FamilyHealth, "candidates" | "isDeciding"> {
+    // The deepest child comes first, because it is also what holds up its ancestors.
+    const children = stacks.filter(({ parent }) => parent !== undefined).toReversed();
+    const topLevel = stacks.filter(({ parent }) => parent === undefined);
+    const all = [...children, ...topLevel].map((stack) => {
+      const health = this.#assess(this.#statusOf(stack.name));
+      return { ...health, obstacle: this.#findLag(stack) ?? health.fault };
+    });
+    // Children inherit a hold, so the topmost stack is the one to resume.
+    const hold = all.findLast((each) => each.hold)?.hold ?? all.find((each) => each.check)?.check;
+    return {
+      commit: this.#statusOf(this.#deps.setup.config.name).revision,
+      hold,
+      obstacle: hold ?? all.find((each) => each.obstacle)?.obstacle,
+      failure: all.find((each) => each.failure)?.failure,
+    };
+  }
+
+  #findLag(stack: StackConfig): string | undefined {
+    const { config } = this.#deps.setup;
+    const commit = followSameRef(stack, config) ? this.#statusOf(config.name).revision : undefined;
+    return findLag(this.#statusOf(stack.name), commit);
+  }
+
+  /** A pause is no obstacle, because among many children there may always be one that scales up. */
+  #hasRolledOut(
+    stack: StackConfig,
+    { samples, stacks }: { samples: ReadonlyMap<string, StackSample>; stacks: Stacks },
+  ): boolean {
+    const { registry } = this.#deps;
+    const status = this.#statusOf(stack.name);
+    const sample = samples.get(stack.name);
+    if (sample === undefined || sample.state === "unknown" || sample.isDeciding) return false;
+    if (this.#findLag(stack) !== undefined) return false;
+    if (this.#assess(status).state === "healthy") return true;
+    const own = this.#ownStatusOf(stack.name);
+    if (sample.state === "unhealthy" && !isOnlyPaused(own, sample)) return false;
+    if (status.children === undefined) return true;
+    // Its children answer for themselves, if all of them are listed and have the commit.
+    const children = stacks.filter(({ parent }) => parent?.name === stack.name);
+    return (
+      status.children.rejected.length === 0 &&
+      status.children.total === children.length &&
+      children.every(
+        (each) =>
+          !each.parent?.sharesCommit || registry.children.hasRendered(each, status.revision),
+      )
+    );
+  }
+
+  /** A stored status may have an older tip than the log, so only the source counts. */
   get #fetchedTip(): string {
-    const { name } = this.#deps.setup.config;
-    return this.#deps.registry.get(name)?.source.tip || this.#statusOf(name).tip;
+    return this.#deps.registry.get(this.#deps.setup.config.name)?.source.tip ?? "";
   }
 
   #statusOf(name: string): StackStatus {
     const local = this.#deps.registry.get(name);
-    return local?.status ?? this.#readStatuses.get(name) ?? emptyStatus(name);
+    return local?.status ?? this.#readStacks.get(name)?.status ?? emptyStatus(name);
+  }
+
+  #ownStatusOf(name: string): StackStatus {
+    return this.#deps.registry.get(name)?.ownStatus ?? this.#statusOf(name);
   }
 
   #sampleStack(name: string): StackSample {
     const local = this.#deps.registry.get(name);
-    const status = local?.ownStatus ?? this.#statusOf(name);
+    const status = this.#ownStatusOf(name);
     const { active, desired, loader, tip = status.tip, tipRevision } = local?.source ?? {};
-    const isAssessed = local === undefined || desired?.revision === status.revision;
+    // A stack's records are missing while its state is read again.
+    const isAssessed =
+      local === undefined ||
+      (desired?.revision === status.revision && local.state.current !== undefined);
     return {
       name,
       // Without the objects, every commit counts as a change.
       content: (desired && loader?.digestContent(desired)) ?? status.revision,
       state: isAssessed ? this.#assess(status).state : "unknown",
+      records: this.#recordsOf(name),
       rolledBackFrom: status.rollback?.from,
       footprint: footprintOf(active),
       isDeciding: tip !== status.tip,
       wantedContent: tipRevision && loader?.digestContent(tipRevision.desired),
       wantedValues: this.#listValues(status.objects, tipRevision),
-      listEarlierContents: () =>
-        local?.rollouts.records.flatMap((each) => each.content ?? []) ?? [],
     };
+  }
+
+  #recordsOf(name: string): readonly RolloutRecord[] {
+    const { registry, setup } = this.#deps;
+    // Such a stack may have records from an earlier mode, which nothing advances.
+    if (setup.stacks.current.get(name)?.mode === "observe") return [];
+    return (registry.get(name)?.rollouts ?? this.#readStacks.get(name))?.records ?? [];
   }
 
   async #readOtherStacks(): Promise<void> {
     const { elector, otherStacks, registry } = this.#deps;
-    const others = (elector.isLeader ? this.#listStacks() : []).filter(
+    const others = [...new Set(elector.isLeader ? this.#listGroups().flat() : [])].filter(
       ({ name }) => registry.get(name) === undefined && !registry.isInTransition(name),
     );
-    const statuses = await Promise.all(
-      others.map(async (stack) => {
+    const read = await Promise.all(
+      others.map(async (stack): Promise<ReadStack> => {
         try {
-          return (await otherStacks.readStatus(stack)).status;
+          return await otherStacks.readStatus(stack);
         } catch (error) {
           if (!(error instanceof AgentError)) throw error;
           this.#deps.setup.ports.log.debug(error.message, { stack: stack.name });
-          return emptyStatus(stack.name);
+          return { status: emptyStatus(stack.name) };
         }
       }),
     );
-    this.#readStatuses.clear();
-    for (const status of statuses) this.#readStatuses.set(status.name, status);
+    this.#readStacks.clear();
+    for (const each of read) this.#readStacks.set(each.status.name, each);
   }
 }
+
+const scopeOf = memoize((stacks: Stacks): Scope => {
+  const names = new Set(stacks.map(({ name }) => name));
+  const roots = stacks.filter(({ parent }) => !names.has(parent?.name ?? ""));
+  return { names: [...names], roots: roots.map(({ name }) => name) };
+});
 
 function footprintOf(checkout: Checkout | undefined): Footprint {
   return checkout === undefined ? [] : (checkout.footprint ?? ["."]);

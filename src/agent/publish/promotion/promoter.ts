@@ -11,35 +11,35 @@ import type {
 } from "../../../core/report/documents/status-document.ts";
 import {
   describePromotionEvent,
-  describePromotionRequest,
   explainPromotion,
   listChanges,
   type PromotedStack,
 } from "../../../core/report/messages/promotion.ts";
+import type { StoredCandidates } from "../../../core/report/promotion/candidate-log.ts";
 import { listPromotedStacks } from "../../../core/report/promotion/changes.ts";
 import {
   decidePromotion,
+  judgeProposal,
   type PromotionDecision,
+  type PromotionFacts,
+  type ProposalVerdict,
   type WaveReport,
 } from "../../../core/report/promotion/decision.ts";
-import type { ForgePort } from "../../../ports/forge-port.ts";
 import type { PromotionPort } from "../../../ports/promotion-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
 import { pause } from "../../runtime/timers.ts";
 import type { PublisherContext } from "../context.ts";
 import type { Notifier } from "../notifier.ts";
-import { pageLink } from "../pull-request-content.ts";
 import { HealthMonitor, type MonitorDeps, SAMPLE_INTERVAL_MS } from "./health-monitor.ts";
+import { Proposal } from "./proposal.ts";
 import { findRequiredStacks } from "./required-stacks.ts";
 import { createHider, StatusPublisher } from "./status-publisher.ts";
 import { type WaveDeps, WaveReports } from "./wave-reports.ts";
 
 const BACKOFF: Backoff = { firstMs: 60_000 };
-const MERGE_CHECK_INTERVAL_MS = 30_000;
-/** A new leader has only the tip and the active commit as candidates, so a few are enough. */
-const STORED_ROLLBACKS_MAX = 5;
+const LOST: ProposalVerdict = { state: "withdrawn", reason: "a force-push has removed it" };
 
-interface Deps extends MonitorDeps, WaveDeps, Pick<PublisherContext, "errors" | "queue"> {
+interface Deps extends MonitorDeps, WaveDeps, Pick<PublisherContext, "errors"> {
   readonly notifier: Pick<Notifier, "announce">;
 }
 
@@ -54,128 +54,190 @@ export class Promoter {
   readonly #deps: Deps;
   readonly #target: Target | undefined;
   readonly #findRequired = memoize(findRequiredStacks);
+  readonly #monitor: HealthMonitor;
+  readonly #statusFile: StatusPublisher | undefined;
   #status: PromotionStatus | undefined;
-  /** The last commit that was promoted or proposed. */
+  /** What became of the last commit that was promoted or proposed. */
   #done: PromotionStatus | undefined;
   /** The candidates that a force-push has removed from the source. */
   readonly #lostCommits = new Set<string>();
+  /** The last tip that was asked for the proposed commit. */
+  #comparedTip = "";
   #wave: WaveReports | undefined;
   #retryAtMs = 0;
-  #proposal: PromotionStatus["proposal"];
-  #mergeCheckAtMs = 0;
+  #proposal: Proposal | undefined;
 
-  constructor(deps: Omit<Deps, "rolledBack">) {
+  constructor(deps: Deps) {
     const { config, ports } = deps.setup;
-    this.#deps = { ...deps, rolledBack: new Set() };
+    this.#deps = deps;
     this.#target = ports.promotion && config.promote && { ...config.promote, git: ports.promotion };
+    this.#monitor = new HealthMonitor(deps, () =>
+      [this.#statusFile?.family ?? [], this.#requiredStacks].filter((each) => each.length > 0),
+    );
+    const writesStatus = config.reports.status === true && config.parent === undefined;
+    this.#statusFile = writesStatus ? new StatusPublisher(deps, this.#monitor) : undefined;
   }
 
-  get statusFields(): Pick<StackStatus, "promotion" | "rolledBackCommits"> {
-    const rolledBackCommits = [...this.#deps.rolledBack].slice(-STORED_ROLLBACKS_MAX);
+  get statusFields(): Pick<StackStatus, "promotion"> & StoredCandidates {
     const reportBranches = this.#wave?.knownBranches ?? [];
+    const proposal = this.#proposal?.current;
     const promotion = this.#status && {
       ...this.#status,
       ...(reportBranches.length > 0 && { reportBranches }),
-      ...(this.#proposal && { proposal: this.#proposal }),
+      ...(proposal && { proposal }),
     };
-    return {
-      ...(promotion && { promotion }),
-      ...(rolledBackCommits.length > 0 && { rolledBackCommits }),
-    };
+    return { ...(promotion && { promotion }), ...this.#monitor.log.stored };
   }
 
   /**
-   * Restores all but the healthy periods. A finished promotion is kept, so that a restart does not
-   * promote the commit again after a user has reset the target branch.
+   * A finished promotion is kept, so that a restart does not promote the commit again after a user has
+   * reset the target branch.
    */
-  restore({ promotion, rolledBackCommits = [] }: Partial<StackStatus> = {}): void {
-    for (const commit of rolledBackCommits) this.#deps.rolledBack.add(commit);
+  restore(status: Partial<StackStatus> = {}): void {
+    this.#monitor.restore(status);
     const target = this.#target;
     if (target === undefined) return;
-    this.#wave = new WaveReports(target.clusters, this.#deps);
-    if (promotion?.branch !== target.branch) return;
-    const { proposal, reportBranches, ...stored } = promotion;
-    this.#done = isDone(stored) ? stored : undefined;
-    this.#proposal = proposal;
-    this.#wave.knownBranches = reportBranches ?? [];
+    const { branch: base, clusters, git, head } = target;
+    const promotion = status.promotion?.branch === base ? status.promotion : undefined;
+    const forge = this.#deps.setup.ports.proposals?.forge;
+    this.#wave = new WaveReports(clusters, this.#deps);
+    this.#proposal =
+      forge && head
+        ? new Proposal(this.#deps, { base, forge, git, head }, promotion?.proposal)
+        : undefined;
+    this.#wave.knownBranches = promotion?.reportBranches ?? [];
+    if (promotion !== undefined) this.#restoreStatus(promotion);
+  }
+
+  #restoreStatus({ proposal, reportBranches, ...stored }: PromotionStatus): void {
+    // Lockstep 0.3.0 stores no log.
+    if (isDone(stored) && this.#monitor.log.passed === undefined) this.#finish(stored);
+    this.#done = stored.commit === this.#monitor.log.passed?.commit ? stored : undefined;
     this.#status = (reportBranches ?? proposal) ? stored : this.#done;
   }
 
   /** Also keeps the status file, in which the promoters of other clusters read this one's health. */
   async run(signal: AbortSignal): Promise<void> {
-    const { parent, reports } = this.#deps.setup.config;
-    const writesStatus = reports.status === true && parent === undefined;
     const target = this.#target;
-    const monitor = new HealthMonitor(this.#deps, () => this.#requiredStacks);
+    if ((target ?? this.#statusFile) === undefined) return;
     await Promise.all([
-      writesStatus && new StatusPublisher(this.#deps).run(signal),
-      target && Promise.all([monitor.run(signal), this.#promoteUntil(signal, target, monitor)]),
+      this.#monitor.run(signal),
+      this.#statusFile?.run(signal),
+      target && this.#promoteUntil(signal, target),
     ]);
   }
 
   get #requiredStacks(): readonly StackConfig[] {
     const { config, stacks } = this.#deps.setup;
-    return this.#findRequired(stacks.current, config);
+    return this.#target ? this.#findRequired(stacks.current, config) : [];
   }
 
-  async #promoteUntil(signal: AbortSignal, target: Target, monitor: HealthMonitor): Promise<void> {
-    const { elector, setup } = this.#deps;
+  async #promoteUntil(signal: AbortSignal, target: Target): Promise<void> {
     while (!signal.aborted) {
       if (this.#requiredStacks.length === 0) this.#setStatus(undefined);
-      else if (elector.isLeader && this.#wave !== undefined) {
-        if (setup.ports.clock.now() >= this.#mergeCheckAtMs) await this.#checkMerge(target);
-        await this.#promoteIfDue(target, monitor, this.#wave);
-      }
-      await pause(setup.ports.clock, SAMPLE_INTERVAL_MS, signal);
+      else if (this.#monitor.isCurrent) await this.#step(target);
+      await pause(this.#deps.setup.ports.clock, SAMPLE_INTERVAL_MS, signal);
     }
   }
 
-  async #promoteIfDue(target: Target, monitor: HealthMonitor, wave: WaveReports): Promise<void> {
-    let reports: readonly WaveReport[] = [];
-    let decision = this.#decide(target, monitor, { reports });
-    // The other clusters are read only for a commit that this one would promote.
-    if (decision?.state === "due" && target.clusters.length > 0) {
-      reports = await wave.read(decision.ready);
-      decision = this.#decide(target, monitor, { reports });
-    }
+  async #step(target: Target): Promise<void> {
+    const reports = await this.#readReports(target);
+    const facts = this.#observe(target, reports ?? []);
+    if (facts === undefined) return;
+    const decision = this.#decide(facts);
+    // It has become due only just now, so the other clusters have not been asked.
+    if (decision?.state === "due" && reports === undefined) return;
+    // A merge is announced before a later commit replaces the proposal.
+    await this.#followProposal(target, facts, decision?.state === "due");
     if (decision === undefined) {
       // The source may have been reset to the promoted commit, while a later one was waiting.
-      if (this.#done && monitor.sample()?.commit === this.#done.commit) this.#setStatus(this.#done);
+      if (this.#done && facts.commit === this.#done.commit) this.#setStatus(this.#done);
       return;
     }
     const { commit } = decision;
-    const mayPush = (): boolean =>
-      this.#decide(target, monitor, { reports, only: commit })?.state === "due";
+    const mayPush = (): boolean => {
+      const fresh = reports && this.#observe(target, reports);
+      return fresh !== undefined && this.#decide(fresh, commit)?.state === "due";
+    };
     const outcome =
       decision.state === "due"
         ? await this.#tryToPromote(target, commit, mayPush)
         : describeWait(decision);
     if (outcome === undefined) return;
     const status = { branch: target.branch, commit, ...outcome };
-    if (isDone(status)) {
-      this.#done = status;
-      this.#lostCommits.clear();
-      monitor.log.forgetBefore(commit);
-    }
+    if (isDone(status)) this.#finish(status);
     this.#setStatus(status);
   }
 
-  /** Decides on a fresh sample. With `only`, no other candidate is considered. */
-  #decide(
-    { afterMs }: Target,
-    monitor: HealthMonitor,
-    { only, reports }: { readonly only?: string; readonly reports: readonly WaveReport[] },
-  ): PromotionDecision | undefined {
-    const health = monitor.sample();
-    const candidates = monitor.log.candidates.filter(
-      ({ commit }) =>
+  /** The other clusters are read only for a commit that this one would promote, or has proposed. */
+  async #readReports(target: Target): Promise<readonly WaveReport[] | undefined> {
+    if (target.clusters.length === 0) return [];
+    const facts = this.#observe(target, []);
+    const local = facts && this.#decide(facts);
+    const proposed = this.#proposal?.current?.commit ?? [];
+    const commits = [local?.state === "due" ? local.ready : [], proposed].flat();
+    return commits.length === 0 ? undefined : this.#wave?.read(commits);
+  }
+
+  #observe({ afterMs }: Target, reports: readonly WaveReport[]): PromotionFacts | undefined {
+    const health = this.#monitor.isCurrent
+      ? this.#monitor.observe(this.#requiredStacks)
+      : undefined;
+    return health && { ...health, afterMs, reports, nowMs: this.#deps.setup.ports.clock.now() };
+  }
+
+  /** With `only`, no other candidate is considered. */
+  #decide(facts: PromotionFacts, only?: string): PromotionDecision | undefined {
+    const { passed } = this.#monitor.log;
+    const last = passed?.branch === this.#target?.branch ? passed : undefined;
+    const candidates = facts.candidates.filter(
+      ({ commit, number }) =>
         commit === (only ?? commit) &&
-        commit !== this.#done?.commit &&
-        (commit === health?.commit || !this.#lostCommits.has(commit)),
+        commit !== last?.commit &&
+        number > (last?.number ?? 0) &&
+        (commit === facts.commit || !this.#lostCommits.has(commit)),
     );
-    const nowMs = this.#deps.setup.ports.clock.now();
-    const decision = health && decidePromotion({ ...health, candidates, reports, afterMs, nowMs });
-    return decision?.state === "due" && monitor.log.isDeciding ? undefined : decision;
+    const decision = decidePromotion({ ...facts, candidates });
+    return decision?.state === "due" && facts.isDeciding ? undefined : decision;
+  }
+
+  #finish(status: PromotionStatus): void {
+    const { log } = this.#monitor;
+    this.#done = status;
+    this.#lostCommits.clear();
+    log.recordPassed(status.branch, status.commit);
+    if (status.state === "promoted") log.recordPromoted(status.commit);
+    if (this.#statusFile === undefined) log.forgetPassedTips();
+  }
+
+  async #followProposal(
+    { branch }: Target,
+    facts: PromotionFacts,
+    isUrgent: boolean,
+  ): Promise<void> {
+    const commit = this.#proposal?.current?.commit;
+    if (commit === undefined) return;
+    const verdict = (await this.#isLost(commit)) ? LOST : judgeProposal(commit, facts);
+    const isRetryDue = this.#deps.setup.ports.clock.now() >= this.#retryAtMs;
+    const end = await this.#proposal?.follow(verdict, isUrgent && isRetryDue);
+    if (end !== undefined) this.#finish({ branch, ...end });
+    else if (verdict !== undefined) this.#done &&= withVerdict(this.#done, verdict);
+    if (this.#status?.commit === this.#done?.commit) this.#setStatus(this.#done);
+  }
+
+  /** Whether a force-push has removed the proposed commit. Git is asked once for each tip. */
+  async #isLost(commit: string): Promise<boolean> {
+    const { registry, setup } = this.#deps;
+    const tip = registry.get(setup.config.name)?.source.tip ?? "";
+    if (["", commit, this.#comparedTip].includes(tip)) return false;
+    this.#comparedTip = tip;
+    try {
+      return ["descendant", "diverged"].includes(await setup.ports.source.relate(commit, tip));
+    } catch (error) {
+      if (!(error instanceof AgentError)) throw error;
+      setup.ports.log.debug(error.message, { stack: setup.config.name });
+      return false;
+    }
   }
 
   /** @returns `undefined` if there is nothing new to report. */
@@ -206,9 +268,8 @@ export class Promoter {
     commit: string,
     mayPush: () => boolean,
   ): Promise<Outcome | undefined> {
-    const { branch, git, head } = target;
+    const { afterMs, branch, clusters, git, head } = target;
     const { notifier, setup } = this.#deps;
-    await this.#checkMerge(target);
     const isMerged = await git.contains(branch, commit);
     if (isMerged === true) return { state: "promoted" };
     if (isMerged === undefined && head !== undefined) {
@@ -222,33 +283,14 @@ export class Promoter {
       notifier.announce(describePromotionEvent({ branch, commit, changes: listChanges(changes) }));
       return { state: "promoted" };
     }
-    const forge = setup.ports.proposals?.forge;
-    const url = forge && (await this.#propose(forge, { ...target, head }, { commit, changes }));
+    const url = await this.#proposal?.open({
+      commit,
+      changes,
+      otherClusters: clusters.map(({ name }) => name).filter((name) => name !== setup.clusterName),
+      stacks: this.#requiredStacks.flatMap(({ name, parent }) => (parent ? [] : name)),
+      afterMs,
+    });
     return url === undefined ? undefined : { state: "proposed", url };
-  }
-
-  /** Announces the merge of the promotion's pull request. */
-  async #checkMerge({ branch, git, head }: Target): Promise<void> {
-    const { notifier, queue, setup } = this.#deps;
-    const proposal = this.#proposal;
-    if (proposal === undefined || head === undefined) return;
-    const { commit } = proposal;
-    this.#mergeCheckAtMs = setup.ports.clock.now() + MERGE_CHECK_INTERVAL_MS;
-    try {
-      // After a squash, only the forge knows. After a push by hand, only Git does.
-      const pull = await setup.ports.proposals?.forge.findPullRequest({ head, base: branch });
-      const isMerged = pull?.state === "merged" || (await git.contains(branch, commit)) === true;
-      if (!isMerged && pull?.state === "open") return;
-      this.#proposal = undefined;
-      if (!isMerged) return;
-      notifier.announce(describePromotionEvent({ branch, ...proposal }));
-      this.#done = { branch, commit, state: "promoted" };
-      if (this.#status?.commit === commit) this.#setStatus(this.#done);
-      queue.requestPass();
-    } catch (error) {
-      if (!(error instanceof AgentError)) throw error;
-      setup.ports.log.debug(error.message, { stack: setup.config.name });
-    }
   }
 
   #listChanges(commits: ReadonlySet<string>): readonly PromotedStack[] {
@@ -260,38 +302,6 @@ export class Promoter {
       return { name: config.name, isParent: declaresChildren(config), rollouts };
     });
     return listPromotedStacks(stacks, commits);
-  }
-
-  /** Opens or updates the promotion's pull request. @returns its URL. */
-  async #propose(
-    forge: ForgePort,
-    { head, branch: base, afterMs, clusters }: Target & { readonly head: string },
-    { commit, changes }: { readonly commit: string; readonly changes: readonly PromotedStack[] },
-  ): Promise<string> {
-    const { notifier, setup } = this.#deps;
-    const { clusterName: cluster, config, linkTo, mask } = setup;
-    const { title, body } = describePromotionRequest({
-      ...mask.apply({ commit, changes }),
-      cluster,
-      otherClusters: clusters.map(({ name }) => name).filter((name) => name !== cluster),
-      stacks: this.#requiredStacks.flatMap(({ name, parent }) => (parent ? [] : name)),
-      afterMs,
-    });
-    const link = pageLink(linkTo(config.name));
-    const content = { title: mask.apply(title), body: mask.apply(body + link) };
-    const existing = await forge.findPullRequest({ head, base });
-    const proposal = { commit, changes: mask.apply(listChanges(changes)) };
-    const isOpen = existing?.state === "open";
-    // Do not propose a commit twice, even if its pull request was closed.
-    if (existing?.body.includes(commit) === true) {
-      if (isOpen) this.#proposal = proposal;
-      return existing.url;
-    }
-    if (isOpen) await forge.updatePullRequest(existing.number, content);
-    const { url } = isOpen ? existing : await forge.createPullRequest({ head, base, ...content });
-    this.#proposal = proposal;
-    notifier.announce(describePromotionEvent({ ...proposal, branch: base, url }));
-    return url;
   }
 
   #setStatus(status: PromotionStatus | undefined): void {
@@ -310,9 +320,15 @@ export class Promoter {
 }
 
 function describeWait(decision: Exclude<PromotionDecision, { state: "due" }>): Outcome {
-  return decision.state === "held"
-    ? { state: "held", reason: decision.reason }
-    : { state: "waiting", dueAt: formatTime(decision.dueAtMs) };
+  if (decision.state === "held") return { state: "held", reason: decision.reason };
+  const { dueAtMs, interruption } = decision;
+  return { state: "waiting", dueAt: formatTime(dueAtMs), ...(interruption && { interruption }) };
+}
+
+function withVerdict(status: PromotionStatus, verdict: ProposalVerdict): PromotionStatus {
+  if (status.state !== "proposed") return status;
+  const { reason: _, ...rest } = status;
+  return verdict.state === "success" ? rest : { ...rest, reason: verdict.reason };
 }
 
 function isDone(status: PromotionStatus | undefined): boolean {

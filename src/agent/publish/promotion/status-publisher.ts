@@ -30,7 +30,7 @@ import {
 import { pause } from "../../runtime/timers.ts";
 import type { RegisteredStack } from "../../stacks/registry.ts";
 import type { PublisherContext } from "../context.ts";
-import { HealthMonitor, type MonitorDeps, SAMPLE_INTERVAL_MS } from "./health-monitor.ts";
+import { type HealthMonitor, type MonitorDeps, SAMPLE_INTERVAL_MS } from "./health-monitor.ts";
 
 const RETRY_MS = 10_000;
 /** How long a new leader waits for its stacks to settle, so that a restart does not report them as unknown. */
@@ -66,20 +66,16 @@ export class StatusPublisher {
   #startedAtMs = 0;
   #last: { readonly term: number; readonly sequence: ReportSequence } | undefined;
 
-  constructor(deps: Deps) {
+  constructor(deps: Deps, monitor: HealthMonitor) {
     this.#deps = deps;
-    this.#monitor = new HealthMonitor(deps, () => this.#family);
+    this.#monitor = monitor;
   }
 
-  get #family(): readonly StackConfig[] {
+  get family(): readonly StackConfig[] {
     return this.#findFamily(this.#deps.setup.stacks.current);
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    await Promise.all([this.#monitor.run(signal), this.#publishUntil(signal)]);
-  }
-
-  async #publishUntil(signal: AbortSignal): Promise<void> {
     const { errors, queue, setup } = this.#deps;
     const { clock } = setup.ports;
     this.#startedAtMs = clock.now();
@@ -107,16 +103,18 @@ export class StatusPublisher {
     const written = this.#written;
     // The clock may have been set back.
     const sinceMs = Math.abs(nowMs - (written?.atMs ?? -Infinity));
-    const health = sinceMs < everyMs ? undefined : this.#monitor.sample();
+    const health = sinceMs < everyMs ? undefined : this.#monitor.observe(this.family);
     if (health === undefined) return;
-    const { candidates } = this.#monitor.log;
+    const { candidates } = health;
     const isSettled = health.obstacle === undefined && candidates.some(({ periods }) => periods);
     const isStarting = nowMs - this.#startedAtMs < Math.min(START_WAIT_MS, everyMs);
     if (isStarting && !isSettled) return;
-    const stacks = this.#family.map((each) => this.#describeStack(each));
+    const stacks = this.family.map((each) => this.#describeStack(each));
+    const commits = candidates.map(toReportedCommit);
     // A healthy period that only grows longer is no change.
-    const key = JSON.stringify([health.hold, stacks, candidates], (name, value: unknown) =>
-      name === "toMs" ? undefined : value,
+    const starts = candidates.map(({ periods }) => periods?.running?.fromMs);
+    const key = JSON.stringify([health.hold, stacks, commits, starts], (name, value: unknown) =>
+      name === "healthy" ? true : value,
     );
     const isIdle = written?.key === key;
     if (isIdle && sinceMs < written.intervalMs) return;
@@ -131,7 +129,7 @@ export class StatusPublisher {
       nextWriteSeconds: intervalMs / 1_000,
       ...(health.hold !== undefined && { hold: health.hold }),
       stacks,
-      commits: candidates.map(toReportedCommit),
+      commits,
     };
     const files = new Map([[statusFilePath(file), renderStatusFile(setup.mask.apply(file))]]);
     const message = statusFileMessage(file.cluster, file.stack);

@@ -14,7 +14,7 @@ const tip = z.object({
   /** When its stacks were first seen healthy on what it has for them. RFC 3339. */
   healthyAt: z.string().exactOptional(),
   /**
-   * With `healthyAt`: each stack and the start of its rollout's `content`, as far as they differ from
+   * With `healthyAt`: each stack and the end of its rollout's `content`, as far as they differ from
    * the next older tip with this field. An empty content means that the stack does not count.
    */
   contents: z.array(z.tuple([z.string(), z.string()])).exactOptional(),

@@ -46,7 +46,7 @@ const reportedCommit = z.object({
   fetchedAt: time,
   /**
    * The shortest of the periods for which each stack has run this commit's content healthy. Absent
-   * until all stacks were healthy together on the commit, and while its content fails.
+   * until all stacks have rolled out the commit, and while its content fails.
    */
   healthy: z.object({ from: time, to: time }).exactOptional(),
   skipped: z.enum(["rolled-back", "reverted"]).exactOptional(),
@@ -68,7 +68,7 @@ const statusFileSchema = z.object({
     .exactOptional(),
   /** The time until the next write, if nothing changes. `reports.every` is at most a week. */
   nextWriteSeconds: z.number().min(1).max(604_800),
-  /** Why no commit may be promoted: a suspension, rollback, hot-fix or skipped object. */
+  /** Why no commit may be promoted: a suspension, rollback, hot-fix, skipped object or check. */
   hold: z.string().exactOptional(),
   /** The top-level stack, then its descendants. */
   stacks: z.array(reportedStack).min(1),

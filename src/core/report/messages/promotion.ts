@@ -20,13 +20,16 @@ export function explainPromotion({
   commit,
   state,
   dueAt,
+  interruption,
   reason,
   url,
 }: PromotionStatus): string {
+  const restartText =
+    interruption === undefined ? "" : `; the time began again because ${interruption}`;
   const stateText = {
     held: `is not promoted to ${branch}: ${reason}`,
-    waiting: `will be promoted to ${branch} at ${dueAt} if it stays healthy`,
-    proposed: `was proposed for ${branch} in ${url}`,
+    waiting: `will be promoted to ${branch} at ${dueAt} if it stays healthy${restartText}`,
+    proposed: `was proposed for ${branch} in ${url}${reason === undefined ? "" : `, but ${reason}`}`,
     promoted: `was promoted to ${branch}`,
     failed: `could not be promoted to ${branch}: ${reason}`,
   }[state];
@@ -61,6 +64,11 @@ export function describePromotionRequest(facts: {
       "Merge this pull request with a merge commit or a fast-forward, or close it to skip this commit. While it is open, Lockstep adds later commits once they have passed the same check.",
     ].join("\n\n"),
   };
+}
+
+/** The last comment and the body of a pull request that Lockstep closes. */
+export function describeWithdrawal(commit: string, reason: string): string {
+  return `Commit ${commit} is withdrawn: ${reason}. Do not merge it. Lockstep opens another pull request for the next commit that stays healthy.`;
 }
 
 /** The notification that the target branch has moved or, with `url`, of a pull request for it. */

@@ -7,7 +7,8 @@ import {
   type ReportedCommit,
   type StatusFile,
 } from "../fleet/status-file.ts";
-import { lengthMsOf, type PromotionCandidate } from "./health-log.ts";
+import type { PromotionCandidate } from "./candidate-log.ts";
+import { lengthMsOf, type Soak } from "./soak.ts";
 
 /** A reason quotes other clusters' files. */
 const REASON_LENGTH_MAX = 500;
@@ -34,11 +35,15 @@ export interface FamilyHealth {
   readonly obstacle: string | undefined;
   /** Why no commit may be promoted. */
   readonly hold: string | undefined;
+  /** A stall or a failed check, which holds every commit too. */
+  readonly failure: string | undefined;
+  /** Newest first. */
+  readonly candidates: readonly PromotionCandidate[];
+  /** Whether a stack may be about to show a revert or a failure. */
+  readonly isDeciding: boolean;
 }
 
 export interface PromotionFacts extends FamilyHealth {
-  /** Newest first, and all newer than the last promoted commit. */
-  readonly candidates: readonly PromotionCandidate[];
   readonly afterMs: number;
   readonly nowMs: number;
   /** The reports of `promote.clusters`. */
@@ -48,16 +53,28 @@ export interface PromotionFacts extends FamilyHealth {
 export type PromotionDecision =
   // `ready`: all candidates that qualify in this cluster, newest first.
   | { readonly state: "due"; readonly commit: string; readonly ready: readonly string[] }
-  | { readonly state: "waiting"; readonly commit: string; readonly dueAtMs: number }
+  | {
+      readonly state: "waiting";
+      readonly commit: string;
+      readonly dueAtMs: number;
+      readonly interruption: string | undefined;
+    }
   | { readonly state: "held"; readonly commit: string; readonly reason: string };
+
+/** What a proposed commit's pull request shows. `withdrawn` is final. */
+export type ProposalVerdict =
+  | { readonly state: "success" }
+  | { readonly state: "pending" | "failure" | "withdrawn"; readonly reason: string };
 
 /**
  * Chooses the newest candidate that has run healthy for `afterMs` here and in the other clusters.
  * Otherwise it describes the one that is closest to that.
+ * @param facts Its candidates are all newer than the last promoted commit.
  * @returns `undefined` if there is nothing to promote, or nothing is known yet.
  */
 export function decidePromotion(facts: PromotionFacts): PromotionDecision | undefined {
-  const { afterMs, candidates, commit, hold, nowMs, obstacle } = facts;
+  const { afterMs, candidates, commit, nowMs, obstacle } = facts;
+  const hold = facts.hold ?? facts.failure;
   const active = candidates.find((each) => each.commit === commit);
   if (hold !== undefined) {
     const held = active ?? candidates[0];
@@ -74,9 +91,60 @@ export function decidePromotion(facts: PromotionFacts): PromotionDecision | unde
       : { state: "held", commit: chosen.commit, reason: chosen.reason };
   }
   const [next] = usable.toSorted((a, b) => a.dueAtMs - b.dueAtMs);
-  if (next !== undefined) return { state: "waiting", commit: next.commit, dueAtMs: next.dueAtMs };
-  const reason = active?.skipped === undefined ? obstacle : `it was ${SKIP_TEXTS[active.skipped]}`;
+  if (next !== undefined) return describeProgress(next);
+  const reason = active?.skipped
+    ? `it was ${SKIP_TEXTS[active.skipped]}`
+    : (obstacle ?? explainFailure(active));
   return active && reason !== undefined ? { state: "held", commit, reason } : undefined;
+}
+
+/**
+ * Judges a commit that was proposed, by the rules by which it was chosen.
+ * @returns `undefined` while a stack is about to show its state.
+ */
+export function judgeProposal(commit: string, facts: PromotionFacts): ProposalVerdict | undefined {
+  const { afterMs, candidates, hold, nowMs, obstacle, reports } = facts;
+  const candidate = candidates.find((each) => each.commit === commit);
+  const [withdrawal] = [
+    ...(candidate?.skipped ? [`it was ${WITHDRAWAL_TEXTS[candidate.skipped]}`] : []),
+    ...reports.flatMap((each) => findWithdrawal(commit, each) ?? []),
+  ];
+  if (withdrawal !== undefined) return { state: "withdrawn", reason: withdrawal };
+  const [failure] = [
+    facts.failure ?? explainFailure(candidate) ?? [],
+    ...reports.map((each) => findFailingStack(each) ?? []),
+  ].flat();
+  if (failure) return { state: "failure", reason: truncate(failure, REASON_LENGTH_MAX) };
+  if (hold !== undefined) return { state: "pending", reason: hold };
+  if (facts.isDeciding) return undefined;
+  const progress = candidate && findProgress(candidate, afterMs, nowMs);
+  const reason = progress?.isReady
+    ? findWaveHold(commit, facts)
+    : (obstacle ?? `it is not known to have stayed healthy for ${durationText(afterMs)}`);
+  return reason === undefined ? { state: "success" } : { state: "pending", reason };
+}
+
+function explainFailure(candidate: PromotionCandidate | undefined): string | undefined {
+  return candidate?.failedIn && `its rollout has failed in stack ${candidate.failedIn}`;
+}
+
+const WITHDRAWAL_TEXTS = { "rolled-back": "rolled back", reverted: "reverted by a later commit" };
+
+/** Even a stale report counts, because a rollback or revert is final. */
+function findWithdrawal(
+  commit: string,
+  { cluster, content, neighbors }: WaveReport,
+): string | undefined {
+  if (content.kind !== "valid") return undefined;
+  const { commits, stacks } = content.file;
+  const paths = stacks.flatMap((each) => each.paths ?? ".");
+  const { skipped } =
+    commits.find((each) => each.commit === commit) ??
+    commits.find(
+      (each) => each.skipped && neighbors?.get(commit)?.get(each.commit)?.touches(paths) === false,
+    ) ??
+    {};
+  return skipped && `it was ${WITHDRAWAL_TEXTS[skipped]} in cluster ${cluster}`;
 }
 
 const SKIP_TEXTS = {
@@ -84,12 +152,34 @@ const SKIP_TEXTS = {
   reverted: "reverted by a later commit",
 };
 
+interface Progress {
+  readonly commit: string;
+  readonly isReady: boolean;
+  readonly dueAtMs: number;
+  /** The shortest period, if it is still too short. */
+  readonly awaited: Soak | undefined;
+}
+
+function describeProgress({ awaited, commit, dueAtMs }: Progress): PromotionDecision {
+  // The due time would move with every second of the pause.
+  if (awaited?.state === "paused") {
+    return {
+      state: "held",
+      commit,
+      reason: `the healthy time of stack ${awaited.stack} is paused`,
+    };
+  }
+  const interruption =
+    awaited?.interruption && `in stack ${awaited.stack}, ${awaited.interruption}`;
+  return { state: "waiting", commit, dueAtMs, interruption };
+}
+
 /** `undefined` for a candidate that waiting does not help. */
 function findProgress(
   { commit, fetchedAtMs, periods, skipped }: PromotionCandidate,
   afterMs: number,
   nowMs: number,
-): { readonly commit: string; readonly isReady: boolean; readonly dueAtMs: number } | undefined {
+): Progress | undefined {
   if (periods === undefined || skipped !== undefined) return undefined;
   const { ended, running } = periods;
   if (ended !== undefined && lengthMsOf(ended) < afterMs) return undefined;
@@ -98,6 +188,7 @@ function findProgress(
     commit,
     isReady: hasRun && nowMs - fetchedAtMs >= afterMs,
     dueAtMs: Math.max(fetchedAtMs, running?.fromMs ?? -Infinity) + afterMs,
+    awaited: hasRun ? undefined : running,
   };
 }
 
@@ -126,7 +217,12 @@ function findReportFault(report: WaveReport, nowMs: number): string | undefined 
     return `${subject} is stale: it was written at ${file.writtenAt}`;
   }
   if (file.hold !== undefined) return `in cluster ${cluster}, ${file.hold}`;
-  const failing = file.stacks.findLast(
+  return findFailingStack(report);
+}
+
+function findFailingStack({ cluster, content }: WaveReport): string | undefined {
+  if (content.kind !== "valid") return undefined;
+  const failing = content.file.stacks.findLast(
     ({ unhealthy, verdict }) => unhealthy && verdict === "failing",
   );
   const causeSuffix = failing?.cause === undefined ? "" : `: ${failing.cause}`;

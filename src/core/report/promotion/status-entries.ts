@@ -6,7 +6,8 @@ import type { StackStatus } from "../documents/status-document.ts";
 import { isOpenDrift } from "../documents/status-predicates.ts";
 import type { ReportedCommit, ReportedStack } from "../fleet/status-file.ts";
 import { describeStack } from "../messages/overview.ts";
-import { type PromotionCandidate, shorterPeriod } from "./health-log.ts";
+import type { PromotionCandidate } from "./candidate-log.ts";
+import { shorterPeriod } from "./soak.ts";
 
 const VERSIONS_MAX = 500;
 const PATHS_MAX = 10;

@@ -64,7 +64,7 @@ test.each([
     // The builds 3eaf4ae and a0193d6 store these fields. Before them, there was no promotion.
     const promotion = { branch: "production", commit: fake.commit, ...stored };
     const document = JSON.parse(stateText(fake.cluster, "shop", "status.json"));
-    document.stacks[0].promotion = promotion;
+    Object.assign(document.stacks[0], { promotion, promotionLog: undefined });
     setStateText(fake.cluster, "shop", "status.json", JSON.stringify(document));
     const next = openPromotingStack({ reuseFrom: fake });
     runFakeStack(next);
@@ -75,25 +75,44 @@ test.each([
   },
 );
 
-test.each(["a change", "a missing object", "a restart"])(
-  "%s restarts the wait for promotion",
-  async (event) => {
-    let fake = openPromotingStack();
-    const running = runFakeStack(fake);
-    await fake.clock.advance(50_100);
-    if (event === "a change") fake.source.commit({ "a.yaml": configMapText("a", "2") });
-    if (event === "a missing object") fake.cluster.remove("ConfigMap/shop/a");
-    if (event === "a restart") {
-      await running.stop();
-      fake = openPromotingStack({ reuseFrom: fake });
-      runFakeStack(fake);
-    }
-    await fake.clock.advance(59_000);
-    expect(fake.promotedCommits).toEqual([]);
-    await fake.clock.advance(5_000);
-    expect(fake.promotedCommits).toEqual([fake.source.tip]);
-  },
-);
+test.each([
+  ["a change", 60_000],
+  ["a missing object", 10_000],
+  ["a restart", 10_000],
+])("after 50 healthy seconds and %s, the promotion takes %i ms more", async (event, restMs) => {
+  let fake = openPromotingStack();
+  const running = runFakeStack(fake);
+  await fake.clock.advance(50_100);
+  if (event === "a change") fake.source.commit({ "a.yaml": configMapText("a", "2") });
+  if (event === "a missing object") fake.cluster.remove("ConfigMap/shop/a");
+  if (event === "a restart") {
+    await running.stop();
+    fake = openPromotingStack({ reuseFrom: fake });
+    runFakeStack(fake);
+  }
+  await fake.clock.advance(restMs - 1_000);
+  expect(fake.promotedCommits).toEqual([]);
+  await fake.clock.advance(5_000);
+  expect(fake.promotedCommits).toEqual([fake.source.tip]);
+});
+
+test("an idle stack writes nothing during the wait, and a restart keeps its due time", async () => {
+  const fake = openPromotingStack();
+  const running = runFakeStack(fake);
+  await fake.clock.advance(5_000);
+  const writes = fake.cluster.writes();
+  await fake.clock.advance(20_000);
+  expect(fake.cluster.writes()).toEqual(writes);
+  const stored = stateText(fake.cluster, "shop", "status.json");
+  await running.stop();
+  runFakeStack(openPromotingStack({ reuseFrom: fake }));
+  await fake.clock.advance(20_000);
+  const [before, after] = [stored, stateText(fake.cluster, "shop", "status.json")].map((text) => {
+    const { promotion, promotionLog } = JSON.parse(text).stacks[0];
+    return { promotion, promotionLog };
+  });
+  expect(after).toEqual(before);
+});
 
 test.each(["mode: observe", "mode: off", "prune: { limit: { objects: 0, percent: 0 } }"])(
   "with `%s`, a commit that cannot roll out is not promoted",

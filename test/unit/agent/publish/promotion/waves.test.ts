@@ -44,17 +44,48 @@ describe("in a busy repository", () => {
     });
   });
 
-  test("a failure restarts the time of content that had qualified", async () => {
+  test("short pauses of another child do not delay a release", async () => {
     const agent = await runPromoted();
     const commit = agent.commit(release("web", "1.1.0"));
-    await runSeconds(15, agent);
-    agent.crashing.add("mail");
-    await agent.step(100);
-    agent.crashing.clear();
-    await runSeconds(19, agent);
-    expect(agent.promoted).toHaveLength(1);
-    await runSeconds(4, agent);
+    for (let count = 0; count < 6; count += 1) {
+      await runSeconds(1, agent);
+      agent.crashing.add("mail");
+      await runSeconds(3, agent);
+      agent.crashing.clear();
+    }
     expect(agent.promoted.at(-1)).toBe(commit);
+  });
+
+  test("a pause of the release only adds its length, and a stall begins the time again and is named", async () => {
+    const agent = await runPromoted();
+    const commit = agent.commit(release("web", "1.1.0"));
+    async function breakFor(seconds: number): Promise<number> {
+      await runSeconds(4, agent);
+      const dueAtMs = Date.parse(agent.promotion()?.dueAt ?? "");
+      agent.crashing.add("web");
+      await runSeconds(seconds, agent);
+      expect(agent.promotion()?.state).toBe("held");
+      agent.crashing.clear();
+      await runSeconds(3, agent);
+      return (Date.parse(agent.promotion()?.dueAt ?? "") - dueAtMs) / 1_000;
+    }
+    expect(await breakFor(5)).toBe(5);
+    expect(agent.promotion()?.interruption).toBeUndefined();
+    expect(await breakFor(25)).toBeGreaterThan(30);
+    expect(agent.promotion()?.interruption).toBe("in stack web, StatefulSet.apps/web/web stalled");
+    await runSeconds(20, agent);
+    expect(agent.promoted.at(-1)).toBe(commit);
+  });
+
+  test("a release is promoted although commits and restarts come more often than `after`", async () => {
+    const agent = await runPromoted();
+    const commit = agent.commit(release("web", "1.1.0"));
+    for (const count of [1, 2, 3, 4]) {
+      await runSeconds(5, agent);
+      await agent.bounce(() => agent.commit(release("mail", `1.${count}.0`)));
+    }
+    await runSeconds(2, agent);
+    expect(agent.promoted).toEqual([agent.firstCommit, commit]);
   });
 
   test("a commit that a force-push has removed is skipped", async () => {
@@ -241,17 +272,16 @@ describe("a wave", () => {
     ]);
   });
 
-  test("goes on after a restart of either cluster, and counts the time again", async () => {
+  test("goes on after a restart of either cluster, and keeps the time", async () => {
     const { north, west, run, commit } = await runWave();
     for (const agent of [west, north]) {
-      await run(12);
+      await run(8);
       agent.manager.setStacks([]);
       await run(1);
       agent.declare({ prod: agent.prod });
     }
-    await run(19);
     expect(west.promoted).toHaveLength(1);
-    await run(25);
+    await run(18);
     expect(west.promoted.at(-1)).toBe(commit);
   });
 

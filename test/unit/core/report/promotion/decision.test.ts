@@ -3,6 +3,7 @@ import { TreeChanges } from "../../../../../src/core/manifests/files/footprint.t
 import {
   decidePromotion,
   estimateWriteTime,
+  judgeProposal,
 } from "../../../../../src/core/report/promotion/decision.ts";
 
 // Times are in seconds. It is now 100, and a commit must be healthy for 60.
@@ -19,17 +20,56 @@ const FILE = {
   commits: [ENTRY],
 };
 
-function decide({ file = {}, candidate = {}, report = {} }) {
+function factsOf({ file = {}, candidate = {}, report = {}, facts = {} }) {
   const periods = { running: { fromMs: 40_000, toMs: 100_000 } };
   const content = { kind: "valid", file: { ...FILE, ...file } };
-  return decidePromotion({
+  return {
     commit: "c2",
     afterMs: 60_000,
     nowMs: 100_000,
     candidates: [{ commit: "c2", fetchedAtMs: 40_000, periods, ...candidate }],
     reports: [{ cluster: "north", branch: "reports", content, ...report }],
-  });
+    ...facts,
+  };
 }
+
+function decide(changes: Parameters<typeof factsOf>[0]) {
+  return decidePromotion(factsOf(changes));
+}
+
+test.each(["hold", "failure"])("a %s holds a commit that has qualified", (key) => {
+  expect(decide({ facts: { [key]: "why" } })).toMatchObject({ state: "held", reason: "why" });
+});
+
+const FAILING = { name: "apps", unhealthy: true, verdict: "failing" };
+
+test.each([
+  ["still qualifies", {}, "success"],
+  ["may be about to be reverted", { facts: { isDeciding: true } }, undefined],
+  ["is held", { facts: { hold: "why" } }, "pending"],
+  ["is no longer known", { facts: { candidates: [] } }, "pending"],
+  ["has a stale report", { report: { writtenAtMs: 0 } }, "pending"],
+  ["has failed late", { candidate: { periods: undefined, failedIn: "web" } }, "failure"],
+  ["fails elsewhere", { file: { stacks: [FAILING] } }, "failure"],
+  [
+    "was reverted elsewhere",
+    { file: { commits: [{ ...ENTRY, skipped: "reverted" }] } },
+    "withdrawn",
+  ],
+  ...["apps/a", "README.md"].map((path) => [
+    `was passed over elsewhere, for a commit that differs in ${path} and was rolled back`,
+    {
+      file: {
+        stacks: [{ name: "apps", paths: ["apps"] }],
+        commits: [{ ...ENTRY, commit: "c3", skipped: "rolled-back" }],
+      },
+      report: { neighbors: new Map([["c2", new Map([["c3", changing(path)]])]]) },
+    },
+    path === "README.md" ? "withdrawn" : "pending",
+  ]),
+])("a proposed commit that %s", (_, changes, expected) => {
+  expect(judgeProposal("c2", factsOf(changes))?.state).toBe(expected);
+});
 
 test.each([
   ["has just qualified", {}, "due"],

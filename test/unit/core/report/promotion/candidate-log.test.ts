@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
+import { CandidateLog } from "../../../../../src/core/report/promotion/candidate-log.ts";
 import { decidePromotion } from "../../../../../src/core/report/promotion/decision.ts";
-import { HealthLog } from "../../../../../src/core/report/promotion/health-log.ts";
 
 interface Step {
   readonly tip: string;
@@ -13,37 +13,43 @@ interface Step {
   readonly isRolledBack?: boolean;
 }
 
+const SCOPE = { names: ["web"], roots: ["web"] };
+
+function at(timeMs: number): string {
+  return new Date(timeMs).toISOString();
+}
+
 /** Each step lasts 20 seconds, in which one stack is healthy. */
-function play(steps: readonly Step[], earlierContents: readonly string[] = []): HealthLog {
-  const log = new HealthLog(new Set());
+function play(steps: readonly Step[], { restarts = false } = {}) {
+  let log = new CandidateLog();
+  let records = [];
   for (const [index, step] of steps.entries()) {
-    const {
-      tip,
-      content,
-      commit = tip,
-      wanted = content,
-      version = "1",
-      isRolledBack = false,
-    } = step;
+    const { tip, content, commit = tip, wanted = content, version = "1", isRolledBack } = step;
+    const start = at(index * 20_000);
+    if (records[0]?.content !== content) {
+      const trigger = isRolledBack ? "rollback" : "commit";
+      const versions = [{ id: "Deployment", before: null, after: version }];
+      const ended = records.map((each) => ({ ...each, healthy: { to: start, ...each.healthy } }));
+      records = [{ commit, content, trigger, start, versions, healthy: { from: start } }, ...ended];
+    }
     const stack = {
       name: "web",
       content,
+      records,
       state: isRolledBack ? "unhealthy" : "healthy",
       rolledBackFrom: isRolledBack ? "c2" : undefined,
       footprint: [],
       isDeciding: false,
       wantedContent: wanted,
       wantedValues: new Map([["Deployment", version]]),
-      listEarlierContents: () => earlierContents,
     } as const;
+    if (restarts) log = new CandidateLog(structuredClone(log.stored));
     for (const offsetMs of [0, 19_000]) {
-      log.record(
-        { tip, commit, isHealthy: !isRolledBack, stacks: [stack] },
-        index * 20_000 + offsetMs,
-      );
+      log.record({ tip, commit, stacks: [stack] }, index * 20_000 + offsetMs);
     }
+    if (!isRolledBack) log.recordRolledOut(commit, SCOPE);
   }
-  return log;
+  return { log, candidates: log.listCandidates(SCOPE) };
 }
 
 const [FIRST, SECOND] = [
@@ -91,10 +97,12 @@ test.each<[string, readonly Step[], readonly string[]]>([
     ["c3 rolled-back", "c2 rolled-back"],
   ],
 ])("after %s, the skipped commits are as expected", (_, steps, expected) => {
-  const { candidates } = play([FIRST, SECOND, ...steps]);
-  expect(
-    candidates.flatMap(({ commit, skipped }) => (skipped ? `${commit} ${skipped}` : [])),
-  ).toEqual(expected);
+  for (const restarts of [false, true]) {
+    const { candidates } = play([FIRST, SECOND, ...steps], { restarts });
+    expect(
+      candidates.flatMap(({ commit, skipped }) => (skipped ? `${commit} ${skipped}` : [])),
+    ).toEqual(expected);
+  }
 });
 
 test("of the reverted commits, only the one that made the change is undone, and it outlasts many tips", () => {
@@ -106,9 +114,22 @@ test("of the reverted commits, only the one that made the change is undone, and 
   expect(candidates.flatMap(({ commit, undone }) => (undone ? commit : []))).toEqual(["c2"]);
 });
 
-test("a revert to what ran before a restart is recognized from the rollout history", () => {
-  const { candidates } = play([SECOND, { tip: "c3", content: "a" }], ["b", "a"]);
-  expect(candidates.map(({ skipped }) => skipped)).toEqual([undefined, "reverted"]);
+test("restarts change no candidate, and each stores only the contents that it changes", () => {
+  const steps = [FIRST, { ...FIRST, tip: "readme" }, SECOND];
+  const { candidates, log } = play(steps, { restarts: true });
+  expect(candidates).toEqual(play(steps).candidates);
+  expect(log.stored.promotionLog?.tips.map(({ contents }) => contents)).toEqual([
+    [["web", "b"]],
+    [],
+    [["web", "a"]],
+  ]);
+});
+
+test("a stack that is removed leaves its tips the time that it had reached", () => {
+  const { log } = play([FIRST]);
+  log.record({ tip: "c2", commit: "c2", stacks: [] }, 90_000);
+  const [, first] = log.listCandidates({ names: [], roots: [] });
+  expect(first?.periods?.ended).toMatchObject({ fromMs: 0, toMs: 19_000 });
 });
 
 test("with far more commits within `after` than the log holds, a recent enough one is due", () => {
