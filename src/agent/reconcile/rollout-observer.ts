@@ -35,19 +35,13 @@ export interface ObserverDeps {
   readonly elector: { readonly isLeader: boolean };
 }
 
-const listNotable = memoizeScan((objects: readonly ObjectStatus[]) =>
-  objects.filter((each) => each.crashes !== undefined || !isSettled(each)),
-);
-
-/** The objects that are not ready, or have crashed lately. */
-export function findNotable({ objects }: StackStatus): ReadonlyMap<string, ObjectStatus> {
-  return new Map(listNotable(objects).map((each) => [each.id, each]));
-}
-
 /** Gathers what `advanceRollout` judges by, and runs the checks that the newest rollout still has. */
 export class RolloutObserver {
   readonly #deps: ObserverDeps;
   readonly #newest: () => RolloutRecord | undefined;
+  readonly #listNotable = memoizeScan((objects: readonly ObjectStatus[]) =>
+    objects.filter((each) => each.crashes !== undefined || !isSettled(each)),
+  );
   #runner: CheckRunner | undefined;
   #results: RolloutObservation["results"] = [];
   readonly #answered = new Set<string>();
@@ -61,7 +55,7 @@ export class RolloutObserver {
 
   get rules(): JudgementRules {
     const { config, rules, stacks } = this.#deps.setup;
-    const { analysis = [], stableFor = 0 } = config.gates;
+    const { analysis = [], stableFor = 0 } = config.parent?.isRemoved === true ? {} : config.gates;
     const root = analysis.length === 0 ? undefined : stacks.current.get(rootNameOf(config));
     return {
       withinMs: config.onFailure?.within ?? DEFAULT_WITHIN_MS,
@@ -70,6 +64,11 @@ export class RolloutObserver {
       checks: analysis.map((each) => ({ ...each, id: objectKeyOfCheck(each, config) })),
       reportsStatus: root?.reports.status === true,
     };
+  }
+
+  /** The objects that are not ready, or have crashed lately. */
+  findNotable({ objects }: StackStatus): ReadonlyMap<string, ObjectStatus> {
+    return new Map(this.#listNotable(objects).map((each) => [each.id, each]));
   }
 
   /** Takes the results that have arrived. @param status The stack's own status after the pass. */
@@ -84,7 +83,7 @@ export class RolloutObserver {
       nowMs: setup.ports.clock.now(),
       rules: this.rules,
       status,
-      notable: findNotable(status),
+      notable: this.findNotable(status),
       unproven: new Set(unproven.map(({ ref }) => objectKey(ref.id))),
       podsOf: (id) => describePods(rollouts.get(id)),
       health: assessPromotionHealth(status).state,

@@ -60,7 +60,7 @@ import { listChildRollouts } from "./child-rollouts.ts";
 import { LastChange } from "./last-change.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
 import type { StateAge } from "./planning/state-age.ts";
-import { findNotable, type ObserverDeps, RolloutObserver } from "./rollout-observer.ts";
+import { type ObserverDeps, RolloutObserver } from "./rollout-observer.ts";
 
 type Records = readonly RolloutRecord[];
 
@@ -89,6 +89,7 @@ export class RolloutRecorder {
   #unstored:
     | { readonly base: string; readonly text: string; readonly records: Records }
     | undefined;
+  #lastRecords: Records = [];
   /** The last commit that was fully rolled out. It may have no record if it changed nothing. */
   #rolledOutCommit = "";
 
@@ -105,9 +106,12 @@ export class RolloutRecorder {
   /** The rollouts, newest first, including any outcome that is not stored yet. */
   get records(): Records {
     const { current, rollouts } = this.#deps.state;
-    return this.#unstored?.base === (current?.content.rollouts ?? "")
-      ? this.#unstored.records
-      : rollouts;
+    // While the state is being read again, other stacks must not take the history for empty.
+    if (current === undefined) return this.#lastRecords;
+    const unstored = this.#unstored;
+    this.#lastRecords =
+      unstored?.base === (current.content.rollouts ?? "") ? unstored.records : rollouts;
+    return this.#lastRecords;
   }
 
   /** The serialized history to write: the one in `stored`, plus any outcome not stored yet. */
@@ -135,7 +139,7 @@ export class RolloutRecorder {
     const next = watchWrites(
       addPrunes(await this.#withPlan(records, children, planned), descendantRollouts),
       planned,
-      { ...this.#judgementContext, before: findNotable(this.#deps.currentStatus()) },
+      { ...this.#judgementContext, before: this.#observer.findNotable(this.#deps.currentStatus()) },
     );
     if (next === records) return undefined;
     this.#observer.runChecks(next[0]);

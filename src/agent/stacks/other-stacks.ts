@@ -32,13 +32,9 @@ import { kindAndNamespaceOf } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "../source/checkout.ts";
 import { readStoredStatus } from "../state/stored-status.ts";
+import { ForeignInstability } from "./foreign-instability.ts";
 import { findLoadFailure, UNKNOWN_CHILDREN } from "./load-failures.ts";
-import {
-  findFaults,
-  findInstabilities,
-  type RegisteredStack,
-  type StackRegistry,
-} from "./registry.ts";
+import { findFaults, type RegisteredStack, type StackRegistry } from "./registry.ts";
 import { type SourceView, StackReader } from "./stack-reader.ts";
 
 const NO_MANIFESTS: OtherStack["manifests"] = [];
@@ -73,6 +69,7 @@ export class OtherStacks {
   readonly #registry: StackRegistry;
   readonly #planReadOnly: PlanReadOnly;
   readonly #reader: StackReader;
+  readonly #instability: ForeignInstability;
   /** The tips of awaited stacks, cached because those stacks are checked every few seconds. */
   readonly #tips = new WeakMap<StackConfig, CachedTip>();
   /** Whether the other stacks' secrets have been read since the last `invalidate`. */
@@ -84,6 +81,7 @@ export class OtherStacks {
     this.#registry = registry;
     this.#planReadOnly = planReadOnly;
     this.#reader = new StackReader(setup, registry);
+    this.#instability = new ForeignInstability(setup, registry);
     this.#isPreview = setup.isUnmerged === true;
   }
 
@@ -99,7 +97,11 @@ export class OtherStacks {
     if (!this.#isPreview && this.#setup.stacks.current.all.length === 1) return { otherStacks };
     return {
       otherStacks,
-      foreign: { find: (key) => this.#findObject(key), needsCheck: this.#isPreview },
+      foreign: {
+        find: (key) => this.#findObject(key),
+        findInstability: (key, owner) => this.#instability.find(key, owner),
+        needsCheck: this.#isPreview,
+      },
     };
   }
 
@@ -135,7 +137,6 @@ export class OtherStacks {
       version: isFinal && followsGit(definition) ? publicVersionOf(definition) : undefined,
       hold,
       fault: isFinal ? findFaults(local).get(key) : undefined,
-      instability: findInstabilities(local).get(key),
     };
   }
 
@@ -292,6 +293,7 @@ export class OtherStacks {
   }
 
   async close(): Promise<void> {
+    this.#instability.stop();
     await this.#reader.close();
   }
 

@@ -1,5 +1,6 @@
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
-import { idOf, refOf } from "../../model/object/live-object.ts";
+import { idOf, labelOf, refOf } from "../../model/object/live-object.ts";
 import {
   type ObjectId,
   type ObjectKey,
@@ -9,6 +10,7 @@ import {
 import type { EdgeEndpoint } from "../../rollout/edge-endpoint.ts";
 import { assessRolledOut } from "../../rollout/gates/rolled-out.ts";
 import { continueAwaitingReaction } from "../../rollout/owned/operator-reaction.ts";
+import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { type Verdict, waiting } from "../../rollout/verdict.ts";
 import { isObservedOrSkipped, isSyncedExternally } from "../desired/live-match.ts";
 import { isTreatedAsExternal, type ObjectState } from "../desired/object-state.ts";
@@ -42,7 +44,7 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
     change: change === "none" && inputChange === "pending" ? inputChange : change,
     operatorLag:
       INPUT_LAGS[inputChange] ?? findOperatorLag(item, observed.rollout, context.snapshot),
-    instability: observed.rollout && findInstability(key, item, context.snapshot),
+    instability: observed.rollout && findInstability(observed.rollout, item, context.snapshot),
     isRecreated: item?.isRecreated === true,
     hasNothingToRun: item?.jobOutcome === "complete",
     hookVerdict: item?.hook?.verdict,
@@ -53,14 +55,16 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
 
 /** A crash loop, or a wait for `stableFor` or a check. No such wait holds a rollback. */
 function findInstability(
-  key: ObjectKey,
+  { object }: RolloutStatus,
   item: ObjectState | undefined,
   snapshot: Snapshot,
 ): EdgeEndpoint["instability"] {
   if (item !== undefined) {
-    return observeCrashes(item, snapshot).streak?.verdict ?? snapshot.unproven?.get(key);
+    return observeCrashes(item, snapshot).streak?.verdict ?? snapshot.unproven?.get(item.key);
   }
-  return snapshot.isRollback === true ? undefined : snapshot.foreign?.find(key)?.instability;
+  const owner = labelOf(object, CONTROL_KEYS.stack);
+  if (owner === undefined || snapshot.isRollback === true) return undefined;
+  return snapshot.foreign?.findInstability?.(objectKey(idOf(object)), owner);
 }
 
 function staysAsItIs(item: ObjectState | undefined, plan: ObjectPlan | undefined): boolean {

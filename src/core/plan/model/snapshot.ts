@@ -130,6 +130,8 @@ export interface OtherStackLists {
 export interface ForeignObjects {
   /** `undefined` unless the object belongs to exactly one stack that is loaded and may be seen. */
   readonly find: (key: ObjectKey) => ForeignObject | undefined;
+  /** Why the stack `owner` does not count its object as rolled out, even while it looks ready. */
+  readonly findInstability?: (key: ObjectKey, owner: string) => Verdict | undefined;
   /** The other stacks are not loaded before an `other-stacks` query, as in a preview. */
   readonly needsCheck: boolean;
 }
@@ -146,8 +148,6 @@ export interface ForeignObject {
   readonly hold?: "rollback" | "window" | undefined;
   /** Why its stack does not get it to what Git declares. `rejected` includes a change that closes a cycle. */
   readonly fault?: "rejected" | "stalled" | undefined;
-  /** Why its stack does not count it as rolled out, even while it looks ready. */
-  readonly instability?: Verdict | undefined;
 }
 
 /** Another stack of the same agent. */

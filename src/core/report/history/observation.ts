@@ -20,7 +20,7 @@ export type RolloutChanges = Pick<RolloutRecord, "versions" | "secrets" | "start
  * - `excused`: the rollout waits for it, but does not fail.
  * - `unrelated`: the rollout did not cause it, and may succeed.
  */
-export type Blame = "blamed" | "excused" | "unrelated";
+export type RolloutBlame = "blamed" | "excused" | "unrelated";
 
 /** The progress of a stack, or of one of its children, in rolling out the active revision. */
 export interface RolloutProgress {
@@ -132,7 +132,7 @@ export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Roll
 export function assessProgress(
   status: StackStatus,
   results: ReadonlyMap<ObjectKey, StepResult> = new Map(),
-  blameOf: (object: ObjectStatus) => Blame = () => "blamed",
+  blameOf: (object: ObjectStatus) => RolloutBlame = () => "blamed",
 ): RolloutProgress {
   const unsettled = withoutReady(status.objects).filter(
     (each) => each.mode !== "observe" && !isSettled(each) && blameOf(each) !== "unrelated",

@@ -21,7 +21,12 @@ import type { RolloutObservation } from "./observation.ts";
 import { preciseTime } from "./period.ts";
 import { advanceStalls, type UnreadyPart } from "./stalls.ts";
 import { watchReactions } from "./watch.ts";
-import { advanceWorkloads, explainCheck, findUnproven, listStableTimes } from "./workloads.ts";
+import {
+  advanceWorkloads,
+  describeCheckCause,
+  findUnproven,
+  listStableTimes,
+} from "./workloads.ts";
 
 type Records = readonly RolloutRecord[];
 
@@ -126,7 +131,7 @@ function findStalls(record: RolloutRecord, observation: FamilyObservation): read
     ...checks.map((check) => ({
       id: `check ${check.name}`,
       phase: phaseOf(check.state === "failed"),
-      cause: { pod: "", reason: CHECK_FAILED, message: explainCheck(check) },
+      cause: { pod: "", reason: CHECK_FAILED, message: describeCheckCause(check) },
     })),
   ];
   const masked = unready.map(({ cause, ...rest }) => ({

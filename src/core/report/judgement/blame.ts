@@ -2,7 +2,7 @@ import { mayDeclareVersion, workloadFamilyOfKind } from "../../model/object/kind
 import { CHECK_FAILED } from "../../rollout/verdict.ts";
 import type { RolloutWatch } from "../documents/judgement.ts";
 import type { ObjectStatus } from "../documents/status-document.ts";
-import type { Blame } from "../history/observation.ts";
+import type { RolloutBlame } from "../history/observation.ts";
 import { isWithin, type JudgementRules } from "./observation.ts";
 
 /** Whether a rollout has caused what keeps an object from being ready. */
@@ -10,7 +10,7 @@ export function findBlame(
   { cause, crashes, id, phase }: ObjectStatus,
   watch: RolloutWatch | undefined,
   rules: JudgementRules,
-): Blame {
+): RolloutBlame {
   if (watch === undefined || phase !== "Stalled" || !mayRunPods(id)) return "blamed";
   if (cause?.reason === CHECK_FAILED) {
     // The plan may be from before a new rollout began to ask the check again.

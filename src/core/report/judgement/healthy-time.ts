@@ -3,7 +3,7 @@ import type { CrashStatus } from "../documents/judgement.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { RolloutObservation } from "./observation.ts";
 import { pausePeriod, runPeriod } from "./period.ts";
-import { explainCheck } from "./workloads.ts";
+import { describeCheckCause } from "./workloads.ts";
 
 /** The longest that a crash pauses the healthy time. */
 const CRASH_PAUSE_MS_MAX = 600_000;
@@ -62,7 +62,7 @@ function findInterruption(
       state === "failing" &&
       rules.checks.some((rule) => rule.name === name && streak >= rule.failures),
   );
-  if (check !== undefined) return { text: explainCheck(check), lasts: true };
+  if (check !== undefined) return { text: describeCheckCause(check), lasts: true };
   const [id, crashes] = listCrashes(record, observation).find(([, { count }]) => count > 1) ?? [];
   return (
     crashes && {

@@ -4,7 +4,7 @@ import type { ChildRollout } from "../history/children.ts";
 import { describeStall } from "../messages/blockers.ts";
 import { findBlame } from "./blame.ts";
 import type { RolloutObservation } from "./observation.ts";
-import { explainCheck } from "./workloads.ts";
+import { describeCheckCause } from "./workloads.ts";
 
 type Records = readonly RolloutRecord[];
 
@@ -33,7 +33,7 @@ export function findLateFailure(
   const [first] = failures.toSorted((a, b) => a.rollout - b.rollout);
   if (first !== undefined) return { ...first, ids: failures.map(({ id }) => id) };
   const check = watch?.checks?.find(({ object, state }) => !object && state === "failed");
-  return check && { rollout: number, cause: explainCheck(check), ids: [] };
+  return check && { rollout: number, cause: describeCheckCause(check), ids: [] };
 }
 
 export function failLate(record: RolloutRecord, cause: string): RolloutRecord {

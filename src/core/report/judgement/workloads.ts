@@ -3,6 +3,7 @@ import { formatTime } from "../../model/base/time.ts";
 import { CHECK_FAILED, failed, type Verdict, waiting } from "../../rollout/verdict.ts";
 import type { RolloutWatch, WatchedCheck, WatchedWorkload } from "../documents/judgement.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
+import { CHECK_STATES } from "../messages/checks.ts";
 import { isCustomResource } from "./blame.ts";
 import { holdsRollout } from "./checks.ts";
 import { isUp, type RolloutObservation } from "./observation.ts";
@@ -77,24 +78,17 @@ export function findUnproven(record: RolloutRecord | undefined): ReadonlyMap<str
   );
 }
 
-const CHECK_STATES: Readonly<Record<WatchedCheck["state"], string>> = {
-  waiting: "has no result",
-  passing: "passes",
-  unknown: "is unknown",
-  failing: "is failing",
-  failed: "has failed",
-};
-
-export function explainCheck({
+/** The cause of a stall or a hold. */
+export function describeCheckCause({
   message,
   name,
   state,
 }: Pick<WatchedCheck, "message" | "name" | "state">): string {
-  return `check ${name} ${CHECK_STATES[state]}: ${message}`;
+  return `check ${name} ${CHECK_STATES[state].words}: ${message}`;
 }
 
 function verdictOfCheck(check: WatchedCheck): Verdict {
-  const message = explainCheck(check);
+  const message = describeCheckCause(check);
   return check.state === "failed"
     ? failed(message, { pod: "", reason: CHECK_FAILED, message })
     : waiting("NotStable", message);
