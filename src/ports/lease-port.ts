@@ -13,8 +13,11 @@ export interface LeasePort {
   writeHeartbeats(
     changes: ReadonlyMap<string, Heartbeat | undefined>,
   ): Promise<ReadonlyMap<string, Heartbeat>>;
-  /** Releases the Lease if we hold it. */
-  release(name: string): Promise<void>;
+  /**
+   * Releases the Lease if we hold it.
+   * @param isFinal Whether no successor is expected, as after a one-off command.
+   */
+  release(name: string, isFinal?: boolean): Promise<void>;
   /** Deletes the Lease if we hold it, or if it has no holder. */
   remove(name: string): Promise<void>;
 }

@@ -128,13 +128,14 @@ export class KubernetesLease implements LeasePort {
     }
   }
 
-  async release(name: string): Promise<void> {
+  async release(name: string, isFinal = false): Promise<void> {
     const lease = await this.#read(name);
     this.#lastLeases.delete(name);
     if (lease === undefined || holderOf(lease) !== this.#options.holder) return;
     const response = await this.#patchIfUnchanged(name, lease, {
       holderIdentity: "",
-      leaseDurationSeconds: 1,
+      // Anyone may acquire it at once. The duration only tells commands to expect a successor.
+      ...(isFinal && { leaseDurationSeconds: 1 }),
     });
     // A deleted Lease, or one that another replica has taken, needs no release.
     if (response.status !== 404 && response.status !== 409) this.#throwOnError(response, name);

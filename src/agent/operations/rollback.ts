@@ -9,9 +9,10 @@ import type { RollbackDocument } from "../../core/report/documents/rollback-docu
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
+import { reasonOfError } from "../../core/report/verdict/reasons.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { pause } from "../runtime/timers.ts";
-import { readStatusWithLiveness } from "./status.ts";
+import { readIsAgentExpected, readStatusWithLiveness } from "./status.ts";
 
 const POLL_MS = 500;
 /** The maximum number of descendant statuses that are returned after a failure. */
@@ -83,10 +84,10 @@ export async function followRollback(
         return await withUnfinishedDescendants(stack, { outcome, status });
       }
       // Keep waiting if an agent was running earlier, because it may only be restarting.
-      if (!agentMayBeRunning && !hasSeenAgent) {
+      hasSeenAgent ||= agentMayBeRunning;
+      if (!hasSeenAgent && !(await readIsAgentExpected(stack.setup))) {
         return { outcome: "no-agent", status, descendantStatuses: [] };
       }
-      hasSeenAgent = true;
     } catch (error) {
       if (!(error instanceof AgentError) || error.retry !== "after-wait") throw error;
     }
@@ -128,9 +129,22 @@ function assessRollback(status: StackStatus, rollback: StoredRollback): Rollback
   if (hasBegun && rolloutOf(status) === "complete") return "rolled-back";
   // `manual` means that the stack only waits for `lockstep sync`.
   if (status.suspended !== undefined && status.suspended.manual !== true) return "suspended";
-  // An error (in `refusals`) without an object id: the agent cannot read or render the commit.
-  if (isAcknowledged && !hasBegun && status.refusals.some(({ id }) => id === "")) return "failed";
+  if (isAcknowledged && !hasBegun) return cannotBegin(status) ? "failed" : "in-progress";
   return hasBegun && status.rollout !== undefined && assess(status).isQuiescent
     ? "failed"
     : "in-progress";
+}
+
+/**
+ * Whether the agent cannot read or render the commit. While it is still planning, an error may be about
+ * something that a stored revision does not need, such as Git.
+ */
+function cannotBegin({ reconciling, refusals }: StackStatus): boolean {
+  return (
+    reconciling !== true &&
+    refusals.some(
+      (each) =>
+        each.code !== "conflict" && ["RequestFailed", "HeldByParent"].includes(reasonOfError(each)),
+    )
+  );
 }

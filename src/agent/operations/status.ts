@@ -1,9 +1,10 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { leaseNameOf } from "../../core/config/children/lease-name.ts";
+import { rootNameOf } from "../../core/config/children/tree.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import type { Observation } from "../../core/model/object/observation.ts";
-import { assessAgentLiveness } from "../../core/plan/inventory/agent-liveness.ts";
+import { assessAgentLiveness, isAgentExpected } from "../../core/plan/inventory/agent-liveness.ts";
 import {
   activeSuspension,
   leaseRef,
@@ -36,6 +37,15 @@ export async function readStatusWithLiveness(stack: Reconciler): Promise<StackSt
   const watch = assessAgentLiveness({ lease, stateConfigMap, manager, nowMs: ports.clock.now() });
   const { content } = await stack.state.read();
   return { ...withSuspension(withBegunRollout(status, content), stack.state.suspension), watch };
+}
+
+/**
+ * Whether an agent is likely to take up a stack that has none at present. A child's own Lease is acquired
+ * only after its top-level stack has started it.
+ */
+export async function readIsAgentExpected(setup: StackSetup): Promise<boolean> {
+  const lease = await readLease(setup, leaseNameOf({ name: rootNameOf(setup.config) }));
+  return isAgentExpected(lease, setup.ports.clock.now());
 }
 
 async function readLease({ ports, stateId }: StackSetup, name: string): Promise<Observation> {

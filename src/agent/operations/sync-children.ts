@@ -134,12 +134,12 @@ export class SyncWithChildren {
   }
 }
 
-/** A one-off sync does not register as a replica, so that no agent hands stacks over to it. */
+/** A one-off sync does not register as a replica, so that no agent hands stacks over to it. It has no successor. */
 function withoutHeartbeats(lease: LeasePort): LeasePort {
   return {
     replicaId: lease.replicaId,
     hold: async (name, mayAcquire) => lease.hold(name, mayAcquire),
-    release: async (name) => lease.release(name),
+    release: async (name) => lease.release(name, true),
     remove: async (name) => lease.remove(name),
     writeHeartbeats: async () => new Map(),
   };

@@ -23,7 +23,7 @@ import type { RevisionLoader } from "./revision-loader.ts";
 
 interface Deps {
   readonly store: RevisionStore<Inputs>;
-  readonly state: Pick<InheritingStateStore, "current" | "ancestorHistories">;
+  readonly state: Pick<InheritingStateStore, "current" | "ancestorHistories" | "read">;
   readonly inputs: Pick<StackInputs, "readUsedCapabilities">;
   readonly loader: Pick<RevisionLoader, "digestContent" | "history">;
   readonly earlierManifests: Pick<EarlierManifests, "takeRendered">;
@@ -74,7 +74,7 @@ export class RevisionKeeper {
   async keep(revision: LoadedRevision, plan: Plan, isUrgent: boolean): Promise<void> {
     const { keptValues, loader, pins, state, store } = this.#deps;
     const { config } = this.#setup;
-    const { revision: recordedCommit = "", rollouts } = state.current?.content ?? {};
+    const { revision: recordedCommit, rollouts } = (state.current ?? (await state.read())).content;
     const rollback = pins.requestedRollback;
     const rendered = this.#deps.earlierManifests.takeRendered();
     const { text: values } = keptValues;

@@ -196,14 +196,15 @@ export class LeaderElector {
     } finally {
       abortController.abort();
       await renewLoop;
-      await this.release(lease);
+      await this.release(lease, true);
     }
   }
 
   /** Releases the Lease. An API error is only logged, because the Lease expires by itself. */
-  async release(lease: LeasePort): Promise<void> {
+  async release(lease: LeasePort, isFinal = false): Promise<void> {
     const { leaseName, log, stack } = this.#options;
-    if (this.isLeader) await warnOnApiError(log, stack, async () => lease.release(leaseName));
+    if (this.isLeader)
+      await warnOnApiError(log, stack, async () => lease.release(leaseName, isFinal));
   }
 
   /**

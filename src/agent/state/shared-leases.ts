@@ -26,8 +26,8 @@ export function shareLeases(lease: LeasePort, clock: ClockPort): () => LeasePort
       replicaId: lease.replicaId,
       hold: async (name, mayAcquire) =>
         isGroupLeaseName(name) ? groupOf(name).hold(user) : lease.hold(name, mayAcquire),
-      release: async (name) =>
-        isGroupLeaseName(name) ? groupOf(name).release(user) : lease.release(name),
+      release: async (name, isFinal) =>
+        isGroupLeaseName(name) ? groupOf(name).release(user) : lease.release(name, isFinal),
       remove: async (name) => lease.remove(name),
       writeHeartbeats: async (changes) => lease.writeHeartbeats(changes),
     };

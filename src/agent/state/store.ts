@@ -70,6 +70,7 @@ export class StateStore {
   #isReleased = false;
   #writeAheadCount = 0;
   #rollouts = { text: "", records: parseRollouts("") };
+  #lastKnownRollouts = this.#rollouts.records;
   readonly #onConfigMapMissing: () => void;
 
   /**
@@ -94,9 +95,12 @@ export class StateStore {
     return this.#hasEarlierNames ? [applySetId, ...earlierApplySetIds] : [applySetId];
   }
 
-  /** The stored rollouts, newest first. Empty until the ConfigMap is read. */
+  /**
+   * The stored rollouts, newest first. Empty until the ConfigMap is first read. While it is read again they
+   * are the last known ones, because a pass would take none for a new stack, and drop its history.
+   */
   get rollouts(): readonly RolloutRecord[] {
-    return this.rolloutsOf(this.#current?.content);
+    return this.#current ? this.rolloutsOf(this.#current.content) : this.#lastKnownRollouts;
   }
 
   protected rolloutsOf(content: StoredState | undefined): readonly RolloutRecord[] {
@@ -129,6 +133,7 @@ export class StateStore {
   }
 
   invalidate(): void {
+    this.#lastKnownRollouts = this.rollouts;
     this.#current = undefined;
     this.#epoch += 1;
   }

@@ -54,6 +54,11 @@ async function openFamily() {
     ...agent,
     charts,
     expectValues,
+    async expectSuccess(commandLine: string) {
+      const { code, stderr, stdout } = await agent.run(commandLine);
+      const output = [commandLine, stdout, stderr, agent.output().slice(-4000)].join("\n");
+      expect({ code, output: code === 0 ? "" : output }).toEqual({ code: 0, output: "" });
+    },
     dbAt(version: string) {
       const helm = { chart: { repository: charts.url, name: "db", version } };
       return { "cluster/db.yaml": stackDocument("db", { namespace, helm }) };
@@ -138,11 +143,11 @@ describeReal(
       await git(workspace.repository, ["gc", "--quiet", "--prune=now"]);
       charts.isDown = true;
       await agent.restart();
-      expect(await agent.run("rollback web --timeout 30s")).toMatchObject({ code: 0 });
+      await agent.expectSuccess("rollback web --timeout 30s");
       await agent.expectValues("v2.0.0", "good");
-      expect(await agent.run("resume web")).toMatchObject({ code: 0 });
+      await agent.expectSuccess("resume web");
       await agent.expectValues("v2.0.0", "bad");
-      expect(await agent.run("rollback shop --timeout 30s")).toMatchObject({ code: 0 });
+      await agent.expectSuccess("rollback shop --timeout 30s");
       await agent.expectValues("v1.1.0", "good");
       await agent.restart();
       await agent.expectDriftReverted("v1.1.0", "good");

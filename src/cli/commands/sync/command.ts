@@ -93,7 +93,7 @@ async function syncWithChildren(
       return [status, ...(await readFinalDescendantStatuses(stack, status, invocation))];
     }
     await requireNoNewerRevision(stack, invocation).catch(async (error: unknown) => {
-      await stack.elector.release(lease);
+      await stack.elector.release(lease, true);
       throw error;
     });
     await sync.start(stack);

@@ -30,7 +30,7 @@ export function assessAgentLiveness(inputs: LivenessInputs): WatchStatus {
   if (lease.kind !== "present") return { state: "unwatched", asOf: writtenAt, holder: "" };
   const spec = objectAt(lease.object, "spec");
   const renewedAt = textAt(spec, "renewTime") ?? "";
-  const holder = currentHolder(spec, renewedAt, nowMs);
+  const holder = currentHolder(spec, nowMs);
   if (holder !== "") return { state: "watched", asOf: renewedAt, holder };
   return { state: "unwatched", asOf: laterOf(renewedAt, writtenAt), holder: "" };
 }
@@ -55,11 +55,23 @@ export function isStatusInherited(inputs: LivenessInputs): boolean {
   );
 }
 
+/**
+ * Whether an agent holds the Lease, or has just released it and may be restarting. A one-off command
+ * leaves a duration of one second, and so did every release of 0.3.0.
+ */
+export function isAgentExpected(lease: Observation, nowMs: number): boolean {
+  const spec = lease.kind === "present" ? objectAt(lease.object, "spec") : undefined;
+  return (numberAt(spec, "leaseDurationSeconds") ?? 0) > 1 && !hasExpired(spec, nowMs);
+}
+
 /** The holder of a Lease. It is empty if the Lease has no holder or has expired. */
-function currentHolder(spec: JsonObject | undefined, renewedAt: string, nowMs: number): string {
+function currentHolder(spec: JsonObject | undefined, nowMs: number): string {
+  return hasExpired(spec, nowMs) ? "" : maskCredentials(textAt(spec, "holderIdentity") ?? "");
+}
+
+function hasExpired(spec: JsonObject | undefined, nowMs: number): boolean {
   const durationMs = (numberAt(spec, "leaseDurationSeconds") ?? 0) * 1_000;
-  const endsMs = (parseTime(renewedAt) ?? 0) + durationMs + SLACK_MS;
-  return endsMs < nowMs ? "" : maskCredentials(textAt(spec, "holderIdentity") ?? "");
+  return (parseTime(textAt(spec, "renewTime") ?? "") ?? 0) + durationMs + SLACK_MS < nowMs;
 }
 
 function laterOf(a: string, b: string): string {

@@ -44,9 +44,10 @@ describeReal("LeasePort on a real API server", () => {
     await second.lease.release("shop");
     expect((await second.lease.hold("shop")).kind).toBe("not-held");
     await first.lease.release("shop");
-    // A released Lease has an empty holder and a duration of 1 s.
-    expect(describeLease(await readLease(namespace))).toBe(" 1 s 0 transition(s)");
+    expect(describeLease(await readLease(namespace))).toBe(" 15 s 0 transition(s)");
     expect((await second.lease.hold("shop")).kind).toBe("held");
+    await second.lease.release("shop", true);
+    expect(describeLease(await readLease(namespace))).toBe(" 1 s 1 transition(s)");
     await first.lease.release("nothing");
   });
 
