@@ -2,7 +2,6 @@ import { LRUCache } from "lru-cache";
 import { ForgeError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import type { StateConfigMap } from "../../core/plan/inventory/state-config-map.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import {
   type ChildRollout,
@@ -15,6 +14,7 @@ import {
   type CommitState,
   describeCommitStatuses,
   describeEarlierCommit,
+  describeLateOutcome,
 } from "../../core/report/history/commit-status.ts";
 import type { ForgePort, PostedStatus } from "../../ports/forge-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
@@ -38,17 +38,20 @@ const UPDATES_MAX = 100;
 /** The number of commits whose last status is remembered. */
 const COMMITS_MAX = 20;
 
-/** How many of a parent's newest rollouts a new leader checks. Each costs a request to the forge. */
-const OVERTAKEN_MAX = 10;
+/** How many of the newest rollouts may need a status. Each costs a new leader a request to the forge. */
+const ROLLOUTS_MAX = 10;
+
+type Rollouts = Pick<ChildRollout, "children" | "records">;
 
 interface Context extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "errors"> {
-  readonly rollouts: {
-    readonly records: readonly RolloutRecord[];
-    readonly children: readonly ChildRollout[];
-  };
+  readonly rollouts: Rollouts;
 }
 
-type DesiredStatus = PostedStatus & Pick<CommitState, "child">;
+type DesiredStatus = PostedStatus &
+  Pick<CommitState, "child"> & {
+    /** Whether it is a late failure. Nothing else replaces a success. */
+    readonly isLate?: boolean;
+  };
 
 interface TrackedCommit {
   readonly commit: string;
@@ -114,14 +117,16 @@ export class CommitStatusPublisher {
   /**
    * Forgets what was posted, because another leader may have changed it. Also tracks the commits that it
    * may have left as "pending": the recorded one, one that a window holds, and a parent's overtaken ones.
+   * The newest rollout's commit may also have been left as failed.
    */
   restore(stored: StackStatus | undefined, { content }: StateConfigMap): void {
     for (const trackedCommit of this.#commits.values()) trackedCommit.postedStatus = "unknown";
     const records = stored?.children === undefined ? [] : this.#context.rollouts.records;
     const commits = [
       ...records
-        .slice(0, OVERTAKEN_MAX)
+        .slice(0, ROLLOUTS_MAX)
         .flatMap((each) => (each.outcome === "superseded" ? each.commit : [])),
+      this.#context.rollouts.records[0]?.commit ?? "",
       content.revision,
       stored?.window === undefined ? "" : stored.tip,
     ];
@@ -153,16 +158,22 @@ export class CommitStatusPublisher {
   #findUpdates(forge: ForgePort): readonly Update[] {
     const status = this.#context.currentStatus();
     const { children, records } = this.#context.rollouts;
+    const rollouts = { children, records };
+    for (const { commit, failedLate } of records.slice(0, ROLLOUTS_MAX)) {
+      if (failedLate === true) this.#track(commit);
+    }
     const lengthMax = forge.limits.description;
     const changed = findChangedDescendants(children, [status.revision], records);
-    const currentStatuses = describeCommitStatuses(status, lengthMax, changed);
+    const currentStatuses = describeCommitStatuses(status, lengthMax, changed, records);
     for (const { commit, awaited } of currentStatuses) this.#track(commit).awaited = awaited;
     return [...this.#commits.values()].toReversed().flatMap((trackedCommit) => {
       const desiredStatus =
+        followRecord(trackedCommit, rollouts, lengthMax) ??
         currentStatuses.find(({ commit }) => commit === trackedCommit.commit) ??
-        followChanges(trackedCommit, children, status, lengthMax) ??
+        followChanges(trackedCommit, rollouts, status, lengthMax) ??
         describeSuperseded(trackedCommit.commit, status);
-      if (desiredStatus === undefined) return [];
+      if (desiredStatus === undefined || staysFailed(trackedCommit, desiredStatus, records))
+        return [];
       const dueAtMs = findDueTime(trackedCommit, desiredStatus);
       return dueAtMs === undefined ? [] : [{ trackedCommit, desiredStatus, dueAtMs }];
     });
@@ -206,10 +217,32 @@ export class CommitStatusPublisher {
   }
 }
 
+/** What a rollout's record says once it has ended, which the stack's present status may not show. */
+function followRecord(
+  { commit, postedStatus }: TrackedCommit,
+  rollouts: Rollouts,
+  lengthMax: number,
+): DesiredStatus | undefined {
+  const posted = typeof postedStatus === "string" ? undefined : postedStatus;
+  const late = describeLateOutcome(commit, posted?.description, rollouts, lengthMax);
+  return late && { ...late, isLate: late.state === "failure" };
+}
+
+/** A workload that keeps crashing seems to make progress after each restart. */
+function staysFailed(
+  { commit, postedStatus }: TrackedCommit,
+  { state }: PostedStatus,
+  [newest]: Rollouts["records"],
+): boolean {
+  const isShownAsFailed = typeof postedStatus !== "string" && postedStatus.state === "failure";
+  const hasFailed = newest?.commit === commit && newest.outcome === "failed";
+  return state === "pending" && isShownAsFailed && hasFailed;
+}
+
 /** A later commit for other stacks does not supersede one whose stacks are still rolling it out. */
 function followChanges(
   { awaited, commit, postedStatus }: TrackedCommit,
-  children: readonly ChildRollout[],
+  { children, records }: Rollouts,
   status: StackStatus,
   lengthMax: number,
 ): DesiredStatus | undefined {
@@ -222,7 +255,7 @@ function followChanges(
   const isOwnReplaced = awaited.isOwnChanged !== changesOwnObjects(status, [commit]);
   const isReplaced = isOwnReplaced || changed.length < names.size;
   if (isReplaced || (names.size === 0 && !awaited.isOwnChanged)) return undefined;
-  const next = describeEarlierCommit(status, lengthMax, { commit, changed });
+  const next = describeEarlierCommit(status, lengthMax, commit, { children: changed, records });
   // The description also counts other children, whose progress is no news for this commit.
   // Nor is the wait for a later commit's pass, which makes every child look pending.
   return posted !== undefined && [posted.state, "pending"].includes(next.state) ? posted : next;
@@ -238,7 +271,7 @@ function describeSuperseded(commit: string, status: StackStatus): DesiredStatus 
 /** When the next update is due, or `undefined` if the forge needs none. */
 function findDueTime(
   trackedCommit: TrackedCommit,
-  desiredStatus: PostedStatus,
+  desiredStatus: DesiredStatus,
 ): number | undefined {
   const { postedStatus, retryAtMs } = trackedCommit;
   if (trackedCommit.rejectedStates.has(desiredStatus.state)) return undefined;
@@ -247,8 +280,8 @@ function findDueTime(
     return postedStatus !== "none" && postedStatus.state === "pending" ? retryAtMs : undefined;
   }
   if (postedStatus === "none") return retryAtMs;
-  // Success is final: the commit does not cause later changes of health, such as a replaced pod.
-  if (postedStatus.state === "success") return undefined;
+  // The commit does not cause other later changes of health, such as a replaced pod.
+  if (postedStatus.state === "success" && desiredStatus.isLate !== true) return undefined;
   if (postedStatus.state !== desiredStatus.state && desiredStatus.state !== "pending") {
     return retryAtMs;
   }

@@ -36,23 +36,25 @@ export function serializeRollouts(records: readonly RolloutRecord[], unreportedC
 
 /**
  * The marker to store after the ended rollouts were written to the report branch: the number and outcome of
- * the newest one.
+ * the newest one, and the numbers of those that have failed late.
  */
 export function reportedRolloutsMarkerOf(records: readonly RolloutRecord[]): string {
   const newest = records.find(({ outcome }) => outcome !== "in-progress");
-  return newest === undefined ? "" : `${newest.number} ${newest.outcome}`;
+  const late = records.flatMap(({ failedLate, number }) => (failedLate === true ? number : []));
+  return newest === undefined ? "" : [newest.number, newest.outcome, ...late].join(" ");
 }
 
 /** How many rollouts have ended, or changed their outcome, since `marker` was stored. */
 export function countUnreported(records: readonly RolloutRecord[], marker = ""): number {
-  const [numberText, reportedOutcome] = marker.split(" ");
+  const [numberText, reportedOutcome, ...reportedLate] = marker.split(" ");
   // Ignore a marker above the newest rollout number: it is from a history that has been deleted.
   const lastReportedNumber =
     Number(numberText) <= (records[0]?.number ?? 0) ? Number(numberText) : 0;
   return records.filter(
-    ({ number, outcome }) =>
+    ({ failedLate, number, outcome }) =>
       outcome !== "in-progress" &&
       (number > lastReportedNumber ||
+        (failedLate === true && !reportedLate.includes(String(number))) ||
         (number === lastReportedNumber && outcome !== reportedOutcome)),
   ).length;
 }

@@ -78,8 +78,8 @@ export function mergeRollouts(records: readonly RolloutRecord[]): readonly Rollo
 
 /**
  * The commit that appends the ended rollouts to the report branch; `undefined` if the branch
- * already has them all. Existing lines are never changed: a rollout that succeeds after it has
- * failed gets a second line.
+ * already has them all. Existing lines are never changed: a rollout whose outcome changes
+ * gets another line.
  * @param records Newest first.
  */
 export function appendRollouts(
@@ -107,7 +107,7 @@ export function appendRollouts(
     const markdown = page.markdown || renderHeader(location, page.number);
     page = {
       number: page.number,
-      json: appendLine(page.json, JSON.stringify(record)),
+      json: appendLine(page.json, renderLine(record)),
       markdown: appendLine(markdown, renderRow(record, links)),
     };
     lineCount += 1;
@@ -118,7 +118,13 @@ export function appendRollouts(
   return { files, message: renderMessage(location, newest, added.length) };
 }
 
-/** Only the last page is checked. An older rollout is assumed to be on an earlier page. */
+/** Leaves out the judgement's working data, which goes on changing and may quote private values. */
+function renderLine(record: RolloutRecord): string {
+  const { healthy: _, interruption: __, stalls: ___, watch: ____, ...outcome } = record;
+  return JSON.stringify(outcome);
+}
+
+/** Only the last page is checked. An older rollout is assumed to be on an earlier page, unless it failed late. */
 function isOnBranch(
   record: RolloutRecord,
   lastPageRecords: readonly RolloutRecord[],
@@ -127,12 +133,10 @@ function isOnBranch(
   const [first] = lastPageRecords;
   const predatesLastPage =
     lastPageNumber > 1 && first !== undefined && compareRollouts(record, first) < 0;
-  return (
-    predatesLastPage ||
-    lastPageRecords.some(
-      (each) => compareRollouts(each, record) === 0 && each.outcome === record.outcome,
-    )
-  );
+  const lastLine = lastPageRecords.findLast((each) => compareRollouts(each, record) === 0);
+  return lastLine === undefined
+    ? predatesLastPage && record.failedLate !== true
+    : lastLine.outcome === record.outcome;
 }
 
 function appendLine(text: string, line: string): string {
@@ -146,7 +150,7 @@ function renderHeader({ cluster, stack }: HistoryLocation, number: number): stri
   return [
     `# Rollouts of ${markdownCode(stack)} on ${markdownCode(cluster)}`,
     "",
-    `Oldest first. A rollout that succeeded after it had failed has two rows.${link}`,
+    `Oldest first. A rollout gets another row when its outcome changes.${link}`,
     "",
     markdownRow(COLUMNS),
     markdownRow(COLUMNS.map(() => "---")),
@@ -157,7 +161,7 @@ function renderRow(record: RolloutRecord, links: LinkedStack): string {
   const { cause, commit, held = [], number, reason, start, subject, versions } = record;
   const url = commitUrl(links, commit);
   const name = markdownCode(shortCommit(commit));
-  const duration = describeDuration(record);
+  const duration = record.failedLate === true ? "" : describeDuration(record);
   const outcome = describeOutcome(record) + (duration === "" ? "" : ` after ${duration}`);
   const details = [
     ...versions.map((each) => markdownCode(`${each.id} ${describeVersionChange(each)}`)),

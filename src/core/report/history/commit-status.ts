@@ -2,6 +2,7 @@ import { maskCredentials } from "../../model/base/masking.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { countText, listText, shortCommit, truncate } from "../../model/base/text.ts";
 import type { ChildrenStatus } from "../documents/children-status.ts";
+import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { isTipRejected } from "../documents/status-predicates.ts";
 import { explainHeld } from "../messages/blockers.ts";
@@ -10,11 +11,15 @@ import { explainWindow, onHoldCountsSuffix } from "../messages/incidents.ts";
 import { createObjectNamer, groupByTier } from "../messages/objects.ts";
 import { describeStack } from "../messages/overview.ts";
 import { type ChildState, childStateOf, summarizeChildren } from "../status/children.ts";
-import { assess, type StackVerdict } from "../verdict/assessment.ts";
-import { type ChildRollout, changesOwnObjects } from "./children.ts";
+import { assess } from "../verdict/assessment.ts";
+import { type ChildRollout, changesOwnObjects, listDescendants } from "./children.ts";
+import { findLateFailureOf, withoutUnblamed } from "./commit-blame.ts";
 
 /** Forges cut a description short, and the cause follows the names of the children. */
 const NAMES_MAX = 3;
+
+/** The forge keeps the description, so even a new leader can tell such a failure from others. */
+const LATE_FAILURE = "failed after its rollout";
 
 /** A commit status for a forge. */
 export interface CommitState {
@@ -36,15 +41,17 @@ type Verdict = Omit<CommitState, "commit" | "description"> & { readonly text: st
  *
  * @param lengthMax The length limit of a description, in UTF-16 units.
  * @param changed The descendants that the active commit changes. By default, all children count.
+ * @param records The stack's rollouts. Without them, every stall counts against the active commit.
  */
 export function describeCommitStatuses(
   stack: StackStatus,
   lengthMax: number,
   changed?: readonly ChildRollout[],
+  records: readonly RolloutRecord[] = [],
 ): readonly CommitState[] {
   const { revision, rollback, tip } = stack;
   const verdicts = new Map<string, Verdict>();
-  if (revision !== "") verdicts.set(revision, describeCommit(stack, revision, changed));
+  if (revision !== "") verdicts.set(revision, describeCommit(stack, revision, changed, records));
   if (rollback !== undefined) {
     const reason = rollback.reason === "" ? "" : `: ${rollback.reason}`;
     const target = shortCommit(rollback.to);
@@ -65,13 +72,43 @@ export function describeCommitStatuses(
   return [...verdicts].map(([commit, verdict]) => toCommitState(commit, verdict, lengthMax));
 }
 
-/** The commit status of a commit that is no longer active, but whose changes still are. */
+/**
+ * The commit status of a commit that is no longer active, but whose changes still are.
+ * @param options.children The descendants that it changes.
+ */
 export function describeEarlierCommit(
   stack: StackStatus,
   lengthMax: number,
-  { commit, changed }: { readonly commit: string; readonly changed: readonly ChildRollout[] },
+  commit: string,
+  { children, records }: Pick<ChildRollout, "children" | "records">,
 ): CommitState {
-  return toCommitState(commit, describeCommit(stack, commit, changed), lengthMax);
+  return toCommitState(commit, describeCommit(stack, commit, children, records), lengthMax);
+}
+
+/**
+ * The commit status of a commit that has failed after its rollout, or has recovered from that.
+ * @param postedDescription What the forge shows for it.
+ */
+export function describeLateOutcome(
+  commit: string,
+  postedDescription: string | undefined,
+  { children, records }: Pick<ChildRollout, "children" | "records">,
+  lengthMax: number,
+): CommitState | undefined {
+  const failed = findLateFailureOf(commit, records);
+  if (failed === undefined) {
+    const hasRecovered =
+      postedDescription?.startsWith(LATE_FAILURE) === true &&
+      records.find((each) => each.commit === commit)?.outcome === "succeeded";
+    const text = `rolled out ${shortCommit(commit)}; recovered from a failure`;
+    return hasRecovered ? toCommitState(commit, { state: "success", text }, lengthMax) : undefined;
+  }
+  const isRolledBack = records[records.indexOf(failed) - 1]?.trigger === "rollback";
+  const text = `${LATE_FAILURE}${isRolledBack ? ", and was rolled back" : ""}: ${failed.cause}`;
+  const child = listDescendants(children).findLast((each) =>
+    findLateFailureOf(commit, each.records),
+  )?.name;
+  return toCommitState(commit, { state: "failure", text, child }, lengthMax);
 }
 
 /** Judges a commit by the stacks that it changes, of which the parent may be one. */
@@ -79,9 +116,10 @@ function describeCommit(
   stack: StackStatus,
   commit: string,
   changed: readonly ChildRollout[] | undefined,
+  records: readonly RolloutRecord[],
 ): Verdict {
   const { children } = stack;
-  const { isPruning, ...own } = describeOwnObjects(stack, commit);
+  const { isPruning, ...own } = describeOwnObjects(stack, commit, records);
   if (children === undefined) return own;
   const isOwnChanged = changed === undefined || changesOwnObjects(stack, [commit]);
   const { rejected } = children;
@@ -100,17 +138,21 @@ function noteOf({ state, text }: Verdict): string {
 function describeOwnObjects(
   stack: StackStatus,
   commit: string,
+  records: readonly RolloutRecord[],
 ): Verdict & { readonly isPruning: boolean } {
   const ownStatus = statusOfRevision(stack);
-  const verdict = assess(ownStatus);
+  const judgedStatus = withoutUnblamed(ownStatus, records);
+  const verdict = assess(judgedStatus);
   const { commitStatus: state, hold } = verdict;
   // Despite the stack's own window, rollback or hot-fix, the active commit counts as rolled out.
   const isOnHold = state === "success" && (hold ?? stack.window) !== undefined;
-  // A posted success is never updated, so it waits for prunes.
+  // Only a late failure replaces a posted success, so it waits for prunes.
   const isPruning =
     state === "pending" && verdict.rollout === "pruning" && verdict.group !== "paused";
   const rolledOut = `rolled out ${shortCommit(commit)}`;
-  const text = isOnHold ? rolledOut : explainState(ownStatus, verdict, isPruning);
+  const explanation = explainState(ownStatus, isPruning);
+  const unblamedNote = judgedStatus === ownStatus ? "" : `${rolledOut}; unrelated: `;
+  const text = isOnHold ? rolledOut : (state === "success" ? unblamedNote : "") + explanation;
   const isUnknown = verdict.group === "paused" || verdict.reasons.includes("Reconciling");
   if (state === "success" || isUnknown || changesOwnObjects(stack, [commit])) {
     return { state, text, isPruning };
@@ -131,7 +173,8 @@ function statusOfRevision(stack: StackStatus): StackStatus {
   };
 }
 
-function explainState(status: StackStatus, { reasons }: StackVerdict, isPruning: boolean): string {
+function explainState(status: StackStatus, isPruning: boolean): string {
+  const { reasons } = assess(status);
   const { cause, state } = describeStack({ status });
   const parts = [state, ...(reasons[0] === "Stalled" ? [cause] : []), ...describeHeldTiers(status)];
   if (isPruning) {
@@ -181,8 +224,9 @@ function summarizeChanged(changed: readonly ChildRollout[]): ChildrenStatus {
   return summarizeChildren(changed.map(stateOf), []);
 }
 
-function stateOf({ isStopped, name, status }: ChildRollout): ChildState {
-  return { ...childStateOf(name, status), ...(isStopped && { isProgressing: false }) };
+function stateOf({ isStopped, name, records, status }: ChildRollout): ChildState {
+  const state = childStateOf(name, status && withoutUnblamed(status, records));
+  return { ...state, ...(isStopped && { isProgressing: false }) };
 }
 
 function findFailedChild(changed: readonly ChildRollout[]): { cause: string; child?: string } {

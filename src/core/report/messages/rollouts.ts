@@ -2,9 +2,10 @@ import { durationText } from "../../model/base/text.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 
 /** `failed`, `rollback in progress`, and so on. */
-export function describeOutcome({ outcome, trigger }: RolloutRecord): string {
-  if (trigger === "found") return "found in sync";
-  return `${trigger === "rollback" ? "rollback " : ""}${outcome.replace("-", " ")}`;
+export function describeOutcome({ failedLate, outcome, trigger }: RolloutRecord): string {
+  if (trigger === "found" && failedLate !== true) return "found in sync";
+  const text = failedLate === true ? "failed late" : outcome.replace("-", " ");
+  return trigger === "rollback" ? `rollback ${text}` : text;
 }
 
 /** Who caused a rollout. The author of a rollback's commit did not. */

@@ -2,13 +2,14 @@ import { isHotfixDrift } from "../../drift/drift.ts";
 import { countText, shortCommit } from "../../model/base/text.ts";
 import type { Change } from "../documents/notification.ts";
 import { isGoodRollout, type RolloutRecord } from "../documents/rollout-record.ts";
-import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
+import type { DriftStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import { withoutReady } from "../documents/status-predicates.ts";
 import { findFirstFailedCommit } from "../history/transitions.ts";
 import { describeStall } from "../messages/blockers.ts";
 import { explainDriftWithoutValues, explainFight } from "../messages/drift.ts";
 import { describeValidationError } from "../messages/errors.ts";
 import { isResolvedDrift } from "../status/history.ts";
+import { findOwnLateFailure, withLateFailure } from "./late-failure.ts";
 
 /**
  * Marks the finding with this key as reported, and returns whether it was new. It stays reported
@@ -27,11 +28,11 @@ export interface FindingsInput {
 }
 
 /**
- * The keys of a status's findings: validation errors, stalls, fights and drift. A finding is not
+ * The keys of a status's findings: validation errors, stalls, a late failure, fights and drift. A finding is not
  * reported again while its key is present.
  */
 export function listFindingKeys(
-  status: StackStatus,
+  { rollouts, status }: FindingsInput,
   listsOnlyStalledObjects = false,
 ): readonly string[] {
   // A crash-looping object leaves `Stalled` repeatedly, so keep its stall key until it is ready.
@@ -41,6 +42,7 @@ export function listFindingKeys(
   return [
     ...(status.problems.length === 0 ? [] : [rejectionKey(status)]),
     ...(status.children?.rejected ?? []).map(({ what }) => `declaration ${what}`),
+    ...listLateFailureKeys(rollouts),
     ...unready.map(({ id, appliedRevision }) => `stall ${id} ${appliedRevision}`),
     ...status.fights.filter((each) => each.contested).map((each) => `fight ${fieldKey(each)}`),
     ...status.drift
@@ -69,9 +71,18 @@ export function findUnreportedFindings(
     (each) => each.contested && markReported(`fight ${fieldKey(each)}`),
   );
   const stalls = withoutReady(status.objects).filter(
-    ({ id, phase, appliedRevision }) =>
-      phase === "Stalled" && markReported(`stall ${id} ${appliedRevision}`),
+    (each) =>
+      each.phase === "Stalled" &&
+      !awaitsNextCrash(each, input.rollouts) &&
+      markReported(`stall ${each.id} ${each.appliedRevision}`),
   );
+  const stall: Change = {
+    event: "stalled",
+    summary: `${countText(stalls.length, "object")} stalled at commit ${shortCommit(revision)}${mentionFirstFailedCommit(input)}`,
+    details: stalls.map(describeStall),
+    next: adviseOnStall(input),
+  };
+  const hasFailedLate = listLateFailureKeys(input.rollouts).some((key) => markReported(key));
   const changes: readonly Change[] = [
     {
       event: "commit-rejected",
@@ -93,14 +104,27 @@ export function findUnreportedFindings(
       details: fights.map((fight) => `${fight.id}: ${explainFight(fight)}`),
       next: `lockstep status ${name} suggests a rule that ends the fight`,
     },
-    {
-      event: "stalled",
-      summary: `${countText(stalls.length, "object")} stalled at commit ${shortCommit(revision)}${mentionFirstFailedCommit(input)}`,
-      details: stalls.map(describeStall),
-      next: adviseOnStall(input),
-    },
+    hasFailedLate ? withLateFailure(stall, input.rollouts) : stall,
   ];
   return changes.filter(({ details }) => details.length > 0);
+}
+
+/** The kubelet backs off after the second crash, but only the third makes a loop that stays stalled. */
+function awaitsNextCrash(
+  { cause, crashes }: ObjectStatus,
+  [newest]: FindingsInput["rollouts"],
+): boolean {
+  const isBeforeLoop = crashes !== undefined && crashes.isLoop !== true;
+  return isBeforeLoop && cause?.reason === "CrashLoopBackOff" && newest?.outcome !== "failed";
+}
+
+function listLateFailureKeys(rollouts: readonly RolloutRecord[]): readonly string[] {
+  const failed = findOwnLateFailure(rollouts);
+  return failed === undefined ? [] : [lateFailureKey(failed)];
+}
+
+export function lateFailureKey({ number }: RolloutRecord): string {
+  return `late ${number}`;
 }
 
 /** An invalid child is given every commit, but only one that changes it is reported as rejected. */

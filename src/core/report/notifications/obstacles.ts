@@ -120,7 +120,7 @@ function findRolloutObstacles(
   const stalls = unfinishedObjects
     .filter(({ phase }) => phase === "Stalled")
     .map((each): Obstacle => ({ text: describeStall(each), reportedAs: EFFECTS.Stalled.notifies }));
-  const { otherAgent, suspended, healthChecks = [] } = status;
+  const { otherAgent, suspended, checks = [], healthChecks = [] } = status;
   if (otherAgent?.state === "unknown") return [{ text: otherAgent.message }];
   if (otherAgent !== undefined || suspended !== undefined) return stalls;
   const observedIds = idsOf(withoutReady(status.objects).filter(({ mode }) => mode === "observe"));
@@ -141,6 +141,9 @@ function findRolloutObstacles(
     ...healthChecks.map(({ target, message }) => ({
       text: `the health check of ${target} has not passed: ${message}`,
     })),
+    ...checks
+      .filter(({ holds, state }) => holds === true && ["failed", "unknown"].includes(state))
+      .map(({ name, message }) => ({ text: `the check ${name} has not passed: ${message}` })),
   ];
 }
 

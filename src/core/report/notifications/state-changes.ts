@@ -13,7 +13,12 @@ import {
 } from "../history/children.ts";
 import { describeVersionChange } from "../messages/rollouts.ts";
 import { assess } from "../verdict/assessment.ts";
-import { type FindingsInput, findUnreportedFindings, listFindingKeys } from "./findings.ts";
+import {
+  type FindingsInput,
+  findUnreportedFindings,
+  lateFailureKey,
+  listFindingKeys,
+} from "./findings.ts";
 import {
   findActionChanges,
   findHotfixChanges,
@@ -82,7 +87,7 @@ export class StateChanges {
     if (notified !== undefined && (notified.findings?.length ?? 0) < FINDINGS_MAX) return;
     // The stored findings are missing or may be truncated, so rebuild them from the status. Only
     // `Stalled` objects count as reported stalls here, not every unready object.
-    const findings = listFindingKeys(storedView.status, true).map(this.#digest);
+    const findings = listFindingKeys(storedView, true).map(this.#digest);
     this.#notified = {
       ...this.#notified,
       ...(notified === undefined && this.#assumeReported(storedView)),
@@ -133,7 +138,23 @@ export class StateChanges {
       ...this.#reportWaits(view),
     ];
     const rollbackEnd = hasCompletePlan ? this.#reportRollbackEnd(view, changes) : [];
-    return [...changes, ...rollbackEnd, ...this.#reportRollout(view, changes)];
+    const recovery = hasCompletePlan ? this.#findLateRecovery(view, before, changes) : [];
+    return [...changes, ...rollbackEnd, ...recovery, ...this.#reportRollout(view, changes)];
+  }
+
+  /** Nothing else reports that a rollout which failed late is good again, unless `blocked` was sent. */
+  #findLateRecovery(
+    { rollouts: [newest] }: StackView,
+    { findings = [] }: Notified,
+    otherChanges: readonly Change[],
+  ): readonly Change[] {
+    const hasRecovered =
+      newest?.outcome === "succeeded" &&
+      findings.length > 0 &&
+      findings.includes(this.#digest(lateFailureKey(newest)));
+    if (!hasRecovered || otherChanges.some(({ event }) => event === "recovered")) return [];
+    const summary = `recovered: commit ${shortCommit(newest.commit)} runs healthy again`;
+    return [{ event: "recovered", commit: newest.commit, summary, details: [] }];
   }
 
   /**
@@ -169,7 +190,7 @@ export class StateChanges {
     });
     const mayForgetEndedFindings = drift !== undefined && reportedDigests.size > 0;
     const digestsToKeep = mayForgetEndedFindings
-      ? new Set(listFindingKeys(view.status).map(this.#digest))
+      ? new Set(listFindingKeys(view).map(this.#digest))
       : reportedDigests;
     const findings = [...reportedDigests].filter((each) => digestsToKeep.has(each));
     this.#notified = { ...this.#notified, findings };

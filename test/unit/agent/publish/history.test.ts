@@ -132,7 +132,7 @@ test("a failed rollout that later succeeds gets a second row, and a history whos
   expect(branch.files.get(`${FOLDER}/shop/0001.md`)).toMatchInlineSnapshot(`
     "# Rollouts of \`shop\` on \`demo\`
 
-    Oldest first. A rollout that succeeded after it had failed has two rows.
+    Oldest first. A rollout gets another row when its outcome changes.
 
     | No. | Start (UTC) | Outcome | Commit | Subject | Author | Details |
     | --- | --- | --- | --- | --- | --- | --- |

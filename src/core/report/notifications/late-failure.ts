@@ -1,0 +1,27 @@
+import { shortCommit } from "../../model/base/text.ts";
+import type { Change } from "../documents/notification.ts";
+import type { RolloutRecord } from "../documents/rollout-record.ts";
+
+type Records = readonly RolloutRecord[];
+
+/** The newest rollout, if the stack's own objects or checks have failed it late. A child reports its own. */
+export function findOwnLateFailure([newest]: Records): RolloutRecord | undefined {
+  return newest?.failedLate === true && newest.stalls !== undefined ? newest : undefined;
+}
+
+/**
+ * Adds a late failure to the `stalled` notification of the same pass.
+ * @param records The newest one has failed late.
+ */
+export function withLateFailure(stall: Change, records: Records): Change {
+  // Later rollouts contain the bad change, and so have failed with it.
+  const unaffectedIndex = records.findIndex(({ failedLate }) => failedLate !== true);
+  const first = records.at(unaffectedIndex === -1 ? -1 : unaffectedIndex - 1);
+  if (first === undefined) return stall;
+  return {
+    ...stall,
+    commit: first.commit,
+    summary: `commit ${shortCommit(first.commit)} has failed after its rollout`,
+    details: stall.details.length > 0 ? stall.details : [records[0]?.cause ?? ""],
+  };
+}
