@@ -93,7 +93,7 @@ export class HttpClient {
     if (addresses !== undefined) this.#addressesByOrigin.set(url.origin, addresses);
     const requestHeaders = typeof headers === "function" ? await headers(url) : headers;
     // Nothing may be awaited between these two, or another request could close the dispatcher.
-    const dispatcher = await this.#openDispatcher();
+    const dispatcher = this.#openDispatcher();
     const response = await dispatcher.request({
       origin: url.origin,
       path,
@@ -108,9 +108,9 @@ export class HttpClient {
   }
 
   /** Reads the CA file for each request, so that a rotated one takes effect. */
-  async #openDispatcher(): Promise<Dispatcher> {
+  #openDispatcher(): Dispatcher {
     const { caFile } = this.#settings;
-    const ca = caFile === undefined ? undefined : await readCa(caFile);
+    const ca = caFile === undefined ? undefined : readCa(caFile);
     if (this.#isClosed) throw new ClientClosedError();
     const previous = this.#current;
     if (previous !== undefined && previous.ca === ca) return previous.dispatcher;

@@ -1,5 +1,4 @@
 import { readFileSync } from "node:fs";
-import { readFile } from "node:fs/promises";
 import type { LookupFunction } from "node:net";
 import { createSecureContext, rootCertificates, type SecureContext } from "node:tls";
 import { Agent, type Dispatcher } from "undici";
@@ -126,9 +125,10 @@ function fixedLookup(readAddresses: () => readonly PinnedAddress[]): LookupFunct
 }
 
 /** @throws {CaFileError} */
-export async function readCa(path: string): Promise<string> {
+export function readCa(path: string): string {
   try {
-    return await readFile(path, "utf8");
+    // Every request reads it, and four trips to the thread pool cost several times as much.
+    return readFileSync(path, "utf8");
   } catch (error) {
     throw new CaFileError(path, error);
   }
