@@ -75,7 +75,6 @@ export async function followRollback(
     try {
       stack.state.invalidate();
       status = (await readStatusWithLiveness(stack)) ?? status;
-      const agentMayBeRunning = (status.watch?.state ?? "unwatched") !== "unwatched";
       const stored = parseRollback(stack.state.current?.content.rollback);
       const outcome = isSameRequest(stored, rollback) ? assessRollback(status, rollback) : "ended";
       if (signal.aborted) break;
@@ -84,7 +83,7 @@ export async function followRollback(
         return await withUnfinishedDescendants(stack, { outcome, status });
       }
       // Keep waiting if an agent was running earlier, because it may only be restarting.
-      hasSeenAgent ||= agentMayBeRunning;
+      hasSeenAgent ||= mayBeWatched(status);
       if (!hasSeenAgent && !(await readIsAgentExpected(stack.setup))) {
         return { outcome: "no-agent", status, descendantStatuses: [] };
       }
@@ -94,6 +93,10 @@ export async function followRollback(
     await pause(ports.clock, POLL_MS, signal);
   }
   return { outcome: "in-progress", status, descendantStatuses: [] };
+}
+
+function mayBeWatched({ watch }: StackStatus): boolean {
+  return watch !== undefined && watch.state !== "unwatched";
 }
 
 async function withUnfinishedDescendants(

@@ -172,8 +172,8 @@ export class CommitStatusPublisher {
         currentStatuses.find(({ commit }) => commit === trackedCommit.commit) ??
         followChanges(trackedCommit, rollouts, status, lengthMax) ??
         describeSuperseded(trackedCommit.commit, status);
-      if (desiredStatus === undefined || staysFailed(trackedCommit, desiredStatus, records))
-        return [];
+      if (desiredStatus === undefined) return [];
+      if (staysFailed(trackedCommit, desiredStatus, records)) return [];
       const dueAtMs = findDueTime(trackedCommit, desiredStatus);
       return dueAtMs === undefined ? [] : [{ trackedCommit, desiredStatus, dueAtMs }];
     });

@@ -1,4 +1,5 @@
 import type { PlannedDrift } from "../../core/plan/model/plan.ts";
+import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { PassStep } from "../apply/executor.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
@@ -25,4 +26,14 @@ export interface PassOptions {
   readonly isPreview?: boolean;
   /** No further pass follows, so work such as a restart is not left for a later one. */
   readonly isSinglePass?: boolean;
+}
+
+/** What the steps of one pass share. */
+export interface PassRun extends Required<PassOptions> {
+  /** Whether the leadership term in which the pass began still lasts. */
+  readonly isLeader: () => boolean;
+  /** Whether it lasted until the plan was complete. */
+  readonly mayWrite: boolean;
+  /** The configured stacks when the pass began. */
+  readonly stacks: StackSet;
 }

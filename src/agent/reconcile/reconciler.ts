@@ -1,6 +1,5 @@
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { Planner } from "../../core/plan/planner.ts";
-import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { healthOfStatus, passOutcomeOf } from "../../core/report/status/health.ts";
@@ -28,7 +27,7 @@ import { InheritingStateStore } from "../state/inheriting-store.ts";
 import { LeaderElector } from "../state/leader-elector.ts";
 import { HealthChecks } from "./health-checks.ts";
 import { ManualSync } from "./manual-sync.ts";
-import type { PassOptions, PassOutcome } from "./pass.ts";
+import type { PassOptions, PassOutcome, PassRun } from "./pass.ts";
 import { type PlannedPass, PlannerState } from "./planning/planner-state.ts";
 import { hasStoppedProgressing } from "./progress.ts";
 import { type AppliedPass, Readers } from "./readers.ts";
@@ -54,16 +53,6 @@ interface Overrides {
 type PassResult = Omit<PassOutcome, "status" | "startedAtMs" | "durationMs"> & {
   readonly waits?: StackWaits;
 };
-
-/** What the steps of one pass share. */
-interface Run extends Required<PassOptions> {
-  /** Whether the leadership term in which the pass began still lasts. */
-  readonly isLeader: () => boolean;
-  /** Whether it lasted until the plan was complete. */
-  readonly mayWrite: boolean;
-  /** The configured stacks when the pass began. */
-  readonly stacks: StackSet;
-}
 
 /** Reconciles one stack: wires up the components, which own their state, and runs the passes. */
 export class Reconciler {
@@ -389,8 +378,9 @@ export class Reconciler {
     this.readers.stop();
     await this.flush();
     // A delivery that ended meanwhile may have set a timer.
-    for (const part of [this.hotfixes, this.errors, this.recorder, this.rollouts, this.readers])
+    for (const part of [this.hotfixes, this.errors, this.recorder, this.rollouts, this.readers]) {
       part.stop();
+    }
     await Promise.all([closePorts(ports), this.otherStacks.close()]);
   }
 
@@ -471,7 +461,7 @@ export class Reconciler {
     }
   }
 
-  async #apply(planned: PlannedPass, run: Run): Promise<Execution> {
+  async #apply(planned: PlannedPass, run: PassRun): Promise<Execution> {
     const { isLeader, isPreview, mayWrite, stacks } = run;
     const { errors, executor, hotfixes, planning } = this;
     const rawExecution = await executor.execute(
@@ -493,7 +483,7 @@ export class Reconciler {
   async #judge(
     planned: PlannedPass,
     execution: Execution,
-    { isLeader, isPreview, isSinglePass, mayWrite }: Run,
+    { isLeader, isPreview, isSinglePass, mayWrite }: PassRun,
   ): Promise<Pick<PassResult, "drifts"> & { readonly applied: AppliedPass }> {
     const { plan, results } = execution;
     const executionToReport = await this.#secretCollector.collect(execution, planned);
@@ -513,7 +503,7 @@ export class Reconciler {
     };
   }
 
-  async #publish(planned: PlannedPass, applied: AppliedPass, run: Run): Promise<void> {
+  async #publish(planned: PlannedPass, applied: AppliedPass, run: PassRun): Promise<void> {
     const { isLeader, isPreview, mayWrite, stacks } = run;
     if (mayWrite) {
       await this.recorder.record(applied, isLeader);

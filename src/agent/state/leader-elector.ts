@@ -203,8 +203,8 @@ export class LeaderElector {
   /** Releases the Lease. An API error is only logged, because the Lease expires by itself. */
   async release(lease: LeasePort, isFinal = false): Promise<void> {
     const { leaseName, log, stack } = this.#options;
-    if (this.isLeader)
-      await warnOnApiError(log, stack, async () => lease.release(leaseName, isFinal));
+    if (!this.isLeader) return;
+    await warnOnApiError(log, stack, async () => lease.release(leaseName, isFinal));
   }
 
   /**
