@@ -11,6 +11,7 @@ import type { ClockPort } from "../../../src/ports/clock-port.ts";
 export interface DemoAgent {
   readonly clock: ClockPort;
   start(): void;
+  reconfigure(config: AgentConfig): void;
   /** Returns the reconciler of a running stack. Throws if the stack has not reported a status yet. */
   stackOf(name: string): Reconciler;
   /** The dependencies between the objects of all stacks. */
@@ -51,6 +52,7 @@ export async function openDemoAgent(
   return {
     clock: ports.clock,
     start: () => manager.setStacks(config.stacks),
+    reconfigure: ({ stacks }) => manager.setStacks(stacks),
     stackOf(name) {
       const stack = reconcilersByStack.get(name);
       invariant(stack, `the demo's stack ${name} is running`);

@@ -1,3 +1,4 @@
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import type { DemoEnvironment } from "../../../src/ports/demo-environment.ts";
 import type { DemoAgent, StatusFeed } from "./agent.ts";
@@ -14,6 +15,8 @@ export interface DemoContext {
   readonly repository: string;
   readonly kubeconfig: string;
   readonly agent: DemoAgent;
+  /** Changes the configuration, which restarts the stacks. */
+  readonly setOnFailure: (onFailure: JsonObject) => void;
   readonly feed: StatusFeed;
   readonly narrator: Narrator;
   readonly now: () => number;

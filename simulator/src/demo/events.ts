@@ -16,7 +16,7 @@ import {
 
 /** One line of the demo's event log. */
 export interface DemoEvent {
-  readonly label: "running" | "applied" | "waits" | "drift" | "stalled" | "in sync";
+  readonly label: "running" | "applied" | "waits" | "drift" | "crash" | "stalled" | "in sync";
   readonly text: string;
   /** The terminal style of the label: `good` for success, `bad` for a problem, and so on. */
   readonly tone: Tone;

@@ -36,10 +36,7 @@ export async function runFailedRollout(demo: DemoContext): Promise<string | unde
   );
 
   await narrator.printParagraphs(["The history shows the last good commit:"]);
-  narrator.printCommand(`lockstep history ${SHOP_STACK} | head -3`);
-  const history = await readHistory(shop, { limit: 1, mayReadGit: false });
-  const table = renderHistory({ stacks: [history] }, { nowMs: now(), palette: PLAIN });
-  narrator.printQuote(table.split("\n").slice(0, 3).join("\n"));
+  await printHistory(demo, 3);
 
   await narrator.printParagraphs([
     "A rollback returns to it without waiting for Git. Watch the order: dependents go first, so that none runs against an older dependency.",
@@ -75,12 +72,26 @@ export async function runFailedRollout(demo: DemoContext): Promise<string | unde
   return undefined;
 }
 
+/** Prints the first lines of the shop's history. */
+export async function printHistory(
+  { agent, narrator, now }: DemoContext,
+  lineCount: number,
+): Promise<void> {
+  narrator.printCommand(`lockstep history ${SHOP_STACK} | head -${lineCount}`);
+  const history = await readHistory(agent.stackOf(SHOP_STACK), {
+    limit: lineCount,
+    mayReadGit: false,
+  });
+  const table = renderHistory({ stacks: [history] }, { nowMs: now(), palette: PLAIN });
+  narrator.printQuote(table.split("\n").slice(0, lineCount).join("\n"));
+}
+
 /**
  * The rollouts recorded in the shop's state ConfigMap, newest first. The demo waits for these, because
  * `lockstep history` and `lockstep rollback` read them. The agent's in-memory status may show an outcome
  * before it is stored.
  */
-function storedRollouts({ agent }: DemoContext): readonly RolloutRecord[] {
+export function storedRollouts({ agent }: DemoContext): readonly RolloutRecord[] {
   return parseRollouts(agent.stackOf(SHOP_STACK).state.current?.content.rollouts);
 }
 

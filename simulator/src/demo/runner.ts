@@ -3,11 +3,13 @@ import type { CommandContext } from "../../../src/cli/context/command-context.ts
 import type { AgentConfig, StackConfig } from "../../../src/core/config/agent-config.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { invariant } from "../../../src/core/model/base/invariant.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { describeState } from "../../../src/core/report/messages/stack-state.ts";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import type { DemoEnvironment } from "../../../src/ports/demo-environment.ts";
 import { openDemoAgent, openStatusFeed } from "./agent.ts";
 import type { DemoContext } from "./context.ts";
+import { runLateCrash } from "./crash-act.ts";
 import { runFight, runManualEdit } from "./drift-acts.ts";
 import { openNarrator } from "./narrator.ts";
 import { runFailedRollout } from "./rollback-act.ts";
@@ -26,10 +28,11 @@ const ACTS: readonly Act[] = [
   { title: "Act 3: roll back a failed upgrade", run: runFailedRollout },
   { title: "Act 4: revert a manual edit", run: runManualEdit },
   { title: "Act 5: a fight with another controller", run: runFight },
+  { title: "Act 6: a release that crashes late", run: runLateCrash },
 ];
 
 const OPENING_TEXT = [
-  "Lockstep keeps a Kubernetes cluster in sync with a Git repository. This demo has five acts and takes a little over a minute. It runs the real agent against a small embedded cluster and a copy of the example repository. Both are removed when it ends.",
+  "Lockstep keeps a Kubernetes cluster in sync with a Git repository. This demo has six acts and takes about a minute and a half. It runs the real agent against a small embedded cluster and a copy of the example repository. Both are removed when it ends.",
 ];
 
 const CLOSING_TEXT = [
@@ -53,7 +56,8 @@ export async function runDemoActs(
   context: CommandContext,
 ): Promise<string | undefined> {
   const podStartMs = isFast ? POD_START_FAST_MS : POD_START_MS;
-  const { config, stack } = demoConfig({ folder: environment.folder, podStartMs });
+  const settings = { folder: environment.folder, podStartMs };
+  const { config, stack } = demoConfig(settings);
   const { branch, url: repository } = stack.source;
   await environment.createRepository({ repository, branch });
   const { kubeconfig } = await context.openEmbedded(config);
@@ -68,9 +72,12 @@ export async function runDemoActs(
     now,
     pause: isFast ? async () => Promise.resolve() : pause,
   });
+  function setOnFailure(onFailure: JsonObject): void {
+    agent.reconfigure(demoConfig({ ...settings, onFailure }).config);
+  }
   try {
     const demo = { environment, repository, kubeconfig, agent, feed, narrator, now, pause };
-    return await runActs(demo, signal);
+    return await runActs({ ...demo, setOnFailure }, signal);
   } finally {
     await agent.stop();
   }
@@ -139,9 +146,11 @@ function columnsOf({ stderr }: CommandContext): number {
 export function demoConfig({
   folder,
   podStartMs,
+  onFailure,
 }: {
   readonly folder: string;
   readonly podStartMs: number;
+  readonly onFailure?: JsonObject;
 }): { readonly config: AgentConfig; readonly stack: StackConfig } {
   const rawConfig = {
     cluster: { name: "demo", connect: "embedded", embedded: { podStart: `${podStartMs}ms` } },
@@ -156,6 +165,7 @@ export function demoConfig({
         reports: { every: "1s" },
         // A shorter fight window also shortens the first backoff, which is normally a minute.
         fights: { window: "20s" },
+        onFailure,
       },
     ],
   };

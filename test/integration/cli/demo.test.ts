@@ -21,13 +21,13 @@ async function makeFolders({
 
 // The tests run concurrently, because the demo spends most of its time sleeping.
 describe.concurrent("`lockstep demo`", () => {
-  test("runs its five acts, exits with 0, and leaves no files behind", async (context) => {
+  test("runs its six acts, exits with 0, and leaves no files behind", async (context) => {
     const { folder, temporary } = await makeFolders(context);
     const env = { TMPDIR: temporary };
     const { code, stdout, stderr } = await lockstep(["demo", "--fast"], { folder, env });
 
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
-    const [, install = "", upgrade = "", failure = "", edit = "", fight = ""] =
+    const [, install = "", upgrade = "", failure = "", edit = "", fight = "", crash = ""] =
       stdout.split(/^Act \d: .*$/m);
     expect(install).toMatch(/waits +Deployment\/shop\/api for Deployment\/shop\/db/);
     expect(install).toMatch(/in sync at [0-9a-f]{7}, 10 objects/);
@@ -55,6 +55,10 @@ describe.concurrent("`lockstep demo`", () => {
       fight.match(/night-scaler sets replicas to 1; reverted to 3 after \d+ ms/g),
     ).toHaveLength(6);
     expect(fight).toMatch(/│ +`night-scaler` \(`Update, recorded`\)/);
+    const [release = "", recovery = ""] = crash.split("The rollout has succeeded.");
+    expect(release).toMatch(/applied Deployment\/shop\/web[^]*in sync/);
+    expect(recovery).toMatch(/stalled .*web .*: CrashLoop[^]*applied .*web/);
+    expect(recovery).toMatch(/│ .* failed .*Let web/);
     expect(stdout).not.toContain("\u001B");
     expect([await readdir(folder), await readdir(temporary)]).toEqual([[], []]);
   });

@@ -5,6 +5,7 @@ import {
   textAt,
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
+import { annotationOf } from "../../../../src/core/model/object/live-object.ts";
 import { parseTimestamp } from "../../base/timestamps.ts";
 import { PODS } from "../../kinds/model/collections.ts";
 import { isFinished, nodeNameOf } from "../pods/pod-state.ts";
@@ -29,6 +30,7 @@ import {
   lastStatuses,
   podStatus,
   restartCount,
+  restartedStatus,
   terminatedStatus,
   waitingStatus,
 } from "./pod-status.ts";
@@ -225,15 +227,26 @@ function choosePodIp(pod: JsonObject, view: ClusterView, hostIp: string): string
 }
 
 /**
- * Syncs a running pod. It restarts containers whose image changed, and completes the containers of
- * a Job.
+ * Syncs a running pod. It restarts containers whose image changed or that are told to crash, and
+ * completes the containers of a Job.
  */
 export function syncRunningPod(sync: PodSync): ReconcileResult {
   const containers = containersOf(sync.pod, "containers");
   if (containers.some(hasImageChanged)) return restartChangedContainers(sync, containers);
   return textAt(controllerOf(sync.pod), "kind") === "Job"
     ? completeJobContainers(sync, containers)
-    : NO_WRITES;
+    : crashOnRequest(sync, containers);
+}
+
+/** The pod's first container crashes until it has been restarted as often as this annotation says. */
+const CRASHES_ANNOTATION = "simulator.lockstep.dev/crashes";
+const CRASHES_MAX = 100;
+
+function crashOnRequest(sync: PodSync, [first, ...others]: readonly Container[]): ReconcileResult {
+  const crashes = Math.min(Number(annotationOf(sync.pod, CRASHES_ANNOTATION)) || 0, CRASHES_MAX);
+  if (first === undefined || restartCount(first) >= crashes) return NO_WRITES;
+  const statuses = [restartedStatus(first, sync.view.now), ...lastStatuses(others)];
+  return { writes: writeContainerStatuses(sync, statuses) };
 }
 
 function hasImageChanged({ image, lastStatus }: Container): boolean {

@@ -246,6 +246,15 @@ export function runningStatus(container: Container, now: number): JsonObject {
   };
 }
 
+/** The status of a container that has exited with an error, and already runs again. */
+export function restartedStatus(container: Container, now: number): JsonObject {
+  return {
+    ...runningStatus(container, now),
+    lastState: { terminated: terminatedState(container, 1, now) },
+    restartCount: restartCount(container) + 1,
+  };
+}
+
 export function terminatedStatus(container: Container, exitCode: number, now: number): JsonObject {
   return {
     ...baseStatus(container),

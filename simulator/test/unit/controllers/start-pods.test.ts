@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { openControllerFixture } from "../../../../test/support/embedded/controller-fixture.ts";
 import { pod } from "../../../../test/support/manifests/workload-manifests.ts";
 import { briefPod, containers } from "../../../../test/support/rollout/test-pod.ts";
@@ -112,4 +113,13 @@ test.each([
   }
   expect(mayContinue ? observedStates.slice(0, states.length) : observedStates).toEqual(states);
   expect(cluster.internalErrors).toEqual([]);
+});
+
+test("a running pod crashes as often as its annotation says, and is ready again", () => {
+  const cluster = openControllerFixture();
+  const annotations = { "simulator.lockstep.dev/crashes": "2" };
+  const plain = pod("one", containers("one:1"));
+  cluster.create({ ...plain, metadata: { ...objectAt(plain, "metadata"), annotations } });
+  cluster.timers.advance(20_000);
+  expect(briefPod(cluster)).toBe("Running ready main=running r2");
 });
