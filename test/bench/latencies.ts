@@ -41,6 +41,21 @@ export async function measureReverts(run: ActiveRun): Promise<Figure> {
   );
 }
 
+/** Times reverts at fixed intervals, so that they meet whatever the agent does in the background. */
+export async function timeSpacedReverts(run: ActiveRun): Promise<readonly number[]> {
+  const { cluster, size } = run;
+  return withEvents(cluster, async (events) => {
+    const timesMs: number[] = [];
+    for (const file of range(Math.min(size.files, 5 * SAMPLES))) {
+      await delay(BUSY_PAUSE_MS);
+      timesMs.push(
+        await timeChange(run, events, editOf(cluster, namespaceOf(size, file), `app-${file}-1`)),
+      );
+    }
+    return timesMs;
+  });
+}
+
 function editOf({ admin }: BenchCluster, namespace: string, name: string): Change {
   const target = { apiVersion: "v1", kind: "ConfigMap", namespace, name };
   const patch = { merge: { data: { mode: "edited" } } };

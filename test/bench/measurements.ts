@@ -7,6 +7,7 @@ import { groupBy } from "../../src/core/model/base/group-by.ts";
 import { textAt } from "../../src/core/model/object/json.ts";
 import { commitFiles } from "../support/git/git-repository.ts";
 import type { AgentProcess } from "./agent-process.ts";
+import { measureCheckedReverts } from "./checked-reverts.ts";
 import { BenchCluster, type LoggedRequest } from "./cluster.ts";
 import {
   describeProcesses,
@@ -45,7 +46,10 @@ export async function measureScenario(run: Run): Promise<void> {
       measureFirstSync(run, cluster, "no-preflight", rawMs),
     );
   }
-  if ([...rows].every((row) => row === "raw" || row === "no-preflight")) return;
+  if (rows.has("revert-checked") && size.shape === "children") {
+    report("revert-checked", await measureCheckedReverts(run));
+  }
+  if ([...rows].every((row) => ["raw", "no-preflight", "revert-checked"].includes(row))) return;
   await BenchCluster.use(async (cluster) => {
     const readRequests = await cluster.recordRequests();
     const agent = await measureFirstSync(run, cluster, "sync", rawMs);

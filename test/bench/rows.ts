@@ -9,6 +9,7 @@ export const ROWS = {
   "status-rollout": "The same in mid-rollout",
   revert: "Edit to reverted, median",
   "revert-busy": "The same while all releases render, relative",
+  "revert-checked": "The same while each child has a check, relative",
   commit: "Commit of one file to applied, median",
   "commit-cpu": "CPU for such a commit, median",
   stored: "Stored for such a commit, at most",

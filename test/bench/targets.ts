@@ -29,6 +29,7 @@ const CHILDREN_TARGETS: readonly PerformanceTarget[] = [
   { row: "idle", max: 1, appliesToLargerSizes: true },
   { row: "idle-requests", max: 90, appliesToLargerSizes: true },
   { row: "restart", max: 300 },
+  { row: "revert-checked", max: 2 },
 ];
 
 /** The limit for what a commit of one file stores. */
@@ -68,7 +69,7 @@ export function compareWithTargets(columns: readonly Column[]): readonly (readon
 function compareWithBaseline(column: Column): readonly string[][] {
   const reference = { name: "baseline", figures: column.baseline };
   return [...column.figures.keys()]
-    .filter((row) => row !== "raw" && row !== "revert-busy")
+    .filter((row) => !["raw", "revert-busy", "revert-checked"].includes(row))
     .flatMap((row) => {
       const max = BASELINE_RATIOS_MAX[column.size.shape]?.[row] ?? BASELINE_RATIO_MAX;
       return lineOf(column, row, max, reference);
