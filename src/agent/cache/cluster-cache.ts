@@ -273,7 +273,9 @@ export class ClusterCache {
    * changes to the state ConfigMap, such as a suspension.
    */
   findErrors(): readonly ErrorStatus[] {
-    const errors = this.#setup.ports.cluster.findErrors();
+    const errors = this.#setup.ports.cluster
+      .findErrors()
+      .filter(({ id }) => !this.kinds.testKinds.has(id));
     const stateWatch = this.#agentWatches.stateOf(namedSelection(this.#state.ref));
     if (stateWatch === undefined || !isForbidden(stateWatch)) return errors;
     return [

@@ -60,6 +60,7 @@ export class MemberKinds {
    */
   #apiWatchVersions = "";
   #kindsInGit: readonly string[] = [];
+  #testKinds: ReadonlySet<string> = new Set();
   #watchedKinds: KindAtVersion[] = [];
   #unservedKinds: string[] = [];
   #removedKinds = new Set<string>();
@@ -75,13 +76,18 @@ export class MemberKinds {
     return this.#removedKinds;
   }
 
+  /** See `RevisionIndex.testKinds`. */
+  get testKinds(): ReadonlySet<string> {
+    return this.#testKinds;
+  }
+
   /**
    * Returns the member watches for the revision and the inventory.
    * @param unknownKinds Kinds that were not served at checkout, so it is unknown whether they are
    * namespaced.
    */
   async select(
-    index: Pick<RevisionIndex, "kinds">,
+    index: Pick<RevisionIndex, "kinds" | "testKinds">,
     unknownKinds: readonly Pick<ObjectId, "group" | "kind">[],
   ): Promise<readonly ObjectSelection[]> {
     const apiWatchVersions = this.#watches.all
@@ -91,6 +97,7 @@ export class MemberKinds {
     if (apiWatchVersions !== this.#apiWatchVersions) this.#backoffByKind.clear();
     this.#apiWatchVersions = apiWatchVersions;
     this.#kindsInGit = index.kinds.map(kindKeyOf);
+    this.#testKinds = index.testKinds;
     this.#watchedKinds = [...index.kinds];
     this.#unservedKinds = unknownKinds.map(kindKey);
     this.#removedKinds = new Set();
@@ -145,7 +152,7 @@ export class MemberKinds {
       const isForbiddenAndNotInGit =
         state?.kind === "unreadable" &&
         state.code === "forbidden" &&
-        !this.#kindsInGit.includes(kind);
+        (!this.#kindsInGit.includes(kind) || this.#testKinds.has(kind));
       (isForbiddenAndNotInGit ? listForbidden : listFailed).set(kind, reason);
     }
     for (const kind of [...this.#removedKinds, ...listFailed.keys()]) unservedKinds.delete(kind);

@@ -1,8 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { autoscalerKindsOf } from "../../core/drift/unmanaged/autoscalers.ts";
-import type { Manifest } from "../../core/manifests/manifest.ts";
+import { type Manifest, withoutTests } from "../../core/manifests/manifest.ts";
 import { uniqueBy } from "../../core/model/base/collections.ts";
 import {
+  kindKey,
   type ObjectId,
   type ObjectKey,
   type ObjectRef,
@@ -20,7 +21,7 @@ import { podTemplatePathOf, restartSettingOf } from "../../core/rollout/restart/
 import { configSourceId } from "../../core/rollout/restart/source-view.ts";
 import { findConfigSources, findOperatorSources } from "../../core/rollout/restart/sources.ts";
 import type { ObjectSelection } from "../../ports/cluster-port.ts";
-import { type KindAtVersion, selectionKey } from "../runtime/selections.ts";
+import { type KindAtVersion, kindKeyOf, selectionKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { podSelections } from "./pod-index.ts";
 
@@ -31,6 +32,8 @@ import { podSelections } from "./pod-index.ts";
 export interface RevisionIndex {
   readonly refs: ReadonlyMap<ObjectKey, ObjectRef>;
   readonly kinds: readonly KindAtVersion[];
+  /** The kinds that only Helm's tests need. A test that is due reports a missing right itself. */
+  readonly testKinds: ReadonlySet<string>;
   readonly scope: ApplySetScope;
   readonly namespaces: readonly string[];
   readonly podSelections: readonly ObjectSelection[];
@@ -82,6 +85,7 @@ function indexManifests(
   return {
     refs: new Map(manifests.map(({ id, apiVersion }) => [objectKey(id), { id, apiVersion }])),
     kinds: uniqueBy(kinds, ({ apiVersion, kind }) => `${apiVersion}/${kind}`),
+    testKinds: findTestKinds(manifests, rules),
     scope: scopeOf(
       members.map(({ id }) => id),
       stateId.namespace,
@@ -102,6 +106,16 @@ function indexManifests(
     ),
     configSources: manifests.flatMap((each) => findReferences(each, rules, associations)),
   };
+}
+
+function findTestKinds(manifests: readonly Manifest[], rules: Setup["rules"]): ReadonlySet<string> {
+  function kindsOf({ body, id }: Manifest): readonly string[] {
+    return [kindKey(id), ...podSelections(body, rules.versionPaths).map(kindKeyOf)];
+  }
+  const kinds = new Set(manifests.filter(({ hook }) => hook?.isTest).flatMap(kindsOf));
+  if (kinds.size === 0) return kinds;
+  for (const kind of withoutTests(manifests).flatMap(kindsOf)) kinds.delete(kind);
+  return kinds;
 }
 
 function findReferences(

@@ -32,7 +32,7 @@ async function findMissedEdits({ cache, setup, state }: Reconciler): Promise<boo
   if (storedAtMs === undefined) return false;
   await setup.ports.clock.takeTurn?.();
   setup.ports.cluster.setRecordedNamespaces(content.scope.namespaces);
-  cache.watches.set(await cache.kinds.select({ kinds: [] }, []));
+  cache.watches.set(await cache.kinds.select({ kinds: [], testKinds: new Set() }, []));
   await cache.watches.waitForInitialLists(LIST_WAIT_MS);
   const lists = cache.watches.all.map((each) => each.state());
   const members = lists.flatMap(({ objects }) => [...objects.values()]);

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { decodeRelease, listRecords } from "../../../../src/agent/source/release/helm-storage.ts";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import type { Renderer } from "../../../../src/ports/renderer.ts";
 import { CHART_RENDERER } from "../../../support/agent/chart-renderer.ts";
@@ -125,6 +126,20 @@ test("turning tests on runs them and no other hook, and turning them off removes
   expect(agent.statusOf(CHILD)?.inSync).toBe(true);
   await agent.push(releaseAt("a"));
   expect([agent.cluster.objects.has(JOB), agent.statusOf(CHILD)?.inSync]).toEqual([false, true]);
+});
+
+test("roles from before an upgrade that lack a test's kind hold only the next rollout", async () => {
+  const agent = await runRelease({}, TESTS.slice(0, 1));
+  agent.cluster.unlistableKinds.add("Job.batch");
+  await upgradeFromPrevious(agent, releaseAt("a", TESTED));
+  expect(agent.statusOf(CHILD)).toMatchObject({ inSync: true, rollout: "complete" });
+  expect(JSON.stringify(agent.statusOf(CHILD)?.lints)).toContain("Job.batch cannot be listed");
+  agent.cluster.onRequest = (line) => {
+    if (line.includes("Job")) throw new ClusterError("forbidden", "denied");
+  };
+  await agent.push(releaseAt("b", TESTED));
+  expect([agent.value(), agent.statusOf(CHILD)?.inSync]).toEqual(["b", false]);
+  expect(JSON.stringify(agent.statusOf(CHILD)?.objects)).toContain("denied");
 });
 
 test.each([[TESTS], [[...TESTS, POST_UPGRADE]]])(
