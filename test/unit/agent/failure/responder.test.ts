@@ -1,10 +1,12 @@
 import { assert, expect, test } from "vitest";
 import { suspendStack } from "../../../../src/agent/operations/controls.ts";
 import { ForgeError } from "../../../../src/core/model/base/errors.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFailingParent } from "../../../support/agent/failing-parent.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { stateText } from "../../../support/agent/pins.ts";
 
 const FILES = {
   "clusters/prod/own.yaml": configMapText("own", "1"),
@@ -264,3 +266,13 @@ test.each([
     expect(Object.keys(agent.proposed())).toContain("clusters/prod/shop.yaml");
   },
 );
+
+test("a stored failure is cleared after onFailure is removed", async () => {
+  const agent = await runFailingParent(FILES, { onFailure: { pullRequest: true, after: "30s" } });
+  await agent.pushAndWait(FAILING_CHANGE);
+  expect(stateText(agent.cluster, "web", "failure")).not.toBe("");
+  const { onFailure: _, ...prod }: JsonObject = agent.prod;
+  await agent.uninstall();
+  await agent.install({ prod });
+  expect(stateText(agent.cluster, "web", "failure")).toBe("");
+});
