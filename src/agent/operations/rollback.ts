@@ -79,9 +79,8 @@ export async function followRollback(
       const outcome = isSameRequest(stored, rollback) ? assessRollback(status, rollback) : "ended";
       if (signal.aborted) break;
       if (isSameRequest(status.rollback, rollback)) onStatus(status);
-      if (outcome !== "in-progress") {
-        return await withUnfinishedDescendants(stack, { outcome, status });
-      }
+      const progress = await withUnfinishedDescendants(stack, { outcome, status });
+      if (progress.outcome !== "in-progress") return progress;
       // Keep waiting if an agent was running earlier, because it may only be restarting.
       hasSeenAgent ||= mayBeWatched(status);
       if (!hasSeenAgent && !(await readIsAgentExpected(stack.setup))) {
@@ -117,7 +116,15 @@ async function withUnfinishedDescendants(
       (each) => (each.kind === "present" && readStatus(readStoredState(each.object).status)) || [],
     )
     .filter((each) => rolloutOf(each) !== "complete");
-  return { outcome, status, descendantStatuses: unfinished.slice(0, DESCENDANTS_MAX) };
+  // A parent counts a child with an error as failing, although a stored revision may be rolling out there.
+  const isAdvancing = unfinished.some(
+    (each) => each.notEnforcing === undefined && !assess(each).isQuiescent,
+  );
+  return {
+    outcome: isAdvancing ? "in-progress" : outcome,
+    status,
+    descendantStatuses: unfinished.slice(0, DESCENDANTS_MAX),
+  };
 }
 
 type RollbackIdentity = Pick<StoredRollback, "to" | "since">;

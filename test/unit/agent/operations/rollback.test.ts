@@ -4,6 +4,11 @@ import { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
 import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import { parseRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
 import { readStatus, renderStatusText } from "../../../../src/core/plan/inventory/stored-status.ts";
+import {
+  childStateOf,
+  summarizeChildren,
+  withChildren,
+} from "../../../../src/core/report/status/children.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import {
@@ -12,6 +17,7 @@ import {
   setStateText,
   stateText,
 } from "../../../support/agent/pins.ts";
+import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
 
 function filesAt(value: string) {
   return {
@@ -90,6 +96,34 @@ test.for([
     const stored = readStatus(stateText(cluster, "prod", "status.json")) ?? assert.fail();
     const status = { ...stored, inSync: false, rollback, refusals, ...fields };
     setStateText(cluster, "prod", "status.json", renderStatusText(status));
+    request.follow();
+    expect(await request.outcomeAfter(2_000)).toBe(outcome);
+  },
+);
+
+test.for([
+  ["ApplyingChanges", "waiting"],
+  ["Stalled", "failed"],
+] as const)(
+  "while a child cannot reach its chart repository and is %s, its parent's rollback is %s",
+  async ([phase, outcome]) => {
+    const request = await openRequest("prod", { holderIdentity: "agent", seconds: 15 });
+    const { cluster, rollback } = request;
+    const begun = { inSync: false, rollback, revision: rollback.to, tip: rollback.to };
+    const child = stackStatus({
+      ...begun,
+      name: "web",
+      rollout: "incomplete",
+      objects: [objectStatus("Deployment.apps/web/a", { phase })],
+      refusals: [{ id: "", service: "chart", code: "unreachable", message: "" }],
+    });
+    const parent = withChildren(
+      stackStatus({ ...begun, name: "prod", rollout: "complete", objects: [] }),
+      summarizeChildren([childStateOf("web", child)], []),
+    );
+    for (const each of [child, parent]) {
+      setStateText(cluster, each.name, "status.json", renderStatusText(each));
+    }
     request.follow();
     expect(await request.outcomeAfter(2_000)).toBe(outcome);
   },
