@@ -16,6 +16,7 @@ import {
   type RolloutObservation,
 } from "../../core/report/judgement/observation.ts";
 import { assessPromotionHealth } from "../../core/report/promotion/obstacles.ts";
+import { assessPrimary } from "../../core/rollout/owned/primary.ts";
 import { findPodRevisions } from "../../core/rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../core/rollout/rollout-status.ts";
 import { CheckRunner } from "../analysis/check-runner.ts";
@@ -158,7 +159,8 @@ function describePods(
 ): ReturnType<RolloutObservation["podsOf"]> {
   if (rollout === undefined) return "unknown";
   if (isBuiltInKind(rollout.object)) {
-    return findPodRevisions(rollout).old.length > 0 ? "replaced" : "current";
+    const hasOldPrimary = rollout.servedBy && assessPrimary(rollout.servedBy).kind !== "ok";
+    return hasOldPrimary || findPodRevisions(rollout).old.length > 0 ? "replaced" : "current";
   }
   return (rollout.owned?.objects.length ?? 0) > 0 ? "current" : "none";
 }

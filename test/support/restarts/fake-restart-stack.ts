@@ -39,6 +39,11 @@ export class FakeRestartStack {
     return this.#fake.reconciler.status;
   }
 
+  /** Newest first. */
+  get records(): FakeStack["reconciler"]["rollouts"]["records"] {
+    return this.#fake.reconciler.rollouts.records;
+  }
+
   /** Replaces the content of the repository, and runs passes. */
   async commit(...manifests: readonly JsonObject[]): Promise<void> {
     const files = manifests.map((each, index) => [`${index}.yaml`, JSON.stringify(each)] as const);

@@ -97,6 +97,7 @@ test.each<[string, Release]>([
   const stack = await open(change.canary ? { canary: [] } : {});
   await stack.commit(...manifestsOf({ ...change, api: "1.1.1" }));
   expect([stack.phaseOf(TARGET), apiImage(stack)]).toEqual(["ApplyingChanges", "api:1.1.0"]);
+  expect(stack.records[0]?.outcome).toBe("in-progress");
   await stack.promote("Finalising");
   expect([stack.status.inSync, apiImage(stack)]).toEqual([false, "api:1.1.0"]);
   await stack.setPhase("Succeeded");
@@ -162,6 +163,15 @@ describe.each(CHANGES)("after the analysis of %s has failed", (_, change) => {
     await stack.settle(ERROR_GRACE_MS);
     expect(stack.phaseOf(CANARY)).toBe("Stalled");
   });
+});
+
+test("the rollout of a ConfigMap is responsible for the target's pods", async () => {
+  const stack = await open();
+  await stack.settle(86_400_000);
+  await stack.commit(...manifestsOf({ config: "b" }));
+  expect(stack.records[0]?.watch?.workloads).toContainEqual(
+    expect.objectContaining({ id: TARGET, rollout: 2, hasNewPods: true }),
+  );
 });
 
 test("a failure stands if a copied Secret cannot be compared", async () => {

@@ -78,9 +78,10 @@ test("a Secret that the operator rejects fails the rollout, and its fix gets tim
   const stack = await open();
   await stack.commit(...manifestsOf("wrong.json", "1"));
   await stack.report(GATEWAY, FAILED);
-  expect(stack.status.rollouts?.records[0]?.outcome).not.toBe("succeeded");
+  expect(stack.records[0]?.outcome).toBe("in-progress");
   await stack.settle(11_000);
   expect(stateOf(stack)).toEqual(["Stalled", "client:1"]);
+  expect(stack.records[0]?.outcome).toBe("failed");
   await stack.commit(...manifestsOf("config.json", "1"));
   expect(stateOf(stack)).toEqual(["ApplyingChanges", "client:1"]);
 });
