@@ -8,6 +8,8 @@ test("a write conflict on the state costs neither the history nor a rollback's s
   const agent = await runParent({ "clusters/prod/own.yaml": configMapText("own", "1") });
   const { clock, cluster, firstCommit } = agent;
   const { source, state } = agent.stackOf("prod") ?? assert.fail();
+  // After this commit, only the history says that the first revision is still needed.
+  await agent.push({ "README.md": "Nothing to deploy." });
   // A concurrent write that meets a conflict clears the cached state, at any point of a pass.
   const storeRevision = source.storeRevision.bind(source);
   source.storeRevision = async (plan, isUrgent) => {
