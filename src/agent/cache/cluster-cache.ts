@@ -547,14 +547,19 @@ export class ClusterCache {
       ? { kind: "present", object: member }
       : observed;
     if (observation === undefined) this.#responses.forget(key);
-    const hasNewRole = setMembership(this.#orphans, key, isOrphan);
+    this.#setOrphan(key, isOrphan);
     const previous = this.#observations.get(key);
     const isSame =
       previous?.kind === "present" && observation?.kind === "present"
         ? previous.object === observation.object
         : isDeepStrictEqual(previous, observation);
     if (!isSame) setOrDelete(this.#observations, key, observation);
-    return setMembership(this.#members, key, member !== undefined) || hasNewRole || !isSame;
+    return setMembership(this.#members, key, member !== undefined) || !isSame;
+  }
+
+  #setOrphan(key: ObjectKey, isOrphan: boolean): void {
+    if (!setMembership(this.#orphans, key, isOrphan)) return;
+    for (const workload of this.#statuses.workloadsOf(key)) this.#dirtyKeys.add(workload);
   }
 
   async #setCopiesAside(options: ObserveOptions): Promise<void> {

@@ -38,14 +38,14 @@ export class RolloutStatuses {
     for (const key of pending) {
       pending.delete(key);
       changed.add(key);
-      for (const dependent of [...findResources(key), ...this.#workloadsOf(key)]) {
+      for (const dependent of [...findResources(key), ...this.workloadsOf(key)]) {
         if (refresh(dependent)) pending.add(dependent);
       }
     }
   }
 
   /** The workloads that a resource serves for, or may begin to. */
-  #workloadsOf(resource: ObjectKey): readonly ObjectKey[] {
+  workloadsOf(resource: ObjectKey): readonly ObjectKey[] {
     const object = this.#byKey.get(resource)?.object;
     const target = object && findTemplateWorkload(object);
     return [...this.#servedWorkloads.get(resource), ...(target === undefined ? [] : [target])];
