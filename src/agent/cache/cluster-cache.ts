@@ -373,9 +373,8 @@ export class ClusterCache {
   }
 
   get #needsNewWatch(): boolean {
-    return [this.#relatedObjects, this.#copiedSources, this.#operators].some(
-      (each) => each.needsNewWatch,
-    );
+    const trackers = [this.#relatedObjects, this.#copiedSources, this.#operators];
+    return trackers.some((each) => each.needsNewWatch);
   }
 
   get #needsWatchUpdate(): boolean {
@@ -386,8 +385,7 @@ export class ClusterCache {
   async #addWatches(): Promise<void> {
     this.watches.set([
       ...this.watches.all.map(({ selection }) => selection),
-      ...this.#relatedObjects.selections,
-      ...this.#copiedSources.selections,
+      ...[this.#relatedObjects, this.#copiedSources].flatMap(({ selections }) => selections),
       ...(await this.#operators.select()),
     ]);
     await this.watches.waitForInitialLists();
@@ -435,8 +433,7 @@ export class ClusterCache {
       ...refs.slice(0, NAMED_WATCHES_MAX).map(namedSelection),
       ...index.podSelections,
       ...refs.flatMap((ref) => podSelectionsOfRef(ref, this.#setup.rules.versionPaths)),
-      ...this.#relatedObjects.selections,
-      ...this.#copiedSources.selections,
+      ...[this.#relatedObjects, this.#copiedSources].flatMap(({ selections }) => selections),
       ...(await this.#autoscalers.select(index)),
       ...(await this.#operators.select()),
       ...this.#referencedObjects.selections,
