@@ -49,7 +49,7 @@ type Deps = DepsOf<typeof HelmRecorder> &
   Omit<DepsOf<typeof Promoter>, "notifier">;
 
 /** The readers of one stack. It has those that it configures, and those whose stored state is left. */
-export class Readers {
+export class RolloutReaders {
   readonly reports: ReportPublisher;
   readonly pullRequests: PullRequestPublisher;
   readonly commitStatuses: CommitStatusPublisher | undefined;

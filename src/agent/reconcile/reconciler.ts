@@ -30,7 +30,7 @@ import { ManualSync } from "./manual-sync.ts";
 import type { PassOptions, PassOutcome, PassRun } from "./pass.ts";
 import { type PlannedPass, PlannerState } from "./planning/planner-state.ts";
 import { hasStoppedProgressing } from "./progress.ts";
-import { type AppliedPass, Readers } from "./readers.ts";
+import { type AppliedPass, RolloutReaders } from "./readers.ts";
 import { Recorder } from "./recorder.ts";
 import { RolloutRecorder } from "./rollout-recorder.ts";
 import { PassSecretCollector } from "./secret-collector.ts";
@@ -68,7 +68,7 @@ export class Reconciler {
   readonly otherStacks: OtherStacks;
   readonly planning: PlannerState;
   readonly executor: Executor;
-  readonly readers: Readers;
+  readonly readers: RolloutReaders;
   readonly recorder: Recorder;
   readonly hotfixes: HotfixTracker;
   readonly rollouts: RolloutRecorder;
@@ -130,7 +130,7 @@ export class Reconciler {
     this.rollouts = new RolloutRecorder({ ...deps, stateAge: this.planning.stateAge });
     const { executor, hotfixes, planning, rollouts } = this;
 
-    const readers = new Readers({
+    const readers = new RolloutReaders({
       ...deps,
       rollouts,
       history: planning.history,

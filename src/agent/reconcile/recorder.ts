@@ -19,7 +19,7 @@ import { Timer } from "../runtime/timers.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
 import type { PlannerState } from "./planning/planner-state.ts";
-import type { AppliedPass, Readers } from "./readers.ts";
+import type { AppliedPass, RolloutReaders } from "./readers.ts";
 import type { RolloutRecorder } from "./rollout-recorder.ts";
 import { findUnlisted, scopeOfUnlisted } from "./unlisted-members.ts";
 
@@ -44,7 +44,7 @@ interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "elect
   readonly announcer: Pick<Announcer, "endPass" | "textToStore">;
   readonly requests: SlowRequests;
   readonly rollouts: Pick<RolloutRecorder, "historyToStore">;
-  readonly readers: Pick<Readers, "notifier" | "onJudged" | "pullRequests" | "reports">;
+  readonly readers: Pick<RolloutReaders, "notifier" | "onJudged" | "pullRequests" | "reports">;
 }
 
 /**

@@ -86,6 +86,7 @@ export class RolloutObserver {
       status,
       notable: this.findNotable(status),
       unproven: new Set(unproven.map(({ ref }) => objectKey(ref.id))),
+      liveOf: (id) => rollouts.get(id)?.object,
       podsOf: (id) => describePods(rollouts.get(id)),
       health: assessPromotionHealth(status).state,
       results,

@@ -29,7 +29,7 @@ import type { SourceTracker } from "../source/tracker.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import type { HealthChecks } from "./health-checks.ts";
 import type { PlannerState } from "./planning/planner-state.ts";
-import type { Readers } from "./readers.ts";
+import type { RolloutReaders } from "./readers.ts";
 import type { RolloutRecorder } from "./rollout-recorder.ts";
 
 interface Deps {
@@ -46,7 +46,7 @@ interface Deps {
   >;
   readonly hotfixes: Pick<HotfixTracker, "status">;
   readonly rollouts: Pick<RolloutRecorder, "lastChange" | "records" | "withManualRepairs">;
-  readonly readers: Pick<Readers, "failures" | "helmRecords" | "promoter" | "pullRequests">;
+  readonly readers: Pick<RolloutReaders, "failures" | "helmRecords" | "promoter" | "pullRequests">;
 }
 
 /**

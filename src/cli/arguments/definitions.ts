@@ -382,7 +382,7 @@ export const COMMANDS = {
   },
   check: {
     ...ON_STACK,
-    description: "test the cluster, Git, the forge token, rendering, analysis and permissions",
+    description: "test the cluster, Git, the forge token, rendering and permissions",
     options: [
       ["--as <user>", "test this user (default: the installed agent, or else you)"],
       ["--self", "test your own permissions, even if the agent is installed"],

@@ -10,7 +10,10 @@ import { join } from "node:path";
 import { afterAll } from "vitest";
 import { createCertificate } from "../../../simulator/src/api/credentials/certificate.ts";
 import { createCryptography } from "../../../src/adapters/cryptography/cryptography.ts";
-import { parseExternalTargetSecret } from "../../../src/adapters/external/target-secret.ts";
+import {
+  parseCheckSecret,
+  parseExternalTargetSecret,
+} from "../../../src/adapters/external/target-secret.ts";
 import { parsePrivateKey } from "../../../src/adapters/git/keys/private-key.ts";
 import { sshString } from "../../../src/adapters/git/keys/ssh-wire.ts";
 import { readRef } from "../../../src/adapters/git/local/ref-files.ts";
@@ -40,6 +43,7 @@ import { decodeEditableText } from "../../../src/agent/source/editable-text.ts";
 import { readManagerEntries } from "../../../src/core/drift/ownership/fields/manager-entry.ts";
 import { readHooks } from "../../../src/core/manifests/hook-annotations.ts";
 import { ClusterError, SourceError } from "../../../src/core/model/base/errors.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { beginRollout } from "../../../src/core/report/history/transitions.ts";
 import { findNamedRepositories } from "../../../src/web/webhooks/server.ts";
 import { hasValidSignature, readWebhookSignatures } from "../../../src/web/webhooks/signature.ts";
@@ -175,17 +179,22 @@ describeParser("a certificate", {
   samples: [cert],
 });
 
+function toSecret(data: JsonObject): JsonObject {
+  const encoded = Object.entries(data).map(([key, value]) => [
+    key,
+    typeof value === "string" ? Buffer.from(value).toString("base64") : value,
+  ]);
+  return { data: Object.fromEntries(encoded) };
+}
+
+describeParser("the Secret of a check", {
+  parse: fromJson((data) => parseCheckSecret(toSecret(data))),
+  isRejection: (value) => value !== undefined && "error" in value,
+  samples: jsonSamples({ bearerToken: "a" }, { username: "a", password: "b", "ca.crt": cert }),
+});
+
 describeParser("the connection Secret of an external Elastic resource", {
-  parse: fromJson((data) =>
-    parseExternalTargetSecret({
-      data: Object.fromEntries(
-        Object.entries(data).map(([key, value]) => [
-          key,
-          typeof value === "string" ? Buffer.from(value).toString("base64") : value,
-        ]),
-      ),
-    }),
-  ),
+  parse: fromJson((data) => parseExternalTargetSecret(toSecret(data))),
   samples: jsonSamples(
     { url: "https://es.example:9200", "api-key": "a" },
     { url: "https://es.example", username: "a", password: "b", "ca.crt": cert },

@@ -1,25 +1,25 @@
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { addTo } from "../../../core/model/base/group-by.ts";
-import { memoize } from "../../../core/model/base/memoize.ts";
 import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
+import type { PromotionLog } from "../../../core/report/documents/promotion-log.ts";
 import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
 import type { StackRegistry } from "../../stacks/registry.ts";
 import { findRequiredStacks } from "./required-stacks.ts";
 
 /** By stack: the promoting stacks that it counts towards. */
-const indexPromoters = memoize((stacks: StackSet): ReadonlyMap<string, readonly string[]> => {
+function indexPromoters(stacks: StackSet): ReadonlyMap<string, readonly string[]> {
   const promoters = new Map<string, string[]>();
   for (const config of stacks.all) {
     for (const { name } of findRequiredStacks(stacks, config)) addTo(promoters, name, config.name);
   }
   return promoters;
-});
+}
 
-const readPromoted = memoize(
-  ({ status }: StoredState) => readStatus(status)?.promotionLog?.promoted,
-);
+function readPromoted({ status }: StoredState): PromotionLog["promoted"] {
+  return readStatus(status)?.promotionLog?.promoted;
+}
 
 /**
  * Whether the stack counts towards a `promote` whose branch is not known to have the record's change.
@@ -28,13 +28,13 @@ const readPromoted = memoize(
 export function isAwaitingPromotion(
   config: StackConfig,
   record: RolloutRecord,
-  registry: Pick<StackRegistry, "get">,
+  registry: Pick<StackRegistry, "get" | "memos">,
 ): boolean {
   const stacks = registry.get(config.name)?.setup.stacks.current;
   if (stacks === undefined) return config.promote !== undefined;
-  return (indexPromoters(stacks).get(config.name) ?? []).some((name) => {
+  return (registry.memos.call(indexPromoters, stacks).get(config.name) ?? []).some((name) => {
     const stored = registry.get(name)?.state.current?.content;
-    const promoted = stored && readPromoted(stored);
+    const promoted = stored && registry.memos.call(readPromoted, stored);
     if (promoted === undefined) return true;
     const isIncluded =
       record.commit === promoted.commit ||

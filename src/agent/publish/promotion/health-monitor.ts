@@ -51,6 +51,7 @@ export class HealthMonitor {
   readonly #deps: MonitorDeps;
   readonly #listGroups: () => readonly Stacks[];
   readonly #assess = memoize(assessPromotionHealth);
+  readonly #scopeOf = memoize(scopeOf);
   readonly #readStacks = new Map<string, ReadStack>();
   readonly #listValues = memoize((objects: StackStatus["objects"], tip: Checkout | undefined) => {
     const { digest } = this.#deps.setup.ports;
@@ -110,7 +111,7 @@ export class HealthMonitor {
   observe(stacks: Stacks): FamilyHealth | undefined {
     if (!this.#deps.elector.isLeader || stacks.length === 0) return undefined;
     this.#sample();
-    const scope = scopeOf(stacks);
+    const scope = this.#scopeOf(stacks);
     const candidates = this.isCurrent ? this.log.listCandidates(scope) : [];
     return { ...this.#assessGroup(stacks), candidates, isDeciding: this.log.isDeciding(scope) };
   }
@@ -127,7 +128,7 @@ export class HealthMonitor {
     this.log.record({ tip, commit, stacks: [...samples.values()] }, setup.ports.clock.now());
     for (const stacks of groups) {
       const isRolledOut = stacks.every((each) => this.#hasRolledOut(each, { samples, stacks }));
-      if (isRolledOut) this.log.recordRolledOut(commit, scopeOf(stacks));
+      if (isRolledOut) this.log.recordRolledOut(commit, this.#scopeOf(stacks));
     }
     const { stored } = this.log;
     if (dequal(stored, this.#announced)) return;
@@ -249,11 +250,11 @@ export class HealthMonitor {
   }
 }
 
-const scopeOf = memoize((stacks: Stacks): Scope => {
+function scopeOf(stacks: Stacks): Scope {
   const names = new Set(stacks.map(({ name }) => name));
   const roots = stacks.filter(({ parent }) => !names.has(parent?.name ?? ""));
   return { names: [...names], roots: roots.map(({ name }) => name) };
-});
+}
 
 function footprintOf(checkout: Checkout | undefined): Footprint {
   return checkout === undefined ? [] : (checkout.footprint ?? ["."]);

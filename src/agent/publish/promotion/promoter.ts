@@ -31,7 +31,7 @@ import { pause } from "../../runtime/timers.ts";
 import type { PublisherContext } from "../context.ts";
 import type { Notifier } from "../notifier.ts";
 import { HealthMonitor, type MonitorDeps, SAMPLE_INTERVAL_MS } from "./health-monitor.ts";
-import { Proposal } from "./proposal.ts";
+import { PromotionProposal } from "./proposal.ts";
 import { findRequiredStacks } from "./required-stacks.ts";
 import { createHider, StatusPublisher } from "./status-publisher.ts";
 import { type WaveDeps, WaveReports } from "./wave-reports.ts";
@@ -65,7 +65,7 @@ export class Promoter {
   #comparedTip = "";
   #wave: WaveReports | undefined;
   #retryAtMs = 0;
-  #proposal: Proposal | undefined;
+  #proposal: PromotionProposal | undefined;
 
   constructor(deps: Deps) {
     const { config, ports } = deps.setup;
@@ -103,7 +103,7 @@ export class Promoter {
     this.#wave = new WaveReports(clusters, this.#deps);
     this.#proposal =
       forge && head
-        ? new Proposal(this.#deps, { base, forge, git, head }, promotion?.proposal)
+        ? new PromotionProposal(this.#deps, { base, forge, git, head }, promotion?.proposal)
         : undefined;
     this.#wave.knownBranches = promotion?.reportBranches ?? [];
     if (promotion !== undefined) this.#restoreStatus(promotion);

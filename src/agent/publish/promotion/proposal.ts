@@ -37,7 +37,7 @@ type StoredProposal = NonNullable<PromotionStatus["proposal"]>;
 export type ProposalEnd = Pick<PromotionStatus, "commit" | "reason" | "state">;
 
 /** The pull request of a promotion, from when it is opened until it is merged or closed. */
-export class Proposal {
+export class PromotionProposal {
   /** The stack's status stores it. */
   current: StoredProposal | undefined;
   readonly #deps: Deps;

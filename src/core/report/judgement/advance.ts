@@ -85,8 +85,12 @@ function advanceWatch(
       isSettled(each) ||
       findBlame(each, record.watch, rules) === "unrelated",
   );
-  const { checks: _, checkedAt: __, ...rest } = watchReactions(record, observation);
-  const watch = { ...rest, ...advanceChecks(record, observation, isStackUp) };
+  const widened = watchReactions(record, observation);
+  const { checks: _, checkedAt: __, ...rest } = widened;
+  const watch = {
+    ...rest,
+    ...advanceChecks({ ...record, watch: widened }, observation, isStackUp),
+  };
   const workloads = advanceWorkloads(watch, observation, findUnobservedSince(record, observation));
   return { ...watch, workloads: [...workloads] };
 }

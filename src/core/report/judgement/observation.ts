@@ -1,4 +1,5 @@
 import type { AnalysisCheck } from "../../config/agent-config.ts";
+import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import type { CheckResult } from "./check-result.ts";
 
@@ -29,6 +30,7 @@ export interface RolloutObservation {
   readonly notable: ReadonlyMap<string, ObjectStatus>;
   /** The objects that would be ready but for `stableFor` or a check. */
   readonly unproven: ReadonlySet<string>;
+  readonly liveOf: (id: string) => JsonObject | undefined;
   /** `unknown` if the object is not in the cluster. `replaced` while pods of an older template remain. */
   readonly podsOf: (id: string) => "none" | "current" | "replaced" | "unknown";
   /** Whether all is rolled out, and nothing such as a hot-fix stands in for the commit. */

@@ -1,7 +1,7 @@
 import { dequal } from "dequal";
 import { parseDuration } from "../../config/values/duration.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
-import { isJsonEqual } from "../../model/object/json.ts";
+import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { isRevertOrBookkeeping, type ObjectPlan, type Plan } from "../../plan/model/plan.ts";
@@ -157,7 +157,7 @@ function describeChange(
   const keepsSpec = live?.["spec"] !== undefined && isJsonEqual(live["spec"], expected["spec"]);
   return {
     hasNewPods: step.restartsFor.length > 0 || (restartsPods ?? !keepsSpec),
-    stableForMs: parseDuration(annotationOf(step.desired, CONTROL_KEYS.stableFor) ?? ""),
+    stableForMs: stableForOf(step.desired),
   };
 }
 
@@ -178,22 +178,41 @@ function wasCrashing(
  * operator reacts to a changed Secret.
  */
 export function watchReactions(
-  { number, outcome, watch }: RolloutRecord & { readonly watch: RolloutWatch },
-  { notable, podsOf }: RolloutObservation,
+  { number, outcome, trigger, watch }: RolloutRecord & { readonly watch: RolloutWatch },
+  { liveOf, notable, nowMs, podsOf, rules }: RolloutObservation,
 ): RolloutWatch {
   if (outcome !== "in-progress") return watch;
-  const added = [...notable.values()].filter(
-    ({ id, phase }) =>
-      phase === "ApplyingChanges" &&
-      mayRunPods(id) &&
-      (podsOf(id) === "replaced" || (isCustomResource(id) && podsOf(id) === "current")) &&
-      !watch.workloads.some((each) => each.id === id && each.endedAt === undefined),
+  const ids = [...notable.values()].flatMap(({ id, phase }) => {
+    if (phase !== "ApplyingChanges" || !mayRunPods(id)) return [];
+    const isMoving =
+      podsOf(id) === "replaced" || (isCustomResource(id) && podsOf(id) === "current");
+    const known = watch.workloads.find((each) => each.id === id);
+    return isMoving && (known?.hasNewPods !== true || known.endedAt !== undefined) ? id : [];
+  });
+  if (ids.length === 0) return watch;
+  const isGated = trigger !== "rollback";
+  const begun = rules.checks
+    .filter(({ id = "" }) => isGated && ids.includes(id))
+    .map((rule) => {
+      const previous = watch.checks?.find(({ name }) => name === rule.name);
+      return beginCheck(rule, previous, { isFirst: false, nowMs });
+    });
+  const added = ids.map((id): WatchedWorkload => {
+    const stableForMs = isGated ? (stableForOf(liveOf(id)) ?? rules.stableForMs) : 0;
+    const waits = stableForMs > 0 || begun.some(({ object }) => object === id);
+    return { id, rollout: number, hasNewPods: true, ...(waits && { stableForMs }) };
+  });
+  const others = (watch.checks ?? []).filter(({ name }) =>
+    begun.every((each) => each.name !== name),
   );
-  if (added.length === 0) return watch;
-  return withWorkloads(watch, [
-    ...watch.workloads.filter(({ id }) => added.every((each) => each.id !== id)),
-    ...added.map(({ id }) => ({ id, rollout: number, hasNewPods: true }) as const),
+  return withWorkloads({ ...watch, ...(begun.length > 0 && { checks: [...others, ...begun] }) }, [
+    ...watch.workloads.filter(({ id }) => !ids.includes(id)),
+    ...added,
   ]);
+}
+
+function stableForOf(object: JsonObject | undefined): number | undefined {
+  return object && parseDuration(annotationOf(object, CONTROL_KEYS.stableFor) ?? "");
 }
 
 /** Above the limit, workloads that hold their dependents are kept first, and custom resources last. */

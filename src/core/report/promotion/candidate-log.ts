@@ -7,7 +7,7 @@ import type { StackStatus } from "../documents/status-document.ts";
 import { boundsOf, preciseTime } from "../judgement/period.ts";
 import type { PromotionHealth } from "./obstacles.ts";
 import { contentKeyOf, findSoak, type KnownStack, type Soak, shorterPeriod } from "./soak.ts";
-import { fromStoredTips, type Tip, thinOut, toStoredTips } from "./tips.ts";
+import { type FetchedTip, fromStoredTips, thinOut, toStoredTips } from "./tips.ts";
 
 /** What was known about a stack counts for this long while its state is unknown. */
 const UNKNOWN_MS_MAX = 30_000;
@@ -46,9 +46,9 @@ export interface Scope {
   readonly roots: readonly string[];
 }
 
-export interface PromotionCandidate extends Pick<Tip, "commit" | "number"> {
-  readonly skipped: Tip["skipped"] | undefined;
-  readonly undone: Tip["undone"] | undefined;
+export interface PromotionCandidate extends Pick<FetchedTip, "commit" | "number"> {
+  readonly skipped: FetchedTip["skipped"] | undefined;
+  readonly undone: FetchedTip["undone"] | undefined;
   readonly fetchedAtMs: number;
   /**
    * The shortest healthy period among the stacks that still run this commit's content, and among
@@ -79,7 +79,7 @@ interface StackLog {
  */
 export class CandidateLog {
   /** Newest first. It is replaced with each change. */
-  #tips: readonly Tip[];
+  #tips: readonly FetchedTip[];
   #passed: PromotionLog["passed"];
   #promoted: PromotionLog["promoted"];
   /** Oldest first. They outlast their tips, and a reset of the source to one of them. */
@@ -202,13 +202,13 @@ export class CandidateLog {
     return this.#tips[0]?.number ?? 0;
   }
 
-  #update(change: (tip: Tip) => Tip): void {
+  #update(change: (tip: FetchedTip) => FetchedTip): void {
     const next = this.#tips.map(change);
     if (next.some((each, index) => each !== this.#tips[index])) this.#tips = next;
   }
 
   #findPeriods(
-    { contents, fetchedAt, removed }: Tip,
+    { contents, fetchedAt, removed }: FetchedTip,
     { names, roots }: Scope,
   ): Pick<PromotionCandidate, "failedIn" | "periods"> {
     if (contents === undefined || !roots.every((each) => contents.has(each))) {
@@ -241,7 +241,7 @@ export class CandidateLog {
     if (tip === (this.#tips[0]?.commit ?? "")) return;
     const isActiveNew = active !== "" && this.#tips.length === 0;
     for (const commit of new Set(isActiveNew ? [active, tip] : [tip])) {
-      const entry: Tip = {
+      const entry: FetchedTip = {
         commit,
         number: this.#tipNumber + 1,
         fetchedAt: preciseTime(this.#sampledAtMs),

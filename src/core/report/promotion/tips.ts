@@ -1,7 +1,7 @@
 import type { StoredTip } from "../documents/promotion-log.ts";
 
 /** A tip that was fetched. */
-export interface Tip extends Omit<StoredTip, "contents"> {
+export interface FetchedTip extends Omit<StoredTip, "contents"> {
   /** By stack: the key of the content on which it was healthy. Set with `healthyAt`. */
   readonly contents?: ReadonlyMap<string, string>;
 }
@@ -9,7 +9,7 @@ export interface Tip extends Omit<StoredTip, "contents"> {
 const TIPS_MAX = 64;
 
 /** Stores only the contents that each tip changes. Both lists are newest first. */
-export function toStoredTips(tips: readonly Tip[]): StoredTip[] {
+export function toStoredTips(tips: readonly FetchedTip[]): StoredTip[] {
   let previous: ReadonlyMap<string, string> = new Map();
   const oldestFirst = tips.toReversed().map(({ contents, ...rest }): StoredTip => {
     if (contents === undefined) return rest;
@@ -22,9 +22,9 @@ export function toStoredTips(tips: readonly Tip[]): StoredTip[] {
   return oldestFirst.toReversed();
 }
 
-export function fromStoredTips(stored: readonly StoredTip[]): readonly Tip[] {
+export function fromStoredTips(stored: readonly StoredTip[]): readonly FetchedTip[] {
   let previous: ReadonlyMap<string, string> = new Map();
-  const oldestFirst = stored.toReversed().map(({ contents, ...rest }): Tip => {
+  const oldestFirst = stored.toReversed().map(({ contents, ...rest }): FetchedTip => {
     if (contents === undefined) return rest;
     const next = new Map(previous);
     for (const [name = "", key = ""] of contents) {
@@ -47,9 +47,9 @@ export function fromStoredTips(stored: readonly StoredTip[]): readonly Tip[] {
  * the same ones.
  */
 export function thinOut(
-  tips: readonly Tip[],
+  tips: readonly FetchedTip[],
   keptCommits: readonly (string | undefined)[],
-): readonly Tip[] {
+): readonly FetchedTip[] {
   if (tips.length <= TIPS_MAX) return tips;
   const newestNumber = tips[0]?.number ?? 0;
   const scores = tips.map((each) =>
@@ -59,7 +59,7 @@ export function thinOut(
 }
 
 /** How soon a tip is thinned out. For a usable one, it is spread evenly from 0 to 1 by its id. */
-function weightOf({ commit, contents, skipped, undone }: Tip): number {
+function weightOf({ commit, contents, skipped, undone }: FetchedTip): number {
   // `fleet --wait` may still ask for it.
   if (undone) return 0.01;
   if (skipped !== undefined || contents === undefined) return 2;

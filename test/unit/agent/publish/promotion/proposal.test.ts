@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { isAwaitingPromotion } from "../../../../../src/agent/publish/promotion/awaited.ts";
 import { ForgeError } from "../../../../../src/core/model/base/errors.ts";
+import { Memos } from "../../../../../src/core/model/base/memoize.ts";
 import { parseRollouts } from "../../../../../src/core/plan/inventory/rollout-history.ts";
 import { StackSet } from "../../../../../src/core/plan/stacks/stack-set.ts";
 import { requestRollback, setStateText, stateText } from "../../../../support/agent/pins.ts";
@@ -159,7 +160,10 @@ test("a rollout awaits its promotion until the merge, which the stored status al
   ];
   const setup = { stacks: { current: new StackSet(stacks) } };
   function listAwaiting(status = stateText(west.cluster, "prod", "status.json")): string[] {
-    const registry = { get: () => ({ setup, state: { current: { content: { status } } } }) };
+    const registry = {
+      memos: new Memos(),
+      get: () => ({ setup, state: { current: { content: { status } } } }),
+    };
     return stacks.flatMap((config) => {
       const [record] = parseRollouts(stateText(west.cluster, config.name, "rollouts"));
       return isAwaitingPromotion(config, record, registry) ? config.name : [];

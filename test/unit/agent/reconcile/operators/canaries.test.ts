@@ -174,6 +174,23 @@ test("the rollout of a ConfigMap is responsible for the target's pods", async ()
   );
 });
 
+test("stableFor also holds the dependents of a target whose pods only a ConfigMap replaces", async () => {
+  function withStableFor(release: Release): readonly JsonObject[] {
+    const annotations = { "lockstep.dev/stable-for": "1m" };
+    return manifestsOf(release).map((each) =>
+      each["kind"] === "Deployment" ? withMetadata(each, { annotations }) : each,
+    );
+  }
+  const stack = await open();
+  await stack.commit(...withStableFor({}));
+  await stack.settle(120_000);
+  await stack.commit(...withStableFor({ config: "b", api: "1.1.1" }));
+  await stack.promote("Succeeded");
+  expect(apiImage(stack)).toBe("api:1.1.0");
+  await stack.settle(61_000);
+  expect(apiImage(stack)).toBe("api:1.1.1");
+});
+
 test("a failure stands if a copied Secret cannot be compared", async () => {
   const stack = await open();
   stack.cluster.remove("Secret/shop/db-primary");
