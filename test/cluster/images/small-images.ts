@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { copyFile, mkdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { goProgramPath } from "../../support/real/go-programs.ts";
+import { installPrograms, programPath } from "../../support/real/programs.ts";
 import { run } from "../../support/real/run.ts";
 import { cached } from "./cache.ts";
 import { ARCHITECTURE } from "./engine.ts";
@@ -22,6 +23,15 @@ export async function shopImages(): Promise<string> {
     { Entrypoint: ["/bin/shop"], Env: [`VERSION=${version}`], User: "65534" },
   ]);
   return archive("shop", goProgramPath("shop"), Object.fromEntries(configs));
+}
+
+export const PROMETHEUS_IMAGE = "registry.example/prometheus:test";
+
+export async function prometheusImage(): Promise<string> {
+  const missing = installPrograms(["static-prometheus"]);
+  if (missing.length > 0) throw new Error(`Cannot build the image: ${missing.join("; ")}`);
+  const configs = { [PROMETHEUS_IMAGE]: { Entrypoint: ["/bin/prometheus"], User: "65534" } };
+  return archive("prometheus", programPath("static-prometheus"), configs);
 }
 
 /** An archive with the images that a contained node starts with. */

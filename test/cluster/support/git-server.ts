@@ -22,6 +22,8 @@ export async function startGitServer(cluster: Cluster): Promise<GitServer> {
   const container = {
     image: IMAGES.gitServer,
     env: [{ name: "ADDRESS", value: address }],
+    // Without a request, a busy node starves it until connections time out.
+    resources: { requests: { cpu: "100m" } },
     readinessProbe: { tcpSocket: { port: 443 }, periodSeconds: 1, failureThreshold: 60 },
     // sshd needs it, and some runtimes do not grant it by default.
     securityContext: { capabilities: { add: ["SYS_CHROOT"] } },

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { inject, type TestContext } from "vitest";
 import { stringify } from "yaml";
 import { type JsonObject, listAt, textAt } from "../../../src/core/model/object/json.ts";
+import { parseRollouts } from "../../../src/core/plan/inventory/rollout-history.ts";
 import { readStatus } from "../../../src/core/plan/inventory/stored-status.ts";
 import { run } from "../../support/real/run.ts";
 import { IMAGES, ROOT } from "../images/built-images.ts";
@@ -46,10 +47,15 @@ export async function openScenario(name: string, context: TestContext) {
     await until("pods can be created", async () => cluster.api.find(account));
   }
 
-  async function status(stack: string) {
+  /** An entry of the stack's state ConfigMap. */
+  async function stored(stack: string, key: string): Promise<string> {
     const state = { apiVersion: "v1", kind: "ConfigMap", namespace: agentNamespace };
-    const stored = await cluster.api.find({ ...state, name: `lockstep-${stack}` });
-    return readStatus(textAt(stored, "data", "status.json") ?? "");
+    const found = await cluster.api.find({ ...state, name: `lockstep-${stack}` });
+    return textAt(found, "data", key) ?? "";
+  }
+
+  async function status(stack: string) {
+    return readStatus(await stored(stack, "status.json"));
   }
 
   context.onTestFinished(async ({ task }) => {
@@ -70,6 +76,10 @@ export async function openScenario(name: string, context: TestContext) {
     repository,
     createNamespace,
     status,
+    /** The stack's records, newest first. */
+    async rollouts(stack: string) {
+      return parseRollouts(await stored(stack, "rollouts"));
+    },
     /** A stack's `source` over HTTPS, as the manual shows it. */
     source: { url: repository.httpsUrl, tokenEnv: "GIT_TOKEN", caFile: "ca.crt" },
 

@@ -49,6 +49,8 @@ const PROGRAMS = {
   "node-26": { file: "node", conda: "nodejs=26.10.0", isSoakOnly: true },
   // It stands in for the image's Node.js, so `npm run test:cluster` installs it when it needs it.
   "node-22": { file: "node", conda: "nodejs=22.22.3", isSoakOnly: true },
+  // For an image of `npm run test:cluster`. Debian's Prometheus cannot discover pods.
+  "static-prometheus": { file: "prometheus", conda: "prometheus=2.34.0", isSoakOnly: true },
   "age-keygen": { debian: "age" },
   chromium: { debian: "chromium" },
   "docker-registry": { debian: "docker-registry" },

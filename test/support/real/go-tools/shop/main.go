@@ -1,13 +1,16 @@
 // The application that `npm run test:cluster` deploys. Every role listens on port 8080.
 //
-//	shop db        answers with its version
-//	shop api       asks the db at the host $DB, and answers 409 if that is older
-//	shop load URL  sends 20 requests a second, for 10 minutes at most, and serves the counts of their answers
+//	shop db           answers with its version
+//	shop api          asks the db at the host $DB, and answers 409 if that is older
+//	shop web [FAULT]  answers with its version, and counts its answers for Prometheus; see serveWeb for the faults
+//	shop load URL...  sends 20 requests a second in all, for 10 minutes at most, and serves the counts of their answers
+//	shop test URL     sends one request, and exits with 1 unless the answer is 200
 //
 // START and STOP are the seconds until it is ready, and for which it still serves after SIGTERM.
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -15,13 +18,19 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
+	"runtime"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
 
-const loadRequestsMax = 12_000
+const (
+	loadRequestsMax = 12_000
+	leakMiBMax      = 256
+	faultDelay      = 15 * time.Second
+)
 
 var version = os.Getenv("VERSION")
 
@@ -61,18 +70,65 @@ func serveAPI(w http.ResponseWriter, _ *http.Request) {
 	fmt.Fprintf(w, "api=%s db=%s", version, db)
 }
 
-func startLoad(url string) http.HandlerFunc {
+// With any fault but "start", it becomes ready first.
+func serveWeb(fault string) {
+	began := time.Now()
+	var requests, failures atomic.Int64
+	switch fault {
+	case "start":
+		log.Fatal("cannot start")
+	case "exit":
+		time.AfterFunc(faultDelay, func() { log.Fatal("exits late") })
+	case "leak":
+		go leak()
+	}
+	http.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
+		if requests.Add(1)%2 == 0 && fault == "errors" {
+			failures.Add(1)
+			w.WriteHeader(http.StatusInternalServerError)
+		}
+		fmt.Fprint(w, version)
+	})
+	http.HandleFunc("/live", func(w http.ResponseWriter, _ *http.Request) {
+		if fault == "liveness" && time.Since(began) > faultDelay {
+			w.WriteHeader(http.StatusInternalServerError)
+		}
+	})
+	http.HandleFunc("/checkout", func(w http.ResponseWriter, _ *http.Request) {
+		if fault == "checkout" {
+			w.WriteHeader(http.StatusInternalServerError)
+		}
+	})
+	http.HandleFunc("/metrics", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintf(w, "shop_requests_total %d\nshop_errors_total %d\n", requests.Load(), failures.Load())
+	})
+}
+
+// Takes 4 MiB a second.
+func leak() {
+	var kept [][]byte
+	for range leakMiBMax {
+		kept = append(kept, bytes.Repeat([]byte{1}, 1<<20))
+		time.Sleep(250 * time.Millisecond)
+	}
+	runtime.KeepAlive(kept)
+}
+
+func startLoad(urls []string) http.HandlerFunc {
 	var lock sync.Mutex
 	counts := map[string]int{}
-	go func() {
-		tick, end := time.Tick(50*time.Millisecond), time.Now().Add(10*time.Minute)
-		for sent := 0; sent < loadRequestsMax && (<-tick).Before(end); sent++ {
-			code, body := get(url, false)
-			lock.Lock()
-			counts[fmt.Sprint(code, " ", body)]++
-			lock.Unlock()
-		}
-	}()
+	pause, end := time.Duration(len(urls))*50*time.Millisecond, time.Now().Add(10*time.Minute)
+	for _, url := range urls {
+		go func() {
+			tick := time.Tick(pause)
+			for sent := 0; sent < loadRequestsMax/len(urls) && (<-tick).Before(end); sent++ {
+				code, body := get(url, false)
+				lock.Lock()
+				counts[fmt.Sprint(code, " ", body)]++
+				lock.Unlock()
+			}
+		}()
+	}
 	return func(w http.ResponseWriter, _ *http.Request) {
 		lock.Lock()
 		defer lock.Unlock()
@@ -88,10 +144,19 @@ func main() {
 		http.HandleFunc("/", serveDB)
 	case len(args) == 1 && args[0] == "api":
 		http.HandleFunc("/", serveAPI)
-	case len(args) == 2 && args[0] == "load":
-		http.HandleFunc("/", startLoad(args[1]))
+	case len(args) == 1 && args[0] == "web":
+		serveWeb("")
+	case len(args) == 2 && args[0] == "web":
+		serveWeb(args[1])
+	case len(args) >= 2 && args[0] == "load":
+		http.HandleFunc("/", startLoad(args[1:]))
+	case len(args) == 2 && args[0] == "test":
+		if code, _ := get(args[1], false); code != http.StatusOK {
+			log.Fatal("the answer is ", code)
+		}
+		return
 	default:
-		log.Fatal("usage: shop db | api | load URL")
+		log.Fatal("usage: shop db | api | web [FAULT] | load URL... | test URL")
 	}
 	http.HandleFunc("/ready", func(w http.ResponseWriter, _ *http.Request) {
 		if time.Since(began) < seconds("START") {
