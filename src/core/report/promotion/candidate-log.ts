@@ -155,7 +155,7 @@ export class CandidateLog {
     }
     if (sample.wantedContent !== undefined) this.#recordValue(log, CONTENT, sample.wantedContent);
     if (sample.rolledBackFrom !== undefined) {
-      this.#recordRollback(log, content, sample.rolledBackFrom);
+      this.#recordRollback(log, sample, sample.rolledBackFrom);
       return;
     }
     if (sample.wantedContent === content) log.appliedTipNumber = this.#tipNumber;
@@ -315,7 +315,10 @@ export class CandidateLog {
   }
 
   /** A rollback undoes the tips that the stack had applied. A later one may be the fix. */
-  #recordRollback({ appliedTipNumber, values }: StackLog, content: string, from: string): void {
+  #recordRollback(log: StackLog, { content, state }: StackSample, from: string): void {
+    // A restored status may still show a rollback that a fix has ended.
+    if (state === "unknown") return;
+    const { appliedTipNumber, values } = log;
     const contents = values.get(CONTENT) ?? [];
     const next = contents[contents.findLastIndex(({ value }) => value === content) + 1];
     const fromNumber = this.#tips.find(({ commit }) => commit === from)?.number;

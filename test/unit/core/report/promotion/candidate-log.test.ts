@@ -154,3 +154,20 @@ test("content that returns begins its time again", () => {
   const [newest] = play([FIRST, SECOND, { ...FIRST, tip: "c3" }]).candidates;
   expect(newest.periods?.running?.fromMs).toBe(40_000);
 });
+
+test("a restored status that still shows a rollback does not skip the fix", () => {
+  const { log } = play([FIRST, SECOND, ROLLBACK, { tip: "c3", content: "c", version: "3" }]);
+  const restored = {
+    name: "web",
+    content: "c1",
+    records: [],
+    state: "unknown",
+    rolledBackFrom: "c2",
+    footprint: [],
+    isDeciding: true,
+    wantedContent: undefined,
+    wantedValues: new Map(),
+  } as const;
+  log.recordStack(restored, 80_000);
+  expect(log.stored.rolledBackCommits).toEqual(["c2"]);
+});
