@@ -1,6 +1,7 @@
 import type { ObjectFights } from "../../../core/drift/fights/fight.ts";
 import { setOrDelete } from "../../../core/model/base/collections.ts";
 import type { ObjectKey } from "../../../core/model/object/object-id.ts";
+import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import {
   EMPTY_STORED_STATE,
   type StoredState,
@@ -8,6 +9,7 @@ import {
 import { readFights, renderFights } from "../../../core/plan/inventory/stored-fights.ts";
 import { NO_HISTORY, type ObjectHistory } from "../../../core/plan/model/snapshot.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { listProving } from "../../../core/report/judgement/workloads.ts";
 import { restoreCrashLog } from "../../../core/rollout/crashes/streak.ts";
 
 export type StoredFights = Pick<StoredState, "fights" | "restarts">;
@@ -86,8 +88,10 @@ export class ObjectHistoryStore {
   }
 
   /** Restores the history that an earlier run or another leader stored, last at `storedAtMs`. */
-  restore(status: StackStatus | undefined, { endedJobs }: StoredState, storedAtMs?: number): void {
+  restore(status: StackStatus | undefined, stored: StoredState, storedAtMs?: number): void {
+    const { endedJobs, rollouts } = stored;
     if (status !== undefined) {
+      const proving = listProving(parseRollouts(rollouts)[0]);
       for (const key of this.#entries.keys()) this.set(key, undefined);
       for (const object of status.objects) {
         this.#update(object.id, () => ({
@@ -95,7 +99,7 @@ export class ObjectHistoryStore {
           appliedDigest: object.appliedDigest,
           ownMode: ownModeOf(object),
           unappliedMark: object.unappliedMark,
-          crashes: crashLogOf(object, storedAtMs),
+          crashes: crashLogOf(object, storedAtMs, proving.includes(object.id)),
         }));
       }
       for (const { id, mode, unappliedMark, unproven } of status.orphans) {
@@ -146,12 +150,14 @@ export class ObjectHistoryStore {
   }
 }
 
+/** @param isProving Its pods were ready, and it only waited for `stableFor`. */
 function crashLogOf(
   { crashes, disruptions, phase }: StackStatus["objects"][number],
   atMs: number | undefined,
+  isProving: boolean,
 ): ObjectHistory["crashes"] {
-  const restarts = disruptions?.restarts ?? 0;
-  const wasReady = phase === "Ready" && atMs !== undefined;
+  const restarts = disruptions?.restarts ?? (isProving ? undefined : 0);
+  const wasReady = (phase === "Ready" || isProving) && atMs !== undefined;
   return restoreCrashLog(crashes, wasReady ? { atMs, restarts } : undefined);
 }
 

@@ -38,7 +38,7 @@ function measure(
   checks: readonly WatchedCheck[],
   observation: RolloutObservation,
 ): WatchedWorkload {
-  const { answered, notable, nowMs, podsOf } = observation;
+  const { answered, notable, nowMs } = observation;
   const { id, stableForMs = 0 } = stored;
   const { lastAt } = notable.get(id)?.crashes ?? {};
   // Times are only compared for equality, because the node's clock may differ from the agent's.
@@ -51,7 +51,7 @@ function measure(
     return { ...workload, ...(up && { up }) };
   }
   // Whether a new custom resource is a workload shows only once it is ready.
-  const runsNothing = checks.length === 0 && isCustomResource(id) && podsOf(id) === "none";
+  const runsNothing = checks.length === 0 && hasNoPods(id, observation);
   const hasLasted =
     lengthOf(kept, nowMs) >= stableForMs && checks.every(({ name }) => answered.has(name));
   return hasLasted || runsNothing
@@ -59,11 +59,20 @@ function measure(
     : { ...workload, up: runPeriod(kept, nowMs) };
 }
 
+function hasNoPods(id: string, { podsOf }: RolloutObservation): boolean {
+  return isCustomResource(id) && podsOf(id) === "none";
+}
+
 /** When each workload that is up will have been so for long enough. */
 export function listStableTimes({ workloads }: RolloutWatch): readonly number[] {
   return workloads.flatMap(({ stableForMs = 0, up }) =>
     up !== undefined && up.to === undefined ? Date.parse(up.from) + stableForMs : [],
   );
+}
+
+/** The ids of the workloads whose time for `stableFor` is running. */
+export function listProving(record: RolloutRecord | undefined): readonly string[] {
+  return (record?.watch?.workloads ?? []).flatMap(({ id, up }) => (up && !up.to ? id : []));
 }
 
 /** Why workloads have not rolled out, even if they are ready, by their ids. */

@@ -41,8 +41,8 @@ interface ContainerLog {
 /** What earlier passes saw of an object's containers. A pod's status shows only the last exit. */
 export interface CrashLog {
   readonly containers: readonly ContainerLog[];
-  /** Until the first pass of a new leader: its predecessor left the object Ready, with this many recent restarts. */
-  readonly leftReady?: { readonly atMs: number; readonly restarts: number };
+  /** Until the first pass of a new leader: its predecessor left the pods ready, with this many recent restarts if that is known. */
+  readonly leftReady?: { readonly atMs: number; readonly restarts: number | undefined };
 }
 
 /** Adds the exits that the pods show now. A container is forgotten with its pod or its image. */
@@ -79,7 +79,8 @@ function startLog(
     if (lastRun === undefined || lastRun.toMs <= leftReady.atMs) return log;
     // An older pod may have had restarts that were no longer recent.
     const isYoung = leftReady.atMs - podCreatedAtMs < LONG_RUN_MS;
-    const earlierExits = isYoung ? Math.min(leftReady.restarts, exits) : exits - 1;
+    const { restarts } = leftReady;
+    const earlierExits = isYoung && restarts !== undefined ? Math.min(restarts, exits) : exits - 1;
     return { ...log, exits: earlierExits, sinceMs: leftReady.atMs };
   }
   if (runs.wasPodReady) return { ...log, exits: exits - 1 };
