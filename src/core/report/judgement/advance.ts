@@ -142,7 +142,11 @@ function findStalls(record: RolloutRecord, observation: FamilyObservation): read
     ...rest,
     ...(cause && { cause: { ...cause, message: mask(cause.message) } }),
   }));
-  return advanceStalls(record.stalls ?? [], masked, nowMs);
+  // Pods that are ready have ended their stall, even if the workload must still prove itself.
+  const open = (record.stalls ?? []).filter(
+    (each) => each.reason === CHECK_FAILED || !observation.unproven.has(each.id),
+  );
+  return advanceStalls(open, masked, nowMs);
 }
 
 function phaseOf(isStalled: boolean): ObjectStatus["phase"] {

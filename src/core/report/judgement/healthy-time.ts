@@ -1,6 +1,7 @@
 import { formatTime } from "../../model/base/time.ts";
 import type { CrashStatus } from "../documents/judgement.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
+import type { ObjectStatus } from "../documents/status-document.ts";
 import type { RolloutObservation } from "./observation.ts";
 import { pausePeriod, runPeriod } from "./period.ts";
 import { describeCheckCause } from "./workloads.ts";
@@ -51,8 +52,10 @@ function findInterruption(
     return { text: record.cause ?? "it failed", lasts: true };
   }
   const stalled = [...notable.values()].find(
-    ({ id, phase }) =>
-      phase === "Stalled" && (watch?.workloads.some((each) => each.id === id) ?? true),
+    (object) =>
+      object.phase === "Stalled" &&
+      !isFailingToStart(object) &&
+      (watch?.workloads.some(({ id }) => id === object.id) ?? true),
   );
   if (stalled !== undefined) return { text: `${stalled.id} stalled`, lasts: true };
   const unmet = status.healthChecks?.find(({ isProgressing }) => !isProgressing);
@@ -70,6 +73,11 @@ function findInterruption(
       lasts: false,
     }
   );
+}
+
+/** A pod that has not been ready yet, as after a scale-up, may only be waiting for a dependency. */
+function isFailingToStart({ cause, crashes }: ObjectStatus): boolean {
+  return cause?.reason === "CrashLoopBackOff" && crashes?.isLoop !== true;
 }
 
 /** One crash may be the first of a loop, so the time waits until the container has outlived that run. */
