@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { FAMILY, ONE_STACK, runSeeds, seedRangesOfShard, WAVE } from "./seeds.ts";
+import { FAMILY, ONE_STACK, RELEASES, runSeeds, seedRangesOfShard, WAVE } from "./seeds.ts";
 
 describe("no write raises a dependent's version above its target's, and every stack gets in sync once Git satisfies its gates", () => {
   test.each(seedRangesOfShard(ONE_STACK, 3))(
@@ -27,6 +27,16 @@ describe("a wave promotes only what ran healthy in both clusters, and in the end
     { timeout: 300_000 },
     async (range) => {
       expect(await runSeeds(WAVE, range)).toEqual([]);
+    },
+  );
+});
+
+describe("bad releases are taken back before they spread, and good ones are promoted among routine events", () => {
+  test.each(seedRangesOfShard(RELEASES, 3))(
+    "seeds $from to $to",
+    { timeout: 300_000 },
+    async (range) => {
+      expect(await runSeeds(RELEASES, range)).toEqual([]);
     },
   );
 });

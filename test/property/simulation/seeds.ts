@@ -1,5 +1,6 @@
 import { suiteSize } from "../../support/runner/soak.ts";
 import { FamilyScenario } from "./family/scenario.ts";
+import { playReleases } from "./releases/scenario.ts";
 import { Scenario } from "./scenario.ts";
 import { playWave } from "./wave.ts";
 
@@ -29,6 +30,11 @@ export const FAMILY: Simulation = {
 export const WAVE: Simulation = {
   seedCount: suiteSize({ sample: 4, soak: 400 }),
   play: playWave,
+};
+
+export const RELEASES: Simulation = {
+  seedCount: suiteSize({ sample: 8, soak: 2000 }),
+  play: playReleases,
 };
 
 /** Seeds from `from` up to, but excluding, `to`. */

@@ -2,13 +2,14 @@ import { hash } from "node:crypto";
 import { contentKeys } from "../../../../src/adapters/digest/digests.ts";
 import { StackManager } from "../../../../src/agent/manager/manager.ts";
 import { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
-import { createSetup } from "../../../../src/agent/runtime/setup.ts";
+import { createSetup, type StackPorts } from "../../../../src/agent/runtime/setup.ts";
 import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import type { AgentConfig } from "../../../../src/core/config/agent-config.ts";
 import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
 import { Memos } from "../../../../src/core/model/base/memoize.ts";
 import { KnownCredentials } from "../../../../src/core/model/masking/known-credentials.ts";
 import { OutputMask } from "../../../../src/core/model/masking/output-mask.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import type { ClockPort } from "../../../../src/ports/clock-port.ts";
 import type { ClusterPort } from "../../../../src/ports/cluster-port.ts";
@@ -33,22 +34,23 @@ export interface FamilySettings {
   readonly hasSlowWrites: boolean;
 }
 
-function parseFamilyConfig({ hasWindows, revisions }: FamilySettings): AgentConfig {
+export function familyStackOf({ hasWindows, revisions }: FamilySettings): JsonObject {
   const window = { kind: "deny", schedule: "1-59/2 * * * *", duration: "1m", allowOverride: true };
-  const stack = {
-    name: "prod",
-    namespace: "prod",
-    source: { url: "https://git.example/team/prod", path: "prod" },
+  return {
     children: { from: ["lockstep"] },
     apply: { preflight: false },
     health: [{ kind: "Server.example.org", workloads: "ignored" }],
     history: { revisions },
-    windows: hasWindows ? [window] : undefined,
+    ...(hasWindows && { windows: [window] }),
   };
+}
+
+function parseParentConfig(settings: JsonObject): AgentConfig {
+  const source = { url: "https://git.example/team/prod", path: "prod" };
   const file = {
     cluster: { name: "sim", connect: "kubeconfig" },
     agent: { namespace: AGENT_NAMESPACE },
-    stacks: [stack],
+    stacks: [{ name: "prod", namespace: "prod", source, ...settings }],
   };
   const parsed = parseConfig(JSON.stringify(file), "agent.config.yaml");
   if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
@@ -66,7 +68,9 @@ export interface AgentProcess {
 }
 
 interface ProcessOptions {
-  readonly settings: FamilySettings;
+  /** The settings of the parent `prod`. */
+  readonly stack: JsonObject;
+  readonly ports?: Pick<StackPorts, "external" | "promotion">;
   readonly clock: ClockPort;
   readonly cluster: ClusterPort;
   readonly lease: LeasePort;
@@ -81,9 +85,10 @@ const FIXED_KEYS = { k1: Buffer.alloc(32, 1).toString("base64") };
 
 export function startProcess(options: ProcessOptions): AgentProcess {
   const { clock, cluster, source } = options;
-  const config = parseFamilyConfig(options.settings);
+  const config = parseParentConfig(options.stack);
   const ports = {
     ...portsOf({ port: cluster, source }, clock),
+    ...options.ports,
     contentKeys: { ...contentKeys, generate: () => FIXED_KEYS },
   };
   const registry = new StackRegistry();

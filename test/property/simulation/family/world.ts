@@ -6,7 +6,12 @@ import type { Renderer } from "../../../../src/ports/renderer.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { type Random, seededRandom } from "../random.ts";
 import { SimClock } from "../sim-clock.ts";
-import { type AgentProcess, type FamilySettings, startProcess } from "./agent-process.ts";
+import {
+  type AgentProcess,
+  type FamilySettings,
+  familyStackOf,
+  startProcess,
+} from "./agent-process.ts";
 import { openChartRenderer } from "./chart.ts";
 import { FamilyCluster, rollOutServer, withTimes } from "./cluster.ts";
 import { ClusterConnection } from "./connection.ts";
@@ -211,7 +216,7 @@ export class FamilyWorld {
     const connection = this.#connect(id);
     let hasReadGit = false;
     const agent = startProcess({
-      settings: this.settings,
+      stack: familyStackOf(this.settings),
       cluster: connection,
       lease: this.#leases.portOf(id),
       renderers: this.#renderers,

@@ -1,0 +1,128 @@
+import { formatTime } from "../../../../src/core/model/base/time.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import type { ClockPort } from "../../../../src/ports/clock-port.ts";
+
+/** How the containers of an image behave. */
+export interface Behavior {
+  /** The number of starts in each pod that exit at once. */
+  readonly failedStarts?: number;
+  readonly isNeverReady?: boolean;
+  readonly crash?: { readonly kind: keyof typeof EXITS; readonly afterMs: number };
+  readonly servesErrors?: boolean;
+}
+
+const EXITS = {
+  "late-crash": { exitCode: 1, reason: "Error" },
+  "out-of-memory": { exitCode: 137, reason: "OOMKilled" },
+  "liveness-kill": { exitCode: 0, reason: "Completed" },
+} as const;
+
+const DELAY_MS = { probe: 60, sync: 1_000, firstBackOff: 10_000, longestBackOff: 300_000 } as const;
+
+/** A pod with one container, as the kubelet reports it. `pod.test.ts` compares it with the recordings. */
+export class KubeletPod {
+  isReady = false;
+  /** The runs that have ended. */
+  exits = 0;
+  readonly behavior: Behavior;
+  readonly #clock: ClockPort;
+  readonly #onChange: () => void;
+  #state: JsonObject = { waiting: { reason: "ContainerCreating" } };
+  #lastState: JsonObject = {};
+  #starts = 0;
+  #startedAtMs = 0;
+  #exitedAtMs = 0;
+  #readinessChangedAtMs: number;
+  #cancel: () => void = () => undefined;
+
+  constructor(behavior: Behavior, clock: ClockPort, startMs: number, onChange: () => void) {
+    this.behavior = behavior;
+    this.#clock = clock;
+    this.#onChange = onChange;
+    this.#readinessChangedAtMs = clock.now();
+    this.#after(startMs, () => this.#start());
+  }
+
+  get status(): JsonObject {
+    const container = {
+      name: "main",
+      ready: this.isReady,
+      restartCount: Math.max(0, this.#starts - 1),
+      state: this.#state,
+      lastState: this.#lastState,
+    };
+    const ready = {
+      type: "Ready",
+      status: this.isReady ? "True" : "False",
+      lastTransitionTime: formatTime(this.#readinessChangedAtMs),
+    };
+    const phase = this.#starts === 0 ? "Pending" : "Running";
+    return { phase, conditions: [ready], containerStatuses: [container] };
+  }
+
+  get isAboutToBeReady(): boolean {
+    return "running" in this.#state && !this.isReady && this.behavior.isNeverReady !== true;
+  }
+
+  crash(): void {
+    this.#after(0, () => this.#exit("late-crash"));
+  }
+
+  stop(): void {
+    this.#cancel();
+  }
+
+  #after(delayMs: number, step: () => void): void {
+    this.#cancel();
+    this.#cancel = this.#clock.after(delayMs, () => {
+      step();
+      this.#onChange();
+    });
+  }
+
+  #start(): void {
+    const { crash, failedStarts = 0, isNeverReady } = this.behavior;
+    if ("terminated" in this.#state) this.#lastState = this.#state;
+    this.#starts += 1;
+    this.#startedAtMs = this.#clock.now();
+    if (this.#starts <= failedStarts) return this.#exit("late-crash");
+    this.#state = { running: { startedAt: formatTime(this.#startedAtMs) } };
+    if (isNeverReady === true) return;
+    this.#after(DELAY_MS.probe, () => {
+      this.#setReady(true);
+      if (crash !== undefined) this.#after(crash.afterMs, () => this.#exit(crash.kind));
+    });
+  }
+
+  #exit(kind: keyof typeof EXITS): void {
+    const [startedAt, finishedAt] = [formatTime(this.#startedAtMs), formatTime(this.#clock.now())];
+    this.#state = { terminated: { ...EXITS[kind], startedAt, finishedAt } };
+    this.exits += 1;
+    this.#setReady(false);
+    const sinceLastExitMs = this.#clock.now() - this.#exitedAtMs;
+    this.#exitedAtMs = this.#clock.now();
+    if (kind !== "liveness-kill") {
+      return this.#after(DELAY_MS.sync, () => this.#restart(backOffMs(this.exits)));
+    }
+    // The kubelet stops and starts the container in one step, so it still goes by the exit before.
+    const dueMs = backOffMs(this.exits - 1);
+    this.#restart(sinceLastExitMs >= dueMs ? 0 : dueMs);
+  }
+
+  #restart(delayMs: number): void {
+    if (delayMs === 0) return this.#start();
+    this.#lastState = this.#state;
+    this.#state = { waiting: { reason: "CrashLoopBackOff", message: "back-off restarting" } };
+    this.#after(delayMs, () => this.#start());
+  }
+
+  #setReady(isReady: boolean): void {
+    if (isReady !== this.isReady) this.#readinessChangedAtMs = this.#clock.now();
+    this.isReady = isReady;
+  }
+}
+
+function backOffMs(exits: number): number {
+  const { firstBackOff, longestBackOff } = DELAY_MS;
+  return exits < 2 ? 0 : Math.min(firstBackOff * 2 ** (exits - 2), longestBackOff);
+}

@@ -1,0 +1,45 @@
+import { expect, onTestFinished, test } from "vitest";
+import { ReleaseLaws } from "./laws.ts";
+import type { Behavior } from "./pod.ts";
+import { ReleaseWorld } from "./world.ts";
+
+/** Installs version 1, and commits version 2, in which `db` has this behavior. */
+async function release(behavior: Behavior) {
+  const parts = ["db", "flags"] as const;
+  const world = new ReleaseWorld(0, { gate: "db", parts, rateWindowMs: 0, replicas: 1 });
+  onTestFinished(() => world.close());
+  const laws = new ReleaseLaws(world);
+  await world.wait(10_000);
+  world.behaviors.set("db:2", behavior);
+  laws.mayRollBack = laws.isBad("db", 2);
+  world.git.commit({ db: 2, flags: 2 });
+  return world;
+}
+
+test("a crash while the agent is down starts stableFor again", async () => {
+  const world = await release({ crash: { kind: "late-crash", afterMs: 30_000 } });
+  await world.wait(15_000);
+  await world.stopAgent("stop");
+  await world.wait(35_000);
+  world.startAgents();
+  await world.wait(5_000);
+  expect([world.violations, world.versionOf("flags")]).toEqual([[], 1]);
+});
+
+test("crashes before the first Ready do not add up across an eviction during stableFor", async () => {
+  const world = await release({ failedStarts: 3 });
+  for (let count = 0; count < 3; count += 1) {
+    await world.wait(45_000);
+    world.deployments.db.evict(1_000);
+  }
+  await world.wait(200_000, () => world.git.promoted === 1);
+  expect([world.violations, world.git.promoted]).toEqual([[], 1]);
+});
+
+test("a scale-up whose pod crashes before its first Ready only pauses the soak", async () => {
+  const world = await release({ failedStarts: 2 });
+  await world.wait(100_000);
+  world.deployments.db.scale(1_000);
+  await world.wait(40_000, () => world.git.promoted === 1);
+  expect([world.violations, world.git.promoted]).toEqual([[], 1]);
+});
