@@ -235,7 +235,7 @@ function withMergedStringData(secret: JsonObject): StrippedManifest {
 
 const PREFIX = "lockstep.dev/";
 
-const { after, version, mode, recreate, takeOver, restart, prune } = CONTROL_KEYS;
+const { after, version, mode, recreate, takeOver, restart, prune, stableFor } = CONTROL_KEYS;
 
 /** A label or annotation map, its name in messages, and the Lockstep keys that are valid in it. */
 interface KeyLocation {
@@ -248,7 +248,7 @@ const OBJECT_LOCATIONS: readonly KeyLocation[] = [
   {
     field: ["metadata", "annotations"],
     name: "annotation",
-    keys: [after, mode, recreate, takeOver, restart, prune],
+    keys: [after, mode, recreate, takeOver, restart, prune, stableFor],
   },
   { field: ["metadata", "labels"], name: "label", keys: [CONTROL_KEYS.watchedBy] },
 ];

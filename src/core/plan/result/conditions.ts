@@ -258,7 +258,7 @@ const { after, mode, prune, recreate, restart, revert, skip, skipUntil, takeOver
   CONTROL_KEYS;
 
 /** Annotations that have an effect only if they are set in Git. */
-const GIT_ONLY = [after, mode, recreate, restart, takeOver, version];
+const GIT_ONLY = [after, mode, recreate, restart, takeOver, version, CONTROL_KEYS.stableFor];
 
 const CONTROL_ANNOTATIONS = [...GIT_ONLY, prune, revert, skipUntil, CONTROL_KEYS.hotfix];
 

@@ -19,6 +19,7 @@ describe("findIneffectiveKeys", () => {
       "lockstep.dev/recreate": "allowed",
       "lockstep.dev/restart": "off",
       "lockstep.dev/take-over": "other",
+      "lockstep.dev/stable-for": "2m",
       "lockstep.dev/revision": "x",
       "example.org/mdoe": "x",
     };
