@@ -18,8 +18,8 @@ export async function measureCheckedReverts(run: Run): Promise<Figure> {
   let requests = 0;
   const server = createServer(({ url = "" }, response) => {
     requests += 1;
-    if (!url.includes("team-0_"))
-      response.setHeader("content-type", "application/json").end(NO_ERRORS);
+    if (url.includes("team-0_")) return;
+    response.setHeader("content-type", "application/json").end(NO_ERRORS);
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const address = server.address();

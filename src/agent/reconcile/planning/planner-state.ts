@@ -348,10 +348,9 @@ export class PlannerState {
     const liveOrphans = [...cache.orphans]
       .map((key) => findLive(key, observed))
       .filter((each) => each !== undefined);
-    const unproven = findUnproven(isRollback ? undefined : this.#deps.newestRollout());
     return {
       ...clusterState,
-      ...(unproven.size > 0 && { unproven }),
+      ...this.#describeUnproven(),
       ...this.#builder.parts,
       listFailed: findIncompleteLists(observed, slowWriteKeys),
       nowMs,
@@ -394,6 +393,12 @@ export class PlannerState {
       ),
       external: this.external.read(),
     };
+  }
+
+  #describeUnproven(): Pick<Snapshot, "unproven"> {
+    const { newestRollout, source } = this.#deps;
+    const unproven = findUnproven(source.target.isRollback ? undefined : newestRollout());
+    return unproven.size === 0 ? {} : { unproven };
   }
 
   /**

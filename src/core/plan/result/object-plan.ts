@@ -39,7 +39,7 @@ import { describeFight, planDrifts } from "./drifts.ts";
 import { warnOfExistingSkew } from "./existing-skew.ts";
 import { describeFailingPod } from "./failing-pod.ts";
 import { warnOfMixedBuilds } from "./mixed-builds.ts";
-import { choosePhase } from "./phase.ts";
+import { choosePhase, type PhaseDecision } from "./phase.ts";
 import { restartsPods } from "./pod-replacement.ts";
 import { reportPods } from "./pod-report.ts";
 import { describeRestartRateLimit } from "./restarts.ts";
@@ -75,8 +75,7 @@ export function buildObjectPlan(
   const plan: ObjectPlan = {
     ref: item.ref,
     tier: item.tier,
-    phase: phase.phase,
-    ...(phase.isUnproven && { isUnproven: true }),
+    ...phaseFieldsOf(phase),
     action: chooseAction(item, decision),
     blockers: decision.blockers,
     conditions: [
@@ -103,7 +102,6 @@ export function buildObjectPlan(
     ...(equalsLastApplied(item.lastApplied, item.wanted) && { isAppliedAsDeclared: true }),
     takesOver: findPreviousManagers(item, decision, rules),
     error: decision.error,
-    cause: phase.cause,
     ...(failingPod.warning && { warning: failingPod.warning }),
     ...pods.fields,
     ...warnOfSkew(item, versions, context),
@@ -122,6 +120,14 @@ export function buildObjectPlan(
     nextHistory: updateHistory(item, decision, nextHistory, context.snapshot),
   };
   return { value: plan, queries: [phase, failingPod].flatMap(({ queries = [] }) => queries) };
+}
+
+function phaseFieldsOf({
+  cause,
+  isUnproven,
+  phase,
+}: PhaseDecision): Pick<ObjectPlan, "cause" | "isUnproven" | "phase"> {
+  return { phase, cause, ...(isUnproven && { isUnproven }) };
 }
 
 function warnOfSkew(

@@ -1,6 +1,6 @@
 import { mayDeclareVersion, workloadFamilyOfKind } from "../../model/object/kind-family.ts";
 import { CHECK_FAILED } from "../../rollout/verdict.ts";
-import type { RolloutWatch } from "../documents/judgement.ts";
+import type { CrashStatus, RolloutWatch } from "../documents/judgement.ts";
 import type { ObjectStatus } from "../documents/status-document.ts";
 import type { RolloutBlame } from "../history/observation.ts";
 import { isWithin, type JudgementRules } from "./observation.ts";
@@ -19,15 +19,25 @@ export function findBlame(
     );
     return hasFailed === true ? "blamed" : "excused";
   }
+  const loop = crashes?.isLoop === true ? crashes : undefined;
   // Not its pods, but a rejected write or its operator says that it is stalled.
-  if (crashes?.isLoop !== true && (cause?.pod ?? "") === "") return "blamed";
-  const workload = watch.workloads.find((each) => each.id === id);
-  if (workload === undefined) return watch.isTruncated === true ? "blamed" : "unrelated";
+  if (loop === undefined && !cause?.pod) return "blamed";
+  return findBlameForPods(id, loop, watch, rules);
+}
+
+function findBlameForPods(
+  id: string,
+  loop: CrashStatus | undefined,
+  { isTruncated, workloads }: RolloutWatch,
+  rules: JudgementRules,
+): RolloutBlame {
+  const workload = workloads.find((each) => each.id === id);
+  if (workload === undefined) return isTruncated === true ? "blamed" : "unrelated";
   const { endedAt, hasNewPods, wasCrashing } = workload;
-  if (crashes?.isLoop !== true) return endedAt === undefined ? "blamed" : "unrelated";
+  if (loop === undefined) return endedAt === undefined ? "blamed" : "unrelated";
   if (hasNewPods !== true) return "unrelated";
   if (endedAt === undefined) return wasCrashing === true ? "excused" : "blamed";
-  const hasBegunSoon = isWithin(Date.parse(crashes.firstAt), endedAt, rules);
+  const hasBegunSoon = isWithin(Date.parse(loop.firstAt), endedAt, rules);
   return hasBegunSoon && wasCrashing !== true ? "blamed" : "unrelated";
 }
 

@@ -148,18 +148,17 @@ export function countResult(
       const { failedBefore: _, ...rest } = check;
       return { ...rest, state: "passing", message, streak: 0 };
     }
-    case "failed": {
-      if (check.failedBefore === true) {
-        return {
-          ...check,
-          state: "failing",
-          message: `${message}; it failed before the rollout too`,
-        };
-      }
-      const hasFailed = state === "failed" || streak + 1 >= failures;
-      return hasFailed
-        ? { ...check, state: "failed", message, streak: 0 }
-        : { ...check, state: "failing", message, streak: streak + 1 };
-    }
+    case "failed":
+      return countFailure(check, message, failures);
   }
+}
+
+function countFailure(check: WatchedCheck, message: string, failures: number): WatchedCheck {
+  const { failedBefore, state, streak } = check;
+  if (failedBefore === true) {
+    return { ...check, state: "failing", message: `${message}; it failed before the rollout too` };
+  }
+  return state === "failed" || streak + 1 >= failures
+    ? { ...check, state: "failed", message, streak: 0 }
+    : { ...check, state: "failing", message, streak: streak + 1 };
 }

@@ -6,7 +6,7 @@ import { annotationOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { isRevertOrBookkeeping, type ObjectPlan, type Plan } from "../../plan/model/plan.ts";
 import type { Snapshot } from "../../plan/model/snapshot.ts";
-import type { RolloutWatch, WatchedWorkload } from "../documents/judgement.ts";
+import type { RolloutWatch, WatchedCheck, WatchedWorkload } from "../documents/judgement.ts";
 import { isGoodRollout, type RolloutRecord } from "../documents/rollout-record.ts";
 import type { ObjectStatus } from "../documents/status-document.ts";
 import { isCustomResource, mayRunPods } from "./blame.ts";
@@ -97,10 +97,7 @@ export function watchWrites(
   const isGated = newest.trigger !== "rollback";
   const workloads = new Map(newest.watch.workloads.map((each) => [each.id, each]));
   const checks = new Map(newest.watch.checks?.map((each) => [each.name, each]));
-  const { graph, manifests } = snapshot.desired;
-  const hookKeys = new Set(
-    graph.hooks && manifests.flatMap(({ hook, id }) => (hook ? objectKey(id) : [])),
-  );
+  const hookKeys = listHookKeys(snapshot.desired);
   for (const object of plan.active) {
     const id = objectKey(object.ref.id);
     const ownChecks = rules.checks.filter((rule) => isGated && rule.id === id);
@@ -111,24 +108,40 @@ export function watchWrites(
       workloads.set(id, reopen(known, context) ?? { id, rollout: newest.number });
       continue;
     }
-    const stableForMs = isGated ? (change.stableForMs ?? rules.stableForMs) : 0;
-    workloads.set(id, {
-      id,
-      rollout: newest.number,
-      hasNewPods: true,
-      ...(wasCrashing(before.get(id), known, rules) && { wasCrashing: true }),
-      ...((stableForMs > 0 || ownChecks.length > 0) && { stableForMs }),
-    });
+    const wait = isGated && waitOf(change.stableForMs, ownChecks.length > 0, rules);
+    const excuse = excuseOf(before.get(id), known, rules);
+    workloads.set(id, { id, rollout: newest.number, hasNewPods: true, ...excuse, ...wait });
     const isFirst = object.appliedRevision === "" || !earlier.some(isGoodRollout);
     for (const rule of ownChecks) {
       checks.set(rule.name, beginCheck(rule, checks.get(rule.name), { isFirst, nowMs }));
     }
   }
-  const watch = withWorkloads(
-    { ...newest.watch, ...(checks.size > 0 && { checks: [...checks.values()] }) },
-    [...workloads.values()],
-  );
+  const watch = withWorkloads(withChecks(newest.watch, [...checks.values()]), [
+    ...workloads.values(),
+  ]);
   return dequal(watch, newest.watch) ? records : [{ ...newest, watch }, ...earlier];
+}
+
+function listHookKeys({ graph, manifests }: Snapshot["desired"]): ReadonlySet<string> {
+  return new Set(graph.hooks && manifests.flatMap(({ hook, id }) => (hook ? objectKey(id) : [])));
+}
+
+function withChecks(watch: RolloutWatch, checks: readonly WatchedCheck[]): RolloutWatch {
+  return checks.length === 0 ? watch : { ...watch, checks: [...checks] };
+}
+
+/** @param annotatedMs The workload's own `stableFor`. */
+function waitOf(
+  annotatedMs: number | undefined,
+  hasCheck: boolean,
+  rules: JudgementRules,
+): Pick<WatchedWorkload, "stableForMs"> {
+  const stableForMs = annotatedMs ?? rules.stableForMs;
+  return stableForMs > 0 || hasCheck ? { stableForMs } : {};
+}
+
+function excuseOf(...facts: Parameters<typeof wasCrashing>): Pick<WatchedWorkload, "wasCrashing"> {
+  return wasCrashing(...facts) ? { wasCrashing: true } : {};
 }
 
 /** A change that keeps the pods goes on watching them, if their own rollout may still fail. */
@@ -198,14 +211,14 @@ export function watchReactions(
       return beginCheck(rule, previous, { isFirst: false, nowMs });
     });
   const added = ids.map((id): WatchedWorkload => {
-    const stableForMs = isGated ? (stableForOf(liveOf(id)) ?? rules.stableForMs) : 0;
-    const waits = stableForMs > 0 || begun.some(({ object }) => object === id);
-    return { id, rollout: number, hasNewPods: true, ...(waits && { stableForMs }) };
+    const hasCheck = begun.some(({ object }) => object === id);
+    const wait = isGated && waitOf(stableForOf(liveOf(id)), hasCheck, rules);
+    return { id, rollout: number, hasNewPods: true, ...wait };
   });
   const others = (watch.checks ?? []).filter(({ name }) =>
     begun.every((each) => each.name !== name),
   );
-  return withWorkloads({ ...watch, ...(begun.length > 0 && { checks: [...others, ...begun] }) }, [
+  return withWorkloads(withChecks(watch, [...others, ...begun]), [
     ...watch.workloads.filter(({ id }) => !ids.includes(id)),
     ...added,
   ]);
@@ -218,9 +231,10 @@ function stableForOf(object: JsonObject | undefined): number | undefined {
 /** Above the limit, workloads that hold their dependents are kept first, and custom resources last. */
 function withWorkloads(watch: RolloutWatch, workloads: readonly WatchedWorkload[]): RolloutWatch {
   if (workloads.length <= WORKLOADS_MAX) return { ...watch, workloads: [...workloads] };
-  function rankOf({ endedAt, id, stableForMs }: WatchedWorkload): number {
-    return (endedAt ? 4 : 0) + (stableForMs === undefined ? 2 : 0) + Number(isCustomResource(id));
-  }
   const kept = workloads.toSorted((a, b) => rankOf(a) - rankOf(b)).slice(0, WORKLOADS_MAX);
   return { ...watch, workloads: kept, isTruncated: true };
+}
+
+function rankOf({ endedAt, id, stableForMs }: WatchedWorkload): number {
+  return (endedAt ? 4 : 0) + (stableForMs === undefined ? 2 : 0) + Number(isCustomResource(id));
 }

@@ -144,7 +144,9 @@ test("an idle stack writes nothing for its healthy time", async () => {
 test("a rollout that an earlier release recorded does not fail late", async () => {
   const agent = await start();
   await agent.deploy(release({ db: "2.0.0" }), 15);
-  const lines = agent.records().map(({ watch: _, healthy: __, ...rest }) => JSON.stringify(rest));
+  const lines = agent
+    .records()
+    .map((each) => JSON.stringify({ ...each, watch: undefined, healthy: undefined }));
   await agent.uninstall();
   await agent.editState("shop", { rollouts: lines.join("\n") });
   await agent.install({ prod: agent.prod });

@@ -174,13 +174,14 @@ test("the rollout of a ConfigMap is responsible for the target's pods", async ()
   );
 });
 
+function withStableFor(release: Release): readonly JsonObject[] {
+  const annotations = { "lockstep.dev/stable-for": "1m" };
+  return manifestsOf(release).map((each) =>
+    each["kind"] === "Deployment" ? withMetadata(each, { annotations }) : each,
+  );
+}
+
 test("stableFor also holds the dependents of a target whose pods only a ConfigMap replaces", async () => {
-  function withStableFor(release: Release): readonly JsonObject[] {
-    const annotations = { "lockstep.dev/stable-for": "1m" };
-    return manifestsOf(release).map((each) =>
-      each["kind"] === "Deployment" ? withMetadata(each, { annotations }) : each,
-    );
-  }
   const stack = await open();
   await stack.commit(...withStableFor({}));
   await stack.settle(120_000);
