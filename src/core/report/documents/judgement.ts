@@ -71,6 +71,8 @@ const watchedWorkloadSchema = z.object({
   up: periodSchema.exactOptional(),
   /** The last crash that started `up` again. */
   crashedAt: z.string().exactOptional(),
+  /** While its crash loop counts against the rollout: the last crash, and how long a run ends the loop. */
+  loop: z.object({ lastAt: z.string(), recoveryMs: z.int() }).exactOptional(),
   isStable: z.literal(true).exactOptional(),
   /** When its rollout succeeded, which starts `onFailure.within`. Absent again while it has failed late. */
   endedAt: z.string().exactOptional(),

@@ -1,5 +1,6 @@
 import { dequal } from "dequal";
 import { mayHaveFailed } from "../../plan/inventory/rollout-history.ts";
+import { recoveryMsOf } from "../../rollout/crashes/streak.ts";
 import { CHECK_FAILED } from "../../rollout/verdict.ts";
 import type { RolloutWatch, Stall } from "../documents/judgement.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
@@ -53,7 +54,7 @@ export function advanceRollout(records: Records, observation: FamilyObservation)
   const late = findLateFailure(watched, observation);
   const now = preciseTime(nowMs);
   const current = [watched, ...older];
-  const ending = late ? { isDone: false, cause: late.cause, held: progress?.held ?? [] } : progress;
+  const ending = findEnding(progress, late, hasNewHolds(stored, watched));
   const ended = ending ? endRolloutIfDoneOrFailed(current, { ...ending, now }, mask) : current;
   const [newest = watched, ...earlier] = withLateChildFailures(
     ended.map((each) =>
@@ -62,7 +63,12 @@ export function advanceRollout(records: Records, observation: FamilyObservation)
     descendants,
     (text) => toCauseLine(text, mask),
   );
-  const { healthy: _, interruption: __, stalls: ___, ...rest } = withEndTimes(newest, late, now);
+  const {
+    healthy: _,
+    interruption: __,
+    stalls: ___,
+    ...rest
+  } = withEndTimes(newest, late, observation);
   const stalls = mayHaveFailed(newest, earlier) ? findStalls(newest, observation) : [];
   const judged = { ...rest, ...(stalls.length > 0 && { stalls: [...stalls] }) };
   const { healthy, interruption } = stored;
@@ -72,6 +78,26 @@ export function advanceRollout(records: Records, observation: FamilyObservation)
     ...earlier,
   ];
   return dequal(next, records) ? records : next;
+}
+
+function findEnding(
+  progress: FamilyObservation["progress"],
+  late: LateFailure | undefined,
+  isOutdated: boolean,
+): RolloutProgress | undefined {
+  if (late !== undefined) return { isDone: false, cause: late.cause, held: progress?.held ?? [] };
+  return isOutdated ? undefined : progress;
+}
+
+/** Whether a workload or check has begun to hold the rollout since the pass was planned. */
+function hasNewHolds(before: RolloutRecord, after: RolloutRecord): boolean {
+  const known = new Set(listHolds(before));
+  return listHolds(after).some((each) => !known.has(each));
+}
+
+function listHolds(record: RolloutRecord): readonly string[] {
+  const checks = describeChecks(record).flatMap(({ holds, name }) => (holds ? name : []));
+  return [...findUnproven(record).keys(), ...checks];
 }
 
 function advanceWatch(
@@ -99,16 +125,22 @@ function advanceWatch(
 function withEndTimes(
   record: RolloutRecord,
   late: LateFailure | undefined,
-  now: string,
+  { notable, nowMs }: RolloutObservation,
 ): RolloutRecord {
   const { outcome, watch } = record;
   if (watch === undefined) return record;
   const workloads = watch.workloads.map((workload) => {
     const { endedAt, ...rest } = workload;
-    if (late?.ids.includes(workload.id) === true) return rest;
+    if (late?.ids.includes(workload.id) === true) {
+      const crashes = notable.get(workload.id)?.crashes;
+      const loop = crashes?.isLoop && { lastAt: crashes.lastAt, recoveryMs: recoveryMsOf(crashes) };
+      return { ...rest, ...(loop && { loop }) };
+    }
     // A parent's rollout may succeed for its children while its own workloads are still unproven.
     const isProven = workload.stableForMs === undefined || workload.isStable === true;
-    return outcome === "succeeded" && isProven ? { ...rest, endedAt: endedAt ?? now } : workload;
+    return outcome === "succeeded" && isProven
+      ? { ...rest, endedAt: endedAt ?? preciseTime(nowMs) }
+      : workload;
   });
   return { ...record, watch: { ...watch, workloads } };
 }

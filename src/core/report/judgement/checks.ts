@@ -85,7 +85,7 @@ export function advanceChecks(
 ): Pick<RolloutWatch, "checks" | "checkedAt"> {
   const { nowMs, results, rules } = observation;
   const hasGap = findUnobservedSince(record, observation) !== undefined;
-  const checks = (record.watch.checks ?? []).flatMap((stored) => {
+  const checks = withConfiguredChecks(record, observation).flatMap((stored) => {
     const rule = rules.checks.find(({ id, name }) => name === stored.name && id === stored.object);
     const duty = rule && findDuty(stored, record, observation);
     if (rule === undefined || duty === undefined) return [];
@@ -105,6 +105,26 @@ export function advanceChecks(
   const isDue = results.length > 0 && nowMs >= checkpointTimeOf(record);
   const { checkedAt } = record.watch;
   return { checks, checkedAt: isDue || hasGap || !checkedAt ? preciseTime(nowMs) : checkedAt };
+}
+
+/** Adds the checks that were configured or renamed while the rollout is still being judged. */
+function withConfiguredChecks(
+  { number, outcome, trigger, watch }: RolloutRecord & { readonly watch: RolloutWatch },
+  { nowMs, rules }: RolloutObservation,
+): readonly WatchedCheck[] {
+  const { checks = [], workloads } = watch;
+  const isOver = outcome === "succeeded" && checks.length === 0;
+  if (isOver || trigger === "rollback" || trigger === "found") return checks;
+  const isFirst = number === 1;
+  const added = rules.checks.filter(
+    (rule) =>
+      !checks.some(({ name, object }) => name === rule.name && object === rule.id) &&
+      (rule.id === undefined ||
+        workloads.some(
+          ({ hasNewPods, id, rollout }) => id === rule.id && hasNewPods && rollout === number,
+        )),
+  );
+  return [...checks, ...added.map((rule) => beginCheck(rule, undefined, { isFirst, nowMs }))];
 }
 
 /** Whether a check may still fail the rollout, may only hold another cluster's promotion, or is over. */

@@ -15,8 +15,11 @@ export function advanceWorkloads(
   observation: RolloutObservation,
   unobservedSinceMs: number | undefined,
 ): readonly WatchedWorkload[] {
-  return workloads.flatMap((workload) => {
-    const own = checks.filter(({ object }) => object === workload.id);
+  return workloads.flatMap((stored) => {
+    const own = checks.filter(({ object }) => object === stored.id);
+    // A check may have been configured after the workload was written.
+    const isChecked = own.length > 0 && stored.stableForMs === undefined;
+    const workload = followLoop({ ...stored, ...(isChecked && { stableForMs: 0 }) }, observation);
     if (own.some(({ state }) => state === "failed")) {
       const { endedAt: _, isStable: __, up: ___, ...rest } = workload;
       return rest;
@@ -27,6 +30,18 @@ export function advanceWorkloads(
     const up = unobservedSinceMs ? pausePeriod(workload.up, unobservedSinceMs) : workload.up;
     return measure({ ...workload, ...(up && { up }) }, own, observation);
   });
+}
+
+/** A new pod starts without crashes. So if a loop ends with its pod, the next one must stay up as long. */
+function followLoop(workload: WatchedWorkload, observation: RolloutObservation): WatchedWorkload {
+  const { loop, ...rest } = workload;
+  const { notable, nowMs } = observation;
+  if (loop === undefined || notable.get(rest.id)?.crashes?.isLoop === true) return workload;
+  const hasRecovered =
+    isUp(rest.id, observation) && nowMs >= Date.parse(loop.lastAt) + loop.recoveryMs;
+  if (hasRecovered) return rest;
+  const { isStable: _, up: __, ...unproven } = rest;
+  return { ...unproven, stableForMs: Math.max(rest.stableForMs ?? 0, loop.recoveryMs) };
 }
 
 function isUnproven({ isStable, stableForMs }: WatchedWorkload): boolean {

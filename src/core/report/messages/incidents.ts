@@ -190,7 +190,8 @@ function noteOnFailure(
  */
 function noteStall(stack: StackStatus): IncidentNote | undefined {
   const { hotfixes = [], name, notEnforcing, objects, refusals, rollback } = stack;
-  if (rollback !== undefined || notEnforcing !== undefined) return undefined;
+  if (notEnforcing !== undefined) return undefined;
+  if (rollback !== undefined) return rollback.automatic && noteDependentAhead(stack);
   const explainedIds = new Set([...refusals, ...hotfixes].map(({ id }) => id));
   const hasStall = withoutReady(objects).some(
     ({ id, phase }) => phase === "Stalled" && !explainedIds.has(id),
@@ -205,6 +206,17 @@ function noteStall(stack: StackStatus): IncidentNote | undefined {
       { code: `lockstep rollback ${name}` },
     ],
   };
+}
+
+/** An automatic rollback moves only its own stack, so it waits for a dependent that another stack has raised. */
+function noteDependentAhead({ objects, parent }: StackStatus): IncidentNote | undefined {
+  const ahead = withoutReady(objects)
+    .flatMap(({ blockers }) => blockers)
+    .find(({ reason, to }) => reason === "VersionAhead" && objects.every(({ id }) => id !== to));
+  if (ahead === undefined) return undefined;
+  const advice = `the rollback waits until you also roll back the stack of ${ahead.to}`;
+  const parts = parent ? [`${advice}, or run `, { code: `lockstep rollback ${parent}` }] : [advice];
+  return { label: "next", parts };
 }
 
 /**

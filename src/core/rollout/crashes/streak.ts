@@ -120,7 +120,12 @@ function extendStreak(
 /** For how long a container must stay up to end its streak. */
 function runToEndMs(streak: Streak | undefined): number {
   if (streak === undefined || streak.count < LOOP_CRASHES) return LONG_RUN_MS;
-  return Math.min(LONG_RUN_MS, Math.max(RECOVERY_MS_MIN, 2 * streak.longestRunMs));
+  return recoveryMsOf(streak);
+}
+
+/** For how long a container must stay up to end a loop. */
+export function recoveryMsOf({ longestRunMs }: Pick<Streak, "longestRunMs">): number {
+  return Math.min(LONG_RUN_MS, Math.max(RECOVERY_MS_MIN, 2 * longestRunMs));
 }
 
 /** The longest streak that is still open. */

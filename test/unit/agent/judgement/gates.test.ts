@@ -169,3 +169,21 @@ test("a long time without the agent is no healthy time of a checked stack", asyn
   expect(healthyMs).toBeGreaterThan(40_000);
   expect(healthyMs).toBeLessThan(130_000);
 });
+
+test("a check that is renamed during a rollout goes on holding it", async () => {
+  function settingsWith(name: string) {
+    return {
+      children: {
+        from: ["lockstep"],
+        gates: [{ stacks: ["shop"], analysis: [{ ...DB_CHECK, name }] }],
+      },
+    };
+  }
+  const agent = await runReleasingParent({}, settingsWith("errors"));
+  await agent.wait(30);
+  await agent.deploy(ALL);
+  await agent.install({ prod: { ...agent.prod, ...settingsWith("error-rate") } });
+  await agent.wait(30);
+  expect(agent.statusOf("shop")?.checks).toMatchObject([{ name: "error-rate", state: "unknown" }]);
+  expect(agent.tags()).toBe("2.0.0 1.0.0 1.0.0");
+});

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { listIncidents } from "../../../../src/cli/status/summary.ts";
 import { findLastGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { lengthOf } from "../../../../src/core/report/judgement/period.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
@@ -153,4 +154,28 @@ test("a rollout that an earlier release recorded does not fail late", async () =
   await agent.wait(200);
   expect(agent.statusOf("shop")?.objects[0]?.crashes?.isLoop).toBe(true);
   expect(agent.records()[0]).toMatchObject({ number: 2, outcome: "succeeded" });
+});
+
+test("deleting the looping pod is no recovery, until its successor has stayed up", async () => {
+  const agent = await start(NO_ROLLBACK);
+  await agent.deploy(release({ db: "2.0.0" }), 100);
+  agent.node.evict("db", 2_000);
+  for (let round = 0; round < 5; round += 1) {
+    await agent.wait(10);
+    expect([agent.records()[0]?.outcome, agent.statusOf("shop")?.inSync]).toEqual([
+      "failed",
+      false,
+    ]);
+  }
+  agent.node.runsMs.clear();
+  await agent.wait(80);
+  expect(agent.records()[0]?.outcome).toBe("succeeded");
+});
+
+test("a rollback that waits for a dependent in another stack keeps the order, and says what to do", async () => {
+  const agent = await start();
+  await agent.deploy(release({ db: "2.0.0", web: "2.0.0" }), 130);
+  expect(agent.tags()).toBe("2.0.0 1.0.0 2.0.0");
+  const status = agent.statusOf("shop");
+  expect(JSON.stringify(status && listIncidents(status))).toContain("lockstep rollback prod");
 });
