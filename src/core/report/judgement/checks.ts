@@ -142,7 +142,7 @@ function findDuty(
 }
 
 /** A failed check recovers with as many passes in a row as it took failures. */
-export function countResult(
+function countResult(
   check: WatchedCheck,
   { message, outcome, startedAtMs }: CheckResult,
   { failures, isTargetUp }: { readonly failures: number; readonly isTargetUp: boolean },
