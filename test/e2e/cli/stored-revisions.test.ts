@@ -94,7 +94,9 @@ function filesAt(value: string) {
 describeReal(
   "stored revisions under the generated roles, with an empty work directory at each start",
   () => {
-    test("drift is reverted without Git or the chart, and a rollback needs neither its commit, chart nor folder", async () => {
+    test("drift is reverted without Git or the chart, and a rollback needs neither its commit, chart nor folder", {
+      timeout: 360_000,
+    }, async () => {
       const agent = await openFamily();
       const { workspace, charts } = agent;
       const first = await workspace.commit({

@@ -29,7 +29,8 @@ export const POD_SPEC: JsonObject = {
 const STATES = new Map(POD_FAULTS.map((name) => [name, listStates(name)]));
 
 function listStates(name: RecordingName): readonly RecordedState[] {
-  const states = playRecording(name)
+  // The recording lies before the start of the clock, because a crash loop ends by the times in its status.
+  const states = playRecording(name, 0)
     .map(({ rollout }) => rollout.pods.find((pod) => idOf(pod).name === "web-r1-1"))
     .map(stateOf)
     .filter((state, index, all) => !isDeepStrictEqual(state, all[index - 1]));
