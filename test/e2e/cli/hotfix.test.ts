@@ -45,9 +45,13 @@ function kubectlIn(namespace: string) {
  * event names of its notifications.
  */
 async function openShop(forge: GiteaFixture) {
-  const shop = await openGiteaStack(forge);
-  const { stack } = shop;
   const messages: string[] = [];
+  const shop = await openGiteaStack(forge, {
+    receivers: [
+      { send: async ({ event }) => messages.push(event) > 0, close: async () => undefined },
+    ],
+  });
+  const { stack } = shop;
   const names = ["web", "api", "worker"];
   const run = kubectlIn(stack.namespace);
   await run("create secret generic web --from-literal=A=1");
@@ -58,9 +62,6 @@ async function openShop(forge: GiteaFixture) {
     );
     await stack.sync();
   }
-  Object.assign(stack.reconciler.setup.ports, {
-    receivers: [{ send: ({ event }) => messages.push(event), close: async () => undefined }],
-  });
   stack.start();
   const workspace = await openWorkspace();
   onTestFinished(async () => workspace.close());

@@ -57,6 +57,7 @@ export interface ConnectStackOptions {
   readonly registry: StackRegistry;
   readonly wrapCluster: (cluster: ClusterPort) => ClusterPort;
   readonly log: LogPort;
+  readonly receivers?: Reconciler["setup"]["ports"]["receivers"];
   /** Updates the RBAC roles for each commit that renders, before the agent acts on it. */
   readonly installation?: Installation | undefined;
 }
@@ -128,6 +129,7 @@ export function connectStack(settings: ConnectStackOptions): {
         })),
         clock: settings.clock,
         log: settings.log,
+        receivers: settings.receivers ?? [],
         metrics: {
           passStarted: () => undefined,
           passEnded: () => undefined,

@@ -47,6 +47,8 @@ export interface TestStackOptions {
   /** The stack's `source` settings, if it does not read directly from the repository's folder. */
   readonly source?: SourceSettings;
   readonly clock?: ClockPort;
+  /** They get the notifications. */
+  readonly receivers?: Reconciler["setup"]["ports"]["receivers"];
   /** Unindented lines of the stack's configuration, such as `mode: observe`. */
   readonly config?: readonly string[];
   /** The Helm that renders charts. Defaults to Helm 4. */
@@ -121,6 +123,7 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
     folder,
     config: options.config ?? [],
     helm: options.helm,
+    receivers: options.receivers,
     renamedFrom: options.renamedFrom ?? [],
     siblings: siblingsOf(options.agentStacks, identity),
     registry: options.agentStacks?.registry ?? new StackRegistry(),
