@@ -170,15 +170,16 @@ test("a long time without the agent is no healthy time of a checked stack", asyn
   expect(healthyMs).toBeLessThan(130_000);
 });
 
+function settingsWith(name: string) {
+  return {
+    children: {
+      from: ["lockstep"],
+      gates: [{ stacks: ["shop"], analysis: [{ ...DB_CHECK, name }] }],
+    },
+  };
+}
+
 test("a check that is renamed during a rollout goes on holding it", async () => {
-  function settingsWith(name: string) {
-    return {
-      children: {
-        from: ["lockstep"],
-        gates: [{ stacks: ["shop"], analysis: [{ ...DB_CHECK, name }] }],
-      },
-    };
-  }
   const agent = await runReleasingParent({}, settingsWith("errors"));
   await agent.wait(30);
   await agent.deploy(ALL);
