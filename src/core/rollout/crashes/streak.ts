@@ -65,7 +65,7 @@ function keyOf({ podUid, container }: Pick<ContainerLog, "podUid" | "container">
   return `${podUid} ${container}`;
 }
 
-/** Of the exits that nobody saw, only those count that are known to have followed a Ready. */
+/** An exit that the agent did not observe counts only if the pod is known to have been Ready before it. */
 function startLog(
   runs: ContainerRuns,
   hasNewImage: boolean,
