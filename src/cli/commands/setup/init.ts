@@ -3,6 +3,7 @@ import { TOOLS } from "../../../core/config/children/tools.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
 import { renderDraft, type StackDraft } from "../../../core/config/init/draft.ts";
 import { type ImportResult, importStacks } from "../../../core/config/init/import.ts";
+import { parseConfig } from "../../../core/config/parsing/parser.ts";
 import { checkFolderPattern } from "../../../core/config/schema/children.ts";
 import { withoutUnset } from "../../../core/config/values/settings.ts";
 import { parseFile } from "../../../core/manifests/parsing/file.ts";
@@ -19,11 +20,20 @@ import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { paintLines } from "../../terminal/line.ts";
 import { shellQuote } from "../../terminal/shell-quote.ts";
+import type { Validation } from "../validate/command.ts";
+import { validateDraft, validationLines } from "./draft-validation.ts";
 import { draftToolStack, type ImportInput, listToolObjects } from "./tool-stack.ts";
 
 type InitCommand = CommandOf<"init">;
 /** The stacks to write to the configuration file, and the kubeconfig context that they use. */
-type Draft = ImportResult & { readonly context: string | undefined };
+interface Draft extends ImportResult {
+  readonly context: string | undefined;
+  /** Set for a repository of Flux or Argo CD. */
+  readonly validation?: Validation | undefined;
+}
+
+const NOT_WRITTEN =
+  "nothing was written, because validate would reject the file; to complete it by hand, print it with --dry-run";
 
 /** Writes a configuration file, and never replaces one. @returns the exit code. @throws {AgentError} */
 export async function initConfig(
@@ -35,7 +45,7 @@ export async function initConfig(
     ? draftFromToolObjects(command, commandContext)
     : draftFromSource({ ...command, source }, commandContext));
   if (!draft.ok) return showValidationErrors(command, draft.problems, commandContext);
-  const { context, stacks, unmapped } = draft.value;
+  const { context, stacks, validation } = draft.value;
   const text = renderDraft(
     {
       context,
@@ -45,11 +55,24 @@ export async function initConfig(
     },
     stacks,
   );
-  const problems = isDryRun ? [] : await commandContext.createFile(file, text);
+  const problems = isDryRun ? [] : await createValidFile(file, text, validation, commandContext);
   if (problems.length > 0) return showValidationErrors(command, problems, commandContext);
+  showDraft(command, draft.value, text, commandContext);
+  return EXIT_CODES.success;
+}
+
+function showDraft(
+  command: InitCommand,
+  { stacks, unmapped, validation }: Draft,
+  text: string,
+  commandContext: CommandContext,
+): void {
+  const { source, config: file, isDryRun } = command;
   if (command.output === "json") {
-    commandContext.stdout(renderJson({ file, dryRun: isDryRun, config: text, unmapped }));
-    return EXIT_CODES.success;
+    const { applications } = validation ?? {};
+    const document = { file, dryRun: isDryRun, config: text, unmapped, applications };
+    commandContext.stdout(renderJson(document));
+    return;
   }
   // `unmapped` lists the Flux or Argo CD objects and settings that could not be converted.
   const notes = unmapped.map(({ object, stack, what }) => [
@@ -70,8 +93,29 @@ export async function initConfig(
           ],
         ]),
   ];
-  commandContext.stdout(isDryRun ? text : paintLines(summary, commandContext.palette));
-  return EXIT_CODES.success;
+  const verdict = validation && command.from ? validationLines(validation, command.from) : [];
+  const { stdout, stderr, palette } = commandContext;
+  stdout(isDryRun ? text : paintLines([...summary, ...verdict], palette));
+  if (isDryRun) stderr.write(paintLines(verdict, stderr.palette));
+}
+
+/**
+ * Creates the file, unless it or its stack is invalid. An application's error holds only that
+ * application, and a variable of the cluster is unknown only here.
+ */
+async function createValidFile(
+  file: string,
+  text: string,
+  validation: Validation | undefined,
+  { createFile, log }: CommandContext,
+): Promise<readonly Problem[]> {
+  const parsed = parseConfig(text, file);
+  const problems = parsed.ok
+    ? (validation?.topLevelProblems ?? []).filter(({ needsCluster }) => !needsCluster)
+    : parsed.problems;
+  if (problems.length === 0) return createFile(file, text);
+  log.warn(NOT_WRITTEN);
+  return problems;
 }
 
 /** Drafts one stack for a URL or local repository. */
@@ -86,6 +130,8 @@ async function draftFromSource(
     ? resolveAdHocStack(command, "committed", commandContext)
     : draftToolStack({ ...command, tool }, commandContext));
   if (!adHocStack.ok) return adHocStack;
+  const validated = tool && (await validateDraft(adHocStack.value, command, commandContext));
+  if (validated?.ok === false) return validated;
   const { located, context, settings, argocd, notes = [] } = adHocStack.value;
   // Paths in a configuration file are relative to its folder.
   const url = isRemoteUrl(located.url)
@@ -104,10 +150,8 @@ async function draftFromSource(
     tool === undefined
       ? withoutUnset({ ...settings, source, mode: "enforce", children })
       : { ...settings, source, mode: "observe" };
-  return {
-    ok: true,
-    value: { context, stacks: [{ settings: stack, argocd, notes }], unmapped: [] },
-  };
+  const stacks = [{ settings: stack, argocd, notes }];
+  return { ok: true, value: { context, stacks, unmapped: [], validation: validated?.value } };
 }
 
 function findPatternProblems(pattern: string): readonly Problem[] {

@@ -56,7 +56,6 @@ export async function draftToolStack(
     typeof root === "string"
       ? [
           `not compared with ${title}: ${root}; check that it follows ${describeRefKeys(resolved.value.located.ref ?? {})}, and add any Helm or kustomize settings that it has outside Git`,
-          ...(declarations.length === 0 ? ["the root cannot be read; run lockstep validate"] : []),
         ]
       : listRootWarnings(settings, root);
   const notes = [...automation.warnings, ...survey.value.notes, ...warnings];

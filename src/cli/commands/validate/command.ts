@@ -112,15 +112,35 @@ function withFolder(folder: LocalPath, context: CommandContext): CommandContext 
   };
 }
 
-/** @param stacksNeedingDownload Filled during rendering, when `--offline` blocks a download. */
+type Scope = LoadedConfig & { readonly isOneFile?: boolean | undefined };
+
 async function validateStacks(
   command: CommandOf<"validate">,
-  loaded: LoadedConfig & { readonly isOneFile?: boolean | undefined },
+  loaded: Scope,
   context: CommandContext,
   stacksNeedingDownload: ReadonlySet<string>,
 ): Promise<number> {
+  const validation = await checkStacks(loaded, context, command.apiVersions, stacksNeedingDownload);
+  const { warnings, topLevelProblems: _, ...result } = validation;
+  const { problems } = result;
+  if (command.output === "json") {
+    for (const warning of warnings) context.log.warn(warning);
+    // With validation errors, the JSON has the same shape as for every other command.
+    context.stdout(renderJson(problems.length > 0 ? { stacks: [], ...result } : result));
+  } else {
+    showValidationResult(validation, loaded.stacks.length, context);
+  }
+  return problems.length > 0 ? EXIT_CODES.invalidInput : EXIT_CODES.success;
+}
+
+/** @param stacksNeedingDownload Filled during rendering, when `--offline` blocks a download. */
+export async function checkStacks(
+  loaded: Scope,
+  context: CommandContext,
+  apiVersions?: readonly string[],
+  stacksNeedingDownload: ReadonlySet<string> = new Set(),
+): Promise<Validation> {
   const { config, stacks, preview } = loaded;
-  const { apiVersions } = command;
   const checkouts = withOverrides(
     stacks,
     await checkOutAllOffline(stacks, config, context, { preview, apiVersions }),
@@ -154,20 +174,21 @@ async function validateStacks(
     each.ok ? each.value.skippedInputs : each.skippedInputs,
   );
   const manifests = checkouts.flatMap((each) => (each.ok ? each.value.desired.manifests : []));
-  const result = {
+  const topLevel = results.filter(({ stack }) => stack.parent === undefined);
+  const topLevelFindings = findings.filter((each) =>
+    topLevel.some(({ stack }) => each.stacks.includes(stack.name)),
+  );
+  return {
     problems,
+    topLevelProblems: [
+      ...topLevel.flatMap((each) => each.problems),
+      ...problemsOf(topLevelFindings, "error"),
+    ],
+    warnings,
     objects: manifests.length,
     ...describeSkippedFiles(skippedInputs),
     ...(applications && { applications }),
   };
-  if (command.output === "json") {
-    for (const warning of warnings) context.log.warn(warning);
-    // With validation errors, the JSON has the same shape as for every other command.
-    context.stdout(renderJson(problems.length > 0 ? { stacks: [], ...result } : result));
-  } else {
-    showValidationResult({ ...result, warnings }, stacks.length, context);
-  }
-  return problems.length > 0 ? EXIT_CODES.invalidInput : EXIT_CODES.success;
 }
 
 /** Leaves each object that several sources of an Application define to the last of them. */
@@ -300,8 +321,10 @@ function listWarnings(
   ].map(({ where, what }) => `${where}: ${what}`);
 }
 
-interface ValidationResult {
+export interface Validation {
   readonly problems: readonly Problem[];
+  /** Those of `problems` that concern a configured stack itself, and so hold more than one child. */
+  readonly topLevelProblems: readonly Problem[];
   /** The number of objects in the stacks whose commit is valid. */
   readonly objects: number;
   /** The skipped files, which yield no Kubernetes objects. */
@@ -311,7 +334,7 @@ interface ValidationResult {
 }
 
 function showValidationResult(
-  result: ValidationResult,
+  result: Validation,
   stackCount: number,
   context: CommandContext,
 ): void {

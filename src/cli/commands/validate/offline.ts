@@ -49,7 +49,7 @@ export function withoutDownloads(
  */
 export function withOptionalKeys(
   context: CommandContext,
-  { isOffline, repository }: CommandOf<"validate">,
+  { isOffline, repository }: Partial<Pick<CommandOf<"validate">, "isOffline" | "repository">>,
 ): CommandContext {
   const warn = once(() =>
     context.log.warn(

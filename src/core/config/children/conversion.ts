@@ -8,6 +8,7 @@ import type { ObjectId } from "../../model/object/object-id.ts";
 import type { StackConfig, ToolOrigin } from "../agent-config.ts";
 import type { Surroundings } from "../surroundings/model.ts";
 import { argoNamespaceOf } from "../tools/argocd/surroundings.ts";
+import { EXCLUSION_REASON, isExcluded } from "../tools/exclusion.ts";
 import { problemOfFinding } from "../tools/fields.ts";
 import { describeMissingLogin, findMissingLogin } from "../tools/flux/cloud-login.ts";
 import { warnOfSkippedCheck } from "../tools/flux/verification.ts";
@@ -296,6 +297,10 @@ function mapObject(
     }
     usedObjects.add(found);
     return found;
+  }
+  if (isExcluded(object.id, parent)) {
+    const mapping = { type: "left-out", reason: EXCLUSION_REASON } as const;
+    return { mapping, usedObjects: [], conflicts, hasMissingReference };
   }
   const unguarded = TOOLS[object.tool].map(object, name, {
     parent,

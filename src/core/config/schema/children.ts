@@ -41,6 +41,10 @@ export const childrenConfig = section({
     .describe(
       "Unsupported fields of Flux or Argo CD objects to ignore, such as `OCIRepository.spec.verify`.",
     ),
+  exclude: z
+    .array(text(checkApplication))
+    .optional()
+    .describe("Applications that stay with Flux or Argo CD, such as `HelmRelease/shop/web`."),
   apply: z
     .array(text(checkAppliedKind))
     .optional()
@@ -97,6 +101,13 @@ function checkAppliedKind(entry: string): Checked<string> {
   const [, kind = ""] = /^(\w+)(?:\/[^/\s]{1,63}\/[^/\s]{1,253})?$/.exec(entry) ?? [];
   if (kinds.includes(kind)) return { ok: true, value: entry };
   return invalid("is not a kind that can be applied", `one of ${kinds.join(", ")}`);
+}
+
+function checkApplication(entry: string): Checked<string> {
+  const kinds = ["Kustomization", "HelmRelease", "ResourceSet", "Application", "ApplicationSet"];
+  const [, kind = ""] = /^(\w+)\/[^/\s*]{1,63}\/[^/\s*]{1,253}$/.exec(entry) ?? [];
+  if (kinds.includes(kind)) return { ok: true, value: entry };
+  return invalid("is not an application", `kind/namespace/name, with one of ${kinds.join(", ")}`);
 }
 
 function checkFieldName(name: string): Checked<string> {

@@ -1,6 +1,7 @@
 import { groupBy } from "../../../model/base/group-by.ts";
 import type { StackConfig } from "../../agent-config.ts";
 import { type ArgoCluster, findOtherCluster } from "../../surroundings/cluster.ts";
+import { isExcluded } from "../exclusion.ts";
 import type { MappingContext, ToolObject } from "../tool.ts";
 import { readsSameFolder } from "./own-application.ts";
 import { splitIntoStacks } from "./sources.ts";
@@ -34,6 +35,7 @@ function wavesOf(
       each.id.kind === "Application" &&
       syncsAutomatically(each.body) &&
       findOtherCluster(each.body, cluster) === undefined &&
+      !isExcluded(each.id, parent) &&
       !declaresParent(each, parent),
   );
   return Array.from(groupBy(applications, waveOf), ([wave, members]) => ({

@@ -6,6 +6,7 @@ import type { ObjectId } from "../../../model/object/object-id.ts";
 import { groupOf } from "../../../model/object/object-id.ts";
 import { toolChildDefaultsOf } from "../../agent-config.ts";
 import { withoutUnset } from "../../values/settings.ts";
+import { isExcluded } from "../exclusion.ts";
 import { REF_KEYS } from "../repositories.ts";
 import type { MappingContext, ToolObject } from "../tool.ts";
 import { findLeftOutReason } from "./left-out.ts";
@@ -74,6 +75,7 @@ export function findStackName(id: ObjectId, context: MappingContext): string | u
   const object = context.peek(id);
   if (object !== undefined && findLeftOutReason(object, context) !== undefined) return undefined;
   const { parent } = context;
+  if (isExcluded(id, parent)) return undefined;
   return declaresTopLevelStack(id, object, context)
     ? (parent.parent?.lineage[0] ?? parent.name)
     : stackNameOf(id);

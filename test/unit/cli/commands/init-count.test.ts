@@ -1,0 +1,64 @@
+import { expect, test } from "vitest";
+import { stringify } from "yaml";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { runFakeCommand } from "../../../support/cli/fake-command.ts";
+
+const URL = "https://git.example/team/fleet.git";
+
+function application(name: string, wave: number, source: JsonObject = {}): string {
+  const annotations = { "argocd.argoproj.io/sync-wave": `${wave}` };
+  return stringify({
+    apiVersion: "argoproj.io/v1alpha1",
+    kind: "Application",
+    metadata: { name, namespace: "argocd", annotations },
+    spec: {
+      project: "default",
+      source: { repoURL: URL, path: name, targetRevision: "main", ...source },
+      destination: { name: "in-cluster", namespace: name },
+      syncPolicy: { automated: { prune: true } },
+    },
+  });
+}
+
+const FILES = {
+  "prod/old.yaml": application("old", 0, { plugin: { name: "cue" } }),
+  "prod/web.yaml": application("web", 1),
+  "old/a.cue": "",
+  "web/a.yaml": configMapText("a", "1"),
+};
+
+async function init(repository: Record<string, string>) {
+  const fake = openFakeStack();
+  fake.source.commit(repository);
+  const files: Record<string, string> = {};
+  async function createFile(path: string, text: string): Promise<[]> {
+    files[path] = text;
+    return [];
+  }
+  const commandLine = `init ${URL} --path prod --stack prod --from argocd`;
+  const result = await runFakeCommand(fake, commandLine, { overrides: { createFile } });
+  async function validate(text: string) {
+    return runFakeCommand(fake, "validate", { files: { "agent.config.yaml": text } });
+  }
+  return { ...result, written: files["agent.config.yaml"], validate };
+}
+
+test("init ends with the count of validate, and its advice lets the other applications run", async () => {
+  const { code, stdout, written = "", validate } = await init(FILES);
+  const count = /\n0 of 2 applications can run; 1 cannot run; 1 waiting.*\n$/;
+  expect([code, stdout]).toEqual([0, expect.stringMatching(count)]);
+  expect((await validate(written)).stdout).toMatch(count);
+
+  const advice = /stay with Argo CD: set children\.(exclude: \[.*\])/.exec(stdout)?.[1];
+  const advised = await validate(written.replace("children:\n", `$&      ${advice}\n`));
+  expect(advised.code).toBe(0);
+  expect(advised.stdout).toMatch(/left out: Application argocd\/old.*\n1 of 1 application can run/);
+});
+
+test("init writes nothing if validate would reject the root", async () => {
+  const own = configMapText("own", "1");
+  const result = await init({ ...FILES, "prod/own.yaml": own.replace("name: own", "name: ''") });
+  expect(result).toMatchObject({ code: 2, written: undefined });
+  expect(result.stderr).toMatch(/nothing was written[^]*prod\/own.yaml/);
+});
