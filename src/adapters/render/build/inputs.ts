@@ -66,6 +66,7 @@ export class BuildInputs {
   readonly #decryptedRepositoryPaths = new Set<string>();
   readonly #symlinks = new Map<string, string>();
   readonly #generatedTextPaths = new Set<string>();
+  readonly #derivations = new Map<string, (files: Files) => Files>();
   readonly #settingsSecrets: readonly string[];
 
   /**
@@ -95,6 +96,14 @@ export class BuildInputs {
   addText(path: string, text: string): void {
     this.#generatedTextPaths.add(path);
     this.replace(path, { path, id: text, read: async () => Buffer.from(text) });
+  }
+
+  /**
+   * Adds files that are made from the other inputs, once those are decrypted.
+   * @param id Identifies all that `derive` depends on besides them.
+   */
+  addDerived(id: string, derive: (files: Files) => Files): void {
+    this.#derivations.set(id, derive);
   }
 
   /** Adds a file in place of any other at this path. */
@@ -129,7 +138,9 @@ export class BuildInputs {
   /** Identifies the inputs together with the arguments of the build. */
   digest(args: readonly string[]): string {
     const files = Array.from(this.#files, ([path, { file }]) => [path, file.path, file.id]);
-    return sha256Hex(JSON.stringify([args, files, [...this.#symlinks]]));
+    return sha256Hex(
+      JSON.stringify([args, files, [...this.#symlinks], ...this.#derivations.keys()]),
+    );
   }
 
   async load(sops: Pick<Sops, "decrypt">): Promise<LoadedInputs> {
@@ -175,7 +186,23 @@ export class BuildInputs {
       decrypted.set(path, bytes);
       files.set(path, Buffer.from(this.withoutSecrets(String(bytes))));
     }
+    this.#derive(files, decrypted);
     return { files, decrypted, secrets, lfsPointers };
+  }
+
+  #derive(files: Map<string, Buffer>, decrypted: Map<string, Buffer>): void {
+    if (this.#derivations.size === 0) return;
+    const plaintext = new Map([...files, ...decrypted]);
+    const hasPlaintext = decrypted.size > 0;
+    for (const derive of this.#derivations.values()) {
+      for (const [path, bytes] of hasPlaintext ? derive(plaintext) : []) decrypted.set(path, bytes);
+      try {
+        for (const [path, bytes] of derive(files)) files.set(path, bytes);
+      } catch (error) {
+        // Ciphertext need not be valid input. It only serves to check an error message for secrets.
+        if (!hasPlaintext || !(error instanceof RenderError)) throw error;
+      }
+    }
   }
 
   /** @param writtenFiles What an earlier call wrote to the folder. Only the changes are written. */

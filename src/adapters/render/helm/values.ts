@@ -1,7 +1,10 @@
 import { posix } from "node:path";
 import { mergeValues, parseValues } from "../../../core/manifests/inputs/values/merge.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
-import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
+import {
+  type HelmSettings,
+  withoutOptionalPrefix,
+} from "../../../core/manifests/render/settings.ts";
 import { type JsonObject } from "../../../core/model/object/json.ts";
 import { unpackChart } from "../build/archive.ts";
 import type { BuildInputs } from "../build/inputs.ts";
@@ -58,7 +61,8 @@ export async function addValues(context: Context, settings: HelmSettings): Promi
   ];
   for (const [index, { name, path }] of fileParameters.entries()) {
     const file = await findFile(context, path, `helm.fileParameters[${index}]`, false);
-    if (file !== undefined) inputs.add(`values/file-${index}`, file, "decrypt");
+    if (file === undefined) inputs.addText(`values/file-${index}`, "");
+    else inputs.add(`values/file-${index}`, file, "decrypt");
     args.push(`--set-file=${name}=values/file-${index}`);
   }
   return { paths, args };
@@ -66,10 +70,12 @@ export async function addValues(context: Context, settings: HelmSettings): Promi
 
 async function findFile(
   { tree, inputs, folder, buildPath }: Context,
-  reference: string,
+  entry: string,
   where: string,
-  isOptional: boolean,
+  ignoresMissing: boolean,
 ): Promise<TreeFile | undefined> {
+  const reference = withoutOptionalPrefix(entry);
+  const isOptional = ignoresMissing || reference !== entry;
   const isInChart = reference.startsWith(CHART_PREFIX);
   const path = reference.slice(isInChart ? CHART_PREFIX.length : 0).replace(/^\//, "");
   // Only a published chart is added as one file, its archive.

@@ -19,6 +19,8 @@ import {
   serializeInlinePlugins,
   withoutUnquotedMark,
 } from "./canonical.ts";
+import { addKsopsComponent } from "./ksops/component.ts";
+import { type Generator, isKsops } from "./ksops/generator.ts";
 import { generateKustomization, withoutMissingComponents, withStackOverlay } from "./overlay.ts";
 import {
   type FileFields,
@@ -38,6 +40,8 @@ export const KUSTOMIZATION_NAMES = ["kustomization.yaml", "kustomization.yml", "
 const FOLDERS_MAX = 2_000;
 const RESOURCE_FIELDS = ["resources", "bases", "components"];
 const PLUGIN_FIELDS = ["generators", "transformers", "validators"];
+/** The fields by which a folder of plugin configurations can change what they read. */
+const PATCH_FIELD = /^(?:patches|replacements|components|transformers)/i;
 
 /** A folder of the stack's repository or of a remote base. */
 interface Folder {
@@ -83,6 +87,8 @@ export class Collector {
   /** The rewritten kustomizations and plugin configurations, by their path in the build. */
   readonly #rewrittenTexts = new Map<string, string>();
   readonly #copiedSourcePaths = new Set<string>();
+  /** The KSOPS generators that have no component yet, by the build path of the folder that uses them. */
+  readonly #ksopsGenerators = new Map<string, readonly Generator[]>();
   #hasCharts = false;
   #hasRemotes = false;
   /**
@@ -148,6 +154,7 @@ export class Collector {
       ["apiVersion", "kind", "resources"].includes(key),
     );
     if (pluginOwner !== undefined && !hasOnlyResources) this.#uncheckedPluginPath = path;
+    const earlierGenerators = pluginOwner && this.#ksopsGenerators.get(buildPathOf(pluginOwner));
     let rewrittenValue: Json = value;
     for (const field of [...RESOURCE_FIELDS, ...PLUGIN_FIELDS]) {
       const owner = PLUGIN_FIELDS.includes(field) ? folder : pluginOwner;
@@ -157,6 +164,13 @@ export class Collector {
           : this.#addLocal(referrer, entry, owner),
       );
     }
+    const listsKsops =
+      pluginOwner && this.#ksopsGenerators.get(buildPathOf(pluginOwner)) !== earlierGenerators;
+    if (listsKsops === true && Object.keys(value).some((key) => PATCH_FIELD.test(key))) {
+      const what = "a folder of KSOPS generators cannot patch them";
+      throw new RenderError({ where: path, what, expected: "only resources" });
+    }
+    rewrittenValue = await this.#addKsopsComponent(folder, rewrittenValue);
     rewrittenValue = await this.#addFiles(referrer, rewrittenValue, KUSTOMIZATION_FILE_FIELDS);
     rejectField(referrer, value, "helmChartInflationGenerator");
     for (const chart of valuesAt(value, "helmCharts")) {
@@ -173,6 +187,22 @@ export class Collector {
       buildPathOf(folder, name ?? posix.basename(path)),
       serializeCanonical([rewrittenValue]),
     );
+  }
+
+  /** Returns the kustomization with a component in place of its KSOPS generators, if it has any. */
+  async #addKsopsComponent(folder: Folder, kustomization: Json): Promise<Json> {
+    const generators = this.#ksopsGenerators.get(buildPathOf(folder));
+    if (generators === undefined || !isJsonObject(kustomization)) return kustomization;
+    this.#ksopsGenerators.delete(buildPathOf(folder));
+    const name = copyFolderOf("\0ksops");
+    await addKsopsComponent(
+      this.#inputs,
+      buildPathOf(folder, name),
+      generators,
+      async (entry, where) => folder.tree.getFile(folder.path, entry, where),
+    );
+    const components = valuesAt(kustomization, "components").filter((each) => each !== null);
+    return withField(kustomization, "components", [name, ...components]);
   }
 
   /**
@@ -251,6 +281,12 @@ export class Collector {
   async #addPluginList(referrer: Referrer, plugins: readonly Json[]): Promise<readonly Json[]> {
     const rewrittenPlugins: Json[] = [];
     for (const plugin of plugins) {
+      if (isKsops(plugin)) {
+        const owner = buildPathOf(referrer.folder);
+        const generator = { config: plugin, where: referrer.locate("") };
+        this.#ksopsGenerators.set(owner, [...(this.#ksopsGenerators.get(owner) ?? []), generator]);
+        continue;
+      }
       let rewrittenValue = await this.#addFiles(referrer, plugin, PLUGIN_FILE_FIELDS);
       if (stringsAt(plugin, "kind").includes("HelmChartInflationGenerator")) {
         await this.#addChart(referrer, plugin, plugin);
@@ -258,7 +294,7 @@ export class Collector {
       }
       const items = await this.#addPluginList(referrer, valuesAt(plugin, "items"));
       rewrittenPlugins.push(
-        items.length > 0 && isJsonObject(rewrittenValue)
+        valuesAt(plugin, "items").length > 0 && isJsonObject(rewrittenValue)
           ? withField(rewrittenValue, "items", items)
           : rewrittenValue,
       );

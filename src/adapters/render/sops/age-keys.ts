@@ -6,8 +6,11 @@ import type { SecretOptions } from "../../http/server-secrets.ts";
 /** Matches plain age identities only. For a plugin identity, sops would run the plugin's program. */
 const IDENTITY = /^AGE-SECRET-KEY-(?:PQ-)?1[A-Z0-9]+$/;
 
+/** Flux's names, and `keys.txt` or `key.txt`, as KSOPS and helm-secrets mount them. */
+const ENTRY = /\.(?:agekey|txt)$/;
+
 /**
- * The age identities in a Secret's `*.agekey` entries, one on each line. Comment lines are skipped,
+ * The age identities in a Secret's entries, one on each line. Comment lines are skipped,
  * as age does. Returns `undefined` if there is no cluster to read the Secret from.
  *
  * @throws {SourceError}
@@ -20,7 +23,7 @@ export async function readAgeKeys(
   const data = await readSecret?.(secretUse);
   if (data === undefined) return undefined;
   const lines = [...data]
-    .filter(([name]) => name.endsWith(".agekey"))
+    .filter(([name]) => ENTRY.test(name))
     .flatMap(([, text]) => text.split("\n"));
   const identities = lines
     .filter((line) => !line.trimStart().startsWith("#"))
@@ -29,6 +32,6 @@ export async function readAgeKeys(
   if (identities.length > 0) return identities.join("\n");
   throw new SourceError(
     "not-found",
-    `${describeSecretUse(secretUse)} has no age key in an entry named *.agekey; PGP keys and credentials for Vault or a KMS are not read from a Secret`,
+    `${describeSecretUse(secretUse)} has no age key in an entry named *.agekey or *.txt; PGP keys and credentials for Vault or a KMS are not read from a Secret`,
   );
 }

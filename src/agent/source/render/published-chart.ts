@@ -10,11 +10,13 @@ import {
   PUBLISHED_CHART_FOLDER,
   valuesFolderOf,
 } from "../../../core/manifests/render/published-chart.ts";
+import { withoutOptionalPrefix } from "../../../core/manifests/render/settings.ts";
 import { SourceError, tolerate } from "../../../core/model/base/errors.ts";
 import type { SelectionOptions } from "./selection-options.ts";
 
 /** The repository path of an entry of `helm.valuesFiles` or `helm.fileParameters`. */
-export function valuesPath(folder: string, reference: string): string {
+export function valuesPath(folder: string, entry: string): string {
+  const reference = withoutOptionalPrefix(entry);
   return posix.join(reference.startsWith("/") ? "." : folder, reference.replace(/^\/+/, ""));
 }
 

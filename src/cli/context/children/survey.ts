@@ -18,7 +18,13 @@ import type { ToolName } from "../../../core/manifests/files/conventions.ts";
 import { normalizeFolder, type TreeEntry } from "../../../core/manifests/files/source-tree.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
 import { countText } from "../../../core/model/base/text.ts";
-import { isJsonEqual, type JsonObject, objectAt, textAt } from "../../../core/model/object/json.ts";
+import {
+  isJsonEqual,
+  type JsonObject,
+  objectAt,
+  textAt,
+  textsAt,
+} from "../../../core/model/object/json.ts";
 import type { CommandOptions } from "../../arguments/command.ts";
 import { type AdHocStack, buildAdHocConfig, resolveAdHocStack } from "../ad-hoc-stack.ts";
 import { withTip } from "../checkouts.ts";
@@ -187,10 +193,13 @@ function describeDefaultValues(
 function describeMissingKeys(paths: readonly string[], settings: JsonObject): readonly string[] {
   if (paths.length === 0) return [];
   const files = `the SOPS files of ${countText(paths.length, "stack")}, such as ${paths.toSorted()[0]}`;
+  const hint = textsAt(settings, "children", "from").includes("argocd")
+    ? "; for KSOPS and helm-secrets, secretRef can name the Secret with the age key that argocd-repo-server mounts"
+    : "";
   return [
     asksForKms(settings)
       ? `${files}, were read with placeholders; to run them, the agent needs decryption: {} in its configuration, and the cloud identity or keys that Flux has`
-      : `no object names the Secret that decrypts ${files}; to run them, set decryption.secretRef, decryption.ageKeyFile or, for a cloud KMS, decryption: {} in the agent's configuration`,
+      : `no object names the Secret that decrypts ${files}; to run them, set decryption.secretRef, decryption.ageKeyFile or, for a cloud KMS, decryption: {} in the agent's configuration${hint}`,
   ];
 }
 

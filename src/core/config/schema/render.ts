@@ -112,7 +112,7 @@ export const helmConfig = section({
     .array(plainString)
     .default([])
     .describe(
-      "Values files, relative to the chart (or `source.path`), or to the root with a leading `/`. Later files win.",
+      "Values files, relative to the chart (or `source.path`), or to the root with a leading `/`. Later files win. With `optional:` before it, a file may be missing.",
     ),
   values: z
     .record(z.string(), z.json())

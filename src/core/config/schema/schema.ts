@@ -363,7 +363,7 @@ const stack = section({
     ),
     secretRef: secretRefConfig
       .optional()
-      .describe("Secret with age private keys in entries named `*.agekey`."),
+      .describe("Secret with age private keys in entries named `*.agekey` or `*.txt`."),
     ignoreMac: optionalFlag.describe(
       "If true, accepts files whose unencrypted parts were edited without sops, as Flux does.",
     ),

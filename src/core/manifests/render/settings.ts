@@ -120,3 +120,10 @@ export interface RemoteSettings {
   readonly trustedRootFile?: string | undefined;
   readonly allowUnpinned?: boolean | undefined;
 }
+
+/** Marks an entry of `valuesFiles` or `fileParameters` whose file may be missing. */
+export const OPTIONAL_PREFIX = "optional:";
+
+export function withoutOptionalPrefix(reference: string): string {
+  return reference.slice(reference.startsWith(OPTIONAL_PREFIX) ? OPTIONAL_PREFIX.length : 0);
+}

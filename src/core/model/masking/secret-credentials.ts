@@ -6,7 +6,7 @@ import { type JsonObject, objectAt, parseJson, textAt } from "../object/json.ts"
 const BYTES_MAX = 64 * 1024;
 
 /** The keys of Flux's Secrets that hold a private key, although their names do not say so. */
-const PRIVATE_KEY = /^(?:identity|keyFile)$|\.(?:agekey|asc)$/;
+const PRIVATE_KEY = /^(?:identity|keyFile|keys?\.txt)$|\.(?:agekey|asc)$/;
 
 /**
  * The credentials in a Secret that the agent logs in or decrypts with. User names,

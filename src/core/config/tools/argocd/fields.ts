@@ -36,7 +36,7 @@ const SOURCE_FIELDS: FieldTable = {
   "helm.skipCrds": honoured("helm.skipCrds"),
   "helm.skipSchemaValidation": honoured("helm.skipSchemaValidation"),
   "helm.skipTests": noEffect("an Application's tests never run"),
-  "helm.valueFiles": honoured("helm.valuesFiles; no URLs or globs"),
+  "helm.valueFiles": honoured("helm.valuesFiles, also with secrets://; no URLs or globs"),
   ...sameRuleFor("helm", "values valuesObject", honoured("helm.values")),
   "helm.version": { ...honoured("only v3"), values: ["v3"] },
   ...sameRuleFor("kustomize", "apiVersions kubeVersion", CHART_CAPABILITIES),

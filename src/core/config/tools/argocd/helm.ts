@@ -1,6 +1,7 @@
 // Source: helmTemplate in reposerver/repository/repository.go, and util/helm/cmd.go, in
 // github.com/argoproj/argo-cd.
 
+import { OPTIONAL_PREFIX } from "../../../manifests/render/settings.ts";
 import { parseYaml } from "../../../manifests/yaml/parser.ts";
 import { uniqueBy } from "../../../model/base/collections.ts";
 import {
@@ -16,6 +17,7 @@ import {
 import { withoutUnset } from "../../values/settings.ts";
 import type { Diagnostics } from "./diagnostics.ts";
 import type { Expand } from "./environment.ts";
+import { withoutSecretsScheme } from "./helm-secrets.ts";
 import { flagAt, nonEmptyAt } from "./values.ts";
 
 interface Context {
@@ -29,12 +31,15 @@ interface Context {
 export function mapHelm(helm: Json | undefined, context: Context): JsonObject {
   const { expand, diagnostics } = context;
   function resolveFile(reference: string): string {
-    const path = expand(context.locateFile(reference));
+    const { path: file, isOptional, refusal } = withoutSecretsScheme(reference);
+    if (refusal !== undefined) diagnostics.fail(refusal, "a relative path to a SOPS file");
+    const path = expand(context.locateFile(file));
     if (/:\/\/|[*?[]/.test(path)) {
       diagnostics.fail("reads Helm values from a URL or a glob", "the path of each file");
     }
     // An empty parameter of a template leaves two slashes.
-    return path.replaceAll(/\/{2,}/g, "/").replace(/^chart:\//, "chart:");
+    const normalized = path.replaceAll(/\/{2,}/g, "/").replace(/^chart:\//, "chart:");
+    return isOptional ? OPTIONAL_PREFIX + normalized : normalized;
   }
   const parameters = listAt(helm, "parameters").map((each) => ({
     name: textAt(each, "name") ?? "",

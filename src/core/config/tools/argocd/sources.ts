@@ -12,6 +12,7 @@ import type { SourceOrder, SourcePositions } from "../../agent-config.ts";
 import { repositoryOrFolderKey } from "../../values/git.ts";
 import { baseNameOf, toStackName } from "../stack-name.ts";
 import type { ToolObject } from "../tool.ts";
+import { withoutSecretsScheme } from "./helm-secrets.ts";
 import { isUnsetOrEmpty, nonEmptyAt } from "./values.ts";
 
 /** The sources of an Application that are converted to one stack. */
@@ -61,7 +62,9 @@ export function referencedSourcesOf(
 ): readonly JsonObject[] {
   const files = listAt(helm, "fileParameters").flatMap((each) => textAt(each, "path") ?? []);
   return [...textsAt(helm, "valueFiles"), ...files].flatMap((path) =>
-    [findSourceByRef(path, sources)].filter((each) => each !== undefined),
+    [findSourceByRef(withoutSecretsScheme(path).path, sources)].filter(
+      (each) => each !== undefined,
+    ),
   );
 }
 

@@ -21,6 +21,18 @@ function specWithGitSource(keys: object) {
 
 describe("a Helm source", () => {
   test.each([
+    ["secrets://../env/a.yaml", "../env/a.yaml"],
+    ["secrets://?sops!a.yaml", "optional:a.yaml"],
+    ["secrets+age-import:///keys/key.txt?a.yaml", "a.yaml"],
+    ["secrets+gpg-import-kubernetes://?argocd/keys#key.asc?a.yaml", "optional:a.yaml"],
+  ])("reads %s of helm-secrets as %s", async (reference, path) => {
+    const { configOf } = await runApplication(
+      specWithGitSource({ helm: { valueFiles: [reference] } }),
+    );
+    expect(configOf("web")?.helm.valuesFiles).toEqual([path]);
+  });
+
+  test.each([
     [CHART, "https://registry.example/stable"],
     [{ ...CHART, repoURL: "registry.example/charts" }, "oci://registry.example/charts"],
     [{ ...CHART, repoURL: "registry.example", chart: "a/db" }, "oci://registry.example/a"],
@@ -197,6 +209,9 @@ test.each([
   [specWithGitSource({ helm: { values: "a: [" } }), "of helm.values"],
   [specWithGitSource({ helm: { values: "- a" } }), "invalid helm.values"],
   [specWithGitSource({ helm: { valueFiles: ["envs/*.yaml"] } }), "a URL or a glob"],
+  [specWithGitSource({ helm: { valueFiles: ["secrets://vals!a.yaml"] } }), "another backend"],
+  [specWithGitSource({ helm: { valueFiles: ["secrets:///a.yaml"] } }), "own file system"],
+  [specWithGitSource({ helm: { valueFiles: ["secrets+literal://a"] } }), "a URL"],
   [specWithGitSource({ helm: { namespace: "other" } }), "spec.source.helm.namespace"],
   [
     specWithGitSource({ helm: { parameters: [{ name: "a", value: "$ARGOCD_APP_REVISION" }] } }),
