@@ -71,11 +71,14 @@ export async function renderApplicationSet(
     checkDeadline();
     return runTemplates(requests, where, options);
   });
+  function problemOf({ message, expected }: GeneratorError): Problem {
+    return { where, what: `${subject}: ${message}`, expected };
+  }
   try {
     if (stack.children?.from.includes("argocd") !== true) {
       throw new GeneratorError("the stack reads no Applications", "children.from: [argocd]");
     }
-    const { applications, footprint, warnings, generatedFor } = await cache.failures.attempt(
+    const { applications, error, footprint, warnings, generatedFor } = await cache.failures.attempt(
       `${commit} ${where}`,
       now,
       async () =>
@@ -97,14 +100,12 @@ export async function renderApplicationSet(
         applications.map(async (each) => parseApplication(each, where, options)),
       ),
       generatedFor,
+      setProblems: error ? [problemOf(error)] : [],
       warnings: warnings.map((what) => ({ where, what: `${subject}: ${what}`, topic: what })),
       footprint,
     };
   } catch (error) {
-    if (error instanceof GeneratorError) {
-      const problem = { where, what: `${subject}: ${error.message}`, expected: error.expected };
-      return { ...NO_RESULT, setProblems: [problem] };
-    }
+    if (error instanceof GeneratorError) return { ...NO_RESULT, setProblems: [problemOf(error)] };
     if (!(error instanceof RenderError)) throw error;
     return {
       ...NO_RESULT,

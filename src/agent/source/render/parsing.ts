@@ -1,6 +1,8 @@
 import { setImmediate } from "node:timers/promises";
 import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { isSkippedByArgoCd } from "../../../core/manifests/files/argocd-files.ts";
+import type { ToolName } from "../../../core/manifests/files/conventions.ts";
 import { withRenderingInfo } from "../../../core/manifests/inputs/rendering.ts";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
 import type { ParsedFile } from "../../../core/manifests/manifest.ts";
@@ -16,6 +18,7 @@ const UNINTERRUPTED_LENGTH_MAX = 64 * 1024;
 export interface ReadingOptions {
   readonly profile?: Profile | undefined;
   readonly children?: StackConfig["children"];
+  readonly conventions?: ToolName | undefined;
 }
 
 /** Parses a renderer's output. The result stays cached as long as the output does. */
@@ -23,13 +26,20 @@ export async function parseRendered(
   output: RenderedFile,
   cache: SourceCache,
   stackVariables: Variables | undefined,
-  { profile, children }: ReadingOptions = {},
+  { profile, children, conventions }: ReadingOptions = {},
 ): Promise<ParsedFile> {
   const variables = mayUseVariables(output.text) ? stackVariables : undefined;
   const cached = cache.parsed.get(output);
   if (cached !== undefined && cached.variables === variables) return cached.result;
-  const file = { ...output, profile, declaresFluxChildren: children?.from.includes("flux") };
-  const plain = await parseOutput(file, cache, variables);
+  const isReadByArgoCd = conventions === "argocd" && output.isBuilt !== true;
+  const file = {
+    ...output,
+    profile,
+    declaresFluxChildren: children?.from.includes("flux"),
+    ...(isReadByArgoCd && { allowsRepeatedKeys: true }),
+  };
+  const read = await parseOutput(file, cache, variables);
+  const plain = isReadByArgoCd ? skipIfNoManifest(read, output.text) : read;
   const pinned = await Promise.all(
     (file.pinnedTexts ?? []).map(async (text) => parseFileAsync({ ...file, text }, variables)),
   );
@@ -75,6 +85,14 @@ export async function parseFileAsync(
 
 export function mayUseVariables(text: string): boolean {
   return /\$[${]/.test(text);
+}
+
+/** An invalid file that Argo CD would skip may be a damaged manifest, so it still blocks pruning. */
+function skipIfNoManifest(parsed: ParsedFile, text: string): ParsedFile {
+  const [problem] = parsed.ok ? [] : parsed.problems;
+  if (problem === undefined || !isSkippedByArgoCd(text)) return parsed;
+  const skippedInputs = [{ where: problem.where, fault: problem.what }];
+  return { ok: true, value: { manifests: [], warnings: [], skippedInputs } };
 }
 
 function withOnlyCrds(parsed: ParsedFile): ParsedFile {

@@ -32,6 +32,8 @@ export interface ArgoCluster {
   /** The first is the one that a cluster generator passes on. */
   readonly servers: readonly string[];
   readonly project?: string | undefined;
+  /** Set if the cluster Secret limits Argo CD to some namespaces. */
+  readonly scope?: { readonly namespaces: readonly string[]; readonly hasClusterKinds: boolean };
   /** `undefined` without a cluster Secret, `cluster.labels` and `cluster.annotations`. */
   readonly metadata?: ClusterMetadata | undefined;
   /** Why the cluster Secrets are not known, if they could add to this. */
@@ -56,9 +58,17 @@ export function identifyCluster(
     alias: clusterName,
     servers: isLocal ? [...new Set([LOCAL_CLUSTER.server, ...servers])] : servers,
     project,
+    ...scopeOf(secret),
     metadata: secret ? combineMetadata(clusterMetadata, secret.metadata) : clusterMetadata,
     unreadable: isConfigured || secret !== undefined ? undefined : unreadable,
   };
+}
+
+function scopeOf(secret: ArgoObject | undefined): Pick<ArgoCluster, "scope"> {
+  const { data = {} } = secret ?? {};
+  const namespaces = (data["namespaces"] ?? "").split(",").flatMap((each) => each.trim() || []);
+  const hasClusterKinds = data["clusterResources"] === "true";
+  return namespaces.length === 0 ? {} : { scope: { namespaces, hasClusterKinds } };
 }
 
 function findClusterSecret(

@@ -2,7 +2,8 @@
 
 import { dataOf } from "../../manifests/inputs/data-objects.ts";
 import { isPlaceholder } from "../../manifests/inputs/placeholders.ts";
-import { type JsonObject, objectAt } from "../../model/object/json.ts";
+import { LAST_APPLIED } from "../../model/base/control-keys.ts";
+import { type JsonObject, listAt, objectAt, parseJson, textAt } from "../../model/object/json.ts";
 import { idOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
 
@@ -30,7 +31,7 @@ export interface ArgoObject {
 
 /** What the cluster has in Argo CD's namespace. */
 export interface LiveArgo {
-  /** The labels and the `spec` of each AppProject, by name. */
+  /** The labels, the `spec` and the `appliedKeys` of each AppProject, by name. */
   readonly projects: ReadonlyMap<string, JsonObject>;
   readonly objects: readonly ArgoObject[];
   /** Why a kind could not be listed. */
@@ -66,7 +67,7 @@ export function readArgoObject(
   const type = kindKey(id) === "Secret" ? labelOf(body, SECRET_TYPE_LABEL) : undefined;
   if (type !== "cluster" && type !== "repository" && type !== "repo-creds") return undefined;
   const allData = dataOf(body, id.kind);
-  const data = pick(allData, /^(?:name|server|url|project|type)$/);
+  const data = pick(allData, /^(?:name|server|url|project|type|namespaces|clusterResources)$/);
   // Git does not say what such a Secret is for, so the one in the cluster counts.
   if (!(data["server"] ?? data["url"]) || Object.values(data).some(isPlaceholder)) return undefined;
   if (type !== "cluster") {
@@ -110,6 +111,7 @@ export function toLiveArgo(namespace: string, lists: readonly LiveList[]): LiveA
           {
             metadata: { labels: objectAt(body, "metadata", "labels") ?? {} },
             spec: objectAt(body, "spec") ?? {},
+            appliedKeys: appliedKeysOf(body),
           },
         ]),
     ),
@@ -119,6 +121,16 @@ export function toLiveArgo(namespace: string, lists: readonly LiveList[]): LiveA
     unreadable: Object.fromEntries(failures.map(({ kind, reason }) => [kind, reason])),
     isForbidden: failures.length > 0 && failures.every(({ isForbidden }) => isForbidden),
   };
+}
+
+/** The keys of `spec` that an apply has set, and that the next one removes if its file lacks them. */
+function appliedKeysOf(body: JsonObject): readonly string[] {
+  const lastApplied = parseJson(textAt(body, "metadata", "annotations", LAST_APPLIED) ?? "");
+  const owned = listAt(body, "metadata", "managedFields")
+    .filter((each) => textAt(each, "operation") === "Apply")
+    .flatMap((each) => Object.keys(objectAt(each, "fieldsV1", "f:spec") ?? {}))
+    .map((key) => key.slice("f:".length));
+  return [...Object.keys(objectAt(lastApplied, "spec") ?? {}), ...owned];
 }
 
 export const UNREADABLE_ADVICE = "the right to list and watch them; run lockstep install again";

@@ -3,7 +3,7 @@
 
 import { matchesGlob } from "../../model/base/glob.ts";
 import type { Problem } from "../../model/base/problem.ts";
-import { OVERRIDE_FILE } from "./argocd-files.ts";
+import { isSkippedByArgoCd, OVERRIDE_FILE } from "./argocd-files.ts";
 import { type FolderFilter, KUSTOMIZATION_FILE } from "./selection.ts";
 import { folderOf, isWithin } from "./source-tree.ts";
 
@@ -28,7 +28,7 @@ const BUILD_FILE_BY_TOOL = { helm: CHART_FILE, kustomize: KUSTOMIZATION_FILE };
 export function argoDirectoryFilter(settings: DirectorySettings): FolderFilter {
   const { recurse = false, include, exclude, build } = settings;
   const forcesPlainManifests = recurse || (include ?? exclude) !== undefined;
-  return (entries, folder) => {
+  return (entries, folder, textOf) => {
     const directEntries = entries.filter(({ path }) => folderOf(path) === folder);
     const tool = (["kustomize", "helm"] as const).find(
       (candidate) =>
@@ -54,6 +54,7 @@ export function argoDirectoryFilter(settings: DirectorySettings): FolderFilter {
     const entriesToRead = entries.filter(
       ({ path, target }) =>
         isWithin(path, folder) &&
+        !(KUSTOMIZATION_FILE.test(path) && isSkippedByArgoCd(textOf(path) ?? "")) &&
         (target.kind === "submodule"
           ? recurse
           : isSelectedManifest(folder === "." ? path : path.slice(folder.length + 1), settings)),

@@ -8,6 +8,13 @@ import { parseYaml } from "../yaml/parser.ts";
 /** Argo CD skips any file of a directory source that contains this marker. */
 export const SKIP_MARKER = "+argocd:skip-file-rendering";
 
+/** Whether Argo CD passes over a file of a directory source: it has the marker, or no `kind`. */
+export function isSkippedByArgoCd(text: string): boolean {
+  if (text.includes(SKIP_MARKER)) return true;
+  const resemblesObject = ["apiVersion:", "kind:", "metadata:"].every((key) => text.includes(key));
+  return !resemblesObject && !/^(?:- |\{ ?)?kind\s*:|["']kind["']\s*:/im.test(text);
+}
+
 /**
  * Matches the override files that Argo CD merges into an Application's source. Argo CD Image
  * Updater commits new versions to them.

@@ -47,6 +47,7 @@ interface SelectOptions {
 export type FolderFilter = (
   entries: readonly WalkedEntry[],
   folder: string,
+  textOf: SelectOptions["textOf"],
 ) => { readonly entries: readonly WalkedEntry[]; readonly problems: readonly Problem[] };
 
 /**
@@ -139,7 +140,8 @@ const SUBMODULE_ERROR = "Git submodules are not supported";
 
 function selectFolder(folder: string, tree: SourceTree, options: SelectOptions): FileSelection {
   const { walked, ignoreProblems } = walk(folder, tree, options);
-  const { entries = walked, problems = [] } = options.filter?.(walked, folder) ?? {};
+  const { entries = walked, problems = [] } =
+    options.filter?.(walked, folder, options.textOf) ?? {};
   const files = entries.flatMap(({ path, target }) =>
     target.kind === "file" ? [{ path, entry: target.entry }] : [],
   );
@@ -159,6 +161,9 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
   const standaloneFiles = files.filter(
     ({ path }) => !isInsideAny(path, markedFolders) && (!isFlux || /\.ya?ml$/.test(path)),
   );
+  // Argo CD reads nothing but the folder's own kustomization.
+  const isBuiltAlone = options.conventions === "argocd" && roots.includes(folder);
+  const unbuilt = isBuiltAlone ? [] : unused;
   const fault = "the kustomization in a parent folder does not refer to this one";
   const builds = [
     ...files.filter(({ path }) => KUSTOMIZATION_FILE.test(path) && roots.includes(folderOf(path))),
@@ -177,7 +182,10 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
     unrecognized: standaloneFiles.filter(
       (file) => !hasManifestExtension(file) && !isNonManifestFile(file.path),
     ),
-    unread: [...entries.flatMap(describeUnreadEntry), ...unused.map((where) => ({ where, fault }))],
+    unread: [
+      ...entries.flatMap(describeUnreadEntry),
+      ...unbuilt.map((where) => ({ where, fault })),
+    ],
     problems: [...ignoreProblems, ...problems, ...entries.flatMap(findLinkProblem)],
   };
 }

@@ -373,8 +373,9 @@ function findIdentityProblems(body: JsonObject, profile: Profile): readonly Path
   if (!isJsonObject(metadata)) {
     return [{ path: ["metadata"], what: "metadata is not a map", expected: "a map with a name" }];
   }
-  const hasGenerateName = (metadata["generateName"] ?? "") !== "";
-  // Only a hook may use `generateName`.
+  // Kubernetes uses `generateName` only without a name. Only a hook may rely on it.
+  const hasGenerateName =
+    (metadata["generateName"] ?? "") !== "" && (metadata["name"] ?? "") === "";
   const isNamedHook = hasGenerateName && hookEventsOf(body, profile).length > 0;
   const name = metadata["name"] ?? metadata["generateName"] ?? null;
   const named = isNamedHook ? { ...body, metadata: { ...metadata, name } } : body;

@@ -35,11 +35,6 @@ describe("parseFile, errors", () => {
       ["f.yaml:4:3 metadata.generateName would create a new object on every apply"],
     ],
     [
-      "generateName beside a name",
-      `${CONFIG_MAP}  generateName: a-\n`,
-      ["f.yaml:5:3 metadata.generateName would create a new object on every apply"],
-    ],
-    [
       "an empty name",
       "apiVersion: v1\nkind: A\nmetadata: {name: ''}\n",
       ["f.yaml:3:12 metadata.name is empty"],

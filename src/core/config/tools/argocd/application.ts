@@ -24,6 +24,7 @@ import {
   checkApplicationNamespace,
   findProjects,
   projectNameOf,
+  resolveClusterLimits,
   resolveProjectLimits,
 } from "./project.ts";
 import { credentialsFor, findChartSecrets } from "./repository-access.ts";
@@ -148,10 +149,17 @@ function applyProject(
   const { id, body } = application;
   const projects = findProjects(application, context, diagnostics);
   const namespace = checkApplicationNamespace(application, projects, context, diagnostics);
-  const limits = projects.flatMap(
-    (each) =>
-      resolveProjectLimits(application, each, { ...context.argo, namespace }, diagnostics) ?? [],
-  );
+  const argo = { ...context.argo, namespace };
+  const problemCount = diagnostics.problems.length;
+  const limits = [
+    // One refusal is enough, if Git and the cluster both have the project.
+    ...projects.flatMap((each) =>
+      diagnostics.problems.length > problemCount
+        ? []
+        : (resolveProjectLimits(application, each, argo, diagnostics) ?? []),
+    ),
+    ...resolveClusterLimits(application, argo, diagnostics),
+  ];
   const [windows = [], inCluster = windows] = projects.map((each) =>
     mapSyncWindows(application, each, diagnostics),
   );

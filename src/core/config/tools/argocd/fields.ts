@@ -11,9 +11,6 @@ import {
 } from "../fields.ts";
 import { describeSyncOptions } from "./sync-policy.ts";
 
-const JSONNET = unsupported("Lockstep does not run Jsonnet");
-const CHART_CAPABILITIES = unsupported("the charts of a kustomization see the real cluster");
-
 const SOURCE_FIELDS: FieldTable = {
   repoURL: honoured("source.url, source.artifact or helm.chart"),
   targetRevision: honoured("source.revision or helm.chart.version"),
@@ -24,7 +21,7 @@ const SOURCE_FIELDS: FieldTable = {
   name: honoured("the name of a further stack"),
   plugin: { ...unsupported("Lockstep runs no plugins"), countsWhenEmpty: true },
   ...sameRuleFor("directory", "recurse include exclude", honoured("source.directory")),
-  "directory.jsonnet": JSONNET,
+  "directory.jsonnet": noEffect("Lockstep does not run Jsonnet, so a .jsonnet file is an error"),
   "helm.apiVersions": honoured("helm.apiVersions"),
   ...sameRuleFor("helm.fileParameters", "name path", honoured("helm.fileParameters")),
   "helm.ignoreMissingValueFiles": honoured("helm.ignoreMissingValuesFiles"),
@@ -38,8 +35,9 @@ const SOURCE_FIELDS: FieldTable = {
   "helm.skipTests": noEffect("an Application's tests never run"),
   "helm.valueFiles": honoured("helm.valuesFiles, also with secrets://; no URLs or globs"),
   ...sameRuleFor("helm", "values valuesObject", honoured("helm.values")),
-  "helm.version": { ...honoured("only v3"), values: ["v3"] },
-  ...sameRuleFor("kustomize", "apiVersions kubeVersion", CHART_CAPABILITIES),
+  "helm.version": { ...honoured("only v3 or v4"), values: ["v3", "v4"] },
+  "kustomize.apiVersions": honoured("helm.apiVersions"),
+  "kustomize.kubeVersion": honoured("helm.kubeVersion"),
   ...sameRuleFor(
     "kustomize",
     "commonAnnotations commonAnnotationsEnvsubst",
@@ -64,7 +62,7 @@ const SOURCE_FIELDS: FieldTable = {
   ...sameRuleFor("kustomize.patches", "options patch target", honoured("kustomize.patches")),
   "kustomize.patches.path": unsupported("only inline patches are read"),
   ...sameRuleFor("kustomize.replicas", "name count", honoured("kustomize.replicas")),
-  "kustomize.version": unsupported("Lockstep has one version of kustomize"),
+  "kustomize.version": warns("Lockstep has one version of kustomize"),
 };
 
 function sourceFieldsAt(path: string): FieldTable {
@@ -115,11 +113,11 @@ export const PROJECT_FIELDS: FieldTable = {
   ...sameRuleFor("spec.namespaceResourceBlacklist", "group kind", PROJECT_LIMIT),
   ...sameRuleFor("spec.namespaceResourceWhitelist", "group kind", PROJECT_LIMIT),
   "spec.orphanedResources": NO_EFFECT,
-  "spec.permitOnlyProjectScopedClusters": unsupported("Lockstep manages only one cluster"),
+  "spec.permitOnlyProjectScopedClusters": honoured("the cluster Secret must name the project"),
   "spec.roles": NO_EFFECT,
   "spec.signatureKeys": SIGNATURES,
   "spec.sourceIntegrity": SIGNATURES,
-  "spec.sourceNamespaces": honoured("checked for each Application; no regular expressions"),
+  "spec.sourceNamespaces": honoured("checked for each Application"),
   "spec.sourceRepos": honoured("checked for each Application"),
   ...sameRuleFor(
     "spec.syncWindows",

@@ -15,6 +15,7 @@ import {
   valueAt,
 } from "../../../model/object/json.ts";
 import { withoutUnset } from "../../values/settings.ts";
+import { mergeDeeply } from "./application-set/parameters.ts";
 import type { Diagnostics } from "./diagnostics.ts";
 import type { Expand } from "./environment.ts";
 import { withoutSecretsScheme } from "./helm-secrets.ts";
@@ -79,9 +80,7 @@ function escapeCommas(value: string): string {
 
 function parseValues(text: Json, diagnostics: Diagnostics): JsonObject | undefined {
   const documents = typeof text === "string" ? [...parseYaml(text)] : undefined;
-  const [values = {}, ...others] = (documents ?? []).flatMap(({ value }) =>
-    value === null ? [] : [value],
-  );
+  const values = (documents ?? []).flatMap(({ value }) => (value === null ? [] : [value]));
   // A repeated key is not an error, because Helm uses the last value.
   const problem = documents
     ?.flatMap(({ problems }) => problems)
@@ -91,7 +90,8 @@ function parseValues(text: Json, diagnostics: Diagnostics): JsonObject | undefin
       `has an error in line ${problem.line} of helm.values: ${problem.what}`,
       problem.expected,
     );
-  } else if (documents !== undefined && others.length === 0 && isJsonObject(values)) return values;
-  else diagnostics.fail("has invalid helm.values", "a text with one YAML mapping");
+  } else if (documents !== undefined && values.every(isJsonObject)) {
+    return values.reduce((merged, each) => mergeDeeply(merged, each), {});
+  } else diagnostics.fail("has invalid helm.values", "a text with a YAML mapping");
   return undefined;
 }

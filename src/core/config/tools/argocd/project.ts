@@ -2,6 +2,7 @@
 
 import { uniqueBy } from "../../../model/base/collections.ts";
 import { matchesGlob } from "../../../model/base/glob.ts";
+import { findRe2Error, Regex } from "../../../model/base/regex.ts";
 import {
   type Json,
   type JsonObject,
@@ -12,7 +13,7 @@ import {
   valueAt,
 } from "../../../model/object/json.ts";
 import type { ObjectId } from "../../../model/object/object-id.ts";
-import { namesOf } from "../../surroundings/cluster.ts";
+import { type ArgoCluster, namesOf } from "../../surroundings/cluster.ts";
 import type { Surroundings } from "../../surroundings/model.ts";
 import { UNREADABLE_ADVICE } from "../../surroundings/objects.ts";
 import {
@@ -119,9 +120,26 @@ function findDefinitions(
     return undefined;
   }
   const liveSpec = objectAt(live, "spec");
+  const applied = inGit.map((each) => withKeptLists(each, live));
   return liveSpec
-    ? [...inGit, { ...define(liveSpec, describeToolObject(id)), isLive: true }]
-    : inGit;
+    ? [...applied, { ...define(liveSpec, describeToolObject(id)), isLive: true }]
+    : applied;
+}
+
+/**
+ * A project in Git as it is once applied. An apply leaves the permissions that neither the file nor an
+ * earlier apply sets, such as those that Argo CD gives to `default`.
+ */
+function withKeptLists(project: Project, live: JsonObject | undefined): Project {
+  const spec = objectAt(project.body, "spec") ?? {};
+  const keys = Object.keys(DEFAULT_PROJECT.spec);
+  // Without the live project, a file that sets any of the lists is taken to be complete.
+  const isBareDefault = project.id.name === "default" && !keys.some((key) => key in spec);
+  const existing = live ?? (isBareDefault ? DEFAULT_PROJECT : {});
+  const kept = Object.entries(objectAt(existing, "spec") ?? {}).filter(
+    ([key]) => keys.includes(key) && !textsAt(existing, "appliedKeys").includes(key),
+  );
+  return { ...project, body: { ...project.body, spec: { ...Object.fromEntries(kept), ...spec } } };
 }
 
 function describePlaces(namespace: string): string {
@@ -167,17 +185,13 @@ export function resolveProjectLimits(
       type === "repository" && data["project"] === name ? (data["url"] ?? []) : [],
     ),
   ];
-  for (const url of new Set(sourcesOf(body).map((each) => textAt(each, "repoURL") ?? ""))) {
-    if (permitsSource(sourceRepos, url)) continue;
-    diagnostics.fail(`has a source that ${subject} does not permit`, "its URL in sourceRepos");
-  }
   const destination = valueAt(body, "spec", "destination");
   const destinationName = nonEmptyAt(destination, "name");
   const limits = {
     name,
     namespace,
     ...mapDestinations(
-      spec,
+      destinationsOf(project, cluster),
       destinationName ? [destinationName] : namesOf(cluster),
       cluster.servers,
     ),
@@ -189,13 +203,60 @@ export function resolveProjectLimits(
     clusterKinds: kindPatternsAt(spec, "clusterResourceWhitelist"),
     deniedClusterKinds: kindPatternsAt(spec, "clusterResourceBlacklist"),
   };
-  if (!permitsNamespace(limits, textAt(destination, "namespace") ?? "")) {
+  const hasSources = sourcesOf(body).every((each) =>
+    permitsSource(sourceRepos, textAt(each, "repoURL") ?? ""),
+  );
+  const hasDestination = permitsNamespace(limits, textAt(destination, "namespace") ?? "");
+  const denied = [hasSources ? [] : "a source", hasDestination ? [] : "a destination"].flat();
+  if (denied.length > 0) {
+    const cures = [
+      hasSources ? [] : "its URL in sourceRepos",
+      hasDestination ? [] : "one of its destinations",
+    ];
     diagnostics.fail(
-      `has a destination that ${subject} does not permit`,
-      "one of its destinations",
+      `has ${denied.join(" and ")} that ${subject} does not permit`,
+      `${cures.flat().join(" and ")}; cluster.argocd.projects can replace the project`,
     );
   }
   return isUnlimited(limits) ? undefined : limits;
+}
+
+/** A cluster Secret that names the project adds the cluster, or its namespaces. */
+function destinationsOf({ id, body }: Project, cluster: ArgoCluster): readonly Json[] {
+  const listed = listAt(body, "spec", "destinations");
+  if (cluster.project !== id.name) {
+    return valueAt(body, "spec", "permitOnlyProjectScopedClusters") === true ? [] : listed;
+  }
+  const [server = ""] = cluster.servers;
+  const namespaces = cluster.scope?.namespaces ?? ["*"];
+  return [...listed, ...namespaces.map((namespace) => ({ server, namespace }))];
+}
+
+/** The limits of a cluster Secret with `namespaces`, which hold in every project. */
+export function resolveClusterLimits(
+  application: ToolObject,
+  { cluster: { scope }, namespace }: Surroundings,
+  diagnostics: Diagnostics,
+): readonly ProjectLimits[] {
+  if (scope === undefined) return [];
+  const destination = nonEmptyAt(application.body, "spec", "destination", "namespace");
+  if (destination !== undefined && !scope.namespaces.includes(destination)) {
+    diagnostics.fail(
+      `is for the namespace ${destination}, which the cluster Secret does not permit`,
+      "one of that Secret's namespaces",
+    );
+  }
+  const limits = {
+    name: `${projectNameOf(application)}, with the cluster Secret's limits,`,
+    namespace,
+    namespaces: scope.namespaces,
+    deniedNamespaces: [],
+    kinds: [ANY_KIND],
+    deniedKinds: [],
+    clusterKinds: scope.hasClusterKinds ? [ANY_KIND] : [],
+    deniedClusterKinds: [],
+  };
+  return [limits];
 }
 
 /**
@@ -223,7 +284,7 @@ export function checkApplicationNamespace(
   const isInSourceNamespaces =
     project !== undefined &&
     projects.every(({ body: { spec } }) =>
-      textsAt(spec, "sourceNamespaces").some((each) => matchesGlob(each, id.namespace)),
+      textsAt(spec, "sourceNamespaces").some((each) => matchesNamespace(each, id.namespace)),
     );
   if (
     id.namespace !== argoNamespace &&
@@ -236,6 +297,13 @@ export function checkApplicationNamespace(
     );
   }
   return argoNamespace;
+}
+
+/** A pattern is a glob, or a regular expression between slashes. */
+function matchesNamespace(pattern: string, namespace: string): boolean {
+  const [, source] = /^\/(.*)\/$/s.exec(pattern) ?? [];
+  if (source === undefined) return matchesGlob(pattern, namespace);
+  return findRe2Error(source) === undefined && new Regex(source).test(namespace);
 }
 
 /** Whether a pattern of `sourceRepos` matches the URL, and no `!` pattern excludes it. */
@@ -260,11 +328,11 @@ function normalizeUrl(url: string): string {
  * this cluster. A leading `!` in a destination's name, server or namespace makes it a deny rule.
  */
 function mapDestinations(
-  spec: Json | undefined,
+  entries: readonly Json[],
   names: readonly string[],
   servers: readonly string[],
 ): Pick<ProjectLimits, "namespaces" | "deniedNamespaces"> {
-  const destinations = listAt(spec, "destinations").map((each) => {
+  const destinations = entries.map((each) => {
     const [name = "", server = ""] = [textAt(each, "name"), textAt(each, "server")];
     // `{}` is a glob that matches only the empty string.
     const namespace = nonEmptyAt(each, "namespace") ?? "{}";

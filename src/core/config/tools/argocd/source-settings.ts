@@ -2,7 +2,7 @@ import { dequal } from "dequal";
 import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
 import { GIT_PREFIX } from "../../../manifests/render/published-chart.ts";
 import { withoutTrailing } from "../../../model/base/text.ts";
-import { type JsonObject, textAt } from "../../../model/object/json.ts";
+import { type JsonObject, listAt, textAt } from "../../../model/object/json.ts";
 import { splitAddress } from "../../values/git.ts";
 import { withoutUnset } from "../../values/settings.ts";
 import type { MappingContext, ToolObject } from "../tool.ts";
@@ -60,6 +60,11 @@ export function mapSources(stackSources: StackSources, context: Context): JsonOb
       releaseName: application.id.name,
       templateOnly: true,
       ...helm,
+      // These are for the charts of a kustomization.
+      ...withoutUnset({
+        kubeVersion: nonEmptyAt(source, "kustomize", "kubeVersion"),
+        apiVersions: listAt(source, "kustomize", "apiVersions"),
+      }),
       ...(isChartFetchedSeparately && {
         chart: context.addCredentials(chartOf(source), urlOf(source)),
       }),

@@ -16,6 +16,7 @@ import {
   Generators,
   mappingListSchema,
   SIZE_ADVICE,
+  splitEntry,
   templateOf,
 } from "./generators.ts";
 import type { GeneratorCommit } from "./git.ts";
@@ -53,6 +54,8 @@ export interface GeneratorContext {
 
 export interface GeneratedApplications {
   readonly applications: readonly JsonObject[];
+  /** Why some results are not among `applications`. The others run, and none is removed. */
+  readonly error?: GeneratorError | undefined;
   readonly footprint: Footprint;
   readonly warnings: readonly string[];
   readonly usesCluster: boolean;
@@ -69,7 +72,7 @@ export async function generateApplications(
   const templates = new Templates(spec.goTemplate === true ? { engine, isStrict } : undefined);
   const generators = new Generators(templates, repository, cluster);
   const results = await Promise.all(
-    spec.generators.map(async (entry) => {
+    spec.generators.flatMap(splitEntry).map(async (entry) => {
       // Non-empty values in a generator's own template override those in the ApplicationSet's.
       const template = mergeDeeply(spec.template, templateOf(entry), (generatorValue, setValue) =>
         isEmpty(generatorValue) ? (setValue ?? generatorValue) : generatorValue,
@@ -87,8 +90,10 @@ export async function generateApplications(
         toApplication(await fillTemplate(template, parameters, spec, templates), set.namespace),
       ),
   );
+  const misnamed = applications.find((each) => !hasValidName(each));
   return {
-    applications,
+    applications: applications.filter(hasValidName),
+    error: misnamed && nameError(misnamed),
     footprint: [...generators.git.footprint],
     warnings: [...generators.warnings],
     usesCluster: generators.usesCluster,
@@ -136,14 +141,20 @@ async function fillTemplate(
   return mergeDeeply(filled, mergeDeeply(patch, finalFields), (value) => value ?? undefined);
 }
 
+function hasValidName(application: JsonObject): boolean {
+  const name = textAt(application, "metadata", "name") ?? "";
+  return /^[a-z\d](?:[-.a-z\d]{0,251}[a-z\d])?$/.test(name);
+}
+
+function nameError(application: JsonObject): GeneratorError {
+  const name = textAt(application, "metadata", "name") ?? "";
+  return new GeneratorError(
+    `it yields an Application with the invalid name ${JSON.stringify(name.slice(0, 80))}`,
+    "lower-case letters, digits, dots and dashes, once all parameters are filled in",
+  );
+}
+
 function toApplication(filled: JsonObject, namespace: string): JsonObject {
-  const name = textAt(filled, "metadata", "name") ?? "";
-  if (!/^[a-z\d](?:[-.a-z\d]{0,251}[a-z\d])?$/.test(name)) {
-    throw new GeneratorError(
-      `it yields an Application with the invalid name ${JSON.stringify(name.slice(0, 80))}`,
-      "lower-case letters, digits, dots and dashes, once all parameters are filled in",
-    );
-  }
   return {
     apiVersion: "argoproj.io/v1alpha1",
     kind: "Application",

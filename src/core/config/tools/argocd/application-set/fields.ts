@@ -45,13 +45,13 @@ export const APPLICATION_SET_FIELDS: FieldTable = {
   "spec.goTemplateOptions": honoured(),
   "spec.ignoreApplicationDifferences": {
     status: "unsupported",
-    note: "edits of the Applications in the cluster are not read; rules for only labels and annotations just warn",
+    note: "edits of the Applications in the cluster are not read; rules for only labels, annotations and syncPolicy just warn",
     // Argo CD keeps the live value of an ignored field, such as a pinned revision or image.
-    // Lockstep would replace it with the template's, which is safe only for labels and annotations.
+    // Lockstep would replace it with the template's, which is safe only if it changes no object.
     onlyWarnsIn: (spec) =>
       listAt(spec, "ignoreApplicationDifferences").every((rule) =>
         [...textsAt(rule, "jsonPointers"), ...textsAt(rule, "jqPathExpressions")].every((path) =>
-          /^[./]metadata[./](?:labels|annotations)\b[^,|]*$/.test(path),
+          /^[./](?:metadata[./](?:labels|annotations)|spec[./]syncPolicy)\b[^,|]*$/.test(path),
         ),
       ),
   },

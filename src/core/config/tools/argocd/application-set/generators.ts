@@ -76,6 +76,14 @@ function kindsOf(entry: JsonObject): readonly string[] {
   return Object.keys(entry).filter((key) => key !== "selector" && entry[key] !== null);
 }
 
+/** One entry for each generator of a top-level entry. Only a nested entry is limited to one. */
+export function splitEntry(entry: JsonObject): readonly JsonObject[] {
+  const kinds = kindsOf(entry);
+  if (kinds.length <= 1) return [entry];
+  const selector = entry["selector"] ?? null;
+  return kinds.map((kind) => ({ selector, [kind]: entry[kind] ?? null }));
+}
+
 /**
  * Runs the generators of one ApplicationSet, like Argo CD's `applicationset/generators`. Methods throw
  * `GeneratorError`.

@@ -41,7 +41,10 @@ export function validateOrThrow<Value>(
 /** The first document of a text; `null` if it has none. */
 export function readYaml(text: string, subject: string): Json {
   const [document] = parseYaml(text);
-  const [problem] = document?.problems ?? [];
+  // Argo CD takes the last value of a repeated key.
+  const problem = document?.problems.find(
+    ({ isHarmless, repeatedKey }) => isHarmless !== true && repeatedKey === undefined,
+  );
   if (problem === undefined) return document?.value ?? null;
   throw new GeneratorError(
     `${subject} is invalid in line ${problem.line}: ${problem.what}`,

@@ -167,6 +167,13 @@ describe("ApplicationSet generators", () => {
       ["a1", "b3"],
     ],
     [
+      "two generators in one entry",
+      { clusters: {}, ...list({ name: "a" }) },
+      "{{name}}",
+      ["in-cluster", "a"],
+    ],
+    ["a repeated key", { list: { elementsYaml: "[{x: a, x: b}]" } }, "{{x}}", ["b"]],
+    [
       "the local cluster",
       { clusters: { values: { v: "{{name}}" } } },
       "{{values.v}} {{server}}",
@@ -178,7 +185,7 @@ describe("ApplicationSet generators", () => {
 
   test.each<[JsonObject, string]>([
     [{}, "has 0 generators"],
-    [{ ...LIST_OF_A_AND_B, clusters: {} }, "has 2 generators"],
+    [matrix({ ...LIST_OF_A_AND_B, clusters: {} }, list({})), "has 2 generators"],
     [{ scmProvider: {} }, "the generator scmProvider is not supported"],
     [git({}), "selects nothing"],
     [folders("apps/*", { revision: "other" }), "another repository or revision"],
@@ -287,7 +294,6 @@ describe("the template", () => {
   });
 
   test.each<[JsonObject, string]>([
-    [{ template: { metadata: { name: "{{typo}}" } } }, 'invalid name "{{typo}}"'],
     [{ templatePatch: "spec: [" }, "templatePatch is invalid"],
     [{ goTemplateOptions: ["missingkey=eror"] }, "spec.goTemplateOptions.0 is invalid"],
   ])("is refused with %j", async (spec, message) => {

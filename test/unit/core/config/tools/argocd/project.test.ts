@@ -292,14 +292,17 @@ describe("an Application in a restricted project", () => {
     expect(agent.values()).toEqual({ a: "1" });
   });
 
-  test("can start an Application in a namespace that its project lists in sourceNamespaces", async () => {
-    const inner = application("inner", { project: "team" }, IN_SHOP);
-    const agent = await runInProject({ ...SHOP_ONLY, sourceNamespaces: ["sh*"] }, inner);
-    expect(agent.values()).toEqual({ a: "1", b: "1" });
-    expect(agent.configOf("inner")?.allow?.projects).toMatchObject([
-      { name: "team", namespace: "argocd" },
-    ]);
-  });
+  test.each(["sh*", "/^s.+p$/"])(
+    "can start an Application in a namespace that its project lists in sourceNamespaces as %s",
+    async (pattern) => {
+      const inner = application("inner", { project: "team" }, IN_SHOP);
+      const agent = await runInProject({ ...SHOP_ONLY, sourceNamespaces: [pattern] }, inner);
+      expect(agent.values()).toEqual({ a: "1", b: "1" });
+      expect(agent.configOf("inner")?.allow?.projects).toMatchObject([
+        { name: "team", namespace: "argocd" },
+      ]);
+    },
+  );
 
   test("can start any Application if it may write to Argo CD's namespace", async () => {
     const destinations = [{ server: "*", namespace: "{shop,argocd}" }];

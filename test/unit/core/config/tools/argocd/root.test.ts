@@ -131,3 +131,31 @@ test("the Applications of the root's repository and branch share its clone", asy
   );
   expect(web).toBe(root);
 });
+
+test("a kustomization that the root's own does not list holds no removal", async () => {
+  const agent = await runArgoParent({
+    "clusters/prod/kustomization.yaml": "resources: []",
+    "clusters/prod/old/kustomization.yaml": "resources: [old.yaml]",
+    "clusters/prod/old/old.yaml": application("old"),
+  });
+  expect(agent.statusOf("prod")?.inSync).toBe(true);
+  expect(agent.statusText("prod")).not.toContain("does not refer to this one");
+});
+
+function setOf(...names: readonly string[]): Record<string, string> {
+  const generators = [list(...names.map((name) => ({ name })))];
+  const template = templateFor("{{name}}", "{{name}}");
+  return { "clusters/prod/set.yaml": applicationSet({ generators, template }) };
+}
+
+test("a generated Application with an invalid name holds only removals", async () => {
+  const agent = await runArgoParent({
+    ...setOf("draft"),
+    "draft/a.yaml": configMapText("draft", "1"),
+    "web/a.yaml": configMapText("web", "1"),
+  });
+  await agent.push(setOf("Draft", "web"));
+  await agent.clock.advance(120_000);
+  expect(agent.values()).toEqual({ draft: "1", web: "1" });
+  expect(JSON.stringify([...agent.registry.children.tree.children])).toContain("invalid name");
+});

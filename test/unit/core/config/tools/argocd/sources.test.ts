@@ -160,7 +160,7 @@ describe("a folder", () => {
   ])("with the source settings %j and the file %s holds the child", async (keys, path, error) => {
     const { values, statusText } = await runApplication(specWithGitSource(keys), {
       ...FILES,
-      [path]: "{}",
+      [path]: "kind: Kustomization",
     });
     expect(values()).toEqual({});
     expect(statusText("web")).toContain(error);
@@ -237,6 +237,50 @@ test.each([
 ])("%j is an error", async (spec, error) => {
   const { problemsOf } = await runApplication(spec);
   expect(problemsOf("web")).toEqual([expect.stringContaining(error)]);
+});
+
+test.each([
+  [
+    { helm: { version: "v4", values: "a: {b: 1}\n---\na: {c: 2}" } },
+    { values: { a: { b: 1, c: 2 } } },
+  ],
+  [{ kustomize: { version: "v5", kubeVersion: "1.30.0" } }, { kubeVersion: "1.30.0" }],
+  [{ directory: { jsonnet: { libs: ["vendor"] } } }, {}],
+])("the source %j is accepted", async (source, helm) => {
+  const { configOf, problemsOf } = await runApplication(specWithGitSource(source));
+  expect(problemsOf("web")).toBeUndefined();
+  expect(configOf("web")?.helm).toMatchObject(helm);
+});
+
+describe("a directory", () => {
+  const FILES = { "web/a.yaml": configMapText("a", "1"), "web/b.yaml": configMapText("b", "1") };
+  const RECURSE = specWithGitSource({ directory: { recurse: true } });
+
+  test.each([
+    ["sub/kustomization.yaml", "resources: []", { a: "1" }],
+    ["sub/kustomization.yaml", "# +argocd:skip-file-rendering\nkind: Kustomization", { a: "1" }],
+    ["values.yaml", "metadata: { team: shop }", { a: "1", b: "1" }],
+    ["template.yaml", "x:\n  kind: {{ .kind }\n", { a: "1", b: "1" }],
+  ])("skips %s with %j, and after a removal has %j", async (name, text, values) => {
+    const agent = await runApplication(RECURSE, { ...FILES, [`web/${name}`]: text });
+    await agent.push({ "web/b.yaml": null });
+    await agent.clock.advance(120_000);
+    expect(agent.values()).toEqual(values);
+  });
+
+  test("applies an object that has both a name and a generateName", async () => {
+    const text =
+      "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: c, generateName: c- }\ndata: { x: a }";
+    expect((await runApplication({}, { "web/c.yaml": text })).values()).toEqual({ c: "a" });
+  });
+
+  test.each([
+    ["data: { x: old }\ndata: { x: new }", { c: "new" }],
+    ["kind: ConfigMap\nmetadata: { name: d }", {}],
+  ])("with the repeated keys %j applies %j", async (keys, values) => {
+    const text = `apiVersion: v1\nkind: ConfigMap\nmetadata: { name: c }\n${keys}`;
+    expect((await runApplication({}, { "web/c.yaml": text })).values()).toEqual(values);
+  });
 });
 
 describe("Argo CD's .argocd-source override files", () => {
