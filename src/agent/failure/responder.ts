@@ -1,6 +1,7 @@
 import { dequal } from "dequal";
 import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
 import { formatTime } from "../../core/model/base/time.ts";
+import { blameForTarget } from "../../core/plan/failure/dependents.ts";
 import {
   decideFailureResponse,
   type FailedRollout,
@@ -21,12 +22,15 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import { DEFAULT_ON_FAILURE_AFTER_MS, findActionTime } from "../../core/report/judgement/stalls.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { SourceTracker } from "../source/tracker.ts";
+import type { StackRegistry } from "../stacks/registry.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import type { LeaderElector } from "../state/leader-elector.ts";
+import { LinkedRollbacks } from "./linked-rollbacks.ts";
 import { findRevertObstacle, type RevertDeps, RevertPublisher } from "./revert-publisher.ts";
 
 interface Deps extends RevertDeps {
   readonly source: SourceTracker;
+  readonly registry: StackRegistry;
   readonly elector: Pick<LeaderElector, "isLeader">;
   readonly state: InheritingStateStore;
   readonly rollouts: {
@@ -35,6 +39,8 @@ interface Deps extends RevertDeps {
     historyToStore(stored: StoredState): string;
   };
 }
+
+const NO_FAILURE = { failure: undefined, rolledBack: undefined };
 
 interface Pass {
   readonly snapshot: Snapshot;
@@ -45,11 +51,13 @@ interface Pass {
 
 /**
  * Carries out `onFailure`. A stack responds only to stalls of its own objects and health checks, so only
- * the failed child is rolled back, not its parent. The top-level stack opens the revert pull request.
+ * the failed child is rolled back, not its parent. Another stack goes back too if that rollback waits for it.
+ * The top-level stack opens the revert pull request.
  */
 export class FailureResponder {
   readonly #deps: Deps;
   readonly #timer: Timer;
+  readonly #linked: LinkedRollbacks;
   readonly #revertPublisher: RevertPublisher | undefined;
   /** When the current stall will have lasted for `onFailure.after`. */
   #actsAtMs: number | undefined;
@@ -61,6 +69,7 @@ export class FailureResponder {
     const { setup } = deps;
     this.#deps = deps;
     this.#timer = new Timer(setup.ports.clock);
+    this.#linked = new LinkedRollbacks(setup.config.name, deps.registry);
     this.#revertPublisher = setup.config.parent ? undefined : new RevertPublisher(this.#deps);
   }
 
@@ -112,7 +121,9 @@ export class FailureResponder {
     const { queue, setup, state } = this.#deps;
     if (setup.config.onFailure === undefined && !state.current?.content.failure) return;
     this.#actsAtMs = undefined;
+    this.#linked.update(status, parseRollback(state.current?.content.rollback)?.follows);
     if (isLeader()) {
+      if (this.#linked.hasFollowedEnded) await this.#endFollowingRollback(isLeader);
       await this.#updateFailureAndRollback(snapshot, status, isLeader);
       await this.#revertPublisher?.update(isLeader);
     }
@@ -140,11 +151,23 @@ export class FailureResponder {
 
   stop(): void {
     this.#timer.stop();
+    this.#linked.stop();
     this.#revertPublisher?.stop();
   }
 
   get #storedFailure(): StoredFailure {
     return parseFailure(this.#deps.state.current?.content.failure);
+  }
+
+  /** The stack's own change was not at fault, so it may be rolled back again. Its gates hold it meanwhile. */
+  async #endFollowingRollback(isLeader: () => boolean): Promise<void> {
+    const { queue, state } = this.#deps;
+    const isWritten = await state.write(({ failure, rollback }) =>
+      isLeader() && parseRollback(rollback)?.follows !== undefined
+        ? { rollback: "", failure: updateFailure(failure, NO_FAILURE) }
+        : {},
+    );
+    if (isWritten) queue.requestPass();
   }
 
   async #updateFailureAndRollback(
@@ -155,15 +178,18 @@ export class FailureResponder {
     const { queue, rollouts, setup, source, state } = this.#deps;
     const { name, onFailure: { pullRequest, rollback } = {}, parent } = setup.config;
     const isEnabled = (pullRequest === true || rollback === true) && parent?.isRemoved !== true;
-    if (!isEnabled || this.#hasRecovered(snapshot, status)) {
+    const blamed =
+      snapshot.isRollback === true
+        ? undefined
+        : blameForTarget(rollouts.records, this.#linked.awaited, snapshot.desired.graph);
+    if (!isEnabled || (blamed === undefined && this.#hasRecovered(snapshot, status))) {
       if (this.#storedFailure.failure === undefined) return;
-      const cleared = { failure: undefined, rolledBack: undefined };
       await state.write(({ failure }) =>
-        isLeader() ? { failure: updateFailure(failure, cleared) } : {},
+        isLeader() ? { failure: updateFailure(failure, NO_FAILURE) } : {},
       );
       return;
     }
-    const failedRollout = this.#findFailedRollout(snapshot);
+    const failedRollout = this.#findFailedRollout(snapshot) ?? blamed;
     if (failedRollout === undefined || !source.isCurrent(status.revision)) return;
     const isWritten = await state.write((newest) => {
       if (!isLeader()) return {};

@@ -4,7 +4,10 @@ import { Index, setOrDelete } from "../../core/model/base/collections.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import type { ForeignObject, OtherStack } from "../../core/plan/model/snapshot.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { withoutReady } from "../../core/report/documents/status-predicates.ts";
+import {
+  type AwaitedDependent,
+  withoutReady,
+} from "../../core/report/documents/status-predicates.ts";
 import { findUnproven } from "../../core/report/judgement/workloads.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
 import { failed, type Verdict } from "../../core/rollout/verdict.ts";
@@ -102,6 +105,8 @@ export class StackRegistry {
   );
   /** Each is called with the name of a stack whose pass has ended. */
   readonly passListeners = new Set<(name: string) => void>();
+  /** By stack: the objects of other stacks that its automatic rollback waits for. */
+  readonly awaitedDependents = new Map<string, readonly AwaitedDependent[]>();
   readonly agentActivities = new Map<ToolName, AgentActivity>();
   readonly children = new ChildStacks(
     (name) => this.get(name),

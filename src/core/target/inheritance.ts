@@ -115,6 +115,6 @@ function windowHoldOf({
 }
 
 function statusOf(rollback: StoredRollback): RollbackStatus {
-  const { toInputs: _, fromInputs: __, seen: ___, ...status } = rollback;
+  const { toInputs: _, fromInputs: __, seen: ___, follows: ____, ...status } = rollback;
   return status;
 }

@@ -43,6 +43,11 @@ export function durationText(durationMs: number): string {
   return `${Math.floor(seconds / HOUR_S)}h${minutes === 0 ? "" : `${minutes}m`}`;
 }
 
+/** Formats a configured duration. Unlike `durationText`, it does not round 90 seconds down to a minute. */
+export function settingDurationText(durationMs: number): string {
+  return durationMs % 60_000 === 0 ? durationText(durationMs) : `${durationMs / 1_000}s`;
+}
+
 /** Matches a commit hash, but not a placeholder such as `working-tree`. */
 const COMMIT_HASH = /^[0-9a-f]+$/;
 

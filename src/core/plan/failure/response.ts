@@ -16,6 +16,7 @@ import { findDataLoss } from "../policy/data-loss.ts";
 import { isDatabaseDowngrade } from "../policy/downgrade.ts";
 
 const NO_GOOD_ROLLOUT = "no earlier rollout succeeded";
+const UNKNOWN_STALL = { id: "the rollout", reason: "Stalled", message: "" };
 const STALLED_MAX = 5;
 const NEW_DATA_MAX = 20;
 const ROLLED_BACK_MAX = 20;
@@ -28,7 +29,9 @@ export interface FailedRollout {
   readonly hasChildren: boolean;
   /** The stack's rollouts, newest first. The first is the failed one. */
   readonly records: readonly [RolloutRecord, ...RolloutRecord[]];
-  readonly stalled: readonly Stall[];
+  readonly stalled: readonly Omit<Stall, "stalled">[];
+  /** Set if the rollout has failed only because this other stack is rolled back. */
+  readonly follows?: string;
   readonly snapshot: Pick<Snapshot, "rollouts" | "members" | "rules" | "nowMs">;
   /** Why the stack's settings or state forbid a rollback. `findObstacle` checks its history. */
   readonly obstacle: string | undefined;
@@ -44,12 +47,12 @@ export function decideFailureResponse(
   failed: FailedRollout,
   stored: StoredFailure,
 ): FailureResponse {
-  const { stack, records, snapshot, hasChildren } = failed;
-  const [{ id, reason } = { id: "the rollout", reason: "Stalled" }] = failed.stalled;
+  const { stack, records, snapshot, hasChildren, follows } = failed;
+  const [{ id, reason, message } = UNKNOWN_STALL] = failed.stalled;
   const choice = chooseRollback({
     stack,
     records,
-    reason: `${id} stalled: ${reason}`,
+    reason: follows === undefined ? `${id} stalled: ${reason}` : `${id}: ${message}`,
     nowMs: snapshot.nowMs,
     comparesContent: !hasChildren,
     isAutomatic: true,
@@ -72,7 +75,10 @@ export function decideFailureResponse(
   const noRollback = failed.obstacle ?? findObstacle(records[0], rolledBack, choice);
   if (noRollback !== undefined) return { stored: { failure: { ...failure, noRollback } } };
   const rolledBackContents = [failure.content, ...rolledBack].slice(0, ROLLED_BACK_MAX);
-  return { stored: { failure, rolledBack: rolledBackContents }, rollback };
+  return {
+    stored: { failure, rolledBack: rolledBackContents },
+    rollback: { ...rollback, ...(follows !== undefined && { follows }) },
+  };
 }
 
 /**

@@ -26,6 +26,8 @@ const storedRollbackSchema = rollbackSchema.omit({ inheritedFrom: true }).extend
   /** The ids of the inputs with which the commits `to` and `from` were rolled out. */
   toInputs: z.string().exactOptional(),
   fromInputs: z.string().exactOptional(),
+  /** The stack whose automatic rollback waited for this one. This rollback ends when that one does. */
+  follows: z.string().exactOptional(),
   /**
    * The tip and its inputs when the leader first saw the rollback. They may be newer than `from`.
    * Later checks update only `baseline` and `isHeld`.

@@ -1,4 +1,4 @@
-import { durationText } from "../../model/base/text.ts";
+import { settingDurationText } from "../../model/base/text.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { idOf, uidOf } from "../../model/object/live-object.ts";
@@ -76,8 +76,7 @@ function findPod({ object, pods, owned }: RolloutStatus, name: string): JsonObje
 
 function waitingCondition(cause: StallCause, { rules }: Snapshot): Condition {
   const { progressDeadlineMs: deadlineMs, tools } = rules;
-  // `durationText` would round 90 seconds down to a minute.
-  const deadline = deadlineMs % 60_000 === 0 ? durationText(deadlineMs) : `${deadlineMs / 1_000}s`;
+  const deadline = settingDurationText(deadlineMs);
   const setting =
     tools?.helmRelease === undefined ? "gates.progressDeadline" : "the HelmRelease's timeout";
   const message = `${explainCause(cause)}; it counts as stalled after ${deadline} without progress (${setting})`;

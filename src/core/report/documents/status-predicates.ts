@@ -75,3 +75,28 @@ export function hasUpgradeHold({ blockers }: ObjectStatus): boolean {
 export function isDeadlocked({ conditions }: ObjectStatus): boolean {
   return conditions.some(({ type }) => type === "Deadlock");
 }
+
+/** An object of another stack that has followed a bad version, and so holds the automatic rollback of its target. */
+export interface AwaitedDependent {
+  readonly id: string;
+  readonly target: string;
+  /** The target's stack. */
+  readonly stack: string;
+  /** The version that the target goes back to. */
+  readonly version: string;
+}
+
+export function listAwaitedDependents({
+  name,
+  objects,
+  rollback,
+}: StackStatus): readonly AwaitedDependent[] {
+  if (rollback?.automatic !== true) return [];
+  return withoutReady(objects).flatMap(({ blockers, id }) =>
+    blockers
+      .filter(
+        ({ reason, to }) => reason === "VersionAhead" && objects.every((each) => each.id !== to),
+      )
+      .map(({ to, want }) => ({ id: to, target: id, stack: name, version: want })),
+  );
+}

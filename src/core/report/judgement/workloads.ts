@@ -1,4 +1,4 @@
-import { durationText } from "../../model/base/text.ts";
+import { settingDurationText } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
 import { CHECK_FAILED, failed, type Verdict, waiting } from "../../rollout/verdict.ts";
 import type { RolloutWatch, WatchedCheck, WatchedWorkload } from "../documents/judgement.ts";
@@ -119,8 +119,7 @@ function verdictOfCheck(check: WatchedCheck): Verdict {
 }
 
 function verdictOfWait({ stableForMs = 0, up }: WatchedWorkload): Verdict {
-  // `durationText` would round 90 seconds down to a minute.
-  const length = stableForMs % 60_000 === 0 ? durationText(stableForMs) : `${stableForMs / 1_000}s`;
+  const length = settingDurationText(stableForMs);
   const isRunning = up !== undefined && up.to === undefined;
   const until = isRunning ? `, until ${formatTime(Date.parse(up.from) + stableForMs)}` : "";
   return waiting("NotStable", `it must stay up for ${length} (stableFor)${until}`);

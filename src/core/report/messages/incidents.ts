@@ -9,7 +9,7 @@ import type {
   WindowHoldStatus,
 } from "../documents/incident-status.ts";
 import type { StackStatus } from "../documents/status-document.ts";
-import { withoutReady } from "../documents/status-predicates.ts";
+import { listAwaitedDependents, withoutReady } from "../documents/status-predicates.ts";
 import { createObjectNamer } from "./objects.ts";
 
 /** A line below a stack's state. */
@@ -191,7 +191,7 @@ function noteOnFailure(
 function noteStall(stack: StackStatus): IncidentNote | undefined {
   const { hotfixes = [], name, notEnforcing, objects, refusals, rollback } = stack;
   if (notEnforcing !== undefined) return undefined;
-  if (rollback !== undefined) return rollback.automatic && noteDependentAhead(stack);
+  if (rollback !== undefined) return noteDependentAhead(stack);
   const explainedIds = new Set([...refusals, ...hotfixes].map(({ id }) => id));
   const hasStall = withoutReady(objects).some(
     ({ id, phase }) => phase === "Stalled" && !explainedIds.has(id),
@@ -208,13 +208,12 @@ function noteStall(stack: StackStatus): IncidentNote | undefined {
   };
 }
 
-/** An automatic rollback moves only its own stack, so it waits for a dependent that another stack has raised. */
-function noteDependentAhead({ objects, parent }: StackStatus): IncidentNote | undefined {
-  const ahead = withoutReady(objects)
-    .flatMap(({ blockers }) => blockers)
-    .find(({ reason, to }) => reason === "VersionAhead" && objects.every(({ id }) => id !== to));
+/** The dependent's stack goes back by itself only if its own `onFailure` allows it. */
+function noteDependentAhead(stack: StackStatus): IncidentNote | undefined {
+  const { parent } = stack;
+  const [ahead] = listAwaitedDependents(stack);
   if (ahead === undefined) return undefined;
-  const advice = `the rollback waits until you also roll back the stack of ${ahead.to}`;
+  const advice = `the rollback waits for the stack of ${ahead.id}; if that does not go back by itself, roll it back`;
   const parts = parent ? [`${advice}, or run `, { code: `lockstep rollback ${parent}` }] : [advice];
   return { label: "next", parts };
 }

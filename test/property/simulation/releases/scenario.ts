@@ -90,13 +90,8 @@ class ReleaseScenario {
     const behavior = this.#drawFault();
     const drawn = this.#workloads.includes("api") && this.#random.chance(0.5) ? "api" : "db";
     const culprit = behavior.servesErrors && (gate === "db" || gate === "api") ? gate : drawn;
-    // If no gate holds `web`, it follows `db`, and its `@lockstep` then forbids the way back.
-    const isUngated = gate === "none" || (gate === "stack" && behavior.servesErrors);
-    const parts = world.settings.parts.filter(
-      (part) => !(part === "web" && culprit === "db" && isUngated),
-    );
     this.#laws.mayRollBack = true;
-    let version = this.#release(culprit, behavior, parts);
+    let version = this.#release(culprit, behavior, world.settings.parts);
     const deployment = world.deployments[culprit];
     if (behavior.crash !== undefined && this.#random.chance(0.2)) {
       // A fix that is no better arrives between the failure and the rollback.

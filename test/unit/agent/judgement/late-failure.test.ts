@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { listIncidents } from "../../../../src/cli/status/summary.ts";
 import { findLastGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { lengthOf } from "../../../../src/core/report/judgement/period.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
@@ -170,12 +169,4 @@ test("deleting the looping pod is no recovery, until its successor has stayed up
   agent.node.runsMs.clear();
   await agent.wait(80);
   expect(agent.records()[0]?.outcome).toBe("succeeded");
-});
-
-test("a rollback that waits for a dependent in another stack keeps the order, and says what to do", async () => {
-  const agent = await start();
-  await agent.deploy(release({ db: "2.0.0", web: "2.0.0" }), 130);
-  expect(agent.tags()).toBe("2.0.0 1.0.0 2.0.0");
-  const status = agent.statusOf("shop");
-  expect(JSON.stringify(status && listIncidents(status))).toContain("lockstep rollback prod");
 });
