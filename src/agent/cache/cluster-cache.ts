@@ -466,6 +466,7 @@ export class ClusterCache {
       writtenObjects.keys(),
       this.#past.deletedJobs.keys(),
       this.#referencedObjects.expiringKeys,
+      this.#statuses.findExpiredKeys(),
       this.#ownedObjects.takeResync(),
     ];
     if (this.watches.takeResync() || this.#needsFullRefresh) {

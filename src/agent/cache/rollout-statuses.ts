@@ -2,6 +2,7 @@ import { Index } from "../../core/model/base/collections.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { idOf, isTerminating } from "../../core/model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
+import { mayReadClock } from "../../core/rollout/health/script.ts";
 import { findPrimary } from "../../core/rollout/owned/primary.ts";
 import { findTemplateWorkload } from "../../core/rollout/owned/template-workload.ts";
 import type { RolloutStatus } from "../../core/rollout/rollout-status.ts";
@@ -10,12 +11,16 @@ import { isSameOwned } from "./owned-lists.ts";
 
 type StatusObjects = Omit<RolloutStatus, "readAtMs" | "freshness">;
 
-/** The cached rollout status of each object. It keeps its identity until one of its objects changes. */
+/** How long a status lasts if its health script may read the clock, which is the time of the status. */
+const TIMED_STATUS_MS = 10_000;
+
+/** The cached rollout status of each object. It keeps its identity until one of its objects changes, or it expires. */
 export class RolloutStatuses {
   readonly #setup: StackSetup;
   readonly #byKey = new Map<ObjectKey, RolloutStatus>();
   /** By resource: the workloads in whose status it is `servedBy`. */
   readonly #servedWorkloads = new Index<ObjectKey>();
+  readonly #expiryTimesMs = new Map<ObjectKey, number>();
 
   constructor(setup: StackSetup) {
     this.#setup = setup;
@@ -23,6 +28,10 @@ export class RolloutStatuses {
 
   get all(): ReadonlyMap<ObjectKey, RolloutStatus> {
     return this.#byKey;
+  }
+
+  findExpiredKeys(): readonly ObjectKey[] {
+    return [...this.#expiryTimesMs.keys()].filter((key) => this.#isExpired(key));
   }
 
   /**
@@ -62,14 +71,26 @@ export class RolloutStatuses {
   ): boolean {
     const previous = this.#byKey.get(key);
     if (previous?.servedBy) this.#servedWorkloads.delete(keyOf(previous.servedBy), key);
-    if (objects === undefined) return this.#byKey.delete(key);
+    if (objects === undefined) {
+      this.#expiryTimesMs.delete(key);
+      return this.#byKey.delete(key);
+    }
     const servedBy = this.#findServing(resources);
     if (servedBy) this.#servedWorkloads.add(keyOf(servedBy), key);
     const status = { ...objects, servedBy };
-    if (haveSameObjects(previous, status)) return false;
+    if (haveSameObjects(previous, status) && !this.#isExpired(key)) return false;
     const readAtMs = this.#setup.ports.clock.now();
     this.#byKey.set(key, { ...status, readAtMs, freshness: "cache" });
+    const { lua } = this.#setup.rules.health.get(kindKey(idOf(status.object))) ?? {};
+    if (lua !== undefined && mayReadClock(lua)) {
+      this.#expiryTimesMs.set(key, readAtMs + TIMED_STATUS_MS);
+    }
     return true;
+  }
+
+  #isExpired(key: ObjectKey): boolean {
+    const expiresAtMs = this.#expiryTimesMs.get(key);
+    return expiresAtMs !== undefined && expiresAtMs <= this.#setup.ports.clock.now();
   }
 
   #findServing(resources: readonly ObjectKey[]): RolloutStatus | undefined {

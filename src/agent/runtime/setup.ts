@@ -292,7 +292,7 @@ function compileRules(
     ignore: stack.ignore.map(compileIgnoreRule),
     associations: stack.associations,
     ...compileHealth(stack.health),
-    health: new LazyHealthRules(stack.health),
+    health: new LazyHealthRules(stack.health, stack.parent?.argocd?.healthScripts),
     autoscalers: stack.ownership.autoscalers,
     isForced: stack.apply.force,
     selfHeals: stack.apply.selfHeal,

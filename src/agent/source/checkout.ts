@@ -15,7 +15,7 @@ import { kindKey, parseKind } from "../../core/model/object/object-id.ts";
 import type { Checkout } from "../../core/revisions/checkout.ts";
 import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
 import { indexPodTemplatePaths } from "../../core/rollout/restart/rules.ts";
-import { findCelProblems } from "../runtime/health-rules.ts";
+import { findHealthProblems, findScriptWarnings } from "../runtime/health-rules.ts";
 import { readArgoObjects, withoutExcluded } from "./render/argo-content.ts";
 import {
   type ContentOptions,
@@ -43,7 +43,7 @@ export interface CheckOutOptions extends ContentOptions, BuildOptions {
   readonly onSecrets?: (secrets: readonly string[]) => void;
   /** The errors in a child stack's declaration, which make every commit invalid. */
   readonly declarationProblems?: readonly Problem[] | undefined;
-  /** The health rules, whose CEL expressions are validated here. */
+  /** The health rules, whose CEL expressions and Lua scripts are validated here. */
   readonly health?: readonly HealthConfig[];
   /** Set for a removed child. `checkOut` then returns no objects; `readManifests` ignores this. */
   readonly isRemoved?: boolean | undefined;
@@ -106,8 +106,10 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   }
   const { skipped } = assembly.value;
   const manifests = await addDigests(assembly.value.manifests, options);
+  const argo = readArgoObjects(fullContent, options);
   const warnings = mergeRepeatedWarnings([
     ...builder.findRendered(manifests).flatMap(warnOfGeneratedFields),
+    ...(await findScriptWarnings(argo.argoObjects)),
     ...content.warnings,
     ...assembly.value.warnings,
     ...graph.warnings,
@@ -127,7 +129,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     ...options.cache.declarations.read(content.children, options, secretValues),
     ...options.cache.declarations.readDataObjects(content.objects, options),
     ...secretValues.maskMessages({ automation: content.automation }),
-    ...readArgoObjects(fullContent, options),
+    ...argo,
     generatedFor: content.children.generatedFor,
     defaultBranch: await readDefaultBranch(options),
     isComplete: unreadable.length + content.children.problems.length === 0,
@@ -234,6 +236,6 @@ async function findSettingProblems({
   health = [],
 }: CheckOutOptions): Promise<readonly Problem[] | undefined> {
   if (declarationProblems !== undefined) return declarationProblems;
-  const problems = await findCelProblems(health);
+  const problems = await findHealthProblems(health);
   return problems.length > 0 ? problems : undefined;
 }

@@ -33,13 +33,22 @@ export interface HealthRule {
   readonly cel?: CelRule | undefined;
   /** The compiled `cel`. It is absent until the CEL library is loaded. */
   readonly assessCel?: ((object: JsonObject) => Verdict) | undefined;
+  /** A script as Argo CD runs it. It replaces all other checks of the status, even for a built-in kind. */
+  readonly lua?: string | undefined;
+  /** Runs `lua`. It is absent until the interpreter is loaded. */
+  readonly assessLua?: ((object: JsonObject, nowMs: number) => Verdict) | undefined;
   /**
    * How `status.observedGeneration` is checked. By default it is required if the CRD declares the
-   * field and the rule has no `cel`.
+   * field and the rule has no `cel` or `lua`.
    */
   readonly observedGeneration?: HealthEntry["observedGeneration"] | undefined;
   /** Whether a custom resource's own workloads and pods must be rolled out too (the default). */
   readonly workloads?: "required" | "ignored" | undefined;
+}
+
+/** Whether a rule says when an object is ready, and does not only add to what Lockstep knows. */
+export function decidesReadiness(rule: HealthRule | undefined): boolean {
+  return (rule?.ready ?? rule?.cel ?? rule?.lua) !== undefined;
 }
 
 /** Finds the rule for a `Kind.group`. */
@@ -58,6 +67,7 @@ export function indexHealthRules<
         (each) =>
           "workloads" in each ||
           "cel" in each ||
+          "lua" in each ||
           (each.ready ?? each.progressing ?? each.failed ?? each.observedGeneration) !== undefined,
       )
       .map((each) => [each.kind, each]),

@@ -4,7 +4,7 @@ import { type Json, type JsonObject, listAt, textAt, valueAt } from "../model/ob
 import { isBuiltInKind, workloadFamilyOf } from "../model/object/kind-family.ts";
 import { generationOf, idOf } from "../model/object/live-object.ts";
 import { kindKey } from "../model/object/object-id.ts";
-import { findCatalogueRule } from "./health-rule.ts";
+import { findCatalogueRule, type HealthRule } from "./health-rule.ts";
 import type { RolloutStatus } from "./rollout-status.ts";
 import { conditionOf } from "./status-fields.ts";
 import { findWriteTime } from "./write-times.ts";
@@ -22,11 +22,7 @@ export function isGenerationObserved(rollout: RolloutStatus): boolean {
   const { object, facts } = rollout;
   const generation = generationOf(object);
   if (!facts.hasStatusSubresource || generation === undefined) return true;
-  const setting =
-    rollout.rule?.observedGeneration ??
-    findCatalogueRule(object)?.observedGeneration ??
-    // For a CEL rule, `observedGeneration` is optional, as it is in Flux.
-    (rollout.rule?.cel && "optional");
+  const setting = findSetting(rollout);
   if (setting === "ignored") return true;
   const isRequired =
     setting === undefined ? requiresObservedGeneration(rollout) : setting === "required";
@@ -35,6 +31,15 @@ export function isGenerationObserved(rollout: RolloutStatus): boolean {
   const isCurrent =
     observedGeneration === undefined ? isAbsent && !isRequired : observedGeneration >= generation;
   return isCurrent && areConditionsCurrent(object, generation);
+}
+
+function findSetting({ object, rule = {} }: RolloutStatus): HealthRule["observedGeneration"] {
+  return (
+    rule.observedGeneration ??
+    findCatalogueRule(object)?.observedGeneration ??
+    // Flux does not require the field for a rule in CEL, nor Argo CD for one in Lua.
+    ((rule.cel ?? rule.lua) === undefined ? undefined : "optional")
+  );
 }
 
 /**

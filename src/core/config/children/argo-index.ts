@@ -141,13 +141,16 @@ export class ArgoIndex {
     const { cluster, settings } = this.surroundingsOf(parent, namespace ?? fallback);
     const filter = tool?.isOnHub ? HUB_FILTER : settings.kindFilter;
     const kindFilter = isOfArgo ? filter : undefined;
-    return this.#memos.call(
+    const inContext = this.#memos.call(
       addContext,
       child,
       namespace,
       child.applicationSet && cluster,
       kindFilter,
     );
+    return isOfArgo && settings.healthScripts !== undefined
+      ? this.#memos.call(addHealthScripts, inContext, settings.healthScripts)
+      : inContext;
   }
 }
 
@@ -158,6 +161,14 @@ function addContext(
   kindFilter: ArgoContext["kindFilter"],
 ): ChildConfig {
   return { ...child, parent: { ...child.parent, argocd: { namespace, cluster, kindFilter } } };
+}
+
+function addHealthScripts(
+  child: ChildConfig,
+  healthScripts: ArgoContext["healthScripts"],
+): ChildConfig {
+  const argocd = { ...child.parent.argocd, healthScripts };
+  return { ...child, parent: { ...child.parent, argocd } };
 }
 
 function mayWrite({ allow }: StackConfig, { id }: ArgoObject): boolean {

@@ -43,7 +43,15 @@ export function* findKindConflicts(stack: RawValue): Conflicts {
 
 /** Rejects a `health` entry that passes the schema but is empty or ineffective. */
 function* findHealthConflicts(entry: RawValue, kind: string): Conflicts {
-  const checks = ["ready", "cel", "progressing", "failed", "observedGeneration", "workloads"];
+  const checks = [
+    "ready",
+    "cel",
+    "lua",
+    "progressing",
+    "failed",
+    "observedGeneration",
+    "workloads",
+  ];
   if (!entry.has(...checks, "version")) {
     yield entry.conflict("defines no health check", "ready, failed or version");
   } else if (kind.includes("*")) {

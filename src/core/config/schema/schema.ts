@@ -121,6 +121,11 @@ const health = section({
     .optional()
     .describe("Expression that is true when the object has failed."),
   cel: celConfig.optional(),
+  lua: z
+    .string()
+    .min(1)
+    .optional()
+    .describe("Lua script that returns the object's health, as in Argo CD."),
   observedGeneration: z
     .enum(["required", "optional", "ignored"])
     .optional()

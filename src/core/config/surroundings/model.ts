@@ -32,6 +32,15 @@ export interface ArgoContext {
   readonly cluster?: ArgoCluster | undefined;
   /** Set for an Application. */
   readonly kindFilter?: KindFilter | undefined;
+  /** Set for an Application. They are not in its settings, so that its record does not store them. */
+  readonly healthScripts?: readonly HealthScript[] | undefined;
+}
+
+/** A health check of `argocd-cm`. */
+export interface HealthScript {
+  /** `group/Kind`, a core kind, or a glob for them. */
+  readonly pattern: string;
+  readonly lua: string;
 }
 
 /** The cluster that a set's Applications were generated for. */
@@ -71,6 +80,7 @@ export interface ArgoSettings {
   /** In the form of an Application's `ignoreDifferences`. */
   readonly ignoreDifferences: readonly JsonObject[];
   readonly kindFilter?: KindFilter | undefined;
+  readonly healthScripts?: readonly HealthScript[] | undefined;
   readonly globalProjects?: readonly {
     readonly projectName: string;
     readonly labelSelector?: JsonObject | null | undefined;

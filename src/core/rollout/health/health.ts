@@ -19,7 +19,7 @@ import {
 } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { idOf, isTerminating } from "../../model/object/live-object.ts";
-import { findCatalogueRule, type HealthRule } from "../health-rule.ts";
+import { decidesReadiness, findCatalogueRule, type HealthRule } from "../health-rule.ts";
 import {
   describeUnobservedGeneration,
   isGenerationObserved,
@@ -95,7 +95,7 @@ function withFailureFromOutdatedStatus(
   if (notObservedVerdict.kind === "ok" || conditionStatus(object, "Reconciling") === "True") {
     return notObservedVerdict;
   }
-  const verdict = firstNotOk([assessStalledCondition(object), assessKind(rollout)]);
+  const verdict = firstNotOk([assessStalledCondition(rollout), assessKind(rollout)]);
   if (verdict.kind !== "failed") return notObservedVerdict;
   if (workloadVerdict.kind === "ok" && mayFailureConcernCurrentSpec(object)) return verdict;
   const writtenAtMs = findWriteTime(object, "status");
@@ -113,8 +113,8 @@ function withPauseNote({ object }: RolloutStatus, verdict: Verdict): Verdict {
     : verdict;
 }
 
-function assessStalledCondition(object: JsonObject): Verdict {
-  return conditionStatus(object, "Stalled") === "True"
+function assessStalledCondition({ object, rule }: RolloutStatus): Verdict {
+  return rule?.lua === undefined && conditionStatus(object, "Stalled") === "True"
     ? failed(formatCondition(object, "Stalled"))
     : OK;
 }
@@ -126,23 +126,23 @@ function assessGeneric(rollout: RolloutStatus): Verdict {
     isGenerationObserved(rollout)
       ? OK
       : waiting("NotObserved", describeUnobservedGeneration(object)),
-    conditionStatus(object, "Reconciling") === "True"
+    rollout.rule?.lua === undefined && conditionStatus(object, "Reconciling") === "True"
       ? waiting("RollingOut", formatCondition(object, "Reconciling"))
       : OK,
-    assessStalledCondition(object),
+    assessStalledCondition(rollout),
   ]);
 }
 
 /**
  * Applies the user's health rule, then the built-in checks for the kind. For a custom kind, a
- * user's `ready` or `cel` replaces those checks.
+ * user's `ready` or `cel` replaces those checks. `lua` replaces them for any kind.
  */
 function assessKind(rollout: RolloutStatus): Verdict {
   const { object, rule } = rollout;
-  const userVerdict = rule === undefined ? OK : assessByUserRule(object, rule);
-  if (userVerdict.kind !== "ok") return userVerdict;
+  const userVerdict = rule === undefined ? OK : assessByUserRule(rollout, rule);
+  if (userVerdict.kind !== "ok" || rule?.lua !== undefined) return userVerdict;
   if (isBuiltInKind(object)) return chooseKindRule(object)(rollout);
-  return (rule?.ready ?? rule?.cel) === undefined ? assessCustomKind(rollout) : OK;
+  return decidesReadiness(rule) ? OK : assessCustomKind(rollout);
 }
 
 function assessCustomKind(rollout: RolloutStatus): Verdict {
@@ -171,11 +171,11 @@ function withStallCause(rollout: RolloutStatus, verdict: Verdict): Verdict {
 /**
  * Whether a custom resource should report its health, but has no status or none that is recognized.
  * Such a resource opens no gate, and eventually gets the condition `HealthUnknown`. A kind with a
- * `ready` or `cel` rule is known to report health, so its resources eventually stall instead.
+ * `ready`, `cel` or `lua` rule is known to report health, so its resources eventually stall instead.
  */
 export function isHealthUnknown(rollout: RolloutStatus): boolean {
   const { object, rule } = rollout;
-  if ((rule?.ready ?? rule?.cel) !== undefined || isBuiltInKind(object)) return false;
+  if (decidesReadiness(rule) || isBuiltInKind(object)) return false;
   if (findMalformedField(object) !== undefined) return false;
   const verdict = assessHealth(rollout);
   if (verdict.kind !== "waiting" || verdict.reason === "RollingOut") return false;
@@ -192,10 +192,14 @@ const MESSAGE_PREFIXES: Readonly<Record<Clause, string>> = {
   ready: "the health rule's ready condition is not met",
 };
 
-function assessByUserRule(object: JsonObject, rule: HealthRule): Verdict {
-  const celVerdict =
-    rule.cel && (rule.assessCel?.(object) ?? waiting("NotReady", "the health rule is not loaded"));
-  if (celVerdict !== undefined && celVerdict.kind !== "ok") return celVerdict;
+const NOT_LOADED = waiting("NotReady", "the health rule is not loaded");
+
+function assessByUserRule({ object, readAtMs }: RolloutStatus, rule: HealthRule): Verdict {
+  const verdict = firstNotOk([
+    rule.cel === undefined ? OK : (rule.assessCel?.(object) ?? NOT_LOADED),
+    rule.lua === undefined ? OK : (rule.assessLua?.(object, readAtMs) ?? NOT_LOADED),
+  ]);
+  if (verdict.kind !== "ok") return verdict;
   return evaluateRule(object, rule, (expression, clause) => {
     const fields = describeFields(expression, object);
     return `${MESSAGE_PREFIXES[clause]}: ${fields === "" ? "the rule reads no fields" : fields}`;

@@ -64,6 +64,26 @@ test("a health rule whose CEL expression is invalid is an error, as it is for th
   });
 });
 
+test("a script that does not compile is an error in `health`, and a warning in argocd-cm", async () => {
+  const fake = openFakeStack();
+  const metadata = { name: "argocd-cm", namespace: "argocd" };
+  const data = { "resource.customizations.health.example.com_Widget": "if then" };
+  fake.source.commit({
+    "cm.yaml": documents({ apiVersion: "v1", kind: "ConfigMap", metadata, data }),
+  });
+  const config = ['health: [{ kind: Widget.example.com, lua: "if then" }]'];
+  expect(await runFakeCommand(fake, "validate", { config })).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("Widget.example.com: lua does not compile (line 1: "),
+  });
+  expect(
+    await runFakeCommand(fake, "validate", { config: ["children: { from: [argocd] }"] }),
+  ).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/cm.yaml.* script of example.com\/Widget does not compile/),
+  });
+});
+
 function documents(...objects) {
   return objects.map((each) => JSON.stringify(each)).join("\n---\n");
 }

@@ -2,8 +2,8 @@
 
 import { z } from "zod";
 import { matchesGlob } from "../../../model/base/glob.ts";
-import type { JsonObject } from "../../../model/object/json.ts";
-import type { ArgoSettings } from "../../surroundings/model.ts";
+import type { Json, JsonObject } from "../../../model/object/json.ts";
+import type { ArgoSettings, HealthScript } from "../../surroundings/model.ts";
 import { type ArgoObject, UNREADABLE_ADVICE } from "../../surroundings/objects.ts";
 import { GeneratorError, readYaml, validateOrThrow } from "./application-set/parameters.ts";
 import { Diagnostics } from "./diagnostics.ts";
@@ -37,11 +37,9 @@ export function withoutSettings(
   };
 }
 
-const IGNORE_PREFIX = "resource.customizations.ignoreDifferences.";
-
-/** The keys that change what Argo CD renders, compares or waits for, and that Lockstep does not read. */
+/** The keys that change what Argo CD renders or compares, and that Lockstep does not read. */
 const UNREAD_KEY =
-  /^(?:resource\.(?:compareoptions|customizations\.(?:health|knownTypeFields)\.)|kustomize\.)/;
+  /^(?:resource\.(?:compareoptions|customizations\.knownTypeFields\.)|kustomize\.)/;
 
 /** @param server This cluster's address. */
 export function readSettings({ data, where }: ArgoObject, server: string): ArgoSettings {
@@ -59,18 +57,15 @@ export function readSettings({ data, where }: ArgoObject, server: string): ArgoS
     const reason = "argocd-cm excludes its kind";
     const diagnostics = new Diagnostics(where, "argocd-cm");
     for (const each of ignoreDifferences) mapIgnoreDifferences(each, false, diagnostics);
-    const unreadKeys = [
-      ...Object.keys(data).filter((key) => UNREAD_KEY.test(key)),
-      ...Object.entries(customizations).flatMap(([kind, each]) =>
-        each?.["health.lua"] === undefined ? [] : `health.lua of ${kind}`,
-      ),
-    ];
+    const unreadKeys = Object.keys(data).filter((key) => UNREAD_KEY.test(key));
+    const healthScripts = readHealthScripts(data, customizations);
     const notes = [
       ...diagnostics.problems.map(({ what }) => `${what}, so that difference counts as drift`),
       ...(unreadKeys.length > 0 ? [`argocd-cm: Lockstep ignores ${unreadKeys.join(", ")}`] : []),
     ];
     return {
       ignoreDifferences,
+      healthScripts: healthScripts.length > 0 ? healthScripts : undefined,
       globalProjects: parse(globalProjectsSchema, "globalProjects", []),
       kindFilter:
         excluded.length + included.length > 0 ? { excluded, included, reason } : undefined,
@@ -82,22 +77,50 @@ export function readSettings({ data, where }: ArgoObject, server: string): ArgoS
   }
 }
 
-/** A key for one kind replaces that kind's entry in `resource.customizations`. @throws {GeneratorError} */
-function readIgnoreDifferences(
+type Customizations = z.output<typeof customizationsSchema>;
+
+/**
+ * One type of customization, by `group/Kind`. A key for one kind replaces that kind's `field` in
+ * `resource.customizations`.
+ */
+function readByKind(
   data: ArgoObject["data"],
-  customizations: z.output<typeof customizationsSchema>,
-): readonly JsonObject[] {
-  const textsByKind = new Map([
-    ...Object.entries(customizations).map(
-      ([kind, each]) => [kind, each?.["ignoreDifferences"] ?? ""] as const,
-    ),
+  customizations: Customizations,
+  { type, field = type }: { readonly type: string; readonly field?: string },
+): ReadonlyMap<string, Json> {
+  const prefix = `resource.customizations.${type}.`;
+  return new Map([
+    ...Object.entries(customizations).map(([kind, each]) => [kind, each?.[field] ?? ""] as const),
     ...Object.entries(data)
-      .filter(([key]) => key.startsWith(IGNORE_PREFIX))
+      .filter(([key]) => key.startsWith(prefix))
       .map(([key, text]) => {
-        const kind = key.slice(IGNORE_PREFIX.length);
+        const kind = key.slice(prefix.length);
         return [kind === "all" ? "*/*" : kind.replace("_", "/"), text] as const;
       }),
   ]);
+}
+
+/**
+ * `useOpenLibs` is not read: every script gets the libraries that do no I/O, and none gets the others.
+ * @throws {GeneratorError}
+ */
+function readHealthScripts(
+  data: ArgoObject["data"],
+  customizations: Customizations,
+): readonly HealthScript[] {
+  const textsByKind = readByKind(data, customizations, { type: "health", field: "health.lua" });
+  return Array.from(textsByKind, ([pattern, text]) => ({
+    pattern,
+    lua: validateOrThrow(z.string(), text, `health.lua of ${pattern}`),
+  })).filter(({ lua }) => lua !== "");
+}
+
+/** @throws {GeneratorError} */
+function readIgnoreDifferences(
+  data: ArgoObject["data"],
+  customizations: Customizations,
+): readonly JsonObject[] {
+  const textsByKind = readByKind(data, customizations, { type: "ignoreDifferences" });
   return Array.from(textsByKind, ([groupAndKind, text]) => {
     const subject = `ignoreDifferences of ${groupAndKind}`;
     const value = readYaml(validateOrThrow(z.string(), text, subject), subject) ?? {};

@@ -489,7 +489,7 @@ describe("argocd-cm", () => {
       "resource.customizations": "Service:\n  ignoreDifferences: 'jsonPointers: [/spec/type]'",
       "resource.customizations.ignoreDifferences.apps_Deployment": "jsonPointers: [/spec/replicas]",
       "resource.customizations.ignoreDifferences.all": "jqPathExpressions: ['.a | length']",
-      "resource.customizations.health.example.org_Boat": "return {}",
+      "resource.customizations.knownTypeFields.example.org_Boat": "[]",
     };
     const agent = await run([application("web"), settings(data)]);
     expect(agent.configOf("web")?.ignore).toMatchObject([
@@ -497,7 +497,7 @@ describe("argocd-cm", () => {
       { kinds: ["Deployment.apps"], pointer: "/spec/replicas", driftOnly: true },
     ]);
     expect(agent.statusText("prod")).toMatch(
-      /\.a \| length.*ignores resource.customizations.health.example.org_Boat/,
+      /\.a \| length.*ignores resource.customizations.knownTypeFields.example.org_Boat/,
     );
   });
 });
