@@ -115,7 +115,7 @@ describeReal("hot-fixes with Gitea and kubectl", () => {
       async () => (await running("web")) === "web:2#3",
     );
     const started = await hotfix("deploy/web --for 2h --reason INC-43");
-    expect(started).toMatchObject({ code: 0, stdout: expect.stringContaining("stay live until") });
+    expect(`${started.code} ${started.stdout}${started.stderr}`).toMatch(/^0 .*stay live until/s);
     await run("rollout undo deploy/web --to-revision=1");
     const mergedPullNumber = await shop.untilPullRequestNumber();
     expect(await shop.diffOf(mergedPullNumber)).toEqual(["web.yaml +1 -1"]);
