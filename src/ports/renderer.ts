@@ -18,12 +18,19 @@ export interface Renderer {
    * Finds the files that a render needs, and returns a job without running it. This runs for every
    * commit, so it must be cheap.
    */
-  prepare(file: SelectedFile, context: RenderContext): Promise<RenderJob>;
+  prepare(
+    file: SelectedFile & { readonly entry: RenderEntry },
+    context: RenderContext,
+  ): Promise<RenderJob>;
   /**
    * Identifies the programs and decryption keys that a render would use, without running a program.
    * `undefined` if they cannot be read.
    */
   readonly identifyTools?: () => Promise<string | undefined>;
+  /** Set if the stack reads submodules. Gives each one in a commit's whole tree its `list`. */
+  readonly attachSubmodules?:
+    | ((entries: readonly TreeEntry[], source: RenderContext["source"]) => readonly RenderEntry[])
+    | undefined;
   /** Asks a chart's repository for the newest version in its range. */
   readonly resolveVersion?: (chart: PublishedChart) => Promise<string>;
   /** Asks the server of an unpinned input what it resolves to now. */
@@ -45,12 +52,23 @@ export interface Renderer {
   ) => Promise<RenderedFile>;
 }
 
+/** An entry of a commit, or of one of its submodules. */
+export interface RenderEntry extends TreeEntry {
+  /** Set inside a submodule, whose blobs the stack's source does not have. */
+  readonly read?: () => Promise<Uint8Array>;
+  /**
+   * For a submodule: fetches its entries, with paths from the outermost root. A `RenderError` that is
+   * not transient means that the stack may not read it.
+   */
+  readonly list?: () => Promise<readonly RenderEntry[]>;
+}
+
 export interface RenderContext {
   readonly source: Pick<SourcePort, "readBytes">;
   /** For `helm.versionSuffix`. It may differ from the commit that is rendered. */
   readonly commit?: string;
   /** The commit's whole tree. */
-  readonly entries: () => Promise<readonly TreeEntry[]>;
+  readonly entries: () => Promise<readonly RenderEntry[]>;
   readonly namespace: string;
   readonly helm: HelmSettings;
   /** Called with each unpinned input that the build uses. */

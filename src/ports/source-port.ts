@@ -31,8 +31,8 @@ export interface SourcePort {
    */
   findDefaultBranch?(): Promise<string | undefined>;
   /**
-   * All entries of the commit's tree under the stack's path. A commit that is not in the clone is
-   * fetched by its id.
+   * All entries of the commit's tree under the stack's path, or the submodule that the path is in. A
+   * commit that is not in the clone is fetched by its id.
    */
   readTree(commit: string): Promise<readonly TreeEntry[]>;
   /** All entries of the commit's tree, also those outside the stack's path. An entry's `oid` is a hash of its content. */

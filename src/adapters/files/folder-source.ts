@@ -3,8 +3,10 @@ import { existsSync, type Stats } from "node:fs";
 import { lstat, readdir, readFile, readlink, realpath, stat } from "node:fs/promises";
 import { dirname, join, posix, relative, sep } from "node:path";
 import pLimit from "p-limit";
+import { parseGitmodules } from "../../core/config/git/submodules.ts";
 import { buildIgnoreMatcher } from "../../core/manifests/files/selection.ts";
 import {
+  ancestorsOf,
   isWithin,
   normalizeFolder,
   type TreeEntry,
@@ -143,9 +145,17 @@ export class FolderSource implements SourcePort {
     const isOutsideStack = !isWithin(path, this.#stackPath) && !isWithin(this.#stackPath, path);
     if (isOutsideStack && buildIgnoreMatcher(parentIgnoreFiles)(path, true)) return [];
     const names = (await readdir(join(this.#root, path))).toSorted();
-    if (path !== "." && (await this.#isSubmodule(path, names))) {
-      return [{ path, kind: "submodule", oid: sha256Hex(path) }];
-    }
+    const entries = await this.#listNames(path, names, parentIgnoreFiles);
+    if (path === "." || !(await this.#isSubmodule(path, names))) return entries;
+    const oid = sha256Hex(JSON.stringify([path, entries]));
+    return [{ path, kind: "submodule", oid, checkedOut: entries }];
+  }
+
+  async #listNames(
+    path: string,
+    names: readonly string[],
+    parentIgnoreFiles: IgnoreFiles,
+  ): Promise<readonly TreeEntry[]> {
     const ignoreFiles = names.includes(".gitignore")
       ? new Map([
           ...parentIgnoreFiles,
@@ -165,9 +175,12 @@ export class FolderSource implements SourcePort {
    */
   async #isSubmodule(path: string, names: readonly string[]): Promise<boolean> {
     if (names.length > 0) return names.includes(".git");
-    const file = join(this.#root, ".gitmodules");
-    const lines = existsSync(file) ? (await readFile(file, "utf8")).split("\n") : [];
-    return lines.some((line) => line.trim() === `path = ${path}`);
+    for (const folder of ancestorsOf(path)) {
+      const file = join(this.#root, folder, ".gitmodules");
+      const text = existsSync(file) ? await readFile(file, "utf8") : "";
+      if (parseGitmodules(text).has(posix.relative(folder, path))) return true;
+    }
+    return false;
   }
 }
 

@@ -24,6 +24,7 @@ export function cloneSettingsOf(config: SourceConfig): object {
     conventions: undefined,
     defaultBranch: undefined,
     directory: undefined,
+    submodules: undefined,
     ignore: undefined,
     allowHosts: undefined,
     credentials: undefined,

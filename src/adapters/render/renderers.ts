@@ -4,6 +4,7 @@ import { dirname, join, resolve } from "node:path";
 import { PROFILES, profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
+import { readsSubmodules } from "../../core/config/git/submodules.ts";
 import { findDependencySecret } from "../../core/config/secret-refs.ts";
 import type {
   PublishedChart,
@@ -31,6 +32,7 @@ import { Downloader } from "./remote/downloader.ts";
 import { Downloads } from "./remote/downloads.ts";
 import { resolveUnpinned } from "./remote/remote-inputs.ts";
 import { Repositories } from "./remote/repositories.ts";
+import { Submodules } from "./remote/submodules.ts";
 import { openVerifier } from "./signatures/verifier.ts";
 import { SOPS_PLACEHOLDERS } from "./sops/placeholders.ts";
 import { Sops } from "./sops/sops.ts";
@@ -44,6 +46,7 @@ const SHARED_MEMORY = "/dev/shm";
 
 interface RendererOptions extends SourceOptions {
   readonly isUnmerged?: boolean;
+  readonly isOffline?: boolean | undefined;
   readonly resolveHost?: HostResolver;
   readonly onDeniedHost?: RemoteAccess["onDenied"];
   readonly onMissingKey?: ((path: string) => void) | undefined;
@@ -93,6 +96,7 @@ export function openRenderers(
   }
   const { chart } = stack.helm;
   const trustOptions = { ...options, remotes: stack.remotes, variables };
+  const { repositories, attachSubmodules } = openRepositories(stack, options, access, cache);
   const tools = {
     sops,
     builder: new Builder(host, sops),
@@ -119,7 +123,7 @@ export function openRenderers(
         // current repository's Secret.
         stack.helm.chart?.repository === repository ? stack.helm.chart : undefined,
       ).downloads,
-    repositories: new Repositories({ source: stack.source, sourceOptions: options, access, cache }),
+    repositories,
   };
   async function identifyTools(): Promise<string | undefined> {
     const keys = sops instanceof Sops ? await sops.identifyKeys() : undefined;
@@ -131,9 +135,31 @@ export function openRenderers(
   return RENDERERS.map((open) => ({
     ...open(tools),
     identifyTools,
+    attachSubmodules,
     resolveUnpinned: async (input) => resolveUnpinned(input, "source.allowUnpinned", tools),
     verifyChart: async (published, knownSigner) => verifyChart(published, tools, knownSigner),
   }));
+}
+
+function openRepositories(
+  stack: StackConfig,
+  options: RendererOptions,
+  access: RemoteAccess,
+  cache: DownloadCache,
+): Pick<Renderer, "attachSubmodules"> & { readonly repositories: Repositories } {
+  // A remote base may have submodules, and a submodule is another repository.
+  const attachSubmodules: Submodules["attach"] | undefined = readsSubmodules(stack)
+    ? (...tree) => submodules.attach(...tree)
+    : undefined;
+  const repositories = new Repositories({
+    source: stack.source,
+    sourceOptions: options,
+    access,
+    cache,
+    attachSubmodules,
+  });
+  const submodules = new Submodules({ ...options, stack, access, repositories });
+  return { repositories, attachSubmodules };
 }
 
 function openSops(

@@ -113,6 +113,8 @@ export interface CommandContext {
     listeners?: {
       readonly onDeniedHost?: (host: string) => void;
       readonly onUnpinned?: () => void;
+      /** If set, no submodule is fetched. */
+      readonly isOffline?: boolean;
       /** If set, a missing decryption key is not an error, and placeholders are rendered. */
       readonly onMissingKey?: (path: string) => void;
       /** Likewise for a key that sops has tried to get. */

@@ -3,8 +3,13 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { ENVIRONMENT } from "../real/environment.ts";
 
-/** File contents by path. `{ symlink }` creates a symlink, and `null` removes the file. */
-export type Files = Readonly<Record<string, string | Buffer | { readonly symlink: string } | null>>;
+/** File contents by path. `{ symlink }` creates a symlink, `{ submodule }` pins a commit, and `null` removes the file. */
+export type Files = Readonly<
+  Record<
+    string,
+    string | Buffer | { readonly symlink: string } | { readonly submodule: string } | null
+  >
+>;
 
 /** The Git config of test repositories, without fsync and garbage collection for speed. */
 const BARE_CONFIG = `[core]
@@ -86,6 +91,9 @@ export async function commitFiles(repository: string, commit: CommitOptions): Pr
     Buffer.from(parentCommand),
     ...Object.entries(files).flatMap(([path, content]) => {
       if (content === null) return [Buffer.from(`D ${JSON.stringify(path)}\n`)];
+      if (typeof content === "object" && "submodule" in content) {
+        return [Buffer.from(`M 160000 ${content.submodule} ${JSON.stringify(path)}\n`)];
+      }
       const isLink = typeof content === "object" && "symlink" in content;
       const mode = isLink ? "120000" : "100644";
       const line = Buffer.from(`M ${mode} inline ${JSON.stringify(path)}\n`);

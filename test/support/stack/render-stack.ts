@@ -64,6 +64,8 @@ interface RenderResult {
   readonly errors: readonly string[];
   readonly problems: readonly Problem[];
   readonly accessedPaths: readonly string[];
+  /** The inputs that hold pruning, as `location: reason`. */
+  readonly unread: readonly string[];
   readonly retryAtMs: number | undefined;
 }
 
@@ -124,7 +126,7 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
   async function render(tree: Files, capabilities?: Capabilities): Promise<RenderResult> {
     nowMs += 3_600_000;
     const commit = renderOptions.source.commit(tree);
-    const { plain, builds } = await selectSource(commit, renderOptions);
+    const { plain, builds, unread } = await selectSource(commit, renderOptions);
     const { files, problems, accessedPaths, retryAtMs } = await renderFiles(
       commit,
       [...plain, ...builds],
@@ -137,6 +139,7 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
     return {
       files,
       errors,
+      unread: unread.map(({ where, fault }) => `${where}: ${fault}`),
       problems,
       accessedPaths,
       retryAtMs,

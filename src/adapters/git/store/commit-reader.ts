@@ -1,5 +1,9 @@
 import { LRUCache } from "lru-cache";
-import { normalizeFolder, type TreeEntry } from "../../../core/manifests/files/source-tree.ts";
+import {
+  ancestorsOf,
+  normalizeFolder,
+  type TreeEntry,
+} from "../../../core/manifests/files/source-tree.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { CommitRelation } from "../../../ports/source-port.ts";
 import { relateCommits } from "./ancestry.ts";
@@ -65,11 +69,20 @@ export class CommitReader {
     return commit;
   }
 
-  /** The entries at or below `path`. Throws `not-found` when the commit has no such path. */
+  /**
+   * The entries at or below `path`, or the submodule that it is in. Throws `not-found` when the commit has
+   * no such path.
+   */
   async readTree(id: string, path: string): Promise<readonly TreeEntry[]> {
     const { tree } = await this.readCommit(id);
     const found = await this.#trees.find(tree, path);
     if (found === undefined) {
+      for (const folder of ancestorsOf(normalizeFolder(path))) {
+        const above = await this.#trees.find(tree, folder);
+        if (above?.kind === "submodule") {
+          return [{ path: folder, kind: above.kind, oid: above.oid }];
+        }
+      }
       throw new SourceError(
         "not-found",
         `commit ${id} has no folder or file ${path}: check source.path of the stack`,

@@ -1,7 +1,8 @@
 import { posix } from "node:path";
-import { folderOf, type TreeEntry } from "../../../core/manifests/files/source-tree.ts";
+import { ancestorsOf, folderOf, isWithin } from "../../../core/manifests/files/source-tree.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { memoize } from "../../../core/model/base/memoize.ts";
+import type { RenderEntry } from "../../../ports/renderer.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 
 /** The most symlinks that one path may go through, as on Linux. */
@@ -34,11 +35,12 @@ interface PathLookup {
 type Blobs = Pick<SourcePort, "readBytes">;
 
 interface Index {
-  readonly entriesByPath: ReadonlyMap<string, TreeEntry>;
+  readonly root: string;
+  readonly entriesByPath: ReadonlyMap<string, RenderEntry>;
   readonly namesByFolder: ReadonlyMap<string, ReadonlySet<string>>;
 }
 
-function indexEntries(entries: readonly TreeEntry[]): Index {
+function indexEntries(entries: readonly RenderEntry[]): Index {
   const namesByFolder = new Map<string, Set<string>>();
   for (const entry of entries) {
     for (let path = entry.path; path !== "."; path = folderOf(path)) {
@@ -47,8 +49,11 @@ function indexEntries(entries: readonly TreeEntry[]): Index {
       if (names !== undefined) break;
     }
   }
-  return { entriesByPath: new Map(entries.map((entry) => [entry.path, entry])), namesByFolder };
+  const entriesByPath = new Map(entries.map((entry) => [entry.path, entry]));
+  return { root: ".", entriesByPath, namesByFolder };
 }
+
+const EMPTY_INDEX = indexEntries([]);
 
 /** One commit as a read-only file system that no path or symlink can leave. */
 export class CommitFileSystem {
@@ -60,34 +65,44 @@ export class CommitFileSystem {
    */
   readonly accessedPaths = new Set<string>();
   readonly #blobs: Blobs;
-  readonly #index: Index;
+  /** The commit's index, after those of the submodules that paths have entered, innermost first. */
+  readonly #indexes: Index[];
 
-  constructor(entries: readonly TreeEntry[], blobs: Blobs) {
-    this.#index = CommitFileSystem.#indexOf(entries);
+  constructor(entries: readonly RenderEntry[], blobs: Blobs) {
+    this.#indexes = [CommitFileSystem.#indexOf(entries)];
     this.#blobs = blobs;
+  }
+
+  /** Opens the submodules on the way to a folder, which `namesIn` and relative paths rely on. */
+  async enter(folder: string, where: string): Promise<void> {
+    const lookup = { where, requestedPath: folder };
+    for (const path of [folder, ...ancestorsOf(folder)].toReversed()) {
+      await this.#enter(path, lookup);
+    }
   }
 
   namesIn(folder: string): readonly string[] {
     this.accessedPaths.add(folder);
-    return [...(this.#index.namesByFolder.get(folder) ?? [])];
+    return [...(this.#indexAt(folder).namesByFolder.get(folder) ?? [])];
   }
 
   /**
    * Resolves a path relative to `folder`. Returns `undefined` if it does not exist.
    *
-   * @throws {RenderError} if the path leaves the repository, enters a submodule or loops.
+   * @throws {RenderError} if the path leaves the repository, loops, or enters an unreadable submodule.
    */
   async find(
     folder: string,
     requestedPath: string,
     where: string,
   ): Promise<ResolvedTreePath | undefined> {
+    await this.enter(folder, where);
     const links = new Map<string, string>();
     const lookup = { where, requestedPath, links, symlinkCount: 0 };
     const path = await this.#walk(folder, posix.normalize(requestedPath), lookup);
     if (path === undefined) return undefined;
-    const id = this.#index.entriesByPath.get(path)?.oid;
-    const file = id === undefined ? undefined : { path, id, read: async () => this.#read(id) };
+    const entry = this.#indexAt(path).entriesByPath.get(path);
+    const file = entry && { path, id: entry.oid, read: async () => this.#read(entry) };
     return { path, file, links };
   }
 
@@ -106,8 +121,28 @@ export class CommitFileSystem {
     return file;
   }
 
-  async #read(oid: string): Promise<Buffer> {
-    const bytes = await this.#blobs.readBytes(oid);
+  #indexAt(path: string): Index {
+    return this.#indexes.find(({ root }) => isWithin(path, root)) ?? EMPTY_INDEX;
+  }
+
+  /** Opens the submodule at a path, if there is one, and returns the index that has the path. */
+  async #enter(path: string, lookup: Pick<PathLookup, "where" | "requestedPath">): Promise<Index> {
+    const link = this.#indexAt(path).entriesByPath.get(path);
+    if (link?.kind !== "submodule") return this.#indexAt(path);
+    this.accessedPaths.add(path);
+    if (link.list === undefined) {
+      throw invalidPathError(lookup, "is in a Git submodule, which needs source.submodules");
+    }
+    const entries = await link.list();
+    // Another lookup may have opened it meanwhile.
+    if (this.#indexAt(path).root !== path) {
+      this.#indexes.unshift({ ...CommitFileSystem.#indexOf(entries), root: path });
+    }
+    return this.#indexAt(path);
+  }
+
+  async #read({ oid, read }: RenderEntry): Promise<Buffer> {
+    const bytes = await (read?.() ?? this.#blobs.readBytes(oid));
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
@@ -117,16 +152,14 @@ export class CommitFileSystem {
     for (const name of relative.split("/")) {
       path = posix.join(path, name);
       if (path === "..") throw invalidPathError(lookup, "leaves the repository");
-      const entry = this.#index.entriesByPath.get(path);
-      if (!this.#index.namesByFolder.has(path)) this.accessedPaths.add(path);
-      if (entry === undefined && !this.#index.namesByFolder.has(path)) return undefined;
-      if (entry?.kind === "submodule") {
-        throw invalidPathError(lookup, "is in a Git submodule, which is not fetched");
-      }
+      const { entriesByPath, namesByFolder } = await this.#enter(path, lookup);
+      const entry = entriesByPath.get(path);
+      if (!namesByFolder.has(path)) this.accessedPaths.add(path);
+      if (entry === undefined && !namesByFolder.has(path)) return undefined;
       if (entry?.kind !== "symlink") continue;
       lookup.symlinkCount += 1;
       if (lookup.symlinkCount > LINKS_MAX) throw invalidPathError(lookup, "is a symlink loop");
-      const target = await this.#walk(folderOf(path), String(await this.#read(entry.oid)), lookup);
+      const target = await this.#walk(folderOf(path), String(await this.#read(entry)), lookup);
       if (target === undefined) return undefined;
       lookup.links.set(path, target);
       path = target;

@@ -11,7 +11,7 @@ import type { TagRules } from "../../../core/model/versions/tags.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { packChart } from "../build/archive.ts";
 import { BuildInputs } from "../build/inputs.ts";
-import { CommitFileSystem, type TreeFile } from "../build/tree.ts";
+import type { TreeFile } from "../build/tree.ts";
 import type { RemoteInputs, RemoteTools } from "../remote/remote-inputs.ts";
 import type { Repositories } from "../remote/repositories.ts";
 import { addChart } from "./chart.ts";
@@ -45,7 +45,8 @@ export async function packGitChart(
   const folder = normalizeFolder(name);
   const revision = { url: gitUrlOf(repository) ?? "", ref, tagRules: profile.tags };
   async function collect(source: SourcePort): Promise<BuildInputs> {
-    const tree = new CommitFileSystem(await source.readRepositoryTree(commit), source);
+    const tree = await repositories.openTree(revision.url, source, commit);
+    await tree.enter(folder, where);
     checkFolder(tree.namesIn(folder), `${folder} in ${repository}`);
     const inputs = new BuildInputs(where);
     await addChart({ tree, inputs, remotes }, { folder, buildPath: "chart" });

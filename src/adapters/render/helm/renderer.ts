@@ -69,6 +69,7 @@ async function prepare(
   const tree = new CommitFileSystem(await context.entries(), context.source);
   const inputs = new BuildInputs(where, context.secrets, context.isDeferrable);
   const folder = folderOf(chartPath);
+  if (published === undefined) await tree.enter(folder, where);
   const chartBuildPath = posix.join(REPOSITORY_FOLDER, folder);
   const chartTools = { ...tools, tree, inputs, remotes: new RemoteInputs(tools, context) };
   // For a published chart this is a function, because reading its Chart.yaml may need a download.

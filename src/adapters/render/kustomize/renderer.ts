@@ -31,6 +31,7 @@ async function prepare(
   const tree = new CommitFileSystem(await context.entries(), context.source);
   const inputs = new BuildInputs(where, context.secrets, context.isDeferrable);
   const root = { tree, mount: REPOSITORY_FOLDER, path: folderOf(where) };
+  await tree.enter(root.path, where);
   const collector = new Collector(inputs, new RemoteInputs(tools, context));
   const { hasCharts, hasRemotes, includedPaths } = await collector.collect(root, where, overlay);
   const hasExternalInputs = hasRemotes || overlay !== undefined;

@@ -30,7 +30,7 @@ export function plainRenderer({ sops }: { readonly sops: Pick<Sops, "decrypt"> }
     markers: [],
     prepare: async ({ path, entry }, { source }) => ({
       key: `${path}\n${entry.oid}`,
-      run: async () => [await read(path, await source.readBytes(entry.oid))],
+      run: async () => [await read(path, await (entry.read?.() ?? source.readBytes(entry.oid)))],
     }),
   };
 }

@@ -35,7 +35,7 @@ export function checkRedirectsOf(
 }
 
 /** The repository that a request of Git's HTTP protocol is for. The query may hold a credential. */
-function repositoryAt({ origin, pathname }: URL): string {
+export function repositoryAt({ origin, pathname }: URL): string {
   return withoutGitSuffix(origin + pathname.replace(/\/(?:info\/refs|git-upload-pack)$/, ""));
 }
 

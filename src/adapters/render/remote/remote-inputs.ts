@@ -5,7 +5,7 @@ import {
   unpinnedKeyOf,
 } from "../../../core/manifests/render/unpinned.ts";
 import type { RenderContext } from "../../../ports/renderer.ts";
-import { CommitFileSystem, type TreeFile } from "../build/tree.ts";
+import type { TreeFile } from "../build/tree.ts";
 import type { Downloads } from "./downloads.ts";
 import type { Repositories } from "./repositories.ts";
 
@@ -82,7 +82,7 @@ export class RemoteInputs {
       commit === undefined
         ? repositories.openTagOrCommit({ url, ref }, where)
         : repositories.withMovingRef(branchOf(url, input.range), where, async (source) => ({
-            tree: new CommitFileSystem(await source.readRepositoryTree(commit), source),
+            tree: await repositories.openTree(url, source, commit),
             commit,
           })),
     );

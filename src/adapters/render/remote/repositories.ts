@@ -1,15 +1,19 @@
 import { LRUCache } from "lru-cache";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
+import { withoutGitSuffix } from "../../../core/config/children/permissions.ts";
 import { parseSshAddress } from "../../../core/config/git/address.ts";
 import { checkTag } from "../../../core/config/values/git.ts";
+import type { TreeEntry } from "../../../core/manifests/files/source-tree.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { UnpinnedError } from "../../../core/manifests/render/unpinned.ts";
 import { SourceError, UnfetchedFileError } from "../../../core/model/base/errors.ts";
+import type { RenderEntry } from "../../../ports/renderer.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { openSource, type SourceOptions } from "../../git/source.ts";
 import { CommitFileSystem } from "../build/tree.ts";
 import { invalidUrlError, type RemoteAccess } from "./access.ts";
 import type { DownloadCache } from "./cache.ts";
+import { repositoryAt } from "./git-redirects.ts";
 
 const OPEN_REPOSITORIES_MAX = 100;
 const FIXED_REF_ADVICE =
@@ -22,6 +26,16 @@ interface Revision {
 
 type Location = Pick<SourceConfig, "url" | "commit" | "tag" | "revision" | "tagRules">;
 
+interface SubmoduleUse {
+  readonly isListed: boolean;
+}
+
+interface CloneUse {
+  readonly workDir: string;
+  readonly token: string | undefined;
+  readonly submodule: SubmoduleUse | undefined;
+}
+
 interface RepositoriesOptions {
   /**
    * The stack's own source. Its SSH key is used for all hosts. Its token is used only for the same
@@ -31,6 +45,10 @@ interface RepositoriesOptions {
   readonly sourceOptions: SourceOptions;
   readonly access: RemoteAccess;
   readonly cache: DownloadCache;
+  /** Set if the stack reads submodules. */
+  readonly attachSubmodules?:
+    | ((entries: readonly TreeEntry[], source: SourcePort, url: string) => readonly RenderEntry[])
+    | undefined;
 }
 
 /** Other Git repositories that a build reads. */
@@ -64,7 +82,7 @@ export class Repositories {
         await this.#options.cache.get(key, async () => Buffer.from(await source.findTip())),
       );
       return {
-        tree: new CommitFileSystem(await source.readRepositoryTree(commit), source),
+        tree: await this.openTree(url, source, commit),
         commit,
       };
     } catch (error) {
@@ -93,6 +111,34 @@ export class Repositories {
     }
   }
 
+  async openTree(url: string, source: SourcePort, commit: string): Promise<CommitFileSystem> {
+    const entries = await source.readRepositoryTree(commit);
+    return new CommitFileSystem(
+      this.#options.attachSubmodules?.(entries, source, url) ?? entries,
+      source,
+    );
+  }
+
+  /**
+   * Opens a submodule's repository, or a local folder. The caller has checked that it is allowed.
+   * @param isListed Whether the administrator named it, so that its server may have a private address.
+   */
+  async openSubmodule(url: string, isListed: boolean): Promise<SourcePort> {
+    const server = serverOf(url);
+    const location = { url, revision: "HEAD" };
+    const key = `submodule ${url}`;
+    if (server !== undefined) return this.#sourceOf(key, location, server, { isListed });
+    const { source: own, sourceOptions } = this.#options;
+    const source =
+      this.#openSources.get(key) ??
+      openSource(
+        { ...location, branch: own.branch, path: "." },
+        { ...sourceOptions, seedFolder: undefined },
+      );
+    this.#openSources.set(key, source);
+    return source;
+  }
+
   #allowedServer(url: string, where: string): URL {
     const server = serverOf(url);
     if (server === undefined) throw invalidUrlError(where, "an HTTPS or SSH");
@@ -100,16 +146,23 @@ export class Repositories {
     return server;
   }
 
-  async #sourceOf(key: string, location: Location, server: URL): Promise<SourcePort> {
+  async #sourceOf(
+    key: string,
+    location: Location,
+    server: URL,
+    submodule?: SubmoduleUse,
+  ): Promise<SourcePort> {
     const { access, cache } = this.#options;
     const workDir = await cache.folderFor(key);
     const token = await access.tokenFor(server);
-    const source = this.#openSources.get(key) ?? this.#openClone(location, server, workDir, token);
+    const source =
+      this.#openSources.get(key) ??
+      this.#openClone(location, server, { workDir, token, submodule });
     this.#openSources.set(key, source);
     return source;
   }
 
-  #openClone(location: Location, server: URL, workDir: string, token?: string): SourcePort {
+  #openClone(location: Location, server: URL, { workDir, token, submodule }: CloneUse): SourcePort {
     const { source, sourceOptions: options, access } = this.#options;
     const stackSourceOnSameServer = serverOf(source.url)?.href === server.href ? source : undefined;
     const entry = access.credentialsFor(server);
@@ -120,6 +173,12 @@ export class Repositories {
         : (stackSourceOnSameServer ?? entry);
     const { username, tokenFile, tokenEnv, caFile } = credentials ?? {};
     const { sshKeyFile, knownHostsFile, branch } = source;
+    // Flux and Argo CD log in to a submodule with the Secret of the repository that has it.
+    const { secretRef, certSecretRef } = (submodule && stackSourceOnSameServer) ?? {};
+    const { readSecret } = options;
+    function isListed({ origin }: URL): boolean {
+      return submodule?.isListed === true && origin === server.origin;
+    }
     const repository = openSource(
       {
         branch,
@@ -132,6 +191,8 @@ export class Repositories {
         caFile,
         sshKeyFile,
         knownHostsFile,
+        secretRef,
+        certSecretRef,
       },
       {
         ...options,
@@ -139,9 +200,16 @@ export class Repositories {
         // The build's rules for hosts differ from the stack's, so they share no clone.
         cloneFolder: undefined,
         token: credentials === source ? options.token : token,
-        checkAddresses: async (target, route) => access.checkAddresses(target, route),
+        readSecret: readSecret && (async (use) => readSecret({ ...use, url: source.url })),
+        checkAddresses: async (target, route) =>
+          isListed(target) ? undefined : access.checkAddresses(target, route),
         checkRedirect(target) {
-          if (access.allows(target)) return;
+          if (
+            access.allows(target) ||
+            (isListed(target) && isRedirectWithin(location.url, target))
+          ) {
+            return;
+          }
           throw new SourceError(
             "forbidden",
             `${location.url} redirects to ${target.host}, which is not in source.allowHosts`,
@@ -161,12 +229,20 @@ export class Repositories {
   }
 }
 
-function translateError(error: unknown, where: string): unknown {
+/** Whether a redirect only adds or removes `.git`, as GitLab's does. */
+function isRedirectWithin(url: string, target: URL): boolean {
+  return repositoryAt(target) === withoutGitSuffix(url);
+}
+
+export function translateError(
+  error: unknown,
+  where: string,
+  expected = "a repository that source.credentials gives access to",
+): unknown {
   if (!(error instanceof SourceError)) return error;
   if (error.retry === "after-wait") {
     return new SourceError(error.code, `${where}: ${error.message}`, error);
   }
-  const expected = "a repository that source.credentials gives access to";
   return new RenderError({ where, what: error.message, expected }, { isTransient: true });
 }
 
@@ -175,7 +251,7 @@ function tagOf(ref: string): string {
 }
 
 /** The scheme, host and port of a repository's URL. */
-function serverOf(url: string): URL | undefined {
+export function serverOf(url: string): URL | undefined {
   const ssh = parseSshAddress(url);
   const host = ssh?.host.includes(":") === true ? `[${ssh.host}]` : ssh?.host;
   const server =

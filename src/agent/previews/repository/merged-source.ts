@@ -78,8 +78,9 @@ export async function openMergedSources(
     readRepositoryTree,
     async readTree(commit) {
       const folder = normalizeFolder(path);
-      const stackEntries = (await readRepositoryTree(commit)).filter((each) =>
-        isWithin(each.path, folder),
+      const stackEntries = (await readRepositoryTree(commit)).filter(
+        (each) =>
+          isWithin(each.path, folder) || (each.kind === "submodule" && isWithin(folder, each.path)),
       );
       if (stackEntries.length > 0) return stackEntries;
       throw new SourceError("not-found", `the stack's path ${path} would not exist`);

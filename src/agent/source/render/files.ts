@@ -38,6 +38,7 @@ import { selectDirectory } from "./directory.ts";
 import { withOverlay } from "./overlay.ts";
 import { withPublishedChart } from "./published-chart.ts";
 import type { RenderSource, SelectionOptions } from "./selection-options.ts";
+import { ExpandedCommit, readsSubmodules } from "./submodules.ts";
 
 /** The maximum number of concurrent blob reads. */
 const READS_MAX = 16;
@@ -46,6 +47,7 @@ interface SourceOptions extends SelectionOptions {
   /** The file names that mark a folder as a build, such as `Chart.yaml`. */
   readonly markers: readonly string[];
   readonly childPaths: ReadonlySet<string>;
+  readonly submoduleRefusals: ReadonlyMap<string, string> | undefined;
 }
 
 export interface SourceSelection extends FileSelection {
@@ -68,11 +70,22 @@ export async function selectSource(
   settings: SelectionOptions,
   childPaths: readonly string[] = [],
 ): Promise<SourceSelection> {
+  const expanded = new ExpandedCommit(commit, settings);
   const options = {
     ...settings,
+    submoduleRefusals: readsSubmodules(settings) ? expanded.refusals : undefined,
     markers: settings.renderers.flatMap(({ markers }) => markers),
     childPaths: new Set(childPaths.filter((each) => !isWithin(settings.path, each))),
   };
+  // Each round opens the submodules that the previous one met, and may meet nested ones.
+  for (;;) {
+    const selection = await selectIn(commit, { ...options, source: expanded.openSource() });
+    const wanted = options.submoduleRefusals && selection.submodules;
+    if (!(await expanded.expand(wanted ?? []))) return selection;
+  }
+}
+
+async function selectIn(commit: string, options: SourceOptions): Promise<SourceSelection> {
   const { source } = options;
   const isFlux = options.conventions === "flux";
   const stackEntries = options.isChartOnly === true ? [] : await listStackEntries(commit, options);
@@ -149,8 +162,9 @@ async function listStackEntries(
 ): Promise<readonly TreeEntry[]> {
   const { source } = options;
   const stackPath = normalizeFolder(options.path);
-  const stackEntries = (await source.readTree(commit)).filter(({ path }) =>
-    isWithin(path, stackPath),
+  const stackEntries = (await source.readTree(commit)).filter(
+    ({ path, kind }) =>
+      isWithin(path, stackPath) || (kind === "submodule" && isWithin(stackPath, path)),
   );
   if (!isBuildFile(stackPath, options)) return stackEntries;
   // The path names a file such as `Chart.yaml`, so Argo CD's override files are beside it.
@@ -186,7 +200,10 @@ async function readFluxRules(
     [...parentIgnoreFiles.filter((each) => each !== undefined), ...stackIgnoreFiles],
     source,
   );
-  const paths = stackEntries.map(({ path }) => path);
+  // The rules are for the files of a submodule, which they may include although its own path matches.
+  const paths = stackEntries.flatMap(({ path, kind }) =>
+    kind === "submodule" && options.submoduleRefusals !== undefined ? [] : path,
+  );
   const ruleProblems = [...texts, ["source.ignore", sourceIgnore] as const]
     .filter(([file]) => paths.length > 0 && !belongsToChild(file, options))
     .flatMap(([file, text]) => findLongRules(file, text));

@@ -9,6 +9,7 @@ import type { Problem } from "../../../core/model/base/problem.ts";
 import type { Release, RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import type { SourceCache } from "./source-cache.ts";
+import { readRenderTree } from "./submodules.ts";
 
 const CONCURRENCY = 32;
 
@@ -61,13 +62,13 @@ async function prepareJobs(
   selectedFiles: readonly FileToRender[],
   options: RenderOptions,
 ): Promise<readonly PreparedJob[]> {
-  const { source, helm, cache, renderers, now } = options;
+  const { helm, cache, renderers, now } = options;
   const failureKeyPrefix = commit + JSON.stringify(helm);
   const context: RenderContext = {
     ...options,
     commit: options.suffixCommit ?? commit,
     namespace: options.defaultNamespace,
-    entries: once(async () => source.readRepositoryTree(commit)),
+    entries: once(async () => readRenderTree(commit, options)),
     capabilities: once(options.capabilities),
   };
   return mapAll(selectedFiles, async (file) => ({

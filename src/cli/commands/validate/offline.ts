@@ -22,7 +22,11 @@ export function withoutDownloads(
         stacksNeedingDownload.add(stack.name);
         listeners?.onDeniedHost?.(host);
       }
-      return context.openRenderers(config, { ...stack, remotes }, { ...listeners, onDeniedHost });
+      return context.openRenderers(
+        config,
+        { ...stack, remotes },
+        { ...listeners, onDeniedHost, isOffline: true },
+      );
     },
     openSource(config, stack, preview) {
       const { name, parent, source } = stack;

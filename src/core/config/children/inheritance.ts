@@ -66,6 +66,7 @@ export function inherit(configuredParent: StackConfig, declared: ParsedDeclarati
         info.isChartOnly === true && sharesCommit ? folderOf(declaration.file) : own.source.path,
       conventions: own.source.conventions ?? source.conventions,
       directory: own.source.directory,
+      submodules: submodulesOf(own, inherited),
       ignore: own.source.ignore ?? (sharesCommit && !info.tool ? source.ignore : undefined),
     },
     ...mergeDecryption(inherited, own),
@@ -112,6 +113,10 @@ export function inherit(configuredParent: StackConfig, declared: ParsedDeclarati
     promote: undefined,
     previews: undefined,
   };
+}
+
+function submodulesOf(own: StackConfig, inherited: StackConfig): boolean | undefined {
+  return own.source.submodules ?? inherited.source.submodules;
 }
 
 function buildChildInfo(

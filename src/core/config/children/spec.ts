@@ -35,6 +35,7 @@ const CHILD_KEYS: ReadonlyMap<string, readonly string[] | "all"> = new Map<
       "path",
       "conventions",
       "directory",
+      "submodules",
     ],
   ],
   ["namespace", "all"],

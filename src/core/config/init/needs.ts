@@ -108,7 +108,10 @@ export function selfSettingsOf(spec: JsonObject): JsonObject {
   const settings = withoutUnset({
     ...Object.fromEntries(RENDER_KEYS.map((key) => [key, spec[key]])),
     namespace: isApplication ? spec["namespace"] : undefined,
-    source: withoutUnset({ directory: valueAt(spec, "source", "directory") }),
+    source: withoutUnset({
+      directory: valueAt(spec, "source", "directory"),
+      submodules: valueAt(spec, "source", "submodules"),
+    }),
   });
   return asksForKms(spec) ? { ...settings, decryption: {} } : settings;
 }

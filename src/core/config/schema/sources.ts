@@ -82,6 +82,12 @@ export const sourceConfig = section({
     .optional()
     .describe("`flux` or `argocd`: skip the files that this tool skips."),
   directory: directoryConfig.optional(),
+  submodules: z
+    .boolean()
+    .optional()
+    .describe(
+      "Read Git submodules at their pinned commits. If unset, only with `conventions: argocd`.",
+    ),
   username: optionalString.describe("User name for HTTPS. If unset, `x-access-token`."),
   tokenFile: optionalString.describe("File with the token for HTTPS."),
   tokenEnv: optionalString.describe("Environment variable with the token for HTTPS."),

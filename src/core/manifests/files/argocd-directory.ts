@@ -55,9 +55,8 @@ export function argoDirectoryFilter(settings: DirectorySettings): FolderFilter {
       ({ path, target }) =>
         isWithin(path, folder) &&
         !(KUSTOMIZATION_FILE.test(path) && isSkippedByArgoCd(textOf(path) ?? "")) &&
-        (target.kind === "submodule"
-          ? recurse
-          : isSelectedManifest(folder === "." ? path : path.slice(folder.length + 1), settings)),
+        ((target.kind === "submodule" && recurse) ||
+          isSelectedManifest(folder === "." ? path : path.slice(folder.length + 1), settings)),
     );
     const problems = entriesToRead.flatMap(({ path }) => findUnsupportedFileProblem(path) ?? []);
     if (problems.length > 0) return { entries: overrides, problems };

@@ -7,7 +7,7 @@ import { ancestorsOf, isWithin, type TreeEntry } from "./source-tree.ts";
 export type Footprint = readonly string[];
 
 /** Files that decide how others are read, such as `.sourceignore` and `.argocd-source.yaml`. */
-const SETTINGS_FILE = /(?:^|\/)\.(?:\w+ignore|argocd-source[^/]*)$/;
+const SETTINGS_FILE = /(?:^|\/)\.(?:\w+ignore|gitmodules|argocd-source[^/]*)$/;
 
 /**
  * The differences between two commits. A changed symlink, submodule or `SETTINGS_FILE` may affect any

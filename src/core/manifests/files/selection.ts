@@ -35,6 +35,8 @@ interface SelectOptions {
   readonly path: string;
   /** The folder for drift reports, which is never read as manifests. */
   readonly reportsPath: string;
+  /** Set if the stack reads submodules: why it may not read certain ones, by path. */
+  readonly submoduleRefusals?: ReadonlyMap<string, string> | undefined;
   readonly conventions?: ToolName | undefined;
   /** The folders and files of child stacks, which are never read as this stack's manifests. */
   readonly childPaths?: ReadonlySet<string> | undefined;
@@ -73,6 +75,8 @@ export interface FileSelection {
   readonly overrides: readonly SelectedFile[];
   /** Entries that cannot be read, such as submodules. They block pruning. */
   readonly unread: readonly SkippedInput[];
+  /** The submodules whose files would change the selection. */
+  readonly submodules?: readonly TreeEntry[];
   /** Validation errors. If there are any, the files are read only to report more errors. */
   readonly problems: readonly Problem[];
 }
@@ -125,9 +129,12 @@ export function selectFiles(entries: readonly TreeEntry[], options: SelectOption
   const path = normalizeFolder(options.path);
   const target = tree.resolve(path);
   if (target.kind === "folder") return selectFolder(target.path, tree, options);
+  if (target.kind === "submodule") {
+    const problem = { where: path, what: explainSubmodule(target.entry, options), expected: "" };
+    return { ...EMPTY_SELECTION, problems: [problem], submodules: [target.entry] };
+  }
   if (target.kind !== "file") {
-    const what =
-      target.kind === "submodule" ? SUBMODULE_ERROR : "no such file or folder in the repository";
+    const what = "no such file or folder in the repository";
     const expected = "source.path to name a folder or file with manifests";
     return { ...EMPTY_SELECTION, problems: [{ where: path, what, expected }] };
   }
@@ -136,7 +143,9 @@ export function selectFiles(entries: readonly TreeEntry[], options: SelectOption
     : { ...EMPTY_SELECTION, plain: [{ path, entry: target.entry }] };
 }
 
-const SUBMODULE_ERROR = "Git submodules are not supported";
+function explainSubmodule({ path }: TreeEntry, { submoduleRefusals }: SelectOptions): string {
+  return submoduleRefusals?.get(path) ?? "a Git submodule needs source.submodules";
+}
 
 function selectFolder(folder: string, tree: SourceTree, options: SelectOptions): FileSelection {
   const { walked, ignoreProblems } = walk(folder, tree, options);
@@ -169,6 +178,16 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
     ...files.filter(({ path }) => KUSTOMIZATION_FILE.test(path) && roots.includes(folderOf(path))),
     ...otherBuildFiles,
   ];
+  // A build opens the submodules that it uses, so one inside its folder is never unread.
+  const ownEntries = entries.filter(
+    ({ path, target }) =>
+      target.kind !== "submodule" ||
+      options.submoduleRefusals === undefined ||
+      !isInsideAny(path, markedFolders),
+  );
+  const submodules = ownEntries.flatMap(({ target }) =>
+    target.kind === "submodule" ? target.entry : [],
+  );
   const buildFolders = new Set(builds.map(({ path }) => folderOf(path)));
   return {
     folder,
@@ -183,9 +202,10 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
       (file) => !hasManifestExtension(file) && !isNonManifestFile(file.path),
     ),
     unread: [
-      ...entries.flatMap(describeUnreadEntry),
+      ...ownEntries.flatMap((each) => describeUnreadEntry(each, options)),
       ...unbuilt.map((where) => ({ where, fault })),
     ],
+    ...(submodules.length > 0 && { submodules }),
     problems: [...ignoreProblems, ...problems, ...entries.flatMap(findLinkProblem)],
   };
 }
@@ -285,8 +305,13 @@ export function belongsToChild(
   return [path, ...ancestorsOf(path)].some((each) => childPaths.has(each));
 }
 
-function describeUnreadEntry({ path, target }: WalkedEntry): readonly SkippedInput[] {
-  if (target.kind === "submodule") return [{ where: path, fault: SUBMODULE_ERROR }];
+function describeUnreadEntry(
+  { path, target }: WalkedEntry,
+  options: SelectOptions,
+): readonly SkippedInput[] {
+  if (target.kind === "submodule") {
+    return [{ where: path, fault: explainSubmodule(target.entry, options) }];
+  }
   if (target.kind === "folder") {
     const fault = `the symlink points to a parent of the stack, or more than ${LINKED_FOLDERS_MAX} folders are linked`;
     return [{ where: path, fault }];

@@ -5,7 +5,8 @@ const LINK_HOPS_MAX = 40;
 export type ResolvedPath =
   | { readonly kind: "file"; readonly entry: TreeEntry }
   | { readonly kind: "folder"; readonly path: string }
-  | { readonly kind: "submodule" | "missing" | "outside" };
+  | { readonly kind: "submodule"; readonly entry: TreeEntry }
+  | { readonly kind: "missing" | "outside" };
 
 /** The entries of a commit, seen as a checkout would show them. */
 export class SourceTree {
@@ -35,7 +36,7 @@ export class SourceTree {
       if (segment !== "..") resolved.push(segment);
       else if (resolved.pop() === undefined) return { kind: "outside" };
       const entry = this.#entries.get(resolved.join("/"));
-      if (entry?.kind === "submodule") return { kind: "submodule" };
+      if (entry?.kind === "submodule") return { kind: "submodule", entry };
       if (entry?.kind !== "symlink") continue;
       const target = this.#readLink(entry.path) ?? "";
       if (target.startsWith("/")) return { kind: "outside" };
@@ -65,6 +66,8 @@ export interface TreeEntry {
   readonly kind: "file" | "symlink" | "submodule";
   /** The blob's (or, for a submodule, the commit's) object id. */
   readonly oid: string;
+  /** For a submodule in a working tree: its entries. Empty if it is not checked out. */
+  readonly checkedOut?: readonly TreeEntry[];
 }
 
 /** The parent folder of a path, or `.` for the repository's root. */

@@ -94,7 +94,7 @@ describe("selectFiles, plain files", () => {
     {
       title: "a submodule is reported",
       lines: ["sub @", "x.yaml"],
-      expected: "x.yaml | unread sub: Git submodules are not supported",
+      expected: "x.yaml | unread sub: a Git submodule needs source.submodules",
     },
     {
       title: "a submodule outside the path is not reported",

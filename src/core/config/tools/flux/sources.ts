@@ -111,9 +111,16 @@ function locateInGit(found: Source, path: string, context: MappingContext): Pars
     path,
     conventions: "flux",
     ignore: spec.ignore,
+    submodules: submodulesOf(spec, context),
     ...(!inheritsCredentials && secretRefsOf(found)),
   });
   return { ok: true, value: { source, isSuspended: spec.suspend === true } };
+}
+
+/** A source without `recurseSubmodules` does not inherit the top-level stack's setting. */
+function submodulesOf(spec: SourceSpec, { parent }: MappingContext): boolean | undefined {
+  if (spec.recurseSubmodules === true) return true;
+  return toolChildDefaultsOf(parent).source.submodules === true ? false : undefined;
 }
 
 /** The ref that Flux follows. Source: `clone` in git/gogit/client.go of github.com/fluxcd/pkg. */

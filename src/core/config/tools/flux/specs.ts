@@ -152,6 +152,7 @@ export const SOURCE_SPEC = z.object({
   ref: z
     .object({ branch: text, commit: text, digest: text, name: text, semver: text, tag: text })
     .prefault({}),
+  recurseSubmodules: flag,
   secretRef: localReference.optional(),
   sparseCheckout: list(z.string()),
   suspend: flag,

@@ -198,7 +198,7 @@ const GIT_REPOSITORY: FieldTable = {
   "spec.provider": { ...CLOUD_IDENTITY, values: ["generic", "github"] },
   "spec.include": unsupported("a stack reads one repository"),
   "spec.proxySecretRef": PROXY,
-  "spec.recurseSubmodules": unsupported("a stack reads one repository"),
+  "spec.recurseSubmodules": honoured("`source.submodules`"),
   ...sameRuleFor("spec.ref", "branch commit name semver tag"),
   "spec.serviceAccountName": CLOUD_IDENTITY,
   "spec.sparseCheckout": honoured(),
