@@ -20,12 +20,14 @@ import {
   readCanonical,
   serializeCanonical,
 } from "../../../src/adapters/render/kustomize/canonical.ts";
+import { parseDotenv } from "../../../src/adapters/render/kustomize/ksops-dotenv.ts";
 import { parseRemoteBase } from "../../../src/adapters/render/kustomize/references.ts";
 import { parseChallenge } from "../../../src/adapters/render/remote/downloader.ts";
 import { IndexReader } from "../../../src/adapters/render/remote/index-reader.ts";
 import { detectFormat, findSecrets } from "../../../src/adapters/render/sops/format.ts";
 import { SOPS_PLACEHOLDERS } from "../../../src/adapters/render/sops/placeholders.ts";
 import { readHelmRecord } from "../../../src/agent/source/release/helm-records.ts";
+import { parseGitmodules } from "../../../src/core/config/git/submodules.ts";
 import { RenderError } from "../../../src/core/manifests/render/error.ts";
 import { invariant } from "../../../src/core/model/base/invariant.ts";
 import { MINIMAL_CONFIG, readConfig } from "../../support/cli/config-text.ts";
@@ -243,4 +245,16 @@ describeParser("the plain text of a SOPS file", {
   samples: ['A="b"\n', "a: 'b'\nc:\n  - d\n"],
   length: 512 * KIB,
   worstCases: [["", " ", "a"]],
+});
+
+describeParser("a file in secretFrom.envs of KSOPS", {
+  parse: (text) => parseDotenv("a.env", text),
+  errors: [RenderError],
+  samples: ["# note\nexport A=b # note\nB=\"c\\n$A\"\nC='d'\n"],
+});
+
+describeParser(".gitmodules", {
+  parse: parseGitmodules,
+  acceptsAll: true,
+  samples: ['[submodule "a"]\n\tpath = "a b" ; note\n\turl = ../a.git\n\tupdate = none\n'],
 });

@@ -19,8 +19,8 @@ import {
   serializeInlinePlugins,
   withoutUnquotedMark,
 } from "./canonical.ts";
-import { addKsopsComponent } from "./ksops/component.ts";
-import { type Generator, isKsops } from "./ksops/generator.ts";
+import { addKsopsComponent } from "./ksops-component.ts";
+import { type Generator, isKsops } from "./ksops-generator.ts";
 import { generateKustomization, withoutMissingComponents, withStackOverlay } from "./overlay.ts";
 import {
   type FileFields,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseDotenv } from "../../../../src/adapters/render/kustomize/ksops/dotenv.ts";
+import { parseDotenv } from "../../../../src/adapters/render/kustomize/ksops-dotenv.ts";
 
 test.each([
   ["# note\nexport A = b c # note\nB=\n", { A: "b c", B: "" }],
@@ -9,6 +9,10 @@ test.each([
   ["A=b\nB=$A-$HOME-\\$A-$a", { A: "b", B: "b--$A-$a" }],
 ])("reads %j as KSOPS does", (text, values) => {
   expect(Object.fromEntries(parseDotenv("a.env", text))).toEqual(values);
+});
+
+test("limits the size of expanded variables", () => {
+  expect(() => parseDotenv("a.env", `A=a\n${"A=$A$A\n".repeat(21)}`)).toThrow("1 MiB");
 });
 
 test.each(['A="hunter2', "hunter2"])("rejects %j without quoting it", (text) => {

@@ -5,13 +5,13 @@
 // Source: UpdateResourceOptions in api/internal/plugins/utils of github.com/kubernetes-sigs/kustomize.
 
 import { posix } from "node:path";
-import { RenderError } from "../../../../core/manifests/render/error.ts";
-import { isJsonObject, type JsonObject, objectAt } from "../../../../core/model/object/json.ts";
-import type { BuildInputs, Files } from "../../build/inputs.ts";
-import type { TreeFile } from "../../build/tree.ts";
-import { serializeCanonical, withoutUnquotedMark } from "../canonical.ts";
-import { stringsAt } from "../references.ts";
-import { type Generator, generate, listFiles } from "./generator.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import { isJsonObject, type JsonObject, objectAt } from "../../../core/model/object/json.ts";
+import type { BuildInputs, Files } from "../build/inputs.ts";
+import type { TreeFile } from "../build/tree.ts";
+import { serializeCanonical, withoutUnquotedMark } from "./canonical.ts";
+import { type Generator, generate, listFiles } from "./ksops-generator.ts";
+import { stringsAt } from "./references.ts";
 
 const BEHAVIOR = "kustomize.config.k8s.io/behavior";
 const NEEDS_HASH = "kustomize.config.k8s.io/needs-hash";

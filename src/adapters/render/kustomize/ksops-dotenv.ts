@@ -1,18 +1,24 @@
 // Source: parser.go in github.com/joho/godotenv 1.5, with which KSOPS reads `envs`. kustomize's own
 // `envs` would keep quotes and comments in the values.
 
-import { RenderError } from "../../../../core/manifests/render/error.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
 
+const EXPANDED_LENGTH_MAX = 2 ** 20;
 const KEY = /^(?:export[ \t]+)?([\p{L}\p{N}_.-]+)[ \t]*[=:][ \t]*/u;
 const VARIABLE = /(\\?)\$\(?\{?([A-Z0-9_]*)\}?/g;
 
 /** @throws {RenderError} without any of the file's text. */
 export function parseDotenv(path: string, text: string): ReadonlyMap<string, string> {
   const values = new Map<string, string>();
+  let expandedLength = 0;
   function expand(value: string): string {
     return value.replaceAll(VARIABLE, (match: string, backslash: string, name: string) => {
       if (backslash !== "") return match.slice(1);
-      return name === "" ? match : (values.get(name) ?? "");
+      const replacement = name === "" ? match : (values.get(name) ?? "");
+      expandedLength += replacement.length;
+      if (expandedLength <= EXPANDED_LENGTH_MAX) return replacement;
+      const what = "the variables of the file in secretFrom.envs expand to more than 1 MiB";
+      throw new RenderError({ where: path, what, expected: "values that fit into a Secret" });
     });
   }
   let rest = text.replaceAll("\r\n", "\n").trimStart();

@@ -1,11 +1,11 @@
 // Source: ksops.go in github.com/viaduct-ai/kustomize-sops.
 
 import { posix } from "node:path";
-import { RenderError } from "../../../../core/manifests/render/error.ts";
-import { isJsonObject, type Json, type JsonObject } from "../../../../core/model/object/json.ts";
-import { readCanonical } from "../canonical.ts";
-import { stringsAt, valuesAt } from "../references.ts";
-import { parseDotenv } from "./dotenv.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import { isJsonObject, type Json, type JsonObject } from "../../../core/model/object/json.ts";
+import { readCanonical } from "./canonical.ts";
+import { parseDotenv } from "./ksops-dotenv.ts";
+import { stringsAt, valuesAt } from "./references.ts";
 
 const FUNCTION_ANNOTATIONS = ["config.kubernetes.io/function", "config.k8s.io/function"];
 const RUNS_KSOPS = /\bpath:\s*["']?(?:\S*\/)?ksops(?![\w./-])/;
