@@ -49,6 +49,7 @@ import { PreviewRepositories } from "./agent/previews/repository/repository.ts";
 import { OutputPool, type ReportOutputs } from "./agent/publish/children/outputs.ts";
 import { Reconciler } from "./agent/reconcile/reconciler.ts";
 import { createSetup, NO_REPORT_BRANCH } from "./agent/runtime/setup.ts";
+import { openArgoCertificates } from "./agent/source/argo-certificates.ts";
 import { NO_EXTERNAL, NO_SOURCE, noCredentialsError } from "./agent/source/no-source.ts";
 import { limitToMergedUses, openSecretReader } from "./agent/source/secret-reader.ts";
 import { StackRegistry } from "./agent/stacks/registry.ts";
@@ -567,9 +568,10 @@ function sourceOptionsOf(config: AgentConfig, stack: StackConfig): SourceOptions
     const { cluster, clusterAs } = await connectOnce(config);
     return account === undefined ? cluster : clusterAs(account);
   }, recordCredentials);
+  const findCa = openArgoCertificates(stack, async () => (await connectOnce(config)).cluster);
   return {
     ...options,
     ...openAppLogins(stack.source, options),
-    readSecret: OFFLINE_COMMANDS.has(name) ? undefined : readSecret,
+    ...(!OFFLINE_COMMANDS.has(name) && { readSecret, findCa }),
   };
 }

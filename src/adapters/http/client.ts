@@ -3,6 +3,7 @@ import {
   type ConnectionSettings,
   createDispatcher,
   findPinnedAddresses,
+  isCertificateError,
   type PinnedAddress,
   readCa,
 } from "./connections.ts";
@@ -56,8 +57,9 @@ export class HttpClient {
    * a second DNS lookup.
    */
   readonly #addressesByOrigin = new Map<string, readonly PinnedAddress[]>();
+  readonly #foundCas = new Map<string, string>();
   readonly #openDispatchers = new Set<Dispatcher>();
-  #current: { readonly ca: string | undefined; readonly dispatcher: Dispatcher } | undefined;
+  #current: { readonly trustKey: string; readonly dispatcher: Dispatcher } | undefined;
   #isClosed = false;
 
   constructor(settings: ConnectionSettings) {
@@ -70,11 +72,11 @@ export class HttpClient {
    * @throws {CaFileError | ClientClosedError} and the network errors of undici and Node, untranslated.
    */
   async send(request: HttpRequest): Promise<HttpResponse> {
-    let response = await this.#sendOnce(request, request.url, request.rawPath);
+    let response = await this.#sendTo(request, request.url, request.rawPath);
     for (let redirectCount = 0; ; redirectCount += 1) {
       const target = await request.followRedirect?.(response, redirectCount);
       if (target === undefined) return response;
-      response = await this.#sendOnce(request, target);
+      response = await this.#sendTo(request, target);
     }
   }
 
@@ -82,6 +84,19 @@ export class HttpClient {
   async close(): Promise<void> {
     this.#isClosed = true;
     await Promise.all([...this.#openDispatchers].map(async (each) => each.destroy()));
+  }
+
+  /** A failed handshake has sent nothing, so any request may be repeated with another CA. */
+  async #sendTo(request: HttpRequest, url: URL, path?: string): Promise<HttpResponse> {
+    const earlierCa = this.#foundCas.get(url.origin);
+    try {
+      return await this.#sendOnce(request, url, path);
+    } catch (error) {
+      const ca = isCertificateError(error) ? await this.#settings.findCa?.(url) : undefined;
+      if (ca === undefined || ca === earlierCa) throw error;
+      this.#foundCas.set(url.origin, ca);
+      return this.#sendOnce(request, url, path);
+    }
   }
 
   async #sendOnce(
@@ -113,9 +128,15 @@ export class HttpClient {
     const ca = caFile === undefined ? undefined : readCa(caFile);
     if (this.#isClosed) throw new ClientClosedError();
     const previous = this.#current;
-    if (previous !== undefined && previous.ca === ca) return previous.dispatcher;
-    const dispatcher = createDispatcher(this.#settings, this.#addressesByOrigin, ca);
-    this.#current = { ca, dispatcher };
+    const trustKey = [ca, ...this.#foundCas].join("\0");
+    if (previous?.trustKey === trustKey) return previous.dispatcher;
+    const dispatcher = createDispatcher(
+      this.#settings,
+      this.#addressesByOrigin,
+      ca,
+      this.#foundCas,
+    );
+    this.#current = { trustKey, dispatcher };
     this.#openDispatchers.add(dispatcher);
     // The requests in flight may finish.
     previous?.dispatcher.close(() => this.#openDispatchers.delete(previous.dispatcher));

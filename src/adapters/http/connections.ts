@@ -10,6 +10,8 @@ export interface NetworkSettings {
   readonly httpsProxy: string | undefined;
   readonly noProxy: string | undefined;
   readonly extraCaFile?: string | undefined;
+  /** Asked for more PEM certificates to trust for a server, once its own has been rejected. */
+  readonly findCa?: ((url: URL) => Promise<string | undefined>) | undefined;
 }
 
 /**
@@ -69,17 +71,20 @@ export async function findPinnedAddresses(
 /**
  * @param addressesByOrigin The results of `checkAddresses`. The caller adds them before each request.
  * @param configuredCa The text of `caFile`.
+ * @param foundCas The results of `findCa`, by origin.
  */
 export function createDispatcher(
   settings: ConnectionSettings,
   addressesByOrigin: ReadonlyMap<string, readonly PinnedAddress[]>,
   configuredCa: string | undefined,
+  foundCas?: ReadonlyMap<string, string>,
 ): Dispatcher {
   const { extraCaFile, certificates, httpsProxy, noProxy, connectTimeoutMs } = settings;
-  const configuredCas = configuredCa === undefined ? [] : [configuredCa];
   function tlsOptionsFor({ origin }: URL): { readonly secureContext?: SecureContext } {
     const { ca, cert, key } = certificates?.origin === origin ? certificates : {};
-    const additionalCas = ca === undefined ? configuredCas : [...configuredCas, ca];
+    const additionalCas = [configuredCa, ca, foundCas?.get(origin)].filter(
+      (each) => each !== undefined,
+    );
     if (additionalCas.length === 0 && cert === undefined) return {};
     const pem = [...additionalCas, ...readExtraCas(extraCaFile)].join("\n");
     if (cert === undefined) return { secureContext: secureContextFor(pem) };
@@ -145,4 +150,13 @@ function readExtraCas(path: string | undefined): readonly string[] {
     // Node has already warned about the file at start-up, and ignores it too.
     return [];
   }
+}
+
+/** Whether OpenSSL rejected the server's certificate. */
+export function isCertificateError(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  return (
+    ("code" in error && /CERT|^UNABLE_TO_/.test(String(error.code))) ||
+    isCertificateError(error.cause)
+  );
 }

@@ -61,14 +61,10 @@ export function openRenderers(
   variables: EnvironmentVariables,
   timeoutMs = TIMEOUT_MS,
 ): readonly Renderer[] {
-  const { workDir, configFolder, httpsProxy, noProxy, extraCaFile } = options;
+  const { workDir, configFolder, httpsProxy, noProxy, extraCaFile, findCa } = options;
+  const network = { httpsProxy, noProxy, extraCaFile, findCa, timeoutMs };
   const { recordCredentials, credentialHelpers } = options;
-  const host: Host = {
-    variables,
-    timeoutMs,
-    scratchParents: [tmpdir(), join(workDir, "render")],
-    secretScratchParents: existsSync(SHARED_MEMORY) ? [SHARED_MEMORY, tmpdir()] : [tmpdir()],
-  };
+  const host = hostOf(workDir, variables, timeoutMs);
   const sops = openSops(stack, host, options);
   const cache = new DownloadCache(join(workDir, "downloads"));
   function openRemotes(
@@ -84,7 +80,7 @@ export function openRenderers(
     );
     const fileCache = new DownloadCache(downloadFolderOf(stack, workDir, chart));
     access.onDenied = options.onDeniedHost;
-    const downloader = new Downloader(access, { httpsProxy, noProxy, extraCaFile, timeoutMs });
+    const downloader = new Downloader(access, network);
     const puller = new ChartPuller(HELM, host, access, downloader);
     return { access, downloads: new Downloads(access, downloader, fileCache, puller) };
   }
@@ -139,6 +135,15 @@ export function openRenderers(
     resolveUnpinned: async (input) => resolveUnpinned(input, "source.allowUnpinned", tools),
     verifyChart: async (published, knownSigner) => verifyChart(published, tools, knownSigner),
   }));
+}
+
+function hostOf(workDir: string, variables: EnvironmentVariables, timeoutMs: number): Host {
+  return {
+    variables,
+    timeoutMs,
+    scratchParents: [tmpdir(), join(workDir, "render")],
+    secretScratchParents: existsSync(SHARED_MEMORY) ? [SHARED_MEMORY, tmpdir()] : [tmpdir()],
+  };
 }
 
 function openRepositories(

@@ -4,7 +4,13 @@ import type { ListenAddress } from "../../core/config/agent-config.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import { escapeInvisibleCharacters } from "../../core/model/base/text.ts";
-import { isJsonObject, type Json, parseJson, textAt } from "../../core/model/object/json.ts";
+import {
+  isJsonObject,
+  type Json,
+  listAt,
+  parseJson,
+  textAt,
+} from "../../core/model/object/json.ts";
 import type { LogFields, LogPort } from "../../ports/log-port.ts";
 import type { WebhookMetrics, WebhookOutcome } from "../../ports/metrics-port.ts";
 import { type RunningServer, startListener } from "../http/listener.ts";
@@ -151,7 +157,7 @@ async function readSecretOrFailure({
 
 function triggerStacks(body: string, contentType: string, options: WebhookOptions): WebhookResult {
   const repositories = findNamedRepositories(body, contentType);
-  const ref = textAt(parsePayload(body, contentType), "ref");
+  const ref = findPushedRef(parsePayload(body, contentType));
   if (options.triggerFetch(repositories, ref) > 0) return { outcome: "rung" };
   const [repository = ""] = repositories;
   const maskedRepository = escapeInvisibleCharacters(maskCredentials(repository)).slice(
@@ -250,6 +256,15 @@ export function findNamedRepositories(body: string, contentType: string): readon
     const section = payload[name];
     return isJsonObject(section) ? URL_KEYS.map((key) => section[key]) : [];
   }).filter((url) => typeof url === "string");
+}
+
+/** The ref of a push. Bitbucket Data Center and Azure DevOps send a list, which counts if it has one entry. */
+function findPushedRef(payload: Json | undefined): string | undefined {
+  const listedRefs = [
+    ...listAt(payload, "changes").map((each) => textAt(each, "ref", "id")),
+    ...listAt(payload, "resource", "refUpdates").map((each) => textAt(each, "name")),
+  ];
+  return textAt(payload, "ref") ?? (listedRefs.length === 1 ? listedRefs[0] : undefined);
 }
 
 function parsePayload(body: string, contentType: string): Json | undefined {

@@ -19,6 +19,8 @@ export type WebhookSignature =
  */
 const HMAC_HEADERS = [
   { name: "x-hub-signature-256", pattern: /^sha256=([0-9a-f]{64})$/i },
+  // Bitbucket. GitHub puts a SHA-1 into this header, which is not accepted.
+  { name: "x-hub-signature", pattern: /^sha256=([0-9a-f]{64})$/i },
   { name: "x-gitea-signature", pattern: /^([0-9a-f]{64})$/i },
   { name: "x-forgejo-signature", pattern: /^([0-9a-f]{64})$/i },
 ] as const;
@@ -37,7 +39,17 @@ export function readWebhookSignatures(headers: IncomingHttpHeaders): readonly We
   if (token !== "") {
     signatures.push({ kind: "token", digest: sha256(Buffer.from(token, "latin1")) });
   }
+  const password = readBasicPassword(textOf(headers.authorization));
+  if (password !== undefined) signatures.push({ kind: "token", digest: sha256(password) });
   return signatures;
+}
+
+/** Azure DevOps signs nothing, and offers basic authentication instead. The user name is not checked. */
+function readBasicPassword(authorization: string): Buffer | undefined {
+  const [, encoded = ""] = /^Basic ([\w+/=]+)$/i.exec(authorization) ?? [];
+  const login = Buffer.from(encoded, "base64");
+  const start = login.indexOf(":") + 1;
+  return start === 0 || start === login.length ? undefined : login.subarray(start);
 }
 
 /** Whether any signature matches `hmac` (of the body) or `secret`, compared in constant time. */

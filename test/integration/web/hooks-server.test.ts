@@ -75,6 +75,33 @@ describe("a webhook with a valid signature", () => {
     expect([fixture.outcomes, fixture.logged]).toEqual([["rung"], []]);
   });
 
+  test.each([
+    [
+      "Bitbucket Data Center",
+      { changes: [{ ref: { id: "refs/heads/main" } }] },
+      (secret: string, body: string) => ({ "x-hub-signature": `sha256=${hmacOf(secret, body)}` }),
+    ],
+    [
+      "Azure DevOps",
+      { resource: { refUpdates: [{ name: "refs/heads/main" }] } },
+      (secret: string) => ({
+        authorization: `Basic ${Buffer.from(`ci:${secret}`).toString("base64")}`,
+      }),
+    ],
+  ])("%s: triggers all stacks, but not with another secret", async (_, payload, sign) => {
+    const body = JSON.stringify(payload);
+    const statuses: number[] = [];
+    for (const secret of [WEBHOOK_SECRET, "another secret"]) {
+      const headers = { "content-type": "application/json", ...sign(secret, body) };
+      statuses.push((await sendWebhook(fixture.port, { body, headers })).status);
+    }
+    expect([statuses, fixture.triggered, fixture.refs]).toEqual([
+      [202, 401],
+      [[]],
+      ["refs/heads/main"],
+    ]);
+  });
+
   test("GitLab: triggers the stacks of its repository", async () => {
     const headers = gitlabHeaders(WEBHOOK_SECRET);
     expect(await sendWebhook(fixture.port, { body: GITLAB_PUSH, headers })).toMatchObject({

@@ -52,6 +52,7 @@ interface Options {
     readonly httpsProxy?: string;
     readonly noProxy?: string;
     readonly extraCaFile?: string;
+    readonly findCa?: ((url: URL) => Promise<string | undefined>) | undefined;
     readonly resolveHost?: HostResolver;
     readonly readSecret?: SecretReader;
   };

@@ -5,7 +5,7 @@ import { withSecretErrors } from "../../../core/manifests/render/secret-errors.t
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { errorCode } from "../../files/errors.ts";
 import { HttpClient } from "../../http/client.ts";
-import { CaFileError, type NetworkSettings } from "../../http/connections.ts";
+import { CaFileError, isCertificateError, type NetworkSettings } from "../../http/connections.ts";
 import { timeoutSignal } from "../../http/timeout-signal.ts";
 import type { RemoteAccess } from "./access.ts";
 
@@ -189,7 +189,10 @@ function translateError(
     return new SourceError("timed-out", `${where}: ${describeFailure(url, "timed out")}`);
   }
   const code = errorCode(error) ?? "no connection";
-  return new SourceError("unreachable", `${where}: ${describeFailure(url, code)}`, error);
+  const reason = isCertificateError(error)
+    ? `the server's certificate is not trusted (${code}); set caFile to its CA certificate, in source.credentials for ${url.host}`
+    : code;
+  return new SourceError("unreachable", `${where}: ${describeFailure(url, reason)}`, error);
 }
 
 /** Resolves a link in a server's response. It must not lead from HTTPS to HTTP. */

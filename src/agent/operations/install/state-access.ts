@@ -2,6 +2,7 @@ import { GITOPS_TOOL_FACTS, RESOURCE_SET } from "../../../core/catalogue/deliver
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { ownAndInheritedTools } from "../../../core/config/children/tools.ts";
 import { declaresChildren } from "../../../core/config/children/tree.ts";
+import { TLS_CERTIFICATES_NAME } from "../../../core/config/surroundings/credentials.ts";
 import { LIVE_SELECTIONS } from "../../../core/config/surroundings/objects.ts";
 import { argoNamespaceOf } from "../../../core/config/tools/argocd/surroundings.ts";
 import { revisionIndexName } from "../../../core/model/base/stack-object-name.ts";
@@ -119,13 +120,15 @@ export function otherAgentAccess(stack: StackConfig): AccessRules {
 export function argoAccess(stack: StackConfig): AccessRules {
   if (stack.parent?.tool?.name !== "argocd") return [];
   const namespace = argoNamespaceOf(stack);
-  return LIVE_SELECTIONS.map(({ apiVersion, kind, name }) => ({
+  const watches = LIVE_SELECTIONS.map(({ apiVersion, kind, name }) => ({
     group: apiVersion.replace(/\/?v[^/]*$/, ""),
     kind,
     namespace,
     name,
     verbs: WATCH,
   }));
+  const certificates = { group: "", kind: "ConfigMap", namespace, name: TLS_CERTIFICATES_NAME };
+  return [...watches, { ...certificates, verbs: ["get"] }];
 }
 
 /**

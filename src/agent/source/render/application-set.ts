@@ -17,6 +17,7 @@ import type { Problem } from "../../../core/model/base/problem.ts";
 import { type JsonObject, textAt } from "../../../core/model/object/json.ts";
 import type { RenderOptions } from "./outputs.ts";
 import { parseRendered } from "./parsing.ts";
+import { readsSubmodules, readWithSubmodules } from "./submodules.ts";
 
 /** After this time, no further file is read and no further run of Helm starts. */
 const TIMEOUT_MS = 120_000;
@@ -86,6 +87,9 @@ export async function renderApplicationSet(
           engine: async (request) => batcher.add(request),
           repository: {
             entries: await source.readRepositoryTree(commit),
+            openSubmodules: readsSubmodules(options)
+              ? async (isWanted) => readWithSubmodules(commit, options, isWanted)
+              : undefined,
             matchesSource: (url, revision) => matchesGeneratorSource(stack, url, revision),
             async readText({ oid }) {
               checkDeadline();

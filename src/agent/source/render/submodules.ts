@@ -23,6 +23,25 @@ export async function readRenderTree(
   return attach?.(entries, source) ?? entries;
 }
 
+/**
+ * A commit's whole tree, with the files of each wanted submodule.
+ * @throws {RenderError | SourceError} if one of them cannot be read.
+ */
+export async function readWithSubmodules(
+  commit: string,
+  options: TreeOptions,
+  isWanted: (path: string) => boolean,
+): Promise<readonly TreeEntry[]> {
+  async function expand(entries: readonly RenderEntry[]): Promise<readonly RenderEntry[]> {
+    const lists: (readonly RenderEntry[])[] = [];
+    for (const entry of entries) {
+      lists.push(entry.list && isWanted(entry.path) ? await expand(await entry.list()) : [entry]);
+    }
+    return lists.flat();
+  }
+  return expand(await readRenderTree(commit, options));
+}
+
 /** One commit, in which the submodules that are asked for are replaced by their files. */
 export class ExpandedCommit {
   /** Why each submodule that may not be read was left in place, by path. */

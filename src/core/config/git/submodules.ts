@@ -11,8 +11,9 @@ interface Submodule {
 }
 
 /** Argo CD reads submodules unless it is told not to. Flux and Lockstep must be told to. */
-export function readsSubmodules({ source }: Pick<StackConfig, "source">): boolean {
-  return source.artifact === undefined && (source.submodules ?? source.conventions === "argocd");
+export function readsSubmodules({ source, applicationSet }: StackConfig): boolean {
+  const isOfArgo = source.conventions === "argocd" || applicationSet !== undefined;
+  return source.artifact === undefined && (source.submodules ?? isOfArgo);
 }
 
 /** The submodules that a `.gitmodules` file declares, by path. */

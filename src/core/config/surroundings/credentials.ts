@@ -32,6 +32,20 @@ export function findRepositorySecret(
   );
 }
 
+/** The Secrets for a repository that set keys which Lockstep ignores, with or without credentials. */
+export function findSecretsWithIgnoredKeys(
+  objects: readonly ArgoObject[],
+  url: string,
+  project: string,
+): readonly ArgoObject[] {
+  return objects.filter(
+    ({ type, data, ignoredKeys }) =>
+      ignoredKeys !== undefined &&
+      ["", project].includes(data["project"] ?? "") &&
+      coversUrl(type, data["url"] ?? "", url),
+  );
+}
+
 /**
  * Whether a Secret of this type is for `url`. Unlike in Argo CD, a template's prefix ends at a `/`, or
  * with its own `-` or `_`, because anyone may own `git.example.org` or `team-b`.
@@ -58,6 +72,7 @@ function toKey(url: string): string {
 }
 
 export const KNOWN_HOSTS_NAME = "argocd-ssh-known-hosts-cm";
+export const TLS_CERTIFICATES_NAME = "argocd-tls-certs-cm";
 
 const FLUX_KEYS: Readonly<Record<string, string>> = {
   sshPrivateKey: "identity",

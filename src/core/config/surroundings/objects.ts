@@ -27,6 +27,8 @@ export interface ArgoObject {
   readonly data: Texts;
   readonly metadata?: { readonly labels: Texts; readonly annotations: Texts };
   readonly hasCredentials?: boolean;
+  /** The keys of `IGNORED_REPOSITORY_KEYS` that a repository Secret turns on, if any. */
+  readonly ignoredKeys?: readonly string[];
 }
 
 /** What the cluster has in Argo CD's namespace. */
@@ -54,6 +56,17 @@ const CREDENTIAL_KEYS = [
   "githubAppPrivateKey",
 ];
 
+/** The keys of a repository Secret that have no effect, each with what applies instead. */
+export const IGNORED_REPOSITORY_KEYS: ReadonlyMap<string, string> = new Map([
+  [
+    "insecure",
+    "the server is verified; trust it in argocd-tls-certs-cm or argocd-ssh-known-hosts-cm",
+  ],
+  ["insecureIgnoreHostKey", "the host key must be in argocd-ssh-known-hosts-cm"],
+  ["proxy", "set HTTPS_PROXY for the agent"],
+  ["enableLfs", "Git LFS is not supported"],
+]);
+
 /** @param id With the namespace that the object is applied to. */
 export function readArgoObject(
   id: ObjectId,
@@ -71,7 +84,7 @@ export function readArgoObject(
   // Git does not say what such a Secret is for, so the one in the cluster counts.
   if (!(data["server"] ?? data["url"]) || Object.values(data).some(isPlaceholder)) return undefined;
   if (type !== "cluster") {
-    return { type, id, where, data, hasCredentials: CREDENTIAL_KEYS.some((key) => allData[key]) };
+    return { type, id, where, data, ...describeAccess(allData) };
   }
   // kubectl keeps a copy of the credentials in an annotation, and Lockstep's own change with commits.
   const isPassedOn = /^(?!kubectl\.kubernetes\.io\/|lockstep\.dev\/|applyset\.kubernetes\.io\/)/;
@@ -79,6 +92,15 @@ export function readArgoObject(
     pick(objectAt(body, "metadata", key) ?? {}, isPassedOn),
   );
   return { type, id, where, data, metadata: { labels, annotations } };
+}
+
+function describeAccess(data: JsonObject): Pick<ArgoObject, "hasCredentials" | "ignoredKeys"> {
+  const ignoredKeys = [...IGNORED_REPOSITORY_KEYS.keys()].filter((key) => {
+    const value = textAt(data, key) ?? "";
+    return !/^(?:|0|f|false)$/i.test(value) && !isPlaceholder(value);
+  });
+  const hasCredentials = CREDENTIAL_KEYS.some((key) => data[key]);
+  return { hasCredentials, ...(ignoredKeys.length > 0 && { ignoredKeys }) };
 }
 
 function pick(values: JsonObject, keys: RegExp): Texts {

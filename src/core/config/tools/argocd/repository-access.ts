@@ -6,8 +6,13 @@ import {
   authorityOf,
   type ChartSecrets,
   findRepositorySecret,
+  findSecretsWithIgnoredKeys,
 } from "../../surroundings/credentials.ts";
-import { type ArgoObject, UNREADABLE_ADVICE } from "../../surroundings/objects.ts";
+import {
+  type ArgoObject,
+  IGNORED_REPOSITORY_KEYS,
+  UNREADABLE_ADVICE,
+} from "../../surroundings/objects.ts";
 import { checkHostAndPort, findCredentials } from "../../values/network.ts";
 import type { MappingContext } from "../tool.ts";
 import type { Diagnostics } from "./diagnostics.ts";
@@ -28,6 +33,10 @@ export function credentialsFor(
   return (keys, url) => {
     // Without a URL, the keys stand for the parent's repository.
     const address = textAt(keys, "url") ?? textAt(keys, "repository") ?? source.url;
+    // A tenant must not learn the names of Secrets that its stack may not read.
+    if (mayRead) {
+      warnOfIgnoredKeys(findSecretsWithIgnoredKeys(argo.repositories, url, project), diagnostics);
+    }
     // A chart in Git takes no Secret.
     if (!mayRead || gitUrlOf(address) !== undefined) return keys;
     if (address === source.url || hasConfiguredLogin(parent, address)) return keys;
@@ -38,6 +47,15 @@ export function credentialsFor(
     }
     return id ? { ...keys, secretRef: { name: id.name, namespace: id.namespace } } : keys;
   };
+}
+
+function warnOfIgnoredKeys(secrets: readonly ArgoObject[], diagnostics: Diagnostics): void {
+  for (const { id, ignoredKeys = [] } of secrets) {
+    for (const key of ignoredKeys) {
+      const what = `${key} in the repository Secret ${id.name} is ignored: ${IGNORED_REPOSITORY_KEYS.get(key)}`;
+      diagnostics.warn(`reads a repository for which ${what}`, what);
+    }
+  }
 }
 
 /**

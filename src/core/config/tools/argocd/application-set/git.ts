@@ -27,10 +27,15 @@ export const gitSchema = z.object({
 });
 
 type GitGeneratorSpec = z.output<typeof gitSchema>;
+type PathPatterns = NonNullable<GitGeneratorSpec["directories"]>;
 
 /** The commit that the Git generators of an ApplicationSet read. */
 export interface GeneratorCommit {
   readonly entries: readonly TreeEntry[];
+  /** `entries`, with the files of the submodules that are wanted. Absent if the stack reads none. */
+  readonly openSubmodules?:
+    | ((isWanted: (path: string) => boolean) => Promise<readonly TreeEntry[]>)
+    | undefined;
   readonly readText: (entry: TreeEntry) => Promise<string>;
   /** Whether a generator's repository and revision are those of the commit. */
   readonly matchesSource: (url: string, revision: string) => boolean;
@@ -42,15 +47,7 @@ export class GitGenerators {
   readonly footprint = new Set<string>();
   readonly #commit: GeneratorCommit;
   readonly #usesGoTemplates: boolean;
-  /** All folders of the commit, except hidden ones, which Argo CD skips. */
-  readonly #folders = once(() => {
-    const folders = this.#commit.entries.map(({ path, kind }) =>
-      kind === "submodule" ? path : folderOf(path),
-    );
-    return [...new Set([...new Set(folders)].flatMap((each) => [each, ...ancestorsOf(each)]))]
-      .filter((each) => !/(?:^|\/)\./.test(each))
-      .toSorted();
-  });
+  readonly #folders = once(() => listFolders(this.#commit.entries));
 
   constructor(commit: GeneratorCommit, usesGoTemplates: boolean) {
     this.#commit = commit;
@@ -67,7 +64,7 @@ export class GitGenerators {
     }
     if ((git.directories?.length ?? 0) > 0) {
       const isSelected = this.#compile(git.directories, compileFolderPattern);
-      return this.#folders()
+      return (await this.#foldersFor(git.directories ?? []))
         .filter(isSelected)
         .map((folder) => this.#pathParameters(prefix, folder));
     }
@@ -90,6 +87,18 @@ export class GitGenerators {
       }
     }
     return results;
+  }
+
+  /** Only directories are found in submodules, because Argo CD finds files with `git ls-files`. */
+  async #foldersFor(patterns: PathPatterns): Promise<readonly string[]> {
+    const { entries, openSubmodules } = this.#commit;
+    function isWanted(path: string): boolean {
+      return !isHidden(path) && maySelectBelow(patterns, path);
+    }
+    const needsSubmodule = entries.some(({ kind, path }) => kind === "submodule" && isWanted(path));
+    return needsSubmodule && openSubmodules
+      ? listFolders(await openSubmodules(isWanted))
+      : this.#folders();
   }
 
   /** Compiles path patterns to a predicate, and adds them to `footprint`. Exclusions always win. */
@@ -142,6 +151,36 @@ export class GitGenerators {
       ...Object.fromEntries(segments.map((each, index) => [`${key}[${index}]`, each])),
     };
   }
+}
+
+/** All folders, except hidden ones, which Argo CD skips. */
+function listFolders(entries: readonly TreeEntry[]): readonly string[] {
+  const folders = entries.map(({ path, kind }) => (kind === "submodule" ? path : folderOf(path)));
+  return [...new Set([...new Set(folders)].flatMap((each) => [each, ...ancestorsOf(each)]))]
+    .filter((each) => !isHidden(each))
+    .toSorted();
+}
+
+function isHidden(path: string): boolean {
+  return /(?:^|\/)\./.test(path);
+}
+
+/** Whether a pattern reaches below a folder, and no exclusion covers all that it could match there. */
+function maySelectBelow(patterns: PathPatterns, folder: string): boolean {
+  const depth = folder.split("/").length;
+  const reaching = patterns.flatMap(({ path, exclude }) => {
+    // A slash inside a class such as `[^/]` does not end a segment.
+    const segments = path.match(/(?:\[[^[\]]*\]|[^/])+/g) ?? [];
+    const reaches =
+      segments.length > depth && compileFolderPattern(segments.slice(0, depth).join("/"))(folder);
+    return reaches ? { rest: segments.slice(depth), isExcluded: exclude === true } : [];
+  });
+  const excludedDepths = reaching
+    .filter(({ rest, isExcluded }) => isExcluded && rest.every((each) => each === "*"))
+    .map(({ rest }) => rest.length);
+  return reaching.some(
+    ({ rest, isExcluded }) => !isExcluded && !excludedDepths.includes(rest.length),
+  );
 }
 
 /** Matches like Go's `path.Match`: `*` does not match slashes. */

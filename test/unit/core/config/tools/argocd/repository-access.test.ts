@@ -46,3 +46,22 @@ test.each([
   const parent = { ...rights, remotes: { credentials: [] } };
   expect(findChartSecrets("default", { parent, argo })?.secrets.length).toBe(count);
 });
+
+test("warns of the keys of a repository Secret that are ignored, although it has no login", async () => {
+  const labels = { "argocd.argoproj.io/secret-type": "repository" };
+  const metadata = { name: "charts", namespace: "argocd", labels };
+  const stringData = { url: "https://charts.example", insecure: "true", enableLfs: "false" };
+  const source = { repoURL: stringData.url, chart: "db", targetRevision: "1.0.0" };
+  const agent = await runArgoParent({
+    "clusters/prod/login.yaml": JSON.stringify({
+      apiVersion: "v1",
+      kind: "Secret",
+      metadata,
+      stringData,
+    }),
+    "clusters/prod/web.yaml": application("web", { source }),
+  });
+  const status = JSON.stringify([agent.statusOf("prod"), agent.statusOf("web")]);
+  expect(status).toContain("insecure in the repository Secret charts is ignored");
+  expect(status).not.toContain("enableLfs");
+});

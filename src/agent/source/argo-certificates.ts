@@ -1,0 +1,26 @@
+// Source: GetCertificateForConnect in util/cert/cert.go of github.com/argoproj/argo-cd.
+
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { TLS_CERTIFICATES_NAME } from "../../core/config/surroundings/credentials.ts";
+import { argoNamespaceOf } from "../../core/config/tools/argocd/surroundings.ts";
+import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
+import { textAt } from "../../core/model/object/json.ts";
+import type { ClusterPort } from "../../ports/cluster-port.ts";
+import { readLive } from "../runtime/reads.ts";
+
+/**
+ * For an Argo CD child: reads the certificates that Argo CD trusts for a host, on any port. If the
+ * ConfigMap cannot be read, as under the roles of an earlier release, the server stays untrusted.
+ */
+export function openArgoCertificates(
+  stack: StackConfig,
+  connect: () => Promise<Pick<ClusterPort, "read">>,
+): ((url: URL) => Promise<string | undefined>) | undefined {
+  if (stack.parent?.tool?.name !== "argocd") return undefined;
+  const namespace = argoNamespaceOf(stack);
+  const id = { group: "", kind: "ConfigMap", namespace, name: TLS_CERTIFICATES_NAME };
+  return async ({ hostname }) => {
+    const read = readLive(await connect(), { id, apiVersion: "v1" });
+    return textAt(await read.catch(tolerate(ClusterError)), "data", hostname);
+  };
+}
