@@ -144,7 +144,7 @@ function rulesOf(keys: readonly string[], entries: readonly HealthConfig[] = [])
 describe("the scripts of argocd-cm", () => {
   test.each([
     [["health.all"]],
-    [["*.example.org/*", "health.all"]],
+    [["*.example.org/*", "*/*"]],
     [["sea.example.org/B*", "other.example.org/Boat", "Boat"]],
     [["sea.example.org/Boat", "sea.example.org/{Boat,Ship}"]],
     [["health.sea.example.org_Boat", "sea.example.org/Boat"]],
@@ -192,9 +192,10 @@ async function runWaves(lua: string) {
 
 describe("an Application's next wave", () => {
   test("waits while a script fails, and starts once it is repaired", async () => {
-    const agent = await runWaves('error("no " .. obj.metadata.name)');
+    const agent = await runWaves('error("no https://me:s3cret-word@" .. obj.metadata.name)');
     expect(agent.values()).toEqual({ web: "1" });
-    expect(agent.statusText("web")).toContain("the health script failed: line 1: no web");
+    expect(agent.statusText("web")).toContain("the health script failed: line 1: no https://");
+    expect(agent.statusText("web")).not.toContain("s3cret-word");
     agent.cluster.put(argoSettings(HEALTHY));
     await agent.clock.advance(30_000);
     expect(agent.values()).toEqual({ web: "1", late: "1" });
