@@ -10,7 +10,6 @@ import {
   withCloudLogins,
   withRequiredSettings,
 } from "../../../core/config/init/needs.ts";
-import { copyLiveProjects } from "../../../core/config/init/projects.ts";
 import type { LiveArgo } from "../../../core/config/surroundings/objects.ts";
 import { repositoryKey } from "../../../core/config/values/git.ts";
 import { withoutUnset } from "../../../core/config/values/settings.ts";
@@ -31,6 +30,7 @@ import { withTip } from "../checkouts.ts";
 import type { CommandContext } from "../command-context.ts";
 import type { LoadedConfig } from "../config.ts";
 import { findDeclaredStacks } from "./declared.ts";
+import { ProjectSearch } from "./project-search.ts";
 
 /**
  * The most times that the repository is rendered. Each round allows the hosts and repositories that the
@@ -52,7 +52,7 @@ export interface Survey {
   readonly settings: JsonObject;
   /** It has no credential helpers: none may run before an administrator has seen its host. */
   readonly config: AgentConfig;
-  /** The keys of `cluster.argocd` that are copied from the cluster. */
+  /** The keys of `cluster.argocd` that are copied from the cluster or the repository. */
   readonly argocd: JsonObject | undefined;
   readonly declarations: readonly Declarations[];
 }
@@ -68,6 +68,7 @@ export async function surveyRepository(
   context: CommandContext,
 ): Promise<Parsed<Survey>> {
   const { located, loaded } = adHocStack;
+  const { workDir } = loaded.config.agent;
   const entries = await readRootTree(loaded, context);
   const liveArgo = options.hasNoCluster ? undefined : new Map<string, LiveArgo>();
   const deniedHosts = new Set<string>();
@@ -90,8 +91,10 @@ export async function surveyRepository(
   };
   let settings: JsonObject = baseSettings;
   let selfSettings: JsonObject = {};
+  const projects = new ProjectSearch(loaded, context);
   for (let round = 1; ; round += 1) {
-    const config = await buildAdHocConfig(settings, options, context, loaded.config.agent.workDir);
+    const roundOptions = { ...options, cluster: projects.addTo(options.cluster) };
+    const config = await buildAdHocConfig(settings, roundOptions, context, workDir);
     if (!config.ok) return config;
     const search = { isOffline: true, previewOf: () => loaded.preview ?? {}, liveArgo };
     undecryptedFileByStack.clear();
@@ -125,30 +128,35 @@ export async function surveyRepository(
       selfSettings,
       aliases: [...aliases],
     });
-    if (isJsonEqual(nextSettings, settings) || round === ROUNDS_MAX) {
+    // Until the settings are complete, a stack that declares a project may be missing.
+    const isComplete = isJsonEqual(nextSettings, settings);
+    if ((isComplete && !(await projects.search(tree, liveArgo))) || round === ROUNDS_MAX) {
       const warnings = [
-        ...[...aliases].flatMap((url) =>
-          repositoryKey(url) === located.origin ? [] : `reading ${url} from the local repository`,
-        ),
-        ...tree.stacks
-          .flatMap((each) => findRefMismatch(each) ?? [])
-          .map(({ what, expected }) => `${what}; expected ${expected}`),
+        ...describeSources(aliases, located.origin, tree),
         ...describeMissingKeys([...undecryptedFileByStack.values()], settings),
         ...describeDefaultValues(located.path, entries, settings),
       ];
       for (const warning of warnings) context.log.warn(warning);
-      return {
-        ok: true,
-        value: {
-          settings: withCloudLogins(settings, tree),
-          argocd: copyLiveProjects(tree, liveArgo),
-          config: config.value,
-          declarations,
-        },
-      };
+      const found = { settings: withCloudLogins(settings, tree), argocd: projects.copies };
+      return { ok: true, value: { ...found, config: config.value, declarations } };
     }
     settings = nextSettings;
   }
+}
+
+function describeSources(
+  aliases: ReadonlySet<string>,
+  origin: string | undefined,
+  tree: StackTree,
+): readonly string[] {
+  return [
+    ...[...aliases].flatMap((url) =>
+      repositoryKey(url) === origin ? [] : `reading ${url} from the local repository`,
+    ),
+    ...tree.stacks
+      .flatMap((each) => findRefMismatch(each) ?? [])
+      .map(({ what, expected }) => `${what}; expected ${expected}`),
+  ];
 }
 
 /**

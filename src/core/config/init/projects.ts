@@ -1,24 +1,54 @@
-import type { JsonObject } from "../../model/object/json.ts";
+import type { SourceFile } from "../../manifests/manifest.ts";
+import { parseFile } from "../../manifests/parsing/file.ts";
+import { isJsonEqual, type JsonObject, objectAt } from "../../model/object/json.ts";
+import { kindKey } from "../../model/object/object-id.ts";
 import type { StackTree } from "../children/tree.ts";
 import type { LiveArgo } from "../surroundings/objects.ts";
 import { inheritLists, selectGlobalProjects } from "../tools/argocd/global-projects.ts";
 import { projectId, projectNameOf } from "../tools/argocd/project.ts";
 import { readSettings, withoutSettings } from "../tools/argocd/settings.ts";
 
-/**
- * The keys of `cluster.argocd` for the projects that Applications use and only the cluster has, so that
- * they outlive Argo CD. `default` needs no definition, and a copy would hide a later one in Git.
- */
-export function copyLiveProjects(
-  { children, stacks, toolObjects }: StackTree,
-  liveArgo: ReadonlyMap<string, LiveArgo> = new Map(),
-): JsonObject | undefined {
-  const [[namespace, live] = []] = liveArgo;
-  const usedNames = stacks.flatMap((stack) =>
+/** The projects that Applications use, and that no stack declares. `default` needs no definition. */
+export function findUndeclaredProjects({
+  children,
+  stacks,
+  toolObjects,
+}: StackTree): readonly string[] {
+  const names = stacks.flatMap((stack) =>
     (children.get(stack.name)?.declarations ?? [])
       .flatMap(({ object }) => (object?.id.kind === "Application" ? projectNameOf(object) : []))
       .filter((name) => name !== "default" && !toolObjects?.find(projectId(name), stack).length),
   );
+  return [...new Set(names)];
+}
+
+/** The definition of a project among files that no stack reads; `undefined` unless they agree on one. */
+export function findProjectInFiles(
+  name: string,
+  files: readonly SourceFile[],
+): { readonly path: string; readonly spec: JsonObject } | undefined {
+  const [first, ...others] = files.flatMap((file) => {
+    const parsed = parseFile(file);
+    return (parsed.ok ? parsed.value.manifests : [])
+      .filter(({ id }) => kindKey(id) === "AppProject.argoproj.io" && id.name === name)
+      .map(({ body }) => {
+        const { roles: _, ...spec } = objectAt(body, "spec") ?? {};
+        return { path: file.path, spec };
+      });
+  });
+  return others.every(({ spec }) => isJsonEqual(spec, first?.spec)) ? first : undefined;
+}
+
+/**
+ * The keys of `cluster.argocd` for the projects that Applications use and only the cluster has, so that
+ * they outlive Argo CD. A copy of `default` would hide a later one in Git.
+ */
+export function copyLiveProjects(
+  tree: StackTree,
+  liveArgo: ReadonlyMap<string, LiveArgo> = new Map(),
+): JsonObject | undefined {
+  const [[namespace, live] = []] = liveArgo;
+  const usedNames = findUndeclaredProjects(tree);
   const configMap = live?.objects.find(({ type }) => type === "settings");
   const settings = configMap ? readSettings(configMap, "") : withoutSettings();
   const projects = [...(live?.projects ?? [])]

@@ -62,3 +62,27 @@ test("init writes nothing if validate would reject the root", async () => {
   expect(result).toMatchObject({ code: 2, written: undefined });
   expect(result.stderr).toMatch(/nothing was written[^]*prod\/own.yaml/);
 });
+
+function project(namespace: string): string {
+  const spec = { sourceRepos: [URL], destinations: [{ server: "*", namespace }] };
+  const metadata = { name: "shop", namespace: "argocd" };
+  return stringify({ apiVersion: "argoproj.io/v1alpha1", kind: "AppProject", metadata, spec });
+}
+
+test.each([
+  [{ "projects/shop.yaml": project("web") }, true, 1],
+  [{ "projects/shop.yaml": project("other") }, true, 0],
+  [{ "projects/a.yaml": project("web"), "projects/b.yaml": project("*") }, false, 0],
+  [{ "projects/a.yaml": project("*"), "prod/shop.yaml": project("web") }, false, 1],
+])(
+  "init copies a project only from one definition outside the root (%#)",
+  async (files, isCopied, count) => {
+    const { stdout, written } = await init({
+      ...files,
+      "prod/web.yaml": application("web", 0).replace("project: default", "project: shop"),
+      "web/a.yaml": FILES["web/a.yaml"],
+    });
+    expect(written?.includes("sourceRepos")).toBe(isCopied);
+    expect(stdout).toContain(`${count} of 1 application can run`);
+  },
+);
