@@ -4,7 +4,6 @@ import { dirname, join, resolve } from "node:path";
 import { PROFILES, profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
-import { readsSubmodules } from "../../core/config/git/submodules.ts";
 import { findDependencySecret } from "../../core/config/secret-refs.ts";
 import type {
   PublishedChart,
@@ -32,7 +31,7 @@ import { Downloader } from "./remote/downloader.ts";
 import { Downloads } from "./remote/downloads.ts";
 import { resolveUnpinned } from "./remote/remote-inputs.ts";
 import { Repositories } from "./remote/repositories.ts";
-import { Submodules } from "./remote/submodules.ts";
+import { readsSubmodules, Submodules } from "./remote/submodules.ts";
 import { openVerifier } from "./signatures/verifier.ts";
 import { SOPS_PLACEHOLDERS } from "./sops/placeholders.ts";
 import { Sops } from "./sops/sops.ts";

@@ -99,10 +99,10 @@ async function findPossibleScope(
 
 /**
  * Reads the files that the input names, and the files that those refer to.
- * @returns `undefined` if they exceed `FILES_MAX` or `BYTES_MAX`.
+ * @returns `undefined` if they exceed `FILES_MAX` or `BYTES_MAX`, or some are in a submodule.
  */
 async function readTexts(
-  { commit, paths, declarations }: SearchInput,
+  { commit, paths, declarations, isOtherRepository }: SearchInput,
   openSource: () => SourcePort,
 ): Promise<readonly string[] | undefined> {
   if (commit === "") throw new SourceError("unreachable", "no commit has been fetched");
@@ -121,7 +121,9 @@ async function readTexts(
   const texts: string[] = [];
   let byteCount = 0;
   for (const path of pending) {
-    for (const entry of entriesAt(tree, path)) {
+    const found = entriesAt(tree, path);
+    if (hidesFiles(path, found) && !isOtherRepository) return undefined;
+    for (const entry of found) {
       if (entry.kind === "symlink") pending.add(entry.path);
       if (entry.kind !== "file" || files.has(entry)) continue;
       const bytes = await source.readBytes(entry.oid);
@@ -135,10 +137,15 @@ async function readTexts(
   return texts;
 }
 
+/** The root does not count, or a submodule that nothing uses would hold every prune. */
+function hidesFiles(path: string, entries: readonly TreeEntry[]): boolean {
+  return normalizeFolder(path) !== "." && entries.some(({ kind }) => kind === "submodule");
+}
+
 function entriesAt(tree: SourceTree, path: string): readonly TreeEntry[] {
   const found = tree.resolve(path);
   if (found.kind === "folder") return tree.list(found.path);
-  return found.kind === "file" ? [found.entry] : [];
+  return "entry" in found ? [found.entry] : [];
 }
 
 function referencesOf(file: string, text: string): readonly string[] {

@@ -38,6 +38,12 @@ interface Options {
   readonly isOffline?: boolean | undefined;
 }
 
+/** Argo CD reads submodules unless it is told not to. Flux and Lockstep must be told to. */
+export function readsSubmodules({ source, applicationSet }: StackConfig): boolean {
+  const isOfArgo = source.conventions === "argocd" || applicationSet !== undefined;
+  return source.artifact === undefined && (source.submodules ?? isOfArgo);
+}
+
 /**
  * Reads submodules at their pinned commits. None is fetched until a render asks for its files, so one
  * that no stack uses need not be allowed or reachable.

@@ -1,6 +1,5 @@
 // Source: gitmodules(5), git-config(1), and `relative_url` in remote.c of github.com/git/git.
 
-import type { StackConfig } from "../agent-config.ts";
 import { isRemoteUrl } from "./address.ts";
 
 /** A section of `.gitmodules`. */
@@ -8,12 +7,6 @@ interface Submodule {
   readonly url: string | undefined;
   /** Set by `update = none`, for which Git checks nothing out. */
   readonly isSkipped: boolean;
-}
-
-/** Argo CD reads submodules unless it is told not to. Flux and Lockstep must be told to. */
-export function readsSubmodules({ source, applicationSet }: StackConfig): boolean {
-  const isOfArgo = source.conventions === "argocd" || applicationSet !== undefined;
-  return source.artifact === undefined && (source.submodules ?? isOfArgo);
 }
 
 /** The submodules that a `.gitmodules` file declares, by path. */
