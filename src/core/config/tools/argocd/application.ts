@@ -185,7 +185,8 @@ function mapIgnoreRules(
   const unreported = new Diagnostics("", "");
   return [
     ...listAt(body, "spec", "ignoreDifferences").flatMap((each) =>
-      mapIgnoreDifferences(each, isRespected, diagnostics),
+      // A wider rule that is respected would keep changes in Git from the cluster.
+      mapIgnoreDifferences(each, isRespected, diagnostics, !isRespected),
     ),
     ...(parent.allowSkip ? settings.ignoreDifferences : []).flatMap((each) =>
       mapIgnoreDifferences(each, isRespected, unreported),

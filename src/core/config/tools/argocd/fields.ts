@@ -80,7 +80,7 @@ export const APPLICATION_FIELDS: FieldTable = {
     honoured("ignore"),
   ),
   "spec.ignoreDifferences.jqPathExpressions": honoured(
-    "ignore; only paths, with [] and select on .name: ==, startswith, endswith or contains",
+    "ignore; only paths, with [] and select on .name: ==, startswith, endswith or contains. Any other select is dropped with a warning, or is unsupported with RespectIgnoreDifferences",
   ),
   "spec.info": NO_EFFECT,
   "spec.project": honoured("allow.projects"),

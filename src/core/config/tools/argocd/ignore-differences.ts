@@ -8,6 +8,14 @@ import { nonEmptyAt } from "./values.ts";
 const JQ_STEP =
   /\s*(?:\|\s*)?(?:\.(?<key>[A-Za-z_]\w*)|\.?(?:\[\s*"(?<bracketed>[^"\\*]+)"\s*\]|"(?<quoted>[^"\\*]+)"|\[(?<index>\d+)\]|\[\]\??(?:\s*\|\s*select\(\s*\.name\s*(?:==\s*"(?<name>[\w.-]+)"|\|\s*(?<test>startswith|endswith|contains)\(\s*"(?<part>[\w.-]+)"\s*\))\s*\))?))\??/gy;
 
+/** A `select` after a step of a path. Its condition may have strings, and one level of parentheses. */
+const JQ_SELECT =
+  /(?<=[\w\]"?])\s*\|\s*select\((?:[^()"]|"[^"]*"|\((?:[^()"]|"[^"]*")*\))*\)/g;
+const JQ_LENGTH_MAX = 1_000;
+
+/** Ignores a field only while it is empty. Lockstep takes that for an absent field anyway. */
+const ONLY_IF_EMPTY = /\|\s*select\(\s*\.\s*==\s*(?:\{\}|\[\]|null)\s*\)$/;
+
 /** Fields that Lockstep never compares. */
 const UNCOMPARED_FIELDS =
   /^\/(?:status|metadata\/(?:creationTimestamp|generation|managedFields|resourceVersion|uid))(?:\/|$)/;
@@ -20,20 +28,18 @@ const NEVER_APPLIED_KINDS = /^(?:Application|ApplicationSet|AppProject)\.argopro
  *
  * @param isRespected Whether `RespectIgnoreDifferences=true` is set. If not, the rules ignore
  * only drift, and changes in Git are still applied.
+ * @param mayWiden Whether a jq condition that no rule can express is dropped, with a warning.
  */
 export function mapIgnoreDifferences(
   entry: Json,
   isRespected: boolean,
   diagnostics: Diagnostics,
+  mayWiden = false,
 ): readonly JsonObject[] {
   if (NEVER_APPLIED_KINDS.test(`${textAt(entry, "kind")}.${textAt(entry, "group")}`)) return [];
-  const paths = textsAt(entry, "jqPathExpressions").flatMap((expression) => {
-    const path = convertJqPath(expression.trim());
-    if (path === undefined) {
-      diagnostics.refuse("spec.ignoreDifferences.jqPathExpressions", expression);
-    }
-    return path === undefined ? [] : [path];
-  });
+  const paths = textsAt(entry, "jqPathExpressions").flatMap((expression) =>
+    mapJqExpression(expression.trim(), mayWiden, diagnostics),
+  );
   const fields: readonly JsonObject[] = [
     // Argo CD skips a pointer that it cannot apply.
     ...textsAt(entry, "jsonPointers").flatMap((pointer) =>
@@ -52,6 +58,32 @@ export function mapIgnoreDifferences(
       ...each,
       ...(!isRespected && { driftOnly: true }),
     }));
+}
+
+function mapJqExpression(
+  expression: string,
+  mayWiden: boolean,
+  diagnostics: Diagnostics,
+): readonly JsonObject[] {
+  const field = "spec.ignoreDifferences.jqPathExpressions";
+  const exact = convertJqPath(expression);
+  if (exact !== undefined) return [exact];
+  const isShort = expression.length <= JQ_LENGTH_MAX;
+  if (isShort && ONLY_IF_EMPTY.test(expression)) return [];
+  // Items may have no name to tell them apart, so a path that ends at them becomes that of their list.
+  const widened =
+    mayWiden && isShort
+      ? convertJqPath(expression.replaceAll(JQ_SELECT, "").replace(/\[\]\??$/, ""))
+      : undefined;
+  if (widened === undefined) {
+    diagnostics.refuse(field, expression);
+    return [];
+  }
+  diagnostics.warn(
+    `has a select that Lockstep cannot evaluate, so all drift at ${textAt(widened, "path") ?? textAt(widened, "pointer")} is ignored`,
+    `Application.${field}`,
+  );
+  return [widened];
 }
 
 /**

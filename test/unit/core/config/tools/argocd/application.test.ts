@@ -319,9 +319,23 @@ describe("ignoreDifferences", () => {
     expect(agent.statusOf("web")).toMatchObject({ inSync: true, lints: [] });
   });
 
+  test.each([
+    ['.hooks[].terms[] | select(.key == "a)")', [{ path: "/hooks/*/terms" }]],
+    [".spec.ports[] | select(.port != null) | .port", [{ path: "/spec/ports/*/port" }]],
+    [".spec.replicas | select(. == 0)", [{ pointer: "/spec/replicas" }]],
+    [".metadata.labels | select(. == {})", []],
+  ])("the jq expression %s ignores the drift of %j, with a warning", async (expression, rules) => {
+    const ignoreDifferences = [{ kind: "Service", jqPathExpressions: [expression] }];
+    const { configOf, problemsOf, registry } = await runApplication({ ignoreDifferences });
+    expect(problemsOf("web")).toBeUndefined();
+    expect(configOf("web")?.ignore).toMatchObject(rules.map((each) => ({ ...each, driftOnly: true })));
+    expect(registry.children.tree.children.get("prod")?.warnings).toHaveLength(rules.length);
+  });
+
   test("an unsupported jq expression is quoted in the error", async () => {
     const jqPathExpressions = [".spec.rules[] | select(.port > 1)"];
     const { problemsOf } = await runApplication({
+      ...withOptions("RespectIgnoreDifferences=true"),
       ignoreDifferences: [{ kind: "Service", jqPathExpressions }],
     });
     expect(problemsOf("web")).toEqual([expect.stringContaining("select(.port > 1)")]);
