@@ -9,8 +9,7 @@ const JQ_STEP =
   /\s*(?:\|\s*)?(?:\.(?<key>[A-Za-z_]\w*)|\.?(?:\[\s*"(?<bracketed>[^"\\*]+)"\s*\]|"(?<quoted>[^"\\*]+)"|\[(?<index>\d+)\]|\[\]\??(?:\s*\|\s*select\(\s*\.name\s*(?:==\s*"(?<name>[\w.-]+)"|\|\s*(?<test>startswith|endswith|contains)\(\s*"(?<part>[\w.-]+)"\s*\))\s*\))?))\??/gy;
 
 /** A `select` after a step of a path. Its condition may have strings, and one level of parentheses. */
-const JQ_SELECT =
-  /(?<=[\w\]"?])\s*\|\s*select\((?:[^()"]|"[^"]*"|\((?:[^()"]|"[^"]*")*\))*\)/g;
+const JQ_SELECT = /(?<=[\w\]"?])\s*\|\s*select\((?:[^()"]|"[^"]*"|\((?:[^()"]|"[^"]*")*\))*\)/g;
 const JQ_LENGTH_MAX = 1_000;
 
 /** Ignores a field only while it is empty. Lockstep takes that for an absent field anyway. */

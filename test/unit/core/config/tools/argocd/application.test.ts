@@ -328,7 +328,9 @@ describe("ignoreDifferences", () => {
     const ignoreDifferences = [{ kind: "Service", jqPathExpressions: [expression] }];
     const { configOf, problemsOf, registry } = await runApplication({ ignoreDifferences });
     expect(problemsOf("web")).toBeUndefined();
-    expect(configOf("web")?.ignore).toMatchObject(rules.map((each) => ({ ...each, driftOnly: true })));
+    expect(configOf("web")?.ignore).toMatchObject(
+      rules.map((each) => ({ ...each, driftOnly: true })),
+    );
     expect(registry.children.tree.children.get("prod")?.warnings).toHaveLength(rules.length);
   });
 
