@@ -35,7 +35,7 @@ export interface ParentRecord {
   /** A newer tip that is invalid or unreadable, or else empty. */
   readonly rejectedTip: string;
   readonly declarations: Declarations | undefined;
-  /** Whether the parent has read a revision, or has failed to. */
+  /** Whether the parent has read a revision, has failed to, or waits for a window without one. */
   readonly hasFirstResult: boolean;
   /** Whether the parent has no declarations because its source has failed, or its first fetch hangs. */
   readonly isStalled: boolean;
@@ -107,8 +107,7 @@ export function nextRecord(previous: ParentRecord, facts: ParentFacts): ParentRe
       ? withReleases(facts.declarations, released)
       : (previous.declarations ?? facts.declarations);
   const declarations = areSame(previous.declarations, wanted) ? previous.declarations : wanted;
-  const hasFirstResult =
-    previous.hasFirstResult || declarations !== undefined || hasTipFailed(target.tip);
+  const hasFirstResult = previous.hasFirstResult || declarations !== undefined || cannotRun(target);
   const isStalled = declarations === undefined && (previous.isStalled || state === "failed");
   const common = { declarations, hasFirstResult, isStalled };
   if (state === "reached") {
@@ -131,6 +130,11 @@ export function nextRecord(previous: ParentRecord, facts: ParentFacts): ParentRe
     // The children keep their commit and their pin. Only the end of a rollback reaches them at once.
     pin: { ...previous.pin, rollback: pin.rollback && previous.pin.rollback },
   };
+}
+
+/** Whether the tip is invalid or unreadable, or a window keeps the stack from having any revision. */
+export function cannotRun({ state, tip }: ParentTarget): boolean {
+  return state === "failed" || hasTipFailed(tip);
 }
 
 /** Whether the parent has activated or rejected a commit that the record does not know. */

@@ -7,10 +7,10 @@ import { isLeftOut } from "../../core/config/children/undeclared.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Memos } from "../../core/model/base/memoize.ts";
 import { descendsFrom, StackSet } from "../../core/plan/stacks/stack-set.ts";
-import { hasTipFailed } from "../../core/target/target.ts";
 import type { Family } from "./affected-children.ts";
 import type { EndedJobs } from "./ended-jobs.ts";
 import type { ParentFeed } from "./parent-feed.ts";
+import { cannotRun } from "./parent-record.ts";
 import type { RunningStack } from "./running-stack.ts";
 
 /** Read access to the stacks of this process, for the decisions that depend on several. */
@@ -172,10 +172,9 @@ function explainPossibleDeclaration(
     .slice(0, ancestors.findIndex((each) => each.parent?.isRemoved !== true) + 1)
     .find((each) => lookup.feedOf(each.name)?.isAtTip !== true);
   const otherParent = lookup.index().parents.find((each) => {
-    // Do not wait for a Flux or Argo CD stack whose source has failed. Instead, each orphan that
-    // its files mention is held.
-    const runningToolStack = each.parent?.tool && lookup.running(each.name);
-    if (runningToolStack && hasTipFailed(runningToolStack.source.target.tip)) return false;
+    // Do not wait for a Flux or Argo CD stack that cannot run, or for those that it holds. Instead,
+    // each orphan that they could own is held.
+    if (isHeldToolStack(each, lookup)) return false;
     const { declarations } = lookup.recordOf(each.name);
     const isKnownNotToDeclare =
       lookup.feedOf(each.name)?.isAtTip === true &&
@@ -191,6 +190,14 @@ function explainPossibleDeclaration(
   return (
     possibleParent && `waits for stack ${possibleParent.name}, whose newest commit may declare it`
   );
+}
+
+function isHeldToolStack({ name, parent }: StackConfig, lookup: StackLookup): boolean {
+  if (parent?.tool === undefined) return false;
+  const target = lookup.running(name)?.source.target;
+  if (target !== undefined && cannotRun(target)) return true;
+  const above = lookup.tree().byName.get(parent.name);
+  return parent.sharesCommit && above !== undefined && isHeldToolStack(above, lookup);
 }
 
 /** Why the child may not be removed: the ancestor's state or mode, or a missing manual sync. */

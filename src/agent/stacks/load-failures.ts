@@ -1,8 +1,11 @@
 import { isSetStack, type StackConfig } from "../../core/config/agent-config.ts";
 import { type Declaration, declaredPathOf } from "../../core/config/children/declarations.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
+import { repositoryKey } from "../../core/config/values/git.ts";
+import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import { isJsonList, isJsonObject, type Json, textAt } from "../../core/model/object/json.ts";
 import type { SearchInput } from "./possible-scope-reader.ts";
+import { NO_CHECKOUT_REASONS } from "./stack-checkout.ts";
 import type { SourceView, StackReader } from "./stack-reader.ts";
 
 export const UNKNOWN_CHILDREN = "whose children are not known yet";
@@ -28,7 +31,7 @@ export interface LoadFailure {
  */
 export function findLoadFailure(stack: StackConfig, reader: StackReader): LoadFailure | undefined {
   const view = reader.cachedViewOf(stack);
-  const reason = stack.parent?.invalid === undefined ? view.fault : "whose declaration is invalid";
+  const reason = explainFailure(stack, reader);
   if (reason === undefined) {
     return view.isAtTip ? findUnreadParts(stack, view, reader) : undefined;
   }
@@ -37,6 +40,19 @@ export function findLoadFailure(stack: StackConfig, reader: StackReader): LoadFa
   // large setup one of them is often broken, so such a child does not count as a parent here.
   const countsAsParent = declaresChildren(stack) && stack.parent?.tool === undefined;
   return countsAsParent ? { reason } : { reason, search: describeSearch(stack, reader) };
+}
+
+/** A stack that gets its commits from a broken Flux or Argo CD child is not just loading either. */
+function explainFailure(stack: StackConfig, reader: StackReader): string | undefined {
+  if (stack.parent?.invalid !== undefined) return "whose declaration is invalid";
+  const { fault, isAtTip } = reader.cachedViewOf(stack);
+  if (fault !== undefined || isAtTip || stack.parent?.sharesCommit !== true) return fault;
+  const parent = reader.parentOf(stack);
+  if (parent?.parent?.tool === undefined) return undefined;
+  const cause = explainFailure(parent, reader);
+  // The children of a pinned parent do get its commit.
+  const isHeld = cause !== undefined && cause !== NO_CHECKOUT_REASONS.pinned;
+  return isHeld ? "whose parent cannot run" : undefined;
 }
 
 /**
@@ -55,10 +71,10 @@ function describeHeld(
       ({ spec }) => "children" in spec || textAt(spec, "source", "url") !== undefined,
     ) || stacks.some((each) => each.name !== parent.name && each.parent?.sharesCommit !== true);
   if (hasUnknownFiles || checkout.declarations?.isComplete !== true) return undefined;
-  const { paths, declarations } = searchInputOf(declared);
+  const { paths, declarations } = searchInputOf(declared, parent);
   const namespaces = stacks.flatMap((each) => [
     each.namespace,
-    ...(reader.cachedViewOf(each).checkout?.desired.manifests.map(({ id }) => id.namespace) ?? []),
+    ...listNamespaces(reader.cachedViewOf(each)),
   ]);
   // A new child takes the namespace of its folder's name, or that of its parent.
   const newNames = names.filter((name) => reader.configOf(name) === undefined);
@@ -69,6 +85,8 @@ function describeHeld(
     namespaces: [
       ...new Set([...namespaces, ...newNames.flatMap((name) => [name, parent.namespace])]),
     ],
+    hasUnknownNames: true,
+    isDamaged: true,
     isOtherRepository: false,
   };
   return { input, origin: parent };
@@ -78,22 +96,41 @@ function describeHeld(
 function describeSearch(stack: StackConfig, reader: StackReader): LoadFailure["search"] {
   const parent = reader.parentOf(stack);
   if (stack.parent === undefined || parent === undefined) return undefined;
-  const { invalid, isChartOnly, sharesCommit } = stack.parent;
-  const [view, parentView] = [reader.cachedViewOf(stack), reader.cachedViewOf(parent)];
-  const declarationInput = searchInputOf(
-    parentView.checkout?.declarations?.children.filter(({ name }) => name === stack.name) ?? [],
-  );
-  const hasPath = isChartOnly !== true && invalid?.hasLastGood !== false && !isSetStack(stack);
+  const { invalid, isChartOnly, sharesCommit, tool } = stack.parent;
+  const view = reader.cachedViewOf(stack);
+  const declared = searchInputOf(findDeclarations(stack, reader), parent);
+  const isGuessed = invalid?.hasLastGood === false;
+  const hasPath = isChartOnly !== true && !isGuessed && !isSetStack(stack);
   const isInParentRepository = sharesCommit || invalid !== undefined;
-  const namespaces = view.checkout?.desired.manifests.map(({ id }) => id.namespace) ?? [];
+  // An Application names its destination. The guess is only its parent's namespace.
+  const hasNamespace = !isGuessed || tool?.name !== "argocd";
   const input = {
-    commit: (isInParentRepository ? parentView : view).tip,
-    paths: [...declarationInput.paths, ...(hasPath ? [stack.source.path] : [])],
-    declarations: declarationInput.declarations,
-    namespaces: [...new Set([stack.namespace, ...namespaces])],
+    ...declared,
+    commit: isInParentRepository ? findTip(parent, reader) : view.tip,
+    paths: [...declared.paths, ...(hasPath ? [stack.source.path] : [])],
+    namespaces: [...new Set([...(hasNamespace ? [stack.namespace] : []), ...listNamespaces(view)])],
+    hasUnknownNames: declared.hasUnknownNames || stack.helm.chart !== undefined,
+    isDamaged: declared.isDamaged || invalid === undefined,
     isOtherRepository: !isInParentRepository,
   };
   return { input, origin: isInParentRepository ? parent : stack };
+}
+
+function listNamespaces({ checkout }: SourceView): readonly string[] {
+  return checkout?.desired.manifests.map(({ id }) => id.namespace) ?? [];
+}
+
+function findDeclarations(stack: StackConfig, reader: StackReader): readonly Declaration[] {
+  const parent = reader.parentOf(stack);
+  const { children = [] } = (parent && reader.cachedViewOf(parent).checkout?.declarations) ?? {};
+  return children.filter(({ name }) => name === stack.name);
+}
+
+/** A stack that its parent holds has not got the newest commit. */
+function findTip(stack: StackConfig, reader: StackReader): string {
+  const { tip } = reader.cachedViewOf(stack);
+  const parent = stack.parent?.sharesCommit === true ? reader.parentOf(stack) : undefined;
+  return tip === "" && parent !== undefined ? findTip(parent, reader) : tip;
 }
 
 /** What a valid commit leaves out: rejected declarations, and files that do not parse. */
@@ -109,14 +146,21 @@ function findUnreadParts(
   const unparsed = unparsedFilesOf(checkout);
   if (unparsed.length + children.rejected.length === 0) return undefined;
   const names = new Set(children.stacks.map(({ name }) => name));
-  const { paths, declarations } = searchInputOf(
-    checkout?.declarations?.children.filter(({ name }) => !names.has(name)) ?? [],
+  const declared = searchInputOf(
+    [
+      ...(checkout?.declarations?.children.filter(({ name }) => !names.has(name)) ?? []),
+      // The template of a set shows what its missing children would be.
+      ...(isSetStack(stack) ? findDeclarations(stack, reader) : []),
+    ],
+    stack,
   );
   const input = {
+    ...declared,
     commit: tip,
-    paths: [...paths, ...unparsed],
-    declarations,
+    // The errors of a set are located at its declaration, in a file that may declare many others.
+    paths: [...declared.paths, ...(isSetStack(stack) ? [] : unparsed)],
     namespaces: [stack.namespace],
+    isDamaged: declared.isDamaged || !isSetStack(stack),
     isOtherRepository: false,
   };
   const reason =
@@ -139,32 +183,49 @@ function unparsedFilesOf(checkout: SourceView["checkout"]): readonly string[] {
  */
 function searchInputOf(
   declarations: readonly Declaration[],
-): Pick<SearchInput, "declarations" | "paths"> {
+  parent: StackConfig,
+): Pick<SearchInput, "declarations" | "hasUnknownNames" | "isDamaged" | "paths"> {
+  const toolPaths = declarations.flatMap(({ object }) => findPaths(object?.body, parent));
+  const texts = declarations.map(({ file, spec, object }) => ({
+    file,
+    text: JSON.stringify(object?.body ?? spec),
+    isLoose: object === undefined,
+  }));
   return {
-    paths: declarations.flatMap((each) =>
-      each.problems.length > 0 && each.object === undefined
-        ? [each.file]
-        : (declaredPathOf(each) ?? []),
-    ),
-    declarations: declarations.map(({ file, spec, object }) => ({
-      file,
-      text: JSON.stringify(object === undefined ? spec : findPathsAndNamespaces(object.body)),
-    })),
+    paths: [
+      ...toolPaths.flatMap((path) => (path === "" ? [] : normalizeFolder(path))),
+      ...declarations.flatMap((each) =>
+        each.problems.length > 0 && each.object === undefined
+          ? [each.file]
+          : (declaredPathOf(each) ?? []),
+      ),
+    ],
+    declarations: texts,
+    hasUnknownNames: toolPaths.includes("") || texts.some(({ text }) => NAMING_KEY.test(text)),
+    // Only an Application says in itself which repository its path is in.
+    isDamaged: declarations.some(({ object }) => object?.tool !== "argocd"),
   };
 }
 
-/** Paths and namespaces in a Flux or Argo CD object, outside values, patches and `sourceRef`. */
-function findPathsAndNamespaces(value: Json | undefined): readonly string[] {
-  if (isJsonList(value)) return value.flatMap(findPathsAndNamespaces);
+/** The keys with which a declaration yields names that are not in its folder. */
+const NAMING_KEY =
+  /"(?:chart|chartRef|plugin|name(?:Prefix|Suffix)|components|resources|resourcesTemplate|templatePatch)":/;
+
+/**
+ * The paths in a Flux or Argo CD object, outside values, patches and `sourceRef`. An empty one is
+ * all template, or in another repository.
+ */
+function findPaths(value: Json | undefined, parent: StackConfig): readonly string[] {
+  if (isJsonList(value)) return value.flatMap((each) => findPaths(each, parent));
   if (!isJsonObject(value)) return [];
+  const repository = repositoryKey(textAt(value, "repoURL") ?? "");
+  const ownUrls = [parent.source.url, ...(parent.children?.aliases ?? [])];
+  const isForeign = repository !== undefined && !ownUrls.map(repositoryKey).includes(repository);
   return Object.entries(value).flatMap(([key, field]) => {
     if (/^(?:values|valuesObject|sourceRef|patches)$/.test(key)) return [];
-    const isPathOrNamespace =
-      typeof field === "string" && /^(?:path|namespace|targetNamespace)$/.test(key);
+    if (key !== "path" || typeof field !== "string") return findPaths(field, parent);
     // Cut a generator's pattern such as `apps/*` at its first wildcard or template, to get a
     // folder.
-    return isPathOrNamespace
-      ? field.replace(/(?<![^/])[^/]*[*{].*/s, "")
-      : findPathsAndNamespaces(field);
+    return isForeign ? "" : field.replace(/(?<![^/])[^/]*[*{].*/s, "");
   });
 }

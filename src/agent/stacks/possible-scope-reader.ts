@@ -7,7 +7,9 @@ import {
   SourceTree,
   type TreeEntry,
 } from "../../core/manifests/files/source-tree.ts";
+import { parseYaml } from "../../core/manifests/yaml/parser.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
+import { isJsonObject, textsAt } from "../../core/model/object/json.ts";
 import {
   namespacesIn,
   type PossibleScope,
@@ -16,31 +18,46 @@ import {
 import type { SourcePort } from "../../ports/source-port.ts";
 import { decodeEditableText } from "../source/editable-text.ts";
 
-/** The limits of one search. A stack with more files or bytes is assumed to refer to every object. */
+/** The limits of one search. Further files count as unread. */
 const FILES_MAX = 2_000;
 const BYTES_MAX = 16 * 1024 * 1024;
 
 /** Files whose words may be paths of further files. */
 const BUILD_FILE = /(?:^|\/)(?:kustomization(?:\.ya?ml)?|Chart\.yaml)$/i;
 
+const KUSTOMIZATION_FILE = /(?:^|\/)kustomization(?:\.ya?ml)?$/i;
+const PROGRAM_FILE = /(?:^|\/)Chart\.yaml$|\.(?:jsonnet|libsonnet|cue)$/;
+/** The keys of a kustomization with which it may invent or change names. */
+const RENAMING_KEY =
+  /^name(?:Prefix|Suffix)$|generators?$|^(?:transformers|replacements|helm\w+)$/i;
+/** A name with a variable or template, or an object that declares another application. */
+const UNKNOWN_NAME =
+  /\bname["']?:[^\n]{0,253}(?:\$\{|\{\{)|helm\.toolkit\.fluxcd\.io\/|kustomize\.toolkit\.fluxcd\.io\/v|fluxcd\.controlplane\.io\/v|argoproj\.io\/v|lockstep\.dev\/v\d/;
+
 /** Where to search for the namespaces and names that a broken stack mentions (its `PossibleScope`). */
 export interface SearchInput {
   readonly commit: string;
   /** Files and folders, from the repository's root. */
   readonly paths: readonly string[];
-  /** Keys may be misspelled, so every word of `text` counts as a possible namespace or path. */
-  readonly declarations: readonly { readonly file: string; readonly text: string }[];
+  /** With `isLoose`, keys may be misspelled, so every word of `text` may be a namespace or path. */
+  readonly declarations: readonly {
+    readonly file: string;
+    readonly text: string;
+    readonly isLoose: boolean;
+  }[];
   readonly namespaces: readonly string[];
+  readonly hasUnknownNames: boolean;
+  readonly isDamaged: boolean;
   /**
    * Whether the files are in another repository or ref than the parent's. No single commit can move
-   * an object there, so a failure to read them is ignored.
+   * an object there, so after a failure they only count as unread.
    */
   readonly isOtherRepository: boolean;
 }
 
 interface Search {
   readonly input: SearchInput;
-  readonly found: Promise<PossibleScope | undefined>;
+  readonly found: Promise<PossibleScope>;
   possibleScope?: PossibleScope | undefined;
 }
 
@@ -52,7 +69,7 @@ interface Search {
 export class PossibleScopeReader {
   readonly #searches = new WeakMap<StackConfig, Search>();
 
-  /** `undefined` until `read` has succeeded with this input, or if the files exceed the limits. */
+  /** `undefined` until `read` has succeeded with this input. */
   get(stack: StackConfig, input: SearchInput): PossibleScope | undefined {
     return this.#searchOf(stack, input)?.possibleScope;
   }
@@ -82,29 +99,37 @@ export class PossibleScopeReader {
 async function findPossibleScope(
   input: SearchInput,
   openSource: () => SourcePort,
-): Promise<PossibleScope | undefined> {
-  const words = new Set(input.declarations.flatMap(({ text }) => wordsOf(text)));
-  const namespaces = new Set([...input.namespaces, ...words]);
-  const texts = await readTexts(input, openSource).catch((error: unknown) => {
-    if (error instanceof SourceError && input.isOtherRepository) return [];
-    throw error;
-  });
-  if (texts === undefined) return undefined;
-  for (const text of texts) {
-    for (const word of wordsOf(text)) words.add(word);
-    for (const namespace of namespacesIn(text)) namespaces.add(namespace);
-  }
-  return { namespaces, words };
+): Promise<PossibleScope> {
+  const { declarations, isDamaged, isOtherRepository } = input;
+  const { texts, hasUnknownNames, isUnread } = await readFiles(input, openSource).catch(
+    (error: unknown): Files => {
+      if (!(error instanceof SourceError && isOtherRepository)) throw error;
+      return { texts: new Map(), hasUnknownNames: true, isUnread: true };
+    },
+  );
+  const declared = declarations.map(({ text }) => text);
+  const words = new Set([...declared, ...texts.keys(), ...texts.values()].flatMap(wordsOf));
+  const namespaces = new Set([
+    ...input.namespaces,
+    ...declarations.flatMap(({ text, isLoose }) => (isLoose ? wordsOf(text) : namespacesIn(text))),
+    // In a chart, this is how to say the stack's own namespace.
+    ...[...texts.values()].flatMap((text) =>
+      namespacesIn(text.replaceAll(/\{\{[^\n}]{0,80}(?:\.Release\.Namespace|\.namespace")/g, "")),
+    ),
+  ]);
+  // A namespace that is all variable has its value somewhere in the settings or files.
+  if (namespaces.delete("*")) for (const word of words) namespaces.add(word);
+  return { namespaces, words, hasUnknownNames, isDamaged, isUnread };
 }
 
-/**
- * Reads the files that the input names, and the files that those refer to.
- * @returns `undefined` if they exceed `FILES_MAX` or `BYTES_MAX`, or some are in a submodule.
- */
-async function readTexts(
-  { commit, paths, declarations, isOtherRepository }: SearchInput,
-  openSource: () => SourcePort,
-): Promise<readonly string[] | undefined> {
+interface Files extends Pick<PossibleScope, "hasUnknownNames" | "isUnread"> {
+  /** By path. */
+  readonly texts: ReadonlyMap<string, string>;
+}
+
+/** Reads the files that the input names, and the files that those refer to. */
+async function readFiles(input: SearchInput, openSource: () => SourcePort): Promise<Files> {
+  const { commit, paths, declarations } = input;
   if (commit === "") throw new SourceError("unreachable", "no commit has been fetched");
   const source = openSource();
   const entries = await source.readRepositoryTree(commit);
@@ -113,28 +138,60 @@ async function readTexts(
     if (kind === "symlink") links.set(path, decodeEditableText(await source.readBytes(oid)));
   }
   const tree = new SourceTree(entries, (link) => links.get(link));
-  const files = new Set<TreeEntry>();
   const pending = new Set([
     ...paths,
-    ...declarations.flatMap(({ file, text }) => pathsIn(text, [".", folderOf(file)])),
+    ...declarations.flatMap(({ file, text, isLoose }) =>
+      isLoose ? pathsIn(text, [".", folderOf(file)]) : [],
+    ),
   ]);
-  const texts: string[] = [];
+  const texts = new Map<string, string>();
   let byteCount = 0;
+  let isUnread = false;
   for (const path of pending) {
     const found = entriesAt(tree, path);
-    if (hidesFiles(path, found) && !isOtherRepository) return undefined;
+    isUnread ||= hidesFiles(path, found);
     for (const entry of found) {
       if (entry.kind === "symlink") pending.add(entry.path);
-      if (entry.kind !== "file" || files.has(entry)) continue;
+      if (entry.kind !== "file" || texts.has(entry.path)) continue;
       const bytes = await source.readBytes(entry.oid);
       byteCount += bytes.length;
-      if (files.add(entry).size > FILES_MAX || byteCount > BYTES_MAX) return undefined;
+      if (texts.size === FILES_MAX || byteCount > BYTES_MAX) {
+        return { texts, hasUnknownNames: true, isUnread: true };
+      }
       const text = new TextDecoder().decode(bytes);
-      texts.push(text);
+      texts.set(entry.path, text);
       for (const each of referencesOf(entry.path, text)) pending.add(each);
     }
   }
-  return texts;
+  return { texts, hasUnknownNames: isUnread || hidesNames(input, texts, tree), isUnread };
+}
+
+/** Whether a render of these files may yield a name that none of them spells out. */
+function hidesNames(
+  { hasUnknownNames, paths }: SearchInput,
+  texts: Files["texts"],
+  tree: SourceTree,
+): boolean {
+  function isMissing(path: string): boolean {
+    return entriesAt(tree, normalizeFolder(path)).length === 0;
+  }
+  function hides([file, text]: readonly [string, string]): boolean {
+    if (PROGRAM_FILE.test(file) || UNKNOWN_NAME.test(text)) return true;
+    if (!KUSTOMIZATION_FILE.test(file)) return false;
+    const resources = listPlainResources(text);
+    return resources?.some((each) => isMissing(posix.join(folderOf(file), each))) ?? true;
+  }
+  return hasUnknownNames || texts.size === 0 || paths.some(isMissing) || [...texts].some(hides);
+}
+
+/** What a kustomization includes. `undefined` if it does not parse, or may invent or change names. */
+function listPlainResources(text: string): readonly string[] | undefined {
+  const [document] = parseYaml(text);
+  const value = document?.problems.length === 0 ? document.value : undefined;
+  if (!isJsonObject(value) || Object.keys(value).some((key) => RENAMING_KEY.test(key))) {
+    return undefined;
+  }
+  return ["resources", "bases", "components"].flatMap((key) => textsAt(value, key));
 }
 
 /** The root does not count, or a submodule that nothing uses would hold every prune. */

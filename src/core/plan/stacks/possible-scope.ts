@@ -2,20 +2,24 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import type { OtherStack } from "../model/snapshot.ts";
 
-/**
- * An estimate of which objects a stack may take over or use, for when it cannot be rendered: the
- * namespaces and words found in its settings and files.
- */
+/** What the settings and files of a stack that cannot run tell about the objects that it could own. */
 export interface PossibleScope {
+  /** Where it may write. An entry that ends in `*` is a prefix. */
   readonly namespaces: ReadonlySet<string>;
   readonly words: ReadonlySet<string>;
+  /** Whether a chart, a template or a missing file may yield a name that is not among `words`. */
+  readonly hasUnknownNames: boolean;
+  /** Whether an error may have cost a manifest its name or its namespace. */
+  readonly isDamaged: boolean;
+  /** Whether files were left out, because they are too many or cannot be fetched. */
+  readonly isUnread: boolean;
 }
 
 /** Why some or all of another stack's manifests are unknown. */
 export interface LoadProblem {
   /** A clause that follows "stack db, " in a message. */
   readonly reason: string;
-  /** Which objects the stack may take over or use. `undefined` if that may be any object. */
+  /** Which objects the stack could own. `undefined` if that may be any object. */
   readonly possibleScope?: PossibleScope | undefined;
 }
 
@@ -29,24 +33,30 @@ export function wordsOf(text: string): readonly string[] {
   return text.match(/[\w-]+/g) ?? [];
 }
 
-/** The values of keys such as `namespace` and `namespaceOverride`, in YAML that need not parse. */
+/**
+ * The values of keys such as `namespace` and `namespaceOverride`, in YAML or JSON that need not parse.
+ * A variable or template ends a value with `*`.
+ */
 export function namespacesIn(text: string): readonly string[] {
-  const matches = text.matchAll(/namespace\w{0,20}["']?[ \t]*:\s*["']?([a-z0-9-]+)/gi);
-  return [...matches].map(([, name = ""]) => name);
+  const matches = text.matchAll(
+    /namespace\w{0,20}["']?[ \t]*:\s*["']?([a-z0-9-]*)(\$\{|\{\{|<<)?/gi,
+  );
+  return [...matches].flatMap(([, name = "", variable]) => (variable ? `${name}*` : name || []));
 }
 
 /**
- * Whether a stack with this possible scope may take over or use the object. A template may compute any name, so a
- * cluster-scoped object always matches.
+ * Whether a stack could own the object: it may yield the name, and may write to the namespace. A wrong
+ * guess about an object that holds data cannot be undone, so for that a weaker sign of the namespace counts.
  */
-export function isInPossibleScope(
-  object: JsonObject,
-  { namespaces, words }: PossibleScope,
-): boolean {
-  const id = idOf(object);
+export function couldOwn(scope: PossibleScope, object: JsonObject, holdsData: boolean): boolean {
+  const { name, namespace } = idOf(object);
+  const isNamed = wordsOf(name).every((word) => scope.words.has(word));
+  const isInNamespace = [...scope.namespaces].some((each) =>
+    each.endsWith("*") ? namespace.startsWith(each.slice(0, -1)) : each === namespace,
+  );
+  if ((scope.isDamaged || holdsData) && (isNamed || isInNamespace)) return true;
+  const mayBeInNamespace = holdsData && (scope.isUnread || scope.words.has(namespace));
   return (
-    id.namespace === "" ||
-    namespaces.has(id.namespace) ||
-    wordsOf(id.name).every((word) => words.has(word))
+    (isNamed || scope.hasUnknownNames) && (namespace === "" || isInNamespace || mayBeInNamespace)
   );
 }

@@ -1,7 +1,7 @@
 import type { JsonObject } from "../../../model/object/json.ts";
 import type { StackRules } from "../../model/snapshot.ts";
 import { holdsData } from "../../policy/data-loss.ts";
-import { isInPossibleScope, type StackWithLoadProblem } from "../../stacks/possible-scope.ts";
+import { couldOwn, type StackWithLoadProblem } from "../../stacks/possible-scope.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { PruneCheck, PruneHold, PruneSubject } from "./subject.ts";
 
@@ -38,14 +38,11 @@ function findHold(
   otherStacks: readonly StackWithLoadProblem[],
   rules: StackRules,
 ): PruneHold | undefined {
-  // `possibleScope` only guesses which objects a broken stack may use. That is not safe enough for
-  // an object with data, so any broken stack holds such a prune.
   const brokenStack = otherStacks.find(
     ({ loadProblem }) =>
       loadProblem !== undefined &&
       (loadProblem.possibleScope === undefined ||
-        isInPossibleScope(object, loadProblem.possibleScope) ||
-        holdsData(object, rules)),
+        couldOwn(loadProblem.possibleScope, object, holdsData(object, rules))),
   );
   const blockingStack =
     brokenStack ??
