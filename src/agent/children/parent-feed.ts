@@ -43,6 +43,8 @@ export class ParentFeed {
   readonly #heldChildren = new Set<string>();
   /** The descendants that wait for a commit which the parent has fetched, but not published. */
   #delayed: Set<string> | undefined;
+  /** By child: a commit of its own, and a later one of the parent that still did not concern it. */
+  #unchanged: ReadonlyMap<string, { readonly from: string; readonly through: string }> = new Map();
   /** Set while the parent's fetch loop runs. */
   #requestFetch: (() => Promise<ParentRecord | undefined>) | undefined;
 
@@ -84,6 +86,15 @@ export class ParentFeed {
   /** Whether `tip` is the child's commit for the parent's tip or pin. */
   isCurrent(child: string, tip: string): boolean {
     return this.isAtTip && commitFor(this.#record, child, tip) === tip;
+  }
+
+  /**
+   * The newest commit of the parent at which the child is known to be as it was at `commit`.
+   * @param commit Empty for a child that did not exist.
+   */
+  findUnchangedThrough(child: string, commit: string): string {
+    const unchanged = this.#unchanged.get(child);
+    return unchanged?.from === commit ? unchanged.through : commit;
   }
 
   isDelayed(descendant: string): boolean {
@@ -141,6 +152,26 @@ export class ParentFeed {
     };
   }
 
+  /** A child that still runs at the commit where it stayed has not got a new declaration either. */
+  #recordUnchanged(previous: ParentRecord, { commit, declarations }: ParentRecord): void {
+    if (["", commit].includes(previous.commit) || previous.declarations === undefined) return;
+    const earlierNames = new Set(previous.declarations.children.map(({ name }) => name));
+    const names = new Set([
+      ...earlierNames,
+      ...(declarations?.children ?? []).map(({ name }) => name),
+    ]);
+    const entries = [...names].flatMap((name) => {
+      const from = earlierNames.has(name) ? previous.staysAt.get(name) : "";
+      const isUnchanged = from === "" || from === this.#family.running(name)?.source.tip;
+      const entry =
+        from !== undefined && isUnchanged
+          ? { from, through: previous.commit }
+          : this.#unchanged.get(name);
+      return entry === undefined ? [] : [[name, entry] as const];
+    });
+    this.#unchanged = new Map(entries);
+  }
+
   /**
    * Call it after each activation of the parent. Calls must not overlap.
    * @param isUpgradeAwaited Whether a child may need `changedSinceUpgrade`, which costs a render.
@@ -166,6 +197,7 @@ export class ParentFeed {
       staysAt: untouched ?? previous.staysAt,
       overrides: findWindowOverrides(this.#name, parent, this.#family),
     });
+    this.#recordUnchanged(previous, record);
     this.#record = {
       ...record,
       changedSinceUpgrade,

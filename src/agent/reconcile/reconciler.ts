@@ -139,8 +139,9 @@ export class Reconciler {
     this.readers = readers;
     this.recorder = new Recorder({ ...deps, executor, planning, readers, rollouts });
     this.#manualSync = new ManualSync({ ...deps, recorder: this.recorder });
+    const { cleared } = this.#dependencies;
     this.#status = new StatusTracker(
-      { ...deps, healthChecks: this.#healthChecks, hotfixes, planning, readers, rollouts },
+      { ...deps, cleared, healthChecks: this.#healthChecks, hotfixes, planning, readers, rollouts },
       registry.children,
       overrides.summarizer,
     );
@@ -487,6 +488,7 @@ export class Reconciler {
   ): Promise<Pick<PassResult, "drifts"> & { readonly applied: AppliedPass }> {
     const { plan, results } = execution;
     const executionToReport = await this.#secretCollector.collect(execution, planned);
+    this.#dependencies.cleared.update(planned.plan, planned.snapshot);
     await this.#healthChecks.update(planned, isSinglePass || isPreview);
     await this.hotfixes.update(plan, () => mayWrite && isLeader(), executionToReport.withheldEdits);
     const previous = this.status;

@@ -37,6 +37,7 @@ interface Deps {
   readonly registry: { readonly isConfigRejected: boolean };
   readonly source: SourceTracker;
   readonly state: Pick<InheritingStateStore, "current" | "suspension" | "awaitsSync">;
+  readonly cleared: { readonly status: StackStatus["cleared"] };
   readonly healthChecks: Pick<HealthChecks, "unmet">;
   readonly errors: Pick<StackErrors, "list">;
   readonly cache: Pick<ClusterCache, "kinds" | "findErrors" | "findWarnings">;
@@ -280,10 +281,12 @@ export class StatusTracker {
   /** The fields that only a running agent knows. */
   #describeOutputs(): Pick<
     StackStatus,
-    "promotion" | "promotionLog" | "rolledBackCommits" | "lastOwnChange"
+    "promotion" | "promotionLog" | "rolledBackCommits" | "lastOwnChange" | "cleared"
   > {
     const { own: lastOwnChange } = this.#deps.rollouts.lastChange;
+    const { status: cleared } = this.#deps.cleared;
     return {
+      ...(cleared && { cleared }),
       ...this.#deps.readers.promoter?.statusFields,
       ...(lastOwnChange && { lastOwnChange }),
     };

@@ -19,6 +19,8 @@ import { findAwaitedStacks } from "../../core/report/status/waits.ts";
 import { reasonInfo } from "../../core/rollout/reasons.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
+import { ClearedCommit } from "./cleared-commit.ts";
+import { type CheckedDependency, FluxOrder } from "./flux-order.ts";
 import type { OtherStacks } from "./other-stacks.ts";
 import type { StackRegistry, StackWaits } from "./registry.ts";
 import { RollbackOrder } from "./rollback-order.ts";
@@ -58,6 +60,7 @@ interface CheckResult {
 /** Decides whether the stacks of `dependsOn` have rolled out. */
 export class StackDependencies {
   readonly overrides: SourceOverrides;
+  readonly cleared: ClearedCommit;
   readonly #deps: Deps;
   #dependencies: readonly StackConfig[] = [];
   #result: CheckResult | undefined;
@@ -74,6 +77,7 @@ export class StackDependencies {
   constructor(deps: Deps) {
     this.#deps = deps;
     this.overrides = new SourceOverrides(deps.setup, deps.otherStacks);
+    this.cleared = new ClearedCommit(deps);
     this.#rollbackOrder = new RollbackOrder(deps.setup, (name) => deps.registry.get(name)?.status);
     this.#startedAtMs = deps.setup.ports.clock.now();
   }
@@ -185,7 +189,7 @@ export class StackDependencies {
     const progressKey = this.#deps.otherStacks.progressKey(stacks);
     this.#isReading = true;
     const results = await Promise.all(
-      stacks.map(async (each) => this.findWaitFor(each, desired, isSinglePass)),
+      stacks.map(async (each) => this.findWaitFor(each, desired, isSinglePass, "dependsOn")),
     ).finally(() => {
       this.#isReading = false;
     });
@@ -202,13 +206,22 @@ export class StackDependencies {
     stack: StackConfig,
     desired: DesiredState,
     isSinglePass: boolean,
+    purpose: "dependsOn" | "health" = "health",
   ): Promise<StackWait | undefined> {
-    const { setup } = this.#deps;
+    const { registry, setup } = this.#deps;
+    const check = async (each: StackConfig): Promise<CheckedDependency> => {
+      const dependency = await this.#readDependency(each, desired, isSinglePass);
+      return { dependency, wait: checkDependency(dependency, desired.graph) };
+    };
     try {
-      const dependency = await this.#readDependency(stack, desired, isSinglePass);
-      const wait = checkDependency(dependency, desired.graph);
-      if (wait === undefined || !isEarlierWave(stack, setup.config)) return wait;
-      return limitWaveWait(wait, dependency, this.#deps.currentStatus());
+      const { dependency, wait } = await check(stack);
+      if (wait === undefined) return undefined;
+      if (isEarlierWave(stack, setup.config)) {
+        return limitWaveWait(wait, dependency, this.#deps.currentStatus());
+      }
+      if (purpose === "health") return wait;
+      const order = new FluxOrder({ setup, registry, cleared: this.cleared, check });
+      return (await order.mayPass(stack, { dependency, wait })) ? undefined : wait;
     } catch (error) {
       if (!(error instanceof AgentError)) throw error;
       return createStackWait(

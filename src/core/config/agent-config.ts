@@ -280,6 +280,8 @@ export interface ToolOrigin {
   readonly keptBecause?: string | undefined;
   /** Set while the object is suspended in Git: a sentence that names the suspending field. */
   readonly suspension?: string | undefined;
+  /** Set for a Kustomization without `wait`. Flux then judges only what `healthChecks` names. */
+  readonly skipsHealth?: true | undefined;
   readonly sourceOrder?: SourceOrder | undefined;
   /** Set for an Application of the hub, which is read only for the Applications that it declares. */
   readonly isOnHub?: true | undefined;

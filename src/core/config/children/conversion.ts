@@ -262,6 +262,7 @@ function toolOriginOf({ id, tool: name }: ToolObject, mapping: Mapping): ToolOri
     ...(keptBecause && { keptBecause }),
     ...(chartSecrets && { chartSecrets }),
     ...(isOnHub && { isOnHub }),
+    ...(mapping.skipsHealth && { skipsHealth: true }),
     ...(sourceOrder && { sourceOrder }),
     ...(suspendedBy && { suspension: `${describeToolObject(id)} is suspended by ${suspendedBy}` }),
   };

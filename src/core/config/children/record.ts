@@ -49,7 +49,7 @@ export function recordOf(child: ChildConfig, validSpec: JsonObject | undefined):
   const { parent, serviceAccount, helm } = child;
   const settings = {
     file: parent.file,
-    tool: parent.tool && { ...parent.tool, chartSecrets: undefined },
+    tool: parent.tool && { ...parent.tool, chartSecrets: undefined, skipsHealth: undefined },
     sharesCommit: parent.sharesCommit,
     spec: {
       // Pruning needs the source, to read an orphan's mode annotation from the commit that applied

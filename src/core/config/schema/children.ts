@@ -51,6 +51,9 @@ export const childrenConfig = section({
     .describe(
       "Flux kinds to apply as ordinary objects, such as `ImagePolicy`, or single sources as `GitRepository/namespace/name`.",
     ),
+  waitForRollouts: optionalFlag.describe(
+    "If `true`, a Flux child waits until its dependencies have rolled out, even where Flux would not.",
+  ),
   allow: section({
     repositories: z
       .array(plainString)

@@ -102,6 +102,7 @@ interface MappedStack {
   readonly sourceOrder?: SourceOrder | undefined;
   readonly chartSecrets?: ChartSecrets | undefined;
   readonly isOnHub?: boolean;
+  readonly skipsHealth?: boolean;
   readonly warnings?: readonly Warning[];
 }
 

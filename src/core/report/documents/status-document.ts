@@ -482,6 +482,17 @@ export const stackSchema = z.object({
   lastChange: z.object({ commit: z.string(), digest: z.string() }).exactOptional(),
   /** For a parent: the same for its own objects. Absent while it is not allowed to apply a change of them. */
   lastOwnChange: z.object({ commit: z.string(), digest: z.string() }).exactOptional(),
+  /**
+   * For a Flux child with `dependsOn`: the newest commit at which none of its changes waited for a
+   * dependency. The digests stand for its declaration then, and for those in other sources.
+   */
+  cleared: z
+    .object({
+      commit: z.string(),
+      declaration: z.string().exactOptional(),
+      origin: z.string().exactOptional(),
+    })
+    .exactOptional(),
   /** For a parent. Its `inSync` and `rollout` include the children. */
   children: childrenSchema.exactOptional(),
   /** The active commit; empty before the first one. */

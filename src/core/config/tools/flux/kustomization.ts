@@ -56,6 +56,7 @@ export function mapKustomization(object: ToolObject, context: MappingContext): M
     type: "stack",
     spec: { ...keys, ...variablesOf(kustomization), ...decryptionOf(kustomization) },
     ...removalPolicyOf(findPolicyThatKeepsObjects(spec) ?? findReasonToKeepObjects(kustomization)),
+    skipsHealth: spec.wait !== true,
     suspendedBy: findSuspendingSetting(kustomization, folder.value.isSuspended),
   };
 }

@@ -70,7 +70,7 @@ const KUSTOMIZATION: FieldTable = {
   },
   "spec.retryInterval": NO_EFFECT,
   ...sameRuleFor("spec.sourceRef", REFERENCE_FIELDS, honoured("`source`")),
-  "spec.wait": honoured("dependents always wait for every object"),
+  "spec.wait": honoured("without it, dependents wait only for changes that arrive with theirs"),
   ...onlyInOlderVersions({
     ...sameRuleFor("spec", "patchesJson6902 patchesStrategicMerge", honoured("`kustomize`")),
     "spec.validation": NO_EFFECT,
