@@ -16,9 +16,11 @@ test.each([
     paths: [path],
     declarations: [],
     namespaces: [],
+    hasUnknownNames: false,
+    isDamaged: false,
     isOtherRepository: false,
   };
   const [reader, stack] = [new PossibleScopeReader(), {}];
   await reader.read(stack, input, () => source);
-  expect(reader.get(stack, input) !== undefined).toBe(isKnown);
+  expect(reader.get(stack, input)).toMatchObject({ isUnread: !isKnown, hasUnknownNames: !isKnown });
 });
