@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { autoscalerKindsOf } from "../../core/drift/unmanaged/autoscalers.ts";
-import { type Manifest, withoutTests } from "../../core/manifests/manifest.ts";
+import { isSideHook } from "../../core/manifests/hook-annotations.ts";
+import { type Manifest, withoutSideHooks } from "../../core/manifests/manifest.ts";
 import { uniqueBy } from "../../core/model/base/collections.ts";
 import {
   kindKey,
@@ -32,7 +33,7 @@ import { podSelections } from "./pod-index.ts";
 export interface RevisionIndex {
   readonly refs: ReadonlyMap<ObjectKey, ObjectRef>;
   readonly kinds: readonly KindAtVersion[];
-  /** The kinds that only Helm's tests need. A test that is due reports a missing right itself. */
+  /** The kinds that only tests and `SyncFail` hooks need. Without a right to them, those are skipped. */
   readonly testKinds: ReadonlySet<string>;
   readonly scope: ApplySetScope;
   readonly namespaces: readonly string[];
@@ -112,9 +113,9 @@ function findTestKinds(manifests: readonly Manifest[], rules: Setup["rules"]): R
   function kindsOf({ body, id }: Manifest): readonly string[] {
     return [kindKey(id), ...podSelections(body, rules.versionPaths).map(kindKeyOf)];
   }
-  const kinds = new Set(manifests.filter(({ hook }) => hook?.isTest).flatMap(kindsOf));
+  const kinds = new Set(manifests.filter(({ hook }) => isSideHook(hook)).flatMap(kindsOf));
   if (kinds.size === 0) return kinds;
-  for (const kind of withoutTests(manifests).flatMap(kindsOf)) kinds.delete(kind);
+  for (const kind of withoutSideHooks(manifests).flatMap(kindsOf)) kinds.delete(kind);
   return kinds;
 }
 

@@ -11,6 +11,7 @@ import type { FamilyPrunes } from "../../core/plan/model/family.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
+import { DeleteHooks } from "./delete-hooks.ts";
 import type { PruneTotals } from "./prune-totals.ts";
 import { continueRemoval, type FamilyStack } from "./removal.ts";
 import type { RunningStack } from "./running-stack.ts";
@@ -23,6 +24,7 @@ interface Deps extends FamilyStack {
 export class FamilyMember {
   /** Stands in for the running family in a preview. */
   previewedPrunes: FamilyPrunes | undefined;
+  readonly deleteHooks: DeleteHooks;
   readonly #deps: Deps;
   readonly #findJobs = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter(isPlainJob),
@@ -30,6 +32,7 @@ export class FamilyMember {
 
   constructor(deps: Deps) {
     this.#deps = deps;
+    this.deleteHooks = new DeleteHooks(deps);
     this.previewedPrunes = deps.setup.previewedPrunes;
   }
 
@@ -134,11 +137,9 @@ export class FamilyMember {
   ): Promise<void> {
     const { setup } = this.#deps;
     await this.#recordPruneSetting(plan, isLeader);
-    await continueRemoval(this.#deps, {
-      plan,
-      snapshot,
-      mayWrite: () => isLeader() && setup.stacks.current === stacks,
-    });
+    const pass = { plan, snapshot, mayWrite: () => isLeader() && setup.stacks.current === stacks };
+    const awaitsHooks = await this.deleteHooks.advance(pass);
+    await continueRemoval(this.#deps, { ...pass, awaitsHooks });
   }
 
   /** Records that pruning is off, so that a move cannot turn it on unnoticed. */

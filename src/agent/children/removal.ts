@@ -27,6 +27,8 @@ export interface RemovalPass {
   readonly snapshot: Snapshot;
   /** Whether this process still leads the stack, and the set of stacks has not changed since the plan. */
   readonly mayWrite: () => boolean;
+  /** Whether delete hooks still need the child's state and kept objects. */
+  readonly awaitsHooks?: boolean;
 }
 
 /**
@@ -53,7 +55,7 @@ export async function continueRemoval(
   if (snapshot.rules.observeOnlyReason !== undefined && plan.orphans.length > 0) return;
   await releaseToolObjects(setup, { plan, snapshot, mayWrite });
   if (!(await recordKeptSecrets({ plan, snapshot, mayWrite }, stack))) return;
-  if (!mayRemove(snapshot)) return;
+  if (!mayRemove(snapshot) || pass.awaitsHooks === true) return;
   if (isKeptByRollback(plan, snapshot) || !removeReport(plan, stack, mayWrite)) return;
   if (!isPruned(stack) || !mayRelease(plan, snapshot, lookup)) return;
   // The orphans may be moving to a newly configured stack. If one is found, `mayWrite` fails.
@@ -68,7 +70,7 @@ export async function continueRemoval(
   }
 }
 
-function mayRemove({ family }: Snapshot): boolean {
+export function mayRemove({ family }: Snapshot): boolean {
   return family?.removal !== undefined && (family.removal.hold ?? family.unplanned) === undefined;
 }
 

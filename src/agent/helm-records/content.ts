@@ -68,7 +68,7 @@ export function hasObjects(release: JsonObject | undefined, objects: readonly Ma
   );
 }
 
-/** All hooks of a render, including those for tests, rollbacks and deletes, which Lockstep never runs. */
+/** All hooks of a render, including those that Lockstep does not run. */
 export function findHooks(
   files: readonly Pick<RenderedFile, "path" | "text">[],
 ): readonly ChartHook[] {

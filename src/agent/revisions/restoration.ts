@@ -51,6 +51,23 @@ export async function restoreRevision<Inputs>(
   return { commit, checkout, inputs, inputsId, secrets, renderDigest, location, content };
 }
 
+/** The parts of a revision that the removal of its stack needs. */
+export interface LastRevision {
+  readonly manifests: readonly Manifest[];
+  readonly deleteHooks: readonly Manifest[];
+  readonly secrets: readonly string[];
+}
+
+export async function readLastRevision(
+  { parts }: RevisionEntry,
+  manifests: readonly Manifest[],
+  readPart: (id: string) => Promise<string>,
+): Promise<LastRevision> {
+  const { deleteHooks = [] } = decodeDetails(await readPart(parts.details)).desired;
+  const { secrets } = parseAuthentic<Pick<LastRevision, "secrets">>(await readPart(parts.inputs));
+  return { manifests, deleteHooks, secrets };
+}
+
 /** Digests the secret objects again if the stack's digest key has changed since they were stored. */
 async function withCurrentDigests(
   manifests: readonly Manifest[],

@@ -4,11 +4,18 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import type { RevisionEntry } from "../../core/revisions/entry.ts";
+import { PARTIAL } from "../../core/target/stored-revisions.ts";
 import { retryConflicts } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { storeAccessOf } from "./access.ts";
 import { findApplied, RevisionArchive } from "./archive.ts";
-import { type RestoreOptions, restoreRevision, type StoredRevision } from "./restoration.ts";
+import {
+  type LastRevision,
+  type RestoreOptions,
+  readLastRevision,
+  restoreRevision,
+  type StoredRevision,
+} from "./restoration.ts";
 import type { RevisionUse } from "./retention.ts";
 import { findSignerFault, findWithdrawnRight } from "./rights.ts";
 import { saveRevision } from "./saving.ts";
@@ -120,6 +127,22 @@ export class RevisionStore<Inputs> {
       }
     });
     return found;
+  }
+
+  /**
+   * What a removed child ran last. It is not restored, so the child need not have the settings that
+   * it was rendered with.
+   */
+  async readLast(): Promise<LastRevision | undefined> {
+    return this.#withArchive(async (archive) => {
+      const entry = archive.entries.find(({ inputsId }) => inputsId !== PARTIAL);
+      if (entry === undefined) return undefined;
+      const fault = await findSignerFault(this.#setup, entry);
+      if (fault !== undefined) return this.#refuse(entry, fault);
+      const manifests = (await archive.readObjects(entry))?.listManifests();
+      if (manifests === undefined) return undefined;
+      return archive.read(entry, async (readPart) => readLastRevision(entry, manifests, readPart));
+    });
   }
 
   /** The encoded generated values that were stored with the newest revision. */

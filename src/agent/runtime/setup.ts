@@ -283,6 +283,7 @@ function compileRules(
     progressDeadlineMs: stack.gates.progressDeadlineMs,
     pauseMaxMs: stack.allowSkip ? undefined : configuredDeadlineMsOf(stack),
     startsPostHooksAtOnce: stack.gates.startsPostHooksAtOnce,
+    installRetries: stack.installRetries,
     unknownVersion: stack.gates.unknownVersion,
     allow: [...stack.ownership.allow.map(compileAllowRule), ...installerAllowRules(stack)],
     isStrict: stack.ownership.isStrict === true,

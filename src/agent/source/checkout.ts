@@ -29,6 +29,7 @@ import {
   findUnreadableInputs,
   rejectMisspelledKinds,
 } from "./render/declarations.ts";
+import { reviewDeleteHooks } from "./render/delete-hooks.ts";
 import { type BuildOptions, maskGraph } from "./render/desired-state.ts";
 
 /** The maximum number of validation errors reported for one revision. */
@@ -107,7 +108,9 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const { skipped } = assembly.value;
   const manifests = await addDigests(assembly.value.manifests, options);
   const argo = readArgoObjects(fullContent, options);
+  const { warnings: hookWarnings, ...deleteHooks } = reviewDeleteHooks(assembly.value, options);
   const warnings = mergeRepeatedWarnings([
+    ...hookWarnings,
     ...builder.findRendered(manifests).flatMap(warnOfGeneratedFields),
     ...(await findScriptWarnings(argo.argoObjects)),
     ...content.warnings,
@@ -119,6 +122,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     manifests,
     graph: maskGraph(graph, secretValues),
     skipped,
+    ...deleteHooks,
     hasChildren: declaresChildrenIn(options.path, content),
   };
   const unknownObjects = oneObjectPerKind.filter(({ id }) => scopeOf(id) === undefined);

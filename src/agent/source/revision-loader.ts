@@ -1,6 +1,6 @@
 import { dequal } from "dequal";
 import { declaresChildren } from "../../core/config/children/tree.ts";
-import { type Manifest, withoutTests } from "../../core/manifests/manifest.ts";
+import { type Manifest, withoutSideHooks } from "../../core/manifests/manifest.ts";
 import { type ResolvedInput, unpinnedKeyOf } from "../../core/manifests/render/unpinned.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
@@ -50,7 +50,7 @@ export class RevisionLoader {
     this.#deps = deps;
     this.#digestContent = createContentDigest(setup.ports.digest);
     this.#digestWithoutTests = memoize((manifests: readonly Manifest[]) => {
-      const others = withoutTests(manifests);
+      const others = withoutSideHooks(manifests);
       return others === manifests ? undefined : createContentDigest(setup.ports.digest)(others);
     });
   }

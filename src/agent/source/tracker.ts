@@ -66,6 +66,7 @@ export class SourceTracker {
     inputs: InputOptions & Pick<CheckOutOptions, "onChart">,
   ) => ReturnType<typeof readManifests>;
   readonly keptValues: KeptValueStore;
+  readonly store: Pick<RevisionStore<Inputs>, "isEnabled" | "readLast">;
   /** Fired when the repository may have a new commit. */
   readonly fetchTrigger = new Trigger();
   readonly #setup: StackSetup;
@@ -89,7 +90,7 @@ export class SourceTracker {
 
   constructor(setup: StackSetup, deps: Deps) {
     const { state } = deps;
-    const options = (): CheckOutOptions => this.#renderOptions;
+    const options = (): CheckOutOptions => this.renderOptions;
     const store = new RevisionStore<Inputs>(setup, { mayWrite: deps.isLeader });
     const inputs = new StackInputs(setup, {
       onChange: () => deps.queue.requestPass(),
@@ -118,6 +119,7 @@ export class SourceTracker {
     this.#renderer = renderer;
     this.inputs = inputs;
     this.loader = loader;
+    this.store = store;
     this.readManifests = base.readManifests;
     this.keptValues = new KeptValueStore(async () => store.readValues());
     const earlierDigests = new EarlierDigests({ ...deps, ...base, loader });
@@ -216,10 +218,10 @@ export class SourceTracker {
     const { rendered } = this.#tip;
     const { children = [], toolObjects = [] } = rendered?.checkout.declarations ?? {};
     if (rendered === undefined || children.length + toolObjects.length > 0) return false;
-    return !this.chart.isFollowing && this.#renderOptions.cache.renders.isEmpty;
+    return !this.chart.isFollowing && this.renderOptions.cache.renders.isEmpty;
   }
 
-  get #renderOptions(): CheckOutOptions {
+  get renderOptions(): CheckOutOptions {
     return this.#setup.renderSet.call(openRenderOptions, this.#setup);
   }
 

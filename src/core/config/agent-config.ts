@@ -1,7 +1,7 @@
 // The configuration as the rest of Lockstep uses it. The types are derived from `schema/schema.ts`,
 // so a new key needs no line here unless `parsing/parser.ts` renames or computes it.
 
-import type { HelmTests } from "../catalogue/profiles/profiles.ts";
+import type { DisabledHooks, HelmTests } from "../catalogue/profiles/profiles.ts";
 import type { FightRules } from "../drift/fights/fight.ts";
 import type { AllowRule } from "../drift/ownership/rules/allow-rules.ts";
 import { compileManagerPattern } from "../drift/ownership/rules/field-managers.ts";
@@ -114,6 +114,9 @@ interface NormalisedStackKeys {
     | undefined;
   /** Set by `helm.test`. It is kept out of `helm`, because it starts no Helm revision. */
   readonly helmTests?: HelmTests | undefined;
+  /** `helm.disableHooks` and `helm.installRetries`, which start no Helm revision either. */
+  readonly disabledHooks?: DisabledHooks | undefined;
+  readonly installRetries?: number | undefined;
   readonly promote?: PromoteConfig | undefined;
   readonly windows?: readonly DeploymentWindow[] | undefined;
   /** The service account to impersonate in every request for the stack's objects. */

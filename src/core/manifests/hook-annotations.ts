@@ -12,6 +12,8 @@ export interface Hook {
   readonly phase: "pre" | "sync" | "post";
   /** A test of Helm, or an object for tests. It is a post hook that comes after all others. */
   readonly isTest?: true;
+  /** Set if it is no part of a rollout, but runs when a sync has failed, or when a child is removed. */
+  readonly trigger?: "failure" | "delete";
   /** A support object of an earlier phase that tests need too. */
   readonly servesTests?: true;
   readonly operations: readonly HookOperation[];
@@ -32,13 +34,30 @@ const HELM_HOOK = "helm.sh/hook";
 const HOOK_KEYS = { argo: ARGO_HOOK, helm: HELM_HOOK } as const;
 const OPERATIONS = ["install", "upgrade"] as const;
 
-export const PHASE_RANK = { pre: 0, sync: 1, post: 2, test: 3 } as const;
+export const PHASE_RANK = {
+  pre: 0,
+  sync: 1,
+  post: 2,
+  test: 3,
+  fail: 4,
+  "pre-delete": 5,
+  "post-delete": 6,
+} as const;
 
 /** Source: `events` in pkg/release/v1/util/manifest_sorter.go in github.com/helm/helm. */
 const TEST_EVENTS: ReadonlySet<string> = new Set(["test", "test-success"]);
 
 /** Kinds that run to completion. */
 export const TASK_KINDS: ReadonlySet<string> = new Set(["Job.batch", "Pod"]);
+
+/** Argo CD creates this kind anew for each sync, and waits for its end. Helm waits only for `TASK_KINDS`. */
+const WORKFLOW = "Workflow.argoproj.io";
+
+/** Source: `hookTypeAnnotations` in controller/hook.go in github.com/argoproj/argo-cd. */
+const DELETE_EVENTS = [
+  { phase: "pre", argo: "PreDelete", helm: "pre-delete" },
+  { phase: "post", argo: "PostDelete", helm: "post-delete" },
+] as const;
 
 /**
  * The hook events that select each phase, in lower case.
@@ -92,20 +111,22 @@ function toEvents(names: readonly string[]): readonly string[] {
 }
 
 /**
- * One entry for each phase in which the object is a hook, earliest first. It includes a test that the
- * stack does not run, so that a live one is recognized after tests are turned off.
+ * One entry for each phase in which the object is a hook, earliest first. It includes those that the
+ * stack does not run, so that a live one is recognized after it is turned off.
  */
 export function readHooks(body: JsonObject, profile: Profile = PROFILES.Lockstep): readonly Hook[] {
   const annotation = readHookAnnotation(body, profile);
   if (annotation === undefined) return [];
   const runsOnEverySync = profile.helmHooksRun === "every-sync";
   const deletePolicies = profile.hooks
-    .flatMap((tool) => annotationListOf(body, `${HOOK_KEYS[tool]}-delete-policy`))
+    .flatMap((each) => annotationListOf(body, `${HOOK_KEYS[each]}-delete-policy`))
     .map((word) => word.toLowerCase().replaceAll("-", ""));
+  const tool = runsOnEverySync ? "argo" : annotation.tool;
+  const kind = kindKey(idOf(body));
   const common = {
-    tool: runsOnEverySync ? "argo" : annotation.tool,
+    tool,
     weight: firstIntegerOf(body, [...profile.waveKeys, HOOK_WEIGHT]),
-    isTask: TASK_KINDS.has(kindKey(idOf(body))),
+    isTask: TASK_KINDS.has(kind) || (tool === "argo" && kind === WORKFLOW),
     deleteWhen: {
       complete: deletePolicies.includes("hooksucceeded"),
       failed: deletePolicies.includes("hookfailed"),
@@ -119,16 +140,63 @@ export function readHooks(body: JsonObject, profile: Profile = PROFILES.Lockstep
       ? []
       : [{ ...common, phase: entry.phase, operations: runsOnEverySync ? OPERATIONS : operations }];
   });
-  const hasTestEvent =
-    annotation.tool === "helm" && annotation.activeEvents.some((event) => TEST_EVENTS.has(event));
-  return hasTestEvent
-    ? [...hooks, { ...common, phase: "post", isTest: true, operations: OPERATIONS }]
-    : hooks;
+  const sideHooks = readSideEvents(body, annotation, profile).map((each) => ({
+    ...common,
+    ...each,
+    operations: OPERATIONS,
+  }));
+  return [...hooks, ...sideHooks];
 }
 
-/** `readHooks`, without a test that the stack does not run. */
+function readSideEvents(
+  body: JsonObject,
+  { tool, activeEvents }: HookAnnotation,
+  profile: Profile,
+): readonly Pick<Hook, "phase" | "isTest" | "trigger">[] {
+  const isTest = tool === "helm" && activeEvents.some((event) => TEST_EVENTS.has(event));
+  // For its delete hooks, Argo CD reads both annotations.
+  const deleteEvents = DELETE_EVENTS.filter((names) =>
+    profile.hookNames === "exact"
+      ? profile.hooks.some((each) => annotationListOf(body, HOOK_KEYS[each]).includes(names[each]))
+      : activeEvents.includes(names[tool].toLowerCase()),
+  );
+  return [
+    ...(isTest ? [{ phase: "post", isTest } as const] : []),
+    ...(activeEvents.includes("syncfail") ? [{ phase: "post", trigger: "failure" } as const] : []),
+    ...deleteEvents.map(({ phase }) => ({ phase, trigger: "delete" }) as const),
+  ];
+}
+
+/** `readHooks`, without the hooks and tests that the stack's settings turn off. */
 export function readEnabledHooks(body: JsonObject, profile: Profile): readonly Hook[] {
-  return readHooks(body, profile).filter(({ isTest }) => !isTest || isTestSelected(body, profile));
+  const { disabledHooks = [] } = profile;
+  return readHooks(body, profile).flatMap((hook) => {
+    if (hook.isTest) return isTestSelected(body, profile) ? hook : [];
+    if (hook.trigger === "delete" && disabledHooks.includes("delete")) return [];
+    if (hook.trigger !== undefined) return hook;
+    const operations = hook.operations.filter((each) => !disabledHooks.includes(each));
+    return operations.length === 0 ? [] : { ...hook, operations };
+  });
+}
+
+/** Whether the object is a hook that the stack's own settings leave out, which needs no warning. */
+export function isTurnedOff(body: JsonObject, profile: Profile): boolean {
+  const hasSetting = (profile.tests ?? profile.disabledHooks) !== undefined;
+  return (
+    hasSetting &&
+    readHooks(body, profile).length > 0 &&
+    readEnabledHooks(body, profile).length === 0
+  );
+}
+
+/** Whether the object is a hook only for a failed sync or a removal. */
+export function isTriggeredOnly(body: JsonObject, profile?: Profile): boolean {
+  return readHooks(body, profile)[0]?.trigger !== undefined;
+}
+
+/** Whether the hook is beside the rollout's content: a test, or a hook for a failure or a removal. */
+export function isSideHook(hook: Hook | undefined): boolean {
+  return (hook?.isTest ?? hook?.trigger) !== undefined;
 }
 
 /** Helm's filters also apply to support objects. Source: pkg/action/release_testing.go. */
@@ -144,7 +212,9 @@ export function isTestOnly(body: JsonObject, profile: Profile): boolean {
 }
 
 /** The phase as users see it. */
-export function phaseNameOf({ phase, isTest }: Hook): keyof typeof PHASE_RANK {
+export function phaseNameOf({ phase, isTest, trigger }: Hook): keyof typeof PHASE_RANK {
+  if (trigger === "failure") return "fail";
+  if (trigger === "delete") return phase === "pre" ? "pre-delete" : "post-delete";
   return isTest ? "test" : phase;
 }
 

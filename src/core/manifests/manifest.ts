@@ -2,7 +2,7 @@ import type { Profile } from "../catalogue/profiles/profiles.ts";
 import type { Problem } from "../model/base/problem.ts";
 import type { JsonObject, PathSegment } from "../model/object/json.ts";
 import type { ObjectId } from "../model/object/object-id.ts";
-import type { Hook } from "./hook-annotations.ts";
+import { type Hook, isSideHook } from "./hook-annotations.ts";
 import type { GeneratedField } from "./inputs/generated/generated-fields.ts";
 
 /** A file to parse, from the repository or a renderer. */
@@ -183,9 +183,9 @@ export type ManifestResult<Value, Readable> =
       readonly readableManifests: readonly Readable[];
     };
 
-/** The manifests without Helm's tests. It is the same array if there are none. */
-export function withoutTests(manifests: readonly Manifest[]): readonly Manifest[] {
-  return manifests.some(({ hook }) => hook?.isTest)
-    ? manifests.filter(({ hook }) => !hook?.isTest)
+/** The manifests without those of `isSideHook`. It is the same array if there are none. */
+export function withoutSideHooks(manifests: readonly Manifest[]): readonly Manifest[] {
+  return manifests.some(({ hook }) => isSideHook(hook))
+    ? manifests.filter(({ hook }) => !isSideHook(hook))
     : manifests;
 }

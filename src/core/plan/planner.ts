@@ -17,6 +17,7 @@ import { PlanState } from "./incremental/state.ts";
 import { earliest, type ObjectPlan, type OrphanPlan, type Plan, type Query } from "./model/plan.ts";
 import { findLive, type Snapshot } from "./model/snapshot.ts";
 import { findDataLoss } from "./policy/data-loss.ts";
+import { warnOfDeleteHooks } from "./prune/delete-hooks.ts";
 import { findUnmatchedRules } from "./result/unmatched-rules.ts";
 
 /** The maximum number of warnings in a plan. One rule can produce a warning for every object. */
@@ -71,7 +72,9 @@ function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Qu
   // Keep a removed child's hook state unless this plan deletes something. The child may only have
   // been renamed, and the new stack then takes over its hook runs.
   const keepsHookState =
-    snapshot.family?.removal !== undefined && decisions.orphans.every(({ step }) => !step);
+    snapshot.family?.removal !== undefined &&
+    snapshot.desired.manifests.length === 0 &&
+    decisions.orphans.every(({ step }) => !step);
   return {
     revision: snapshot.desired.revision,
     queries: [...context.queries.values()],
@@ -84,7 +87,10 @@ function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Qu
       ? undefined
       : withPauseRecord(state.hookState, pause, decisions.active),
     externalTargets: [...context.externalTargets.values()],
-    warnings: findWarnings(context, snapshot),
+    warnings: [
+      ...warnOfDeleteHooks(decisions.orphans, snapshot),
+      ...findWarnings(context, snapshot),
+    ],
     requeueAtMs: earliest(requeueTimesMs),
   };
 }

@@ -67,6 +67,7 @@ type Details = Omit<Checkout, "desired" | "declarations"> & {
 
 type StoredDetails = Omit<Details, "desired"> & {
   readonly hasChildren?: boolean | undefined;
+  readonly deleteHooks?: DesiredState["deleteHooks"] | undefined;
   readonly skipped?: readonly ObjectKey[] | undefined;
 };
 
@@ -78,13 +79,15 @@ export function encodeDetails(checkout: Checkout): string {
     unknownKinds,
     ...(footprint && { footprint }),
     hasChildren: desired.hasChildren,
+    deleteHooks: desired.deleteHooks,
     skipped: desired.skipped && [...desired.skipped],
   } satisfies StoredDetails);
 }
 
 export function decodeDetails(text: string): Details {
-  const { hasChildren, skipped, ...details } = parseAuthentic<StoredDetails>(text);
+  const { hasChildren, skipped, deleteHooks, ...details } = parseAuthentic<StoredDetails>(text);
   const desired = {
+    ...(deleteHooks && { deleteHooks }),
     ...(skipped && { skipped: new Set(skipped) }),
     ...(hasChildren !== undefined && { hasChildren }),
   };

@@ -200,10 +200,13 @@ async function render(
   // The counter is the 4 in `1.2.3+4`, kept from the last release that Flux made.
   addVersionCounter(build, release, settings);
   const crdPolicy = chooseCrdPolicy(release, settings);
-  const keepsOnlyTests = settings.skipHooks === true && tools.profile.tests !== undefined;
+  // A HelmRelease without install and upgrade hooks still has its delete hooks. The parser leaves out the others.
+  const { disabledHooks = [], tests } = tools.profile;
+  const keepsHooks = disabledHooks.includes("install") && disabledHooks.includes("upgrade");
+  const keepsOnlyTests = settings.skipHooks === true && tests !== undefined && !keepsHooks;
   const args = build.args
     .filter((each) => each !== "--include-crds" || crdPolicy !== "skip")
-    .filter((each) => each !== "--no-hooks" || !keepsOnlyTests);
+    .filter((each) => each !== "--no-hooks" || !(keepsOnlyTests || keepsHooks));
   // When Helm is connected to a server for `lookup`, it also takes the API versions from there. So
   // overriding `apiVersions` disables lookups.
   const lookups = settings.apiVersions === undefined ? release.lookups : undefined;

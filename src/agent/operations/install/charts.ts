@@ -94,6 +94,7 @@ function mergeDesiredStates(first: DesiredState, second: DesiredState): DesiredS
   return {
     ...first,
     manifests: uniqueBy([...first.manifests, ...second.manifests], ({ id }) => objectKey(id)),
+    deleteHooks: [first, second].flatMap(({ deleteHooks = [] }) => deleteHooks),
     graph: { ...first.graph, edges: [...first.graph.edges, ...second.graph.edges] },
   };
 }

@@ -16,6 +16,7 @@ import {
   readStoredState,
   stateConfigMapId,
 } from "../../../core/plan/inventory/state-config-map.ts";
+import { stubDeleteHooks } from "../../../core/plan/inventory/stored-delete-hooks.ts";
 import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import { modeInManifest } from "../../../core/plan/model/mode.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
@@ -32,6 +33,8 @@ interface Orphan extends ObjectId {
 export interface StackOrphans {
   readonly orphans: readonly Orphan[];
   readonly recordedKinds?: readonly string[];
+  /** The delete hooks that its state lists, which Git may no longer have. */
+  readonly recordedHooks?: DesiredState["manifests"];
   /** Why `orphans` may be incomplete: the reads and lists that failed. */
   readonly readFailures?: readonly string[];
 }
@@ -107,7 +110,8 @@ export async function findOrphans(
     [...statusObjects, ...listedMembers].map((each) => [objectKey(each), each]),
   );
   for (const { id } of manifests) orphansByKey.delete(objectKey(id));
-  return { orphans: [...orphansByKey.values()], recordedKinds, readFailures };
+  const recordedHooks = states.flatMap(({ deleteHooks }) => stubDeleteHooks(deleteHooks));
+  return { orphans: [...orphansByKey.values()], recordedKinds, recordedHooks, readFailures };
 }
 
 /** Lists the members of one kind. @throws {ClusterError} */

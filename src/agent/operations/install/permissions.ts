@@ -57,7 +57,7 @@ import {
 /** The inputs from which a stack's permissions are computed. */
 export interface StackContent extends StackOrphans, ChartReads {
   readonly stack: StackConfig;
-  readonly desired: Pick<DesiredState, "manifests"> & {
+  readonly desired: Pick<DesiredState, "manifests" | "deleteHooks"> & {
     readonly graph: Pick<DesiredState["graph"], "edges">;
   };
 }
@@ -83,6 +83,26 @@ export function permissionsOf(
   agent: AgentConfig["agent"],
   resources: ResourceNamesByKind,
   otherStacks: readonly StackContent[] = [],
+): StackPermissions {
+  const own = permissionsOfManifests(content, agent, resources, otherStacks);
+  const { desired, recordedHooks = [] } = content;
+  const hooks = [...(desired.deleteHooks ?? []), ...recordedHooks];
+  if (hooks.length === 0) return own;
+  const manifests = [...desired.manifests, ...hooks];
+  const removal = { ...content, desired: { ...desired, manifests } };
+  const all = permissionsOfManifests(removal, agent, resources, otherStacks);
+  // Without its rights, a delete hook is skipped with a warning.
+  return {
+    agent: [...own.agent, ...all.agent.map((each) => ({ ...each, isOptional: true }))],
+    tenant: [...own.tenant, ...all.tenant.map((each) => ({ ...each, isOptional: true }))],
+  };
+}
+
+function permissionsOfManifests(
+  content: StackContent,
+  agent: AgentConfig["agent"],
+  resources: ResourceNamesByKind,
+  otherStacks: readonly StackContent[],
 ): StackPermissions {
   const { stack, desired } = content;
   const configSourceRules = desired.manifests.flatMap((each) => configSourceAccess(each, stack));

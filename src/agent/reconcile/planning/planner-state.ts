@@ -186,6 +186,7 @@ export class PlannerState {
       ...this.#deps.announcer.withdrawalTimesMs,
       this.#provenance.retryAtMs,
       this.stateAge.retryAtMs,
+      this.family.deleteHooks.retryAtMs,
       this.#generatedValues.retryAtMs,
     ];
   }
@@ -246,6 +247,7 @@ export class PlannerState {
     const willWrite = options.mayWrite && plan.active.some(({ step }) => step !== undefined);
     const warnings = [
       ...this.#provenance.warnings,
+      ...this.family.deleteHooks.warnings,
       ...this.#generatedValues.commit(willWrite),
       ...(await this.otherAgent.readWarnings(snapshot, otherStacks)),
     ];
@@ -264,7 +266,9 @@ export class PlannerState {
     const implicitNamespaceKeys = this.#findImplicitNamespaces(snapshot.desired.manifests).map(
       ({ id }) => objectKey(id),
     );
-    for (const [key, entry] of findHistoryUpdates(plan, results, snapshot)) {
+    const updates = findHistoryUpdates(plan, results, snapshot);
+    this.#replanHooksAfterRejection(updates, snapshot);
+    for (const [key, entry] of updates) {
       this.history.set(key, entry);
       // Store no receipt for the Namespace that `createNamespace` adds. It is never checked for drift, so a
       // receipt would save no dry run.
@@ -298,6 +302,17 @@ export class PlannerState {
     }
   }
 
+  /** A new rejection may start a `SyncFail` hook, or skip a test. */
+  #replanHooksAfterRejection(
+    updates: ReturnType<typeof findHistoryUpdates>,
+    { desired, history }: Snapshot,
+  ): void {
+    if (desired.graph.hooks === undefined) return;
+    if ([...updates].some(([key, entry]) => entry?.refused && !history.get(key)?.refused)) {
+      this.#deps.queue.requestPass();
+    }
+  }
+
   #watchedByName(): readonly ObjectRef[] {
     const implicitNamespaces = this.#findImplicitNamespaces(
       this.#deps.source.desired?.manifests ?? [],
@@ -327,7 +342,8 @@ export class PlannerState {
     const { unknownKinds } = active;
     await this.#forgetOtherStacksIfOutdated(active.desired.revision);
     const earlierDigests = await this.#deps.source.readGeneratedState();
-    const desired = await this.#deps.dependencies.overrides.apply(active.desired);
+    const ownDesired = await this.#deps.dependencies.overrides.apply(active.desired);
+    const { desired, deleteHooks } = await family.deleteHooks.prepare(ownDesired);
     await this.stateAge.completeInventory();
     const observed = await cache.observe(desired, {
       unknownKinds,
@@ -376,6 +392,7 @@ export class PlannerState {
       stackWaits: this.#deps.dependencies.beginPass(desired, isRollback),
       keptSecrets: content.keptSecrets,
       waitsUntilSecretsStored: !isPreview(options),
+      deleteHooks,
       family: family.familyPrunes(cache.orphans.size > 0),
       confirmedOrphans: content.confirmedOrphans && new Set(content.confirmedOrphans),
       confirmedPrune:

@@ -1,4 +1,5 @@
 import type { AccessPolicy } from "../../../core/config/access/policy.ts";
+import type { Permission } from "../../../core/config/install/rbac.ts";
 import type { Warning } from "../../../core/manifests/manifest.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
@@ -115,6 +116,11 @@ export class ScopedCluster implements ClusterPort {
       .join(", ");
     const what = `${kinds} cannot be listed cluster-wide, so orphans and dependents in other namespaces are not seen; if that is intended, set allow.namespaces`;
     return [{ where: "permissions", what }];
+  }
+
+  /** What RBAC says. The access policy is not asked. */
+  async isAllowed(permission: Permission): Promise<boolean> {
+    return (await this.#cluster.isAllowed?.(permission)) ?? true;
   }
 
   watch(selection: ObjectSelection, onChange: WatchHandler): ResourceWatch {

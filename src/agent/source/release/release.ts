@@ -3,7 +3,7 @@ import {
   DIGEST_VERSION,
   hasGeneratedFields,
 } from "../../../core/manifests/inputs/render-digest.ts";
-import { type Manifest, type Warning, withoutTests } from "../../../core/manifests/manifest.ts";
+import { type Manifest, type Warning, withoutSideHooks } from "../../../core/manifests/manifest.ts";
 import type { Lookup } from "../../../core/manifests/render/lookup.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import type { Digest } from "../../../core/model/base/digest.ts";
@@ -73,7 +73,7 @@ export function toStoredRelease({ lookups, ...release }: ReleaseRevision): Store
  * count, because turning them on starts no Helm revision.
  */
 export function digestOutput(desired: readonly Manifest[], digest: Digest): string | undefined {
-  const manifests = withoutTests(desired);
+  const manifests = withoutSideHooks(desired);
   const digests = manifests
     .filter(({ rendering }) => rendering?.isInRelease === true)
     .map((each) => each.digest);

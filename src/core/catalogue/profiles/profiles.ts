@@ -55,7 +55,11 @@ export interface Profile {
   readonly chartRanges: "helm" | "tags";
   /** Set if the stack runs Helm's tests. It comes from the stack's settings, so no row has it. */
   readonly tests?: HelmTests | undefined;
+  /** `helm.disableHooks`, which no row has either. */
+  readonly disabledHooks?: DisabledHooks | undefined;
 }
+
+export type DisabledHooks = readonly ("install" | "upgrade" | "delete")[];
 
 /** `helm.testOptions`. */
 export interface HelmTests {
@@ -163,9 +167,11 @@ const PROFILES_BY_KIND: ReadonlyMap<string, Profile> = new Map<string, Profile>(
 interface ProfiledStack {
   readonly parent?: { readonly tool?: { readonly id: { readonly kind: string } } } | undefined;
   readonly helmTests?: HelmTests | undefined;
+  readonly disabledHooks?: DisabledHooks | undefined;
 }
 
-export function profileOf({ parent, helmTests }: ProfiledStack): Profile {
+export function profileOf({ parent, helmTests, disabledHooks }: ProfiledStack): Profile {
   const row = PROFILES_BY_KIND.get(parent?.tool?.id.kind ?? "") ?? PROFILES.Lockstep;
-  return helmTests === undefined ? row : { ...row, tests: helmTests };
+  if ((helmTests ?? disabledHooks) === undefined) return row;
+  return { ...row, tests: helmTests, ...(disabledHooks && { disabledHooks }) };
 }

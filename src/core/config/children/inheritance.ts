@@ -78,6 +78,8 @@ export function inherit(configuredParent: StackConfig, declared: ParsedDeclarati
     takesOverCrds: own.takesOverCrds,
     helmRecords: own.helmRecords,
     helmTests: own.helmTests,
+    disabledHooks: own.disabledHooks,
+    installRetries: own.installRetries,
     kustomize: own.kustomize,
     applicationSet: own.applicationSet,
     resourceSet: own.resourceSet,

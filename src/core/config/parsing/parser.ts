@@ -99,6 +99,8 @@ function keysBesideHelm({
   takeOverCrds,
   record,
   maxHistory,
+  disableHooks,
+  installRetries,
   test,
   testOptions = {},
 }: ConfigFileStack["helm"]): Partial<StackConfig> {
@@ -110,6 +112,8 @@ function keysBesideHelm({
   } = testOptions;
   return {
     ...(test === true && { helmTests: { timeoutMs: timeout, include, exclude, ignoreFailures } }),
+    ...(disableHooks && { disabledHooks: disableHooks }),
+    ...(installRetries !== undefined && { installRetries }),
     ...(takeOverCrds === true && { takesOverCrds: true }),
     ...((record ?? maxHistory) !== undefined && { helmRecords: { record, maxHistory } }),
   };
@@ -122,7 +126,8 @@ function normaliseKeys(input: ConfigFileStack, cluster: string): StackConfig {
   // `offer` is how long a reverted change stays proposed in the pull request.
   const { every, offer, ...reports } = input.reports;
   const { takeOverCrds: _, record: __, maxHistory: ___, wait, ...helmAndTests } = input.helm;
-  const { test: _test, testOptions: _testOptions, ...helm } = helmAndTests;
+  const { test: _test, testOptions: _testOptions, ...helmAndHooks } = helmAndTests;
+  const { disableHooks: _disableHooks, installRetries: _installRetries, ...helm } = helmAndHooks;
   const { allowHosts, credentials, trustedRootFile, allowUnpinned, ...source } = input.source;
   const conventions = CONVENTIONS.find((each) => input.children?.from.includes(each));
   return {

@@ -132,6 +132,15 @@ export const helmConfig = section({
   test: optionalFlag.describe(
     "If true, Helm's tests run at the end of each rollout, and a failure fails it.",
   ),
+  disableHooks: entries(z.enum(["install", "upgrade", "delete"]))
+    .optional()
+    .describe("Any of `install`, `upgrade` and `delete`: the operations that run no hooks."),
+  installRetries: z
+    .int()
+    .optional()
+    .describe(
+      "How often a failed hook or test of an install is run again. If negative, without end.",
+    ),
   testOptions: section({
     timeout: text(checkDuration("1s", "168h"))
       .optional()

@@ -22,6 +22,8 @@ const NAME_LENGTH_MAX = 63;
 
 interface Expansion {
   readonly manifests: readonly Manifest[];
+  /** An object that runs both before and after the removal is listed twice. */
+  readonly deleteHooks: readonly Manifest[];
   /** Objects with Argo CD's `Skip` hook, which are neither applied nor pruned. */
   readonly skipped: ReadonlySet<ObjectKey>;
   readonly warnings: readonly Warning[];
@@ -41,8 +43,10 @@ export function expandHooks(inputManifests: readonly Manifest[], profile: Profil
   const { manifests, warnings } = resolveTwins(expanded, (each, hook) =>
     withUniqueName(each, hook, usedKeys),
   );
+  const deleteHooks = expandDeleteHooks(inputManifests, usedKeys, profile);
   return {
     manifests,
+    deleteHooks,
     skipped: new Set(skipped.map(({ id }) => objectKey(id))),
     warnings: [
       ...skipped.map((each) => ({
@@ -51,7 +55,7 @@ export function expandHooks(inputManifests: readonly Manifest[], profile: Profil
       })),
       ...warnings,
     ],
-    problems: findProblems(manifests, profile),
+    problems: findProblems([...manifests, ...deleteHooks], profile),
   };
 }
 
@@ -60,13 +64,38 @@ function expand(
   usedKeys: Set<ObjectKey>,
   profile: Profile,
 ): readonly Manifest[] {
-  const hooks = readEnabledHooks(manifest.body, profile);
+  const allHooks = readEnabledHooks(manifest.body, profile);
+  const hooks = allHooks.filter(({ trigger }) => trigger !== "delete");
   const [first] = hooks;
-  if (first === undefined) return [manifest];
-  const isNamed = textAt(manifest.body, "metadata", "name") !== undefined;
+  if (first === undefined) return allHooks.length === 0 ? [manifest] : [];
   return (first.isTask ? hooks : [{ ...first, ...combineEvents(hooks) }]).map((hook, index) =>
-    isNamed && index === 0 ? { ...manifest, hook } : withUniqueName(manifest, hook, usedKeys),
+    isNamed(manifest) && index === 0
+      ? { ...manifest, hook }
+      : withUniqueName(manifest, hook, usedKeys),
   );
+}
+
+/** As in Helm, the last hook of a name replaces the others of its phase. */
+function expandDeleteHooks(
+  manifests: readonly Manifest[],
+  usedKeys: Set<ObjectKey>,
+  profile: Profile,
+): readonly Manifest[] {
+  const byPhaseAndKey = new Map<string, Manifest>();
+  for (const manifest of manifests.filter(({ body }) => !isSkipHook(body, profile))) {
+    for (const hook of readEnabledHooks(manifest.body, profile)) {
+      if (hook.trigger !== "delete") continue;
+      const named = isNamed(manifest)
+        ? { ...manifest, hook }
+        : withUniqueName(manifest, hook, usedKeys);
+      byPhaseAndKey.set(`${hook.phase} ${objectKey(named.id)}`, named);
+    }
+  }
+  return [...byPhaseAndKey.values()];
+}
+
+function isNamed({ body }: Manifest): boolean {
+  return textAt(body, "metadata", "name") !== undefined;
 }
 
 /**

@@ -24,9 +24,12 @@ export function orderHooks(
 ): HookOrder {
   const positions = rankPositions(manifests, profile);
   const hookKeys = new Set(positions.flatMap(({ hook, key }) => (hook ? key : [])));
+  const failureKeys = new Set(positions.filter(isFailureHook).map(({ key }) => key));
   // A selector that happens to match a hook's pods, such as a PodDisruptionBudget's, must not move
   // the hook to an earlier stage. Pod setup edges from or to a hook are dropped too.
   const relevantEdges = graphEdges.filter((edge) => {
+    // What a `SyncFail` hook refers to may be held by the very failure that starts it.
+    if (failureKeys.has(objectKey(edge.dependent))) return failureKeys.has(objectKey(edge.target));
     const isToHook = hookKeys.has(objectKey(edge.target));
     if (isToHook && isFoundByLabels(edge)) return false;
     return !(isPodSetupEdge(edge) && (isToHook || hookKeys.has(objectKey(edge.dependent))));
@@ -54,6 +57,10 @@ export function orderHooks(
     hookPrerequisites,
     edges,
   };
+}
+
+function isFailureHook({ hook }: RolloutPosition): boolean {
+  return hook?.trigger === "failure";
 }
 
 function rankPositions(
@@ -167,16 +174,21 @@ function isBinding({ kind }: ObjectId): boolean {
  * other object is ordered between the hooks before and after its stage. Finished hooks are left
  * out, because a gate checks only its direct target and would pass at once. Hook Jobs and Pods form
  * a second chain. Otherwise a change could overtake an unfinished Job by waiting only for a hook
- * such as a ServiceAccount, which is ready at once.
+ * such as a ServiceAccount, which is ready at once. `SyncFail` hooks wait only for each other.
  */
 export function findHookEdges(
   { stages }: HookOrder,
   isUnfinished: (key: ObjectKey) => boolean,
 ): readonly Edge[] {
-  return [
-    ...buildChainEdges(stages, ({ hook, key }) => hook !== undefined && isUnfinished(key)),
-    ...buildChainEdges(stages, ({ hook, key }) => hook?.isTask === true && isUnfinished(key)),
-  ];
+  return [false, true].flatMap((isAfterFailure) => {
+    const own = stages.map((stage) =>
+      stage.filter((each) => isFailureHook(each) === isAfterFailure),
+    );
+    return [
+      ...buildChainEdges(own, ({ hook, key }) => hook !== undefined && isUnfinished(key)),
+      ...buildChainEdges(own, ({ hook, key }) => hook?.isTask === true && isUnfinished(key)),
+    ];
+  });
 }
 
 function buildChainEdges(

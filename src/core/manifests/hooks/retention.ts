@@ -36,10 +36,12 @@ export function retentionOf(
   const [hook] = hooks;
   if (hook === undefined) return "ordinary";
   if (hook.isTask) return "disposable";
-  if (hook.tool !== "helm") return "ordinary";
   const id = idOf(object);
+  if (hook.trigger === "delete" && isDisposableKind(id)) return "disposable";
+  if (hook.tool !== "helm") return "ordinary";
   const runsOnUpgrade = hooks.some(
-    ({ isTest, operations }) => isTest === hook.isTest && operations.includes("upgrade"),
+    ({ isTest, trigger, operations }) =>
+      isTest === hook.isTest && trigger === hook.trigger && operations.includes("upgrade"),
   );
   const isDeletedOnSuccess = hook.deleteWhen.complete;
   if (kindKey(id) === "Secret") return runsOnUpgrade && isDeletedOnSuccess ? "disposable" : "kept";

@@ -17,6 +17,7 @@ const RUN_FLAGS = [
   "isSkipped",
   "isTimedOut",
   "isRepeat",
+  "isForbidden",
 ] as const;
 
 /** The latest run of one hook. */
@@ -41,6 +42,10 @@ export interface Run {
   readonly isTimedOut?: boolean;
   /** A test that runs a second time, because its first run was interrupted. */
   readonly isRepeat?: boolean;
+  /** It was skipped, because the stack lacks a right that it needs. */
+  readonly isForbidden?: boolean;
+  /** How many failed runs of an install came before it. */
+  readonly retryCount?: number | undefined;
   /**
    * The last failure that was seen. It is recorded because the pod may not outlive the run: a delete
    * policy removes it, and so does the Job controller under `restartPolicy: OnFailure`.
@@ -89,7 +94,8 @@ export function serializeHookState(state: HookState): string {
   const { operation, contentDigest, retryDigest, runs, reinstallTimesMs, isResetting, pause } =
     state;
   const lines = [...runs].map(([key, run]) => {
-    const flags = RUN_FLAGS.filter((flag) => run[flag] === true);
+    const retries = run.retryCount === undefined ? [] : [`retries=${run.retryCount}`];
+    const flags = [...RUN_FLAGS.filter((flag) => run[flag] === true), ...retries];
     const failure = run.failure === undefined ? [] : [formatFailure(run.failure)];
     return [key, run.status, run.id, run.contentDigest, run.endedAtMs, ...flags, ...failure].join(
       " ",
@@ -115,6 +121,7 @@ export function parseHookState(text: string): HookState | undefined {
       const endedAtMs = Number(time);
       const flags = Object.fromEntries(RUN_FLAGS.map((each) => [each, flagNames.includes(each)]));
       const [failure] = flagNames.flatMap(readFailure);
+      const [retries] = flagNames.flatMap((word) => /^retries=(\d{1,9})$/.exec(word)?.[1] ?? []);
       return status === undefined || Number.isNaN(endedAtMs)
         ? []
         : [
@@ -127,6 +134,7 @@ export function parseHookState(text: string): HookState | undefined {
                 endedAtMs,
                 ...flags,
                 ...(failure && { failure }),
+                ...(retries !== undefined && { retryCount: Number(retries) }),
               },
             ],
           ];

@@ -40,7 +40,10 @@ export function belongsToRun(task: JsonObject | undefined, run: Run): boolean {
 
 export function taskStatusOf(task: JsonObject): "running" | "complete" | "failed" {
   const phase = textAt(task, "status", "phase");
-  if (phase === "Failed" || conditionStatus(task, "Failed") === "True") return "failed";
+  // An Argo Workflow may also end with `Error`.
+  if (phase === "Failed" || phase === "Error" || conditionStatus(task, "Failed") === "True") {
+    return "failed";
+  }
   // A Pod that is deleted while running also reports Succeeded if it exits with 0 on SIGTERM.
   const hasSucceeded = phase === "Succeeded" && !isTerminating(task);
   // So does one that its node evicts or shuts down.

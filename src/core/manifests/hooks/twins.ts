@@ -7,7 +7,7 @@ import {
   objectAt,
 } from "../../model/object/json.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
-import { type Hook, PHASE_RANK, phaseNameOf } from "../hook-annotations.ts";
+import { type Hook, isSideHook, PHASE_RANK, phaseNameOf } from "../hook-annotations.ts";
 import { formatLocation, type Manifest, type Warning } from "../manifest.ts";
 
 type HookManifest = Manifest & { readonly hook: Hook };
@@ -84,9 +84,13 @@ function findTwins(manifests: readonly Manifest[]): readonly Twins[] {
   const candidates = manifests.filter(({ id }) => hookKeys.has(objectKey(id)));
   return [...groupBy(candidates, ({ id }) => objectKey(id)).values()].flatMap((group) => {
     const primary =
-      group.find((each) => !isHook(each)) ?? group.find(({ hook }) => !hook?.isTest) ?? group[0];
+      group.find((each) => !isHook(each)) ??
+      group.find(({ hook }) => !isSideHook(hook)) ??
+      group[0];
     const others = group.filter((each) => each !== primary);
-    const argoPhases = group.flatMap(({ hook }) => (hook?.tool === "argo" ? [hook.phase] : []));
+    const argoPhases = group.flatMap(({ hook }) =>
+      hook?.tool === "argo" ? [phaseNameOf(hook)] : [],
+    );
     const hasDuplicateArgoPhase = new Set(argoPhases).size < argoPhases.length;
     if (primary === undefined || others.length === 0 || hasDuplicateArgoPhase) return [];
     return others.every(isHook) ? [{ primary, others }] : [];

@@ -4,7 +4,7 @@ import { pathText } from "../../model/base/text.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
 import { kindKey, objectKey } from "../../model/object/object-id.ts";
-import { TASK_KINDS } from "../hook-annotations.ts";
+import { isTriggeredOnly, TASK_KINDS } from "../hook-annotations.ts";
 import type { Manifest, ParsedFile, ParsedManifest, Warning } from "../manifest.ts";
 import { describeObject } from "../parsing/object.ts";
 import type { RenderedFile } from "../render/rendered-file.ts";
@@ -102,21 +102,22 @@ export function withoutKindsAndNames(
 
 /**
  * Matches each object of the first render with its counterpart in the second. Returns `undefined`
- * if their ids differ, except in the names of Jobs and Pods.
+ * if their ids differ, except in the names of Jobs, Pods and hooks that no rollout runs.
  */
 function matchRenders(
   first: readonly ParsedManifest[],
   second: readonly ParsedManifest[],
 ): readonly ParsedManifest[] | undefined {
   const byKey = new Map(second.map((each) => [objectKey(each.id), each]));
-  const counterparts = first.map(({ id }, index) => {
+  const counterparts = first.map(({ id, body }, index) => {
     const samePosition = second[index];
     if (samePosition === undefined || objectKey(samePosition.id) === objectKey(id)) {
       return samePosition;
     }
+    const mayBeRenamed = TASK_KINDS.has(kindKey(id)) || isTriggeredOnly(body);
     return (
       byKey.get(objectKey(id)) ??
-      (TASK_KINDS.has(kindKey(id)) && samePosition.id.kind === id.kind ? samePosition : undefined)
+      (mayBeRenamed && samePosition.id.kind === id.kind ? samePosition : undefined)
     );
   });
   return first.length === second.length && counterparts.every((each) => each !== undefined)

@@ -50,6 +50,8 @@ export interface AssembledManifests {
   readonly definedScopes: Scopes;
   /** Objects with Argo CD's `Skip` hook, which are neither applied nor pruned. */
   readonly skipped: ReadonlySet<ObjectKey>;
+  /** See `DesiredState.deleteHooks`. */
+  readonly deleteHooks?: readonly Manifest[];
   /** Set if a later definition of an object replaced an earlier one. */
   readonly hasRepeatedObjects?: true;
   readonly manifests: readonly Manifest[];
@@ -90,7 +92,7 @@ export function assembleManifests(
       ? withoutRepeatedItems(manifest)
       : { manifest, warnings: [] },
   );
-  const { manifests, skipped, ...hookIssues } = expandHooks(
+  const { manifests, skipped, deleteHooks, ...hookIssues } = expandHooks(
     itemResults.map(({ manifest }) => manifest),
     profile,
   );
@@ -107,6 +109,7 @@ export function assembleManifests(
     value: {
       manifests: sortedByKey(manifests),
       skipped,
+      ...(deleteHooks.length > 0 && { deleteHooks }),
       definedScopes,
       ...(winners.warnings.length > 0 && { hasRepeatedObjects: true }),
       warnings: [...namespaceResults, winners, ...itemResults, hookIssues].flatMap(

@@ -14,7 +14,12 @@ import {
 import { idOf, labelOf } from "../../model/object/live-object.ts";
 import { groupOf } from "../../model/object/object-id.ts";
 import { findCiphertext } from "../files/ciphertext.ts";
-import { explainExcludedHook, hookEventsOf, isTestOnly } from "../hook-annotations.ts";
+import {
+  explainExcludedHook,
+  hookEventsOf,
+  isTriggeredOnly,
+  isTurnedOff,
+} from "../hook-annotations.ts";
 import { findSubstituted, substitute, type Variables } from "../inputs/variables/substitution.ts";
 import {
   formatLocation,
@@ -112,7 +117,7 @@ export function describeObject(value: Json): string {
 
 function parseObjectOrList(value: JsonObject, context: ParseContext): ParsedObjects {
   const items = itemsOf(value);
-  if (items === undefined) return substituteAndParse(value, context);
+  if (items === undefined) return parseSingle(value, context);
   if (!isJsonList(items)) return listError(context, ["items"], "items is not a list");
   const error = Object.hasOwn(value, "items") ? undefined : findMisplacedItems(value, context);
   if (error !== undefined) return error;
@@ -165,6 +170,18 @@ function parseItem(item: Json, list: JsonObject, context: ParseContext): ParsedO
   return parseObject(hasOwnKind ? item : { ...item, apiVersion, kind }, context);
 }
 
+/** An error in a hook that no rollout runs must not stop the rollouts. */
+function parseSingle(written: JsonObject, context: ParseContext): ParsedObjects {
+  if (isTurnedOff(written, context.profile)) return NO_OBJECTS;
+  const parsed = substituteAndParse(written, context);
+  if (parsed.problems.length === 0 || !isTriggeredOnly(written, context.profile)) return parsed;
+  const warnings = parsed.problems.map(({ where, what }) => ({
+    where,
+    what: `the hook will not run: ${what}`,
+  }));
+  return { ...NO_OBJECTS, warnings };
+}
+
 function substituteAndParse(written: JsonObject, context: ParseContext): ParsedObjects {
   if (
     context.variables === undefined ||
@@ -214,8 +231,6 @@ function resemblesToolObject(object: JsonObject): boolean {
 function toManifest(value: JsonObject, context: ParseContext): ParsedObjects {
   const exclusion = explainExcludedHook(value, context.profile);
   if (exclusion !== undefined) {
-    // The user's own filter has left out this test.
-    if (context.profile.tests && isTestOnly(value, context.profile)) return NO_OBJECTS;
     // The location of rendered output omits the object's name here, because a test Pod's random
     // name would change the stored status on every render.
     const where = context.isBuilt === true ? context.file : whereOf(context, []);

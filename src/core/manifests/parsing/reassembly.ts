@@ -47,6 +47,7 @@ export function reassemble(
 /**
  * Assembles some files without the others. Returns `undefined` if they have errors, or contain:
  * - a CRD, which sets the scope of other objects, and which a chart may repeat in another file;
+ * - a delete hook, which is listed apart;
  * - a renamed hook (`keyInGit` is set), whose new name must differ from all other names;
  * - a hook that shares its id with another object (`twins` is set).
  */
@@ -57,6 +58,7 @@ function assembleInIsolation(
   if (parsedManifests.some(mayHaveCopies)) return undefined;
   const assembly = assembleManifests(parsedManifests, options);
   return assembly.ok &&
+    assembly.value.deleteHooks === undefined &&
     assembly.value.manifests.every(({ hook, twins }) => (hook?.keyInGit ?? twins) === undefined)
     ? assembly.value
     : undefined;

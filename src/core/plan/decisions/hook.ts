@@ -13,6 +13,7 @@ import { isTest } from "../desired/hook-tests.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { describeReadinessWait } from "../hooks/readiness.ts";
 import { earliest, type ObjectPlan } from "../model/plan.ts";
+import { describeAnnotating } from "../prune/delete-hooks.ts";
 import { type Decision, NOTHING_DECIDED } from "../result/decision.ts";
 import { findBackoff } from "../rules/apply/backoff.ts";
 import { HOOK_RULES } from "../rules/apply/order.ts";
@@ -34,7 +35,8 @@ const BLOCKERS_MAX = 20;
 export function decideHook(item: ObjectState, hook: Hook, context: PlanContext): ObjectPlan {
   const plan = planHook(item, context);
   const deleteAtMs = item.hook?.deleteAtMs ?? 0;
-  const message = `${phaseNameOf(hook)} phase, on ${hook.operations.join(" and ")}`;
+  const { timeoutAtMs, retryAtMs } = item.hook ?? {};
+  const message = describePhase(hook, context);
   const isDoneOrReady = plan.phase === "Done" || plan.phase === "Ready";
   const wait = describeReadinessWait(item, plan.blockers, context);
   const conditions = wait === undefined ? plan.conditions : [wait.condition, ...plan.conditions];
@@ -49,8 +51,16 @@ export function decideHook(item: ObjectState, hook: Hook, context: PlanContext):
     requeueAtMs:
       deleteAtMs > context.snapshot.nowMs
         ? deleteAtMs
-        : earliest([plan.requeueAtMs, wait?.untilMs, item.hook?.timeoutAtMs]),
+        : earliest([plan.requeueAtMs, wait?.untilMs, timeoutAtMs, retryAtMs]),
   };
+}
+
+function describePhase(hook: Hook, { snapshot }: PlanContext): string {
+  const phase = `${phaseNameOf(hook)} phase`;
+  if (hook.trigger === "failure") return `${phase}, because the sync has failed`;
+  return hook.trigger === "delete"
+    ? `${phase}; to go on without the delete hooks, ${describeAnnotating("skip", snapshot)}`
+    : `${phase}, on ${hook.operations.join(" and ")}`;
 }
 
 function planHook(item: ObjectState, context: PlanContext): ObjectPlan {
@@ -64,20 +74,27 @@ function planHook(item: ObjectState, context: PlanContext): ObjectPlan {
     return { ...plan, action: "hold", phase: "DelayingChanges", blockers };
   }
   if (status === "failed" || status === "lost") return withFailure(plan, item, context);
-  if (status === "running" && isTest(item) && plan.phase === "Stalled") return asWaiting(plan);
+  if (item.hook?.retryAtMs !== undefined) {
+    return asWaiting(plan, "helm.installRetries runs it again");
+  }
+  // As in Helm, a running test fails only by its outcome or its timeout.
+  if (status === "running" && isTest(item) && plan.phase === "Stalled") {
+    return asWaiting(plan, "the test fails at its timeout");
+  }
   // A hook Job or Pod has no drift, so keep only the conditions that say what its pod waits for.
   return { ...plan, conditions: plan.conditions.filter(({ type }) => type === "Waiting") };
 }
 
-/** As in Helm, a running test fails only by its outcome or its timeout. */
-function asWaiting(plan: ObjectPlan): ObjectPlan {
-  const message = `${plan.cause?.message ?? "it has not finished"}; the test fails at its timeout`;
+function asWaiting(plan: ObjectPlan, outlook: string): ObjectPlan {
+  const message = `${plan.cause?.message ?? "it has not finished"}; ${outlook}`;
   const conditions = [{ type: "Waiting", message }] as const;
   return { ...plan, phase: "ApplyingChanges", cause: undefined, conditions };
 }
 
 function withFailure(plan: ObjectPlan, item: ObjectState, context: PlanContext): ObjectPlan {
-  const retry = `to retry, commit a change or set the annotation ${RETRY_HOOKS_ANNOTATION} of ConfigMap ${stackObjectName(context.snapshot.rules.name)} to a new value`;
+  // No commit changes the hooks of a child that Git does not declare.
+  const byCommit = item.manifest.hook?.trigger === "delete" ? "" : "commit a change or ";
+  const retry = `to retry, ${byCommit}set the annotation ${RETRY_HOOKS_ANNOTATION} of ConfigMap ${stackObjectName(context.snapshot.rules.name)} to a new value`;
   const podCause = findFailedPod(item, context);
   const failure = [podCause?.message, describeFailure(item, context)].filter(Boolean).join("; ");
   if (item.jobOutcome === "complete") {

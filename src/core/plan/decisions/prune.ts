@@ -98,6 +98,8 @@ function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {
     ...plan,
     action: "prune",
     reason: ["removed from Git", ...notes].join("; "),
+    // Only a preview prunes while the hooks are still due.
+    ...(inputs.isUninstall && snapshot.deleteHooks?.stage === "due" && { startsDeleteHooks: true }),
     step: {
       ref,
       uid: uidOf(object),

@@ -1,4 +1,4 @@
-import { type Manifest, withoutTests } from "../../manifests/manifest.ts";
+import { type Manifest, withoutSideHooks } from "../../manifests/manifest.ts";
 import type { Digest } from "../../model/base/digest.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import { canonicalText } from "../../model/object/json.ts";
@@ -18,7 +18,7 @@ export function digestsOf({ desired, digest, memos }: Snapshot): Digests {
 }
 
 function digestManifests(desired: readonly Manifest[], digest: Digest, memos: Memos): Digests {
-  const manifests = withoutTests(desired);
+  const manifests = withoutSideHooks(desired);
   const tests = desired.filter(({ hook }) => hook?.isTest);
   const nonTasks = manifests.filter(
     ({ hook, isImplicit }) => hook?.isTask !== true && isImplicit !== true,

@@ -15,6 +15,8 @@ export interface HookProgress {
   readonly failure?: Run["failure"];
   /** When a running test fails. */
   readonly timeoutAtMs?: number | undefined;
+  /** When a failed run of an install is repeated. */
+  readonly retryAtMs?: number | undefined;
   readonly isTimedOut?: boolean | undefined;
   /** The rollout is an install, or a Job or Pod of the install has yet to complete. */
   readonly isInstall?: boolean;

@@ -1,4 +1,4 @@
-import type { Hook } from "../../manifests/hook-annotations.ts";
+import { type Hook, isSideHook } from "../../manifests/hook-annotations.ts";
 import { findHookEdges } from "../../manifests/hooks/order.ts";
 import { isDisposableKind } from "../../manifests/hooks/retention.ts";
 import {
@@ -21,6 +21,7 @@ import { assessHealth } from "../../rollout/health/health.ts";
 import { failed, waiting } from "../../rollout/verdict.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import { checkStorageEviction } from "./hook-eviction.ts";
+import { findRetryTime } from "./hook-failures.ts";
 import { type HookProgress } from "./hook-progress.ts";
 import {
   advanceRuns,
@@ -105,14 +106,17 @@ function describeHooks(
     .map((item) =>
       isRunHeldAfterUpgrade(item, state, snapshot)
         ? asDone(item, { status: "idle", isHeldAfterUpgrade: true })
-        : describeTask(item, state.runs.get(item.key), snapshot),
+        : describeTask(item, state, snapshot),
     )
-    .map((item) => (hasStoppedTests && isTest(item) ? asStoppedTest(item) : item));
+    .map((item) => (hasStoppedTests && isTest(item) ? asIgnored(item) : item))
+    .map((item) => (isForFailure(item) && item.jobOutcome === "failed" ? asIgnored(item) : item));
   const unfinishedTasks = tasks.filter(({ jobOutcome }) => jobOutcome !== "complete");
   const context = {
     state,
+    memos: snapshot.memos,
     isSkippingHooks: skipsHooks(snapshot, state.operation),
-    hasUnfinishedTask: unfinishedTasks.some((item) => !isTest(item)),
+    hasUnfinishedTask: unfinishedTasks.some(({ manifest }) => !isSideHook(manifest.hook)),
+    hasUnfinishedFailureTask: unfinishedTasks.some(isForFailure),
     hasUnfinishedTest: unfinishedTasks.some(isTest),
     isInstalling: unfinishedTasks.some(
       ({ manifest }) => manifest.hook?.operations.includes("upgrade") === false,
@@ -133,11 +137,22 @@ function describeHooks(
   );
 }
 
+function isForFailure({ manifest }: ObjectState): boolean {
+  return manifest.hook?.trigger === "failure";
+}
+
 /** Adds the progress of a task (a hook Job or Pod) to its object state. */
-function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapshot): ObjectState {
+function describeTask(item: ObjectState, state: HookState, snapshot: Snapshot): ObjectState {
+  const run = state.runs.get(item.key);
   if (run === undefined) return asDone(item, { status: "idle", isNotRun: !item.isMember });
   const { status } = run;
   const deleteAtMs = findDeleteTime(item, run);
+  const retryAtMs = findRetryTime(item, run, state.operation, snapshot);
+  if (retryAtMs !== undefined) {
+    const verdict = waiting("NotReady", "the hook has failed, and will run again");
+    const hook = { status: "running", verdict, retryAtMs } as const;
+    return { ...asNeverApplied(item), isPending: false, hook };
+  }
   switch (status) {
     case "pending": {
       const created = buildRunTask(item.wanted.created, run);
@@ -161,7 +176,11 @@ function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapsho
       };
     }
     case "complete":
-      return asDone(item, { status, isNotRun: run.isSkipped === true, deleteAtMs });
+      return asDone(run.isForbidden === true ? withRightsWarning(item) : item, {
+        status,
+        isNotRun: run.isSkipped === true,
+        deleteAtMs,
+      });
     // `lost`: the task was deleted before its outcome was recorded.
     case "failed":
     case "lost": {
@@ -177,8 +196,13 @@ function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapsho
   }
 }
 
-/** A test after an ignored failure. It holds nothing, and does not start any more. */
-function asStoppedTest(item: ObjectState): ObjectState {
+function withRightsWarning(item: ObjectState): ObjectState {
+  const what = `${item.key} was not run, because the stack lacks a right for it; run lockstep check, and grant what it lists`;
+  return { ...item, warnings: [...item.warnings, { where: "permissions", what }] };
+}
+
+/** A failed `SyncFail` hook, or a test after an ignored failure. It holds nothing, and does not start any more. */
+function asIgnored(item: ObjectState): ObjectState {
   const { verdict: _, ...hook } = item.hook ?? { status: "idle" };
   if (hook.status === "running") return item;
   return asDone(item, hook.status === "pending" ? { status: "idle", isNotRun: true } : hook);
@@ -197,21 +221,33 @@ function findDeleteTime({ manifest, live }: ObjectState, run: Run): number | und
 /** The inputs for planning support hooks: those that are not tasks (Jobs or Pods). */
 interface SupportContext {
   readonly state: HookState;
+  readonly memos: Snapshot["memos"];
   /**
    * The rollout is a rollback, which runs no hook Job or Pod. Support hooks are not deleted
    * meanwhile, because a Job or Pod of the commit that is rolled back may still need them.
    */
   readonly isSkippingHooks: boolean;
-  /** Tests do not count. */
+  /** Those of `isSideHook` do not count. */
   readonly hasUnfinishedTask: boolean;
   readonly hasUnfinishedTest: boolean;
+  readonly hasUnfinishedFailureTask: boolean;
   /** An install-only task has yet to complete. */
   readonly isInstalling: boolean;
   /** The objects that non-hook objects depend on. */
   readonly nonHookTargets: ReadonlySet<ObjectKey>;
 }
 
+/** It has no delete policy, because the next stage of the removal prunes it. */
+function describeSupportOfRemoval(item: ObjectState, context: SupportContext): ObjectState {
+  if (item.live === undefined) return { ...asNeverApplied(item), hook: { status: "managed" } };
+  // What exists already may hold data or a generated value.
+  return !isDisposableKind(item.ref.id) && hasChange(item, context.memos)
+    ? asDone(item, { status: "idle" })
+    : { ...item, hook: { status: "managed" } };
+}
+
 function describeSupportHook(item: ObjectState, hook: Hook, context: SupportContext): ObjectState {
+  if (hook.trigger === "delete") return describeSupportOfRemoval(item, context);
   const isUsedByMainObject = context.nonHookTargets.has(item.key);
   const servesOnlyTasks = hook.deleteWhen.complete && !isUsedByMainObject;
   const isDisposable = servesOnlyTasks && isDisposableKind(item.ref.id);
@@ -226,7 +262,7 @@ function describeSupportHook(item: ObjectState, hook: Hook, context: SupportCont
     : isSupportDue(item, hook, context);
   if (!isDue) return asDone(item, { status: "idle" });
   return {
-    ...((isDisposable || hook.isTest) && isMissing ? asNeverApplied(item) : item),
+    ...((isDisposable || isSideHook(hook)) && isMissing ? asNeverApplied(item) : item),
     hook: { status: "managed" },
   };
 }
@@ -239,6 +275,7 @@ function isNeededByTest(
 }
 
 function isNeededByTask(hook: Hook, context: SupportContext): boolean {
+  if (hook.trigger === "failure") return context.hasUnfinishedFailureTask;
   return isNeededByTest(hook, context) || (context.hasUnfinishedTask && !hook.isTest);
 }
 
@@ -250,9 +287,10 @@ function isCreateDue(item: ObjectState, hook: Hook, context: SupportContext): bo
 function isSupportDue(
   { key }: ObjectState,
   hook: Hook,
-  { state, isInstalling, hasUnfinishedTest }: SupportContext,
+  { state, isInstalling, hasUnfinishedTest, hasUnfinishedFailureTask }: SupportContext,
 ): boolean {
   if (hook.isTest) return hasUnfinishedTest;
+  if (hook.trigger === "failure") return hasUnfinishedFailureTask;
   const { operations } = hook;
   if (operations.includes(state.operation) || state.runs.get(key)?.status === "pending") {
     return true;

@@ -1,4 +1,10 @@
-import { type Hook, type HookOperation, hookEventsOf } from "../../manifests/hook-annotations.ts";
+import {
+  type Hook,
+  type HookOperation,
+  hookEventsOf,
+  isSideHook,
+  phaseNameOf,
+} from "../../manifests/hook-annotations.ts";
 import {
   type HookState,
   hasFailed,
@@ -20,6 +26,7 @@ import { hasEarlierDigest, isHeldAfterUpgrade } from "../policy/upgrade.ts";
 import { digestsOf, serializeManifest, shortDigest } from "./content-digests.ts";
 import { markedReleaseOf } from "./helm-marks.ts";
 import { checkStorageEviction } from "./hook-eviction.ts";
+import { countDueRetry, findRejection, isDegraded, isPhaseForbidden } from "./hook-failures.ts";
 import { isRepeatDue, isTest, judgeTestRun } from "./hook-tests.ts";
 import { mayHaveOutlivedRemoval } from "./installation.ts";
 import { isDesiredApplied, isStoredAs, isSyncedExternally } from "./live-match.ts";
@@ -66,14 +73,27 @@ export function advanceRuns(snapshot: Snapshot, states: ObjectStates): HookState
   const isRetryRequested = recordedState?.retryDigest !== retryDigest;
   const isRetry = !isSameContent || isRetryRequested;
   const context = { snapshot, states, recordedState, operation, isRetry, isRetryRequested };
-  const runs = new Map<string, Run>();
-  for (const item of states.hooks) {
-    const { hook } = item.manifest;
-    const run = hook?.isTest ? findTestRun(item, context) : hook && findRun(item, hook, context);
-    if (run !== undefined) runs.set(item.key, run);
-  }
+  const runs = findRuns(retryDigest, context);
   const { reinstallTimesMs = [], isResetting = false } = recordedState ?? {};
   return { operation, contentDigest, retryDigest, runs, reinstallTimesMs, isResetting };
+}
+
+function findRuns(retryDigest: string, context: RunInputs): HookState["runs"] {
+  const { recordedState, snapshot, states } = context;
+  // A removed child keeps its other runs, in case it is declared again.
+  const runs = new Map<string, Run>(snapshot.deleteHooks && recordedState?.runs);
+  for (const item of states.hooks) {
+    const { hook } = item.manifest;
+    const run = hook && hook.trigger !== "failure" && findRunOfPhase(item, hook, context);
+    if (run) runs.set(item.key, run);
+  }
+  for (const item of states.hooks) {
+    const { trigger, isTask } = item.manifest.hook ?? {};
+    const run =
+      trigger === "failure" && isTask && findFailureRun(item, { runs, retryDigest }, context);
+    if (run) runs.set(item.key, unlessForbidden(item, run, context));
+  }
+  return runs;
 }
 
 /** A digest of the retry annotation, or "-" if it was never set. */
@@ -137,7 +157,9 @@ function findOperation(
     states.some(({ key }) => provesInstall(key, snapshot)) ||
     [...snapshot.members].some((key) => provesInstall(key, snapshot));
   if (isInstalled) return "upgrade";
-  return states.some(({ observation }) => observation?.kind === "unreadable")
+  return states.some(
+    ({ manifest, observation }) => observation?.kind === "unreadable" && !isSideHook(manifest.hook),
+  )
     ? undefined
     : "install";
 }
@@ -161,6 +183,72 @@ export function provesInstall(key: ObjectKey, snapshot: Snapshot): boolean {
   }
   if (snapshot.desired.graph.hooks?.hookPrerequisites.has(key) === true) return false;
   return snapshot.members.has(key) || !PREREQUISITE_KINDS.has(kindKey(idOf(object)));
+}
+
+function findRunOfPhase(item: ObjectState, hook: Hook, context: RunInputs): Run | undefined {
+  if (hook.trigger === "delete") return keepOrAddRun(item, findLastRun(item, context), context);
+  if (!hook.isTest) return findRun(item, hook, context);
+  const run = findTestRun(item, context);
+  return run && unlessForbidden(item, run, context);
+}
+
+/** Roles that an earlier release generated may not cover a test or a `SyncFail` hook. */
+function unlessForbidden(
+  item: ObjectState,
+  run: Run,
+  { recordedState, snapshot, states }: RunInputs,
+): Run {
+  if (run.status !== "pending" || !isPhaseForbidden(item, states.hooks, recordedState)) return run;
+  const skipped = { isSkipped: true, isForbidden: true };
+  return { ...run, ...skipped, status: "complete", endedAtMs: snapshot.nowMs };
+}
+
+/** A `SyncFail` hook runs once for each content, and for each retry that a user asks for. */
+function findFailureRun(
+  item: ObjectState,
+  { runs, retryDigest }: Pick<HookState, "runs" | "retryDigest">,
+  context: RunInputs,
+): Run | undefined {
+  const { snapshot } = context;
+  const lastRun = findLastRun(item, context);
+  const { status, id: lastId = uidOf(item.live ?? {}), contentDigest: lastDigest } = lastRun ?? {};
+  const contentDigest = shortDigest(snapshot, digestsOf(snapshot).all + retryDigest);
+  const mayStart = !snapshot.isRollback && !snapshot.upgrade?.isHeld && !isReadOnly(item);
+  if (lastDigest === contentDigest && (mayStart || status !== "pending")) return lastRun;
+  if (!mayStart || !hasSyncFailed(runs, context)) {
+    return status === "running" || status === "complete" ? lastRun : undefined;
+  }
+  const id = shortDigest(snapshot, `${lastId} ${contentDigest}`);
+  return { status: "pending", id, contentDigest, endedAtMs: 0 };
+}
+
+/**
+ * Whether a hook has failed, a change was rejected, or an object has failed while later steps are due.
+ * Source: `Sync` in gitops-engine/pkg/sync/sync_context.go in github.com/argoproj/argo-cd.
+ */
+function hasSyncFailed(runs: HookState["runs"], { snapshot, states }: RunInputs): boolean {
+  const rolloutRuns = states.hooks.flatMap(({ key, manifest }) =>
+    isSideHook(manifest.hook) ? [] : (runs.get(key) ?? []),
+  );
+  const hasLaterSteps =
+    states.hasNonHookChange || rolloutRuns.some(({ status }) => status === "pending");
+  // A pre-hook may yet repair what is wrong.
+  const awaitsPreHook = states.hooks.some((each) => {
+    const [{ hook }, run] = [each.manifest, runs.get(each.key)];
+    const isOpen = run?.status === "pending" || run?.status === "running";
+    return hook?.isTask === true && hook.phase === "pre" && isOpen && !findRejection(each, run);
+  });
+  if (rolloutRuns.some((each) => hasFailed(each))) return true;
+  return (
+    hasLaterSteps &&
+    !awaitsPreHook &&
+    states.some((each) => {
+      const run = runs.get(each.key);
+      const isDue = run?.status === "pending" || hasChange(each, snapshot.memos);
+      const isRejected = isDue && findRejection(each, run) !== undefined;
+      return (isRejected && !isSideHook(each.manifest.hook)) || isDegraded(each, snapshot);
+    })
+  );
 }
 
 function findRun(item: ObjectState, hook: Hook, context: RunInputs): Run | undefined {
@@ -225,7 +313,8 @@ export function isRunHeldAfterUpgrade(
   { operation, runs }: HookState,
   snapshot: Snapshot,
 ): boolean {
-  if (!isHeldAfterUpgrade(item.key, snapshot) || isReadOnly(item) || isTest(item)) return false;
+  if (!isHeldAfterUpgrade(item.key, snapshot) || isReadOnly(item)) return false;
+  if (isSideHook(item.manifest.hook)) return false;
   const run = runs.get(item.key);
   // Such a run's digest differs only because it cannot be computed any more.
   if (run !== undefined && hasEarlierDigest(item.key, snapshot)) return false;
@@ -265,26 +354,36 @@ function keepOrAddRun(
   const { snapshot } = context;
   const contentDigest = contentDigestOf(item.manifest, snapshot);
   const isRepeat = isRepeatDue(item, lastRun, contentDigest);
-  const keptRun =
-    lastRun?.contentDigest === contentDigest && !isRepeat
-      ? keepRunUnlessRetried(lastRun, item, context)
-      : undefined;
+  const sameRun = lastRun?.contentDigest === contentDigest ? lastRun : undefined;
+  const retryCount = sameRun && countDueRetry(item, sameRun, context.operation, snapshot);
+  const mayKeep = sameRun !== undefined && !isRepeat && retryCount === undefined;
+  const keptRun = mayKeep ? keepRunUnlessRetried(sameRun, item, context) : undefined;
   if (keptRun !== undefined) return keptRun;
   if (isReadOnly(item) && !context.states.hasNonHookChange) return undefined;
+  return addRun(item, lastRun, { contentDigest, isRepeat, retryCount }, context);
+}
+
+function addRun(
+  item: ObjectState,
+  lastRun: Run | undefined,
+  fields: Pick<Run, "contentDigest" | "isRepeat" | "retryCount">,
+  context: RunInputs,
+): Run {
+  const { snapshot } = context;
   // The id depends on the previous run's id, so that a return to earlier content gets a new one. If
   // no run is recorded, as after a reinstall, the uid of the previous Job or Pod is used instead.
   const task = context.recordedState && (item.live ?? snapshot.deletedJobs.get(item.key));
   const previousRunId = lastRun?.id ?? (task && uidOf(task));
-  const id = shortDigest(snapshot, `${previousRunId} ${contentDigest}`);
+  const id = shortDigest(snapshot, `${previousRunId} ${fields.contentDigest}`);
   const run: Run = {
+    ...fields,
     status: "pending",
     id,
-    contentDigest,
     endedAtMs: 0,
     continuesInstall: !isTest(item) && continuesInstall(lastRun, context),
-    isRepeat,
   };
-  const newRun = context.recordedState === undefined ? reuseAppliedTask(run, item, context) : run;
+  const mayReuse = context.recordedState === undefined && !item.manifest.hook?.trigger;
+  const newRun = mayReuse ? reuseAppliedTask(run, item, context) : run;
   return observeRun(newRun, item, snapshot);
 }
 
@@ -410,6 +509,8 @@ function liveStatusOf(task: JsonObject, snapshot: Snapshot): Run["status"] {
  */
 function contentDigestOf(manifest: Manifest, snapshot: Snapshot): string {
   if (manifest.hook?.isTest) return digestsOf(snapshot).withTests;
+  // The same Job may have run in an earlier phase.
+  if (manifest.hook?.trigger) return shortDigest(snapshot, phaseNameOf(manifest.hook));
   const nonTaskDigest =
     manifest.hook?.operations.includes("upgrade") === true ? digestsOf(snapshot).nonTask : "";
   return shortDigest(snapshot, nonTaskDigest + serializeManifest(manifest));

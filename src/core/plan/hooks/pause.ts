@@ -142,7 +142,7 @@ function findEndTime(key: ObjectKey, snapshot: Snapshot): number {
 }
 
 function isPreHookTask({ manifest: { hook } }: ObjectState): boolean {
-  return hook?.isTask === true && hook.phase === "pre";
+  return hook?.isTask === true && hook.phase === "pre" && hook.trigger === undefined;
 }
 
 function listDuePreHooks(context: PlanContext): readonly ObjectState[] {

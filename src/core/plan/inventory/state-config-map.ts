@@ -71,6 +71,10 @@ export interface StoredState {
   readonly restarts: string;
   /** The latest run of each hook (`serializeHookState`); empty if the stack has no hooks. */
   readonly hooks: string;
+  /** The delete hooks in a child's stored revision (`formatDeleteHooks`). */
+  readonly deleteHooks?: readonly string[] | undefined;
+  /** The `RemovalStage` of a removed child with delete hooks, unless it is `due`. */
+  readonly removalStage?: string | undefined;
   /**
    * The revision number of the stack's Helm release, for use if the inputs Secret is lost. Empty if the stack
    * has no release.
@@ -199,6 +203,9 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
         risk: "may run finished hooks again",
       },
     },
+    // The hooks themselves come from the stored revision, and an unknown stage runs none.
+    deleteHooks: { ...optionalList("deleteHooks"), damage: "tolerated" },
+    removalStage: { ...optionalText("removalStage"), damage: "tolerated" },
     rollback: {
       ...optionalText("rollback"),
       damage: {

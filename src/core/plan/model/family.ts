@@ -1,4 +1,4 @@
-import type { ObjectKey } from "../../model/object/object-id.ts";
+import type { ObjectId, ObjectKey } from "../../model/object/object-id.ts";
 
 /** The facts about a stack's family that decide whether the stack may prune. */
 export interface FamilyPrunes {
@@ -25,6 +25,22 @@ export interface AwaitedReplacement {
   readonly stack: string;
   /** The orphans that hold something that it needs, and so are deleted first. */
   readonly neededKeys: readonly ObjectKey[];
+}
+
+/** The steps of a removal with delete hooks. `due`: nothing has been run or deleted yet. */
+export type RemovalStage = "due" | "pre-delete" | "prune" | "post-delete" | "done";
+
+export interface PendingDeleteHooks {
+  readonly stage: Exclude<RemovalStage, "done">;
+  /** The Jobs and Pods among the hooks, or all of them if there is none. */
+  readonly keys: readonly string[];
+  readonly hasPostHooks: boolean;
+  /** The main objects of the child's last revision. */
+  readonly appliedIds: readonly ObjectId[];
+  /** Whether a user's confirmation names each of `keys`. */
+  readonly isConfirmed: boolean;
+  /** The stored revision that has the hooks cannot be read. */
+  readonly isLost: boolean;
 }
 
 interface ChildRemoval {

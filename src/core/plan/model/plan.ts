@@ -326,6 +326,8 @@ export interface OrphanPlan {
   readonly user?: PodUser;
   /** The hold ends without user action, for example when a terminating pod or a running Job is gone. */
   readonly endsByItself?: boolean;
+  /** Nothing holds it but delete hooks that have yet to start. */
+  readonly startsDeleteHooks?: true;
   /** The orphan is kept, and is a hook Job or Pod that has not finished. */
   readonly isActiveHook?: boolean;
   /** Set if the orphan waits for an object (`with`) that cannot become ready while the orphan exists. */

@@ -34,7 +34,7 @@ import type { ExternalStatus } from "../../rollout/versions/external.ts";
 import type { Version } from "../../rollout/versions/version.ts";
 import type { ReceiptCheck, Verification } from "../inventory/receipts.ts";
 import type { OtherAnnouncements } from "./announcement.ts";
-import type { FamilyPrunes } from "./family.ts";
+import type { FamilyPrunes, PendingDeleteHooks } from "./family.ts";
 import type { HotfixView } from "./hotfix.ts";
 import type { ModeRules } from "./mode.ts";
 import type { SkipRules } from "./skip.ts";
@@ -59,6 +59,8 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly pauseMaxMs?: number | undefined;
   /** `helm.wait: false`: Helm's post hooks do not wait for the main objects to be ready. */
   readonly startsPostHooksAtOnce?: true | undefined;
+  /** `helm.installRetries`. A negative number sets no limit. */
+  readonly installRetries?: number | undefined;
   readonly unknownVersion: "hold" | "allow";
   readonly allow: readonly AllowRule[];
   /** Paths that are reverted although Lockstep ignores them by default. */
@@ -199,6 +201,8 @@ export interface DesiredState {
   readonly skipped?: ReadonlySet<ObjectKey>;
   /** Whether the stack's path declares a child stack, and so does not count as empty. */
   readonly hasChildren?: boolean;
+  /** The hooks that run when the child is removed. Until then they are only stored. */
+  readonly deleteHooks?: readonly Manifest[];
 }
 
 /**
@@ -333,6 +337,8 @@ export interface Snapshot {
   readonly waitsUntilSecretsStored?: boolean;
   /** Set for a parent or a child that has orphans or is removed. */
   readonly family?: FamilyPrunes | undefined;
+  /** Set for a removed child until its delete hooks are done, or known not to run. */
+  readonly deleteHooks?: PendingDeleteHooks | undefined;
   /** The rollout status of observed objects. A fresh read replaces the cached one. */
   readonly rollouts: ReadonlyMap<ObjectKey, RolloutStatus>;
   /** The results of external targets, by `externalKey`. */

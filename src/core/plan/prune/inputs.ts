@@ -6,6 +6,7 @@ import { explainPruneWaitForHook } from "../hooks/cleanup.ts";
 import type { ObjectPlan, Query } from "../model/plan.ts";
 import { findAddressSuccessors, withoutDependentsAwaitingSuccessor } from "./address-successors.ts";
 import { findCycleBreakers, findOrphanCycles } from "./cycles.ts";
+import { explainUnconfirmedHooks, isUninstall } from "./delete-hooks.ts";
 import {
   findLiveDependents,
   type Orphan,
@@ -28,6 +29,10 @@ export interface PruneInputs extends OrphanGraph {
   readonly queries: readonly Query[];
   /** The reason to hold prunes for a hook that has not completed. */
   readonly hookHold: string | undefined;
+  /** Whether the orphans are those of a removal that runs delete hooks. */
+  readonly isUninstall: boolean;
+  /** Set if the delete hooks need a user's confirmation. */
+  readonly hookConfirmationRequest: string | undefined;
   /** Set if the prune needs a user's confirmation, for example because it exceeds the prune limit. */
   readonly confirmationRequest: ConfirmationRequest | undefined;
   /**
@@ -85,7 +90,7 @@ export function buildPruneInputs(
     }),
     orderError: dependents.problem,
     queries,
-    hookHold: explainPruneWaitForHook(context),
+    ...describeHookHolds(orphans, context),
     findUsingRollout: ({ key, object }) =>
       addressSuccessors.has(key)
         ? createUnfinishedRolloutFinder(
@@ -99,6 +104,19 @@ export function buildPruneInputs(
         : findUnreadySuccessor(orphan, prunable, heldBehindOrphans(), context),
     confirmationRequest: findConfirmationRequest(orphans, context.snapshot),
     hasUnrecordedPassword: hasUnrecordedPassword(orphans, context.snapshot),
+  };
+}
+
+function describeHookHolds(
+  orphans: readonly Orphan[],
+  context: PlanContext,
+): Pick<PruneInputs, "hookHold" | "isUninstall" | "hookConfirmationRequest"> {
+  const { snapshot } = context;
+  return {
+    hookHold: explainPruneWaitForHook(context),
+    isUninstall:
+      snapshot.deleteHooks !== undefined && isUninstall(snapshot.deleteHooks, orphans, snapshot),
+    hookConfirmationRequest: explainUnconfirmedHooks(orphans, snapshot),
   };
 }
 

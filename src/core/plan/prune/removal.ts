@@ -64,7 +64,7 @@ export function isAbsentOrNewer({ id }: Manifest, orphan: JsonObject, snapshot: 
 }
 
 /** Whether the orphan is kept, or its data outlives it, as a StatefulSet's claims do. */
-function leavesData({ ref, object, keepReason }: Orphan, { rules }: Snapshot): boolean {
+export function leavesData({ ref, object, keepReason }: Orphan, { rules }: Snapshot): boolean {
   if (kindKey(ref.id) === "StatefulSet.apps" && claimTemplatesOf(object).length === 0) return false;
   return keepReason !== undefined || findDataLoss(object, rules) === undefined;
 }

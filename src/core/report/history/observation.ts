@@ -1,3 +1,4 @@
+import { isSideHook } from "../../manifests/hook-annotations.ts";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { ObjectPlan, Plan } from "../../plan/model/plan.ts";
@@ -105,14 +106,14 @@ export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Roll
       step ? findVersionChange(objectKey(ref.id), undefined) : [],
     ),
   ];
-  const testKeys = new Set(
+  const sideKeys = new Set(
     desired.graph.hooks &&
-      desired.manifests.flatMap(({ id, hook }) => (hook?.isTest ? objectKey(id) : [])),
+      desired.manifests.flatMap(({ id, hook }) => (isSideHook(hook) ? objectKey(id) : [])),
   );
-  // A recreate does not start a hook: it only deletes the previous run. A test leaves nothing to undo.
+  // A recreate does not start a hook: it only deletes the previous run. A test or `SyncFail` hook leaves nothing to undo.
   const startsHook = writtenPlans
     .flatMap(({ action, ref }) => (action === "recreate" ? [] : objectKey(ref.id)))
-    .some((key) => hookKeys.has(key) && !testKeys.has(key));
+    .some((key) => hookKeys.has(key) && !sideKeys.has(key));
   // Include Secrets to be pruned: a kustomize generator replaces a Secret under another name.
   const secrets = [
     ...writtenPlans.filter((each) => isSecret(each) && replacesData(each)),

@@ -36,17 +36,17 @@ function secret(value: string, annotations: JsonObject = {}): JsonObject {
   };
 }
 
-test("test, delete and failure hooks get a warning and are never applied, and a Skip hook is not pruned", async () => {
+test("a top-level stack's tests, delete and rollback hooks only get a warning, and a Skip hook is not pruned", async () => {
   const stack = new FakeHookStack();
   stack.commit(
     app(1),
     secret("a"),
     hookJob("self-test", helmHook("test")),
     hookJob("wipe", helmHook("pre-delete")),
-    hookJob("restore", argoHook("SyncFail")),
+    hookJob("restore", helmHook("pre-rollback")),
   );
   expect((await stack.sync()).toSorted()).toEqual(["+configmaps/app", "+secrets/login"]);
-  expect(JSON.stringify(stack.reconciler.status.lints)).toMatch(/self-test.*wipe.*restore/);
+  expect(JSON.stringify(stack.reconciler.status.lints)).toMatch(/wipe.*self-test.*restore/);
   stack.commit(app(1), secret("b", argoHook("Skip")));
   expect(await stack.sync()).toEqual([]);
 });

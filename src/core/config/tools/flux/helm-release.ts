@@ -40,7 +40,7 @@ export function mapHelmRelease(object: ToolObject, context: MappingContext): Map
     source: chart.value.source,
     namespace: targetNamespace ?? object.id.namespace,
     createNamespace: targetNamespace === undefined ? undefined : trueIfAny(install.createNamespace),
-    helm: { ...chart.value.helm, ...helmKeysOf(release), ...testKeysOf(spec) },
+    helm: { ...chart.value.helm, ...helmKeysOf(release), ...hookKeysOf(spec), ...testKeysOf(spec) },
     ...commonKeysOf(release, chart.value.isSuspended),
     apply: (driftDetection.mode ?? "enabled") === "enabled" ? undefined : { selfHeal: false },
     gates: { progressDeadline: toProgressDeadline(timeoutSeconds) },
@@ -85,6 +85,17 @@ function rollsBack(spec: HelmReleaseSpec): boolean {
 /** Source: `MustIgnoreTestFailures`. */
 function ignoresTestFailures(spec: HelmReleaseSpec, operation: "install" | "upgrade"): boolean {
   return spec[operation].remediation.ignoreTestFailures ?? spec.test.ignoreFailures ?? false;
+}
+
+/** Source: `GetRetry` and `RetriesExhausted` of `Install`. */
+function hookKeysOf({ install, upgrade, uninstall }: HelmReleaseSpec): JsonObject {
+  const disableHooks = Object.entries({ install, upgrade, delete: uninstall }).flatMap(
+    ([operation, options]) => (options.disableHooks === true ? operation : []),
+  );
+  return withoutUnset({
+    disableHooks: disableHooks.length === 0 ? undefined : disableHooks,
+    installRetries: install.strategy.name === "RetryOnFailure" ? -1 : install.remediation.retries,
+  });
 }
 
 /** Source: `newTest` in internal/action/test.go. */

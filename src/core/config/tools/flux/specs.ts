@@ -107,7 +107,8 @@ export const HELM_RELEASE_SPEC = deployable.extend({
   install: installOrUpgrade
     .extend({
       createNamespace: flag,
-      remediation: z.object({ ignoreTestFailures: flag }).prefault({}),
+      remediation: z.object({ ignoreTestFailures: flag, retries: z.int().optional() }).prefault({}),
+      strategy: z.object({ name: text }).prefault({}),
       serverSideApply: flag,
     })
     .prefault({}),
@@ -124,7 +125,7 @@ export const HELM_RELEASE_SPEC = deployable.extend({
       timeout: duration,
     })
     .prefault({}),
-  uninstall: z.object({ deletionPropagation: text }).prefault({}),
+  uninstall: z.object({ deletionPropagation: text, disableHooks: flag }).prefault({}),
   upgrade: installOrUpgrade
     .extend({
       remediation: z

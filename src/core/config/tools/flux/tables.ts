@@ -1,4 +1,3 @@
-import { type JsonObject, valueAt } from "../../../model/object/json.ts";
 import {
   type FieldRule,
   type FieldTable,
@@ -77,18 +76,10 @@ const KUSTOMIZATION: FieldTable = {
   }),
 };
 
-function disablesAllHooks(spec: JsonObject): boolean {
-  return ["install", "upgrade"].every((action) => valueAt(spec, action, "disableHooks") === true);
-}
-
 function installOrUpgradeFields(path: string): FieldTable {
   return {
     [`${path}.crds`]: honoured("`helm.crds`"),
-    [`${path}.disableHooks`]: {
-      status: "honoured",
-      note: "hooks can only be disabled for both install and upgrade",
-      isSupportedIn: disablesAllHooks,
-    },
+    [`${path}.disableHooks`]: honoured("`helm.disableHooks`"),
     [`${path}.disableSchemaValidation`]: honoured("`helm.skipSchemaValidation`"),
     [`${path}.disableTakeOwnership`]: unsupported("Lockstep adopts objects that exist"),
     [`${path}.disableWait`]: honoured("`helm.wait`"),
@@ -119,9 +110,11 @@ const HELM_RELEASE: FieldTable = {
   "spec.install.timeout": honoured("`gates.progressDeadline`"),
   ...sameRuleFor(
     "spec.install",
-    "remediation.remediateLastFailure remediation.retries strategy",
-    NO_UNINSTALL,
+    "remediation.retries strategy.name",
+    honoured("`helm.installRetries`; nothing is uninstalled in between"),
   ),
+  "spec.install.remediation.remediateLastFailure": NO_UNINSTALL,
+  "spec.install.strategy.retryInterval": NO_EFFECT,
   "spec.install.remediation.ignoreTestFailures": TEST_OPTION,
   "spec.install.createNamespace": honoured("`createNamespace`"),
   // helm-controller ignores `skipCRDs`.
@@ -141,7 +134,8 @@ const HELM_RELEASE: FieldTable = {
   "spec.test.enable": honoured("`helm.test`"),
   ...sameRuleFor("spec.test", "filters.exclude filters.name ignoreFailures timeout", TEST_OPTION),
   "spec.uninstall.deletionPropagation": honoured("`orphan` deletes nothing"),
-  ...sameRuleFor("spec.uninstall", "disableHooks disableWait keepHistory timeout", NO_EFFECT),
+  "spec.uninstall.disableHooks": honoured("`helm.disableHooks`"),
+  ...sameRuleFor("spec.uninstall", "disableWait keepHistory timeout", NO_EFFECT),
   ...installOrUpgradeFields("spec.upgrade"),
   ...sameRuleFor(
     "spec",

@@ -1,3 +1,4 @@
+import { isSideHook } from "../../../manifests/hook-annotations.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
 import { isDesiredApplied } from "../../desired/live-match.ts";
 import type { ObjectState } from "../../desired/object-state.ts";
@@ -13,8 +14,8 @@ import { type ApplyCheck, blockWith, selfBlocker, type WriteSubject } from "./su
 export function checkUpgradeHold({ item, write, context }: WriteSubject): ApplyCheck {
   const { snapshot } = context;
   if (!isHeldAfterUpgrade(item.key, snapshot) || item.manifest.hook?.isTask === true) return PASS;
-  // An object for tests is written only while a test is due.
-  if (item.manifest.hook?.isTest) return PASS;
+  // Such an object is written only while a hook that needs it is due.
+  if (isSideHook(item.manifest.hook)) return PASS;
   if (item.live === undefined) return checkCreate(item, snapshot);
   // Earlier rules left what an operator had set, even after its resource was gone.
   if ((item.unmanaged.exemptions?.formerOperators ?? []).length > 0) {

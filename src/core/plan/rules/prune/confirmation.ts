@@ -27,7 +27,10 @@ export function checkConfirmation({ orphan, inputs, context }: PruneSubject): Pr
   // A commit trailer cannot confirm the prunes of a rollback, so only the command is offered.
   const textBeforeCommand =
     isRollback === true ? "; to confirm," : " (it lapses with the next commit), or";
-  const reason = `${trailerRequest}${textBeforeCommand} run: ${command}`;
+  const hookNote = inputs.hookConfirmationRequest
+    ? `${inputs.hookConfirmationRequest}. Also, `
+    : "";
+  const reason = `${hookNote}${trailerRequest}${textBeforeCommand} run: ${command}`;
   const hold = { reason, trailerRequest, confirm: desired.revision };
   return holdWith(hold, "event", needsStackCheck ? [{ type: "other-stacks", ref }] : []);
 }

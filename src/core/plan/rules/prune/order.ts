@@ -1,6 +1,7 @@
 import type { RuleList } from "../rule.ts";
 import { checkDeleteBackoff } from "./backoff.ts";
 import { checkConfirmation } from "./confirmation.ts";
+import { checkDeleteHooks } from "./delete-hooks.ts";
 import { checkDependents } from "./dependents.ts";
 import { checkFailedLists } from "./failed-lists.ts";
 import { checkChildRemoval, checkFamilyPlans, checkReplacingStack } from "./family.ts";
@@ -48,6 +49,7 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
     checkPodUse,
     checkRollouts,
     checkOtherStacks,
+    checkDeleteHooks,
   ],
 };
 

@@ -14,7 +14,14 @@ export interface PruneSubject {
 export interface PruneHold
   extends Pick<
     OrphanPlan,
-    "reason" | "confirm" | "deadlock" | "endsByItself" | "trailerRequest" | "user" | "waits"
+    | "reason"
+    | "confirm"
+    | "startsDeleteHooks"
+    | "deadlock"
+    | "endsByItself"
+    | "trailerRequest"
+    | "user"
+    | "waits"
   > {
   readonly blockingStacks?: OrphanPlan["blockingStacks"];
 }

@@ -3,6 +3,7 @@ import { permissionsOf } from "../../../../../src/agent/operations/install/permi
 import { minimalPermissions } from "../../../../../src/core/config/install/rbac.ts";
 import { parseConfig } from "../../../../../src/core/config/parsing/parser.ts";
 import { parseKind, parseObjectId } from "../../../../../src/core/model/object/object-id.ts";
+import { stubDeleteHooks } from "../../../../../src/core/plan/inventory/stored-delete-hooks.ts";
 import { largeFiles } from "../../../../support/agent/revision-store.ts";
 
 const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
@@ -47,6 +48,7 @@ function grantedPermissions({ settings = {}, inGit = [], targets = [], orphans =
     // `ownMode` is the orphan's mode annotation.
     orphans: orphans.map((each) => ({ ...parseObjectId(each), ownMode: extra.ownMode })),
     recordedKinds: extra.recordedKinds,
+    recordedHooks: stubDeleteHooks(extra.recordedHooks),
   };
   const edges = (extra.tenantEdges ?? []).map(([dependent, target]) => ({
     dependent: parseObjectId(dependent),
@@ -65,6 +67,7 @@ function grantedPermissions({ settings = {}, inGit = [], targets = [], orphans =
 const CLAIM = ["PersistentVolumeClaim/shop/data"];
 
 test.each([
+  [{ recordedHooks: ["Pod/shop/backup"] }, "create shop/pods/?", "create /pods/"],
   [
     { inGit: ["Secret/shop/db", "ConfigMap/kube-system/a"] },
     "list shop/secrets/",

@@ -6,24 +6,28 @@ function parse(annotation: string): ReturnType<typeof parseFile> {
   return parseFile({ path: "job.yaml", text });
 }
 
-it.each([
-  "helm.sh/hook: test",
-  "helm.sh/hook: test-success",
-  "helm.sh/hook: pre-delete,post-delete",
-  "helm.sh/hook: pre-rollback",
-  "argocd.argoproj.io/hook: SyncFail",
-  "argocd.argoproj.io/hook: PostDelete",
-])("skips and reports an object with %s", (annotation) => {
-  const what = `Job wipe is not applied: "${annotation}" is not part of a sync`;
-  expect(parse(annotation)).toMatchObject({ value: { manifests: [], warnings: [{ what }] } });
-});
+it.each(["helm.sh/hook: test", "helm.sh/hook: test-success", "helm.sh/hook: pre-rollback"])(
+  "skips and reports an object with %s",
+  (annotation) => {
+    const what = `Job wipe is not applied: "${annotation}" is not part of a sync`;
+    expect(parse(annotation)).toMatchObject({ value: { manifests: [], warnings: [{ what }] } });
+  },
+);
 
 it.each([
   "helm.sh/hook: pre-rollback, pre-upgrade",
   "argocd.argoproj.io/hook: Sync",
   "helm.sh/hook: crd-install",
+  "helm.sh/hook: pre-delete,post-delete",
+  "argocd.argoproj.io/hook: SyncFail",
 ])("keeps an object with %s", (annotation) => {
   expect(parse(annotation)).toMatchObject({ value: { manifests: [{ id: { name: "wipe" } }] } });
+});
+
+it("only warns of an error in a hook that no rollout runs", () => {
+  const parsed = parse("helm.sh/hook: pre-delete\n  namespace: a/b");
+  const what = expect.stringMatching(/^the hook will not run: metadata.namespace is invalid/);
+  expect(parsed).toMatchObject({ value: { manifests: [], warnings: [{ what }] } });
 });
 
 it("reports a test Pod without its random name", () => {

@@ -352,6 +352,15 @@ describe("a HelmRelease", () => {
     });
   });
 
+  test.each<[JsonObject, JsonObject]>([
+    [{ upgrade: { disableHooks: true } }, { disableHooks: ["upgrade"] }],
+    [{ uninstall: { disableHooks: true } }, { disableHooks: ["delete"] }],
+    [{ install: { remediation: { retries: 3 } } }, { installRetries: 3 }],
+    [{ install: { strategy: { name: "RetryOnFailure" } } }, { installRetries: -1 }],
+  ])("with %j has the hook settings %j", (spec, helm) => {
+    expect(mapToStack(release(spec), repository)).toMatchObject({ findings: [], spec: { helm } });
+  });
+
   test("passes on its settings, with references in its own namespace", () => {
     const spec = {
       targetNamespace: "shop",
@@ -447,7 +456,6 @@ describe("a HelmRelease", () => {
 
   test.each<[JsonObject, JsonObject, string]>([
     [{}, { verify: { provider: "notation" } }, "unsupported HelmRelease.spec.chart.spec.verify"],
-    [{ install: { disableHooks: true } }, {}, "unsupported HelmRelease.spec.install.disableHooks"],
     [
       { upgrade: { remediation: { retries: 3, strategy: "uninstall" } } },
       {},
