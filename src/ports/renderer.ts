@@ -1,3 +1,4 @@
+import type { ToolName } from "../core/manifests/files/conventions.ts";
 import type { SelectedFile } from "../core/manifests/files/selection.ts";
 import type { TreeEntry } from "../core/manifests/files/source-tree.ts";
 import type { LookupRequest } from "../core/manifests/render/lookup.ts";
@@ -70,6 +71,7 @@ export interface RenderContext {
   /** The commit's whole tree. */
   readonly entries: () => Promise<readonly RenderEntry[]>;
   readonly namespace: string;
+  readonly conventions?: ToolName | undefined;
   readonly helm: HelmSettings;
   /** Called with each unpinned input that the build uses. */
   readonly onUnpinned?: ((input: ResolvedInput) => void) | undefined;

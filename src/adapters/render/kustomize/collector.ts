@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import type { ToolName } from "../../../core/manifests/files/conventions.ts";
 import type { StackOverlay } from "../../../core/manifests/files/overlay.ts";
 import { isWithin } from "../../../core/manifests/files/source-tree.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
@@ -21,7 +22,12 @@ import {
 } from "./canonical.ts";
 import { addKsopsComponent } from "./ksops-component.ts";
 import { type Generator, isKsops } from "./ksops-generator.ts";
-import { generateKustomization, withoutMissingComponents, withStackOverlay } from "./overlay.ts";
+import {
+  generateKustomization,
+  readAsFlux,
+  withoutMissingComponents,
+  withStackOverlay,
+} from "./overlay.ts";
 import {
   type FileFields,
   isInline,
@@ -102,7 +108,12 @@ export class Collector {
     this.#remotes = remotes;
   }
 
-  async collect(root: Folder, where: string, configuredOverlay?: StackOverlay): Promise<Collected> {
+  async collect(
+    root: Folder,
+    where: string,
+    configuredOverlay?: StackOverlay,
+    conventions?: ToolName,
+  ): Promise<Collected> {
     const overlay =
       configuredOverlay &&
       (await withoutMissingComponents(configuredOverlay, root.tree, root.path));
@@ -110,7 +121,8 @@ export class Collector {
       overlay?.resources === undefined
         ? await readKustomization(root, where)
         : { path: where, text: "", value: await generateKustomization(overlay, root.tree, where) };
-    const value = overlay ? withStackOverlay(kustomization.value, overlay) : kustomization.value;
+    const own = conventions === "flux" ? readAsFlux(kustomization.value) : kustomization.value;
+    const value = overlay ? withStackOverlay(own, overlay) : own;
     this.#visitedFolders.add(visitKey(root, undefined));
     await this.#addKustomization(root, { ...kustomization, value }, undefined);
     if (this.#hasCharts && this.#uncheckedPluginPath !== undefined) {

@@ -2,7 +2,12 @@ import { posix } from "node:path";
 import type { StackOverlay } from "../../../core/manifests/files/overlay.ts";
 import { folderOf } from "../../../core/manifests/files/source-tree.ts";
 import { compareUtf16 } from "../../../core/model/base/text.ts";
-import { isJsonObject, type Json, type JsonObject } from "../../../core/model/object/json.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+} from "../../../core/model/object/json.ts";
 import type { CommitFileSystem } from "../build/tree.ts";
 import { stringsAt, valuesAt, withField } from "./references.ts";
 
@@ -27,6 +32,26 @@ export async function generateKustomization(
       .filter((path) => !components.has(path))
       .map((path) => `./${posix.relative(`/${folder}`, `/${path}`)}`),
   };
+}
+
+/**
+ * Flux reads and rewrites the top kustomization, so that may be empty, or have a number as a tag. Flux
+ * also drops unknown keys. They stay an error here, because a typo in `resources` would prune its objects.
+ */
+export function readAsFlux(kustomization: JsonObject): JsonObject {
+  const { images } = kustomization;
+  const isEmpty = Object.entries(kustomization).every(
+    ([key, value]) => value === null || key === "apiVersion" || key === "kind",
+  );
+  if (isEmpty) return withField(kustomization, "resources", []);
+  return isJsonList(images) ? { ...kustomization, images: images.map(withTextTag) } : kustomization;
+}
+
+/** Leaves a number that Flux would write with other digits, such as 1.10, for kustomize to refuse. */
+function withTextTag(image: Json): Json {
+  const [newTag = ""] = stringsAt(image, "newTag");
+  const isExact = /^(?:[1-9]\d{0,17}|0|(?=.{3,7}$)[1-9]\d*\.\d*[1-9])$/.test(newTag);
+  return isExact && isJsonObject(image) && "newTag" in image ? { ...image, newTag } : image;
 }
 
 /** Applies `kustomize.ignoreMissingComponents`. */

@@ -33,7 +33,12 @@ async function prepare(
   const root = { tree, mount: REPOSITORY_FOLDER, path: folderOf(where) };
   await tree.enter(root.path, where);
   const collector = new Collector(inputs, new RemoteInputs(tools, context));
-  const { hasCharts, hasRemotes, includedPaths } = await collector.collect(root, where, overlay);
+  const { hasCharts, hasRemotes, includedPaths } = await collector.collect(
+    root,
+    where,
+    overlay,
+    context.conventions,
+  );
   const hasExternalInputs = hasRemotes || overlay !== undefined;
   const buildFlags = [
     posix.join(REPOSITORY_FOLDER, root.path),

@@ -1,7 +1,10 @@
 import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
 import type { AccessPolicy } from "../../../core/config/access/policy.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { chooseAutomation } from "../../../core/config/children/automation/selection.ts";
+import {
+  chooseAutomation,
+  isListedForApply,
+} from "../../../core/config/children/automation/selection.ts";
 import {
   type AutomationNeeds,
   scanUnreadDeclaration,
@@ -10,8 +13,10 @@ import {
   needsDefaultBranch,
   withDefaultBranch,
 } from "../../../core/config/children/default-branch.ts";
+import { matchObjectsOfChildren } from "../../../core/config/children/subfolders.ts";
 import { toolsNamed } from "../../../core/config/children/tools.ts";
 import { skipsSubfolders } from "../../../core/config/tools/argocd/own-application.ts";
+import { GROUPS } from "../../../core/config/tools/flux/names.ts";
 import { SKIP_MARKER } from "../../../core/manifests/files/argocd-files.ts";
 import {
   type Exclusion,
@@ -113,11 +118,12 @@ export async function readContent(
   options: ContentOptions,
   variables: Variables | undefined,
 ): Promise<ParsedContent> {
-  const content = await readOwnContent({ ...options, commit, variables });
+  const whole = await readOwnContent({ ...options, commit, variables });
   const { stack, policy } = options;
-  if (stack === undefined || toolsNamed(stack.children?.from).length === 0) return content;
+  if (stack === undefined || toolsNamed(stack.children?.from).length === 0) return whole;
+  const { content, appliable } = leaveToChildren(whole, stack);
   const { applied, problems, warnings, needs } = chooseAutomation(
-    { objects: content.objects.flat(), toolDocuments: content.children.toolDocuments },
+    { objects: content.objects.flat(), toolDocuments: appliable },
     stack,
     (id) => policy?.denyLookup(id, true),
   );
@@ -127,6 +133,34 @@ export async function readContent(
     problems: [...content.problems, ...problems],
     warnings: [...content.warnings, ...warnings],
     ...(Object.values(needs).flat().length > 0 && { automation: needs }),
+  };
+}
+
+/**
+ * Removes what a Flux child reads from the same files. Its sources can still be referred to, because the
+ * child may need one of them to start. `appliable` lacks those that the child applies.
+ */
+function leaveToChildren(
+  content: ParsedContent,
+  stack: StackConfig,
+): { readonly content: ParsedContent; readonly appliable: readonly ParsedManifest[] } {
+  const { children, objects } = content;
+  const isOfChild = matchObjectsOfChildren(children.toolDocuments, stack);
+  if (isOfChild === undefined) return { content, appliable: children.toolDocuments };
+  const toolDocuments = children.toolDocuments.filter(
+    (each) => !isOfChild(each) || each.id.group === GROUPS.source,
+  );
+  return {
+    content: {
+      ...content,
+      objects: objects.map((file) =>
+        file.some(isOfChild) ? file.filter((each) => !isOfChild(each)) : file,
+      ),
+      children: { ...children, toolDocuments },
+    },
+    appliable: toolDocuments.filter(
+      (each) => !isOfChild(each) || !isListedForApply(each.id, stack),
+    ),
   };
 }
 

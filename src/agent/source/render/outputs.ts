@@ -19,7 +19,13 @@ const FILE_ERROR_CODES: ReadonlySet<string> = new Set(["too-large", "unsupported
 export interface RenderOptions
   extends Pick<
     RenderContext,
-    "helm" | "capabilities" | "assumedApiVersions" | "secrets" | "onUnpinned" | "isDeferrable"
+    | "conventions"
+    | "helm"
+    | "capabilities"
+    | "assumedApiVersions"
+    | "secrets"
+    | "onUnpinned"
+    | "isDeferrable"
   > {
   readonly source: Pick<SourcePort, "readRepositoryTree" | "readBytes">;
   readonly cache: SourceCache;

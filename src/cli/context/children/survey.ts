@@ -3,6 +3,7 @@ import type { Declarations } from "../../../core/config/children/declarations.ts
 import { findRefMismatch } from "../../../core/config/children/self-declaration.ts";
 import type { StackTree } from "../../../core/config/children/tree.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
+import { type Addition, withAdditions } from "../../../core/config/init/additions.ts";
 import {
   asksForKms,
   findAliases,
@@ -30,6 +31,7 @@ import { withTip } from "../checkouts.ts";
 import type { CommandContext } from "../command-context.ts";
 import type { LoadedConfig } from "../config.ts";
 import { findDeclaredStacks } from "./declared.ts";
+import { findAdditions } from "./flux-additions.ts";
 import { ProjectSearch } from "./project-search.ts";
 
 /**
@@ -85,6 +87,7 @@ export async function surveyRepository(
         onMissingKey: (path) => undecryptedFileByStack.set(stack.name, path),
       }),
   };
+  const additions: Addition[] = [];
   const baseSettings = {
     ...withValuesFiles(adHocStack, options),
     children: withoutUnset({ from: [options.tool], accept: options.accept }),
@@ -98,18 +101,13 @@ export async function surveyRepository(
     if (!config.ok) return config;
     const search = { isOffline: true, previewOf: () => loaded.preview ?? {}, liveArgo };
     undecryptedFileByStack.clear();
-    const { tree, declarations, close } = await findDeclaredStacks(
-      config.value,
-      search,
-      recordingContext,
-    );
-    await close();
+    const declared = await findDeclaredStacks(config.value, search, recordingContext);
+    const { tree, declarations } = declared;
+    await declared.close();
     // These stacks were rendered with placeholders for encrypted values. Drop the cached results, so
     // that no later render uses the placeholders as real values.
     for (const name of undecryptedFileByStack.keys()) context.renders?.delete(name);
-    const foundAliases = isRemoteUrl(located.url)
-      ? []
-      : findOwnUrls(tree, entries, located.origin, aliases);
+    const foundAliases = findOwnUrls(tree, entries, located, aliases);
     const hasNewAlias = foundAliases.some((url) => !aliases.has(url));
     for (const url of foundAliases) aliases.add(url);
     // A new alias changes which repositories the objects need, so ignore this round's tree and render
@@ -123,16 +121,22 @@ export async function surveyRepository(
     if (!hasNewAlias && tree.children.size > 0) {
       selfSettings = chooseSelfSettings(needs.selfSettings, baseSettings, tree, options);
     }
-    const nextSettings = withRequiredSettings(baseSettings, {
+    const required = withRequiredSettings(baseSettings, {
       ...needs,
       selfSettings,
       aliases: [...aliases],
     });
-    // Until the settings are complete, a stack that declares a project may be missing.
+    // Until the settings are complete, a stack that declares a project or source may be missing.
+    if (isJsonEqual(withAdditions(required, additions), settings)) {
+      const scope = { ...options, entries, config: config.value };
+      additions.push(...(await findAdditions(declared, scope, context)));
+    }
+    const nextSettings = withAdditions(required, additions);
     const isComplete = isJsonEqual(nextSettings, settings);
     if ((isComplete && !(await projects.search(tree, liveArgo))) || round === ROUNDS_MAX) {
       const warnings = [
         ...describeSources(aliases, located.origin, tree),
+        ...additions.map(({ warning }) => warning),
         ...describeMissingKeys([...undecryptedFileByStack.values()], settings),
         ...describeDefaultValues(located.path, entries, settings),
       ];
@@ -241,9 +245,10 @@ function listSpecs({ children }: StackTree): readonly JsonObject[] {
 function findOwnUrls(
   tree: StackTree,
   entries: readonly TreeEntry[],
-  origin: string | undefined,
+  { origin, url: ownUrl }: AdHocStack["located"],
   known: ReadonlySet<string>,
 ): readonly string[] {
+  if (isRemoteUrl(ownUrl)) return [];
   const specs = listSpecs(tree);
   const urls = [...known, ...specs.flatMap((spec) => textAt(spec, "source", "url") ?? [])];
   const ofOrigin = urls.filter((url) => origin !== undefined && repositoryKey(url) === origin);

@@ -57,6 +57,8 @@ export interface Profile {
   readonly tests?: HelmTests | undefined;
   /** `helm.disableHooks`, which no row has either. */
   readonly disabledHooks?: DisabledHooks | undefined;
+  /** Set by `children.allowUnsetVariables`, so no row has it either. */
+  readonly allowsUnsetVariables?: true;
 }
 
 export type DisabledHooks = readonly ("install" | "upgrade" | "delete")[];
@@ -165,13 +167,16 @@ const PROFILES_BY_KIND: ReadonlyMap<string, Profile> = new Map<string, Profile>(
 
 /** The part of a stack's configuration that selects its profile. */
 interface ProfiledStack {
+  readonly children?: { readonly allowUnsetVariables?: boolean | undefined } | undefined;
   readonly parent?: { readonly tool?: { readonly id: { readonly kind: string } } } | undefined;
   readonly helmTests?: HelmTests | undefined;
   readonly disabledHooks?: DisabledHooks | undefined;
 }
 
-export function profileOf({ parent, helmTests, disabledHooks }: ProfiledStack): Profile {
-  const row = PROFILES_BY_KIND.get(parent?.tool?.id.kind ?? "") ?? PROFILES.Lockstep;
+export function profileOf({ children, parent, helmTests, disabledHooks }: ProfiledStack): Profile {
+  const base: Profile = PROFILES_BY_KIND.get(parent?.tool?.id.kind ?? "") ?? PROFILES.Lockstep;
+  const row: Profile =
+    children?.allowUnsetVariables === true ? { ...base, allowsUnsetVariables: true } : base;
   if ((helmTests ?? disabledHooks) === undefined) return row;
   return { ...row, tests: helmTests, ...(disabledHooks && { disabledHooks }) };
 }

@@ -3,6 +3,7 @@ import { groupBy } from "../../model/base/group-by.ts";
 import { haveSameItems, Memos } from "../../model/base/memoize.ts";
 import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
 import { type StackConfig, toolChildDefaultsOf } from "../agent-config.ts";
+import { findConfiguredSource } from "../tools/flux/configured-sources.ts";
 import type { ToolObject } from "../tools/tool.ts";
 import { ArgoIndex, type ArgoInput } from "./argo-index.ts";
 import type { Declarations } from "./declarations.ts";
@@ -63,9 +64,11 @@ export class ToolObjectIndex {
   /**
    * Finds the objects with this id. Searches `referrer`, then each ancestor upwards, and stops at
    * the first stack with a match. If none has one, searches all stacks that `referrer` trusts. A
-   * namespace of `*` matches any.
+   * namespace of `*` matches any. An entry of `children.sources` replaces them all.
    */
   find(id: ObjectId, referrer: StackConfig): readonly ToolObject[] {
+    const configured = findConfiguredSource(id, referrer);
+    if (configured !== undefined) return [configured];
     const entries = (this.#byKindAndName.get(keyOf(id)) ?? []).filter(({ object }) =>
       ["*", object.id.namespace].includes(id.namespace),
     );

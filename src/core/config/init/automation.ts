@@ -3,9 +3,9 @@ import { mergeRepeatedWarnings } from "../../manifests/repeated-warnings.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import type { StackConfig } from "../agent-config.ts";
 import { findServer, isAllowedServer } from "../children/automation/references.ts";
-import { entryOf } from "../children/automation/selection.ts";
 import type { Declarations } from "../children/declarations.ts";
 import { isRemoteUrl } from "../git/address.ts";
+import { entryOf } from "../tools/flux/names.ts";
 import { checkHostAndPort } from "../values/network.ts";
 import { withEntries } from "./needs.ts";
 

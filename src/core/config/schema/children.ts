@@ -13,6 +13,15 @@ import { optionalFlag, plainString, section, stackName, text, wholeNumber } from
 /** The formats in which rendered manifests may declare child stacks. */
 const DECLARATION_FORMATS = ["lockstep", ...CONVENTIONS] as const;
 
+export const CONFIGURABLE_SOURCE_KINDS: readonly string[] = [
+  "GitRepository",
+  "HelmRepository",
+  "OCIRepository",
+];
+
+// The type is shallow, because TypeScript cannot make a recursive one immutable.
+const sourceSpec: z.ZodType<object> = z.record(z.string(), z.json());
+
 /** `stacks[].children`. */
 export const childrenConfig = section({
   folders: z
@@ -54,6 +63,19 @@ export const childrenConfig = section({
   waitForRollouts: optionalFlag.describe(
     "If `true`, a Flux child waits until its dependencies have rolled out, even where Flux would not.",
   ),
+  allowUnsetVariables: optionalFlag.describe(
+    "If `true`, a variable that is not set is empty, with a warning, as before kustomize-controller 1.9.",
+  ),
+  sources: z
+    .record(z.string(), sourceSpec)
+    .refine((sources) => Object.keys(sources).every(isSourceName), {
+      message: "has an invalid key",
+      params: { expected: `Kind/namespace/name of a ${CONFIGURABLE_SOURCE_KINDS.join(", ")}` },
+    })
+    .optional()
+    .describe(
+      "The `spec` of Flux sources, by `Kind/namespace/name`. Each replaces that in Git. For a GitRepository, `{}` means the stack's own source.",
+    ),
   allow: section({
     repositories: z
       .array(plainString)
@@ -111,6 +133,11 @@ function checkApplication(entry: string): Checked<string> {
   const [, kind = ""] = /^(\w+)\/[^/\s*]{1,63}\/[^/\s*]{1,253}$/.exec(entry) ?? [];
   if (kinds.includes(kind)) return { ok: true, value: entry };
   return invalid("is not an application", `kind/namespace/name, with one of ${kinds.join(", ")}`);
+}
+
+function isSourceName(entry: string): boolean {
+  const [, kind = ""] = /^(\w+)\/[^/\s]{1,63}\/[^/\s]{1,253}$/.exec(entry) ?? [];
+  return CONFIGURABLE_SOURCE_KINDS.includes(kind);
 }
 
 function checkFieldName(name: string): Checked<string> {

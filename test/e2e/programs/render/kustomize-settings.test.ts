@@ -130,3 +130,17 @@ test("with Argo CD's conventions, an image setting replaces the kustomization's 
   );
   expect(objects[0]).toHaveProperty("spec.template.spec.containers.1.image", "proxy:2");
 });
+
+test.each([
+  ["resources:\n# - web.yaml", "is empty", []],
+  [
+    "resources: [web.yaml]\nimages: [{ name: proxy, newTag: 42 }]",
+    "cannot unmarshal number",
+    [expect.stringContaining('"proxy:42"')],
+  ],
+])("only Flux's conventions accept the kustomization %j", async (text, error, expected) => {
+  const files = { "app/web.yaml": WEB, "app/kustomization.yaml": text };
+  expect((await renderOnce(files)).errors).toEqual([expect.stringContaining(error)]);
+  const { errors, objects } = await renderOnce(files, { source: { conventions: "flux" } });
+  expect([errors, objects.map((each) => JSON.stringify(each))]).toEqual([[], expected]);
+});

@@ -54,9 +54,11 @@ test.concurrent("a root that fails with its own variables shows that error", asy
       SOURCE,
       kustomization("flux-system", { path: "./cluster", postBuild }),
     ),
-    "cluster/map.yaml": configMapText("a", "${ZONE}"),
+    "cluster/map.yaml": configMapText("a", "${REGION!}"),
   });
-  expect(stderr).toMatch(/^error: cluster\/map.yaml.*variable ZONE is not set[^\n]*\n$/);
+  expect(stderr).toMatch(
+    /^error: cluster\/map.yaml.*variable REGION is used with an unsupported operator[^\n]*\n$/,
+  );
 });
 
 test.concurrent("init writes the settings for a cloud KMS and for image automation, and names what stops", async (context) => {

@@ -100,6 +100,53 @@ test.each<[string, Readonly<Record<string, string | null>>, RegExp]>([
   expect(OBJECT_IDS.filter((id) => agent.has(id))).toEqual(OBJECT_IDS);
 });
 
+test.each([{}, ORIGIN])("a source may be in children.sources, as %j", async (spec) => {
+  const { "clusters/prod/origin.yaml": _, ...files } = FILES;
+  const sources = { "GitRepository/flux-system/origin": spec };
+  const agent = await runParent(files, { children: { from: ["flux"], sources } });
+  expect([errorsOf(agent), agent.has("ConfigMap/shop/web")]).toEqual([[], true]);
+});
+
+function filesWithSubfolder(spec: JsonObject) {
+  const path = "./clusters/prod/base";
+  return {
+    "clusters/prod/base.yaml": yaml(kustomization("base", { path, ...FROM_ORIGIN, ...spec })),
+    "clusters/prod/base/config.yaml": configMapText("base", "1"),
+    "clusters/prod/base/origin.yaml": FILES["clusters/prod/origin.yaml"],
+    "clusters/prod/base/web.yaml": yaml(kustomization("web")),
+    "web/config.yaml": FILES["web/config.yaml"],
+  };
+}
+
+function objectCountsOf(agent: Agent): readonly unknown[] {
+  return ["prod", "base"].map((name) => agent.registry.get(name)?.source.desired?.manifests.length);
+}
+
+describe("a subfolder that a Kustomization reads", () => {
+  test("is left to that child, even if it has the child's source", async () => {
+    const children = { from: ["flux"], apply: ["GitRepository/flux-system/origin"] };
+    const agent = await runParent(filesWithSubfolder({}), { children });
+    expect([errorsOf(agent), objectCountsOf(agent)]).toEqual([[], [0, 2]]);
+    expect(agent.configOf("web")?.parent?.lineage).toEqual(["prod", "base"]);
+  });
+
+  test("returns to the parent when the Kustomization is removed, and nothing is deleted", async () => {
+    const agent = await runParent(filesWithSubfolder({}), SETTINGS);
+    await agent.push({ "clusters/prod/base.yaml": null });
+    expect(agent.configOf("web")?.parent?.lineage).toEqual(["prod"]);
+    expect(agent.deletes().filter((each) => each.includes("/shop/"))).toEqual([]);
+  });
+
+  test.each<JsonObject>([
+    { kubeConfig: { secretRef: { name: "other" } } },
+    { nameSuffix: "-copy" },
+    { sourceRef: { kind: "GitRepository", name: "missing" } },
+  ])("stays with the parent if the Kustomization has %j", async (spec) => {
+    const agent = await runParent(filesWithSubfolder(spec), SETTINGS);
+    expect(objectCountsOf(agent)[0]).toBe(1);
+  });
+});
+
 test("a Kustomization in an API group that the cluster does not serve removes no child", async () => {
   const agent = await runParent(FILES, SETTINGS);
   agent.cluster.unservedKinds.add("Kustomization.a.example");

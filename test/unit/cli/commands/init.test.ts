@@ -46,6 +46,7 @@ async function init(
 ) {
   const fake = openFakeStack();
   fake.source.commit({
+    "web/map.yaml": configMapText("web", ["$", "{ZONE}"].join("")),
     "prod/own.yaml": [configMapText("own", "1"), ...inGit.map((each) => stringify(each))].join(
       "\n---\n",
     ),
@@ -134,4 +135,33 @@ test("settings in Git override those of the live root, with a warning", async ()
 test("without a cluster, init names the branch that Flux follows according to Git", async () => {
   const { warnings } = await init("flux", undefined, fluxRoot({ branch: "stable" }));
   expect(warnings).toMatch(/flux-system follows branch stable, but stack prod .*--ref stable/);
+});
+
+test.each<[string, readonly JsonObject[] | undefined, string, unknown]>([
+  [
+    "copies a source that only the cluster has",
+    [fluxObject("GitRepository", "fleet", { interval: "1m", url: URL, ref: { branch: "main" } })],
+    "./web",
+    { url: URL, ref: { branch: "main" } },
+  ],
+  ["takes a missing source for its own if the path is there", undefined, "./web", {}],
+  ["supplies no source whose path is elsewhere", [], "./other", undefined],
+  [
+    "copies no source with a password in its URL",
+    [fluxObject("GitRepository", "fleet", { url: "https://ci:hunter2@git.example/team/fleet" })],
+    "./web",
+    undefined,
+  ],
+])("init %s", async (_, live, path, spec) => {
+  const sourceRef = { kind: "GitRepository", name: "fleet" };
+  const { stack } = await init("flux", live, [kustomization("web", { path, sourceRef })]);
+  expect(stack.children.sources?.["GitRepository/flux-system/fleet"]).toEqual(spec);
+});
+
+test.each([
+  [{ ZONE: "a" }, undefined],
+  [{ REGION: "a" }, true],
+])("with the variables %j, init sets allowUnsetVariables to %s", async (substitute, expected) => {
+  const { stack } = await init("flux", [], [kustomization("web", { postBuild: { substitute } })]);
+  expect(stack.children.allowUnsetVariables).toBe(expected);
 });

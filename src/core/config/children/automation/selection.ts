@@ -8,7 +8,7 @@ import type { Problem } from "../../../model/base/problem.ts";
 import { objectAt, textAt } from "../../../model/object/json.ts";
 import { kindKey, type ObjectId, objectKey } from "../../../model/object/object-id.ts";
 import type { StackConfig } from "../../agent-config.ts";
-import { isFluxGroup } from "../../tools/flux/names.ts";
+import { entryOf, isFluxGroup } from "../../tools/flux/names.ts";
 import { describeToolObject } from "../../tools/tool.ts";
 import type { AutomationNeeds } from "../declarations.ts";
 import { toolsNamed } from "../tools.ts";
@@ -26,11 +26,6 @@ interface Automation {
 export function isListedForApply(id: ObjectId, { children }: StackConfig): boolean {
   const entries = children?.apply ?? [];
   return isFluxGroup(id.group) && (entries.includes(id.kind) || entries.includes(entryOf(id)));
-}
-
-/** The entry of `children.apply` for one object. */
-export function entryOf({ kind, namespace, name }: ObjectId): string {
-  return `${kind}/${namespace}/${name}`;
 }
 
 interface StackObjects {

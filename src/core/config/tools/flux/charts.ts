@@ -1,10 +1,10 @@
-import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
 import type { Parsed } from "../../../model/base/problem.ts";
 import type { JsonObject } from "../../../model/object/json.ts";
 import { withoutUnset } from "../../values/settings.ts";
 import type { FluxDeployable } from "./deployable.ts";
 import { refuse, trueIfAny } from "./keys.ts";
 import {
+  clampPath,
   findSource,
   locateFolder,
   ociRefOf,
@@ -114,7 +114,7 @@ function valuesFilesOf(template: HelmChartSpec, prefix: string): JsonObject {
   const files = [template.valuesFile ?? [], template.valuesFiles].flat();
   if (files.length === 0) return {};
   return withoutUnset({
-    valuesFiles: files.map((file) => prefix + normalizeFolder(file)),
+    valuesFiles: files.map((file) => prefix + clampPath(file)),
     replacesDefaultValues: true,
     versionCounter: true,
     ignoreMissingValuesFiles: trueIfAny(template.ignoreMissingValuesFiles),

@@ -11,7 +11,7 @@ import { REF_KEYS } from "../repositories.ts";
 import type { MappingContext, ToolObject } from "../tool.ts";
 import { findLeftOutReason } from "./left-out.ts";
 import { FLUX_SYSTEM, GROUPS, stackNameOf } from "./names.ts";
-import { locateFolder } from "./sources.ts";
+import { clampPath, locateFolder } from "./sources.ts";
 import {
   type DeployableSpec,
   type FluxIgnoreRules,
@@ -94,7 +94,7 @@ function declaresTopLevelStack(
   if (kustomization === undefined) return namespace === FLUX_SYSTEM && name === FLUX_SYSTEM;
   const { path } = toolChildDefaultsOf(context.parent).source;
   const spec = readSpec(kustomization, KUSTOMIZATION_SPEC);
-  if (!spec.ok || normalizeFolder(spec.value.path) !== normalizeFolder(path)) return false;
+  if (!spec.ok || clampPath(spec.value.path) !== normalizeFolder(path)) return false;
   const reference = spec.value.sourceRef;
   const folder = locateFolder(
     { referrer: kustomization, reference, context: { ...context, find: context.peek } },

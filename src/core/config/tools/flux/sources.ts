@@ -8,8 +8,9 @@ import { toolChildDefaultsOf } from "../../agent-config.ts";
 import { withoutUnset } from "../../values/settings.ts";
 import { describeToolObject, type MappingContext, type ToolObject } from "../tool.ts";
 import { findGitOrigin } from "./artifact-generator.ts";
+import { isTopLevelSource } from "./configured-sources.ts";
 import { refuse } from "./keys.ts";
-import { FLUX_SYSTEM, GROUPS } from "./names.ts";
+import { entryOf, FLUX_SYSTEM, GROUPS } from "./names.ts";
 import { readSpec, SOURCE_SPEC, type SourceSpec, type TypedReference } from "./specs.ts";
 import { verifyKeysOf } from "./verification.ts";
 
@@ -18,8 +19,10 @@ export interface SourceRequest {
   /** The object that holds the reference. */
   readonly referrer: ToolObject;
   readonly reference: TypedReference;
-  readonly context: MappingContext;
+  readonly context: SourceContext;
 }
+
+type SourceContext = Pick<MappingContext, "find" | "parent" | "toSourceSettings">;
 
 export interface Source {
   readonly object: ToolObject;
@@ -55,14 +58,30 @@ export function refuseKind(
   );
 }
 
+/**
+ * A path in a source. As in Flux, `..` stops at its top.
+ * Source: `SecureJoin` in internal/controller/kustomization_controller.go of github.com/fluxcd/kustomize-controller.
+ */
+export function clampPath(rawPath: string): string {
+  const segments: string[] = [];
+  for (const segment of normalizeFolder(rawPath).split("/")) {
+    if (segment === "..") segments.pop();
+    else segments.push(segment);
+  }
+  return normalizeFolder(segments.join("/"));
+}
+
 export function locateFolder(request: SourceRequest, rawPath: string): Parsed<Folder> {
-  const path = normalizeFolder(rawPath);
+  const path = clampPath(rawPath);
   const { kind } = request.reference;
   if (kind === "GitRepository" || kind === "OCIRepository") return locateInSource(request, path);
   if (kind !== "ExternalArtifact") return refuseKind(request, "a GitRepository or OCIRepository");
   const { context } = request;
   const generator = context.find(idOfSource(request));
-  if (generator === undefined) return missingSourceError(request, "an ArtifactGenerator for it");
+  if (generator === undefined) {
+    const expected = "an ArtifactGenerator for it among the manifests of a stack";
+    return missingSourceError(request, expected);
+  }
   const origin = findGitOrigin(generator, request.reference.name, path);
   if (!origin.ok) return origin;
   const { reference } = origin.value;
@@ -71,11 +90,12 @@ export function locateFolder(request: SourceRequest, rawPath: string): Parsed<Fo
 
 /**
  * The Flux Operator and Terraform create the source `flux-system` outside Git. It is assumed to have the
- * files of the top-level stack.
+ * files of the top-level stack. `children.sources` can say the same of another.
  */
 function isImplicitSource(request: SourceRequest): boolean {
   const id = idOfSource(request);
-  return id.name === FLUX_SYSTEM && id.namespace === FLUX_SYSTEM && !request.context.find(id);
+  const found = request.context.find(id);
+  return found ? isTopLevelSource(found) : id.name === FLUX_SYSTEM && id.namespace === FLUX_SYSTEM;
 }
 
 function locateInSource(request: SourceRequest, path: string): Parsed<Folder> {
@@ -90,7 +110,7 @@ function locateInSource(request: SourceRequest, path: string): Parsed<Folder> {
   return locate(found.value, path, context);
 }
 
-function locateInGit(found: Source, path: string, context: MappingContext): Parsed<Folder> {
+function locateInGit(found: Source, path: string, context: SourceContext): Parsed<Folder> {
   const { object, spec } = found;
   const ref = gitRefOf(spec);
   if (ref === undefined) {
@@ -118,7 +138,7 @@ function locateInGit(found: Source, path: string, context: MappingContext): Pars
 }
 
 /** A source without `recurseSubmodules` does not inherit the top-level stack's setting. */
-function submodulesOf(spec: SourceSpec, { parent }: MappingContext): boolean | undefined {
+function submodulesOf(spec: SourceSpec, { parent }: SourceContext): boolean | undefined {
   if (spec.recurseSubmodules === true) return true;
   return toolChildDefaultsOf(parent).source.submodules === true ? false : undefined;
 }
@@ -135,7 +155,7 @@ function gitRefOf({ ref }: SourceSpec): JsonObject | undefined {
   return semver === undefined ? { branch } : { semver };
 }
 
-function locateInArtifact(found: Source, path: string, context: MappingContext): Parsed<Folder> {
+function locateInArtifact(found: Source, path: string, context: SourceContext): Parsed<Folder> {
   const { object, spec } = found;
   const artifact = withoutUnset({
     url: spec.url,
@@ -173,10 +193,12 @@ function idOfSource({ referrer, reference }: Omit<SourceRequest, "context">): Ob
   return { group: GROUPS.source, kind, namespace, name };
 }
 
-function missingSourceError(request: SourceRequest, wanted = "that object"): Parsed<never> {
+function missingSourceError(request: SourceRequest, expected?: string): Parsed<never> {
+  const id = idOfSource(request);
   return refuse(
     request.referrer,
-    `refers to ${describeToolObject(idOfSource(request))}, which no stack declares`,
-    `${wanted} among the manifests of a stack`,
+    `refers to ${describeToolObject(id)}, which no stack declares`,
+    expected ??
+      `that object among the manifests of a stack, or ${entryOf(id)} in children.sources, in the agent's configuration`,
   );
 }

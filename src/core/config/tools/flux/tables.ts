@@ -24,7 +24,7 @@ const VERIFY: FieldRule = {
   countsWhenEmpty: true,
 };
 const CLOUD_IDENTITY = warns("Lockstep does not log in with this cloud identity");
-const PROXY = unsupported("only the agent's own proxy is used");
+const PROXY = warns("only the agent's own proxy is used");
 const REFERENCE_FIELDS = "apiVersion kind name namespace";
 
 /** The fields that Kustomizations and HelmReleases share. */
@@ -48,7 +48,7 @@ const COMMON_FIELDS: FieldTable = {
 
 const KUSTOMIZATION: FieldTable = {
   ...COMMON_FIELDS,
-  "spec.buildMetadata": unsupported("Lockstep adds no annotations about the build"),
+  "spec.buildMetadata": warns("Lockstep adds no annotations about the build"),
   ...sameRuleFor(
     "spec",
     "components ignoreMissingComponents images namePrefix nameSuffix patches targetNamespace",

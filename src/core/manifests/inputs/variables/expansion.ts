@@ -110,10 +110,7 @@ function evaluate(expression: string, scope: Scope): Expansion {
   if (fallback !== undefined) {
     return value === undefined || value === "" ? expandArgument(fallback, scope) : literal(value);
   }
-  if (value === undefined) {
-    const expected = `a value in substitute.vars or substitute.from, a default as in \${${name}:=value}, \${${name}:=} for an empty one, or ${ESCAPE_HINT}`;
-    return { text: "", errors: [{ what: `variable ${name} is not set`, expected }] };
-  }
+  if (value === undefined) return unset(name, isExact);
   if (isLength) return literal(String(utf8Size(value)));
   const result = operation.startsWith("/")
     ? replace(value, operation, scope)
@@ -217,6 +214,16 @@ function changeCase(value: string, operation: string): string | undefined {
 
 function literal(text: string): Expansion {
   return { text, errors: [] };
+}
+
+function unset(name: string, isForFlux: boolean): Expansion {
+  const setting = isForFlux ? ", children.allowUnsetVariables in the agent's configuration" : "";
+  const expected = `a value in substitute.vars or substitute.from, a default as in \${${name}:=value}, \${${name}:=} for an empty one${setting}, or ${ESCAPE_HINT}`;
+  return { text: "", errors: [{ what: `variable ${name} is not set`, expected }] };
+}
+
+export function isUnsetVariable({ what }: { readonly what: string }): boolean {
+  return /^variable \w+ is not set$/.test(what);
 }
 
 function invalid(what: string): Expansion {

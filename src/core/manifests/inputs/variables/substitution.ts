@@ -88,8 +88,10 @@ export function substitute(
       placeholderFields.push(path);
       return name.toLowerCase().replaceAll("_", "");
     }
-    if (isScript(template, path)) unintendedChanges.push({ cause: "shell-variable", path });
-    return undefined;
+    const isEmpty = !hasDefault && profile.allowsUnsetVariables === true;
+    if (isEmpty) unintendedChanges.push({ cause: "unset", path });
+    else if (isScript(template, path)) unintendedChanges.push({ cause: "shell-variable", path });
+    return isEmpty ? "" : undefined;
   }
   function expandString(template: string, path: readonly PathSegment[]): string {
     if (!template.includes("$")) return template;

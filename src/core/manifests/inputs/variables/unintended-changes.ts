@@ -15,6 +15,8 @@ const MESSAGES = {
     `variable substitution turns "$$" into "$" in ${fields}; ${OPT_OUT_HINT}`,
   "shell-variable": (fields) =>
     `variable substitution replaces what may be a shell variable with its default in ${fields}; to keep it, write $\${…}`,
+  unset: (fields) =>
+    `variable substitution drops a variable that is not set from ${fields}; to keep it, write $\${…}`,
   "line-break": (fields) =>
     `variable substitution removes the line breaks from a value in ${fields}; to keep them, encode the value in base64`,
   comment: (fields) =>

@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: variable expressions are the subject
 
 import { expect, test } from "vitest";
-import { PROFILES } from "../../../../../src/core/catalogue/profiles/profiles.ts";
+import { PROFILES, profileOf } from "../../../../../src/core/catalogue/profiles/profiles.ts";
 import {
   findUnfilledVariables,
   substitute,
@@ -275,4 +275,14 @@ test("a value that loses its end as a comment gets a warning, and a trimmed one 
   expect(substitute(object, FLUX_VARIABLES, PROFILES.Kustomization).warnings).toEqual([
     { path: ["note"], what: expect.stringContaining("in note, as a YAML comment") },
   ]);
+});
+
+test("with children.allowUnsetVariables, an unset variable is empty, with a warning", () => {
+  const profile = profileOf({ children: { allowUnsetVariables: true } });
+  const result = substitute({ data: { a: "x${UNSET}${UNSET:=y}" } }, VARIABLES, profile);
+  expect(result).toMatchObject({
+    value: { data: { a: "xy" } },
+    errors: [],
+    warnings: [{ what: expect.stringContaining("drops a variable that is not set from data.a") }],
+  });
 });

@@ -30,6 +30,17 @@ describe("a Kustomization", () => {
     });
   });
 
+  test.each([
+    ["../web", "web"],
+    ["./apps/../../../web/", "web"],
+    ["apps/old/../web", "apps/web"],
+    ["..", "."],
+  ])("with the path %s reads %s", (path, folder) => {
+    expect(mapToStack(kustomization("web", { path })).spec["source"]).toMatchObject({
+      path: folder,
+    });
+  });
+
   test("passes on its settings, with references in its own namespace", () => {
     const images = [{ name: "web", newTag: "2" }];
     const result = mapToStack(
