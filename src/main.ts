@@ -22,6 +22,7 @@ import { temporaryFolder } from "./adapters/files/temporary-folder.ts";
 import { chooseWorkTree } from "./adapters/files/work-tree.ts";
 import { openAppLogins } from "./adapters/forge/app-logins.ts";
 import { openForge, openProposalPorts, previewSharingKey } from "./adapters/forge/connection.ts";
+import { environmentForgesOf } from "./adapters/forge/environments.ts";
 import { PullRequestPool } from "./adapters/forge/pull-request-pool.ts";
 import { openPromotion } from "./adapters/git/branches/promotion-branch.ts";
 import { openReportBranch } from "./adapters/git/branches/report-branch.ts";
@@ -375,6 +376,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
       // through its top-level stack.
       proposals: stack.parent === undefined ? openProposals(config, stack) : undefined,
       pullRequests: openPullRequests(request),
+      openForge: environmentForgesOf(stack, options, tokenOf),
       promotion: stack.promote && openPromotion(stack.source, options),
       statusReader: stack.promote && openStatusReader(stack.source, options),
       external: createExternalClient({ findServer, recordCredentials }),

@@ -26,9 +26,9 @@ export interface PreviewForge {
    * which would not have the status.
    */
   ensureStatus(
-    pullRequest: OpenPullRequest,
+    pullRequest: Omit<OpenPullRequest, "mergeBase">,
     context: string,
-    status: Pick<CommitStatus, "state" | "description">,
+    status: Pick<CommitStatus, "state" | "description" | "url">,
   ): Promise<boolean>;
 }
 

@@ -99,7 +99,7 @@ export class ConfiguredCredentials implements CredentialsPort {
 /** The sections of a stack that may name a file or a variable with a credential. */
 function credentialSettingsOf(stack: StackConfig): readonly (object | undefined)[] {
   const { source, reports, previews, decryption, remotes, notifications = [] } = stack;
-  const forges = [source, reports.pullRequest, previews];
+  const forges = [source, reports.pullRequest, previews, stack.environments?.forge];
   return [
     ...forges,
     ...forges.map((each) => each?.githubApp),

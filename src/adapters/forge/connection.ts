@@ -6,6 +6,7 @@ import type {
   StackConfig,
 } from "../../core/config/agent-config.ts";
 import { ForgeError } from "../../core/model/base/errors.ts";
+import type { EnvironmentForge } from "../../ports/environment-forge.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
 import type { PreviewForge } from "../../ports/preview-forge.ts";
 import type { ProposalPorts } from "../../ports/proposal-ports.ts";
@@ -47,7 +48,7 @@ const FORGES = {
 export function openForge(
   config: PullRequestConfig,
   options: ForgeConnectionOptions,
-): ForgePort & { readonly previews: PreviewForge } {
+): ForgePort & { readonly previews: PreviewForge & Pick<EnvironmentForge, "listAll"> } {
   const { dialectOf, headersOf } = FORGES[config.forge];
   const readToken = tokenReader(config, options);
   const http = new ForgeClient({ ...accessOf(config, options), readToken, headersOf });

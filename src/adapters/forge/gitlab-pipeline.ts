@@ -19,7 +19,7 @@ interface Pipeline {
 export async function findHeadPipeline(
   http: ForgeClient,
   projectPath: string,
-  { number, headCommit }: OpenPullRequest,
+  { number, headCommit }: Pick<OpenPullRequest, "number" | "headCommit">,
 ): Promise<Pipeline | undefined> {
   const action = `find the pipeline of merge request ${number}`;
   async function read(path: string): Promise<Json> {

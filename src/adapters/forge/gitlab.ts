@@ -1,4 +1,4 @@
-import { type Json, numberAt, textAt } from "../../core/model/object/json.ts";
+import { type Json, numberAt, textAt, textsAt } from "../../core/model/object/json.ts";
 import type { CommitStatus, PostedStatus, PullRequest } from "../../ports/forge-port.ts";
 import type { ForgeClient } from "./client.ts";
 import { readCommitStatus } from "./commit-status.ts";
@@ -154,6 +154,8 @@ function parseMergeRequest(json: Json): PullRequestFields {
     baseRepositoryId: numberAt(json, "target_project_id"),
     mergeBase: undefined,
     base: textAt(json, "target_branch"),
+    author: textAt(json, "author", "username"),
+    labels: textsAt(json, "labels"),
     title: textAt(json, "title"),
     body: textAt(json, "description"),
   };

@@ -1,4 +1,5 @@
-import { type Json, listAt } from "../../core/model/object/json.ts";
+import { ForgeError } from "../../core/model/base/errors.ts";
+import { isJsonList, type Json, listAt } from "../../core/model/object/json.ts";
 import {
   type ForgeClient,
   type ForgeRequest,
@@ -12,6 +13,8 @@ interface PagedRequest {
   readonly action: string;
   /** The field that holds the list, if the response is an object. */
   readonly field?: string;
+  /** Whether to throw if a part of the list may be missing. */
+  readonly needsAll?: boolean;
 }
 
 /** The most pages of the preferred size that are read from a list. The rest is ignored. */
@@ -23,8 +26,9 @@ const PAGE_SIZE = /(?<=[?&](?:per_page|limit)=)\d+/;
 /** Yields the pages of a list. A page that is too large is read as several smaller ones. */
 export async function* readPages(
   http: ForgeClient,
-  { path, action, field }: PagedRequest,
+  list: PagedRequest,
 ): AsyncGenerator<readonly Json[]> {
+  const { path, action, needsAll } = list;
   let preferredSize = Number(path.match(PAGE_SIZE)?.[0]);
   let size = preferredSize;
   let offset = 0;
@@ -38,10 +42,9 @@ export async function* readPages(
       size = nextSmallerDivisor(size);
       continue;
     }
-    const json = http.jsonOrThrow(response, action);
-    const items = field === undefined ? listAt(json) : listAt(json, field);
+    const { items, isLast } = readPage(http, list, response, { offset, size });
     yield items;
-    if (items.length === 0 || !hasMore(response, { offset, size, count: items.length })) return;
+    if (isLast) return;
     // Gitea lowers the page size to its `MAX_RESPONSE_ITEMS` setting, so continue with that size.
     // Only Gitea sends `x-total-count`.
     if (items.length < size && "x-total-count" in response.headers) {
@@ -52,6 +55,29 @@ export async function* readPages(
     // Pages are addressed by number, so the page size must divide the offset.
     while (offset % size !== 0) size = nextSmallerDivisor(size);
   }
+  if (needsAll === true) throw incomplete(http, action, `there are more than ${PAGES_MAX} pages`);
+}
+
+function readPage(
+  http: ForgeClient,
+  { action, field, needsAll = false }: PagedRequest,
+  response: ForgeResponse,
+  { offset, size }: Readonly<Record<"offset" | "size", number>>,
+): { readonly items: readonly Json[]; readonly isLast: boolean } {
+  const json = http.jsonOrThrow(response, action);
+  const items = field === undefined ? listAt(json) : listAt(json, field);
+  const isContinued = hasMore(response, { offset, size, count: items.length });
+  if (needsAll && (!isJsonList(json) || (items.length === 0 && isContinued))) {
+    throw incomplete(http, action, `page ${offset / size + 1} is missing`);
+  }
+  // A proxy may drop the headers that announce the next page.
+  const mayBeContinued = isContinued || (needsAll && items.length === size);
+  return { items, isLast: items.length === 0 || !mayBeContinued };
+}
+
+function incomplete({ access }: ForgeClient, action: string, cause: string): ForgeError {
+  const message = `${access.api}: ${access.repository}: cannot ${action}: ${cause}`;
+  return new ForgeError("bad-answer", message);
 }
 
 /** Requests a page. Returns `undefined` if it is too large, or was recently. */

@@ -1,4 +1,5 @@
 import type { PullRequestConfig } from "../../core/config/agent-config.ts";
+import type { ListedPullRequest } from "../../core/config/environments/pull-request.ts";
 import { uniqueBy } from "../../core/model/base/collections.ts";
 import { ForgeError } from "../../core/model/base/errors.ts";
 import { type Json, numberAt, textAt } from "../../core/model/object/json.ts";
@@ -15,7 +16,7 @@ import { COMMIT_SHA_PATTERN } from "./comparison.ts";
 import type { Dialect } from "./forge.ts";
 import { findHeadPipeline } from "./gitlab-pipeline.ts";
 import { readPages } from "./pagination.ts";
-import type { PullRequestFields } from "./pull-request.ts";
+import { type PullRequestFields, readPullRequest } from "./pull-request.ts";
 
 /** No further page is read once this many open pull requests are listed, including forks'. */
 const PULL_REQUESTS_MAX = 600;
@@ -48,12 +49,40 @@ export class PreviewApi implements PreviewForge {
       listedCount += page.length;
       if (listedCount >= PULL_REQUESTS_MAX) break;
     }
-    // Pages overlap if the list grows while it is read, so drop duplicates. Also skip pull requests
-    // without a branch: with Gitea's AGit flow, anyone who can read the repository can open one.
-    return uniqueBy(pages.flat(), ({ number }) => String(number)).filter(
-      ({ headCommit, branch }) =>
-        COMMIT_SHA_PATTERN.test(headCommit) && branch !== "" && !branch.startsWith("refs/"),
-    );
+    // Pages overlap if the list grows while it is read, so drop duplicates.
+    return uniqueBy(pages.flat(), ({ number }) => String(number)).filter(hasBranch);
+  }
+
+  /** See `EnvironmentForge`. */
+  async listAll(): Promise<readonly ListedPullRequest[]> {
+    const pages = await this.#readAllOpen();
+    // A pull request that is closed between two pages shifts the list, and another is skipped.
+    if (pages.length > 1 && numbersOf(pages) !== numbersOf(await this.#readAllOpen())) {
+      throw this.#incomplete("it changed while it was read");
+    }
+    const pulls = pages.flat().flatMap((fields) => {
+      const { base, title, number, url, headCommit } = readPullRequest(this.#http, fields);
+      const { author = "", labels = [], branch = "", baseRepositoryId } = fields;
+      if (baseRepositoryId === undefined) throw this.#incomplete("an entry has no repository");
+      if (fields.headRepositoryId !== baseRepositoryId || branch.startsWith("refs/")) return [];
+      const { repository } = this.#http.access;
+      return { repository, number, url, title, author, labels, branch, base, headCommit };
+    });
+    return uniqueBy(pulls, ({ number }) => String(number));
+  }
+
+  async #readAllOpen(): Promise<readonly (readonly PullRequestFields[])[]> {
+    const { pullsPath, openQuery, pageSizeParameter, parse } = this.#api;
+    const path = `${pullsPath}?${openQuery.replace(/&\w+$/, "")}&${pageSizeParameter}=100`;
+    const request = { path, action: "list pull requests", needsAll: true };
+    const pages: PullRequestFields[][] = [];
+    for await (const page of readPages(this.#http, request)) pages.push(page.map(parse));
+    return pages;
+  }
+
+  #incomplete(cause: string): ForgeError {
+    const { api, repository } = this.#http.access;
+    return new ForgeError("bad-answer", `${api}: ${repository}: the list is incomplete: ${cause}`);
   }
 
   async compare(commits: CommitPair): Promise<CommitComparison> {
@@ -72,9 +101,9 @@ export class PreviewApi implements PreviewForge {
    * @see https://gitlab.com/gitlab-org/gitlab/-/blob/master/app/services/ci/create_commit_status_service.rb
    */
   async ensureStatus(
-    pull: OpenPullRequest,
+    pull: Omit<OpenPullRequest, "mergeBase">,
     context: string,
-    status: Pick<CommitStatus, "state" | "description">,
+    status: Pick<CommitStatus, "state" | "description" | "url">,
   ): Promise<boolean> {
     const isGitLab = this.#config.forge === "gitlab";
     const isSuccess = status.state === "success";
@@ -86,7 +115,7 @@ export class PreviewApi implements PreviewForge {
     const { id: pipelineId, commit = pull.headCommit, ref: branch = pull.branch } = pipeline ?? {};
     const posted = await this.#api.findCommitStatus(commit, context, pipelineId);
     if (posted?.state !== status.state || posted.description !== status.description) {
-      const otherFields = { context, branch, pipelineId, url: pull.url };
+      const otherFields = { context, branch, pipelineId, url: status.url ?? pull.url };
       await this.#api.setCommitStatus(commit, { ...status, ...otherFields });
     }
     return isGitLab && !isSuccess;
@@ -141,6 +170,15 @@ export class PreviewApi implements PreviewForge {
     if (this.#tokenUser.id === undefined) return forge !== "github" || isFromBot;
     return this.#tokenUser.id === numberAt(comment, forge === "gitlab" ? "author" : "user", "id");
   }
+}
+
+/** With Gitea's AGit flow, anyone who can read the repository can open a pull request without a branch. */
+function hasBranch({ headCommit, branch }: OpenPullRequest): boolean {
+  return COMMIT_SHA_PATTERN.test(headCommit) && branch !== "" && !branch.startsWith("refs/");
+}
+
+function numbersOf(pages: readonly (readonly PullRequestFields[])[]): string {
+  return pages.flatMap((page) => page.map(({ number }) => number)).join();
 }
 
 /** `undefined` for a pull request from a fork, or into another branch. */

@@ -13,7 +13,12 @@ export type PullRequestFields = {
 };
 
 type Fields = PullRequest &
-  OpenPullRequest & { headRepositoryId: number; baseRepositoryId: number };
+  OpenPullRequest & {
+    headRepositoryId: number;
+    baseRepositoryId: number;
+    author: string;
+    labels: readonly string[];
+  };
 
 /**
  * Validates a pull request in a forge's response. Throws `bad-answer` (invalid response) if

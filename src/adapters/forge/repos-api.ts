@@ -1,4 +1,4 @@
-import { type Json, numberAt, textAt, valueAt } from "../../core/model/object/json.ts";
+import { type Json, listAt, numberAt, textAt, valueAt } from "../../core/model/object/json.ts";
 import type { PullRequest } from "../../ports/forge-port.ts";
 import type { ForgeClient } from "./client.ts";
 import { readCommitStatus } from "./commit-status.ts";
@@ -81,6 +81,8 @@ export function parsePullRequest(json: Json): PullRequestFields {
     baseRepositoryId: numberAt(json, "base", "repo", "id"),
     mergeBase: textAt(json, "merge_base"),
     base: textAt(json, "base", "ref"),
+    author: textAt(json, "user", "login"),
+    labels: listAt(json, "labels").flatMap((each) => textAt(each, "name") ?? []),
     title: textAt(json, "title"),
     body: textAt(json, "body"),
   };

@@ -1,6 +1,7 @@
 import { dequal } from "dequal";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { listConversionWarnings } from "../../core/config/children/conversion.ts";
+import { withEnvironments } from "../../core/config/children/environments.ts";
 import { isLeaf, withLeaf } from "../../core/config/children/leaves.ts";
 import {
   buildStackTree,
@@ -9,6 +10,7 @@ import {
   type StackTree,
   type TreeInput,
 } from "../../core/config/children/tree.ts";
+import { isForeignEnvironment } from "../../core/config/environments/settings.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { Memos, memoize } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
@@ -245,6 +247,7 @@ export class ChildStacks {
         (each) =>
           rootNameOf(each) === rootNameOf(stack) &&
           each.parent?.invalid === undefined &&
+          !isForeignEnvironment(each, stack) &&
           !this.#lookup.recordOf(each.name).hasFirstResult,
       )?.name;
   }
@@ -297,13 +300,23 @@ export class ChildStacks {
         if (!declaresChildren(config) || config.parent?.invalid?.isParentUnread) return;
         if (this.#lookup.running(config.name) === stack) {
           await this.#watchStates({ agentNamespace, ports });
-          const { declarations } = stack.source.active ?? {};
-          if (this.runsChildren) await this.argo.watch(config, declarations, ports);
+          if (this.runsChildren) await this.#watchInputs(config, stack, ports);
         }
         const isUpgradeAwaited = this.#stateWatch?.mayAwaitUpgrade !== false;
         await this.feedOf(config.name).publish(stack, ports, isUpgradeAwaited);
       },
     };
+  }
+
+  /** Starts following what a parent's children depend on outside Git: pull requests, and Argo CD's settings. */
+  async #watchInputs(
+    config: StackConfig,
+    { environments, source: { active } }: RunningStack,
+    ports: StackSetup["ports"],
+  ): Promise<void> {
+    if (active !== undefined) await environments?.follow(active.desired.revision);
+    const declarations = withEnvironments(active?.declarations, environments?.current);
+    await this.argo.watch(config, declarations, ports);
   }
 
   /** Lists the recorded children of a parent whose first fetch hangs. */
@@ -334,17 +347,29 @@ export class ChildStacks {
     if (!declaresChildren(parent) || !this.runsChildren) return undefined;
     const children = this.#tree.children.get(parent.name);
     const { stacks = this.#listUnread(parent), rejected = [] } = children ?? {};
-    const states = stacks.map((each) => this.#childStateOf(each));
-    for (const state of states) this.#reportedStates.set(state.name, state);
-    return summarizeChildren(
-      states,
+    const states = stacks.map((each) => ({ child: each, state: this.#childStateOf(each) }));
+    for (const { state } of states) this.#reportedStates.set(state.name, state);
+    // An environment decides nothing about its set, or about the stacks above.
+    const environments = states.filter(({ child }) => isForeignEnvironment(child, parent));
+    const { error } = this.#lookup.running(parent.name)?.environments ?? {};
+    const summary = summarizeChildren(
+      states.flatMap(({ child, state }) => (isForeignEnvironment(child, parent) ? [] : state)),
       [
         ...rejected,
         ...this.#findProblemsHoldingRemoval(parent, stacks),
         ...[this.#stateWatch?.problem].filter((each) => each !== undefined),
       ],
-      children && listConversionWarnings(children),
+      [
+        ...(error === undefined ? [] : [{ where: "children.pullRequests", what: error }]),
+        ...listConversionWarnings(children ?? {}),
+      ],
     );
+    if (environments.length === 0) return summary;
+    const { total, inSync, progressing } = summarizeChildren(
+      environments.map(({ state }) => state),
+      [],
+    );
+    return { ...summary, environments: { total, inSync, progressing } };
   }
 
   /** Whether a change of the tree may alter what a stack's status says about its children. */
@@ -359,17 +384,19 @@ export class ChildStacks {
 
   /**
    * The children that follow a parent's rollouts. One that a trailer has released from the parent's window
-   * is ahead of them.
+   * is ahead of them, and an environment has no part in them.
    */
-  listFollowers({ name }: StackConfig): readonly StackConfig[] {
-    const { released } = this.#lookup.recordOf(name);
-    return this.#tree.children.get(name)?.stacks.filter((each) => !released.has(each.name)) ?? [];
+  listFollowers(parent: StackConfig): readonly StackConfig[] {
+    const { released } = this.#lookup.recordOf(parent.name);
+    const { stacks = [] } = this.#tree.children.get(parent.name) ?? {};
+    return stacks.filter((each) => !released.has(each.name) && !isForeignEnvironment(each, parent));
   }
 
   /** Resolves once a child's ancestors have stored the rollouts to which its own belongs. @throws {ClusterError} */
   async waitForAncestorRollouts({ name, parent }: StackConfig, start: RolloutStart): Promise<void> {
     const feed = parent && this.#feeds.get(parent.name);
     if (feed === undefined || feed.record.released.has(name)) return;
+    if (parent?.environment !== undefined && feed.record.declarations?.environments) return;
     await feed.announcedRollouts.add(parent?.sharesCommit ? start : undefined);
   }
 

@@ -1,4 +1,5 @@
 import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
+import { isForeignEnvironment } from "../../core/config/environments/settings.ts";
 import { parseHookState } from "../../core/manifests/hooks/state.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { setOrDelete } from "../../core/model/base/collections.ts";
@@ -69,21 +70,23 @@ export class FamilyMember {
   /** What the family knows about the age of its states. A stack that cannot plan is not waited for. */
   findStateAges(): readonly RunningStack["planning"]["stateAge"][] {
     const { lookup, setup } = this.#deps;
-    return (lookup.index().byRoot.get(rootNameOf(setup.config)) ?? []).map(({ name }) => {
-      const stack = lookup.running(name);
-      if (stack === undefined) return { isUnchecked: lookup.isInTransition(name) };
-      const { stateAge } = stack.planning;
-      const { isUnchecked, remains } = stateAge;
-      const isFormerName = name === setup.config.parent?.formerName;
-      const newerCommit =
-        stateAge.newerCommit ?? (isFormerName ? stateAge.successorsCommit : undefined);
-      const hasNoRevision = isUnchecked && stack.isIdle && stack.source.active === undefined;
-      const cannotPlan =
-        hasNoRevision &&
-        stack.health.passEndedAtMs !== undefined &&
-        stack.source.target.state === "failed";
-      return { isUnchecked: isUnchecked && !cannotPlan, newerCommit, remains };
-    });
+    return (lookup.index().byRoot.get(rootNameOf(setup.config)) ?? [])
+      .filter((each) => !isForeignEnvironment(each, setup.config))
+      .map(({ name }) => {
+        const stack = lookup.running(name);
+        if (stack === undefined) return { isUnchecked: lookup.isInTransition(name) };
+        const { stateAge } = stack.planning;
+        const { isUnchecked, remains } = stateAge;
+        const isFormerName = name === setup.config.parent?.formerName;
+        const newerCommit =
+          stateAge.newerCommit ?? (isFormerName ? stateAge.successorsCommit : undefined);
+        const hasNoRevision = isUnchecked && stack.isIdle && stack.source.active === undefined;
+        const cannotPlan =
+          hasNoRevision &&
+          stack.health.passEndedAtMs !== undefined &&
+          stack.source.target.state === "failed";
+        return { isUnchecked: isUnchecked && !cannotPlan, newerCommit, remains };
+      });
   }
 
   onPlanned(plan: Plan, snapshot: Snapshot): void {

@@ -194,6 +194,7 @@ export class ParentFeed {
     const record = nextRecord(previous, {
       target,
       declarations: active?.declarations,
+      environments: parent.environments?.publish(previous.declarations),
       staysAt: untouched ?? previous.staysAt,
       overrides: findWindowOverrides(this.#name, parent, this.#family),
     });
@@ -209,7 +210,11 @@ export class ParentFeed {
     // A pin that ends before Git has ever been read leaves each child at a commit that is not the tip.
     const isOutdated = record.isPinned && target.state === "failed" && commit === "";
     this.#wakeChildren(previous, isOutdated ? new Map() : untouched);
-    if (this.isBehind || isComparing(parent.source.target)) return;
+    this.#endDelay(parent);
+  }
+
+  #endDelay({ source }: RunningStack): void {
+    if (this.isBehind || isComparing(source.target)) return;
     this.#requeue(this.#delayed ?? []);
     this.#delayed = undefined;
   }

@@ -1,5 +1,6 @@
 import { dequal } from "dequal";
 import type { Declaration, Declarations } from "../../core/config/children/declarations.ts";
+import { withEnvironments } from "../../core/config/children/environments.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
@@ -95,6 +96,7 @@ export function targetForChildren(target: Target<unknown>): ParentTarget {
 interface ParentFacts extends Pick<ParentRecord, "declarations" | "staysAt"> {
   readonly target: ParentTarget;
   readonly overrides?: WindowOverrides | undefined;
+  readonly environments?: Declarations["environments"] | undefined;
 }
 
 export function nextRecord(previous: ParentRecord, facts: ParentFacts): ParentRecord {
@@ -102,10 +104,11 @@ export function nextRecord(previous: ParentRecord, facts: ParentFacts): ParentRe
   const { commit, pin, state } = target;
   const released = findReleases(previous, facts);
   // A fallback revision may be older than the children, so its declarations only fill a gap.
-  const wanted =
+  const inGit =
     state === "reached"
       ? withReleases(facts.declarations, released)
       : (previous.declarations ?? facts.declarations);
+  const wanted = withEnvironments(inGit, facts.environments);
   const declarations = areSame(previous.declarations, wanted) ? previous.declarations : wanted;
   const hasFirstResult = previous.hasFirstResult || declarations !== undefined || cannotRun(target);
   const isStalled = declarations === undefined && (previous.isStalled || state === "failed");
@@ -231,6 +234,7 @@ function areSame(a: Declarations | undefined, b: Declarations | undefined): bool
   return (
     a.isComplete === b.isComplete &&
     a.defaultBranch === b.defaultBranch &&
+    a.environments === b.environments &&
     (["unparsed", "problems", "argoObjects", "generatedFor"] as const).every((key) =>
       dequal(a[key], b[key]),
     ) &&

@@ -1,5 +1,6 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
+import { environmentKeyOf, isForeignEnvironment } from "../../core/config/environments/settings.ts";
 import { confirmsPrune } from "../../core/plan/inventory/state-config-map.ts";
 import type { AwaitedReplacement, FamilyPrunes } from "../../core/plan/model/family.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
@@ -67,7 +68,7 @@ export class PruneTotals {
    */
   familyPrunesOf(config: StackConfig): FamilyPrunes {
     this.#replacements.set(config, findReplacements(config, this.#lookup));
-    return this.#familyPrunesFromTotals(config, this.#sum(rootNameOf(config)));
+    return this.#familyPrunesFromTotals(config, this.#sum(config));
   }
 
   /**
@@ -121,8 +122,9 @@ export class PruneTotals {
       const waiterRoot = rootNameOf(config);
       if (this.#lookup.running(name) !== stack) this.#waiters.delete(name);
       else if (waiterRoot === (root ?? waiterRoot)) {
-        const totals = totalsByRoot.get(waiterRoot) ?? this.#sum(waiterRoot);
-        totalsByRoot.set(waiterRoot, totals);
+        const key = `${waiterRoot} ${environmentKeyOf(config)}`;
+        const totals = totalsByRoot.get(key) ?? this.#sum(config);
+        totalsByRoot.set(key, totals);
         const isConfirmed = this.isConfirmed(config, plannedCount.revision);
         const fingerprint = this.#fingerprintOf(
           waiter,
@@ -184,9 +186,11 @@ export class PruneTotals {
     };
   }
 
-  #sum(root: string): Totals {
+  /** The totals of a stack's family, without the environments of other pull requests. */
+  #sum(stack: StackConfig): Totals {
     const totals = { orphans: 0, members: 0, unplanned: new Array<string>() };
-    for (const config of this.#lookup.index().byRoot.get(root) ?? []) {
+    for (const config of this.#lookup.index().byRoot.get(rootNameOf(stack)) ?? []) {
+      if (isForeignEnvironment(config, stack)) continue;
       const count = this.#countOf(config);
       if (count === undefined) totals.unplanned.push(config.name);
       totals.orphans += count?.orphans ?? 0;

@@ -4,6 +4,7 @@ import { mayExchangeChildren } from "../../core/config/children/names.ts";
 import { findSuspensionInGit } from "../../core/config/children/suspension.ts";
 import { declaresChildren, rootNameOf, type StackTree } from "../../core/config/children/tree.ts";
 import { isLeftOut } from "../../core/config/children/undeclared.ts";
+import { isForeignEnvironment } from "../../core/config/environments/settings.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Memos } from "../../core/model/base/memoize.ts";
 import { descendsFrom, StackSet } from "../../core/plan/stacks/stack-set.ts";
@@ -47,7 +48,10 @@ export function indexTree(tree: StackTree): TreeIndex {
   for (const stack of stacks) {
     const { name, parent, dependsOn = [] } = stack;
     // Ignore the dependencies of removed stacks in a cycle, or they would wait forever.
-    const targets = parent?.isRemoved === true && stackSet.isInCycle(stack) ? [] : dependsOn;
+    const declared = parent?.isRemoved === true && stackSet.isInCycle(stack) ? [] : dependsOn;
+    const targets = declared.filter(
+      (each) => !isForeignEnvironment(stack, tree.byName.get(each) ?? {}),
+    );
     for (const target of [...targets, parent?.name ?? ""]) dependents.set(target, name);
     for (const target of targets) {
       if (!descendsFrom(stack, target)) outsideDependents.set(target, name);
@@ -98,9 +102,24 @@ export function explainUndecidedRemoval(
   const ancestors = ancestorsOf(child, lookup.tree());
   return (
     explainPossibleDeclaration(child, ancestors, lookup) ??
+    explainUnconfirmedClosing(child, ancestors, lookup) ??
     (isAtTip(lookup.running(child.name)) ? undefined : "waits for its parent's newest commit") ??
     ancestors.map((each) => explainReadOnly(each, child, lookup)).find((each) => each !== undefined)
   );
+}
+
+/** An environment goes only if its set has just listed the pull requests. */
+function explainUnconfirmedClosing(
+  child: StackConfig,
+  ancestors: readonly StackConfig[],
+  lookup: StackLookup,
+): string | undefined {
+  const index = ancestors.findIndex((each) => isForeignEnvironment(child, each));
+  const [set, first] = [ancestors[index], ancestors[index - 1] ?? child];
+  if (set === undefined || first.parent?.isRemoved !== true) return undefined;
+  const { environments } = lookup.running(set.name) ?? {};
+  if (environments?.confirmRemoval(first.name) !== false) return undefined;
+  return `waits for stack ${set.name} to list its pull requests`;
 }
 
 function findDependent(child: StackConfig, lookup: StackLookup): string | undefined {
@@ -172,6 +191,7 @@ function explainPossibleDeclaration(
     .slice(0, ancestors.findIndex((each) => each.parent?.isRemoved !== true) + 1)
     .find((each) => lookup.feedOf(each.name)?.isAtTip !== true);
   const otherParent = lookup.index().parents.find((each) => {
+    if (isForeignEnvironment(each, child)) return false;
     // Do not wait for a Flux or Argo CD stack that cannot run, or for those that it holds. Instead,
     // each orphan that they could own is held.
     if (isHeldToolStack(each, lookup)) return false;

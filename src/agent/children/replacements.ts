@@ -1,5 +1,6 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
+import { environmentKeyOf } from "../../core/config/environments/settings.ts";
 import { parseTime } from "../../core/model/base/time.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { createdAt } from "../../core/model/object/live-object.ts";
@@ -24,13 +25,13 @@ export function findReplacements(config: StackConfig, lookup: StackLookup): read
   const orphans = orphansOf(lookup.running(config.name));
   if (orphans.length === 0) return [];
   const leaving = { name: config.name, isRemoved: config.parent?.isRemoved === true, orphans };
-  const others = (lookup.index().byRoot.get(rootNameOf(config)) ?? []).flatMap(
-    ({ name, mode, parent }) => {
+  const others = (lookup.index().byRoot.get(rootNameOf(config)) ?? [])
+    .filter((each) => environmentKeyOf(each) === environmentKeyOf(config))
+    .flatMap(({ name, mode, parent }) => {
       const stack = lookup.running(name);
       const isCandidate = name !== config.name && parent?.isRemoved !== true && mode !== "off";
       return isCandidate && stack !== undefined ? { name, stack } : [];
-    },
-  );
+    });
   /** An object that ran before, such as the same application in another environment, replaces nothing. */
   function toCandidate(name: string, stack: RunningStack, sinceMs: number): Candidate {
     const { manifests = [] } = (stack.source.active ?? stack.source.tipRevision)?.desired ?? {};

@@ -1,3 +1,4 @@
+import type { Declarations, SetEnvironments } from "../../core/config/children/declarations.ts";
 import type { Remains } from "../../core/plan/policy/unrecorded-writes.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -32,6 +33,16 @@ export interface RunningStack {
     readonly records: readonly RolloutRecord[];
     readonly lastChange: { readonly commit: string | undefined };
   };
+  /** Set for a set that lists pull requests. See `EnvironmentSet`. */
+  readonly environments?:
+    | {
+        readonly current: SetEnvironments | undefined;
+        readonly error: string | undefined;
+        follow(commit: string): Promise<void>;
+        publish(earlier: Declarations | undefined): SetEnvironments;
+        confirmRemoval(child: string): boolean;
+      }
+    | undefined;
   readonly status: StackStatus;
   /** The status of the stack's own objects, without its children. */
   readonly ownStatus: StackStatus;

@@ -11,6 +11,7 @@ import type { StackHealth } from "../../ports/metrics-port.ts";
 import { Announcer } from "../apply/announcer.ts";
 import { type Execution, Executor } from "../apply/executor.ts";
 import { ClusterCache } from "../cache/cluster-cache.ts";
+import { type EnvironmentSet, openEnvironments } from "../environments/set.ts";
 import { HotfixTracker } from "../hotfixes/tracker.ts";
 import { StackErrors } from "../runtime/errors.ts";
 import { closePorts, type StackSetup } from "../runtime/setup.ts";
@@ -72,6 +73,7 @@ export class Reconciler {
   readonly recorder: Recorder;
   readonly hotfixes: HotfixTracker;
   readonly rollouts: RolloutRecorder;
+  readonly environments: EnvironmentSet | undefined;
   readonly #status: StatusTracker;
   readonly #registry: StackRegistry;
   readonly #dependencies: StackDependencies;
@@ -146,6 +148,7 @@ export class Reconciler {
       overrides.summarizer,
     );
     this.#secretCollector = new PassSecretCollector(deps, this.#status);
+    this.environments = openEnvironments(deps);
     this.#registry = registry;
     registry.add(setup.config.name, this);
   }
@@ -252,6 +255,7 @@ export class Reconciler {
       durationMs,
     });
     if (options.isPreview !== true) this.readers.notifier?.onPassEnded();
+    this.environments?.statuses.update();
     this.#registry.onPassEnded(stack, waits);
     this.#registry.children.onStatus(this.setup.config);
     return { ...result, status, startedAtMs, durationMs };
@@ -382,7 +386,7 @@ export class Reconciler {
     for (const part of [this.hotfixes, this.errors, this.recorder, this.rollouts, this.readers]) {
       part.stop();
     }
-    await Promise.all([closePorts(ports), this.otherStacks.close()]);
+    await Promise.all([closePorts(ports), this.otherStacks.close(), this.environments?.close()]);
   }
 
   async #pass({ isPreview = false, isSinglePass = false }: PassOptions): Promise<PassResult> {

@@ -1,4 +1,5 @@
 import { warnAboutChecks } from "../../core/config/analysis.ts";
+import { environmentKeyOf } from "../../core/config/environments/settings.ts";
 import { describeDeclined } from "../../core/drift/proposals/tracking.ts";
 import type { Masked } from "../../core/model/masking/output-mask.ts";
 import { hasJustDroppedChange } from "../../core/plan/desired/rollback.ts";
@@ -122,7 +123,12 @@ export class StatusTracker {
     const statusWithParent =
       parent === undefined
         ? withActions
-        : { ...withActions, parent: parent.name, ...(lastChange && { lastChange }) };
+        : {
+            ...withActions,
+            parent: parent.name,
+            ...(parent.environment && { environment: environmentKeyOf(setup.config) }),
+            ...(lastChange && { lastChange }),
+          };
     const statusWithChildren =
       summary === undefined ? statusWithParent : withChildren(statusWithParent, summary);
     const status =

@@ -29,6 +29,7 @@ import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { ContentKeysPort } from "../../ports/content-keys-port.ts";
 import type { CredentialsPort } from "../../ports/credentials-port.ts";
+import type { EnvironmentForge } from "../../ports/environment-forge.ts";
 import type { ExternalPort } from "../../ports/external-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { MetricsPort } from "../../ports/metrics-port.ts";
@@ -65,6 +66,8 @@ export interface StackPorts {
   readonly proposals?: ProposalPorts | undefined;
   /** Opens the pull requests of reverts and hot-fixes. Absent if the top-level stack has no forge. */
   readonly pullRequests?: PullRequestPorts | undefined;
+  /** Opens one of `children.pullRequests.repositories`. The caller closes it. */
+  readonly openForge?: ((repository: string) => EnvironmentForge) | undefined;
   readonly promotion?: PromotionPort | undefined;
   /** Reads the reports of `promote.clusters`. */
   readonly statusReader?: StatusReaderPort | undefined;

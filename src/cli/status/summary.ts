@@ -99,9 +99,12 @@ export function childSummaryLines(
 ): readonly Line[] {
   if (children === undefined) return [];
   const { total, inSync, notInSync, rejected, warnings = [] } = children;
+  const ofPullRequests = environmentLines(children);
   // Every child converted from Flux or Argo CD can have children of its own. Most have none, so omit
   // "0 of 0" for them.
-  if (parent !== undefined && total + rejected.length + warnings.length === 0) return [];
+  if (parent !== undefined && total + rejected.length + warnings.length === 0) {
+    return ofPullRequests;
+  }
   const names = listText(notInSync.map(nameChild), CHILD_NAMES_MAX, total - inSync);
   // For example, "3 of 5 unchanged; see a, b" or "3 of 5 in sync; not a, b".
   const [inSyncLabel, namesPrefix] =
@@ -114,6 +117,19 @@ export function childSummaryLines(
       "children",
       `${inSync} of ${total} ${inSyncLabel}${onHoldCountsSuffix(children)}${suffix}`,
       suffix === "" ? "good" : "wait",
+    ),
+    ...ofPullRequests,
+  ];
+}
+
+function environmentLines({ environments }: NonNullable<StackStatus["children"]>): readonly Line[] {
+  if (environments === undefined) return [];
+  const { inSync, total } = environments;
+  return [
+    findingLine(
+      "environments",
+      `${inSync} of ${total} in sync`,
+      inSync === total ? "good" : "wait",
     ),
   ];
 }

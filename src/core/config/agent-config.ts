@@ -145,6 +145,8 @@ interface NormalisedStackKeys {
   readonly fights: FightRules;
   /** The forge whose pull requests are previewed; `undefined` if previews are off. */
   readonly previews?: (PullRequestConfig & { readonly commitStatus: boolean }) | undefined;
+  /** `children.pullRequests`. All descendants inherit it. */
+  readonly environments?: EnvironmentsConfig | undefined;
   readonly onFailure?:
     | (Immutable<NonNullable<ConfigFileStack["onFailure"]>> & {
         /** Set if `onFailure.pullRequest` is true. */
@@ -173,6 +175,8 @@ export interface ChildInfo {
    * Flux or Argo CD object.
    */
   readonly defaults?: ChildDefaults;
+  /** Set if the child, or an ancestor, runs for a pull request. */
+  readonly environment?: PullRequestOrigin;
   /** The GitOps tools (`flux`, `argocd`) that any ancestor lists in `children.from`. */
   readonly tools?: readonly ToolName[];
   /** The secret values in the child's values, variables and patches. Never show or hash them. */
@@ -323,6 +327,25 @@ export interface SourceConfig
       "artifact" | "githubApp" | keyof RemoteSettings | keyof SecretRefs
     > {
   readonly githubApp?: GitHubAppConfig | undefined;
+}
+
+/** The pull request that a stack runs for. */
+export interface PullRequestOrigin {
+  /** As in `children.pullRequests.repositories`. */
+  readonly repository: string;
+  readonly number: number;
+  /** Not recorded. A push changes it, so the stack restarts and fetches at once. */
+  readonly headCommit?: string | undefined;
+}
+
+interface EnvironmentsConfig {
+  readonly serviceAccount: { readonly namespace: string; readonly name: string };
+  /** Patterns. */
+  readonly namespaces: readonly string[];
+  readonly repositories: readonly string[];
+  readonly limit: number;
+  readonly everyMs: number;
+  readonly forge: PullRequestConfig;
 }
 
 export interface PromoteConfig {

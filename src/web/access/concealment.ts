@@ -70,7 +70,9 @@ export class Concealment {
   stack(stack: PageStack, children: readonly PageStack[]): PageStack {
     const { parent, children: summary, ...own } = stack.status;
     const shown = children.filter(({ status }) => this.#visible.has(status.name));
-    const states = shown.map(({ status }) => childStateOf(status.name, status));
+    const states = shown
+      .filter(({ status }) => status.environment === own.environment)
+      .map(({ status }) => childStateOf(status.name, status));
     // A rejected declaration may be any team's.
     const counted =
       summary && shown.length < children.length ? summarizeChildren(states, []) : summary;

@@ -79,6 +79,7 @@ describe.runIf(isGitHubJudged())("GitHub's API description (needs npm run test:s
       setCommitStatus: async () => forge.setCommitStatus(commit, { ...status, context: "c" }),
       findCommitStatus: async () => forge.findCommitStatus(commit, "c"),
       listOpen: async () => previews.listOpen("main"),
+      listAll: async () => previews.listAll(),
       compare: async () => previews.compare({ base: commit, head: commit }),
       ensureStatus: async () => previews.ensureStatus(pull, "preview", status),
       listComments: async () => previews.listComments(1, "marker"),

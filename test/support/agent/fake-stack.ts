@@ -98,7 +98,7 @@ export function openFakeStack(
     memos: new Memos(),
     credentials: options.credentials,
     sha256: (text) => createHash("sha256").update(text).digest("base64url"),
-
+    clusterAs: () => cluster,
     openRenderers: () => options.renderers ?? PLAIN_RENDERERS,
     openOtherSource: (other) => managed?.sourceOf(other) ?? options.sibling?.source ?? source,
   });

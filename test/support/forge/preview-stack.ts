@@ -65,6 +65,7 @@ export async function openPreviewedStack(
     repository,
     commit,
     stop,
+    until,
     start(...args: string[]) {
       agent = spawnLockstep(["run", ...args], options);
     },

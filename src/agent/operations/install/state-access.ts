@@ -94,6 +94,15 @@ export function childAccess(stack: StackConfig, namespace: string): AccessRules 
     { ...SECRET, namespace, verbs: ["get", ...APPLY, "delete"] },
     { ...SECRET, namespace, name: "lockstep-digest-keys", verbs: READ },
     ...(stack.children?.allow.serviceAccounts ?? []).flatMap(impersonationAccess),
+    ...(stack.environments
+      ? [
+          {
+            ...parseKind("ServiceAccount"),
+            ...stack.environments.serviceAccount,
+            verbs: ["impersonate"],
+          },
+        ]
+      : []),
   ];
 }
 

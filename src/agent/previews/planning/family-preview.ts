@@ -141,7 +141,8 @@ export class FamilyPreview {
   async #addIfAffected(stack: StackConfig, running: StackConfig | undefined): Promise<void> {
     const { name } = stack;
     const change = findChange(running, stack);
-    if (change === undefined) return;
+    // A render of a set has no environments, so they would look removed.
+    if (change === undefined || stack.parent?.environment !== undefined) return;
     const isTouched = this.#impact.touchedStacks.has(name);
     if (hasInvalidDeclaration(stack)) return this.#addInvalid(stack, running, change);
     const notes = describeDeclarationChange(

@@ -52,6 +52,7 @@ export function hasDescendantBehindTip(root: StackConfig, localStacks: LocalStac
     localStacks.children.tree.stacks.some(
       (each) =>
         each.parent?.lineage[0] === root.name &&
+        each.parent.environment === undefined &&
         followSameRef(each, root) &&
         findTipState(each.name, localStacks) === "behind",
     )

@@ -51,7 +51,9 @@ export class StatusPublisher {
   readonly #deps: Deps;
   readonly #monitor: HealthMonitor;
   readonly #findFamily = memoize(({ all }: StackSet) =>
-    all.filter((each) => rootNameOf(each) === this.#deps.setup.config.name),
+    all.filter(
+      (each) => rootNameOf(each) === this.#deps.setup.config.name && !each.parent?.environment,
+    ),
   );
   readonly #describe = memoize((status: StackStatus, stack: RegisteredStack) => {
     const { config } = stack.setup;

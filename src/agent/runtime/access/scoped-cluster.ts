@@ -106,7 +106,7 @@ export class ScopedCluster implements ClusterPort {
    * parent's warning.
    */
   findWarnings(): readonly Warning[] {
-    if (this.policy.isChildWithAgentRights || this.policy.namespaces.length > 0) return [];
+    if (this.policy.isChildWithAgentRights || this.policy.limitsNamespaces) return [];
     const partialWatches = [...this.#watches].filter(
       (watch) => watch instanceof FallbackWatch && watch.isPartial,
     );
@@ -247,7 +247,7 @@ export class ScopedCluster implements ClusterPort {
   /** Returns a write request if the policy allows it. @throws {ClusterError} */
   async #allowed<Request extends { readonly ref: ObjectRef }>(request: Request): Promise<Request> {
     const { id } = request.ref;
-    const isLimited = this.policy.namespaces.length > 0;
+    const isLimited = this.policy.limitsNamespaces;
     // Look up the kind's real scope before checking the policy: the server ignores the namespace
     // of a cluster-scoped object.
     const served = isLimited ? await this.findKind({ group: id.group, kind: id.kind }) : undefined;
@@ -266,7 +266,7 @@ export class ScopedCluster implements ClusterPort {
     const lacksNamespace =
       id.namespace === "" &&
       id.name !== "" &&
-      this.policy.namespaces.length > 0 &&
+      this.policy.limitsNamespaces &&
       this.#isNamespacedByKind.get(kindKey(id)) === true;
     const reason = lacksNamespace ? "it names no namespace" : this.policy.denyRead(id);
     return reason === undefined ? undefined : describeDenial(id, reason);

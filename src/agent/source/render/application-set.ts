@@ -2,11 +2,16 @@ import { setImmediate } from "node:timers/promises";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { GeneratedFor } from "../../../core/config/surroundings/model.ts";
 import { generateForCluster } from "../../../core/config/tools/argocd/application-set/cluster-name.ts";
+import type { GeneratorCommit } from "../../../core/config/tools/argocd/application-set/git.ts";
 import {
   TemplateChart,
   type TemplateRequest,
 } from "../../../core/config/tools/argocd/application-set/go-templates.ts";
 import { GeneratorError } from "../../../core/config/tools/argocd/application-set/parameters.ts";
+import {
+  listsPullRequests,
+  type PullRequestSelection,
+} from "../../../core/config/tools/argocd/application-set/pull-requests.ts";
 import { matchesGeneratorSource } from "../../../core/config/tools/argocd/set-mapping.ts";
 import type { Footprint } from "../../../core/manifests/files/footprint.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
@@ -14,7 +19,7 @@ import type { ParsedFile, Warning } from "../../../core/manifests/manifest.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { invariant } from "../../../core/model/base/invariant.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
-import { type JsonObject, textAt } from "../../../core/model/object/json.ts";
+import { type JsonObject, listAt, textAt } from "../../../core/model/object/json.ts";
 import type { RenderOptions } from "./outputs.ts";
 import { parseRendered } from "./parsing.ts";
 import { readsSubmodules, readWithSubmodules } from "./submodules.ts";
@@ -53,25 +58,66 @@ const NO_RESULT: RenderedSet = {
   retryAtMs: undefined,
 };
 
-/** Runs the generators of a stack's ApplicationSet at a commit. @throws {SourceError} */
-export async function renderApplicationSet(
+/**
+ * Runs the generators of a stack's ApplicationSet at a commit.
+ * @throws {GeneratorError} @throws {RenderError} @throws {SourceError}
+ */
+export async function generateAtCommit(
   commit: string,
   stack: ApplicationSetStack,
   options: RenderOptions,
-): Promise<RenderedSet> {
-  const { source, cache, now } = options;
+  {
+    select,
+    matchesSource,
+  }: Pick<PullRequestSelection, "select"> & Partial<Pick<GeneratorCommit, "matchesSource">>,
+): ReturnType<typeof generateForCluster> {
+  const { source, now } = options;
   const where = stack.parent?.file ?? "applicationSet";
-  const subject = `ApplicationSet ${stack.parent?.tool?.id.name ?? stack.name}`;
   const deadlineMs = now() + TIMEOUT_MS;
   function checkDeadline(): void {
     if (now() <= deadlineMs) return;
-    const what = `${subject} takes more than ${TIMEOUT_MS / 1000}s`;
+    const what = `${subjectOf(stack)} takes more than ${TIMEOUT_MS / 1000}s`;
     throw new RenderError({ where, what, expected: "several smaller sets" }, { isTransient: true });
   }
   const batcher = new TemplateBatcher(async (requests) => {
     checkDeadline();
     return runTemplates(requests, where, options);
   });
+  try {
+    return await generateForCluster(stack, {
+      engine: async (request) => batcher.add(request),
+      pullRequests: { stack, select },
+      repository: {
+        entries: await source.readRepositoryTree(commit),
+        openSubmodules: readsSubmodules(options)
+          ? async (isWanted) => readWithSubmodules(commit, options, isWanted)
+          : undefined,
+        matchesSource:
+          matchesSource ?? ((url, revision) => matchesGeneratorSource(stack, url, revision)),
+        async readText({ oid }) {
+          checkDeadline();
+          return decodeText(await source.readBytes(oid)).text;
+        },
+      },
+    });
+  } finally {
+    await batcher.close();
+  }
+}
+
+function subjectOf({ name, parent }: StackConfig): string {
+  return `ApplicationSet ${parent?.tool?.id.name ?? name}`;
+}
+
+/** The Applications that need no pull request. `agent/environments` adds the others. @throws {SourceError} */
+export async function renderApplicationSet(
+  commit: string,
+  stack: ApplicationSetStack,
+  options: RenderOptions,
+): Promise<RenderedSet> {
+  const { cache, now } = options;
+  const where = stack.parent?.file ?? "applicationSet";
+  const subject = subjectOf(stack);
   function problemOf({ message, expected }: GeneratorError): Problem {
     return { where, what: `${subject}: ${message}`, expected };
   }
@@ -82,21 +128,7 @@ export async function renderApplicationSet(
     const { applications, error, footprint, warnings, generatedFor } = await cache.failures.attempt(
       `${commit} ${where}`,
       now,
-      async () =>
-        generateForCluster(stack, {
-          engine: async (request) => batcher.add(request),
-          repository: {
-            entries: await source.readRepositoryTree(commit),
-            openSubmodules: readsSubmodules(options)
-              ? async (isWanted) => readWithSubmodules(commit, options, isWanted)
-              : undefined,
-            matchesSource: (url, revision) => matchesGeneratorSource(stack, url, revision),
-            async readText({ oid }) {
-              checkDeadline();
-              return decodeText(await source.readBytes(oid)).text;
-            },
-          },
-        }),
+      async () => generateAtCommit(commit, stack, options, { select: () => [] }),
     );
     return {
       ...NO_RESULT,
@@ -106,7 +138,10 @@ export async function renderApplicationSet(
       generatedFor,
       setProblems: error ? [problemOf(error)] : [],
       warnings: warnings.map((what) => ({ where, what: `${subject}: ${what}`, topic: what })),
-      footprint,
+      // Without a pull request, a Git generator that a matrix combines with one has not run.
+      footprint: listAt(stack.applicationSet.spec, "generators").some(listsPullRequests)
+        ? ["."]
+        : footprint,
     };
   } catch (error) {
     if (error instanceof GeneratorError) return { ...NO_RESULT, setProblems: [problemOf(error)] };
@@ -116,8 +151,6 @@ export async function renderApplicationSet(
       problems: [error.problem],
       retryAtMs: cache.failures.retryAtMs([error]),
     };
-  } finally {
-    await batcher.close();
   }
 }
 

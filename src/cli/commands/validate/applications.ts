@@ -1,3 +1,4 @@
+import { hasEnvironments } from "../../../agent/environments/set.ts";
 import { isSetStack, type StackConfig } from "../../../core/config/agent-config.ts";
 import { toolsNamed } from "../../../core/config/children/tools.ts";
 import { describeToolObject } from "../../../core/config/tools/tool.ts";
@@ -108,6 +109,9 @@ function assess(result: StackResult): Assessment {
   const error = isUnreachable ? undefined : problems.find(({ needsCluster }) => !needsCluster);
   if (error !== undefined) return cannotRun(error);
   if (isUnreachable) return { state: "not-checked", reason: "a download failed" };
+  if (hasEnvironments(stack) && problems.length === 0) {
+    return { state: "not-checked", reason: "only the forge knows its pull requests" };
+  }
   const hasUnreadKeys = [stack.helm.chart, stack.source.artifact].some(
     (each) => each?.verify?.secretRef,
   );
@@ -168,7 +172,9 @@ function isEmptySet(result: StackResult): boolean {
   const isEmpty = checkout.ok && checkout.value.desired.hasChildren !== true && isWrapper(result);
   // The stack that only checks the dependencies of a ResourceSet has no templates.
   const hasTemplates = stack.applicationSet !== undefined || "templates" in stack.helm.values;
-  return hasTemplates && isEmpty && generatorProblemsOf(result).length === 0;
+  return (
+    hasTemplates && isEmpty && !hasEnvironments(stack) && generatorProblemsOf(result).length === 0
+  );
 }
 
 /**

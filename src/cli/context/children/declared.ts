@@ -3,6 +3,7 @@ import { resolveTree } from "../../../agent/children/tree-walk.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import type { Declarations } from "../../../core/config/children/declarations.ts";
 import type { ChildConfig } from "../../../core/config/children/inheritance.ts";
+import { recordedDeclarationOf } from "../../../core/config/children/record.ts";
 import type { StackTree } from "../../../core/config/children/tree.ts";
 import type { LiveArgo } from "../../../core/config/surroundings/objects.ts";
 import { findNamespaceToRead } from "../../../core/config/tools/argocd/surroundings.ts";
@@ -65,7 +66,11 @@ export async function findDeclaredStacks(
   search: GitSearch,
   context: CommandContext,
 ): Promise<DeclaredStacks> {
-  const { isOffline, apiVersions, previewOf, childRef, states = new Map() } = search;
+  const { isOffline, apiVersions, previewOf, childRef } = search;
+  // Git does not say which environments there are, so they would look removed.
+  const states = new Map(
+    [...(search.states ?? [])].filter(([, each]) => !recordedDeclarationOf(each).environment),
+  );
   const previews = new Map<string, PreviewSource>();
   const failures = new Map<string, SourceError | readonly Problem[]>();
   const sources: SourcePort[] = [];

@@ -10,6 +10,7 @@ import {
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import type { AgentConfig, StackConfig } from "../agent-config.ts";
 import { isGroupLeaseName } from "../children/lease-name.ts";
+import { isForeignEnvironment, isInEnvironmentNamespaces } from "../environments/settings.ts";
 import { inputSourcesOf } from "../input-sources.ts";
 import { findProjectDenial, permitsAllNamespaces } from "../values/project-limits.ts";
 
@@ -47,8 +48,14 @@ export class AccessPolicy {
     return this.#stack.parent !== undefined && this.#stack.serviceAccount === undefined;
   }
 
+  /** Whether only some namespaces are allowed: `namespaces`, or the patterns of an environment. */
+  get limitsNamespaces(): boolean {
+    return this.namespaces.length > 0 || this.#stack.parent?.environment !== undefined;
+  }
+
   allowsNamespace(namespace: string): boolean {
-    return this.namespaces.length === 0 || this.namespaces.includes(namespace);
+    const isListed = this.namespaces.length === 0 || this.namespaces.includes(namespace);
+    return isListed && isInEnvironmentNamespaces(this.#stack, namespace);
   }
 
   /**
@@ -76,7 +83,7 @@ export class AccessPolicy {
     if (kind === "Namespace") {
       return this.#denyNamespaceOrName({ ...id, namespace: id.name, name: "" });
     }
-    if (id.namespace === "" && this.namespaces.length > 0 && kinds.length === 0) {
+    if (id.namespace === "" && this.limitsNamespaces && kinds.length === 0) {
       return `the cluster-scoped kind ${kind} is not in the stack's allow.kinds`;
     }
     return this.#denyNamespaceOrName(id);
@@ -91,7 +98,7 @@ export class AccessPolicy {
     const spansNamespaces = isNamespaced
       ? id.namespace === ""
       : kindKey(id) === "Namespace" && id.name === "";
-    if (spansNamespaces && this.namespaces.length > 0) {
+    if (spansNamespaces && this.limitsNamespaces) {
       return "it reads all namespaces, and the stack has allow.namespaces";
     }
     const project = this.#stack.allow?.projects?.find((each) => !permitsAllNamespaces(each));
@@ -147,6 +154,11 @@ export class AccessPolicy {
 
   #denyNamespaceOrName(id: ObjectId): string | undefined {
     if (id.namespace === "") return undefined;
+    const isOfAgent = id.namespace === this.#config.agent.namespace;
+    if (isOfAgent && this.#stack.parent?.environment !== undefined) return RESERVED;
+    if (!isInEnvironmentNamespaces(this.#stack, id.namespace)) {
+      return `namespace ${id.namespace} is not in children.pullRequests.namespaces`;
+    }
     if (!this.allowsNamespace(id.namespace)) {
       return `namespace ${id.namespace} is not in the stack's allow.namespaces`;
     }
@@ -185,9 +197,11 @@ export function mayReadStack(stack: StackConfig, other: StackConfig): boolean {
 
 /**
  * Whether two stacks may share a namespace, so that an object could move between them. If not, they
- * do not wait for each other before pruning, even for cluster-scoped objects.
+ * do not wait for each other before pruning, even for cluster-scoped objects. Nor does a stack wait for
+ * the environment of a pull request.
  */
 export function mayOverlap(stack: StackConfig, other: StackConfig): boolean {
+  if (isForeignEnvironment(other, stack)) return false;
   const [namespaces, otherNamespaces] = [
     stack.allow?.namespaces ?? [],
     other.allow?.namespaces ?? [],

@@ -65,7 +65,7 @@ export class ArgoIndex {
     this.#inGit = stacks.flatMap((stack) => {
       const root = rootNameOf(stack);
       // RBAC is not known here. What another account applies counts once it is in the cluster.
-      if (!dequal(stack.serviceAccount, accounts.get(root))) return [];
+      if (!dequal(stack.serviceAccount, accounts.get(root)) || stack.parent?.environment) return [];
       const { argoObjects = [] } = declarationsOf(stack) ?? {};
       return argoObjects
         .filter((each) => mayWrite(stack, each))

@@ -2,6 +2,7 @@ import { dequal } from "dequal";
 import { type DataObject, isSameDataObject } from "../../manifests/inputs/data-objects.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import type { StackConfig } from "../agent-config.ts";
+import { environmentKeyOf } from "../environments/settings.ts";
 import { inputSourcesOf } from "../input-sources.ts";
 import type { Declarations } from "./declarations.ts";
 import type { ChildConfig } from "./inheritance.ts";
@@ -30,6 +31,7 @@ export function withDataObjects(child: ChildConfig, tree: Tree): ChildConfig {
   // be able to read a Secret of an ancestor with more rights.
   const ancestorObjects = ancestors
     .filter((each) => dequal(each.serviceAccount, serviceAccount))
+    .filter((each) => environmentKeyOf(each) === environmentKeyOf(child))
     .flatMap((each) => tree.declarationsOf(each)?.dataObjects ?? []);
   const matchingObjects = inputSources.flatMap(
     (id) => ancestorObjects.findLast((each) => isSameDataObject(each, id)) ?? [],

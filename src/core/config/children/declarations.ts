@@ -4,7 +4,7 @@ import { formatLocation, type ParsedManifest, type Warning } from "../../manifes
 import type { Problem } from "../../model/base/problem.ts";
 import { suggestKey } from "../../model/base/spelling.ts";
 import { isJsonObject, type JsonObject, textAt } from "../../model/object/json.ts";
-import type { ToolOrigin } from "../agent-config.ts";
+import type { PullRequestOrigin, ToolOrigin } from "../agent-config.ts";
 import type { GeneratedFor } from "../surroundings/model.ts";
 import type { ArgoObject } from "../surroundings/objects.ts";
 import type { ToolObject } from "../tools/tool.ts";
@@ -30,6 +30,17 @@ export interface Declaration {
   readonly defaultBranch?: string | undefined;
   /** Set if `object` refers to an object that was not found, while some stacks have not been read yet. */
   readonly isWaiting?: true;
+  /** Set if a set declares the child for a pull request. */
+  readonly environment?: PullRequestOrigin;
+}
+
+/** What a set makes of its pull requests. It is no part of the set's revision, and is not stored. */
+export interface SetEnvironments {
+  readonly children: readonly Declaration[];
+  /** By `pullRequestKey`: why an open pull request has no declaration. Its stacks stay as they are. */
+  readonly refused: ReadonlyMap<string, string>;
+  /** Why the pull requests are not known. All stacks then stay as they are. */
+  readonly unknown?: string | undefined;
 }
 
 /** The child stacks that one commit of a parent declares. */
@@ -46,6 +57,8 @@ export interface Declarations {
   readonly argoObjects?: readonly ArgoObject[];
   /** Set if an ApplicationSet has generated the declarations. */
   readonly generatedFor?: GeneratedFor | undefined;
+  /** Set in the record of a running set that lists pull requests. `children` includes theirs. */
+  readonly environments?: SetEnvironments;
   /** False if a file could not be read. A child that is absent from `children` may then still be declared. */
   readonly isComplete: boolean;
   /** Errors that belong to no single child, such as a syntax error in a file of declarations. */

@@ -11,6 +11,7 @@ import {
   type StackConfig,
   toolChildDefaultsOf,
 } from "../agent-config.ts";
+import { confineToEnvironment } from "../environments/rights.ts";
 import { parseSshAddress } from "../git/address.ts";
 import { describeRef, withTagRules } from "../git/ref.ts";
 import { withAccount, withSecretAccount } from "../secret-refs.ts";
@@ -111,10 +112,19 @@ export function inherit(configuredParent: StackConfig, declared: ParsedDeclarati
         ? mergeChildren(inherited.children, own.children)
         : inherited.children,
     reports: sharesCommit ? inherited.reports : withoutValuesOrPullRequests(inherited.reports),
+    ...environmentKeysOf(inherited, info),
     // The top-level stack handles promotion and previews for all its descendants.
     promote: undefined,
     previews: undefined,
   };
+}
+
+/** An environment keeps the administrator's account, and proposes nothing for the branch that it has not reached. */
+function environmentKeysOf(
+  { reports, serviceAccount }: StackConfig,
+  { environment }: ChildInfo,
+): Partial<Pick<StackConfig, "reports" | "serviceAccount">> {
+  return environment ? { serviceAccount, reports: withoutValuesOrPullRequests(reports) } : {};
 }
 
 function submodulesOf(own: StackConfig, inherited: StackConfig): boolean | undefined {
@@ -132,11 +142,14 @@ function buildChildInfo(
   const { secrets } = declared.declaration.object ?? (tool ? {} : (parent.parent ?? {}));
   const isChartOnly = declared.own.helm.chart !== undefined && !setsKey(declared, "source", "path");
   const tools = ownAndInheritedTools(parent).map(({ name }) => name);
+  const environment = parent.parent?.environment ?? declared.declaration.environment;
+  const defaults = toolChildDefaultsOf(inheritableSettingsOf(parent, declared.declaration));
   return {
     name: parent.name,
+    ...(environment && { environment }),
     lineage: [...(parent.parent?.lineage ?? []), parent.name],
     file,
-    ...(tool && { tool, defaults: toolChildDefaultsOf(parent) }),
+    ...(tool && { tool, defaults }),
     ...(tools.length > 0 && { tools }),
     ...(secrets && { secrets }),
     ...inheritSuspension(parent, declared.declaration),
@@ -160,7 +173,12 @@ function inheritSuspension(
  * from the nearest ancestor that is not declared that way. It keeps `children.from`, because it may
  * apply further Flux or Argo CD objects.
  */
-export function inheritableSettingsOf(parent: StackConfig, { tool }: Declaration): StackConfig {
+export function inheritableSettingsOf(
+  declaring: StackConfig,
+  { tool, environment }: Declaration,
+): StackConfig {
+  const isFirstOfEnvironment = environment !== undefined && !declaring.parent?.environment;
+  const parent = isFirstOfEnvironment ? confineToEnvironment(declaring) : declaring;
   if (tool === undefined) return parent;
   const { children } = parent;
   return {
@@ -203,7 +221,10 @@ function separateSourceOf(
  * host's entry in `source.credentials`, or else the inherited token or GitHub App if the server is
  * the same.
  */
-function withInheritedAccess({ source, remotes }: StackConfig, own: SourceConfig): SourceConfig {
+export function withInheritedAccess(
+  { source, remotes }: StackConfig,
+  own: SourceConfig,
+): SourceConfig {
   const { url, branch, tag, semver, commit, revision, artifact, path } = own;
   const location = { url, branch, tag, semver, commit, revision, artifact, path };
   const verification = { verify: source.verify };

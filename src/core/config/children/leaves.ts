@@ -56,7 +56,7 @@ function isEmpty(declarations: Declarations): boolean {
   const { children, toolObjects = [], argoObjects = [], problems = [] } = declarations;
   return (
     declarations.isComplete &&
-    declarations.generatedFor === undefined &&
+    (declarations.generatedFor ?? declarations.environments) === undefined &&
     [children, toolObjects, argoObjects, problems].every(({ length }) => length === 0)
   );
 }

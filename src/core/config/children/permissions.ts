@@ -3,6 +3,8 @@ import type { Problem } from "../../model/base/problem.ts";
 import { textAt } from "../../model/object/json.ts";
 import { isInAllow, type StackConfig, toolChildDefaultsOf } from "../agent-config.ts";
 import { endpointOfCheck } from "../analysis.ts";
+import { checkEnvironment } from "../environments/rights.ts";
+import { isOnForge } from "../environments/settings.ts";
 import { ANALYSIS_CHECKS_MAX } from "../schema/analysis.ts";
 import { listSecretUses } from "../secret-refs.ts";
 import { VERIFY_FIELDS } from "../tools/flux/verification.ts";
@@ -23,6 +25,7 @@ interface ChildRequest {
 type Denial = Omit<Problem, "where">;
 
 const CHECKS: readonly ((request: ChildRequest) => Denial | undefined)[] = [
+  ({ parent, child, declared }) => checkEnvironment(parent, child, declared.own),
   checkRepository,
   checkPath,
   checkServiceAccount,
@@ -69,6 +72,7 @@ function checkRepository({ parent, child }: ChildRequest): Denial | undefined {
   if (child.parent.sharesCommit || child.source.artifact !== undefined) return undefined;
   if (hasSameRepositoryAndRef(child.source, toolChildDefaultsOf(parent).source)) return undefined;
   const { url, revision, defaultBranch } = child.source;
+  if (isOnForge(child, url, child.parent.environment?.repository)) return undefined;
   if (isListedRepository(url, parent.children?.allow.repositories ?? [])) return undefined;
   const hasSameRepository = isSameRepository(url, toolChildDefaultsOf(parent).source.url);
   const headSuffix =

@@ -35,6 +35,8 @@ const toolSchema = z.object({
     .optional(),
 });
 
+const environmentSchema = z.object({ repository: z.string(), number: z.int() });
+
 /**
  * Builds the record that a child's state ConfigMap stores. Once Git no longer declares the child,
  * its objects are pruned with these settings. They include inherited rights, so that pruning cannot
@@ -51,6 +53,7 @@ export function recordOf(child: ChildConfig, validSpec: JsonObject | undefined):
     file: parent.file,
     tool: parent.tool && { ...parent.tool, chartSecrets: undefined, skipsHealth: undefined },
     sharesCommit: parent.sharesCommit,
+    environment: parent.environment && { ...parent.environment, headCommit: undefined },
     spec: {
       // Pruning needs the source, to read an orphan's mode annotation from the commit that applied
       // it.
@@ -173,6 +176,7 @@ export function recordedDeclarationOf({ name, settings }: RecordedChild): Declar
   const where = `ConfigMap ${stackObjectName(name)}`;
   const file = textAt(json, "file") ?? where;
   const tool = toolSchema.safeParse(valueAt(json, "tool"));
+  const environment = environmentSchema.safeParse(valueAt(json, "environment"));
   const damageError = {
     where,
     what: `${CHILD_SETTINGS_KEY} is damaged`,
@@ -185,6 +189,7 @@ export function recordedDeclarationOf({ name, settings }: RecordedChild): Declar
     where: file,
     problems: spec === undefined ? [damageError] : [],
     ...(tool.success && { tool: tool.data }),
+    ...(environment.success && { environment: environment.data }),
   };
 }
 

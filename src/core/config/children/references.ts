@@ -3,6 +3,7 @@ import { groupBy } from "../../model/base/group-by.ts";
 import { haveSameItems, Memos } from "../../model/base/memoize.ts";
 import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
 import { type StackConfig, toolChildDefaultsOf } from "../agent-config.ts";
+import { isForeignEnvironment } from "../environments/settings.ts";
 import { findConfiguredSource } from "../tools/flux/configured-sources.ts";
 import type { ToolObject } from "../tools/tool.ts";
 import { ArgoIndex, type ArgoInput } from "./argo-index.ts";
@@ -103,6 +104,7 @@ function trusts(referrer: StackConfig, other: StackConfig): boolean {
   const [referrerRights, otherRights] = [rightsOf(referrer), rightsOf(other)];
   return (
     referrerRights.root === otherRights.root &&
+    !isForeignEnvironment(other, referrer) &&
     (otherRights.serviceAccount === undefined ||
       dequal(referrerRights.serviceAccount, otherRights.serviceAccount)) &&
     (otherRights.allow === undefined || dequal(referrerRights.allow, otherRights.allow))

@@ -1,6 +1,7 @@
 import { groupBy } from "../../model/base/group-by.ts";
 import { compareText } from "../../model/base/text.ts";
 import type { StackConfig } from "../agent-config.ts";
+import { environmentKeyOf } from "../environments/settings.ts";
 import type { ChildConfig } from "./inheritance.ts";
 import type { StateOwners } from "./names.ts";
 
@@ -38,10 +39,12 @@ export function hasTakenFilesOf(child: StackConfig, other: StackConfig): boolean
   );
 }
 
-function releaseKey({ namespace, helm }: StackConfig): string {
-  return `${namespace}\n${helm.releaseName}`;
+function releaseKey(stack: StackConfig): string {
+  const { namespace, helm } = stack;
+  return `${environmentKeyOf(stack)}\n${namespace}\n${helm.releaseName}`;
 }
 
-function filesKey({ namespace, source }: StackConfig): string {
-  return `${namespace}\n${source.url}\n${source.path}`;
+function filesKey(stack: StackConfig): string {
+  const { namespace, source } = stack;
+  return `${environmentKeyOf(stack)}\n${namespace}\n${source.url}\n${source.path}`;
 }

@@ -79,7 +79,9 @@ function isEmptied(
 ): boolean {
   return (
     declarations.isComplete &&
-    declarations.children.length === 0 &&
-    recordedChildren.some((each) => !isLeftOut(recordedDeclarationOf(each).tool?.id, declarations))
+    declarations.children.every(({ environment }) => environment !== undefined) &&
+    recordedChildren
+      .map(recordedDeclarationOf)
+      .some(({ environment, tool }) => !environment && !isLeftOut(tool?.id, declarations))
   );
 }

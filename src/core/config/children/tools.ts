@@ -62,8 +62,14 @@ export function readToolObject(
  * `convertDeclarations` runs, because it may depend on objects in other stacks.
  */
 export function declareToolObject(object: ToolObject): readonly Declaration[] {
-  const { file, where } = object;
-  return TOOLS[object.tool]
-    .stackNamesOf(object)
-    .map((name) => ({ name, spec: {}, file, where, problems: [], object }));
+  const { file, where, environment } = object;
+  return TOOLS[object.tool].stackNamesOf(object).map((name) => ({
+    name,
+    spec: {},
+    file,
+    where,
+    problems: [],
+    object,
+    ...(environment && { environment }),
+  }));
 }

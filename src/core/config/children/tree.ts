@@ -17,6 +17,7 @@ import {
   mayBeUnreadable,
   scanUnreadDeclaration,
 } from "./declarations.ts";
+import { EnvironmentAdmission, explainKeptEnvironment, warnOfRefusals } from "./environments.ts";
 import { isFolderDeclaration } from "./folders.ts";
 import { type ChildConfig, inherit, inheritableSettingsOf } from "./inheritance.ts";
 import { declaresChildren, type NameInput, StackNames } from "./names.ts";
@@ -43,6 +44,8 @@ export interface Children extends Pick<ConvertedDeclarations, "leftOut" | "warni
    * Errors that belong to no child, such as a syntax error, an unusable name or an exceeded limit.
    */
   readonly rejected: readonly Problem[];
+  /** By `pullRequestKey`: why a set's pull request is not deployed. */
+  readonly refusedPullRequests?: ReadonlyMap<string, string>;
   /** Whether every declaration was read and none was rejected. */
   readonly isComplete: boolean;
   /**
@@ -180,16 +183,18 @@ class TreeBuilder {
     const childStacks: ChildConfig[] = [];
     const rejected = [...(declarations.problems ?? [])];
     const rejectedDeclarations: Declaration[] = [];
+    const admission = new EnvironmentAdmission(parent, declarations, names, this.#input.states);
     // Existing children come first, so that a limit rejects the new ones.
     const existingFirst = [...declarationsByName.values()].toSorted(
       (a, b) => Number(names.isNew(a[0]?.name)) - Number(names.isNew(b[0]?.name)),
     );
-    for (const [declaration, ...duplicates] of existingFirst) {
+    for (const sameName of existingFirst) {
+      const [declaration, ...duplicates] = admission.select(sameName);
       if (declaration === undefined) continue;
       if (names.isNew(declaration.name) && isFolderOfInvalidSibling(declaration, childStacks)) {
         continue;
       }
-      const problem = names.claim(parent, declaration);
+      const problem = admission.claimUnlessReserved(declaration);
       if (problem !== undefined) {
         rejected.push(problem);
         rejectedDeclarations.push(declaration, ...duplicates);
@@ -214,7 +219,8 @@ class TreeBuilder {
       isComplete,
       isUndeclared,
       leftOut,
-      warnings,
+      warnings: [...warnings, ...warnOfRefusals(parent, admission.refused)],
+      ...admission.result,
     };
     this.#children.set(parent.name, children);
     for (const child of childStacks.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
@@ -267,13 +273,19 @@ class TreeBuilder {
     if (children === undefined) return this.#addUnread(parent);
     for (const recorded of this.#recordsOf(parent)) {
       if (!this.#names.claimUndeclared(recorded.name)) continue;
-      if (children.isUndeclared(this.#input.memos.call(recordedDeclarationOf, recorded))) {
+      const origin = this.#input.memos.call(recordedDeclarationOf, recorded);
+      const keptBecause = explainKeptEnvironment(
+        this.#input.declarationsOf(parent),
+        children,
+        origin,
+      );
+      if (keptBecause === undefined && children.isUndeclared(origin)) {
         const removed = this.#configureRecorded(recorded, parent);
         const renamedTo = this.#findSuccessorWithoutPrune(removed)?.name;
         this.#add(asRemoved(removed, this.#children, renamedTo), parent, children);
         continue;
       }
-      const unread = unreadDeclarationOf(recorded);
+      const unread = unreadDeclarationOf(recorded, keptBecause);
       // An ApplicationSet generates its declarations, so "cannot be read" would be misleading.
       // Report the ApplicationSet's own errors instead.
       const hasGeneratorErrors =
@@ -350,8 +362,12 @@ function withChildInfo(child: ChildConfig, changes: Partial<ChildInfo>): ChildCo
 }
 
 /** A placeholder for a child's missing declaration, while some declarations cannot be read. */
-function unreadDeclarationOf(recorded: RecordedChild): Declaration {
+function unreadDeclarationOf(recorded: RecordedChild, keptBecause?: string): Declaration {
   const declaration = recordedDeclarationOf(recorded);
+  if (keptBecause !== undefined) {
+    const what = `the environment stays as it is: ${keptBecause}`;
+    return { ...declaration, problems: [{ where: declaration.where, what, expected: "" }] };
+  }
   const what = `the declaration of stack ${recorded.name} is missing or cannot be read`;
   const expected = `no invalid file, unknown kind or rejected declaration in stack ${recorded.parent}`;
   return { ...declaration, problems: [{ where: declaration.where, what, expected }] };

@@ -178,6 +178,7 @@ function normaliseKeys(input: ConfigFileStack, cluster: string): StackConfig {
     },
     ownership: { ...ownership, ...(strict && { isStrict: true }) },
     previews: normalisePreviews(input, cluster),
+    ...normaliseEnvironments(input, cluster),
     ...(input.onFailure?.pullRequest === true && {
       onFailure: { ...input.onFailure, forge: normaliseForge(input, cluster) },
     }),
@@ -234,6 +235,25 @@ function normalisePreviews(stack: ConfigFileStack, cluster: string): StackConfig
   if (stack.previews?.enabled !== true) return undefined;
   const forge = normaliseForge(stack, cluster);
   return forge && { ...forge, commitStatus: stack.previews.commitStatus };
+}
+
+/** Without forge keys of its own, `children.pullRequests` uses the stack's forge. */
+function normaliseEnvironments(
+  stack: ConfigFileStack,
+  cluster: string,
+): Pick<StackConfig, "environments"> {
+  if (stack.children?.pullRequests === undefined) return {};
+  const { serviceAccount, namespaces, repositories, limit, every, ...keys } =
+    stack.children.pullRequests;
+  const pullRequest = { ...keys, labels: [], includeRights: false };
+  const hasOwnForge = Object.keys(keys).length > 0;
+  const forge = normaliseForge(
+    hasOwnForge ? { ...stack, reports: { ...stack.reports, pullRequest } } : stack,
+    cluster,
+  );
+  invariant(forge !== undefined, "normaliseForge adds the section");
+  const limits = { serviceAccount, namespaces, limit, everyMs: every };
+  return { environments: { ...limits, repositories: repositories ?? [forge.repository], forge } };
 }
 
 /** Like `normalisePullRequest`, but also for a stack without `reports.pullRequest`. */

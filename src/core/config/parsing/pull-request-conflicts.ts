@@ -9,10 +9,17 @@ import {
 import { NON_BRANCH_REF_KEYS } from "./branch-conflicts.ts";
 import type { Conflict, Conflicts, RawValue } from "./raw-value.ts";
 
-/** Checks `reports.pullRequest`, `previews`, `onFailure.pullRequest` and `source.githubApp`. */
+/** Checks `reports.pullRequest`, `previews`, `children.pullRequests`, `onFailure.pullRequest` and `source.githubApp`. */
 export function* findPullRequestConflicts(stack: RawValue): Conflicts {
   const [source, section] = [stack.at("source"), stack.at("reports", "pullRequest")];
   const [previews, onFailure] = [stack.at("previews"), stack.at("onFailure", "pullRequest")];
+  const environments = stack.at("children", "pullRequests");
+  const usesStacksForge =
+    (section.isMapping || previews.at("enabled").value === true) &&
+    !environments.has("forge", "api", "tokenFile", "tokenEnv", "caFile");
+  if (environments.isMapping && !usesStacksForge) {
+    yield* findForgeConflicts(source, environments, "listing");
+  }
   if (section.isMapping) yield* findForgeConflicts(source, section, "opening");
   if (previews.at("enabled").value === true) yield* findPreviewConflicts(source, previews, section);
   else if (section.isMapping) return;
@@ -27,7 +34,7 @@ export function* findPullRequestConflicts(stack: RawValue): Conflicts {
 function* findForgeConflicts(
   source: RawValue,
   section: RawValue,
-  action: "opening" | "commenting on",
+  action: "opening" | "commenting on" | "listing",
 ): Conflicts {
   const address = forgeAddressOf(source, section);
   yield* findSourceUrlConflicts(source, section);

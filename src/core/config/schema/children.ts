@@ -8,6 +8,7 @@ import { CONVENTIONS } from "../../manifests/files/conventions.ts";
 import { type Checked, invalid } from "../values/checked.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { childGatesConfig } from "./analysis.ts";
+import { environmentsConfig } from "./environments.ts";
 import { optionalFlag, plainString, section, stackName, text, wholeNumber } from "./fields.ts";
 
 /** The formats in which rendered manifests may declare child stacks. */
@@ -100,6 +101,7 @@ export const childrenConfig = section({
     ),
   }).prefault({}),
   gates: childGatesConfig.optional(),
+  pullRequests: environmentsConfig.optional(),
   limit: section({
     stacks: wholeNumber({ min: 1, max: 100_000 })
       .default(2_000)

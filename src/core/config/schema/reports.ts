@@ -14,7 +14,7 @@ import { boundedList, section, text } from "./fields.ts";
 
 const plainString = text(STRING_CHECKS.plain);
 
-const forgeKeys = {
+export const forgeKeys = {
   forge: z
     .enum(FORGES)
     .optional()

@@ -4,7 +4,7 @@ import type { Memos } from "../../model/base/memoize.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
-import type { SourceOrder, StackConfig } from "../agent-config.ts";
+import type { PullRequestOrigin, SourceOrder, StackConfig } from "../agent-config.ts";
 import type { ChartSecrets } from "../surroundings/credentials.ts";
 import type { Surroundings } from "../surroundings/model.ts";
 import type { FieldFinding, FieldTable } from "./fields.ts";
@@ -54,6 +54,8 @@ export interface ToolObject {
   readonly definitionFile?: string | undefined;
   /** Set if the names of its stacks begin with its namespace. */
   readonly isQualified?: true;
+  /** Set if an ApplicationSet has generated it for a pull request. */
+  readonly environment?: PullRequestOrigin;
   /** The fields that are set, and that Lockstep does not honour. */
   readonly findings: readonly FieldFinding[];
   /** The secrets that occur in its Helm values, variables and patches. */

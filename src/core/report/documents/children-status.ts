@@ -22,6 +22,8 @@ export const childrenSchema = z.object({
     .object({ rollback: z.int(), window: z.int(), upgrade: z.int(), hotfix: z.int() })
     .partial()
     .optional(),
+  /** A set's children for pull requests. No other field counts them. */
+  environments: z.object({ total: z.int(), inSync: z.int(), progressing: z.int() }).optional(),
   /** The children that are not in sync, starting with those that make no progress. The list is truncated. */
   notInSync: z.array(
     z.object({

@@ -476,6 +476,8 @@ export const stackSchema = z.object({
   name: z.string(),
   /** The parent of a child stack. A child's `revision` is the last commit that touched it. */
   parent: z.string().exactOptional(),
+  /** For a stack of an environment: its pull request, as `owner/name#number`. */
+  environment: z.string().exactOptional(),
   /** Set for a child that its parent no longer declares, until its objects and its state are gone. */
   removed: z.literal(true).exactOptional(),
   /** For a child: the commit of its parent that last changed it, and a digest of the result. */

@@ -267,9 +267,13 @@ function toCommitState(
   { text, ...verdict }: Verdict,
   lengthMax: number,
 ): CommitState {
+  return { commit, ...verdict, description: toDescription(text, lengthMax) };
+}
+
+export function toDescription(text: string, lengthMax: number): string {
   // A validation error may quote a manifest.
   const masked = maskCredentials(text.replaceAll(/\s+/g, " "));
   // GitHub refuses a description with characters above U+FFFF.
   const line = masked.replaceAll(/[\u{10000}-\u{10FFFF}]/gu, "\uFFFD");
-  return { commit, ...verdict, description: truncate(line, lengthMax) };
+  return truncate(line, lengthMax);
 }

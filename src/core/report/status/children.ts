@@ -155,7 +155,9 @@ export function withLaggingChildren(statuses: readonly StackStatus[]): readonly 
   const byName = new Map(statuses.map((each) => [each.name, each]));
   const byParent = groupBy(statuses, ({ parent }) => parent);
   for (const parent of statuses.filter((each) => each.inSync || hasNoCommit(each)).toReversed()) {
-    const children = byParent.get(parent.name) ?? [];
+    const children = (byParent.get(parent.name) ?? []).filter(
+      ({ environment }) => environment === parent.environment,
+    );
     const states = children.map(({ name }) => childStateOf(name, byName.get(name)));
     if (states.every(({ isInSync }) => isInSync)) continue;
     const { rejected = [], warnings } = parent.children ?? {};

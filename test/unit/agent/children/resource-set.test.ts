@@ -61,7 +61,7 @@ test("applies a set's objects, runs its Kustomizations, and prunes what leaves i
   expect(["b", "web"].filter((each) => agent.has(`ConfigMap/shop/${each}`))).toEqual([]);
 });
 
-const PROVIDER = fluxObject("ResourceSetInputProvider", "prs", { type: "GitHubPullRequest" });
+const PROVIDER = fluxObject("ResourceSetInputProvider", "prs", { type: "GitHubBranch" });
 
 test.each([
   [set({ resources: [], inputsFrom: [{ name: "prs" }] }), "prs, which calls a service"],

@@ -8,11 +8,13 @@ import {
   textAt,
 } from "../../../model/object/json.ts";
 import type { StackConfig } from "../../agent-config.ts";
+import { refuseEnvironments } from "../../environments/settings.ts";
 import { repositoryOrFolderKey } from "../../values/git.ts";
 import { checkFields } from "../fields.ts";
 import { sourceKeysOf } from "../repositories.ts";
 import { describeToolObject, type Mapping, type MappingContext, type ToolObject } from "../tool.ts";
 import { APPLICATION_SET_FIELDS } from "./application-set/fields.ts";
+import { listsPullRequests } from "./application-set/pull-requests.ts";
 import { Diagnostics } from "./diagnostics.ts";
 import { credentialsFor } from "./repository-access.ts";
 import { argoAnnotationOf } from "./sync-policy.ts";
@@ -27,6 +29,9 @@ export function mapApplicationSet(object: ToolObject, context: MappingContext): 
   const problems = checkNestedGenerators(object);
   if (problems.length > 0) return { type: "invalid", problems };
   const diagnostics = new Diagnostics(object.where, describeToolObject(object.id));
+  const refusal =
+    listAt(spec, "generators").some(listsPullRequests) && refuseEnvironments(context.parent);
+  if (refusal) diagnostics.fail(refusal.what, refusal.expected);
   const project = textAt(spec, "template", "spec", "project") ?? "";
   const found = findSource(spec);
   const addCredentials = credentialsFor(project, context, diagnostics);
@@ -59,6 +64,16 @@ export function matchesGeneratorSource(stack: StackConfig, url: string, revision
     repositoryOrFolderKey(firstSource.url) === repositoryOrFolderKey(url);
   // `sourceKeysOf` returns no keys for the stack's own repository and ref.
   return isFirstSource || Object.keys(sourceKeysOf({ url, revision }, stack)).length === 0;
+}
+
+/** The repository of a Git generator whose revision is a pull request's branch or commit. */
+export function findUrlReadAtPullRequest(spec: JsonObject): string | undefined {
+  const entry = listAt(spec, "generators")
+    .flatMap(nestedGeneratorsOf)
+    .find((each) =>
+      /^\{\{-?\s*\.?(?:head_sha|branch)\s*-?\}\}$/.test(textAt(each, "git", "revision") ?? ""),
+    );
+  return textAt(entry, "git", "repoURL");
 }
 
 /** The repository and revision of the first Git generator that has no `{{…}}` in either. */
@@ -94,7 +109,7 @@ function checkNestedGenerators({ id, body, where }: ToolObject): readonly Proble
       return {
         where,
         what,
-        expected: "the fields of a git, list, clusters, matrix or merge generator",
+        expected: "the fields of a git, list, clusters, pullRequest, matrix or merge generator",
       };
     },
   );

@@ -6,35 +6,75 @@ import { type JsonObject, objectAt, textAt, valueAt } from "../../../model/objec
 import { matchesLabelSelector } from "../../../model/object/label-index.ts";
 import { describeToolObject, type MappingContext, type ToolObject } from "../tool.ts";
 import { refuse } from "./keys.ts";
+import {
+  isPullRequestProvider,
+  type PullRequestProvider,
+  readProvider,
+} from "./pull-request-inputs.ts";
 import type { ResourceSetSpec } from "./specs.ts";
 
 const PROVIDER = "ResourceSetInputProvider";
 
-/** The inputs that a set's templates are rendered with, once each. */
-export function combineInputs(
+export interface SetInputs {
+  /** The inputs that the set's templates are rendered with, once each. */
+  readonly inputs: readonly JsonObject[];
+  readonly pullRequestProviders: readonly PullRequestProvider[];
+}
+
+export function findInputs(
   set: ToolObject,
   spec: ResourceSetSpec,
   context: MappingContext,
-): Parsed<readonly JsonObject[]> {
-  const providers = findProviders(set, spec, context);
-  if (!providers.ok) return providers;
+): Parsed<SetInputs> {
+  const found = findProviders(set, spec, context);
+  if (!found.ok) return found;
+  const statics = found.value.filter((each) => !isPullRequestProvider(each));
+  const isFlat = spec.inputStrategy.name === "Flatten";
+  const pullRequestProviders: PullRequestProvider[] = [];
+  for (const each of found.value.filter(isPullRequestProvider)) {
+    const provider = readProvider(each, context.parent);
+    if (!provider.ok) return provider;
+    const rows = isFlat
+      ? combineInputs(set, { ...spec, inputs: [] }, [each])
+      : combineInputs(set, spec, found.value);
+    pullRequestProviders.push({
+      ...provider.value,
+      rows: [...rows],
+      key: isFlat ? "" : keyOf(each),
+    });
+  }
+  if (!isFlat && pullRequestProviders.length > 1) {
+    return refuse(set, "combines the pull requests of several providers", "one such provider");
+  }
+  if (set.secrets !== undefined && pullRequestProviders.length > 0) {
+    return refuse(set, "would give a secret value to each pull request", "no secret in the set");
+  }
+  const hasOwnInputs = isFlat || pullRequestProviders.length === 0;
+  const inputs = hasOwnInputs ? combineInputs(set, spec, statics) : [];
+  return { ok: true, value: { inputs, pullRequestProviders } };
+}
+
+function combineInputs(
+  set: ToolObject,
+  spec: ResourceSetSpec,
+  providers: readonly ToolObject[],
+): readonly JsonObject[] {
   // A static provider's `id` is missing, because the operator derives it from the object's uid.
-  const provided = providers.value.map((each) => ({
+  const provided = providers.map((each) => ({
     key: keyOf(each),
     input: withProvider(objectAt(each.body, "spec", "defaultValues") ?? {}, each),
   }));
   const own = spec.inputs.map((each) => ({ key: keyOf(set), input: withProvider(each, set) }));
   if (spec.inputStrategy.name === "Flatten") {
-    return { ok: true, value: [...own, ...provided].map(({ input }) => input) };
+    return [...own, ...provided].map(({ input }) => input);
   }
   const rows = own.length === 0 ? [provided] : own.map((each) => [each, ...provided]);
-  const value = rows
+  return rows
     .filter((row) => row.length > 0)
     .map((row, index) => ({
       ...Object.fromEntries(row.map(({ key, input }) => [key, input])),
       id: adler32(row.map(({ key }, column) => `${key}=${column === 0 ? index : 0}`).join("/")),
     }));
-  return { ok: true, value };
 }
 
 function findProviders(
@@ -64,10 +104,12 @@ function findProviders(
     }
     for (const each of found) providers.add(each);
   }
-  const dynamic = [...providers].find(({ body }) => textAt(body, "spec", "type") !== "Static");
+  const dynamic = [...providers].find(
+    (each) => textAt(each.body, "spec", "type") !== "Static" && !isPullRequestProvider(each),
+  );
   if (dynamic !== undefined) {
     const phrase = `takes inputs from ${describeToolObject(dynamic.id)}, which calls a service (${textAt(dynamic.body, "spec", "type")})`;
-    return refuse(set, phrase, "spec.inputs, or a provider of the type Static");
+    return refuse(set, phrase, "spec.inputs, or a provider that is Static or lists pull requests");
   }
   return { ok: true, value: [...providers].toSorted((a, b) => compareUtf16(a.id.name, b.id.name)) };
 }

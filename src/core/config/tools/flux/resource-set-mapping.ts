@@ -2,7 +2,7 @@
 
 import { stringify } from "yaml";
 import { groupBy } from "../../../model/base/group-by.ts";
-import { listAt, textAt } from "../../../model/object/json.ts";
+import { type JsonObject, listAt, textAt } from "../../../model/object/json.ts";
 import { annotationOf } from "../../../model/object/live-object.ts";
 import { groupOf, kindKey } from "../../../model/object/object-id.ts";
 import { withoutUnset } from "../../values/settings.ts";
@@ -18,7 +18,8 @@ import {
 } from "./deployable.ts";
 import { refuse, trueIfAny } from "./keys.ts";
 import { GROUPS, isFluxGroup, stackNameOf } from "./names.ts";
-import { combineInputs } from "./resource-set-inputs.ts";
+import { readsPullRequest } from "./pull-request-inputs.ts";
+import { findInputs, type SetInputs } from "./resource-set-inputs.ts";
 import { findUnsupportedAnnotation, isMarked } from "./resource-set-objects.ts";
 import { findClusterSources } from "./resource-set-sources.ts";
 import { RESOURCE_SET_SPEC, type ResourceSetSpec, readSpec } from "./specs.ts";
@@ -64,7 +65,7 @@ export function mapResourceSet(object: ToolObject, name: string, context: Mappin
   const annotation = findUnsupportedAnnotation(body);
   const inputs =
     annotation === undefined
-      ? combineInputs(object, parsed.value, context)
+      ? findInputs(object, parsed.value, context)
       : refuse(object, `has the unsupported annotation ${annotation}`, "it to be removed");
   if (!inputs.ok) return { type: "invalid", problems: inputs.problems };
   const { resources, resourcesTemplate, dependsOn, ...others } = parsed.value;
@@ -88,26 +89,48 @@ export function mapResourceSet(object: ToolObject, name: string, context: Mappin
     },
   );
   const timeout = annotationOf(body, `${GROUPS.operator}/reconcileTimeout`);
-  const copyFrom = findClusterSources(templates, inputs.value).filter(
+  const { own, environments } = splitTemplates(templates, inputs.value);
+  const copyFrom = findClusterSources(own.templates, own.inputs).filter(
     (each) => !object.secrets?.some((secret) => JSON.stringify(each).includes(secret)),
   );
   const suspension = suspend ? `${GROUPS.operator}/reconcile: disabled` : undefined;
+  const location = { source: { path: "." }, namespace: id.namespace };
+  const keys = {
+    ...commonKeysOf(set, false),
+    ...withoutUnset({
+      dependsOn: [...new Set([...stacks, ...needsNames])],
+      apply: withoutUnset({ force: trueIfAny(isMarked(body, "force", "enabled")) }),
+      gates: timeout && { progressDeadline: toProgressDeadline(secondsOf(timeout) || 300) },
+    }),
+  };
+  const values = {
+    ...own,
+    ...(environments && { environments: { ...environments, spec: { ...location, ...keys } } }),
+  };
   return {
     type: "stack",
-    spec: {
-      source: { path: "." },
-      namespace: id.namespace,
-      resourceSet: { copyFrom },
-      helm: { values: { templates, inputs: inputs.value } },
-      ...commonKeysOf(set, false),
-      ...withoutUnset({
-        dependsOn: [...new Set([...stacks, ...needsNames])],
-        apply: withoutUnset({ force: trueIfAny(isMarked(body, "force", "enabled")) }),
-        gates: timeout && { progressDeadline: toProgressDeadline(secondsOf(timeout) || 300) },
-      }),
-    },
+    spec: { ...location, resourceSet: { copyFrom }, helm: { values }, ...keys },
     ...removalPolicyOf(suspension ? `has ${suspension}` : findReasonToKeepObjects(set)),
     suspendedBy: suspension ?? findSuspendingSetting(set, false),
+  };
+}
+
+/** The operator applies an object once if all pull requests give it. Here the set's own stack does. */
+function splitTemplates(
+  templates: readonly string[],
+  { inputs, pullRequestProviders: providers }: SetInputs,
+): {
+  readonly own: { readonly templates: readonly string[]; readonly inputs: readonly JsonObject[] };
+  readonly environments?: JsonObject;
+} {
+  if (providers.length === 0) return { own: { templates, inputs } };
+  const shared = {
+    templates: templates.filter((each) => !readsPullRequest(each)),
+    inputs: providers.flatMap(({ rows }) => rows),
+  };
+  return {
+    own: inputs.length > 0 ? { templates, inputs } : shared,
+    environments: { providers, templates: templates.filter(readsPullRequest) },
   };
 }
 

@@ -255,12 +255,20 @@ const RESOURCE_SET: FieldTable = {
 const INPUT_PROVIDER: FieldTable = {
   ...sameRuleFor(
     "spec",
-    "certSecretRef filter insecure secretRef selectors serviceAccountName skip url",
+    "certSecretRef insecure secretRef selectors serviceAccountName",
     NO_EFFECT,
   ),
-  "spec.defaultValues": honoured(),
+  ...sameRuleFor("spec", "defaultValues skip url"),
+  ...sameRuleFor("spec.filter", "excludeBranch includeBranch labels limit"),
+  ...sameRuleFor(
+    "spec.filter",
+    "excludeEnvironment excludeTag includeEnvironment includeTag semver",
+    NO_EFFECT,
+  ),
   "spec.schedule": unsupported("use the stack's windows"),
-  "spec.type": honoured("any type but `Static` holds the sets that use the provider"),
+  "spec.type": honoured(
+    "`Static`, or with `children.pullRequests` `GitHubPullRequest`, `GitLabMergeRequest` or `GiteaPullRequest`; another holds the sets that use the provider",
+  ),
 };
 
 export const FLUX_TABLES: ReadonlyMap<string, FieldTable> = new Map([

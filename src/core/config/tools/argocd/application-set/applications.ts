@@ -27,6 +27,7 @@ import {
   readYaml,
   validateOrThrow,
 } from "./parameters.ts";
+import type { PullRequestSelection } from "./pull-requests.ts";
 import { type GoEngine, Templates } from "./templates.ts";
 
 const FINALIZER = "resources-finalizer.argocd.argoproj.io";
@@ -50,6 +51,7 @@ export interface GeneratorContext {
   readonly repository: GeneratorCommit;
   readonly cluster: ArgoCluster;
   readonly engine: GoEngine;
+  readonly pullRequests?: PullRequestSelection;
 }
 
 export interface GeneratedApplications {
@@ -65,12 +67,12 @@ export interface GeneratedApplications {
 /** Runs an ApplicationSet's generators, and fills in its template for each result. @throws {GeneratorError} */
 export async function generateApplications(
   set: NonNullable<StackConfig["applicationSet"]>,
-  { repository, cluster, engine }: GeneratorContext,
+  { repository, cluster, engine, pullRequests }: GeneratorContext,
 ): Promise<GeneratedApplications> {
   const spec = validateOrThrow(specSchema, set.spec, "spec");
   const isStrict = spec.goTemplateOptions?.at(-1) === "missingkey=error";
   const templates = new Templates(spec.goTemplate === true ? { engine, isStrict } : undefined);
-  const generators = new Generators(templates, repository, cluster);
+  const generators = new Generators(templates, repository, cluster, pullRequests);
   const results = await Promise.all(
     spec.generators.flatMap(splitEntry).map(async (entry) => {
       // Non-empty values in a generator's own template override those in the ApplicationSet's.

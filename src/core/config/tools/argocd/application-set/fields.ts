@@ -1,5 +1,12 @@
 import { listAt, textsAt } from "../../../../model/object/json.ts";
-import { type FieldRule, type FieldTable, honoured, noEffect } from "../../fields.ts";
+import {
+  type FieldRule,
+  type FieldTable,
+  honoured,
+  noEffect,
+  sameRuleFor,
+  unsupported,
+} from "../../fields.ts";
 
 const NEEDS_EXTERNAL_SERVICE: FieldRule = {
   status: "unsupported",
@@ -9,6 +16,34 @@ const NEEDS_EXTERNAL_SERVICE: FieldRule = {
 const NESTED = honoured("as spec.generators");
 const TEMPLATE = honoured("overrides spec.template");
 const NO_LIVE_APPLICATION = noEffect("no Application exists in the cluster");
+
+const PULL_REQUEST = "spec.generators.pullRequest";
+const OWN_CONNECTION = noEffect("children.pullRequests has the token and the CA");
+
+const PULL_REQUEST_FIELDS: FieldTable = {
+  [PULL_REQUEST]: honoured("needs children.pullRequests"),
+  ...sameRuleFor(
+    PULL_REQUEST,
+    "azuredevops bitbucket bitbucketServer",
+    unsupported("the forges are GitHub, GitLab and Gitea"),
+  ),
+  ...sameRuleFor(`${PULL_REQUEST}.filters`, "branchMatch targetBranchMatch titleMatch"),
+  ...sameRuleFor(`${PULL_REQUEST}.gitea`, "api excludedLabels labels owner repo"),
+  ...sameRuleFor(`${PULL_REQUEST}.gitea`, "insecure tokenRef", OWN_CONNECTION),
+  ...sameRuleFor(`${PULL_REQUEST}.github`, "api excludedLabels labels owner repo"),
+  ...sameRuleFor(`${PULL_REQUEST}.github`, "appSecretName tokenRef", OWN_CONNECTION),
+  ...sameRuleFor(`${PULL_REQUEST}.gitlab`, "api excludedLabels labels project"),
+  ...sameRuleFor(`${PULL_REQUEST}.gitlab`, "caRef insecure tokenRef", OWN_CONNECTION),
+  [`${PULL_REQUEST}.gitlab.pullRequestState`]: {
+    status: "warns",
+    values: ["opened"],
+    note: "only open merge requests get an environment",
+  },
+  [`${PULL_REQUEST}.continueOnRepoNotFoundError`]: noEffect("a failed listing removes nothing"),
+  [`${PULL_REQUEST}.requeueAfterSeconds`]: noEffect("children.pullRequests.every applies"),
+  [`${PULL_REQUEST}.template`]: TEMPLATE,
+  [`${PULL_REQUEST}.values`]: honoured(),
+};
 
 export const APPLICATION_SET_FIELDS: FieldTable = {
   "spec.applyNestedSelectors": noEffect("nested selectors always apply"),
@@ -38,7 +73,7 @@ export const APPLICATION_SET_FIELDS: FieldTable = {
   "spec.generators.merge.mergeKeys": honoured(),
   "spec.generators.merge.template": TEMPLATE,
   "spec.generators.plugin": NEEDS_EXTERNAL_SERVICE,
-  "spec.generators.pullRequest": NEEDS_EXTERNAL_SERVICE,
+  ...PULL_REQUEST_FIELDS,
   "spec.generators.scmProvider": NEEDS_EXTERNAL_SERVICE,
   "spec.generators.selector": honoured(),
   "spec.goTemplate": honoured("needs the helm program"),

@@ -20,6 +20,11 @@ import {
   readYaml,
   validateOrThrow,
 } from "./parameters.ts";
+import {
+  listsPullRequests,
+  type PullRequestSelection,
+  runPullRequestGenerator,
+} from "./pull-requests.ts";
 import type { Templates } from "./templates.ts";
 
 export const APPLICATIONS_MAX = 2_000;
@@ -97,9 +102,16 @@ export class Generators {
   readonly listedClusters = new Set<string>();
   readonly #templates: Templates;
   readonly #cluster: ArgoCluster;
+  readonly #pullRequests: PullRequestSelection | undefined;
   #parameterSetCount = 0;
 
-  constructor(templates: Templates, repository: GeneratorCommit, cluster: ArgoCluster) {
+  constructor(
+    templates: Templates,
+    repository: GeneratorCommit,
+    cluster: ArgoCluster,
+    pullRequests?: PullRequestSelection,
+  ) {
+    this.#pullRequests = pullRequests;
     this.git = new GitGenerators(repository, templates.isGo);
     this.#templates = templates;
     this.#cluster = cluster;
@@ -151,10 +163,14 @@ export class Generators {
       const git = validateOrThrow(gitSchema, generator, kind);
       return this.#addValues(this.#countAgainstLimit(await this.git.run(git)), git.values);
     }
+    if (kind === "pullRequest") {
+      const results = runPullRequestGenerator(generator, this.#templates.isGo, this.#pullRequests);
+      return this.#addValues(results, objectAt(generator, "values"));
+    }
     if (kind !== "matrix" && kind !== "merge") {
       throw new GeneratorError(
         `the generator ${kind} is not supported`,
-        "git, list, clusters, matrix or merge",
+        "git, list, clusters, pullRequest, matrix or merge",
       );
     }
     if (depth >= DEPTH_MAX) {
@@ -221,6 +237,12 @@ export class Generators {
     [first = {}, second = {}]: readonly JsonObject[],
     depth: number,
   ): Promise<readonly Parameters[]> {
+    if (listsPullRequests(first) && listsPullRequests(second)) {
+      throw new GeneratorError(
+        "a matrix combines pull requests",
+        "one pullRequest generator in it",
+      );
+    }
     const rows = (await this.run(first, depth)).map(async (outer) =>
       (await this.run(second, depth, outer)).map((inner) =>
         this.#templates.isGo

@@ -1,0 +1,126 @@
+import { type SourceConfig, toolChildDefaultsOf } from "../../core/config/agent-config.ts";
+import type { Declaration } from "../../core/config/children/declarations.ts";
+import { withInheritedAccess } from "../../core/config/children/inheritance.ts";
+import { declareToolObject, readToolObject, TOOLS } from "../../core/config/children/tools.ts";
+import {
+  haveSameShape,
+  type ListedPullRequest,
+  pullRequestKey,
+  TEXT_IS_SYNTAX,
+  withPlainTexts,
+} from "../../core/config/environments/pull-request.ts";
+import { isOnForge } from "../../core/config/environments/settings.ts";
+import { GeneratorError } from "../../core/config/tools/argocd/application-set/parameters.ts";
+import {
+  restoreBraces,
+  type SelectPullRequests,
+} from "../../core/config/tools/argocd/application-set/pull-requests.ts";
+import { findUrlReadAtPullRequest } from "../../core/config/tools/argocd/set-mapping.ts";
+import { isSameRepository } from "../../core/config/tools/repositories.ts";
+import { uniqueBy } from "../../core/model/base/collections.ts";
+import { canonicalText, type Json, parseJson } from "../../core/model/object/json.ts";
+import { type ApplicationSetStack, generateAtCommit } from "../source/render/application-set.ts";
+import { parseFileAsync } from "../source/render/parsing.ts";
+import {
+  type CandidatePullRequest,
+  type GenerationContext,
+  RefusedPullRequest,
+} from "./generation.ts";
+
+/**
+ * Runs an ApplicationSet's generators once without pull requests, and then with one at a time. What such
+ * a run adds belongs to that pull request, and so does its failure.
+ */
+export async function findApplicationCandidates(
+  stack: ApplicationSetStack,
+  commit: string,
+  { options, list, openSource }: GenerationContext,
+): Promise<readonly CandidatePullRequest[]> {
+  const path = stack.parent?.file ?? "applicationSet";
+  const filters: Parameters<SelectPullRequests>[] = [];
+  const { applications: others, error: otherError } = await generateAtCommit(
+    commit,
+    stack,
+    options,
+    {
+      select(...filter) {
+        filters.push(filter);
+        return [];
+      },
+    },
+  );
+  const otherTexts = new Set(others.map((each) => canonicalText(each)));
+
+  /** @param shown The pull request as the templates see it. */
+  async function generate(pull: ListedPullRequest, shown = pull): Promise<readonly Json[]> {
+    function select(...[repository, matches]: Parameters<SelectPullRequests>): ListedPullRequest[] {
+      return repository === pull.repository && matches(pull) ? [shown] : [];
+    }
+    const head = findSourceAtHead(stack, pull);
+    const source = head && openSource({ ...stack, source: head });
+    function matchesSource(_: string, revision: string): boolean {
+      return [shown.branch, pull.headCommit].includes(revision);
+    }
+    try {
+      // This fetches the commit.
+      await source?.findTip();
+      const { applications, error } = await (source === undefined
+        ? generateAtCommit(commit, stack, options, { select })
+        : generateAtCommit(
+            pull.headCommit,
+            stack,
+            { ...options, source },
+            { select, matchesSource },
+          ));
+      if (error !== undefined && error.message !== otherError?.message) throw error;
+      return applications
+        .filter((each) => !otherTexts.has(canonicalText(each)))
+        .map((each) => parseJson(restoreBraces(JSON.stringify(each))) ?? null);
+    } catch (error) {
+      throw error instanceof GeneratorError ? new RefusedPullRequest(error.message) : error;
+    } finally {
+      await source?.close();
+    }
+  }
+
+  async function declare(pull: ListedPullRequest): Promise<readonly Declaration[]> {
+    const applications = await generate(pull);
+    const plain = withPlainTexts(pull, JSON.stringify(stack.applicationSet.spec));
+    if (plain !== undefined && !haveSameShape(applications, await generate(pull, plain))) {
+      throw new RefusedPullRequest(TEXT_IS_SYNTAX);
+    }
+    const text = applications.map((each) => JSON.stringify(each)).join("\n---\n");
+    const parsed = await parseFileAsync({ path, text, isBuilt: true });
+    if (!parsed.ok) throw new RefusedPullRequest(parsed.problems[0]?.what);
+    const { repository, number, headCommit } = pull;
+    return parsed.value.manifests
+      .flatMap((each) => readToolObject(each, [TOOLS.argocd], stack.namespace) ?? [])
+      .flatMap((each) =>
+        declareToolObject({ ...each, environment: { repository, number, headCommit } }),
+      );
+  }
+
+  const pulls: ListedPullRequest[] = [];
+  for (const [repository, matches] of filters) {
+    pulls.push(...(await list(repository)).filter(matches));
+  }
+  return uniqueBy(pulls, pullRequestKey).map((pull) => ({
+    pull,
+    declare: async () => declare(pull),
+  }));
+}
+
+/** The pull request's commit, if a Git generator reads it. */
+function findSourceAtHead(
+  stack: ApplicationSetStack,
+  pull: ListedPullRequest,
+): SourceConfig | undefined {
+  const wanted = findUrlReadAtPullRequest(stack.applicationSet.spec);
+  if (wanted === undefined) return undefined;
+  const { source } = toolChildDefaultsOf(stack);
+  const url = isSameRepository(wanted, source.url) ? source.url : wanted;
+  if (!isOnForge(stack, url, pull.repository)) return undefined;
+  const { branch, username } = source;
+  const own = { url, branch, username, commit: pull.headCommit, path: "." };
+  return withInheritedAccess({ ...stack, source }, own);
+}
