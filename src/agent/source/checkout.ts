@@ -8,7 +8,7 @@ import {
 } from "../../core/manifests/inputs/rendering.ts";
 import { SecretValues } from "../../core/manifests/inputs/secret-values.ts";
 import type { Variables } from "../../core/manifests/inputs/variables/substitution.ts";
-import type { Manifest, SkippedInput } from "../../core/manifests/manifest.ts";
+import type { Manifest, ScopeOf, SkippedInput } from "../../core/manifests/manifest.ts";
 import { mergeRepeatedWarnings } from "../../core/manifests/repeated-warnings.ts";
 import type { Parsed, Problem } from "../../core/model/base/problem.ts";
 import { kindKey, parseKind } from "../../core/model/object/object-id.ts";
@@ -48,6 +48,8 @@ export interface CheckOutOptions extends ContentOptions, BuildOptions {
   readonly health?: readonly HealthConfig[];
   /** Set for a removed child. `checkOut` then returns no objects; `readManifests` ignores this. */
   readonly isRemoved?: boolean | undefined;
+  /** Set if there is no cluster to say which kinds are namespaced. */
+  readonly isOffline?: true;
 }
 
 export type { Checkout };
@@ -87,13 +89,9 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const secrets = secretsOf(content, variables, options);
   options.onSecrets?.(secrets);
   const secretValues = new SecretValues(secrets);
-  const policyViolations =
-    assembly.ok && options.policy !== undefined
-      ? [
-          ...options.policy.checkManifests(assembly.value.manifests),
-          ...findProjectViolations(content.children, options),
-        ]
-      : [];
+  const policyViolations = assembly.ok
+    ? findViolations(assembly.value.manifests, content, scopeOf, options)
+    : [];
   const typos = rejectMisspelledKinds(content.children, oneObjectPerKind, options);
   if (!assembly.ok || content.problems.length + policyViolations.length + typos.length > 0) {
     const problems = [
@@ -199,6 +197,24 @@ async function addDigests(
     renderedManifests.some(({ rendering }) => rendering?.isSensitive === true),
   );
   return digests === undefined ? manifests : options.cache.builder.withDigests(manifests, digests);
+}
+
+/** Offline, an object of an unknown kind in the default namespace is permitted with either scope. */
+function findViolations(
+  manifests: readonly Manifest[],
+  { children }: ParsedContent,
+  scopeOf: ScopeOf,
+  options: CheckOutOptions,
+): readonly Problem[] {
+  const { policy, isOffline } = options;
+  if (policy === undefined) return [];
+  const decided = isOffline
+    ? manifests.filter(
+        ({ id }) =>
+          scopeOf(id) !== undefined || id.namespace !== options.defaultNamespace || policy.denyWrite({ ...id, namespace: "" }) !== undefined,
+      )
+    : manifests;
+  return [...policy.checkManifests(decided), ...findProjectViolations(children, options)];
 }
 
 /** The options that follow from a stack's settings alone. */

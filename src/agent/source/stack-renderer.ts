@@ -124,7 +124,9 @@ function optionsOf(
     ...(purpose.kind === "offline" ? resolveOffline(config) : purpose.inputs),
   };
   if (purpose.kind === "live") return options;
-  if (purpose.kind === "offline") return { ...options, assumedApiVersions: purpose.apiVersions };
+  if (purpose.kind === "offline") {
+    return { ...options, assumedApiVersions: purpose.apiVersions, isOffline: true };
+  }
   return purpose.kind === "trial"
     ? { ...options, release: withCopiedLookups(purpose.running?.release) }
     : withPlaceholders({ ...options, release: purpose.release }, purpose.digest);

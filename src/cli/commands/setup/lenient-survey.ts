@@ -17,8 +17,8 @@ const UNPINNED_NOTE =
 const IDENTITY_NOTE = `a source verifies signatures by identity; to run it, set source.trustedRootFile, or skip the check with children.accept: [${VERIFY_FIELDS["OCIRepository"]}, ${VERIFY_FIELDS["HelmRelease"]}]`;
 
 /**
- * Surveys a repository for `init`. It follows unpinned inputs and skips signature checks, to find the hosts
- * and accounts behind them. The settings never skip a check.
+ * Surveys a repository for `init`. It follows unpinned inputs, and skips signature checks and unknown
+ * projects, to find the hosts and accounts behind them. The settings never skip a check.
  */
 export async function surveyLeniently(
   stack: AdHocStack,
@@ -32,7 +32,7 @@ export async function surveyLeniently(
   const source = { ...objectAt(stack.settings, "source"), allowUnpinned: true };
   const survey = await surveyRepository(
     { ...stack, settings: { ...stack.settings, source } },
-    { ...options, accept: Object.values(VERIFY_FIELDS) },
+    { ...options, assumesProjects: true, accept: Object.values(VERIFY_FIELDS) },
     {
       ...context,
       openRenderers: (config, each, listeners) =>

@@ -5,6 +5,7 @@ import {
   findUndeclaredProjects,
 } from "../../../core/config/init/projects.ts";
 import type { LiveArgo } from "../../../core/config/surroundings/objects.ts";
+import { DEFAULT_PROJECT } from "../../../core/config/tools/argocd/project.ts";
 import { hasManifestExtension } from "../../../core/manifests/files/selection.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
 import type { SourceFile } from "../../../core/manifests/manifest.ts";
@@ -27,9 +28,12 @@ export class ProjectSearch {
   readonly #log: CommandContext["log"];
   readonly #files: () => Promise<readonly SourceFile[]>;
   readonly #fromGit = new Map<string, JsonObject>();
+  readonly #assumed: Map<string, JsonObject> | undefined;
   #fromCluster: JsonObject | undefined;
 
-  constructor(loaded: LoadedConfig, context: CommandContext) {
+  /** @param mayAssume Whether a project that is not found permits everything, though not in `copies`. */
+  constructor(loaded: LoadedConfig, context: CommandContext, mayAssume = false) {
+    this.#assumed = mayAssume ? new Map() : undefined;
     this.#log = context.log;
     this.#files = once(async () => readLikelyFiles(loaded, context));
   }
@@ -44,27 +48,36 @@ export class ProjectSearch {
     return { ...this.#fromCluster, projects };
   }
 
-  /** Adds the projects from Git to a `cluster` section. */
+  /** Adds the projects that the cluster lacks to a `cluster` section. */
   addTo(cluster: JsonObject = {}): JsonObject {
-    if (this.#fromGit.size === 0) return cluster;
-    const projects = Object.fromEntries(this.#fromGit);
+    const projects = Object.fromEntries([...this.#fromGit, ...(this.#assumed ?? [])]);
+    if (Object.keys(projects).length === 0) return cluster;
     return { ...cluster, argocd: { ...objectAt(cluster, "argocd"), projects } };
   }
 
-  /** @returns whether a further project was found in Git. @throws {AgentError} */
+  /** @returns whether `addTo` now adds more. @throws {AgentError} */
   async search(tree: StackTree, live: ReadonlyMap<string, LiveArgo> | undefined): Promise<boolean> {
     this.#fromCluster = copyLiveProjects(tree, live);
-    const count = this.#fromGit.size;
-    for (const name of findUndeclaredProjects(tree)) {
-      if (objectAt(this.copies, "projects", name) !== undefined) continue;
+    const missing = findUndeclaredProjects(tree).filter(
+      (name) => objectAt(this.copies, "projects", name) === undefined && !this.#assumed?.has(name),
+    );
+    let hasNew = false;
+    for (const name of missing) {
       const found = findProjectInFiles(name, await this.#files());
-      if (found === undefined) continue;
-      this.#fromGit.set(name, found.spec);
-      this.#log.warn(
-        `no stack declares the project ${name}, so it is copied from ${found.path} into cluster.argocd.projects; later commits do not change the copy`,
-      );
+      hasNew ||= (found ?? this.#assumed) !== undefined;
+      if (found !== undefined) {
+        this.#fromGit.set(name, found.spec);
+        this.#log.warn(
+          `no stack declares the project ${name}, so it is copied from ${found.path} into cluster.argocd.projects; later commits do not change the copy`,
+        );
+      } else if (this.#assumed !== undefined) {
+        this.#assumed.set(name, DEFAULT_PROJECT.spec);
+        this.#log.warn(
+          `the project ${name} was found neither in Git nor in the cluster; to run its Applications, copy its spec from Argo CD to cluster.argocd.projects.${name}`,
+        );
+      }
     }
-    return this.#fromGit.size > count;
+    return hasNew;
   }
 }
 

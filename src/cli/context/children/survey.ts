@@ -43,6 +43,8 @@ const ROUNDS_MAX = 12;
 export interface SurveyOptions extends CommandOptions {
   readonly tool: ToolName;
   readonly hasNoCluster?: true;
+  /** Also renders the Applications whose project is not found. */
+  readonly assumesProjects?: true;
   /** For `children.accept`. */
   readonly accept?: readonly string[];
   /** If set, a host that would be sent a Secret of the cluster is allowed only if it is listed here. */
@@ -94,7 +96,7 @@ export async function surveyRepository(
   };
   let settings: JsonObject = baseSettings;
   let selfSettings: JsonObject = {};
-  const projects = new ProjectSearch(loaded, context);
+  const projects = new ProjectSearch(loaded, context, options.assumesProjects);
   for (let round = 1; ; round += 1) {
     const roundOptions = { ...options, cluster: projects.addTo(options.cluster) };
     const config = await buildAdHocConfig(settings, roundOptions, context, workDir);

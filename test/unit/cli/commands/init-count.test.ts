@@ -86,3 +86,25 @@ test.each([
     expect(stdout).toContain(`${count} of 1 application can run`);
   },
 );
+
+test("init allows what an Application needs, even if its project is missing", async () => {
+  const repoURL = "https://git.example/team/other.git";
+  const web = application("web", 0, { repoURL }).replace("project: default", "project: shop");
+  const { stdout, written } = await init({ "prod/web.yaml": web, "web/a.yaml": "" });
+  expect(written).toContain(repoURL);
+  expect(written).not.toContain("sourceRepos");
+  expect(stdout).toContain("0 of 1 application can run");
+});
+
+test.each([
+  ["clusterResourceWhitelist", 1],
+  ["clusterResourceBlacklist", 0],
+])("an unknown kind may be cluster-scoped, for a project with %s", async (key, count) => {
+  const limits = `  namespaceResourceWhitelist: []\n  ${key}: [{ group: a.example, kind: Pool }]\n`;
+  const { stdout } = await init({
+    "prod/shop.yaml": project("web") + limits,
+    "prod/web.yaml": application("web", 0).replace("project: default", "project: shop"),
+    "web/a.yaml": "{ apiVersion: a.example/v1, kind: Pool, metadata: { name: a } }",
+  });
+  expect(stdout).toContain(`${count} of 1 application can run`);
+});

@@ -58,6 +58,8 @@ const STACK_KEY_BY_FIELD: ReadonlyMap<string, string> = new Map([
     "kustomize.patches",
     "kustomize.replicas",
   ].map((field) => [field, field.slice(field.indexOf(".") + 1)] as const),
+  // No stack has this key: there is one version of kustomize.
+  ["kustomize.version", "version"],
   ["helm.ignoreMissingValueFiles", "ignoreMissingValuesFiles"],
   ["helm.valueFiles", "valuesFiles"],
   ["helm.valuesObject", "values"],
@@ -160,7 +162,8 @@ function mapPatch(
   );
   const findings = checkFields("", { spec: { source: patch } }, APPLICATION_FIELDS);
   const refused = [
-    ...findings.map(({ field }) => field.replace(".spec.source.", "")),
+    ...findings.flatMap(({ field, status }) =>
+ status === "warns" ? [] : field.replace(".spec.source.", "")),
     ...fields.filter((field) => !STACK_KEY_BY_FIELD.has(field)),
     // If the Application has inline values, the result depends on whether they are in
     // `valuesObject` or `values`, because Argo CD prefers the former. The stack's settings do not

@@ -46,7 +46,7 @@ export function projectNameOf({ body }: ToolObject): string {
 export type Project = Pick<ToolObject, "id" | "body" | "where"> & { readonly isLive?: true };
 
 /** The project `default` as Argo CD creates it. */
-const DEFAULT_PROJECT = {
+export const DEFAULT_PROJECT = {
   spec: {
     sourceRepos: ["*"],
     destinations: [{ server: "*", namespace: "*" }],

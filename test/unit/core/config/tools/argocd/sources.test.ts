@@ -291,7 +291,7 @@ describe("Argo CD's .argocd-source override files", () => {
       specWithGitSource({ kustomize: { images: ["a:1", "b:1"] } }),
       {
         "web/kustomization.yaml": "",
-        "web/.argocd-source.yaml": "kustomize: { images: [a:2], namePrefix: p- }",
+        "web/.argocd-source.yaml": "kustomize: { images: [a:2], namePrefix: p-, version: v5 }",
         "web/.argocd-source-other.yaml": "kustomize: { images: [a:9] }",
       },
     );
