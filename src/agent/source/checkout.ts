@@ -211,7 +211,9 @@ function findViolations(
   const decided = isOffline
     ? manifests.filter(
         ({ id }) =>
-          scopeOf(id) !== undefined || id.namespace !== options.defaultNamespace || policy.denyWrite({ ...id, namespace: "" }) !== undefined,
+          scopeOf(id) !== undefined ||
+          id.namespace !== options.defaultNamespace ||
+          policy.denyWrite({ ...id, namespace: "" }) !== undefined,
       )
     : manifests;
   return [...policy.checkManifests(decided), ...findProjectViolations(children, options)];

@@ -163,7 +163,8 @@ function mapPatch(
   const findings = checkFields("", { spec: { source: patch } }, APPLICATION_FIELDS);
   const refused = [
     ...findings.flatMap(({ field, status }) =>
- status === "warns" ? [] : field.replace(".spec.source.", "")),
+      status === "warns" ? [] : field.replace(".spec.source.", ""),
+    ),
     ...fields.filter((field) => !STACK_KEY_BY_FIELD.has(field)),
     // If the Application has inline values, the result depends on whether they are in
     // `valuesObject` or `values`, because Argo CD prefers the former. The stack's settings do not
