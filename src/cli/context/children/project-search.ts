@@ -68,7 +68,7 @@ export class ProjectSearch {
       if (found !== undefined) {
         this.#fromGit.set(name, found.spec);
         this.#log.warn(
-          `no stack declares the project ${name}, so it is copied from ${found.path} into cluster.argocd.projects; later commits do not change the copy`,
+          `no stack declares the project ${name}, so it is copied from ${found.path} into cluster.argocd.projects; the copy follows no later commit, and lacks what global projects add`,
         );
       } else if (this.#assumed !== undefined) {
         this.#assumed.set(name, DEFAULT_PROJECT.spec);
