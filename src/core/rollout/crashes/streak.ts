@@ -71,11 +71,12 @@ function startLog(
   hasNewImage: boolean,
   leftReady: CrashLog["leftReady"],
 ): ContainerLog | undefined {
-  const { pod, podUid, container, exits, lastRun, runningSinceMs, podCreatedAtMs } = runs;
+  const { pod, podUid, container, exits, runningSinceMs, podCreatedAtMs } = runs;
   const log = { pod, podUid, container, exits, sinceMs: runningSinceMs ?? podCreatedAtMs };
   // The kubelet ends the present run to start the new image.
   if (hasNewImage) return { ...log, exits: runs.restarts + 1 };
   if (leftReady !== undefined && podCreatedAtMs <= leftReady.atMs) {
+    const lastRun = findLastRun(runs, podCreatedAtMs);
     if (lastRun === undefined || lastRun.toMs <= leftReady.atMs) return log;
     // An older pod may have had restarts that were no longer recent.
     const isYoung = leftReady.atMs - podCreatedAtMs < LONG_RUN_MS;
@@ -88,13 +89,26 @@ function startLog(
 }
 
 function advanceContainer(log: ContainerLog, runs: ContainerRuns): ContainerLog {
-  const { image, exits, lastExit, lastRun, runningSinceMs } = runs;
+  const { image, exits, lastExit, runningSinceMs } = runs;
   // A watch may lag behind an earlier fresh read. But a kubelet may also lose its count.
   if (exits < log.exits && (runningSinceMs ?? 0) <= log.sinceMs) return { ...log, image };
   const seen = { ...log, image, exits, lastExit, runningSinceMs };
   if (exits <= log.exits) return seen;
+  const lastRun = findLastRun(runs, log.runningSinceMs ?? log.sinceMs);
   if (lastRun === undefined) return { ...seen, exits: log.exits };
   return { ...seen, sinceMs: lastRun.toMs, streak: extendStreak(log, exits, lastRun) };
+}
+
+/**
+ * The kubelet may count a restart with an empty `lastState` (kubernetes/kubernetes#101044). That run
+ * has then ended with the start of the present one.
+ */
+function findLastRun(
+  { lastRun, restarts, runningSinceMs }: ContainerRuns,
+  sinceMs: number,
+): ContainerRuns["lastRun"] {
+  if (lastRun !== undefined || restarts === 0 || runningSinceMs === undefined) return lastRun;
+  return { fromMs: Math.min(sinceMs, runningSinceMs), toMs: runningSinceMs };
 }
 
 function extendStreak(

@@ -38,7 +38,7 @@ function countsOf(frames: readonly Frame[]): readonly number[] {
 /** A Ready Pod that was restarted at once at each of these times, in seconds. */
 function podAfter(
   crashTimes: readonly number[],
-  { metadata = {}, conditions = [], spec = {} }: PodFields = {},
+  { metadata = {}, conditions = [], spec = {}, status = {} }: PodFields = {},
 ): RolloutStatus {
   const [startedAt, finishedAt] = [at(crashTimes.at(-2) ?? 0), at(crashTimes.at(-1) ?? 0)];
   const terminated = { exitCode: 1, reason: "Error", startedAt, finishedAt };
@@ -48,6 +48,7 @@ function podAfter(
     restartCount: crashTimes.length,
     state: { running: { startedAt: finishedAt } },
     lastState: crashTimes.length === 0 ? {} : { terminated },
+    ...status,
   };
   return rolloutStatusOf({
     apiVersion: "v1",
@@ -68,6 +69,8 @@ function podAfter(
 interface PodFields {
   readonly metadata?: JsonObject;
   readonly spec?: JsonObject;
+  /** Of the container. */
+  readonly status?: JsonObject;
   readonly conditions?: readonly JsonObject[];
 }
 
@@ -167,4 +170,24 @@ describe("a new leader", () => {
 
 test("a restart that leaves the pod Ready needs a pass", () => {
   expect(hasSameRollout(podAfter([10]), podAfter([10, 20]), new Map())).toBe(false);
+});
+
+describe("a restart whose exit the kubelet has lost", () => {
+  const fields = { status: { lastState: {} } };
+
+  test("is a crash at the start of the next run", () => {
+    const log = logAfter([podAfter([20, 40, 60], fields)], watch([20, 40]));
+    expect(findOpenStreak(log, START_MS + 61_000)?.status).toMatchObject({
+      count: 3,
+      lastAt: at(60),
+      longestRunMs: 20_000,
+      isLoop: true,
+    });
+  });
+
+  test("counts if no agent ran", () => {
+    const start = restoreCrashLog(undefined, { atMs: START_MS + 10_000, restarts: 0 });
+    const log = logAfter([podAfter([20], fields)], start);
+    expect(findOpenStreak(log, START_MS + 21_000)?.status.lastAt).toBe(at(20));
+  });
 });
