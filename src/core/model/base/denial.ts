@@ -61,6 +61,11 @@ export function findMissingRule(message: string, verbSets = VERB_SETS): string |
   const isLimitedToName =
     name !== undefined && (verb === "impersonate" || isStateConfigMap === true);
   const names = isLimitedToName ? `, resourceNames: [${name}]` : "";
-  const role = namespace === undefined ? "a ClusterRole" : `a Role in namespace ${namespace}`;
+  // A denial for a Namespace names it as its namespace, but no Role allows creating it.
+  const createsNamespace = resource === "namespaces" && verbs.includes("create");
+  const role =
+    namespace === undefined || createsNamespace
+      ? "a ClusterRole"
+      : `a Role in namespace ${namespace}`;
   return `{apiGroups: ["${group}"], resources: [${resource}]${names}, verbs: [${verbs.join(", ")}]} to ${role}`;
 }

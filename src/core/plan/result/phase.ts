@@ -183,7 +183,9 @@ function trackProgress(
   };
 }
 
-function explainMissingStatus(verdict: Unready, { object, owned }: RolloutStatus): Unready {
+function explainMissingStatus(verdict: Unready, { object, owned, rule }: RolloutStatus): Unready {
+  // A script may judge an object that has no status.
+  if (rule?.lua !== undefined) return verdict;
   const hasNoSignOfController =
     !isBuiltInKind(object) && !hasStatus(object) && owned?.objects[0] === undefined;
   return hasNoSignOfController ? { ...verdict, message: NO_CONTROLLER } : verdict;

@@ -169,12 +169,15 @@ describe("the scripts of argocd-cm", () => {
 
 function argoSettings(lua: string): JsonObject {
   const metadata = { name: "argocd-cm", namespace: "argocd" };
-  const data = { "resource.customizations.health.ConfigMap": lua };
+  const data = {
+    "resource.customizations.health.ConfigMap": lua,
+    "resource.customizations.health.sea.example.org_Boat": lua,
+  };
   return { apiVersion: "v1", kind: "ConfigMap", metadata, data };
 }
 
 /** Runs an Application with the ConfigMap `web`, and `late` in a later wave. */
-async function runWaves(lua: string) {
+async function runWaves(lua: string, moreFiles = {}) {
   // The fake clock would not wait for the interpreter to load.
   await loadInterpreter();
   const manager = runFakeManager();
@@ -186,9 +189,25 @@ async function runWaves(lua: string) {
     "clusters/prod/web.yaml": application("web"),
     "web/web.yaml": configMapText("web", "1"),
     "web/late.yaml": JSON.stringify(late),
+    ...moreFiles,
   };
   return runArgoParent(files, {}, manager);
 }
+
+test("a resource without a status shows its script's message", async () => {
+  const boat = {
+    apiVersion: "sea.example.org/v1",
+    kind: "Boat",
+    metadata: { name: "a" },
+    spec: {},
+  };
+  const agent = await runWaves('return { status = "Degraded", message = "sunk" }', {
+    "web/boat.yaml": JSON.stringify(boat),
+  });
+  await agent.clock.advance(30_000);
+  const object = agent.statusOf("web")?.objects.find(({ id }) => id.startsWith("Boat"));
+  expect(object?.cause?.message).toContain("reports Degraded: sunk");
+});
 
 describe("an Application's next wave", () => {
   test("waits while a script fails, and starts once it is repaired", async () => {

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { progressLines } from "../../../../../src/cli/progress/lines.ts";
 import { logPass } from "../../../../../src/cli/progress/log-entries.ts";
+import { findMissingRule } from "../../../../../src/core/model/base/denial.ts";
 import { describeApiErrors } from "../../../../../src/core/report/messages/errors.ts";
 import { markServiceAccountDenial } from "../../../../../src/core/report/messages/permissions.ts";
 import { NOW_MS, objectStatus, stackStatus } from "../../../../support/documents/status-builder.ts";
@@ -82,4 +83,9 @@ test("the suggested RBAC rule names the state ConfigMap, so it grants no access 
   expect(describeApiErrors([{ ...denied("shop"), message }])[0]).toContain(
     "resourceNames: [lockstep-shop]",
   );
+});
+
+test("the right to create a Namespace belongs in a ClusterRole, although the denial names that namespace", () => {
+  const { message } = denied("shop", { resource: "namespaces" });
+  expect(findMissingRule(message)).toMatch(/verbs: \[create, patch\]\} to a ClusterRole$/);
 });
