@@ -16,7 +16,7 @@ export interface ContainerRuns
   readonly podUid: string;
   readonly podCreatedAtMs: number;
   readonly container: string;
-  /** How many runs have ended. The kubelet counts a restart only when the next run starts. */
+  /** How many runs have ended. The kubelet counts a restart only when it creates the next run. */
   readonly exits: number;
   readonly isPodReady: boolean;
   /** The pod's Ready condition shows that it was true at some time before the last run ended. */
@@ -66,7 +66,8 @@ export function readinessChangeMsOf(pod: JsonObject): number | undefined {
 }
 
 function readRuns(pod: JsonObject, state: ContainerState): ContainerRuns {
-  const { name, image, restarts, lastExit, lastRun, runningSinceMs } = state;
+  const { name, image, restarts, lastExit, lastRun, runningSinceMs, isCreated } = state;
+  const isBetweenRuns = runningSinceMs === undefined && lastRun !== undefined && !isCreated;
   const isPodReady = conditionStatus(pod, "Ready") === "True";
   const changedAtMs = readinessChangeMsOf(pod);
   return {
@@ -76,7 +77,7 @@ function readRuns(pod: JsonObject, state: ContainerState): ContainerRuns {
     container: name,
     image,
     restarts,
-    exits: restarts + (runningSinceMs === undefined && lastRun !== undefined ? 1 : 0),
+    exits: restarts + Number(isBetweenRuns),
     lastExit,
     lastRun,
     runningSinceMs,

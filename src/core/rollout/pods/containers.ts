@@ -41,6 +41,8 @@ export interface ContainerState {
   /** The run that `lastExit` ended, by the node's clock. */
   readonly lastRun: { readonly fromMs: number; readonly toMs: number } | undefined;
   readonly runningSinceMs: number | undefined;
+  /** Its next run is created but not started: it waits without a reason, and `restarts` counts it already. */
+  readonly isCreated: boolean;
 }
 
 /** A pod's containers, with the init containers first. */
@@ -70,6 +72,7 @@ function readContainer(pod: JsonObject, name: string, spec: Json | undefined): C
     lastExit: code === undefined ? undefined : { code, reason: textAt(exit, "reason") ?? "" },
     lastRun: runOf(exit),
     runningSinceMs: parseTime(textAt(status, "state", "running", "startedAt") ?? ""),
+    isCreated: valueAt(status, "state", "waiting") !== undefined && stateOf(status) === "",
   };
 }
 

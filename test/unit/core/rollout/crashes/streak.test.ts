@@ -191,3 +191,14 @@ describe("a restart whose exit the kubelet has lost", () => {
     expect(findOpenStreak(log, START_MS + 21_000)?.status.lastAt).toBe(at(20));
   });
 });
+
+test("a container that is created but not yet started adds no crash, and hides no later one", () => {
+  const created = podAfter([20], { status: { ready: false, state: { waiting: {} } } });
+  const first = logAfter([podAfter([]), created, podAfter([20])]);
+  const second = logAfter([podAfter([20, 40])], first);
+  const streaks = [first, second].map((log) => findOpenStreak(log, START_MS + 41_000)?.status);
+  expect(streaks).toMatchObject([
+    { count: 1, lastAt: at(20) },
+    { count: 2, lastAt: at(40) },
+  ]);
+});
