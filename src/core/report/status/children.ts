@@ -119,7 +119,9 @@ export function withParentStatus(
   const status = withAncestorHolder(stored, parent);
   const { refusals, watch } = status;
   if (!hasNoCommit(parent)) return status;
-  const isStopped = watch?.state === "unwatched" || parent.children?.total === 0;
+  // A set's total leaves out its environments.
+  const isUncounted = parent.children?.total === 0 && status.environment === undefined;
+  const isStopped = watch?.state === "unwatched" || isUncounted;
   if (!isStopped && !sharesCommit) return status;
   const message = `its parent, stack ${parent.name}, cannot read its repository`;
   const error = { id: "", code: "held-by-parent", message, service: "repository" } as const;

@@ -65,6 +65,13 @@ test.each([
   expect(withParentStatus(child, parentStatus, sharesCommit)).toBe(child);
 });
 
+test("a running environment is enforcing, although its set does not count it as a child", () => {
+  const child = { ...storedChild("shop-1", WATCHED), environment: "team/shop#1" };
+  const set = { ...parent, children: { ...parent.children, total: 0 } };
+  expect(withParentStatus(child, set, false).notEnforcing).toBeUndefined();
+  expect(withParentStatus(storedChild("worker", WATCHED), set, false).notEnforcing).toBeDefined();
+});
+
 test.each([
   ["its stalled object", "Stalled", /\n {2}worker +Deployment\/worker\/worker: stalled/],
   ["that report, if it has no other fault", "Ready", /\n {2}worker +the drift report is queued/],
