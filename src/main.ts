@@ -37,7 +37,7 @@ import { connectKubernetes } from "./adapters/kubernetes/connection.ts";
 import { ContextPins, chooseCredentials } from "./adapters/kubernetes/credentials/credentials.ts";
 import { createLog, createLogSink } from "./adapters/log/log.ts";
 import { createMetrics } from "./adapters/metrics/metrics.ts";
-import { Receiver } from "./adapters/notifications/receiver.ts";
+import { createReceivers } from "./adapters/notifications/receiver.ts";
 import { openArtifactOrRepository } from "./adapters/render/artifact/opener.ts";
 import { openCloneCache } from "./adapters/render/process/clone-cache.ts";
 import { abortRenders } from "./adapters/render/process/exit-handlers.ts";
@@ -491,8 +491,8 @@ function openOutputs(request: OpenStackOptions): ReportOutputs {
   }));
 }
 
-function openReceivers({ config, stack }: OpenStackOptions): readonly Receiver[] {
-  const options = {
+function openReceivers({ config, stack }: OpenStackOptions): ReportOutputs["receivers"] {
+  return createReceivers(stack.notifications ?? [], {
     ...environment,
     cluster: config.cluster.name,
     configFolder: invocation.configFolder,
@@ -500,10 +500,7 @@ function openReceivers({ config, stack }: OpenStackOptions): readonly Receiver[]
     clock,
     log,
     metrics,
-  };
-  return (stack.notifications ?? []).map(
-    (each, index) => new Receiver(each, { ...options, name: `notifications[${index}]` }),
-  );
+  });
 }
 
 async function connectOnce(config: AgentConfig): Promise<NonNullable<typeof connection>> {

@@ -221,3 +221,12 @@ function signatureHeader(body: string, secret: string): Record<string, string> {
   const digest = createHmac("sha256", secret).update(body).digest("hex");
   return { "x-lockstep-signature-256": `sha256=${digest}` };
 }
+
+export function createReceivers(
+  configs: readonly ReceiverConfig[],
+  options: Omit<ReceiverOptions, "name">,
+): readonly Receiver[] {
+  return configs.map(
+    (each, index) => new Receiver(each, { ...options, name: `notifications[${index}]` }),
+  );
+}

@@ -1,4 +1,5 @@
 import { ClusterError } from "../../core/model/base/errors.ts";
+import { earliest } from "../../core/plan/model/plan.ts";
 import { Planner } from "../../core/plan/planner.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
@@ -558,14 +559,7 @@ export class Reconciler {
   #nextRequeueAtMs(planRequeueAtMs: number | undefined, passStartMs?: number): number | undefined {
     const nowMs = this.setup.ports.clock.now();
     const retryAtMs = this.errors.list().length > 0 ? nowMs + RETRY_MS : undefined;
-    const futureTimesMs = [
-      ...[Date.parse(this.state.suspension?.until ?? "")].filter((atMs) => atMs > nowMs),
-      // A retry that became due during the pass has not been attempted yet.
-      ...[...this.planning.retryTimesMs, this.rollouts.retryAtMs].filter(
-        (atMs) => atMs > (passStartMs ?? nowMs),
-      ),
-    ];
-    const earliestMs = [
+    return earliest([
       planRequeueAtMs,
       retryAtMs,
       this.source.retryAtMs,
@@ -573,9 +567,12 @@ export class Reconciler {
       this.#healthChecks.retryAtMs,
       this.#manualSync.retryAtMs,
       ...this.readers.requeueTimesMs,
-      ...futureTimesMs,
-    ].reduce<number>((earliest, atMs) => Math.min(earliest, atMs ?? Infinity), Infinity);
-    return earliestMs === Infinity ? undefined : earliestMs;
+      ...[Date.parse(this.state.suspension?.until ?? "")].filter((atMs) => atMs > nowMs),
+      // A retry that became due during the pass has not been attempted yet.
+      ...[...this.planning.retryTimesMs, this.rollouts.retryAtMs].filter(
+        (atMs) => atMs > (passStartMs ?? nowMs),
+      ),
+    ]);
   }
 }
 

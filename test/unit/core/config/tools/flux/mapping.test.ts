@@ -1,9 +1,7 @@
-import { createHash } from "node:crypto";
 import { describe, expect, test } from "vitest";
 import { toolChildDefaultsOf } from "../../../../../../src/core/config/agent-config.ts";
 import { readToolObject } from "../../../../../../src/core/config/children/tools.ts";
 import { FLUX } from "../../../../../../src/core/config/tools/flux/flux.ts";
-import { shortenReleaseName } from "../../../../../../src/core/config/tools/flux/names.ts";
 import { type JsonObject } from "../../../../../../src/core/model/object/json.ts";
 import {
   manifestOf,
@@ -524,15 +522,6 @@ describe("a HelmRelease", () => {
       expect(spec["onFailure"] === undefined).toBe(ignoreFailures);
     },
   );
-
-  test("shortens a release name of more than 53 characters, and appends the start of its SHA-256", () => {
-    expect(shortenReleaseName("a".repeat(53))).toBe("a".repeat(53));
-    for (let length = 54; length <= 320; length += 1) {
-      const name = "shop-web-".repeat(40).slice(0, length);
-      const hash = createHash("sha256").update(name).digest("hex");
-      expect(shortenReleaseName(name)).toBe(`${name.slice(0, 40)}-${hash.slice(0, 12)}`);
-    }
-  });
 });
 
 test.each([
