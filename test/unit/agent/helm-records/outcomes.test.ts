@@ -128,7 +128,7 @@ test("turning tests on runs them and no other hook, and turning them off removes
   expect([agent.cluster.objects.has(JOB), agent.statusOf(CHILD)?.inSync]).toEqual([false, true]);
 });
 
-test("roles from before an upgrade that lack a test's kind hold only the next rollout", async () => {
+test("roles from before an upgrade that lack a test's kind only cause a warning", async () => {
   const agent = await runRelease({}, TESTS.slice(0, 1));
   agent.cluster.unlistableKinds.add("Job.batch");
   await upgradeFromPrevious(agent, releaseAt("a", TESTED));
@@ -138,8 +138,10 @@ test("roles from before an upgrade that lack a test's kind hold only the next ro
     if (line.includes("Job")) throw new ClusterError("forbidden", "denied");
   };
   await agent.push(releaseAt("b", TESTED));
-  expect([agent.value(), agent.statusOf(CHILD)?.inSync]).toEqual(["b", false]);
-  expect(JSON.stringify(agent.statusOf(CHILD)?.objects)).toContain("denied");
+  expect([agent.value(), agent.statusOf(CHILD)?.inSync]).toEqual(["b", true]);
+  expect(JSON.stringify(agent.statusOf(CHILD)?.lints)).toContain(
+    "was not run, because the stack lacks a right",
+  );
 });
 
 test.each([[TESTS], [[...TESTS, POST_UPGRADE]]])(

@@ -49,6 +49,7 @@ describe("a declaration cannot set", () => {
     "secretRef",
     "certSecretRef",
     "directory",
+    "submodules",
   ];
   const sourceKeys = Object.keys(configFileSchema.shape.stacks.element.shape.source.shape);
 
