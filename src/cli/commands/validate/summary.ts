@@ -9,6 +9,8 @@ import type { Applications, ExplainedObject } from "./applications.ts";
 /** The most objects that a line names. `--output json` has them all. */
 const NAMES_MAX = 5;
 const REASON_LENGTH_MAX = 300;
+/** The start of an error such as `Application argocd/web is in project …`. The rest is its cause. */
+const SUBJECT = /^([A-Z]\w*) [a-z\d-]+\/[a-z\d.-]+ /;
 
 /** The lines before the errors: one for each reason that is not an error. */
 export function remarkLines({ leftOut, notChecked, waiting }: Applications): readonly Line[] {
@@ -24,34 +26,40 @@ function linesByReason(
   entries: readonly ExplainedObject[],
   link: string,
 ): readonly Line[] {
-  return [...groupBy(entries, ({ reason }) => reason)].map(([reason, group]) => {
-    const names = group.slice(0, NAMES_MAX).map(({ object }) => object);
-    const more = group.length > NAMES_MAX ? ` and ${group.length - NAMES_MAX} more` : "";
-    return [`${label}: ${names.join(", ")}${more}${link}${reason}`];
-  });
+  return [...groupBy(entries, ({ reason }) => reason)].map(([reason, group]) => [
+    `${label}: ${listNames(group)}${link}${reason}`,
+  ]);
 }
 
-/** One line for each distinct error, which names its first few locations. */
+function listNames(group: readonly ExplainedObject[]): string {
+  const names = group.slice(0, NAMES_MAX).map(({ object }) => object);
+  const more = group.length > NAMES_MAX ? ` and ${group.length - NAMES_MAX} more` : "";
+  return names.join(", ") + more;
+}
+
+/** One line for each cause, which names its first few locations. */
 export function errorLines(problems: readonly Problem[]): readonly Line[] {
-  const errors = problems.map((each) => ({
-    where: each.where,
-    what: describeValidationError({ ...each, where: "" }),
-  }));
+  const errors = problems.map((each) => {
+    const what = describeValidationError({ ...each, where: "" });
+    return { where: each.where, what, topic: what.replace(SUBJECT, "$1 ") };
+  });
   return mergeRepeatedWarnings(errors).map((each) => [
     { text: `error: ${describeValidationError({ ...each, expected: "" })}`, tone: "bad" },
   ]);
 }
 
 export function verdictLines(applications: Applications): readonly Line[] {
-  return [
-    ...applications.errors.map(
-      ({ object, reason }): Line => [
-        { text: "cannot run", tone: "bad" },
-        `: ${object}: ${truncate(reason, REASON_LENGTH_MAX)}`,
-      ],
-    ),
-    [summarize(applications)],
-  ];
+  const byCause = groupBy(applications.errors, ({ object, reason }) =>
+    reason.startsWith(`${object} `) ? `each${reason.slice(object.length)}` : object,
+  );
+  const lines = [...byCause].map(([cause, group]): Line => {
+    const reason = group.length > 1 ? cause : (group[0]?.reason ?? "");
+    return [
+      { text: "cannot run", tone: "bad" },
+      `: ${listNames(group)}: ${truncate(reason, REASON_LENGTH_MAX)}`,
+    ];
+  });
+  return [...lines, [summarize(applications)]];
 }
 
 function summarize(applications: Applications): string {

@@ -108,3 +108,25 @@ test.each([
   });
   expect(stdout).toContain(`${count} of 1 application can run`);
 });
+
+test("a project that forbids several Applications gives one error, and one line that names them", async () => {
+  const files = ["db", "mail", "queue"].map((name) => [
+    `prod/${name}.yaml`,
+    application(name, 0).replace("project: default", "project: shop"),
+  ]);
+  const { written = "", validate } = await init({
+    ...Object.fromEntries(files),
+    "prod/shop.yaml": project("web"),
+    "prod/old.yaml": application("old", 0).replace("project: default", "project: none"),
+  });
+  const { code, stdout, stderr } = await validate(written);
+  expect(code).toBe(2);
+  expect(stderr.match(/^error: .*/gm)).toEqual([
+    expect.stringMatching(/argocd\/db has a destination that project shop .*\(3 times; also in/),
+    expect.stringContaining("argocd/old is in project none"),
+  ]);
+  expect(stdout.match(/^cannot run: .*/gm)).toEqual([
+    "cannot run: Application argocd/db, Application argocd/mail, Application argocd/queue: each has a destination that project shop does not permit",
+    expect.stringContaining("argocd/old is in project none"),
+  ]);
+});
