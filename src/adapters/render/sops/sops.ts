@@ -4,7 +4,10 @@ import { join } from "node:path";
 import { LRUCache } from "lru-cache";
 import pLimit from "p-limit";
 import { RenderError } from "../../../core/manifests/render/error.ts";
-import { withSecretErrors } from "../../../core/manifests/render/secret-errors.ts";
+import {
+  NO_DECRYPTION_KEY,
+  withSecretErrors,
+} from "../../../core/manifests/render/secret-errors.ts";
 import type { DecryptionSettings } from "../../../core/manifests/render/settings.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import type { SecretOptions } from "../../http/server-secrets.ts";
@@ -80,12 +83,7 @@ export class Sops {
     }
     if (this.#settings === undefined) {
       const linesSoFar = encrypted.subarray(0, encrypted.indexOf("ENC[")).toString().split("\n");
-      throw new RenderError({
-        where: `${path}:${linesSoFar.length}`,
-        what: "the file is encrypted with SOPS, and the stack has no decryption key",
-        expected:
-          "decryption.ageKeyFile in the stack's configuration, or decryption: {} for a cloud KMS",
-      });
+      throw new RenderError({ where: `${path}:${linesSoFar.length}`, ...NO_DECRYPTION_KEY });
     }
     const bytes = await this.#limitRuns(async () =>
       this.#decryptWithAvailableKeys(path, encrypted, format),

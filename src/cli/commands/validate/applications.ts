@@ -2,6 +2,7 @@ import { hasEnvironments } from "../../../agent/environments/set.ts";
 import { isSetStack, type StackConfig } from "../../../core/config/agent-config.ts";
 import { toolsNamed } from "../../../core/config/children/tools.ts";
 import { describeToolObject } from "../../../core/config/tools/tool.ts";
+import { NO_DECRYPTION_KEY } from "../../../core/manifests/render/secret-errors.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { descendsFrom } from "../../../core/plan/stacks/stack-set.ts";
@@ -26,7 +27,7 @@ export interface Applications {
   readonly errors: readonly ExplainedObject[];
   /** Valid applications that depend on one that cannot run, which `reason` names. */
   readonly waiting: readonly ExplainedObject[];
-  /** Applications that need a download, a Secret or a variable that `validate` could not get. */
+  /** Applications that need a download, a Secret, a key or a variable that `validate` could not get. */
   readonly notChecked: readonly ExplainedObject[];
   /** The objects of `notChecked`. */
   readonly notRendered: readonly string[];
@@ -106,9 +107,12 @@ function assess(result: StackResult): Assessment {
   const { checkout, skippedBecause, stack } = result;
   const problems = [...result.problems, ...generatorProblemsOf(result)];
   const isUnreachable = !checkout.ok && checkout.isUnreachable === true;
-  const error = isUnreachable ? undefined : problems.find(({ needsCluster }) => !needsCluster);
-  if (error !== undefined) return cannotRun(error);
   if (isUnreachable) return { state: "not-checked", reason: "a download failed" };
+  const error = problems.find((each) => !each.needsCluster && !needsKey(each));
+  if (error !== undefined) return cannotRun(error);
+  if (problems.some(needsKey)) {
+    return { state: "not-checked", reason: "the configuration has no decryption key" };
+  }
   if (hasEnvironments(stack) && problems.length === 0) {
     return { state: "not-checked", reason: "only the forge knows its pull requests" };
   }
@@ -119,6 +123,10 @@ function assess(result: StackResult): Assessment {
   const reason =
     problems.length > 0 ? "only the cluster knows a variable" : (skippedBecause ?? unchecked);
   return reason === undefined ? { state: "can-run", reason: "" } : { state: "not-checked", reason };
+}
+
+function needsKey({ what }: Problem): boolean {
+  return what === NO_DECRYPTION_KEY.what;
 }
 
 function cannotRun(problem: Problem | undefined): Assessment {

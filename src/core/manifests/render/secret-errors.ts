@@ -1,6 +1,13 @@
 import { SourceError } from "../../model/base/errors.ts";
 import { RenderError } from "./error.ts";
 
+/** The error for an encrypted file of a stack without `decryption`. The file itself may be valid. */
+export const NO_DECRYPTION_KEY = {
+  what: "the file is encrypted with SOPS, and the stack has no decryption key",
+  expected:
+    "decryption.secretRef or decryption.ageKeyFile in the stack's configuration, or decryption: {} for a cloud KMS",
+} as const;
+
 /** Reports a missing, unreadable or invalid Secret as a failed render that is retried. */
 export async function withSecretErrors<Result>(
   where: string,

@@ -1,5 +1,8 @@
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
+import { plainRenderer } from "../../../../src/adapters/render/plain/renderer.ts";
+import { Sops } from "../../../../src/adapters/render/sops/sops.ts";
+import type { CommandContext } from "../../../../src/cli/context/command-context.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
@@ -28,6 +31,14 @@ const FILES = {
   "web/a.yaml": configMapText("a", "1"),
 };
 
+/** No stack here has a key, so sops never starts. */
+function openRenderers(
+  ...[, { decryption }, listeners]: Parameters<CommandContext["openRenderers"]>
+) {
+  const host = { variables: {}, timeoutMs: 0, scratchParents: [], secretScratchParents: [] };
+  return [plainRenderer({ sops: new Sops(decryption, host, listeners) })];
+}
+
 async function init(repository: Record<string, string>) {
   const fake = openFakeStack();
   fake.source.commit(repository);
@@ -37,9 +48,14 @@ async function init(repository: Record<string, string>) {
     return [];
   }
   const commandLine = `init ${URL} --path prod --stack prod --from argocd`;
-  const result = await runFakeCommand(fake, commandLine, { overrides: { createFile } });
+  const result = await runFakeCommand(fake, commandLine, {
+    overrides: { createFile, openRenderers },
+  });
   async function validate(text: string) {
-    return runFakeCommand(fake, "validate", { files: { "agent.config.yaml": text } });
+    return runFakeCommand(fake, "validate", {
+      files: { "agent.config.yaml": text },
+      overrides: { openRenderers },
+    });
   }
   return { ...result, written: files["agent.config.yaml"], validate };
 }
@@ -129,4 +145,30 @@ test("a project that forbids several Applications gives one error, and one line 
     "cannot run: Application argocd/db, Application argocd/mail, Application argocd/queue: each has a destination that project shop does not permit",
     expect.stringContaining("argocd/old is in project none"),
   ]);
+});
+
+test("an Application that only lacks the decryption key is not checked, and not advised for exclusion", async () => {
+  const value = "ENC[AES256_GCM,data:YQ==,iv:YQ==,tag:YQ==,type:str]";
+  const secret = stringify({
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { name: "login" },
+    stringData: { password: value },
+    sops: { mac: value },
+  });
+  const {
+    stdout,
+    written = "",
+    validate,
+  } = await init({
+    "prod/db.yaml": application("db", 0),
+    "prod/web.yaml": application("web", 0),
+    "db/a.yaml": secret,
+    "db/b.yaml": "kind: [",
+    "web/a.yaml": secret,
+  });
+  expect(stdout).toContain("children.exclude: [Application/argocd/db]");
+  const count = /^not checked: Application argocd\/web, .* key\n[^]*1 cannot run; 1 not checked/m;
+  expect(stdout).toMatch(count);
+  expect(await validate(written)).toMatchObject({ code: 2, stdout: expect.stringMatching(count) });
 });
