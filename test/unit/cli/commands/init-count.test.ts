@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { stringify } from "yaml";
+import { parse, stringify } from "yaml";
 import { plainRenderer } from "../../../../src/adapters/render/plain/renderer.ts";
 import { Sops } from "../../../../src/adapters/render/sops/sops.ts";
 import type { CommandContext } from "../../../../src/cli/context/command-context.ts";
@@ -171,4 +171,30 @@ test("an Application that only lacks the decryption key is not checked, and not 
   const count = /^not checked: Application argocd\/web, .* key\n[^]*1 cannot run; 1 not checked/m;
   expect(stdout).toMatch(count);
   expect(await validate(written)).toMatchObject({ code: 2, stdout: expect.stringMatching(count) });
+});
+
+test.each([
+  [undefined, "2 of 2 applications can run"],
+  ["team", "is outside Argo CD's namespace"],
+])("a set in the namespace %s, with a configured project, gives: %s", async (namespace, text) => {
+  const { spec } = parse(application("web", 0).replace("project: default", "project: shop"));
+  const set = stringify({
+    apiVersion: "argoproj.io/v1alpha1",
+    kind: "ApplicationSet",
+    metadata: { name: "apps", namespace },
+    spec: {
+      generators: [{ list: { elements: [{ name: "web" }] } }],
+      template: { metadata: { name: "{{name}}" }, spec },
+    },
+  });
+  const db = application("db", 0);
+  const { written = "", validate } = await init({
+    "prod/set.yaml": set,
+    "prod/db.yaml": namespace === undefined ? db.replace("  namespace: argocd\n", "") : db,
+    "db/a.yaml": configMapText("db", "1"),
+    "web/a.yaml": FILES["web/a.yaml"],
+  });
+  const config = parse(written);
+  config.cluster.argocd = { projects: { shop: parse(project("web")).spec } };
+  expect((await validate(stringify(config))).stdout).toContain(text);
 });

@@ -28,7 +28,7 @@ import type { Diagnostics } from "./diagnostics.ts";
 import { PROJECT_FIELDS } from "./fields.ts";
 import { inheritLists, selectGlobalProjects } from "./global-projects.ts";
 import { sourcesOf } from "./sources.ts";
-import { namespaceIn } from "./surroundings.ts";
+import { findArgoNamespace, namespaceIn } from "./surroundings.ts";
 import { nonEmptyAt } from "./values.ts";
 
 const ANY_KIND = "*/*";
@@ -281,22 +281,32 @@ export function checkApplicationNamespace(
     parentArgoNamespace ??
     projectNamespace ??
     (hasNamespace ? id.namespace : (project?.id ?? id).namespace);
-  const isInSourceNamespaces =
-    project !== undefined &&
-    projects.every(({ body: { spec } }) =>
-      textsAt(spec, "sourceNamespaces").some((each) => matchesNamespace(each, id.namespace)),
-    );
-  if (
-    id.namespace !== argoNamespace &&
-    !isInSourceNamespaces &&
-    (hasNamespace || parentArgoNamespace !== undefined)
-  ) {
+  if (id.namespace === argoNamespace || isSourceNamespace(id.namespace, projects)) {
+    return argoNamespace;
+  }
+  if (isSetWithoutNamespace(parent)) return id.namespace;
+  if (hasNamespace || parentArgoNamespace !== undefined) {
     diagnostics.fail(
       `is outside Argo CD's namespace ${argoNamespace}, and its project does not permit that`,
       `${id.namespace} in the project's sourceNamespaces`,
     );
   }
   return argoNamespace;
+}
+
+/** Such a set gives its Applications a namespace that is only a default. */
+function isSetWithoutNamespace(stack: MappingContext["parent"]): boolean {
+  const isToolSet = stack.applicationSet !== undefined && stack.parent?.tool !== undefined;
+  return isToolSet && findArgoNamespace(stack) === undefined;
+}
+
+function isSourceNamespace(namespace: string, projects: readonly Project[]): boolean {
+  return (
+    projects.length > 0 &&
+    projects.every(({ body: { spec } }) =>
+      textsAt(spec, "sourceNamespaces").some((each) => matchesNamespace(each, namespace)),
+    )
+  );
 }
 
 /** A pattern is a glob, or a regular expression between slashes. */
