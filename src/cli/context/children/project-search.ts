@@ -71,7 +71,7 @@ export class ProjectSearch {
           `no stack declares the project ${name}, so it is copied from ${found.path} into cluster.argocd.projects; the copy follows no later commit, and lacks what global projects add`,
         );
       } else if (this.#assumed !== undefined) {
-        this.#assumed.set(name, DEFAULT_PROJECT.spec);
+        this.#assumed.set(name, { ...DEFAULT_PROJECT.spec, sourceNamespaces: ["*"] });
         this.#log.warn(
           `the project ${name} was found neither in Git nor in the cluster; to run its Applications, copy its spec from Argo CD to cluster.argocd.projects.${name}`,
         );

@@ -198,3 +198,15 @@ test.each([
   config.cluster.argocd = { projects: { shop: parse(project("web")).spec } };
   expect((await validate(stringify(config))).stdout).toContain(text);
 });
+
+test("init looks behind a missing project, even for an Application outside Argo CD's namespace", async () => {
+  const repoURL = "https://git.example/team/other.git";
+  const { written } = await init({
+    "prod/db.yaml": application("db", 0),
+    "prod/web.yaml": application("web", 0)
+      .replace("project: default", "project: shop")
+      .replace("namespace: argocd", "namespace: team"),
+    "web/inner.yaml": application("inner", 0, { repoURL }),
+  });
+  expect(written).toContain(repoURL);
+});
