@@ -66,7 +66,16 @@ const PROVIDER = fluxObject("ResourceSetInputProvider", "prs", { type: "GitHubBr
 test.each([
   [set({ resources: [], inputsFrom: [{ name: "prs" }] }), "prs, which calls a service"],
   [set({ resources: [], inputsFrom: [{ name: "none" }] }), "is named none"],
-  [set({ resources: [] }, { annotations: { [`${OPERATOR}/future`]: "x" } }), `${OPERATOR}/future`],
+  [
+    set({
+      resources: [object("ConfigMap", "a", {}, { [`${OPERATOR}/convertKubeConfigFrom`]: "a/b" })],
+    }),
+    "convertKubeConfigFrom is not supported",
+  ],
+  [
+    set({ resources: [], inputStrategy: { name: "Permute", includeEmptyProviders: true } }),
+    "includeEmptyProviders",
+  ],
   [
     set({ resources: [object("ConfigMap", "a", {}, { [`${OPERATOR}/checksumFrom`]: "x" })] }),
     "checksumFrom",
@@ -83,6 +92,19 @@ test.each([
   expect(agent.errors()).toContain(text);
   await agent.restart();
   expect(agent.deletes()).toEqual([]);
+});
+
+test.each([
+  set({ resources: RESOURCES }, { annotations: { [`${OPERATOR}/revision`]: "x" } }),
+  set({ resources: [object("ConfigMap", "a", {}, { [`${OPERATOR}/recreateOnFailure`]: "x" })] }),
+  set({
+    resources: RESOURCES,
+    inputs: [{ a: "1" }],
+    inputStrategy: { name: "Permute", includeEmptyProviders: true },
+  }),
+])("a set runs with a setting that changes none of its objects (%#)", async (accepted) => {
+  const agent = await run([accepted]);
+  expect([agent.errors(), agent.has("ConfigMap/shop/a")]).toEqual(["[]", true]);
 });
 
 test("copyFrom follows the source, keeps binary data, and shows no value", async () => {

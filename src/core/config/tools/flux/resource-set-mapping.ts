@@ -20,7 +20,7 @@ import { refuse, trueIfAny } from "./keys.ts";
 import { GROUPS, isFluxGroup, stackNameOf } from "./names.ts";
 import { readsPullRequest } from "./pull-request-inputs.ts";
 import { findInputs, type SetInputs } from "./resource-set-inputs.ts";
-import { findUnsupportedAnnotation, isMarked } from "./resource-set-objects.ts";
+import { isMarked } from "./resource-set-objects.ts";
 import { findClusterSources } from "./resource-set-sources.ts";
 import { RESOURCE_SET_SPEC, type ResourceSetSpec, readSpec } from "./specs.ts";
 
@@ -62,11 +62,7 @@ export function mapResourceSet(object: ToolObject, name: string, context: Mappin
   const { id, body } = object;
   const [setName, ...needsNames] = stackNamesOfResourceSet(object);
   if (name !== setName) return mapNeeds(object, parsed.value);
-  const annotation = findUnsupportedAnnotation(body);
-  const inputs =
-    annotation === undefined
-      ? findInputs(object, parsed.value, context)
-      : refuse(object, `has the unsupported annotation ${annotation}`, "it to be removed");
+  const inputs = findInputs(object, parsed.value, context);
   if (!inputs.ok) return { type: "invalid", problems: inputs.problems };
   const { resources, resourcesTemplate, dependsOn, ...others } = parsed.value;
   const templates = [

@@ -10,17 +10,11 @@ import { objectKey } from "../../../model/object/object-id.ts";
 import { GROUPS } from "./names.ts";
 
 const PREFIX = `${GROUPS.operator}/`;
-const KNOWN_ANNOTATION =
-  /\/(?:reconcile(?:Every|ArtifactEvery|Timeout)?|prune|force|copyFrom|checksum(?:From)?|suspendedBy|createdBy)$/;
+/** The operator fills in such a ConfigMap. Applying it as it is written would remove that data. */
+const CONVERT_KUBECONFIG = `${PREFIX}convertKubeConfigFrom`;
 
 export function isMarked(body: JsonObject, name: string, value: string): boolean {
   return annotationOf(body, PREFIX + name)?.toLowerCase() === value;
-}
-
-export function findUnsupportedAnnotation(body: JsonObject): string | undefined {
-  return Object.keys(objectAt(body, "metadata", "annotations") ?? {}).find(
-    (key) => key.startsWith(PREFIX) && !KNOWN_ANNOTATION.test(key),
-  );
 }
 
 /** The rendered objects that the operator would apply. The first of an id wins. */
@@ -72,11 +66,10 @@ function fail(where: string, what: string, expected: string): Parsed<never> {
 
 /** Acts on the operator's annotations of one object. @param copies See `withCopies`. */
 export function completeObject(manifest: ParsedManifest, copies: JsonObject): Parsed<JsonObject> {
-  const { body, location } = manifest;
+  const { id, body, location } = manifest;
   const where = formatLocation(location);
-  const annotation = findUnsupportedAnnotation(body);
-  if (annotation !== undefined) {
-    return fail(where, `the annotation ${annotation} is not supported`, "it to be removed");
+  if (id.kind === "ConfigMap" && annotationOf(body, CONVERT_KUBECONFIG) !== undefined) {
+    return fail(where, `the annotation ${CONVERT_KUBECONFIG} is not supported`, "it to be removed");
   }
   const source = copySourceOf(manifest);
   const found = source === undefined ? undefined : findSource("copyFrom", source, copies, where);

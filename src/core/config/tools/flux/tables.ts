@@ -1,3 +1,4 @@
+import { listAt } from "../../../model/object/json.ts";
 import {
   type FieldRule,
   type FieldTable,
@@ -241,7 +242,10 @@ const RESOURCE_SET: FieldTable = {
   "spec.dependsOn.readyExpr": honoured(
     "`health`; for an object of Flux, its stack must be healthy instead",
   ),
-  "spec.inputStrategy.includeEmptyProviders": unsupported("a static provider is never empty"),
+  "spec.inputStrategy.includeEmptyProviders": {
+    ...honoured("it needs `inputs`, because the operator renders nothing without them"),
+    isSupportedIn: (spec) => listAt(spec, "inputs").length > 0,
+  },
   ...sameRuleFor("spec", "inputStrategy.name inputs resources resourcesTemplate"),
   ...sameRuleFor("spec.inputsFrom", "apiVersion kind name"),
   "spec.inputsFrom.selector": warns(
