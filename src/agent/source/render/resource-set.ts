@@ -121,7 +121,9 @@ async function fillIn(where: string, options: RenderOptions): Promise<readonly s
     if (!(error instanceof GeneratorError)) throw error;
     // The message quotes the converted template, which the user has not written.
     const what = `a template of the ResourceSet fails: ${error.message.replace(/^.*? fails: /s, "")}`;
-    const expected = "a template that the Flux Operator can render";
+    const expected = /no parameter \.inputs(?:\.\w+)?\.id$/.test(what)
+      ? "id in each input; for a Static provider, copy it from status.exportedInputs to defaultValues, because the operator derives it from a uid"
+      : "a template that the Flux Operator can render";
     throw new RenderError({ where, what, expected });
   }
 }

@@ -18,7 +18,7 @@ async function render(spec, helm = "helm") {
   const options = { cache: openSourceCache(), renderers, helm: config.helm, now: Date.now };
   const { files, problems } = await renderResourceSet("set.yaml", options);
   const objects = files.flatMap(({ value }) => value.manifests.map(({ body }) => body));
-  return { objects, errors: problems.map(({ what }) => what) };
+  return { objects, errors: problems.map(({ what, expected }) => `${what}; ${expected}`) };
 }
 
 function widget(name, spec, annotations = {}) {
@@ -79,6 +79,7 @@ spec: { state: << inputs.on >> }
 
 test.each([
   ["<< inputs.none >>", "there is no parameter .inputs.none"],
+  ["<< inputs.id >>", "copy it from status.exportedInputs to defaultValues"],
   ['<< lookup "v1" "Secret" "a" "b" >>', 'function "lookup" not defined'],
   ["<< randAlpha 9 >>", "differ in each render"],
   ["<< inputs.a", "unclosed action"],
