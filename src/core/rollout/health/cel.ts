@@ -1,3 +1,4 @@
+import { decodeBase64Bytes } from "../../model/base/encoding.ts";
 import { findRe2Error, Regex } from "../../model/base/regex.ts";
 // Import this module only dynamically, so that a configuration without CEL does not load the
 // library.
@@ -18,11 +19,22 @@ const LOOP_METHODS: ReadonlySet<unknown> = new Set([
   "map",
 ]);
 
+/** The type of the name `base64`, under which Flux has cel-go's encoders. */
+// oxlint-disable-next-line typescript/no-extraneous-class -- the library tells types apart by their class
+class Base64 {}
+
 const environment = new Environment({
   unlistedVariablesAreDyn: true,
   enableOptionalTypes: true,
   limits: { maxAstNodes: LIMITS.nodes, maxDepth: LIMITS.depth },
-});
+})
+  .registerType("Base64", Base64)
+  .registerConstant("base64", "Base64", new Base64())
+  .registerFunction("Base64.decode(string): bytes", (_: Base64, text: string) => {
+    const bytes = decodeBase64Bytes(text);
+    if (bytes === undefined) throw new Error("invalid base64");
+    return Uint8Array.from(bytes, (byte) => byte.charCodeAt(0));
+  });
 
 /** Replaces `matches`, which the library implements by backtracking and does not let us redefine. */
 const LINEAR_MATCHES = "matchesInLinearTime";

@@ -211,6 +211,17 @@ test("an object in dependsOn holds each later change too", async () => {
   expect([agent.has("ConfigMap/shop/b"), agent.statusOf("prod")?.inSync]).toEqual([true, true]);
 });
 
+test("a readyExpr can decode a Secret's value", async () => {
+  const gate = { apiVersion: "v1", kind: "Secret", namespace: "shop", name: "gate", ready: true };
+  const dependsOn = [{ ...gate, readyExpr: "string(base64.decode(data.state)) == 'open'" }];
+  const live = [object("Secret", "gate", { data: { state: btoa("closed") } })];
+  const agent = await run([set({ resources: RESOURCES.slice(0, 1), dependsOn })], { live });
+  expect(agent.has("ConfigMap/shop/a")).toBe(false);
+  agent.cluster.put({ ...agent.get("Secret/shop/gate"), data: { state: btoa("open") } });
+  await agent.clock.advance(70_000);
+  expect(agent.has("ConfigMap/shop/a")).toBe(true);
+});
+
 test("a set waits for a Kustomization in dependsOn", async () => {
   const dependsOn = [
     { apiVersion: "kustomize.toolkit.fluxcd.io/v1", kind: "Kustomization", name: "db" },

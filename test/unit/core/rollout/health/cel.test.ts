@@ -27,6 +27,8 @@ test.each([
   ["status.items.exists_one(e, e.name.startsWith('web')) && size(status.items) == 2", "ok"],
   ["status.items.exists(e, e.name.matches('(?i)^WEB-'))", "ok"],
   [`!'${"a".repeat(100)}!'.matches('^(a|a?)+$')`, "ok"],
+  ["string(base64.decode('w6k=')) == 'é'", "ok"],
+  ["string(base64.decode(status.items[0].name)) != ''", "waiting"],
   ["status.ready", "waiting"],
 ])("the `current` expression %s gives the verdict %s", (current, kind) => {
   const object = yaml(
