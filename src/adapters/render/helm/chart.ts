@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { Json } from "../../../core/model/object/json.ts";
 import type { BuildInputs, InputHandling } from "../build/inputs.ts";
@@ -20,6 +21,8 @@ interface CollectionContext {
   readonly tree: CommitFileSystem;
   readonly inputs: BuildInputs;
   readonly remotes: RemoteInputs;
+  /** Unset for a chart that kustomize renders. */
+  readonly profile?: Profile;
 }
 
 interface ChartLocation {
@@ -93,7 +96,8 @@ async function addDependencies(
   const { tree, inputs, remotes } = context;
   const localCharts: LocalChart[] = [];
   const entries: (readonly Entry[])[] = [];
-  for (const dependency of await listUnvendoredDependencies(tree, folder, chart)) {
+  const usesStaleCopies = context.profile?.usesStaleChartCopies === true;
+  for (const dependency of await listUnvendoredDependencies(tree, folder, chart, usesStaleCopies)) {
     const { name, repository, version, where } = dependency;
     // Helm itself reports an invalid name.
     if (!CHART_NAME.test(name)) continue;

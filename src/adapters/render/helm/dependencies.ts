@@ -44,6 +44,8 @@ export async function readChartFile(
 /**
  * The dependencies that are not vendored in `charts/` yet.
  *
+ * @param usesStaleCopies Accepts a copy of another version, unless its dependency has an alias, or
+ * another dependency is missing. Argo CD would then run `helm dependency build`, which replaces it.
  * @throws {RenderError} if a vendored chart's version does not satisfy its dependency. `helm
  * template` would silently ignore the dependency's alias, and the objects that are named after the
  * alias would be pruned.
@@ -52,9 +54,13 @@ export async function listUnvendoredDependencies(
   tree: CommitFileSystem,
   folder: string,
   chart: ChartFile,
+  usesStaleCopies: boolean,
 ): Promise<readonly Dependency[]> {
   const dependencies = await readDependencies(tree, folder, chart);
   const vendoredCharts = dependencies.length === 0 ? [] : await listVendored(tree, folder);
+  const hasAllCopies = dependencies.every(({ name }) =>
+    vendoredCharts.some((each) => each.name === name),
+  );
   return dependencies.filter((dependency) => {
     const { name, range, repository, hasAlias, where } = dependency;
     // `isInRange` returns `undefined` for an invalid range, whatever the version.
@@ -67,6 +73,7 @@ export async function listUnvendoredDependencies(
     // Without a repository, Helm itself reports that the chart is missing.
     if (copies.length === 0) return repository !== "";
     if (copies.some(({ version }) => satisfiesDependency(version, dependency))) return false;
+    if (usesStaleCopies && hasAllCopies && !hasAlias) return false;
     const what = `the copy of ${name} in charts/ does not have version ${range}`;
     throw new RenderError({ where, what, expected: "an up-to-date copy, or none" });
   });

@@ -49,7 +49,7 @@ export async function packGitChart(
     await tree.enter(folder, where);
     checkFolder(tree.namesIn(folder), `${folder} in ${repository}`);
     const inputs = new BuildInputs(where);
-    await addChart({ tree, inputs, remotes }, { folder, buildPath: "chart" });
+    await addChart({ tree, inputs, remotes, profile }, { folder, buildPath: "chart" });
     return inputs;
   }
   // The commit alone does not identify a chart with unpinned dependencies.

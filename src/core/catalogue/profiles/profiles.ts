@@ -41,6 +41,8 @@ export interface Profile {
   readonly appliesAllAfterHooks: boolean;
   /** Whether a chart's existing CRDs stay as they are if Helm's last revision used client-side apply. */
   readonly crdsFollowApplyMethod: boolean;
+  /** Whether a dependency's copy in `charts/` is rendered even if Chart.yaml asks for another version. */
+  readonly usesStaleChartCopies: boolean;
   /** What a Git source without a ref follows: a branch, or `HEAD`, the server's default branch. */
   readonly defaultRef: "main" | "master" | "HEAD";
   /**
@@ -91,6 +93,7 @@ export const PROFILES = {
     substitutesWithoutVariables: true,
     appliesAllAfterHooks: false,
     crdsFollowApplyMethod: false,
+    usesStaleChartCopies: false,
     defaultRef: "main",
     tags: { versions: "strict", ties: "highest-build-metadata" },
     chartRanges: "helm",
@@ -111,6 +114,7 @@ export const PROFILES = {
     substitutesWithoutVariables: false,
     appliesAllAfterHooks: false,
     crdsFollowApplyMethod: false,
+    usesStaleChartCopies: false,
     defaultRef: "master",
     tags: { versions: "three-numbers", ties: "newest" },
     chartRanges: "tags",
@@ -131,6 +135,7 @@ export const PROFILES = {
     substitutesWithoutVariables: false,
     appliesAllAfterHooks: true,
     crdsFollowApplyMethod: true,
+    usesStaleChartCopies: true,
     defaultRef: "master",
     tags: { versions: "three-numbers", ties: "newest" },
     chartRanges: "tags",
@@ -151,6 +156,7 @@ export const PROFILES = {
     substitutesWithoutVariables: true,
     appliesAllAfterHooks: true,
     crdsFollowApplyMethod: false,
+    usesStaleChartCopies: true,
     defaultRef: "HEAD",
     tags: { versions: "any", ties: "first-name" },
     chartRanges: "tags",

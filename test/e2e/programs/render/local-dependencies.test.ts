@@ -175,3 +175,24 @@ test("accepts a missing or mismatched dependency version if there is no alias, b
   expect(errors).toEqual([]);
   expect(objects).toHaveLength(4);
 });
+
+const STALE = { name: "old", version: "2.0.0", repository: "https://charts.example" };
+
+test.each([
+  ["HelmRelease", [STALE], true],
+  ["Application", [STALE], true],
+  ["Application", [{ ...STALE, alias: "web" }], false],
+  ["Application", [STALE, DB], false],
+])(
+  "a %s with the dependencies %j renders a copy of another version: %s",
+  async (declaredBy, dependencies, isRendered) => {
+    const files = {
+      ...app(...dependencies),
+      ...chart("app/charts/old", "old"),
+      ...chart("db", "db"),
+    };
+    const { errors, objects } = await renderOnce(files, { isChild: true, declaredBy });
+    expect(objects).toHaveLength(isRendered ? 2 : 0);
+    expect(errors.join("\n")).toMatch(isRendered ? /^$/ : /does not have version 2.0.0$/);
+  },
+);
