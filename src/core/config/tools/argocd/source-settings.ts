@@ -150,11 +150,25 @@ function stackSourceOf(
   const directory = withoutUnset({
     recurse: flagAt(folderSource["directory"], "recurse"),
     include: nonEmptyAt(folderSource, "directory", "include"),
-    exclude: nonEmptyAt(folderSource, "directory", "exclude"),
+    exclude: excludeOf(folderSource, diagnostics),
     build: ["helm", "kustomize"].find((key) => !isUnsetOrEmpty(folderSource[key])),
     application: context.instanceName,
   });
   return { ...repository, path: normalizeFolder(textAt(folderSource, "path") ?? ""), directory };
+}
+
+/**
+ * To Argo CD, several lines are one glob, in which a line break matches nothing. Nor does `//`, which a
+ * stack's settings allow. The same in `include` stays an error, because it would prune every object.
+ */
+function excludeOf(source: JsonObject, diagnostics: Context["diagnostics"]): string | undefined {
+  const glob = nonEmptyAt(source, "directory", "exclude");
+  if (glob?.includes("\n") !== true) return glob;
+  diagnostics.warn(
+    "has a line break in directory.exclude, which matches no file; write {a.yaml,b.yaml} instead",
+    "exclude-lines",
+  );
+  return glob.replaceAll("\n", "//");
 }
 
 function urlOf(source: JsonObject): string {

@@ -135,6 +135,7 @@ describe("a folder", () => {
     [{ recurse: true, jsonnet: {} }, ["a", "b", "c"]],
     [{ recurse: true, include: "*.yaml" }, ["a", "c"]],
     [{ recurse: true, exclude: "{a.yaml,sub/*}" }, ["b"]],
+    [{ exclude: "a.yaml\n*\n" }, ["a", "b"]],
     [{ include: "[a-c].y*", exclude: "b*" }, ["a"]],
   ])("with the directory settings %j applies the ConfigMaps %j", async (directory, names) => {
     const { values } = await runApplication(specWithGitSource({ directory }), FILES);
