@@ -9,6 +9,7 @@ import {
 } from "../../../support/agent/child-removal.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { requestRollback } from "../../../support/agent/pins.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { argoHook, helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
 
@@ -149,6 +150,17 @@ describe("no hook runs", () => {
     const agent = await runChild([PRE], spec);
     await agent.push(WITHOUT_DB);
     expect([BACKUP, STATE, "ConfigMap/shop/db"].map(agent.has)).toEqual([false, false, staysLive]);
+  });
+
+  test("for a rollback of the parent that removes the child", async () => {
+    const agent = await runParent(child("web"));
+    const hooks = [PRE, POST].map((each) => JSON.stringify(each)).join("\n---\n");
+    await agent.push({ ...child("db"), "db/more.yaml": hooks });
+    expect(live(agent, STATE)["data"]).toMatchObject({ deleteHooks: expect.any(String) });
+    requestRollback(agent.cluster, "prod", agent.clock.now());
+    await agent.clock.advance(60_000);
+    expect(agent.has("ConfigMap/shop/db")).toBe(false);
+    expect(agent.cluster.writes().filter((line) => line.includes("Job"))).toEqual([]);
   });
 
   test("while another stack depends on the child", async () => {
