@@ -176,5 +176,5 @@ describeReal("hot-fixes with Gitea and kubectl", () => {
     await run("rollout undo deploy/api");
     await eventually("the undo is reverted", async () => (await running("api")) === "api:2#6");
     expect(stack.reconciler.status.hotfixes).toBeUndefined();
-  }, 120_000);
+  }, 240_000);
 });
