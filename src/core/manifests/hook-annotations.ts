@@ -50,7 +50,7 @@ const TEST_EVENTS: ReadonlySet<string> = new Set(["test", "test-success"]);
 /** Kinds that run to completion. */
 export const TASK_KINDS: ReadonlySet<string> = new Set(["Job.batch", "Pod"]);
 
-/** Argo CD creates this kind anew for each sync, and waits for its end. Helm waits only for `TASK_KINDS`. */
+/** Argo CD creates a new one for each sync, and waits until it finishes. Helm waits only for `TASK_KINDS`. */
 const WORKFLOW = "Workflow.argoproj.io";
 
 /** Source: `hookTypeAnnotations` in controller/hook.go in github.com/argoproj/argo-cd. */

@@ -16,8 +16,8 @@ import { withOptionalKeys } from "../validate/offline.ts";
 import { errorLines, remarkLines, verdictLines } from "../validate/summary.ts";
 
 /**
- * Runs `validate` on the stack that `init` has drafted, without the user's cloud identity. Nobody has
- * seen the hosts yet that would get it.
+ * Runs `validate` on the stack that `init` has drafted, without the user's cloud identity, because the
+ * user has not yet reviewed the hosts that would receive it.
  * @throws {AgentError}
  */
 export async function validateDraft(
