@@ -8,6 +8,7 @@ import {
 } from "../../../core/plan/inventory/state-config-map.ts";
 import { readFights, renderFights } from "../../../core/plan/inventory/stored-fights.ts";
 import { NO_HISTORY, type ObjectHistory } from "../../../core/plan/model/snapshot.ts";
+import { restoreProgress } from "../../../core/plan/result/standstill.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { listProving } from "../../../core/report/judgement/workloads.ts";
 import { restoreCrashLog } from "../../../core/rollout/crashes/streak.ts";
@@ -100,6 +101,7 @@ export class ObjectHistoryStore {
           ownMode: ownModeOf(object),
           unappliedMark: object.unappliedMark,
           crashes: crashLogOf(object, storedAtMs, proving.includes(object.id)),
+          progress: restoreProgress(object.standstill),
         }));
       }
       for (const { id, mode, unappliedMark, unproven } of status.orphans) {

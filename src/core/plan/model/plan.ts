@@ -8,7 +8,11 @@ import type { Warning } from "../../manifests/manifest.ts";
 import type { Mode } from "../../model/base/mode.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectKey, ObjectRef } from "../../model/object/object-id.ts";
-import type { CrashStatus, DisruptionStatus } from "../../report/documents/judgement.ts";
+import type {
+  CrashStatus,
+  DisruptionStatus,
+  StandstillStatus,
+} from "../../report/documents/judgement.ts";
 import type {
   ConditionStatus,
   ObjectAction,
@@ -183,6 +187,7 @@ export interface ObjectPlan {
   readonly warning?: WarningEvent;
   readonly crashes?: CrashStatus;
   readonly disruptions?: DisruptionStatus;
+  readonly standstill?: StandstillStatus;
   /** Set while it runs a higher version than a `lockstep` target, or several builds of a tag. */
   readonly skewWarnings?: readonly Warning[];
   readonly mode: ChosenMode;

@@ -462,6 +462,8 @@ export interface ObjectHistory {
         /** When the object becomes `Stalled`, unless its reported failure ends first. */
         readonly failsAtMs?: number;
         readonly reaction?: AwaitedReaction;
+        /** It was read from the stored status, which has only a digest of the fingerprint. */
+        readonly isRestored?: true;
       }
     | undefined;
   /** The exits of its containers since their pods were first Ready. Restored from the status. */

@@ -43,6 +43,7 @@ import { choosePhase, type PhaseDecision } from "./phase.ts";
 import { restartsPods } from "./pod-replacement.ts";
 import { reportPods } from "./pod-report.ts";
 import { describeRestartRateLimit } from "./restarts.ts";
+import { reportStandstill } from "./standstill.ts";
 
 /**
  * Turns the decision for one object into its plan, with its phase, conditions and updated history.
@@ -58,6 +59,7 @@ export function buildObjectPlan(
   const fight = describeFight(item, decision, context.snapshot);
   const rateLimit = describeRestartRateLimit(item, context.snapshot);
   const pods = reportPods(item, phase.phase, context.snapshot);
+  const standstill = reportStandstill(item, phase, context.snapshot);
   const nextHistory = {
     crashes: pods.nextHistory,
     progress: phase.progress,
@@ -72,6 +74,7 @@ export function buildObjectPlan(
     snapshot: context.snapshot,
     drifts: permittedDecision === decision ? drifts : planDrifts(item, decision),
   });
+  const timers = [phase, fight, rateLimit, failingPod, pods, standstill];
   const plan: ObjectPlan = {
     ref: item.ref,
     tier: item.tier,
@@ -104,6 +107,7 @@ export function buildObjectPlan(
     error: decision.error,
     ...(failingPod.warning && { warning: failingPod.warning }),
     ...pods.fields,
+    ...standstill.fields,
     ...warnOfSkew(item, versions, context),
     mode: item.mode,
     skip: item.mode.mode === "off" ? undefined : item.skipStatus.skip,
@@ -116,7 +120,7 @@ export function buildObjectPlan(
     unenforced: fight.unenforced,
     waitsForNextPass: decision.waitsForNextPass && isWritable(item),
     isDriftUnknown: decision.drift.isDriftUnknown,
-    requeueAtMs: findRequeueTime(item, decision, [phase, fight, rateLimit, failingPod, pods]),
+    requeueAtMs: findRequeueTime(item, decision, timers),
     nextHistory: updateHistory(item, decision, nextHistory, context.snapshot),
   };
   return { value: plan, queries: [phase, failingPod].flatMap(({ queries = [] }) => queries) };

@@ -17,6 +17,7 @@ import type { ObjectHistory, Snapshot } from "../model/snapshot.ts";
 import type { Decision } from "./decision.ts";
 import { findManualSteps, type ManualStep } from "./manual-steps.ts";
 import { explainStall, findFailureTime, type Unready } from "./stall.ts";
+import { findProgressTime } from "./standstill.ts";
 
 /**
  * How long a custom resource that reports no health stays `ApplyingChanges` before it counts as
@@ -169,10 +170,11 @@ function trackProgress(
   previous: ObjectHistory["progress"],
   verdict: Unready,
   rollout: RolloutStatus,
-  { nowMs, rules }: Snapshot,
+  snapshot: Snapshot,
 ): NonNullable<ObjectHistory["progress"]> {
+  const { nowMs, rules } = snapshot;
   const fingerprint = fingerprintProgress(rollout, { paths: rules.versionPaths, trust: "status" });
-  const sinceMs = previous?.fingerprint === fingerprint ? previous.sinceMs : nowMs;
+  const sinceMs = findProgressTime(previous, fingerprint, snapshot);
   const failsAtMs = findFailureTime(verdict, rollout, previous, nowMs);
   const reaction = continueAwaitingReaction(previous?.reaction, rollout, nowMs);
   return {

@@ -39,6 +39,15 @@ export const disruptionsSchema = z.object({
 });
 export type DisruptionStatus = ReadonlyOutput<typeof disruptionsSchema>;
 
+/** A rollout that makes no progress. `gates.progressDeadline` counts from `since`. */
+export const standstillSchema = z.object({
+  /** RFC 3339. */
+  since: z.string(),
+  /** Of what the object reported then. It tells a new leader whether there has been progress since. */
+  digest: z.string(),
+});
+export type StandstillStatus = ReadonlyOutput<typeof standstillSchema>;
+
 /** An entry of `gates.analysis`, as far as one rollout has asked it. */
 export const checkSchema = z.object({
   name: z.string(),
@@ -68,6 +77,8 @@ const watchedWorkloadSchema = z.object({
   wasCrashing: z.literal(true).exactOptional(),
   /** It has not rolled out until it has been `up` for this long. Absent if it has no such wait and no check. */
   stableForMs: z.int().exactOptional(),
+  /** A crash loop that ended with its pod sets `stableForMs`, and not the configuration. */
+  followsLoop: z.literal(true).exactOptional(),
   up: periodSchema.exactOptional(),
   /** The last crash that started `up` again. */
   crashedAt: z.string().exactOptional(),

@@ -41,7 +41,8 @@ function followLoop(workload: WatchedWorkload, observation: RolloutObservation):
     isUp(rest.id, observation) && nowMs >= Date.parse(loop.lastAt) + loop.recoveryMs;
   if (hasRecovered) return rest;
   const { isStable: _, up: __, ...unproven } = rest;
-  return { ...unproven, stableForMs: Math.max(rest.stableForMs ?? 0, loop.recoveryMs) };
+  if ((rest.stableForMs ?? 0) >= loop.recoveryMs) return unproven;
+  return { ...unproven, stableForMs: loop.recoveryMs, followsLoop: true };
 }
 
 function isUnproven({ isStable, stableForMs }: WatchedWorkload): boolean {
@@ -118,9 +119,10 @@ function verdictOfCheck(check: WatchedCheck): Verdict {
     : waiting("NotStable", message);
 }
 
-function verdictOfWait({ stableForMs = 0, up }: WatchedWorkload): Verdict {
+function verdictOfWait({ followsLoop, stableForMs = 0, up }: WatchedWorkload): Verdict {
   const length = settingDurationText(stableForMs);
   const isRunning = up !== undefined && up.to === undefined;
   const until = isRunning ? `, until ${formatTime(Date.parse(up.from) + stableForMs)}` : "";
-  return waiting("NotStable", `it must stay up for ${length} (stableFor)${until}`);
+  const reason = followsLoop ? "after its crash loop" : "(stableFor)";
+  return waiting("NotStable", `it must stay up for ${length} ${reason}${until}`);
 }

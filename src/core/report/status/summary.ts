@@ -284,6 +284,7 @@ function summarizeObject(
     blockers: plan.blockers.map((each) => toBlockerStatus(each, before, pass.now)),
     ...(plan.crashes && { crashes: plan.crashes }),
     ...(plan.disruptions && { disruptions: plan.disruptions }),
+    ...(plan.standstill && { standstill: plan.standstill }),
     ...describeHandling(plan),
     ...unappliedProtectionOf(plan.nextHistory),
     appliedRevision: appliedRevisionOf(plan, pass),

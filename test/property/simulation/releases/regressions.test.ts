@@ -43,3 +43,14 @@ test("a scale-up whose pod crashes before its first Ready only pauses the soak",
   await world.wait(40_000, () => world.git.promoted === 1);
   expect([world.violations, world.git.promoted]).toEqual([[], 1]);
 });
+
+test("a release that never gets ready is rolled back although the agent keeps restarting", async () => {
+  const world = await release({ isNeverReady: true });
+  for (let count = 0; count < 4; count += 1) {
+    await world.wait(50_000);
+    await world.stopAgent("stop");
+    world.startAgents();
+  }
+  await world.wait(10_000);
+  expect([world.violations, world.versionOf("db")]).toEqual([[], 1]);
+});
