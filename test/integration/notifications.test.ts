@@ -84,6 +84,33 @@ test("a Slack message has the commit's subject, the next step and a link, which 
   ]);
 });
 
+test("Teams gets an Adaptive Card, in which text from a commit stays text", async () => {
+  const { url, requests } = await startReceiver((response) => response.writeHead(202).end());
+  const pageUrl = "https://lockstep.example/stacks/shop";
+  const subject = "[a](https://b.example) {{DATE(2030-01-01T00:00:00Z)}}";
+  const fields = { subject, next: "wait", pageUrl, url: "file:///a" };
+  expect(await openReceiver({ type: "teams", url }).deliver({ ...DRIFT, ...fields })).toBe("sent");
+  const body = [
+    "shop on prod: drift",
+    "abc [a](https://b.example) { {DATE(2030-01-01T00:00:00Z)}}",
+    "Next: wait",
+  ].map((text) => ({ type: "RichTextBlock", inlines: [{ type: "TextRun", text }] }));
+  const actions = [{ type: "Action.OpenUrl", title: "Status page", url: pageUrl }];
+  const content = { type: "AdaptiveCard", version: "1.4", body, actions };
+  expect(JSON.parse(requests[0].body)).toMatchObject({
+    type: "message",
+    attachments: [{ contentType: "application/vnd.microsoft.card.adaptive", content }],
+  });
+});
+
+test("a card that is too large for Teams loses details, but not the next step", async () => {
+  const { url, requests } = await startReceiver();
+  const details = Array.from({ length: 11 }, () => "語".repeat(5_000));
+  await openReceiver({ type: "teams", url }).deliver({ ...DRIFT, details, next: "wait" });
+  expect(Buffer.byteLength(requests[0].body)).toBeLessThanOrEqual(20_000);
+  expect(requests[0].body).toMatch(/語.*"…".*Next: wait/);
+});
+
 // Columns: the receiver's type, its subscribed events, the notification, and whether it is sent.
 // `unchanged` means that the commit changed nothing in the stack. `repeats` lists earlier events
 // that reported the same thing.

@@ -2,7 +2,6 @@ import { createHash, createHmac } from "node:crypto";
 import { resolve } from "node:path";
 import { checkReceiverUrl } from "../../core/config/values/network.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
-import { shortCommit } from "../../core/model/base/text.ts";
 import {
   isWanted,
   type Notification,
@@ -16,6 +15,7 @@ import { type RecordingOptions, requireVariable, TokenFile } from "../files/secr
 import { HttpClient } from "../http/client.ts";
 import type { NetworkSettings } from "../http/connections.ts";
 import type { HttpResponse } from "../http/response.ts";
+import { type Delivery, FORMATS } from "./formats.ts";
 
 const QUEUE_LENGTH_MAX = 100;
 const REQUEST_TIMEOUT_MS = 10_000;
@@ -122,9 +122,10 @@ export class Receiver implements NotificationPort {
     const { type, url, urlFile, urlEnv, secretFile, secretEnv } = this.#config;
     const checkedUrl = checkReceiverUrl(url ?? (await this.#readSecret(urlFile, urlEnv)));
     if (!checkedUrl.ok) return { reason: `its URL ${checkedUrl.what}` };
-    const body = type === "slack" ? slackBody(delivery) : JSON.stringify(delivery);
+    const { bodyOf, isSigned } = FORMATS[type];
+    const body = bodyOf(delivery);
     const signature =
-      type === "slack" ? {} : signatureHeader(body, await this.#readSecret(secretFile, secretEnv));
+      isSigned && signatureHeader(body, await this.#readSecret(secretFile, secretEnv));
     const response = await this.#client.send({
       url: new URL(checkedUrl.value),
       method: "POST",
@@ -174,12 +175,6 @@ function failureOf({ status, headers }: HttpResponse): Failure | undefined {
   return { reason, retryAfterMs: Math.min(seconds * 1000, RETRY_AFTER_MS_MAX) };
 }
 
-/** The body of a generic webhook. Retries repeat it exactly, so a receiver can drop duplicates by `id`. */
-interface Delivery extends Notification {
-  readonly id: string;
-  readonly cluster: string;
-}
-
 /**
  * A UUID derived from the notification's content, so that it stays the same if the next leader
  * sends the notification again.
@@ -189,32 +184,6 @@ function idOf({ time, event, stack, summary, details }: Notification, cluster: s
   const hex = createHash("sha256").update(text).digest("hex");
   // The digits 4 and 8 are the UUID's version and variant.
   return hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, "$1-$2-4$3-8$4-$5");
-}
-
-/**
- * The body of a Slack message. The details go into a code block, with their backticks replaced, so
- * that they cannot end the block and add mentions or markup.
- *
- * @see https://api.slack.com/reference/surfaces/formatting#escaping
- */
-function slackBody(delivery: Delivery): string {
-  const { cluster, stack, summary, commit, subject, details, next: nextStep, url = "" } = delivery;
-  const lines = subject === undefined ? details : [`${shortCommit(commit)} ${subject}`, ...details];
-  const block = ["```", ...lines.map((line) => line.replaceAll("`", "'")), "```"];
-  const escaped = [
-    `${stack} on ${cluster}: ${summary}`,
-    ...(lines.length === 0 ? [] : block),
-    ...(nextStep === undefined ? [] : [`Next: ${nextStep}`]),
-  ]
-    .join("\n")
-    .replaceAll("&", "&amp;")
-    .replaceAll("<", "&lt;")
-    .replaceAll(">", "&gt;");
-  const links = Object.entries({ "Pull request": url, "Status page": delivery.pageUrl ?? "" })
-    .filter(([, address]) => /^https?:\/\/[\w.~%:/-]+$/.test(address))
-    .map(([label, address]) => `${label}: <${address}>`);
-  const text = [escaped, ...links].join("\n");
-  return JSON.stringify({ text, parse: "none", unfurl_links: false, unfurl_media: false });
 }
 
 function signatureHeader(body: string, secret: string): Record<string, string> {

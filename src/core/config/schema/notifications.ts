@@ -9,7 +9,7 @@ const optionalString = text(STRING_CHECKS.plain).optional();
 
 /** An entry of `stacks[].notifications`. */
 export const receiverConfig = section({
-  type: z.enum(["slack", "webhook"]).describe("`slack` or `webhook`."),
+  type: z.enum(["slack", "teams", "webhook"]).describe("`slack`, `teams` or `webhook`."),
   url: text(checkReceiverUrl)
     .optional()
     .describe("The receiver's URL. Set exactly one of the three URL keys."),
@@ -35,8 +35,8 @@ export const receiverConfig = section({
     message: "needs one signing secret",
     params: { expected: "exactly one of secretFile and secretEnv" },
   })
-  .refine((each) => each.type !== "slack" || countSet(each.secretFile, each.secretEnv) === 0, {
-    message: "has a signing secret, but Slack messages are not signed",
+  .refine((each) => each.type === "webhook" || countSet(each.secretFile, each.secretEnv) === 0, {
+    message: "has a signing secret, but Slack and Teams messages are not signed",
     params: { expected: "type: webhook, or no secretFile and secretEnv" },
   });
 

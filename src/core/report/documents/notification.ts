@@ -64,7 +64,7 @@ export type Change = Omit<Notification, "time" | "stack" | "commit" | "subject">
 
 /** An entry of `stacks[].notifications`. Exactly one of the URL keys is set. */
 export interface ReceiverConfig {
-  readonly type: "slack" | "webhook";
+  readonly type: "slack" | "teams" | "webhook";
   readonly url?: string | undefined;
   readonly urlFile?: string | undefined;
   readonly urlEnv?: string | undefined;

@@ -1,0 +1,22 @@
+import { shortCommit } from "../../core/model/base/text.ts";
+import type { Notification } from "../../core/report/documents/notification.ts";
+
+/** A notification as people read it. Its texts are unescaped, and must not become markup. */
+export interface ChatMessage {
+  readonly title: string;
+  readonly lines: readonly string[];
+  readonly next: string | undefined;
+  readonly links: readonly { readonly label: string; readonly url: string }[];
+}
+
+export function chatMessageOf(notification: Notification, cluster: string): ChatMessage {
+  const { stack, summary, commit, subject, details, next, url, pageUrl } = notification;
+  return {
+    title: `${stack} on ${cluster}: ${summary}`,
+    lines: subject === undefined ? details : [`${shortCommit(commit)} ${subject}`, ...details],
+    next: next === undefined ? undefined : `Next: ${next}`,
+    links: Object.entries({ "Pull request": url, "Status page": pageUrl })
+      .map(([label, address = ""]) => ({ label, url: address }))
+      .filter((link) => /^https?:\/\/[\w.~%:/-]+$/.test(link.url)),
+  };
+}
