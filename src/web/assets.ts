@@ -1,4 +1,4 @@
-import { readFile } from "node:fs/promises";
+import { readdir, readFile } from "node:fs/promises";
 
 export interface PageAsset {
   readonly contentType: string;
@@ -25,6 +25,14 @@ export const PAGE_SCRIPTS = [
   "core/model/base/text.js",
 ] as const;
 
+/** All style sheets as one. The others build on `page.css`, so it comes first. */
+async function readStyles(): Promise<string> {
+  const sheets = (await readdir(STYLE_ROOT)).filter((name) => name.endsWith(".css"));
+  const names = [...new Set(["page.css", ...sheets.toSorted()])];
+  const texts = names.map(async (name) => readFile(new URL(name, STYLE_ROOT), "utf8"));
+  return (await Promise.all(texts)).join("\n");
+}
+
 /** Reads the static files, keyed by URL path. No other file is ever served. */
 export async function readPageAssets(): Promise<ReadonlyMap<string, PageAsset>> {
   const assets = new Map<string, PageAsset>();
@@ -32,7 +40,10 @@ export async function readPageAssets(): Promise<ReadonlyMap<string, PageAsset>> 
     const body = await readFile(new URL(path, root), "utf8");
     assets.set(`/assets/${path}`, { contentType, body });
   }
-  await add("page.css", STYLE_ROOT, "text/css; charset=utf-8");
+  assets.set("/assets/page.css", {
+    contentType: "text/css; charset=utf-8",
+    body: await readStyles(),
+  });
   await add("icon.svg", STYLE_ROOT, "image/svg+xml");
   for (const path of PAGE_SCRIPTS) await add(path, SCRIPT_ROOT, "text/javascript; charset=utf-8");
   return assets;

@@ -4,6 +4,7 @@ import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { isGoodRollout } from "../../core/report/documents/rollout-record.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import type { ActionRequest, ActionResult } from "../../ports/stack-actions.ts";
+import { renderPlanText } from "../html/diff.ts";
 import { hint } from "../html/elements.ts";
 import { type ElementContent, element, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
@@ -46,10 +47,6 @@ export function showActionForm(
     field("Reason", "reason", values.reason),
     html.button({ class: "button primary" }, title),
   );
-  const lines = message
-    .trimEnd()
-    .split("\n")
-    .map((line) => html.span(line));
   return htmlReply(
     visit,
     { title },
@@ -65,7 +62,10 @@ export function showActionForm(
           "Nothing was done, because the plan has changed. This is the new one.",
         ),
       message &&
-        element("pre", { class: plan || outcome === "done" ? "plan" : "plan problem" }, lines),
+        html.div(
+          { class: plan || outcome === "done" ? "plan" : "problem" },
+          renderPlanText(message),
+        ),
       outcome !== "done" && outcome !== "refused" && form,
     ),
   );

@@ -5,6 +5,7 @@ import type { Inspection, PodSummary } from "../../core/report/inspection.ts";
 import { describeVersion } from "../../core/report/messages/objects.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { type ContainerState, describeExit } from "../../core/rollout/pods/containers.ts";
+import { renderText } from "../html/diff.ts";
 import { ago, entryDetails, entryElement, hint } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";
 import { type ElementContent, joinWith, joinWithSpaces } from "../html/node.ts";
@@ -128,7 +129,7 @@ async function renderPods(
     const href = `${stackPath(stack.status.name)}/log?${query.toString()}`;
     const message = inspection?.readTerminationMessage(pod, name) ?? "";
     return [
-      message === "" ? undefined : [hint("Termination message:"), renderLines(message)],
+      message === "" ? undefined : [hint("Termination message:"), renderText(message)],
       renderLogLinks(href, restarts > 0),
     ];
   }
@@ -206,23 +207,9 @@ async function renderManifests(
   const missing =
     git === undefined ? "Git's manifest is not loaded." : "It does not exist, or cannot be read.";
   const sections = Object.entries({ "In Git": git, "In the cluster": live }).map(([title, text]) =>
-    titledSection(title, text === undefined ? hint(missing) : renderLines(text)),
+    titledSection(title, text === undefined ? hint(missing) : renderText(text)),
   );
   return html.div({ class: "manifests" }, sections);
-}
-
-function renderLines(text: string): ElementContent {
-  const lines = text.trimEnd().split("\n");
-  const rest = lines.length > LINES_MAX ? [`… ${lines.length - LINES_MAX} more lines`] : [];
-  return html.div(
-    { class: "text" },
-    [...lines.slice(0, LINES_MAX), ...rest].map((line) => html.code(splitLine(line))),
-  );
-}
-
-/** `element` cuts long texts, so the first 4,200 characters go in pieces. A termination message has up to 4,096. */
-function splitLine(line: string): readonly string[] {
-  return [...(line.slice(0, 4_200).match(/.{1,150}/gsu) ?? [" "]), line.slice(4_200)];
 }
 
 function titledSection(title: string, ...content: readonly ElementContent[]): ElementContent {

@@ -10,6 +10,7 @@ import { explainUnmanagedPaths } from "../../core/report/messages/drift.ts";
 import { describeVersion } from "../../core/report/messages/objects.ts";
 import { explainMode } from "../../core/report/messages/stack-state.ts";
 import { explainDisruptions } from "../../core/rollout/crashes/disruptions.ts";
+import { renderDiff } from "../html/diff.ts";
 import { ago, timeElement } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
 import { type ElementContent, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
@@ -178,10 +179,8 @@ export function renderDetails(
 
 function diffDefinition({ diff }: ObjectStatus, linesMax: number): ElementContent {
   if (diff === undefined || diff.fields.length === 0) return undefined;
-  const lines = diffLines(diff.fields, linesMax).map((line) =>
-    html.code({ "data-sign": line.charAt(0) }, line),
-  );
-  return [html.dt({ class: "wide" }, "Pending change"), html.dd({ class: "wide diff" }, lines)];
+  const lines = renderDiff(diffLines(diff.fields, linesMax));
+  return [html.dt({ class: "wide" }, "Pending change"), html.dd({ class: "wide" }, lines)];
 }
 
 function definition(term: string, ...content: readonly ElementContent[]): ElementContent {

@@ -1,0 +1,87 @@
+import { type ElementContent, element, type PageNode } from "./node.ts";
+import { html } from "./tags.ts";
+
+const LINES_MAX = 2_000;
+/** A termination message has up to 4,096 characters. */
+const LINE_LENGTH_MAX = 4_200;
+
+const CHANGE_TAGS: Readonly<Record<string, string>> = { "+": "ins", "-": "del" };
+
+/** Renders lines that each start with `+`, `-` or a space. The sign stays, so colour only repeats it. */
+export function renderDiff(lines: readonly string[]): PageNode {
+  return html.div({ class: "diff" }, limitLines(lines).map(renderDiffLine));
+}
+
+function renderDiffLine(line: string): PageNode {
+  const sign = line.charAt(0);
+  const gutter = html.span({ class: "sign" }, sign);
+  return element(CHANGE_TAGS[sign] ?? "div", { class: "line" }, gutter, indented(line.slice(1)));
+}
+
+/** Renders a text of several lines, such as a manifest. */
+export function renderText(text: string): PageNode {
+  const lines = limitLines(text.trimEnd().split("\n"));
+  return html.div(
+    { class: "text" },
+    lines.map((line) => html.div({ class: "line" }, indented(line))),
+  );
+}
+
+function limitLines(lines: readonly string[]): readonly string[] {
+  const omittedCount = lines.length - LINES_MAX;
+  return omittedCount > 0 ? [...lines.slice(0, LINES_MAX), ` … ${omittedCount} more lines`] : lines;
+}
+
+/** The indentation is a box of its own, so that a wrapped line stays below its first word. */
+function indented(line: string): ElementContent {
+  const start = Math.max(line.search(/[^ ]/), 0);
+  return [
+    start > 0 && html.span({ class: "indent" }, line.slice(0, start)),
+    html.code(inPieces(line.slice(start))),
+  ];
+}
+
+/** `element` cuts a long text, but not a list of short ones. */
+function inPieces(text: string): readonly string[] {
+  const pieces = text.slice(0, LINE_LENGTH_MAX).match(/.{1,150}/gsu) ?? [" "];
+  return [...pieces, text.slice(LINE_LENGTH_MAX)];
+}
+
+/** An object's line in a plan, and the lines of the diff below it. */
+const PLAN_PARTS = /^ {4}would .*(?:\n {6}.*)*|.+/gm;
+const PLAN_DIFF_LINE = /^ {6}[-+ ] /;
+
+const VERB_TONES: Readonly<Record<string, string>> = {
+  create: "good",
+  change: "moving",
+  restart: "moving",
+  delete: "bad",
+  recreate: "bad",
+  leave: "quiet",
+  skip: "quiet",
+};
+
+/** Renders the text of `lockstep plan`, or any other message of an action, without losing a line. */
+export function renderPlanText(text: string): PageNode {
+  const parts = (text.match(PLAN_PARTS) ?? []).map((part) => {
+    const [first = "", ...below] = part.split("\n");
+    const [, verb, rest = ""] = /^ {4}would (take over|\w+)(.*)$/.exec(first) ?? [];
+    if (verb === undefined) return renderPlanSentence(first);
+    const notes = below.filter((line) => !PLAN_DIFF_LINE.test(line));
+    const diff = below.filter((line) => PLAN_DIFF_LINE.test(line)).map((line) => line.slice(6));
+    return html.div(
+      { class: "change", "data-tone": VERB_TONES[verb] ?? "held" },
+      html.p("would ", html.strong(verb), inPieces(rest)),
+      notes.map((line) => html.p({ class: "hint" }, inPieces(line.trim()))),
+      diff.length > 0 && renderDiff(diff),
+    );
+  });
+  return html.div({ class: "plan-text" }, parts);
+}
+
+function renderPlanSentence(line: string): PageNode {
+  const isWarning = /^ *(?:warning|error)\b/.test(line);
+  const depth = String(Math.min(Math.ceil(line.search(/\S|$/) / 2), 2));
+  const attributes = { "data-depth": depth, "data-tone": isWarning ? "held" : undefined };
+  return html.p(attributes, inPieces(line.trim()));
+}

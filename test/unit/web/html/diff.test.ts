@@ -1,0 +1,29 @@
+import { expect, test } from "vitest";
+import { renderPlan } from "../../../../src/cli/status/plan.ts";
+import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
+import { renderPlanText } from "../../../../src/web/html/diff.ts";
+import { renderHtml } from "../../../../src/web/html/serializer.ts";
+import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
+
+function wordsOf(markup: string): string {
+  return markup.replaceAll(/<.*?>|\s/g, "").replace("&lt;b&gt;", "<b>");
+}
+
+test("a plan marks what it removes and adds by element and sign, and keeps every word", () => {
+  const fields = [
+    { path: "/spec/replicas", before: 1, after: 3 },
+    { path: "/spec/args", before: ["a", "b"], after: ["a", "<b>"] },
+  ];
+  const objects = [objectStatus("Deployment.apps/shop/web", { action: "apply", diff: { fields } })];
+  const plan = renderPlan({ stacks: [stackStatus({ objects })] }, { nowMs: 0, palette: PLAIN });
+  const text = `warning: ${"long ".repeat(100)}\n${plan}`;
+  const html = renderHtml(renderPlanText(text), 0);
+  const changes = [...html.matchAll(/<(ins|del) .*?<\/\1>/g)];
+  expect(changes.map(([line, tag]) => `${tag} ${wordsOf(line)}`)).toEqual([
+    "del -1",
+    "ins +3",
+    "del --b",
+    "ins +-<b>",
+  ]);
+  expect(wordsOf(html)).toBe(text.replaceAll(/\s/g, ""));
+});
