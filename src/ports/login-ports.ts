@@ -6,6 +6,8 @@ export interface UserIdentity {
   readonly groups: readonly string[];
   readonly uid?: string | undefined;
   readonly extra?: Readonly<Record<string, readonly string[]>> | undefined;
+  /** Why the OpenID provider's groups are missing. */
+  readonly warning?: string | undefined;
 }
 
 /** Asks the API server about other users. Methods throw `ClusterError` if it gives no answer. */

@@ -138,7 +138,18 @@ export function listRoutes(
         handle: (visit) => showPage(visit, hubs),
       }),
     ),
-    { method: "GET", path: "/events", needs: "login", handle: (visit) => streamPage(visit, hubs) },
+    {
+      method: "GET",
+      path: "/events",
+      needs: "login",
+      // Another replica may have served the page, so the stream finds the buttons itself.
+      hasButtons: true,
+      stackOf({ query }) {
+        const route = parseStreamedRoute(query);
+        return route && "name" in route ? route.name : undefined;
+      },
+      handle: (visit) => streamPage(visit, hubs),
+    },
     {
       method: "GET",
       path: "/status.json",
@@ -167,10 +178,14 @@ function showPage({ request, query, visitor, nowMs }: Visit, hubs: EventHubPool)
   return { status: frame.isFound ? 200 : 404, contentType: HTML_TYPE, body };
 }
 
-/** Streams the frames of the route whose path and query are in the parameter `page`. */
-function streamPage({ request, query, visitor }: Visit, hubs: EventHubPool): Reply {
+/** The route whose path and query are in the parameter `page`. */
+function parseStreamedRoute(query: URLSearchParams): ReturnType<typeof parseRoute> {
   const [path = "", ...pageQuery] = (query.get("page") ?? "/").split("?");
-  const route = parseRoute(path, new URLSearchParams(pageQuery.join("?")));
+  return parseRoute(path, new URLSearchParams(pageQuery.join("?")));
+}
+
+function streamPage({ request, query, visitor }: Visit, hubs: EventHubPool): Reply {
+  const route = parseStreamedRoute(query);
   if (route === undefined) return NOT_FOUND;
   if (hubs.isFull()) {
     return {

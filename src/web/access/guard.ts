@@ -53,7 +53,7 @@ export function guardWithLogin(logins: Logins, checkMs: number): RouteGuard {
     if (identity === undefined) return askForLogin(stranger, logins);
     const visitor = logins.viewOf(identity);
     const visit = { ...stranger, visitor };
-    const { stack } = visit.params;
+    const stack = route.stackOf?.(visit) ?? visit.params["stack"];
     // Asking for the stack itself first makes a link to it work as soon as the right is granted.
     if (stack !== undefined) await visitor.may({ kind: "stack", verb: "get", stack });
     await visitor.refresh();
@@ -68,6 +68,7 @@ export function guardWithLogin(logins: Logins, checkMs: number): RouteGuard {
     }
     async function isStillAllowed(): Promise<boolean> {
       const [current] = await Promise.all([logins.identify(request), visitor.refresh()]);
+      if (route.hasButtons === true) await visitor.refreshVerbs(stack);
       return current !== undefined && (await findDenial(route, visit)) === undefined;
     }
     return {

@@ -6,6 +6,7 @@ import { redirect, type WebResponse } from "../http/response.ts";
 import type { RouteEntry, Visit } from "../http/route-table.ts";
 import { htmlReply } from "../views/reply.ts";
 import type { Logins } from "./logins.ts";
+import { showMe } from "./me.ts";
 
 /** How long a user may take at the OpenID provider. */
 const FLOW_MS = 10 * 60_000;
@@ -29,6 +30,7 @@ export function listLoginRoutes(logins: Logins): readonly RouteEntry[] {
     route("POST", "/logout", async ({ request }) =>
       redirect("/login", await logins.endSession(request)),
     ),
+    { method: "GET", path: "/me", needs: "login", handle: async (visit) => showMe(visit, logins) },
     ...(provider === undefined
       ? []
       : [
@@ -66,7 +68,8 @@ async function finishFlow(
   if (secret === "") {
     return showLogin(visit, logins, "/", "The login took too long, or began at another address.");
   }
-  const cookie = await logins.beginSession(await provider.finish(visit.query, secret));
+  const login = await provider.finish(visit.query, secret);
+  const cookie = await logins.beginSession(login, logins.options.config.oidc?.sessionLength);
   return redirect(localPath(Buffer.from(next, "base64url").toString()), cookie);
 }
 

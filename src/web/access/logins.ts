@@ -85,14 +85,19 @@ export class Logins {
     return identity !== undefined && endsAtMs > now() ? { identity, endsAtMs } : undefined;
   }
 
-  /** @returns the `Set-Cookie` header. */
-  async beginSession({ identity, endsAtMs }: VerifiedLogin): Promise<string> {
+  /**
+   * @param lengthMs Without it, the session ends with the login's token.
+   * @returns the `Set-Cookie` header.
+   */
+  async beginSession({ identity, endsAtMs }: VerifiedLogin, lengthMs?: number): Promise<string> {
     const nowMs = this.options.now();
-    const lifetimeMs = Math.min(endsAtMs - nowMs, LIMITS.sessionMs);
+    const lifetimeMs = lengthMs ?? Math.min(endsAtMs - nowMs, LIMITS.sessionMs);
     const key = await this.#sessions.begin({ identity, endsAtMs: nowMs + lifetimeMs });
     // Forget the denials, so that a login shows every new right.
     this.#views.delete(keyOf(identity));
-    this.options.log.info("a user logged in", { user: identity.username });
+    const { username: user, warning } = identity;
+    this.options.log.info("a user logged in", { user });
+    if (warning !== undefined) this.options.log.warn(warning, { user });
     return this.cookie("session", key, lifetimeMs);
   }
 

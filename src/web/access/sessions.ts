@@ -22,6 +22,7 @@ const sessionsSchema = z.array(
       groups: texts,
       uid: z.string().optional(),
       extra: z.record(z.string(), texts).optional(),
+      warning: z.string().optional(),
     }),
   }),
 );

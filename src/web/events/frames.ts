@@ -7,7 +7,7 @@ import type { Route } from "../views/route.ts";
 
 /** One rendering of the status page, which is sent to browsers as an update. */
 export interface Frame extends Page {
-  /** An id that is unique even across restarts of the agent. */
+  /** An id that is unique even across replicas and restarts. */
   readonly id: string;
 }
 
@@ -23,7 +23,7 @@ export interface FrameSeries {
 /**
  * Creates a series of frames of one route. Each frame differs from the one before.
  *
- * @param seriesId Unique among all series, even across restarts of the agent.
+ * @param seriesId Unique among all series, even across replicas and restarts.
  */
 export function openFrameSeries(
   read: () => PageDocument,

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import type { Visitor } from "../http/route-table.ts";
 import type { Route } from "../views/route.ts";
 import { openFrameSeries } from "./frames.ts";
@@ -16,15 +17,12 @@ const IDLE_HUBS_MAX = 4;
 export class EventHubPool {
   readonly #now: () => number;
   readonly #limits: HubLimits;
-  readonly #startedAtMs: number;
   /** By route, the least recently requested first. */
   readonly #hubs = new Map<string, EventHub>();
-  #openedCount = 0;
 
   constructor(now: () => number, limits: Partial<HubLimits>) {
     this.#now = now;
     this.#limits = { ...DEFAULT_LIMITS, ...limits };
-    this.#startedAtMs = now();
   }
 
   /** Returns the route's hub. Closes surplus idle hubs, the least recently requested first. */
@@ -54,9 +52,7 @@ export class EventHubPool {
   }
 
   #createHub(route: Route, visitor: Visitor): EventHub {
-    this.#openedCount += 1;
-    const id = `${this.#startedAtMs.toString(36)}-${this.#openedCount}`;
-    const series = openFrameSeries(() => visitor.read(), route, id);
+    const series = openFrameSeries(() => visitor.read(), route, randomUUID());
     return new EventHub({ series, visitor, now: this.#now, limits: this.#limits });
   }
 }

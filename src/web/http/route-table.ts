@@ -52,6 +52,8 @@ export interface RouteEntry {
   readonly needs: "nothing" | "login" | ((route: RouteArguments) => readonly Right[]);
   /** Whether the page shows the buttons of actions, for which more rights are reviewed. */
   readonly hasButtons?: true;
+  /** The stack that a request is about, if the path has no `:stack`. */
+  readonly stackOf?: (route: RouteArguments) => string | undefined;
   readonly handle: (visit: Visit) => Reply | Promise<Reply>;
 }
 

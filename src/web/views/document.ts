@@ -63,7 +63,7 @@ function renderBanner(cluster: string, nowMs: number, user: string | undefined):
     user &&
       html.form(
         { class: "user", method: "post", action: "/logout" },
-        html.span(user),
+        html.a({ href: "/me" }, html.span(user)),
         html.button("Log out"),
       ),
   );

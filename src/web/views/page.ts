@@ -123,7 +123,9 @@ function renderNoStacks(): PageNode {
       ".",
     ),
     html.p(
-      "If you are logged in, you see only the stacks that a role lets you get. Ask an administrator to bind one.",
+      "If you are logged in, you see only the stacks that a role lets you get. Check ",
+      html.a({ href: "/me" }, "your name and groups"),
+      ", and ask an administrator to bind one.",
     ),
   );
 }

@@ -297,6 +297,36 @@ describe("a login", () => {
     },
   );
 
+  test.each([
+    [undefined, 1_000],
+    [20 * 3_600_000, 20 * 3_600_000],
+  ])("with the provider and sessionLength %s lasts %i ms", async (sessionLength, lengthMs) => {
+    const setup = setUp();
+    setup.options.login.config.oidc = { sessionLength };
+    const { send, logIn, world } = await serve(setup);
+    const pasted = await logIn("viewer");
+    const { headers } = await send("GET /login/callback", { cookie: "lockstep-login=verifier.Lw" });
+    expect(headers.get("set-cookie")).toContain(`Max-Age=${lengthMs / 1000};`);
+    const session = { cookie: headers.get("set-cookie")?.split(";")[0] ?? "" };
+    world.nowMs = NOW_MS + lengthMs - 1;
+    expect((await send("GET /me", session)).status).toBe(200);
+    world.nowMs += 1;
+    expect((await send("GET /me", session)).status).toBe(401);
+    world.nowMs = NOW_MS + 600_000;
+    expect((await send("GET /me", pasted)).status).toBe(401);
+  });
+
+  test("shows its groups on every replica, and why some are missing", async () => {
+    const setup = setUp();
+    const identity = { username: "viewer", groups: ["oidc:cart-team"], warning: "too many" };
+    const header = await setup.logins.beginSession({ identity, endsAtMs: NOW_MS + 1000 });
+    const { send } = await serve(setup);
+    const cookie = header.split(";")[0];
+    expect(JSON.parse((await send("GET /me", { cookie })).text)).toEqual(identity);
+    const { text } = await send("GET /me", { cookie, accept: "text/html" });
+    expect(text).toMatch(/too many.*oidc:cart-team/s);
+  });
+
   test("with the provider has ten minutes, and does not end at another site", async () => {
     const { send } = await serve();
     const begun = await send("GET /login/oidc?next=//other.example");
@@ -308,6 +338,15 @@ describe("a login", () => {
 });
 
 describe("an open stream", () => {
+  test("has the buttons of a page that another replica served, until the verb is revoked", async () => {
+    const { port, world } = await serve();
+    const stream = await openEventStream(port, "/events?page=/stacks/cart", bearer("operator"));
+    await expect.poll(() => stream.events.at(-1)?.data).toContain("/stacks/cart/suspend");
+    world.rights.operator = world.rights.viewer;
+    world.nowMs += 15_000;
+    await expect.poll(() => stream.events.at(-1)?.data).not.toContain("/stacks/cart/suspend");
+  });
+
   test("loses a stack whose right is revoked", async () => {
     const { port, world } = await serve();
     const stream = await openEventStream(port, "/events", bearer("viewer"));

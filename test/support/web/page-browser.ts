@@ -2,11 +2,11 @@ import { type Browser, type BrowserContextOptions, chromium, type Page } from "p
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
 import { readPageAssets } from "../../../src/web/assets.ts";
 import type { HubLimits } from "../../../src/web/events/hub.ts";
-import type { RunningServer } from "../../../src/web/http/listener.ts";
 import { startPageServer } from "../../../src/web/page-server.ts";
 import { fakeView } from "../agent/fake-view.ts";
 import { NOW_MS } from "../documents/status-builder.ts";
 import { programPath } from "../real/programs.ts";
+import { startRoundRobin } from "./round-robin.ts";
 
 /** The status page in a browser tab, and its server. */
 export interface OpenPage {
@@ -104,15 +104,21 @@ async function servePage(document: PageDocument, timing: Partial<HubLimits>): Pr
   const assets = await readPageAssets();
   let nowMs = NOW_MS;
   const { view, setDocument } = fakeView(document);
-  let server: RunningServer | undefined;
-  async function start(port: number): Promise<void> {
-    server = await startPageServer(
-      { host: "127.0.0.1", port },
-      { view, assets, now: () => nowMs, timing },
+  let servers: readonly { close(): unknown }[] = [];
+  /** Starts two replicas behind a proxy. */
+  async function start(port: number): Promise<number> {
+    const options = { view, assets, now: () => nowMs, timing };
+    const replicas = await Promise.all(
+      [1, 2].map(async () => startPageServer({ host: "127.0.0.1", port: 0 }, options)),
     );
+    const proxy = await startRoundRobin(
+      replicas.map((each) => each.port),
+      port,
+    );
+    servers = [proxy, ...replicas];
+    return proxy.port;
   }
-  await start(0);
-  const port = server?.port ?? 0;
+  const port = await start(0);
   return {
     port: () => port,
     show: setDocument,
@@ -120,13 +126,10 @@ async function servePage(document: PageDocument, timing: Partial<HubLimits>): Pr
       nowMs += byMs;
     },
     async stopServer() {
-      await server?.close();
-      server = undefined;
+      await Promise.all(servers.map((each) => each.close()));
+      servers = [];
     },
     async startServer() {
-      // The ids of page updates include the server's start time, so advance the clock to keep them
-      // distinct from the old server's ids.
-      nowMs += 1_000;
       await start(port);
     },
   };

@@ -74,6 +74,11 @@ const oidc = section({
   usernamePrefix: z.string().default("oidc:").describe("Prefix of that name in role bindings."),
   groupsClaim: plainString.default("groups").describe("Claim with the user's groups."),
   groupsPrefix: z.string().default("oidc:").describe("Prefix of those groups in role bindings."),
+  sessionLength: text(checkDuration("1m", "24h"))
+    .optional()
+    .describe(
+      "How long a login lasts, 1m to 24h. The user keeps their groups for that long. If unset, until the ID token expires.",
+    ),
 }).refine((each) => each.clientSecretFile === undefined || each.clientSecretEnv === undefined, {
   message: "has two client secrets",
   params: { expected: "clientSecretFile or clientSecretEnv" },

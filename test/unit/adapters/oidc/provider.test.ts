@@ -17,7 +17,19 @@ test.each([
   ],
   [{ sub: "ada", groups: ["system:masters", "a"] }, { groupsPrefix: "" }, "oidc:ada", ["a"]],
 ])("%j with %j is %s in %j", (...[claims, settings, username, groups]) => {
-  expect(identify(claims, settings)).toEqual({ username, groups });
+  expect(identify(claims, settings)).toEqual({
+    username,
+    groups: [...groups, "lockstep:authenticated"],
+  });
+});
+
+test.each([
+  [{}, {}, expect.stringMatching(/overage.*assigned.*app roles/)],
+  [{ groups: ["a"] }, {}, undefined],
+  [{}, { groupsClaim: "roles" }, undefined],
+])("a groups overage with %j and %j warns: %s", (claims, settings, warning) => {
+  const overage = { sub: "ada", _claim_names: { groups: "src1" } };
+  expect(identify({ ...overage, ...claims }, settings).warning).toEqual(warning);
 });
 
 test.each([
