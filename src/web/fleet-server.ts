@@ -9,9 +9,9 @@ import type { RunningServer } from "./http/listener.ts";
 import { jsonResponse, textResponse, type WebResponse } from "./http/response.ts";
 import { startServer } from "./http/server.ts";
 import { isAllowedHost, PAGE_HEADERS } from "./page-server.ts";
+import { GROUP_STYLES } from "./views/badge.ts";
 import { renderDocument } from "./views/document.ts";
 import { HTML_TYPE } from "./views/reply.ts";
-import { GROUP_STYLES } from "./views/stack-list.ts";
 
 /** Requests within this time share one read of the repository. */
 const REUSE_MS = 5_000;

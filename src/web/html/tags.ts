@@ -36,5 +36,11 @@ export const html = {
   span: tag("span"),
   strong: tag("strong"),
   summary: tag("summary"),
+  table: tag("table"),
+  tbody: tag("tbody"),
+  td: tag("td"),
+  th: tag("th"),
+  thead: tag("thead"),
+  tr: tag("tr"),
   ul: tag("ul"),
 };

@@ -19,7 +19,7 @@ export function startFilters(main: Element): () => void {
 }
 
 function applyFilter(stack: Element): void {
-  const searchBox = stack.querySelector<HTMLInputElement>('input[type="search"]');
+  const searchBox = stack.querySelector<HTMLInputElement>(".filter input");
   const matchCounter = stack.querySelector(".matches");
   if (searchBox === null || matchCounter === null) return;
   const words = searchBox.value

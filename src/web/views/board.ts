@@ -1,7 +1,9 @@
+import { describeRef, followsBranch } from "../../core/config/git/ref.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
-import { countText } from "../../core/model/base/text.ts";
+import { countText, shortCommit } from "../../core/model/base/text.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import { groupByTier } from "../../core/report/messages/objects.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId, hint, scrollRegion, statusLink } from "../html/elements.ts";
 import { DECORATIVE, icon } from "../html/icon.ts";
 import { element, joinWithSpaces, type PageNode } from "../html/node.ts";
@@ -20,8 +22,59 @@ const GROUPS = [
   { group: "ready", label: "Ready", icon: "ready" },
 ] as const;
 
+/** A stack's objects, or why none can be shown. */
+export function renderObjects(context: StackContext): PageNode | undefined {
+  const { children, notEnforcing, objects, refusals } = context.stack.status;
+  if (notEnforcing !== undefined) {
+    return emptyNote(
+      "Not enforcing",
+      "Lockstep cannot compare the cluster with Git, so the state of the objects is unknown and drift is not reverted. It keeps retrying.",
+    );
+  }
+  // If the stack failed before its first pass, the list of errors (`refusals`) already explains why
+  // there are no objects.
+  if (context.stack.lastPassAt === "" && objects.length === 0 && refusals.length > 0) {
+    return undefined;
+  }
+  if (objects.length === 0 && (children?.total ?? 0) > 0) return undefined;
+  return objects.length === 0 ? renderNoObjects(context.stack) : renderBoard(context);
+}
+
+/** Explains why the stack has no objects, and what to do. */
+function renderNoObjects({ status, source, lastPassAt }: PageStack): PageNode {
+  const pathText = source.path === "." ? "" : ` under ${source.path}`;
+  if (lastPassAt === "") {
+    return emptyNote(
+      "Loading",
+      `Lockstep is fetching ${describeRef(source)} of ${source.url} and listing the objects in the cluster. They appear here when both are done.`,
+    );
+  }
+  if (status.window !== undefined && status.revision === "") {
+    return emptyNote("No active revision yet", "The first rollout begins when the window opens.");
+  }
+  if (status.revision === "") {
+    return emptyNote(
+      "No active revision yet",
+      status.tip === ""
+        ? `No commit of ${describeRef(source)} of ${source.url} has been read yet. Push one, or correct ${followsBranch(source) ? "source.url and source.branch" : "the source"} in the configuration.`
+        : "The latest commit is not applied because of the errors above. Push a fix, and Lockstep syncs it automatically.",
+    );
+  }
+  const advice = followsBranch(source)
+    ? `Add a YAML file, commit it and push it to branch ${source.branch}; Lockstep applies it automatically.`
+    : "Check source.path in the configuration.";
+  return emptyNote(
+    "No objects",
+    `Commit ${shortCommit(status.revision)} has no manifests${pathText}. ${advice}`,
+  );
+}
+
+function emptyNote(title: string, text: string): PageNode {
+  return html.section({ class: "empty" }, html.h3(title), html.p(text));
+}
+
 /** A stack's objects in tiers from left to right, with a search box and a checkbox per group. */
-export function renderBoard(context: StackContext): PageNode {
+function renderBoard(context: StackContext): PageNode {
   const { name: stackName, objects } = context.stack.status;
   // In a very large stack, only some objects get a card.
   const visibleObjects = objects.filter(({ id }) => context.cardIdOf(id) !== undefined);

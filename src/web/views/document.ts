@@ -10,7 +10,7 @@ import type { Page } from "./page.ts";
  * the script adds the text filter, dependency lines and, if there is an `id`, live updates.
  */
 export function renderDocument(
-  { id, title, cluster, main }: Omit<Page, "isFound"> & { readonly id?: string },
+  { id, title, cluster, navigation, main }: Omit<Page, "isFound"> & { readonly id?: string },
   nowMs: number,
   user?: string,
 ): string {
@@ -22,9 +22,9 @@ export function renderDocument(
   const body = element(
     "body",
     { "data-frame": id, "data-now": String(nowMs) },
-    html.a({ class: "skip", href: "#main" }, "Skip to the stacks"),
+    html.a({ class: "skip", href: "#main" }, "Skip to the content"),
     iconSprite(),
-    renderBanner(cluster, nowMs, user),
+    renderBanner({ cluster, navigation }, nowMs, user),
     main,
     element("footer", {}, note, statusLink()),
   );
@@ -46,7 +46,11 @@ function renderHead(title: string): PageNode {
   );
 }
 
-function renderBanner(cluster: string, nowMs: number, user: string | undefined): PageNode {
+function renderBanner(
+  { cluster, navigation }: Pick<Page, "cluster" | "navigation">,
+  nowMs: number,
+  user: string | undefined,
+): PageNode {
   return html.header(
     { class: "banner" },
     html.div(
@@ -55,6 +59,7 @@ function renderBanner(cluster: string, nowMs: number, user: string | undefined):
       element("h1", {}, "Lockstep"),
       cluster !== "" && html.span({ class: "cluster" }, `cluster ${cluster}`),
     ),
+    navigation,
     html.p(
       // `still` means not updating. The script changes it to `live` once it has connected.
       { id: "connection", class: "connection", role: "status", "data-connection": "still" },

@@ -48,34 +48,55 @@ const REVERTED_MAX = 5;
 const RESTARTS_MAX = 5;
 const WORKLOADS_PER_RESTART_MAX = 5;
 
-/**
- * The lists below the objects: checks, promotion, drift, fights, restarts, the pull request that proposes
- * drift as a change in Git, declined proposals, orphans, and warnings (the status field `lints`).
- */
-export function renderFindings(context: StackContext): ElementContent {
+/** What the newest commit still has to pass, and what it leaves behind. */
+export function renderProgress(context: StackContext): ElementContent {
+  const { status } = context.stack;
+  return renderLists(context, {
+    Checks: { entries: (status.checks ?? []).map((each) => renderCheck(each, context)) },
+    Promotion: { entries: renderPromotion(status) },
+    "No longer in Git": { entries: status.orphans.map((each) => renderOrphan(each, context)) },
+  });
+}
+
+/** Drift, fights, the pull request that proposes drift as a change in Git, and declined proposals. */
+export function renderDrifts(context: StackContext): ElementContent {
   const { stack, name } = context;
-  const { orphans, lints, fights, pullRequest, declined = [], restarts = [] } = stack.status;
-  const warnings = [...lints, ...(stack.status.children?.warnings ?? [])];
+  const { fights, pullRequest, declined = [] } = stack.status;
   const proposal = pullRequest && linkUrl(explainPullRequest(pullRequest), pullRequest.url);
-  return Object.entries<FindingList>({
-    Checks: { entries: (stack.status.checks ?? []).map((each) => renderCheck(each, context)) },
-    Promotion: { entries: renderPromotion(stack.status) },
+  return renderLists(context, {
     Drift: listDrifts(context),
     Fights: { entries: fights.map((each) => renderFight(each, context)) },
-    Restarts: {
-      entries: restarts.slice(0, RESTARTS_MAX).map((each) => renderRestart(each, context)),
-    },
     "Proposed changes": { entries: proposal === undefined ? [] : [quietEntry("alert", proposal)] },
     Declined: {
       entries: declined.map((each) =>
         quietEntry("alert", linkPullRequest(explainDeclined(each, name), stack, each.pullRequest)),
       ),
     },
-    "No longer in Git": { entries: orphans.map((each) => renderOrphan(each, context)) },
-    Warnings: {
-      entries: warnings.map(({ where, what }) => quietEntry("alert", html.code(where), " ", what)),
-    },
-  }).map(([title, list]) => renderList(context, title, list));
+  });
+}
+
+export function renderRestarts(context: StackContext): ElementContent {
+  const { restarts = [] } = context.stack.status;
+  const entries = restarts.slice(0, RESTARTS_MAX).map((each) => renderRestart(each, context));
+  return renderList(context, "Restarts", { entries });
+}
+
+export function listWarnings({ lints, children }: StackStatus): StackStatus["lints"] {
+  return [...lints, ...(children?.warnings ?? [])];
+}
+
+export function renderWarnings(context: StackContext): ElementContent {
+  const entries = listWarnings(context.stack.status).map(({ where, what }) =>
+    quietEntry("alert", html.code(where), " ", what),
+  );
+  return renderList(context, "Warnings", { entries });
+}
+
+function renderLists(
+  context: StackContext,
+  listsByTitle: Readonly<Record<string, FindingList>>,
+): ElementContent {
+  return Object.entries(listsByTitle).map(([title, list]) => renderList(context, title, list));
 }
 
 function renderCheck(check: CheckStatus, { name }: StackContext): PageNode {
@@ -113,11 +134,12 @@ function listDrifts(context: StackContext): FindingList {
 /** Only a pass that compared every object shows that there is no drift. */
 function explainNoDrift(status: StackStatus): string {
   const { children, notEnforcing, objects } = status;
-  if (objects.length === 0 || isStackOff(status)) return "";
+  if (objects.length === 0) return "The stack has no objects of its own.";
+  if (isStackOff(status)) return "The stack is off, so drift is not detected.";
   const rollout = rolloutOf(status);
   if (notEnforcing !== undefined || rollout === undefined) return "Drift is unknown.";
   // An unfinished rollout is reported even if some objects could not be compared.
-  if (rollout === "incomplete") return "";
+  if (rollout === "incomplete") return "None is listed, but the rollout has not finished.";
   return (children?.total ?? 0) > 0
     ? "No drift detected in its own objects."
     : "No drift detected.";

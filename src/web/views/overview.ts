@@ -1,3 +1,4 @@
+import type { Memos } from "../../core/model/base/memoize.ts";
 import { explainPullRequest } from "../../core/report/messages/adoption.ts";
 import { describeSize, GROUP_NAMES, groupStacks } from "../../core/report/messages/overview.ts";
 import { explainPromotion } from "../../core/report/messages/promotion.ts";
@@ -7,107 +8,80 @@ import { entryElement, hint, moreInStatus } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";
 import { type ElementContent, element, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
+import { GROUP_STYLES } from "./badge.ts";
 import { linkUrl } from "./forge-links.ts";
+import { renderHeader } from "./header.ts";
 import { groupPath, stackLink } from "./route.ts";
-import { GROUP_STYLES, renderListing, renderStackNames, renderStackRows } from "./stack-list.ts";
+import { renderListing, renderStackRows } from "./stack-list.ts";
 
-const HIDDEN_IF_EMPTY = new Set<StackGroup>([
-  "waiting",
-  "waiting-for-parent",
-  "observed",
-  "on-hold",
-]);
-
-/** The most stacks of each group on one page. */
-const PAGE_SIZES: Readonly<Record<StackGroup, number>> = {
-  failing: 50,
-  progressing: 25,
-  waiting: 25,
-  "waiting-for-parent": 25,
-  observed: 50,
-  "on-hold": 25,
-  paused: 25,
-  "in-sync": 200,
-};
-
+const PAGE_SIZE = 50;
 const PULL_REQUESTS_MAX = 20;
 
 type Groups = Readonly<Record<StackGroup, readonly PageStack[]>>;
 
-/** The totals, and the first page of each group, the most urgent first. */
-export function renderOverview(stacks: readonly PageStack[]): ElementContent {
+/** One page of all stacks, or of one group. */
+interface Selection {
+  readonly group?: StackGroup | undefined;
+  readonly page: number;
+}
+
+/** The totals, and one page of the table of stacks, the most urgent first. */
+export function renderOverview(
+  stacks: readonly PageStack[],
+  { group, page: requestedPage }: Selection,
+  memos: Memos,
+): ElementContent {
   const groups = groupStacks(stacks);
+  const listed = group === undefined ? STACK_GROUPS.flatMap((each) => groups[each]) : groups[group];
+  const pageCount = Math.max(1, Math.ceil(listed.length / PAGE_SIZE));
+  // A group can shrink while one of its last pages is open.
+  const page = Math.min(requestedPage, pageCount);
+  const rows = listed.slice((page - 1) * PAGE_SIZE, page * PAGE_SIZE);
   return [
-    renderTotals(stacks, groups, undefined),
-    STACK_GROUPS.map((group) => [
-      group === "in-sync" && renderPullRequests(stacks),
-      groups[group].length > 0 && renderGroup(group, groups[group], 1),
-    ]),
+    renderHeader({ title: describeSize(stacks.map(({ status }) => status)) }),
+    renderTotals(groups, stacks.length, group),
+    html.div(
+      { id: "stacks", class: "listing" },
+      rows.length === 0 ? hint("No stack is in this state.") : renderStackRows(rows, memos),
+      pageCount > 1 && renderPager({ group, page }, pageCount),
+    ),
+    group === undefined && renderPullRequests(stacks),
   ];
 }
 
-/** The totals, and one page of one group. */
-export function renderGroupPage(
-  stacks: readonly PageStack[],
-  { group, page }: { readonly group: StackGroup; readonly page: number },
-): ElementContent {
-  const groups = groupStacks(stacks);
-  return [renderTotals(stacks, groups, group), renderGroup(group, groups[group], page)];
-}
-
-function renderTotals(
-  stacks: readonly PageStack[],
-  groups: Groups,
-  currentGroup: StackGroup | undefined,
-): PageNode {
-  return html.section(
-    { id: "totals", class: "totals" },
-    html.h2(describeSize(stacks.map(({ status }) => status))),
+/** The count of each state, as a link that filters the table. That nothing fails is worth saying. */
+function renderTotals(groups: Groups, total: number, current: StackGroup | undefined): PageNode {
+  function renderTotal(group: StackGroup | undefined, count: number): PageNode {
+    const style = group && GROUP_STYLES[group];
+    return html.li(
+      { "data-tone": style && count > 0 ? style.tone : "quiet" },
+      html.a(
+        { href: groupPath(group), "aria-current": group === current ? "page" : undefined },
+        style && icon(style.iconName),
+        joinWithSpaces(element("b", {}, String(count)), group ? GROUP_NAMES[group] : "in all"),
+      ),
+    );
+  }
+  const shown = STACK_GROUPS.filter(
+    (group) => groups[group].length > 0 || group === "failing" || group === current,
+  );
+  return html.nav(
+    { id: "totals", class: "totals", "aria-label": "Stacks by state" },
     html.ul(
-      STACK_GROUPS.map((group) => {
-        const count = groups[group].length;
-        if (count === 0 && HIDDEN_IF_EMPTY.has(group)) return undefined;
-        const { tone, iconName } = GROUP_STYLES[group];
-        return html.li(
-          { "data-tone": count === 0 ? "quiet" : tone },
-          html.a(
-            { href: groupPath(group), "aria-current": group === currentGroup ? "page" : undefined },
-            joinWithSpaces(
-              element("b", {}, String(count)),
-              html.span(icon(iconName), GROUP_NAMES[group]),
-            ),
-          ),
-        );
-      }),
+      renderTotal(undefined, total),
+      shown.map((group) => renderTotal(group, groups[group].length)),
     ),
   );
 }
 
-function renderGroup(
-  group: StackGroup,
-  stacks: readonly PageStack[],
-  requestedPage: number,
-): PageNode {
-  const pageSize = PAGE_SIZES[group];
-  const pageCount = Math.max(1, Math.ceil(stacks.length / pageSize));
-  // A group can shrink while one of its last pages is open.
-  const page = Math.min(requestedPage, pageCount);
-  const stacksOnPage = stacks.slice((page - 1) * pageSize, page * pageSize);
-  const renderList = group === "in-sync" ? renderStackNames : renderStackRows;
-  const name = GROUP_NAMES[group];
-  const title = name.charAt(0).toUpperCase() + name.slice(1);
-  return renderListing(
-    { id: `group-${group}`, title, count: stacks.length },
-    stacksOnPage.length === 0 ? hint(`No stack is ${name}.`) : renderList(stacksOnPage),
-    pageCount !== 1 &&
-      html.nav(
-        { class: "pager", "aria-label": `Pages of stacks that are ${name}` },
-        joinWithSpaces(
-          html.span(`Page ${page} of ${pageCount}`),
-          page !== 1 && html.a({ href: groupPath(group, page - 1) }, "Previous"),
-          page !== pageCount && html.a({ href: groupPath(group, page + 1) }, "Next"),
-        ),
-      ),
+function renderPager({ group, page }: Selection, pageCount: number): PageNode {
+  return html.nav(
+    { class: "pager", "aria-label": "Pages" },
+    joinWithSpaces(
+      html.span(`Page ${page} of ${pageCount}`),
+      page !== 1 && html.a({ href: groupPath(group, page - 1) }, "Previous"),
+      page !== pageCount && html.a({ href: groupPath(group, page + 1) }, "Next"),
+    ),
   );
 }
 

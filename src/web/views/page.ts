@@ -1,16 +1,15 @@
 import type { Memos } from "../../core/model/base/memoize.ts";
 import { countText } from "../../core/model/base/text.ts";
-import { DETAILED_STACKS_MAX, groupStacks } from "../../core/report/messages/overview.ts";
+import { groupStacks } from "../../core/report/messages/overview.ts";
 import type { PageDocument, PageStack } from "../../core/report/page-document.ts";
-import { elementId } from "../html/elements.ts";
-import { type ElementContent, element, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { type ElementContent, element, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
-import { renderChildren } from "./children.ts";
-import { renderGroupPage, renderOverview } from "./overview.ts";
+import { stackState } from "./badge.ts";
+import { renderNavigation } from "./navigation.ts";
+import { renderOverview } from "./overview.ts";
 import type { Route } from "./route.ts";
-import { renderSearch, renderSearchForm } from "./search.ts";
-import { renderStack, stackState, stateLine } from "./stack.ts";
-import { findIncomingEdges } from "./stack-context.ts";
+import { renderSearch } from "./search.ts";
+import { renderStack } from "./stack.ts";
 
 /** A rendered route. */
 export interface Page {
@@ -18,6 +17,8 @@ export interface Page {
   readonly cluster: string;
   /** False if the route names an unknown stack. */
   readonly isFound: boolean;
+  /** The links in the banner. The login page has none. */
+  readonly navigation?: PageNode | undefined;
   /** The main element, which is the part that live updates replace. */
   readonly main: PageNode;
 }
@@ -27,17 +28,18 @@ export interface Page {
  *
  * @param memos Caches the rendering of stacks that have not changed.
  */
-export function renderRoute({ cluster, stacks }: PageDocument, route: Route, memos: Memos): Page {
+export function renderRoute(document: PageDocument, route: Route, memos: Memos): Page {
+  const { cluster, stacks } = document;
   const { summary, content, isFound = true } = renderContent(stacks, route, memos);
   const main = element(
     "main",
     { id: "main", tabindex: "-1" },
     // This element is invisible (`unseen`). Screen readers announce its changes.
     html.p({ class: "unseen", role: "status" }, summary),
-    (route.kind !== "home" || stacks.length > 1) && renderNavigation(route),
     content,
   );
-  return { title: `${summary} – Lockstep`, cluster, isFound, main };
+  const navigation = renderNavigation(document, route);
+  return { title: `${summary} – Lockstep`, cluster, isFound, navigation, main };
 }
 
 function renderContent(
@@ -45,41 +47,26 @@ function renderContent(
   route: Route,
   memos: Memos,
 ): { readonly summary: string; readonly content: ElementContent; readonly isFound?: boolean } {
-  function renderInFull(stack: PageStack): PageNode {
-    const incoming = findIncomingEdges(stack, stacks, memos);
-    return memos.call(renderStack, stack, ...renderChildren(stack, stacks), incoming);
-  }
   switch (route.kind) {
     case "home":
-      return { summary: summarizeStacks(stacks), content: renderHome(stacks, renderInFull) };
-    case "group":
-      return { summary: summarizeStacks(stacks), content: renderGroupPage(stacks, route) };
+    case "group": {
+      const selection = route.kind === "home" ? { page: 1 } : route;
+      const content =
+        stacks.length === 0 ? renderNoStacks() : renderOverview(stacks, selection, memos);
+      return { summary: summarizeStacks(stacks), content };
+    }
     case "search":
       return renderSearch(stacks, route.query);
     case "stack": {
       const stack = stacks.find(({ status }) => status.name === route.name);
       return stack === undefined
         ? { summary: "No such stack", content: renderMissingStack(route.name), isFound: false }
-        : { summary: summarizeStacks([stack]), content: renderInFull(stack) };
+        : {
+            summary: summarizeStacks([stack]),
+            content: renderStack(stack, route.tab, { stacks, memos }),
+          };
     }
   }
-}
-
-function renderHome(
-  stacks: readonly PageStack[],
-  renderInFull: (stack: PageStack) => PageNode,
-): ElementContent {
-  if (stacks.length === 0) return renderNoStacks();
-  if (stacks.length > DETAILED_STACKS_MAX) return renderOverview(stacks);
-  return [renderTableOfContents(stacks), stacks.map(renderInFull)];
-}
-
-function renderNavigation(route: Route): PageNode {
-  return html.div(
-    { id: "navigation", class: "navigation" },
-    route.kind !== "home" && html.a({ href: "/" }, "All stacks"),
-    renderSearchForm(route.kind === "search" ? route.query : ""),
-  );
 }
 
 /** A summary for the page title and screen readers: `shop: in sync at 1a2b3c4 (9 objects)`. */
@@ -90,17 +77,6 @@ function summarizeStacks(stacks: readonly PageStack[]): string {
   const { failing, "in-sync": inSync } = groupStacks(stacks);
   const failingText = failing.length === 0 ? "" : `, ${failing.length} failing`;
   return `${inSync.length} of ${countText(stacks.length, "stack")} in sync${failingText}`;
-}
-
-/** Links to the stacks further down the page. */
-function renderTableOfContents(stacks: readonly PageStack[]): ElementContent {
-  if (stacks.length < 2) return undefined;
-  const items = stacks.map((stack) => {
-    const { name } = stack.status;
-    const text = joinWithSpaces(html.strong(name), stateLine(stack));
-    return html.li(html.a({ href: `#${elementId("stack", name)}` }, text));
-  });
-  return html.nav({ class: "overview", "aria-label": "Stacks" }, html.ul(items));
 }
 
 function renderMissingStack(name: string): PageNode {

@@ -4,6 +4,7 @@ import { html } from "../html/tags.ts";
 import { jsonResponse, type WebResponse } from "../http/response.ts";
 import type { Visit } from "../http/route-table.ts";
 import { renderDocument } from "./document.ts";
+import { renderNavigation } from "./navigation.ts";
 
 export const HTML_TYPE = "text/html; charset=utf-8";
 
@@ -27,6 +28,9 @@ export function htmlReply(
   ...content: readonly ElementContent[]
 ): WebResponse {
   const main = element("main", { id: "main", tabindex: "-1" }, content);
-  const page = { title: `${title} – Lockstep`, cluster: visitor.read().cluster, main };
+  const document = visitor.read();
+  // A visitor who has not logged in is not even told the cluster's name.
+  const navigation = document.cluster === "" ? undefined : renderNavigation(document);
+  const page = { title: `${title} – Lockstep`, cluster: document.cluster, navigation, main };
   return { status, contentType: HTML_TYPE, body: renderDocument(page, nowMs, visitor.user) };
 }

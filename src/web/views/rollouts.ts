@@ -20,6 +20,7 @@ import {
   elementId,
   entryDetails,
   entryElement,
+  hint,
   joinFirst,
   olderEntries,
 } from "../html/elements.ts";
@@ -51,11 +52,20 @@ interface Entry {
   readonly isLastGood: boolean;
 }
 
+/** The newest stored rollout. The history has one on each line, so only the first is parsed. */
+export function findLastRollout({ rollouts = "" }: PageStack): RolloutRecord | undefined {
+  return parseRollouts(rollouts.split("\n", 1)[0])[0];
+}
+
+/** `3m ago`. A stack that was in sync when its history began was rolled out at some earlier time. */
+export function renderRolloutAge({ start, trigger }: RolloutRecord): ElementContent {
+  return [trigger === "found" && "over ", ago(start)];
+}
+
 /** The timeline of a stack's stored rollouts, newest first. */
-export function renderRollouts(context: StackContext): PageNode | undefined {
+export function renderRollouts(context: StackContext): PageNode {
   const { rollouts, status } = context.stack;
   const records = parseRollouts(rollouts);
-  if (records.length === 0) return undefined;
   const lastGood = findLastGood(records);
   const entries = records.map((record, index) => {
     // The history may have gaps, because good rollouts are kept longer than others. An adjacent
@@ -73,7 +83,9 @@ export function renderRollouts(context: StackContext): PageNode | undefined {
   return html.section(
     { id, class: "findings rollouts" },
     html.h3("Rollouts"),
-    html.ol({ class: "entries" }, entries.slice(0, expandedCount)),
+    records.length === 0
+      ? hint("No rollout is recorded yet.")
+      : html.ol({ class: "entries" }, entries.slice(0, expandedCount)),
     olderEntries(`${id}-older`, older.length, html.ol({ class: "entries" }, older)),
   );
 }

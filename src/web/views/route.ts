@@ -5,9 +5,9 @@ import { html } from "../html/tags.ts";
 /** The page that a browser shows. */
 export type Route =
   | { readonly kind: "home" }
-  | { readonly kind: "stack"; readonly name: string }
-  /** One page of the stacks that are in one state, such as `failing`. Pages count from 1. */
-  | { readonly kind: "group"; readonly group: StackGroup; readonly page: number }
+  | { readonly kind: "stack"; readonly name: string; readonly tab?: string | undefined }
+  /** One page of all stacks, or of those in one state, such as `failing`. Pages count from 1. */
+  | { readonly kind: "group"; readonly group: StackGroup | undefined; readonly page: number }
   | { readonly kind: "search"; readonly query: string };
 
 export const HOME: Route = { kind: "home" };
@@ -25,22 +25,24 @@ export function parseRoute(path: string, query: URLSearchParams): Route | undefi
     const group = STACK_GROUPS.find((each) => each === query.get("state"));
     const page = query.get("page") ?? "1";
     const isValidPage = /^[1-9]\d{0,5}$/.test(page);
-    return group !== undefined && isValidPage
+    return (group !== undefined || !query.has("state")) && isValidPage
       ? { kind: "group", group, page: Number(page) }
       : undefined;
   }
   const [, name] = /^\/stacks\/([^/]+)$/.exec(path) ?? [];
   if (name === undefined) return undefined;
   try {
-    return { kind: "stack", name: decodeURIComponent(name) };
+    const tab = /^[a-z]{1,20}$/.exec(query.get("tab") ?? "")?.[0];
+    return { kind: "stack", name: decodeURIComponent(name), tab };
   } catch {
     return undefined;
   }
 }
 
-export function stackPath(name: string): string {
+export function stackPath(name: string, tab?: string): string {
   // `encodeURIComponent` throws on a lone surrogate.
-  return `/stacks/${encodeURIComponent(name.replaceAll(/\p{Cs}/gu, "\uFFFD"))}`;
+  const path = `/stacks/${encodeURIComponent(name.replaceAll(/\p{Cs}/gu, "\uFFFD"))}`;
+  return tab === undefined ? path : `${path}?tab=${tab}`;
 }
 
 export function stackLink(name: string): PageNode {
@@ -51,6 +53,7 @@ export function objectPath(stack: string, id: string): string {
   return `${stackPath(stack)}/object?${new URLSearchParams({ id }).toString()}`;
 }
 
-export function groupPath(group: StackGroup, page = 1): string {
+export function groupPath(group: StackGroup | undefined, page = 1): string {
+  if (group === undefined) return page === 1 ? "/" : `/stacks?page=${page}`;
   return `/stacks?state=${group}${page === 1 ? "" : `&page=${page}`}`;
 }

@@ -6,6 +6,7 @@ import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId } from "../html/elements.ts";
 import { type ElementContent, element, joinWith } from "../html/node.ts";
 import { html } from "../html/tags.ts";
+import { stackPath } from "./route.ts";
 
 /** A dependency, as seen from one of its two objects. `id` is the other object. */
 export interface EdgeView {
@@ -79,7 +80,7 @@ export function createStackContext(
     stack,
     name: createObjectNamer(status),
     cardIdOf: (id) => cardIds.get(id),
-    hrefOf: (id) => (cardIds.has(id) ? `#${cardIds.get(id)}` : undefined),
+    hrefOf: (id) => (cardIds.has(id) ? `${stackPath(status.name)}#${cardIds.get(id)}` : undefined),
     targetsOf: (id) => targets.get(id) ?? [],
     dependentsOf: (id) => dependents.get(id) ?? [],
   };

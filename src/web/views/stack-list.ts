@@ -1,60 +1,53 @@
+import { Memos } from "../../core/model/base/memoize.ts";
 import { describeStack } from "../../core/report/messages/overview.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
-import type { StackGroup } from "../../core/report/verdict/effects.ts";
 import { elementId, hint } from "../html/elements.ts";
-import { type IconStyle, icon } from "../html/icon.ts";
 import { type ElementContent, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
+import { stackBadge, stackState } from "./badge.ts";
 import { commitLink } from "./forge-links.ts";
+import { findLastRollout, renderRolloutAge } from "./rollouts.ts";
 import { stackLink } from "./route.ts";
-import { stackState } from "./stack.ts";
+import { renderPodCount, renderVersions } from "./workloads.ts";
 
-/** The icon and colour of each group of stacks. */
-export const GROUP_STYLES: Readonly<Record<StackGroup, IconStyle>> = {
-  failing: { iconName: "alert", tone: "bad" },
-  progressing: { iconName: "rolling", tone: "moving" },
-  waiting: { iconName: "dash", tone: "quiet" },
-  "waiting-for-parent": { iconName: "dash", tone: "quiet" },
-  observed: { iconName: "dash", tone: "held" },
-  "on-hold": { iconName: "clock", tone: "held" },
-  paused: { iconName: "pause", tone: "held" },
-  "in-sync": { iconName: "ready", tone: "good" },
-};
+const COLUMNS = ["Stack", "State", "Version", "Pods", "Last rollout"];
 
-/** A list with a row for each stack: its name, its state and the reason for it, and its commit. */
-export function renderStackRows(stacks: readonly PageStack[]): PageNode {
-  return html.ul({ class: "rows" }, stacks.map(renderRow));
-}
-
-function renderRow(stack: PageStack): PageNode {
-  const { name, revision, tip } = stack.status;
-  const { group, cause } = describeStack(stack);
-  const state = stackState(stack).text;
-  const hasNewerTip = tip !== revision && tip !== "";
-  return html.li(
-    { id: elementId("row", name), "data-tone": GROUP_STYLES[group].tone },
-    icon(GROUP_STYLES[group].iconName),
-    html.p({ class: "row-name" }, stackLink(name)),
-    html.div(
-      { class: "row-text" },
-      cause !== "" && html.p(cause),
-      html.p({ class: cause === "" ? undefined : "hint" }, state),
-    ),
-    html.p(
-      { class: "row-facts" },
-      joinWithSpaces(
-        revision !== "" && commitLink(stack, revision),
-        hasNewerTip && html.span("latest ", commitLink(stack, tip)),
-      ),
-    ),
+/** A table with a row for each stack. */
+export function renderStackRows(stacks: readonly PageStack[], memos = new Memos()): PageNode {
+  return html.table(
+    { class: "table stacks" },
+    html.thead(html.tr(COLUMNS.map((each) => html.th({ scope: "col" }, each)))),
+    html.tbody(stacks.map((each) => memos.call(renderRow, each, memos))),
   );
 }
 
-/** A compact list of stack names, for stacks that are in sync. */
-export function renderStackNames(stacks: readonly PageStack[]): PageNode {
-  const names = stacks.map(({ status }) => status.name);
-  const items = names.map((name) => html.li({ id: elementId("name", name) }, stackLink(name)));
-  return html.ul({ class: "names" }, items);
+function renderRow(stack: PageStack, memos: Memos): PageNode {
+  const { name, revision } = stack.status;
+  const { group, cause } = describeStack(stack);
+  const rollout = findLastRollout(stack);
+  const commit = rollout?.commit ?? revision;
+  return html.tr(
+    // Releases up to 0.3.0 had a section with this id on the home page, which links may name.
+    { id: elementId("stack", name) },
+    html.th({ scope: "row", class: "row-name" }, stackLink(name)),
+    html.td(
+      { class: "row-state" },
+      stackBadge(stack),
+      group !== "in-sync" && html.p({ class: "row-text" }, cause || stackState(stack).text),
+    ),
+    html.td({ class: "row-version" }, renderVersions(stack)),
+    html.td({ class: "row-pods" }, renderPodCount(stack, memos)),
+    html.td(
+      { class: "row-rollout" },
+      html.p(
+        joinWithSpaces(
+          rollout && html.span(renderRolloutAge(rollout)),
+          commit !== "" && commitLink(stack, commit),
+          rollout && html.span({ class: "subject", title: rollout.subject }, rollout.subject),
+        ),
+      ),
+    ),
+  );
 }
 
 interface Heading {
@@ -78,6 +71,14 @@ export function renderListing(
 /** A listing of the first items, unless there are none. @param advice How to find the rest. */
 export function renderExcerpt(heading: Heading, list: PageNode, advice: string): ElementContent {
   if (heading.count === 0) return undefined;
-  const omittedCount = heading.count - list.children.length;
+  const omittedCount = heading.count - countItems(list);
   return renderListing(heading, list, omittedCount > 0 && hint(`${omittedCount} more; ${advice}`));
+}
+
+/** The items of a list, or the rows in the body of a table. */
+function countItems({ tag, children }: PageNode): number {
+  const body = children.at(-1);
+  return tag === "table" && typeof body === "object" && "tag" in body
+    ? body.children.length
+    : children.length;
 }

@@ -35,7 +35,9 @@ async function serve(timing: Partial<HubLimits> = {}): Promise<PageFixture> {
   return { ...fake, port: server.port, stop: async () => server.close() };
 }
 
-async function subscribe(port: number, path = "/events", headers = {}): Promise<EventStream> {
+const SHOP_EVENTS = "/events?page=/stacks/shop";
+
+async function subscribe(port: number, path = SHOP_EVENTS, headers = {}): Promise<EventStream> {
   const stream = await openEventStream(port, path, headers);
   cleanups.push(() => {
     stream.close();
@@ -102,15 +104,15 @@ describe("/events", () => {
   test.each([
     [
       "a page that was just loaded",
-      async (id: string, port: number) => subscribe(port, `/events?frame=${id}`),
+      async (id: string, port: number) => subscribe(port, `${SHOP_EVENTS}&frame=${id}`),
     ],
     [
       "a client that reconnects",
-      async (id: string, port: number) => subscribe(port, "/events", { "last-event-id": id }),
+      async (id: string, port: number) => subscribe(port, SHOP_EVENTS, { "last-event-id": id }),
     ],
   ])("%s gets a heartbeat, and then only changes", async (_, open) => {
     const { port, setDocument } = await serve();
-    const pageResponse = await httpRequest(port, "/");
+    const pageResponse = await httpRequest(port, "/stacks/shop");
     const id = /data-frame="([^"]+)"/.exec(pageResponse.body)?.[1] ?? "";
     const stream = await open(id, port);
     expect(await waitForEvents(stream, 1)).toEqual(["beat"]);
@@ -123,7 +125,7 @@ describe("/events", () => {
     async (id) => {
       const { port, setDocument } = await serve();
       setDocument(pageWithConfigMaps("a", "b"));
-      expect(await waitForEvents(await subscribe(port, `/events?frame=${id}`), 1)).toEqual([
+      expect(await waitForEvents(await subscribe(port, `${SHOP_EVENTS}&frame=${id}`), 1)).toEqual([
         "whole frame",
       ]);
     },
@@ -138,7 +140,7 @@ describe("/events", () => {
       setDocument(pageOf(...stacks.map((each) => (each.status.name === name ? failing : each))));
     }
     setDocument(pageOf(...stacks));
-    const home = await subscribe(port);
+    const home = await subscribe(port, "/events");
     const stackPage = await subscribe(port, "/events?page=/stacks/cart-api");
     await Promise.all([waitForEvents(home, 1), waitForEvents(stackPage, 1)]);
     showFailing("cart-web");
@@ -194,7 +196,7 @@ describe("/events", () => {
 
   test("rejects a reader above the limit, and accepts it once another has left", async () => {
     const { port } = await serve({ readersMax: 2 });
-    const streams = [await subscribe(port), await subscribe(port, "/events?page=/stacks/shop")];
+    const streams = [await subscribe(port), await subscribe(port, "/events")];
     const rejectedResponse = await httpRequest(port, "/events");
     expect([
       rejectedResponse.status,

@@ -98,8 +98,10 @@ describe("the probes", () => {
 
 describe("the page", () => {
   test.each([
-    ["/", "text/html; charset=utf-8", "ConfigMap/<wbr>shop/<wbr>&lt;b&gt;"],
-    ["/stacks/shop", "text/html; charset=utf-8", "ConfigMap/<wbr>shop/<wbr>&lt;b&gt;"],
+    ["/", "text/html; charset=utf-8", '<a href="/stacks/shop">'],
+    ["/stacks?page=2", "text/html; charset=utf-8", '<a href="/stacks/shop">'],
+    ["/stacks/shop?tab=diagnostics", "text/html; charset=utf-8", "Writes since startup"],
+    ["/stacks/shop?tab=drift", "text/html; charset=utf-8", "ConfigMap/<wbr>shop/<wbr>&lt;b&gt;"],
     ["/search?q=%3Cb%3E", "text/html; charset=utf-8", "0 objects match “&lt;b&gt;”"],
     ["/assets/page.css", "text/css; charset=utf-8", "p{}"],
     ["/status.json", "application/json; charset=utf-8", "ConfigMap/shop/<b>"],

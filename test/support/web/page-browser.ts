@@ -60,9 +60,12 @@ async function takeIdleTab(browser: Browser): Promise<Page | undefined> {
 export async function openPage(
   browser: Browser,
   document: PageDocument,
-  options: BrowserContextOptions & { readonly timing?: Partial<HubLimits> } = {},
+  options: BrowserContextOptions & {
+    readonly timing?: Partial<HubLimits>;
+    readonly path?: string;
+  } = {},
 ): Promise<OpenPage> {
-  const { timing = { coalesceMs: 20 }, ...contextOptions } = options;
+  const { timing = { coalesceMs: 20 }, path = "/", ...contextOptions } = options;
   const servedPage = await servePage(document, timing);
   const isReusable = Object.keys(contextOptions).length === 0;
   const page =
@@ -74,7 +77,7 @@ export async function openPage(
   });
   page.on("pageerror", (error) => consoleErrors.push(error.message));
   const url = `http://127.0.0.1:${servedPage.port()}/`;
-  await page.goto(url);
+  await page.goto(new URL(path, url).href);
   if (contextOptions.javaScriptEnabled !== false) {
     await page.waitForSelector('[data-connection="live"]');
   }

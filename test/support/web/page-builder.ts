@@ -1,4 +1,5 @@
 import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { Inspection, PodSummary } from "../../../src/core/report/inspection.ts";
 import type {
   PageDocument,
   PageStack,
@@ -22,6 +23,30 @@ export function pageStack(status: StackStatus, overrides: Partial<PageStack> = {
     edges: [],
     passes: [],
     ...overrides,
+  };
+}
+
+/** An object with one pod for each condition. */
+export function inspectPods(
+  name: string,
+  ...conditions: readonly PodSummary["condition"][]
+): Inspection {
+  const pods = conditions.map((condition, index) => ({
+    name: `${name}-${index}`,
+    namespace: "shop",
+    createdAt: ago(600),
+    condition,
+    state: condition,
+    containers: [],
+  }));
+  return {
+    groups: [{ owners: [], isOld: false, pods }],
+    readWarnings: async () => [],
+    readManifests: () => ({ git: undefined, live: undefined }),
+    readTerminationMessage: () => "",
+    readLog() {
+      throw new Error("these pods have no containers");
+    },
   };
 }
 

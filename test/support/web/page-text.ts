@@ -11,6 +11,11 @@ export function renderPage(document: PageDocument, route: Route = HOME): PageNod
   return renderRoute(document, route, new Memos()).main;
 }
 
+/** The main element of a tab of the document's first stack. */
+export function renderStackPage(document: PageDocument, tab?: string): PageNode {
+  return renderPage(document, { kind: "stack", name: document.stacks[0]?.status.name ?? "", tab });
+}
+
 /** Elements that are rendered on their own line. */
 const BLOCK_TAGS: ReadonlySet<string> = new Set([
   "p",
@@ -25,6 +30,8 @@ const BLOCK_TAGS: ReadonlySet<string> = new Set([
   "header",
   "dl",
   "label",
+  "th",
+  "td",
 ]);
 
 /** The visible text, one line per block, without graphics. */

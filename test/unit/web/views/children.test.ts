@@ -16,12 +16,13 @@ const FILES = {
 test("a parent's page lists its children, the failing ones with their cause", async () => {
   const { manager } = await runParent(FILES);
   const page = renderPage(manager.view.read(), { kind: "stack", name: "prod" });
-  expect(withClass(page, "state").flatMap(pageLines)).toEqual([
+  expect(withClass(page, "sentence").flatMap(pageLines)).toEqual([
     expect.stringMatching(/^out of sync at \w+, 1 of 3 children in sync$/),
   ]);
-  expect(withClass(page, "listing").map(linkTargets)).toEqual([
-    ["/stacks/b", "/stacks/c"],
-    ["/stacks/a"],
+  expect(withClass(page, "listing").flatMap(linkTargets)).toEqual([
+    "/stacks/b",
+    "/stacks/c",
+    "/stacks/a",
   ]);
   expect(withClass(page, "row-text").map((each) => pageLines(each)[0])).toEqual([
     expect.stringContaining("apps/b/b.yaml"),
@@ -48,7 +49,7 @@ test("a child's page links to its parent, and to the configured forge", async ()
     Array.from({ length: 4 }, () => ({ forge: "gitea", api, repository: "team/prod" })),
   );
   const page = renderPage(document, { kind: "stack", name: "a" });
-  expect(withClass(page, "facts").flatMap(linkTargets)).toContain("/stacks/prod");
+  expect(withClass(page, "trail").flatMap(linkTargets)).toContain("/stacks/prod");
 });
 
 test("a child's page has no warning about the namespace that was created for it", async () => {

@@ -4,7 +4,13 @@ import type { PageNode } from "../../../../src/web/html/node.ts";
 import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
 import { clusterPage } from "../../../support/web/cluster-page.ts";
 import { pageOf, pageStack } from "../../../support/web/page-builder.ts";
-import { linkTargets, pageLines, renderPage, withClass } from "../../../support/web/page-text.ts";
+import {
+  linkTargets,
+  pageLines,
+  renderPage,
+  renderStackPage,
+  withClass,
+} from "../../../support/web/page-text.ts";
 
 /**
  * 30 stacks with 20 objects each. `mail-worker`, `payments-api` and `search-web` are failing, and
@@ -21,31 +27,28 @@ function search(query: string, document: PageDocument = CLUSTER): PageNode {
 }
 
 describe("the overview", () => {
-  // The last column is 1 if the page shows totals instead.
-  test.each([
-    [8, 8, 0],
-    [9, 0, 1],
-  ])("with %i stacks shows %i of them in full", (count, fullCount, totalsCount) => {
+  test.each([1, 8, 9])("is a table, also with %i stacks", (count) => {
     const page = renderPage(clusterPage(count));
-    expect(withClass(page, "stack")).toHaveLength(fullCount);
-    expect(withClass(page, "totals")).toHaveLength(totalsCount);
+    expect(withClass(page, "row-name")).toHaveLength(count);
+    expect(withClass(page, "card")).toEqual([]);
   });
 
-  test("gives the totals, and then the stacks that are not in sync, failing ones first", () => {
+  test("gives the totals, and then the stacks, failing ones first", () => {
     const page = renderPage(CLUSTER);
     expect(textOf(page, "totals")).toEqual([
-      "30 stacks, 600 objects",
+      "30 in all",
       "3 failing",
       "1 in progress",
       "1 suspended or off",
       "25 in sync",
     ]);
-    expect(textOf(page, "row-name")).toEqual([
+    expect(textOf(page, "row-name").slice(0, 6)).toEqual([
       "mail-worker",
       "payments-api",
       "search-web",
       "orders-web",
       "billing-worker",
+      "billing-api",
     ]);
     expect(textOf(page, "row-text")).toContain(
       "apps/search-web/server.yaml:9:3: kind is missing; expected a kind such as Deployment",
@@ -53,24 +56,25 @@ describe("the overview", () => {
     expect(linkTargets(page)).toContain("https://github.com/team/platform/pull/412");
   });
 
-  test("the pages of a group list each of its stacks once", () => {
-    const cluster = clusterPage(450);
-    const pages = [1, 2, 3, 4].map((page) =>
-      textOf(renderPage(cluster, { kind: "group", group: "in-sync", page }), "names"),
-    );
-    // 445 stacks are in sync. Page 4 does not exist, so it shows the last page.
-    expect(pages.map((names) => names.length)).toEqual([200, 200, 45, 45]);
-    expect(new Set(pages.flat()).size).toBe(445);
-    expect(withClass(renderPage(cluster), "pager").flatMap(linkTargets)).toEqual([
-      "/stacks?state=in-sync&page=2",
-    ]);
+  test.each([
+    [undefined, [50, 50, 20, 20], "/stacks?page=2"],
+    ["in-sync", [50, 50, 15, 15], "/stacks?state=in-sync&page=2"],
+  ] as const)("the pages of the group %s list each of its stacks once", (group, counts, next) => {
+    const cluster = clusterPage(120);
+    // Page 4 does not exist, so it shows the last page.
+    const pages = [1, 2, 3, 4].map((page) => renderPage(cluster, { kind: "group", group, page }));
+    const names = pages.map((page) => textOf(page, "row-name"));
+    expect(names.map(({ length }) => length)).toEqual(counts);
+    expect(new Set(names.flat()).size).toBe(names.slice(0, 3).flat().length);
+    expect(withClass(pages[0], "pager").flatMap(linkTargets)).toEqual([next]);
   });
 
   test("a stack that cannot start is failing, not loading", () => {
     const refusals = [{ id: "", code: "no-work-folder", message: "the stack cannot start" }];
     const status = stackStatus({ revision: "", inSync: false, refusals });
-    const page = renderPage(pageOf(pageStack(status, { lastPassAt: "" })));
-    expect(textOf(page, "state")).toEqual(["a request failed (no-work-folder)"]);
+    const page = renderStackPage(pageOf(pageStack(status, { lastPassAt: "" })));
+    expect(textOf(page, "badge")).toEqual(["Error"]);
+    expect(textOf(page, "sentence")).toEqual(["a request failed (no-work-folder)"]);
     expect(textOf(page, "empty")).toEqual([]);
   });
 });

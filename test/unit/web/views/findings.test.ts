@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
 import { pageOf, pageStack } from "../../../support/web/page-builder.ts";
-import { pageLines, renderPage, withClass } from "../../../support/web/page-text.ts";
+import { pageLines, renderStackPage, withClass } from "../../../support/web/page-text.ts";
 
 test.each<readonly [Partial<StackStatus>, string]>([
   [{}, "No drift detected."],
@@ -11,6 +11,6 @@ test.each<readonly [Partial<StackStatus>, string]>([
   [{ inSync: false }, "Drift is unknown."],
 ])("for a stack with %j and no drift, the page says: %s", (fields, text) => {
   const status = stackStatus({ objects: [objectStatus("ConfigMap/shop/a")], ...fields });
-  const page = renderPage(pageOf(pageStack(status)));
+  const page = renderStackPage(pageOf(pageStack(status)), "drift");
   expect(withClass(page, "findings").flatMap(pageLines)).toEqual(["Drift", text]);
 });

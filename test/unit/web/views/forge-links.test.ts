@@ -4,7 +4,7 @@ import { maskCredentials } from "../../../../src/core/model/base/masking.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { stackStatus } from "../../../support/documents/status-builder.ts";
 import { pageOf, pageStack } from "../../../support/web/page-builder.ts";
-import { linkTargets, renderPage } from "../../../support/web/page-text.ts";
+import { linkTargets, renderStackPage, withClass } from "../../../support/web/page-text.ts";
 
 const COMMIT = stackStatus().revision;
 
@@ -14,7 +14,12 @@ function linksOf(
   forge?: ForgeAddress,
 ): readonly string[] {
   const source = { url, branch: "main", path: "." };
-  return linkTargets(renderPage(pageOf(pageStack(stackStatus(status), { source, forge }))));
+  const document = pageOf(pageStack(stackStatus(status), { source, forge }));
+  const overview = renderStackPage(document);
+  const panels = [overview, renderStackPage(document, "drift")].map((each) =>
+    withClass(each, "panel"),
+  );
+  return [...withClass(overview, "facts"), ...panels.flat()].flatMap(linkTargets);
 }
 
 test.each<readonly [string, string, ForgeAddress?]>([

@@ -14,12 +14,18 @@ import { emptyPage, newStacksPage } from "../../../support/web/empty-pages.ts";
 import { largePage } from "../../../support/web/large-page.ts";
 import { pageEdge, pageOf, pageStack, passRecord } from "../../../support/web/page-builder.ts";
 import { driftPage, fightPage, heldPage } from "../../../support/web/page-documents.ts";
-import { pageLines, renderPage, withClass } from "../../../support/web/page-text.ts";
+import {
+  linkTargets,
+  pageLines,
+  renderPage,
+  renderStackPage,
+  withClass,
+} from "../../../support/web/page-text.ts";
 import { stalledPage } from "../../../support/web/stalled-page.ts";
 
 /** Renders the page, and returns the text of the elements with this CSS class. */
-function textOfClass(document: PageDocument, className: string): readonly string[] {
-  return withClass(renderPage(document), className).flatMap(pageLines);
+function textOfClass(document: PageDocument, className: string, tab?: string): readonly string[] {
+  return withClass(renderStackPage(document, tab), className).flatMap(pageLines);
 }
 
 function shopPage(overrides: Partial<StackStatus>): PageDocument {
@@ -34,23 +40,20 @@ test.each([
   ["several stacks", newStacksPage(), "1 of 3 stacks in sync, 1 failing"],
 ])("the page title and the screen reader text summarize %s", (_, document, text) => {
   expect(renderRoute(document, HOME, new Memos()).title).toBe(`${text} – Lockstep`);
-  // The class `unseen` marks text for screen readers only.
-  expect(textOfClass(document, "unseen")[0]).toBe(text);
+  expect(pageLines(renderPage(document))[0]).toBe(text);
 });
 
 describe("the header of a stack", () => {
-  test("shows the commit, the source and the time of the last pass", () => {
-    expect(textOfClass(shopPage({}), "stack-head")).toEqual([
+  test("shows a badge with the sentence below it, the commit and the source", () => {
+    expect(textOfClass(shopPage({}), "head")).toEqual([
+      "All stacks",
       "shop",
+      "In sync",
       "in sync at 1a2b3c4 (1 object)",
       "Commit",
       "1a2b3c4",
       "Source",
       "https://git.example/team/stack, branch main",
-      "Writes since startup",
-      "0",
-      "Last checked",
-      "4s ago",
     ]);
   });
 
@@ -65,15 +68,47 @@ describe("the header of a stack", () => {
         source: { url: "../repo", branch: "main", path: "deploy" },
       }),
     );
-    const text = textOfClass(document, "stack-head").join(" ");
+    const text = textOfClass(document, "head").join(" ");
     expect(text).toContain("Latest fffffff (not active)");
     expect(text).toContain("Mode observe (nothing is written)");
     expect(text).toContain("../repo, branch main, deploy");
   });
 });
 
+describe("tabs", () => {
+  test("are links, and count what needs attention", () => {
+    const [tabs] = withClass(renderStackPage(driftPage()), "tabs");
+    expect(linkTargets(tabs)).toContain("/stacks/elastic?tab=drift");
+    expect(pageLines(tabs).join()).toMatch(/^Overview.*HistoryDrift 1Diagnostics 1$/);
+  });
+
+  test.each([
+    ["overview", "ConfigMap/elastic/old-settings: no longer in Git, kept: pruning is off"],
+    ["history", "because Secret/elastic/users changed"],
+    ["drift", "kubectl-edit changed spec.replicas"],
+    ["diagnostics", "the autoscaler of this Deployment owns replicas"],
+    ["diagnostics", "Last checked 4s ago Writes since startup"],
+    ["diagnostics", "Passes"],
+  ])("only the tab %s shows: %s", (tab, text) => {
+    const tabs = ["overview", "history", "drift", "diagnostics"].filter((each) =>
+      pageLines(renderStackPage(driftPage(), each)).join(" ").includes(text),
+    );
+    expect(tabs).toEqual([tab]);
+  });
+
+  test("an unknown one is the first", () => {
+    expect(renderStackPage(driftPage(), "gone")).toEqual(renderStackPage(driftPage()));
+  });
+
+  test("an object's name on another tab leads to its card", () => {
+    const cards = withClass(renderStackPage(driftPage()), "card");
+    const [link] = withClass(renderStackPage(driftPage(), "drift"), "entries").flatMap(linkTargets);
+    expect(cards.map(({ attributes }) => `/stacks/elastic#${attributes["id"]}`)).toContain(link);
+  });
+});
+
 test("a stack without objects says why it has none", () => {
-  expect(textOfClass(newStacksPage(), "empty")).toEqual([
+  expect(newStacksPage().stacks.flatMap((each) => textOfClass(pageOf(each), "empty"))).toEqual([
     "Loading",
     "Lockstep is fetching branch main of https://git.example/team/stack and listing the objects in the cluster. They appear here when both are done.",
     "No objects",
@@ -122,7 +157,7 @@ describe("tiers", () => {
       ["Stalled 1", "Held 10", "In progress 11", "Ready 478"],
     ],
   ])("%s", (...[, document, areReadyShown, counts]) => {
-    const page = renderPage(document);
+    const page = renderStackPage(document);
     expect(withClass(page, "switch").map((each) => pageLines(each).join(" "))).toEqual(counts);
     expect(withClass(page, "show-ready").map(({ attributes }) => "checked" in attributes)).toEqual([
       areReadyShown,
@@ -133,7 +168,7 @@ describe("tiers", () => {
   });
 
   test("a filter switch's tooltip lists its phases", () => {
-    const titles = withClass(renderPage(heldPage()), "switch").map(
+    const titles = withClass(renderStackPage(heldPage()), "switch").map(
       ({ attributes }) => attributes["title"],
     );
     expect(titles).toEqual([
@@ -150,7 +185,7 @@ describe("tiers", () => {
         phase: index < 2400 ? "Ready" : "ApplyingChanges",
       }),
     );
-    const page = renderPage(shopPage({ objects }));
+    const page = renderStackPage(shopPage({ objects }));
     // The page labels the group `moving` as "In progress".
     expect(
       withClass(page, "card").filter((each) => each.attributes["data-group"] === "moving"),
@@ -161,7 +196,7 @@ describe("tiers", () => {
 });
 
 test("drift shows the manager, the change, the time, the attribution and the outcome", () => {
-  expect(textOfClass(driftPage(), "entries")).toEqual([
+  expect(textOfClass(driftPage(), "entries", "drift")).toEqual([
     "Deployment/elastic/web: kubectl-edit changed spec.replicas from 3 to 5",
     "not reverted yet 42s ago Update according to managedFields",
     'ConfigMap/elastic/settings: k9s changed data.mode from "calm" to "loud"',
@@ -172,10 +207,6 @@ test("drift shows the manager, the change, the time, the attribution and the out
     "reverted field manager unknown",
     'Deployment/elastic/web: argocd changed spec.strategy.type from "Recreate" to "RollingUpdate"',
     "ignored by a rule 1d ago Update according to managedFields",
-    // Restarts, orphans and manifest warnings use the same CSS class.
-    "restarted 1 consumer because Secret/elastic/users changed, 3m ago: Deployment/elastic/web",
-    "ConfigMap/elastic/old-settings: no longer in Git, kept: pruning is off",
-    "elastic/web.yaml:12:5 the autoscaler of this Deployment owns replicas; leave them out",
   ]);
 });
 
@@ -188,7 +219,10 @@ test.each([
   ["failed", "bad"],
   ["contested", "bad"],
 ])("drift with the action %j is coloured as %j", (action, tone) => {
-  const page = renderPage(shopPage({ drift: [driftStatus("ConfigMap/shop/a", { action })] }));
+  const page = renderStackPage(
+    shopPage({ drift: [driftStatus("ConfigMap/shop/a", { action })] }),
+    "drift",
+  );
   const [list] = withClass(page, "entries");
   expect(JSON.stringify(list?.children[0])).toContain(`"data-tone":"${tone}"`);
 });
@@ -200,7 +234,7 @@ describe("reverted drift", () => {
   );
 
   test("is collapsed beyond the newest five, with a note on how long it is kept", () => {
-    const page = renderPage(shopPage({ drift: [openDrift, ...revertedDrifts] }));
+    const page = renderStackPage(shopPage({ drift: [openDrift, ...revertedDrifts] }), "drift");
     // Of the nine entries, the open one and five reverted ones are shown. Three are collapsed.
     const listLengths = withClass(page, "entries").map((each) => each.children.length);
     expect(listLengths).toEqual([6, 3]);
@@ -214,24 +248,27 @@ describe("reverted drift", () => {
   });
 
   test("is not collapsed with five entries, and has no note if nothing was reverted", () => {
-    const pageWithFiveReverts = renderPage(
+    const pageWithFiveReverts = renderStackPage(
       shopPage({ drift: [openDrift, ...revertedDrifts.slice(0, 5)] }),
+      "drift",
     );
     expect(withClass(pageWithFiveReverts, "older")).toEqual([]);
-    expect(JSON.stringify(renderPage(shopPage({ drift: [openDrift] })))).not.toContain(
-      "Reverted drift stays",
-    );
+    expect(
+      JSON.stringify(renderStackPage(shopPage({ drift: [openDrift] }), "drift")),
+    ).not.toContain("Reverted drift stays");
   });
 
   test("shows when a deletion was noticed, since the cluster records no time for it", () => {
     const deleted = driftStatus("ConfigMap/shop/a", { class: "missing", at: "", seenAt: ago(60) });
-    expect(textOfClass(shopPage({ drift: [deleted] }), "entry-facts")[0]).toContain("seen 1m ago");
+    expect(textOfClass(shopPage({ drift: [deleted] }), "entry-facts", "drift")[0]).toContain(
+      "seen 1m ago",
+    );
   });
 });
 
 test("a fight shows the managers, and whether reverts continue", () => {
   // The first two lines are a drift entry, which uses the same CSS class.
-  expect(textOfClass(fightPage(), "entries").slice(2)).toEqual([
+  expect(textOfClass(fightPage(), "entries", "drift").slice(2)).toEqual([
     "Deployment/elastic/web: k9s and kubectl-scale changed spec.replicas 7 times",
     "Contested: further reverts are rate-limited last 12s ago first 8m ago",
   ]);
@@ -241,7 +278,7 @@ test("a fight shows the managers, and whether reverts continue", () => {
     { ...fight, path: "", managers: [], contested: true, nextRevertAt: "2026-01-01T00:00:00Z" },
     { ...fight, path: "/data/x", managers: ["k9s"], contested: false },
   ];
-  expect(textOfClass(shopPage({ fights }), "entries")).toEqual([
+  expect(textOfClass(shopPage({ fights }), "entries", "drift")).toEqual([
     "ConfigMap/shop/a: k9s changed data 3 times",
     "Contested: reverts are paused until the changes stop last 12s ago first 8m ago",
     "ConfigMap/shop/a: an unknown field manager changed the whole object 3 times",
@@ -268,7 +305,7 @@ test("the list of passes shows what each did, and counts the idle ones", () => {
     passRecord({ at: ago(61), inSync: false, quietPasses: 1 }),
   ];
   const status = stackStatus({ objects: [objectStatus("ConfigMap/shop/a")] });
-  expect(textOfClass(pageOf(pageStack(status, { passes })), "pass-list")).toEqual([
+  expect(textOfClass(pageOf(pageStack(status, { passes })), "pass-list", "diagnostics")).toEqual([
     "in sync",
     "5s ago 1a2b3c4 took 84 ms then 12 passes without changes",
     "2 applied, 1 reverted, 1 failed, 3 held",

@@ -2,12 +2,14 @@ import { expect, test } from "vitest";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { ago, objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
 import { pageOf, pageStack } from "../../../support/web/page-builder.ts";
-import { pageLines, renderPage, withClass } from "../../../support/web/page-text.ts";
+import { pageLines, renderStackPage, withClass } from "../../../support/web/page-text.ts";
 
 /** The text of the lists on the page of one stack. */
 function entryLines(overrides: Partial<StackStatus>): readonly string[] {
   const status = stackStatus({ objects: [objectStatus("ConfigMap/shop/a")], ...overrides });
-  return withClass(renderPage(pageOf(pageStack(status))), "entries").flatMap(pageLines);
+  return withClass(renderStackPage(pageOf(pageStack(status)), "history"), "entries").flatMap(
+    pageLines,
+  );
 }
 
 test("the newest five restarts are shown, each with its cause, its time and up to five workloads", () => {

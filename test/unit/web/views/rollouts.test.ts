@@ -4,14 +4,20 @@ import { renderHtml } from "../../../../src/web/html/serializer.ts";
 import { BAD, GOOD, ROLLBACK } from "../../../support/documents/incidents.ts";
 import { NOW_MS, objectStatus } from "../../../support/documents/status-builder.ts";
 import { incidentPage, ROLLOUTS, rolledBackPage } from "../../../support/web/incident-pages.ts";
-import { linkTargets, pageLines, renderPage, withClass } from "../../../support/web/page-text.ts";
+import {
+  linkTargets,
+  pageLines,
+  renderPage,
+  renderStackPage,
+  withClass,
+} from "../../../support/web/page-text.ts";
 
 const REPOSITORY = "https://github.com/team/shop";
 // `ROLLOUTS` has 20 records, newest first. The newest is the rollback of the failed one.
 const [ROLLED_BACK, FAILED, LAST_GOOD] = ROLLOUTS;
 
 function timelineOf(records = ROLLOUTS) {
-  return withClass(renderPage(incidentPage({}, records)), "rollouts")[0];
+  return withClass(renderStackPage(incidentPage({}, records), "history"), "rollouts")[0];
 }
 
 test("the timeline gives each rollout's outcome, cause, author and versions", () => {
@@ -32,7 +38,7 @@ test("the timeline gives each rollout's outcome, cause, author and versions", ()
 test("a rollback links to the same comparison as the rollout that it undid", () => {
   const links = linkTargets(timelineOf([ROLLED_BACK, FAILED, LAST_GOOD]));
   const comparison = `${REPOSITORY}/compare/${GOOD}...${BAD}`;
-  expect(links.filter((each) => !each.startsWith("#") && !each.includes("/commit/"))).toEqual([
+  expect(links.filter((each) => !each.includes("#") && !each.includes("/commit/"))).toEqual([
     comparison,
     comparison,
     `${REPOSITORY}/pull/412`,
@@ -49,7 +55,7 @@ test("during a rollback, an object's declared version is shown as the one that i
   const version = { declared: "1.4.0", running: ["1.5.0"] };
   const objects = [objectStatus("Deployment.apps/shop/db", { version })];
   const page = incidentPage({ objects, rollback: ROLLBACK });
-  for (const view of [renderPage(page), renderPage(page, { kind: "search", query: "db" })]) {
+  for (const view of [renderStackPage(page), renderPage(page, { kind: "search", query: "db" })]) {
     expect(pageLines(view).join("\n")).toContain("runs 1.5.0, going back to 1.4.0");
   }
 });
@@ -61,8 +67,8 @@ test("older rollouts are collapsed, but never the last good one", () => {
   expect(pageLines(timelineOf([...failures, ...ROLLOUTS.slice(2, 5)]))).toContain("2 older");
 });
 
-test("a stack without rollouts has no timeline", () => {
-  expect(timelineOf([])).toBeUndefined();
+test("a stack without rollouts says so", () => {
+  expect(pageLines(timelineOf([]))).toEqual(["Rollouts", "No rollout is recorded yet."]);
 });
 
 test("stored text and addresses cannot add markup or scripts", () => {
@@ -74,11 +80,13 @@ test("stored text and addresses cannot add markup or scripts", () => {
     { ...record, held: [text], versions },
     LAST_GOOD,
   ]);
-  expect(renderHtml(renderPage(document), NOW_MS)).not.toMatch(/<img|\u202E|javascript:|compare/);
+  expect(renderHtml(renderStackPage(document, "history"), NOW_MS)).not.toMatch(
+    /<img|\u202E|javascript:|compare/,
+  );
 });
 
 test("the page explains a rollback, a window and a hot-fix, and links their pull requests", () => {
-  const [incidents] = withClass(renderPage(rolledBackPage()), "incidents");
+  const [incidents] = withClass(renderStackPage(rolledBackPage()), "incidents");
   const labels = pageLines(incidents).map((line) => line.split(" ")[0]);
   expect(labels).toEqual(["Rollback", "Window", "Hot-fix", "Revert"]);
   expect(linkTargets(incidents)).toEqual(["https://git.example/pulls/7", `${REPOSITORY}/pull/413`]);

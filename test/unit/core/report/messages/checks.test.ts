@@ -9,7 +9,7 @@ import { describeStack } from "../../../../../src/core/report/messages/overview.
 import { NOW_MS, objectStatus, stackStatus } from "../../../../support/documents/status-builder.ts";
 import { graphOf } from "../../../../support/plan/graph-builders.ts";
 import { pageOf, pageStack } from "../../../../support/web/page-builder.ts";
-import { pageLines, renderPage, withClass } from "../../../../support/web/page-text.ts";
+import { pageLines, renderStackPage, withClass } from "../../../../support/web/page-text.ts";
 
 const WEB = "Deployment.apps/shop/web";
 
@@ -55,9 +55,9 @@ test("status and the page also list a check that holds nothing", () => {
   expect(renderStatus({ stacks: [status] }, { nowMs: NOW_MS, palette: PLAIN })).toContain(
     "  check: errors passes: 0.2\n",
   );
-  expect(withClass(renderPage(pageOf(pageStack(status))), "entries").flatMap(pageLines)).toEqual([
-    "errors passes: 0.2",
-  ]);
+  expect(
+    withClass(renderStackPage(pageOf(pageStack(status))), "entries").flatMap(pageLines),
+  ).toEqual(["errors passes: 0.2"]);
 });
 
 test("progress prints a check's new state, but not each new value", () => {

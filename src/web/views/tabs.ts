@@ -1,0 +1,88 @@
+import type { Memos } from "../../core/model/base/memoize.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { isOpenDrift } from "../../core/report/documents/status-predicates.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
+import type { ElementContent, PageNode } from "../html/node.ts";
+import { html } from "../html/tags.ts";
+import { renderActionHistory } from "./actions.ts";
+import { renderObjects } from "./board.ts";
+import { renderChildren } from "./children.ts";
+import { renderDiagnostics } from "./diagnostics.ts";
+import { listWarnings, renderDrifts, renderProgress, renderRestarts } from "./findings.ts";
+import { renderRollouts } from "./rollouts.ts";
+import { stackPath } from "./route.ts";
+import type { StackContext } from "./stack-context.ts";
+
+/** What a tab may need besides its own stack. */
+export interface Surroundings {
+  /** All stacks that the visitor sees. */
+  readonly stacks: readonly PageStack[];
+  /** Lasts as long as the page is open. A context stays the same object until its stack changes. */
+  readonly memos: Memos;
+}
+
+export interface StackTab {
+  /** The value of `?tab=`. */
+  readonly id: string;
+  readonly label: string;
+  /** How many things on the tab need attention. */
+  readonly count?: (status: StackStatus) => number;
+  readonly render: (context: StackContext, surroundings: Surroundings) => ElementContent;
+}
+
+const STACK_TABS: readonly [StackTab, ...StackTab[]] = [
+  {
+    id: "overview",
+    label: "Overview",
+    render: (context, { stacks, memos }) => [
+      renderProgress(context),
+      renderChildren(context.stack, stacks, memos),
+      memos.call(renderObjects, context),
+    ],
+  },
+  {
+    id: "history",
+    label: "History",
+    render: (context, { memos }) => memos.call(renderHistory, context),
+  },
+  {
+    id: "drift",
+    label: "Drift",
+    count: ({ drift }) => drift.filter(isOpenDrift).length,
+    render: (context, { memos }) => memos.call(renderDrifts, context),
+  },
+  {
+    id: "diagnostics",
+    label: "Diagnostics",
+    count: (status) => listWarnings(status).length,
+    render: (context, { memos }) => memos.call(renderDiagnostics, context),
+  },
+];
+
+/** The tab with this id, or else the first, so that a link to a tab of another release still works. */
+export function findTab(id: string | undefined): StackTab {
+  return STACK_TABS.find((each) => each.id === id) ?? STACK_TABS[0];
+}
+
+/** The tabs are links, so they work without the script. */
+export function renderTabs(status: StackStatus, current: StackTab): PageNode {
+  const links = STACK_TABS.map((tab) => {
+    const count = tab.count?.(status) ?? 0;
+    const href = stackPath(status.name, tab === STACK_TABS[0] ? undefined : tab.id);
+    return html.a(
+      { href, "aria-current": tab === current ? "page" : undefined },
+      tab.label,
+      count > 0 && [" ", html.span({ class: "count" }, String(count))],
+    );
+  });
+  return html.nav({ id: "tabs", class: "tabs", "aria-label": "Views of the stack" }, links);
+}
+
+function renderHistory(context: StackContext): ElementContent {
+  const others = [renderActionHistory(context.stack), renderRestarts(context)];
+  return html.div(
+    { class: "columns" },
+    html.div({ class: "column" }, renderRollouts(context)),
+    html.div({ class: "column" }, others),
+  );
+}

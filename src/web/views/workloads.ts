@@ -1,0 +1,82 @@
+import type { Memos } from "../../core/model/base/memoize.ts";
+import { parseObjectId } from "../../core/model/object/object-id.ts";
+import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
+import { type ElementContent, joinWith } from "../html/node.ts";
+import { html } from "../html/tags.ts";
+
+const VERSIONS_MAX = 2;
+
+/** Their pods come and go, and a failed one stays, so they say nothing about what is serving. */
+const BATCH_KINDS: ReadonlySet<string | undefined> = new Set(["Job", "CronJob"]);
+
+function isBatch({ id }: ObjectStatus): boolean {
+  return BATCH_KINDS.has(parseObjectId(id)?.kind);
+}
+
+/**
+ * The versions that a stack runs: `1.4.0 → 1.5.0, 9.1.0 +2`. Those that are changing come first,
+ * and then those of the last tier, which is usually the application rather than its database.
+ */
+export function renderVersions({ status }: PageStack): ElementContent {
+  if (status.notEnforcing !== undefined) return undefined;
+  const texts = status.objects
+    .filter((each) => (each.version.declared ?? each.version.running[0]) && !isBatch(each))
+    .toSorted((a, b) => Number(isChanging(b)) - Number(isChanging(a)) || b.tier - a.tier)
+    .map(describeChange);
+  const distinct = [...new Set(texts)];
+  if (distinct.length === 0) return undefined;
+  const shown = distinct
+    .slice(0, VERSIONS_MAX)
+    .map((each) => html.span({ class: "version" }, each));
+  const omitted = distinct.slice(VERSIONS_MAX);
+  return [
+    joinWith(", ", shown),
+    omitted.length > 0 && [" ", html.small({ title: omitted.join(", ") }, `+${omitted.length}`)],
+  ];
+}
+
+function isChanging({ version: { declared, running } }: ObjectStatus): boolean {
+  return declared !== null && (running.length === 0 || running.some((each) => each !== declared));
+}
+
+function describeChange(object: ObjectStatus): string {
+  const { declared, running } = object.version;
+  const others = running.filter((each) => each !== declared).map(shorten);
+  if (declared === null) return others.join(", ");
+  // Some kinds report no running version, even when they are ready.
+  const isFirst = running.length === 0 && object.appliedRevision === "";
+  if (others.length === 0 && !isFirst) return shorten(declared);
+  return `${others.join(", ") || "none"} → ${shorten(declared)}`;
+}
+
+/** Cuts a digest or a commit id down to its first twelve digits. */
+function shorten(version: string): string {
+  return version.replace(/([\da-f]{12})[\da-f]{20,}/, "$1…");
+}
+
+/** `2/3`, for the ready pods of a stack's workloads. Nothing if it has none, or they are unknown. */
+export function renderPodCount({ inspect, status }: PageStack, memos: Memos): ElementContent {
+  if (inspect === undefined || status.notEnforcing !== undefined) return undefined;
+  const { ready, total } = memos.call(countPods, inspect, status.objects);
+  if (total === 0) return undefined;
+  const attributes = { class: "pod-count", "data-tone": ready === total ? undefined : "held" };
+  return html.span(attributes, `${ready}/${total}`);
+}
+
+/** A stack gets a new `inspect` with each update, so the result can be cached by it. */
+function countPods(
+  inspect: NonNullable<PageStack["inspect"]>,
+  objects: readonly ObjectStatus[],
+): Record<"ready" | "total", number> {
+  // An operator's resource and its workload may both be in the stack.
+  const conditions = new Map(
+    objects
+      .filter((each) => !isBatch(each))
+      .flatMap(({ id }) => inspect(id)?.groups ?? [])
+      .flatMap(({ pods }) => pods)
+      .map(({ namespace, name, condition }) => [`${namespace}/${name}`, condition]),
+  );
+  const active = [...conditions.values()].filter((each) => each !== "completed");
+  return { ready: active.filter((each) => each === "ready").length, total: active.length };
+}
