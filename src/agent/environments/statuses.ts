@@ -10,6 +10,7 @@ import { ForgeError } from "../../core/model/base/errors.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import {
+  describeEndedEnvironment,
   describeEnvironment,
   type EnvironmentState,
 } from "../../core/report/history/environment-status.ts";
@@ -36,6 +37,7 @@ export interface StatusDeps {
 }
 
 interface Posted {
+  readonly pull: ListedPullRequest;
   /** Unset if it must be sent again after the next listing. */
   readonly status: EnvironmentState | undefined;
   /** Whether GitLab may start a pipeline that lacks it. */
@@ -80,30 +82,48 @@ export class EnvironmentStatuses {
   }
 
   async #deliver(): Promise<void> {
-    const { clusterName, config, linkTo, mask, ports } = this.#deps.setup;
+    const earlier = [...this.#posted.values()];
     const keys = new Set(this.#set.pulls.map(({ pull }) => keyOf(pull)));
     this.#posted = new Map([...this.#posted].filter(([key]) => keys.has(key)));
+    const listed = new Set(this.#set.pulls.map(({ pull }) => pullRequestKey(pull)));
+    for (const { pull, status } of earlier) {
+      if (listed.has(pullRequestKey(pull)) || this.#failedInListing === this.#listing) continue;
+      const ended = status && describeEndedEnvironment(status);
+      if (ended !== undefined) await this.#post(pull, ended);
+    }
     for (let next = this.#findNext(); next !== undefined; next = this.#findNext()) {
       const { pull, status } = next;
       const count = this.#posted.get(keyOf(pull))?.count ?? 0;
-      const attempt = { status: undefined, listing: this.#listing, count };
+      const attempt = { pull, status: undefined, listing: this.#listing, count };
       this.#posted.set(keyOf(pull), attempt);
-      try {
-        const mustRepeat = await this.#set
-          .forgeOf(pull.repository)
-          .ensureStatus(pull, `lockstep/${clusterName}/${config.name}/environment`, {
-            state: status.state,
-            description: mask.apply(status.description),
-            url: linkTo(status.stack ?? config.name) ?? pull.url,
-          });
-        this.#posted.set(keyOf(pull), { ...attempt, status, mustRepeat, count: count + 1 });
-      } catch (error) {
-        if (!(error instanceof ForgeError)) throw error;
-        const fields = { stack: config.name, code: error.code };
-        ports.log.warn(`cannot show an environment's state: ${error.message}`, fields);
-        // The other requests would only add to a rate limit.
-        if (error.retryAtMs !== undefined) this.#failedInListing = this.#listing;
-      }
+      const result = await this.#post(pull, status);
+      if (result)
+        this.#posted.set(keyOf(pull), { ...attempt, ...result, status, count: count + 1 });
+    }
+  }
+
+  /** `undefined` if the forge did not take it. */
+  async #post(
+    pull: ListedPullRequest,
+    status: EnvironmentState,
+  ): Promise<{ readonly mustRepeat: boolean } | undefined> {
+    const { clusterName, config, linkTo, mask, ports } = this.#deps.setup;
+    try {
+      const mustRepeat = await this.#set
+        .forgeOf(pull.repository)
+        .ensureStatus(pull, `lockstep/${clusterName}/${config.name}/environment`, {
+          state: status.state,
+          description: mask.apply(status.description),
+          url: linkTo(status.stack ?? config.name) ?? pull.url,
+        });
+      return { mustRepeat };
+    } catch (error) {
+      if (!(error instanceof ForgeError)) throw error;
+      const fields = { stack: config.name, code: error.code };
+      ports.log.warn(`cannot show an environment's state: ${error.message}`, fields);
+      // The other requests would only add to a rate limit.
+      if (error.retryAtMs !== undefined) this.#failedInListing = this.#listing;
+      return undefined;
     }
   }
 

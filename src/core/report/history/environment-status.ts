@@ -47,6 +47,14 @@ export function describeEnvironment({
   return toState(isWaiting ? "pending" : "failure", `${name}: ${cause || state}`, name);
 }
 
+/** The last status of a pull request that the set no longer lists. It keeps its state, and a failure its cause. */
+export function describeEndedEnvironment({
+  state,
+}: EnvironmentState): EnvironmentState | undefined {
+  const text = "the environment has ended: the pull request is closed, or no longer selected";
+  return state === "failure" ? undefined : toState(state, text, undefined);
+}
+
 function toState(
   state: EnvironmentState["state"],
   text: string,

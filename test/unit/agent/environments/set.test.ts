@@ -65,6 +65,8 @@ test("opening, updating and closing a pull request deploys, updates and prunes i
 
   await agent.list(listedPull(2));
   expect([agent.valueIn(1), agent.valueIn(2)]).toEqual([undefined, "2"]);
+  expect(agent.forge.statusOf(1)).toMatch(/^success the environment has ended/);
+  expect(agent.forge.statusOf(2)).toBe("success in sync: shop-2");
   await agent.list();
   expect(agent.valueIn(2)).toBeUndefined();
   expect(agent.has("ConfigMap/agents/lockstep-shop-2")).toBe(false);
