@@ -13,6 +13,7 @@ import { recordLocationOf } from "../../source/release/helm-storage.ts";
 import { LookupReader } from "../../source/release/lookup-reader.ts";
 import { Lookups } from "../../source/release/lookups.ts";
 import { type AccessRules, APPLY, SECRET, WATCH } from "./access-rule.ts";
+import type { StackOrphans } from "./orphans.ts";
 
 /** What a stack's charts read from the cluster. */
 export interface ChartReads {
@@ -88,6 +89,21 @@ export function chartAccess(
       .map((id) => ({ ...id, verbs: [id.name === "" ? "list" : "get"] })),
     { ...SECRET, namespace: recordLocationOf(stack).namespace, verbs, isOptional: true },
   ];
+}
+
+/** Access to delete Helm's records of the releases that the stack no longer has. */
+export function formerReleaseAccess(
+  stack: StackConfig,
+  { lookups, recordedReleases = [] }: ChartReads & Pick<StackOrphans, "recordedReleases">,
+): AccessRules {
+  if (["observe", "off"].includes(stack.mode)) return [];
+  const current = lookups && recordLocationOf(stack);
+  return recordedReleases.flatMap((each) => {
+    const [namespace = "", name] = each.split("/");
+    const isCurrent = namespace === current?.namespace && name === current.name;
+    if (isCurrent || namespace === "") return [];
+    return { ...SECRET, namespace, verbs: ["list", "delete"], isOptional: true };
+  });
 }
 
 function mergeDesiredStates(first: DesiredState, second: DesiredState): DesiredState {

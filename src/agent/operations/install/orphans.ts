@@ -35,6 +35,8 @@ export interface StackOrphans {
   readonly recordedKinds?: readonly string[];
   /** The delete hooks that its state lists, which Git may no longer have. */
   readonly recordedHooks?: DesiredState["manifests"];
+  /** The releases whose Helm records it has kept, as `namespace/name`. Git may no longer have them. */
+  readonly recordedReleases?: readonly string[];
   /** Why `orphans` may be incomplete: the reads and lists that failed. */
   readonly readFailures?: readonly string[];
 }
@@ -111,7 +113,9 @@ export async function findOrphans(
   );
   for (const { id } of manifests) orphansByKey.delete(objectKey(id));
   const recordedHooks = states.flatMap(({ deleteHooks }) => stubDeleteHooks(deleteHooks));
-  return { orphans: [...orphansByKey.values()], recordedKinds, recordedHooks, readFailures };
+  const recordedReleases = states.flatMap(({ helmRecords = [] }) => helmRecords);
+  const orphans = [...orphansByKey.values()];
+  return { orphans, recordedKinds, recordedHooks, recordedReleases, readFailures };
 }
 
 /** Lists the members of one kind. @throws {ClusterError} */

@@ -43,7 +43,7 @@ import {
 import { findConfigSources, findOperatorSources } from "../../../core/rollout/restart/sources.ts";
 import { kindKeyOf } from "../../runtime/selections.ts";
 import { type AccessRules, APPLY, type Kind, READ, WATCH } from "./access-rule.ts";
-import { type ChartReads, chartAccess } from "./charts.ts";
+import { type ChartReads, chartAccess, formerReleaseAccess } from "./charts.ts";
 import type { StackOrphans } from "./orphans.ts";
 import { agentSecretAccess, tenantSecretAccess } from "./secret-refs.ts";
 import {
@@ -137,6 +137,7 @@ function permissionsOfManifests(
     ...tenantDependentAccess(content, otherStacks),
     ...policyParameterAccess(content),
     ...chartAccess(stack, content),
+    ...formerReleaseAccess(stack, content),
     ...tenantSecretAccess(stack, otherStacks),
   ];
   const forObjects = withPodDetails(toPermissions(objectRules, resources), agent);

@@ -48,6 +48,7 @@ function grantedPermissions({ settings = {}, inGit = [], targets = [], orphans =
     // `ownMode` is the orphan's mode annotation.
     orphans: orphans.map((each) => ({ ...parseObjectId(each), ownMode: extra.ownMode })),
     recordedKinds: extra.recordedKinds,
+    recordedReleases: extra.recordedReleases,
     recordedHooks: stubDeleteHooks(extra.recordedHooks),
   };
   const edges = (extra.tenantEdges ?? []).map(([dependent, target]) => ({
@@ -177,4 +178,11 @@ test.each([
   const parent = { tool: { name }, argocd: { namespace: "gitops" } };
   const lists = grantedPermissions({ parent }).filter((each) => each.startsWith("list gitops/"));
   expect(lists.toSorted()).toEqual(expected);
+});
+
+test("a stack whose chart has left Git may still delete Helm's records of the release", () => {
+  const recordedReleases = ["charts/web"];
+  expect(grantedPermissions({ recordedReleases })).toContain("delete charts/secrets/?");
+  const observing = grantedPermissions({ recordedReleases, settings: { mode: "observe" } });
+  expect(observing).not.toContain("delete charts/secrets/?");
 });
