@@ -142,7 +142,9 @@ function findUnreadParts(
   const isParent = declaresChildren(stack);
   if (!isParent && stack.parent === undefined) return undefined;
   const children = isParent ? reader.childrenOf(stack) : { stacks: [], rejected: [] };
-  if (children === undefined) return { reason: UNKNOWN_CHILDREN };
+  if (children === undefined) {
+    return hasLeftGit(stack, reader) ? undefined : { reason: UNKNOWN_CHILDREN };
+  }
   const unparsed = unparsedFilesOf(checkout);
   if (unparsed.length + children.rejected.length === 0) return undefined;
   const names = new Set(children.stacks.map(({ name }) => name));
@@ -168,6 +170,15 @@ function findUnreadParts(
       ? "which has a file that does not parse"
       : "which declares a child that is rejected";
   return { reason, search: { input, origin: stack } };
+}
+
+/** A command knows children from their state ConfigMaps, and so also those that await their removal. */
+function hasLeftGit(stack: StackConfig, reader: StackReader): boolean {
+  const parent = reader.parentOf(stack);
+  if (parent === undefined) return false;
+  const siblings = reader.childrenOf(parent);
+  if (siblings === undefined) return hasLeftGit(parent, reader);
+  return siblings.isComplete && !siblings.stacks.some(({ name }) => name === stack.name);
 }
 
 function unparsedFilesOf(checkout: SourceView["checkout"]): readonly string[] {
