@@ -152,6 +152,13 @@ describe("no hook runs", () => {
     expect([BACKUP, STATE, "ConfigMap/shop/db"].map(agent.has)).toEqual([false, false, staysLive]);
   });
 
+  test("for a child that leaves Git with the mode off, as before `release`", async () => {
+    const agent = await runChild([PRE, POST]);
+    await agent.push(child("db", { mode: "off" }));
+    await agent.restart(WITHOUT_DB);
+    expect([agent.writes(), agent.has("ConfigMap/shop/db")]).toEqual(["", true]);
+  });
+
   test("for a rollback of the parent that removes the child", async () => {
     const agent = await runParent(child("web"));
     const hooks = [PRE, POST].map((each) => JSON.stringify(each)).join("\n---\n");
