@@ -75,7 +75,7 @@ function readPage(
   return { items, isLast: items.length === 0 || !mayBeContinued };
 }
 
-function incomplete({ access }: ForgeClient, action: string, cause: string): ForgeError {
+export function incomplete({ access }: ForgeClient, action: string, cause: string): ForgeError {
   const message = `${access.api}: ${access.repository}: cannot ${action}: ${cause}`;
   return new ForgeError("bad-answer", message);
 }

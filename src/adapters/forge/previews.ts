@@ -15,7 +15,7 @@ import type { ForgeClient } from "./client.ts";
 import { COMMIT_SHA_PATTERN } from "./comparison.ts";
 import type { Dialect } from "./forge.ts";
 import { findHeadPipeline } from "./gitlab-pipeline.ts";
-import { readPages } from "./pagination.ts";
+import { incomplete, readPages } from "./pagination.ts";
 import { type PullRequestFields, readPullRequest } from "./pull-request.ts";
 
 /** No further page is read once this many open pull requests are listed, including forks'. */
@@ -81,8 +81,7 @@ export class PreviewApi implements PreviewForge {
   }
 
   #incomplete(cause: string): ForgeError {
-    const { api, repository } = this.#http.access;
-    return new ForgeError("bad-answer", `${api}: ${repository}: the list is incomplete: ${cause}`);
+    return incomplete(this.#http, "list pull requests", cause);
   }
 
   async compare(commits: CommitPair): Promise<CommitComparison> {

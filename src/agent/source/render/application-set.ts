@@ -22,7 +22,7 @@ import type { Problem } from "../../../core/model/base/problem.ts";
 import { type JsonObject, listAt, textAt } from "../../../core/model/object/json.ts";
 import type { RenderOptions } from "./outputs.ts";
 import { parseRendered } from "./parsing.ts";
-import { readsSubmodules, readWithSubmodules } from "./submodules.ts";
+import { attachesSubmodules, readWithSubmodules } from "./submodules.ts";
 
 /** After this time, no further file is read and no further run of Helm starts. */
 const TIMEOUT_MS = 120_000;
@@ -89,7 +89,7 @@ export async function generateAtCommit(
       pullRequests: { stack, select },
       repository: {
         entries: await source.readRepositoryTree(commit),
-        openSubmodules: readsSubmodules(options)
+        openSubmodules: attachesSubmodules(options)
           ? async (isWanted) => readWithSubmodules(commit, options, isWanted)
           : undefined,
         matchesSource:

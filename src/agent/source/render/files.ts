@@ -38,7 +38,7 @@ import { selectDirectory } from "./directory.ts";
 import { withOverlay } from "./overlay.ts";
 import { withPublishedChart } from "./published-chart.ts";
 import type { RenderSource, SelectionOptions } from "./selection-options.ts";
-import { ExpandedCommit, readsSubmodules } from "./submodules.ts";
+import { attachesSubmodules, ExpandedCommit } from "./submodules.ts";
 
 /** The maximum number of concurrent blob reads. */
 const READS_MAX = 16;
@@ -73,7 +73,7 @@ export async function selectSource(
   const expanded = new ExpandedCommit(commit, settings);
   const options = {
     ...settings,
-    submoduleRefusals: readsSubmodules(settings) ? expanded.refusals : undefined,
+    submoduleRefusals: attachesSubmodules(settings) ? expanded.refusals : undefined,
     markers: settings.renderers.flatMap(({ markers }) => markers),
     childPaths: new Set(childPaths.filter((each) => !isWithin(settings.path, each))),
   };

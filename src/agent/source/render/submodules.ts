@@ -9,7 +9,7 @@ interface TreeOptions {
   readonly renderers: readonly Renderer[];
 }
 
-export function readsSubmodules({ renderers }: Pick<TreeOptions, "renderers">): boolean {
+export function attachesSubmodules({ renderers }: Pick<TreeOptions, "renderers">): boolean {
   return renderers.some(({ attachSubmodules }) => attachSubmodules !== undefined);
 }
 

@@ -1,4 +1,6 @@
+import { z } from "zod";
 import { parseYaml } from "../../manifests/yaml/parser.ts";
+import { findRe2Error } from "../../model/base/regex.ts";
 import { isJsonEqual, isJsonList, isJsonObject, type Json } from "../../model/object/json.ts";
 import type { PullRequestOrigin } from "../agent-config.ts";
 
@@ -15,6 +17,11 @@ export interface ListedPullRequest {
   readonly base: string;
   readonly headCommit: string;
 }
+
+/** A filter of pull requests, in Go's syntax. */
+export const filterPatternSchema = z
+  .string()
+  .refine((source) => findRe2Error(source) === undefined, "expected a regular expression");
 
 export function pullRequestKey({ repository, number }: PullRequestOrigin): string {
   return `${repository}#${number}`;

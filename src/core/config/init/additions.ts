@@ -8,9 +8,10 @@ import { labelOf } from "../../model/object/live-object.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 import type { StackTree } from "../children/tree.ts";
 import { CONFIGURABLE_SOURCE_KINDS } from "../schema/children.ts";
-import { entryOf, FLUX_SYSTEM, GROUPS } from "../tools/flux/names.ts";
+import { FLUX_SYSTEM, GROUPS } from "../tools/flux/names.ts";
 import { clampPath } from "../tools/flux/sources.ts";
 import { describeToolObject, type ToolObject } from "../tools/tool.ts";
+import { entryOf } from "../values/entries.ts";
 
 /** A Flux source that objects name, and that no stack declares. */
 interface MissingSource {

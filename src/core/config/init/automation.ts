@@ -5,7 +5,7 @@ import type { StackConfig } from "../agent-config.ts";
 import { findServer, isAllowedServer } from "../children/automation/references.ts";
 import type { Declarations } from "../children/declarations.ts";
 import { isRemoteUrl } from "../git/address.ts";
-import { entryOf } from "../tools/flux/names.ts";
+import { entryOf } from "../values/entries.ts";
 import { checkHostAndPort } from "../values/network.ts";
 import { withEntries } from "./needs.ts";
 

@@ -6,6 +6,7 @@ import {
 } from "../../catalogue/delivery/automation.ts";
 import { CONVENTIONS } from "../../manifests/files/conventions.ts";
 import { type Checked, invalid } from "../values/checked.ts";
+import { kindOfEntry } from "../values/entries.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { childGatesConfig } from "./analysis.ts";
 import { environmentsConfig } from "./environments.ts";
@@ -132,14 +133,12 @@ function checkAppliedKind(entry: string): Checked<string> {
 
 function checkApplication(entry: string): Checked<string> {
   const kinds = ["Kustomization", "HelmRelease", "ResourceSet", "Application", "ApplicationSet"];
-  const [, kind = ""] = /^(\w+)\/[^/\s*]{1,63}\/[^/\s*]{1,253}$/.exec(entry) ?? [];
-  if (kinds.includes(kind)) return { ok: true, value: entry };
+  if (kinds.includes(kindOfEntry(entry))) return { ok: true, value: entry };
   return invalid("is not an application", `kind/namespace/name, with one of ${kinds.join(", ")}`);
 }
 
 function isSourceName(entry: string): boolean {
-  const [, kind = ""] = /^(\w+)\/[^/\s]{1,63}\/[^/\s]{1,253}$/.exec(entry) ?? [];
-  return CONFIGURABLE_SOURCE_KINDS.includes(kind);
+  return CONFIGURABLE_SOURCE_KINDS.includes(kindOfEntry(entry));
 }
 
 function checkFieldName(name: string): Checked<string> {

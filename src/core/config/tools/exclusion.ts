@@ -1,10 +1,11 @@
 import type { ObjectId } from "../../model/object/object-id.ts";
 import type { StackConfig } from "../agent-config.ts";
+import { entryOf } from "../values/entries.ts";
 
 /** Continues the sentence "it is left out, because". */
 export const EXCLUSION_REASON = "children.exclude leaves it to the old tool";
 
 /** Whether the configuration leaves an application to Flux or Argo CD. */
-export function isExcluded({ kind, namespace, name }: ObjectId, parent: StackConfig): boolean {
-  return parent.children?.exclude?.includes(`${kind}/${namespace}/${name}`) === true;
+export function isExcluded(id: ObjectId, parent: StackConfig): boolean {
+  return parent.children?.exclude?.includes(entryOf(id)) === true;
 }

@@ -3,9 +3,10 @@
 import { isJsonObject, objectAt } from "../../../model/object/json.ts";
 import { kindKey, type ObjectId } from "../../../model/object/object-id.ts";
 import type { StackConfig } from "../../agent-config.ts";
+import { entryOf } from "../../values/entries.ts";
 import { checkFields } from "../fields.ts";
 import type { ToolObject } from "../tool.ts";
-import { entryOf, GROUPS } from "./names.ts";
+import { GROUPS } from "./names.ts";
 import { FLUX_TABLES } from "./tables.ts";
 
 const KEY = "children.sources";

@@ -19,11 +19,6 @@ export function isFluxGroup(group: string): boolean {
   return /\.(?:toolkit|extensions)\.fluxcd\.io$/.test(group) || group === GROUPS.operator;
 }
 
-/** Names one object in `children.apply` or `children.sources`. */
-export function entryOf({ kind, namespace, name }: ObjectId): string {
-  return `${kind}/${namespace}/${name}`;
-}
-
 /** The stack name for a Flux object; `undefined` for a kind that becomes no stack, such as a source. */
 export function stackNameOf({ kind, namespace, name }: ObjectId): string | undefined {
   const qualified = namespace === FLUX_SYSTEM ? name : `${namespace}-${name}`;

@@ -2,10 +2,10 @@
 
 import { z } from "zod";
 import type { Parsed } from "../../../model/base/problem.ts";
-import { findRe2Error, Regex } from "../../../model/base/regex.ts";
+import { Regex } from "../../../model/base/regex.ts";
 import { isJsonObject, type JsonObject, objectAt, textAt } from "../../../model/object/json.ts";
 import type { StackConfig } from "../../agent-config.ts";
-import type { ListedPullRequest } from "../../environments/pull-request.ts";
+import { filterPatternSchema, type ListedPullRequest } from "../../environments/pull-request.ts";
 import { findListedRepository } from "../../environments/settings.ts";
 import { inferForge } from "../../values/forge-address.ts";
 import type { ToolObject } from "../tool.ts";
@@ -26,10 +26,7 @@ export function isPullRequestProvider(provider: ToolObject): boolean {
   return forgeOf(provider) !== undefined;
 }
 
-const regex = z
-  .string()
-  .refine((source) => findRe2Error(source) === undefined, "expected a regular expression")
-  .default("");
+const regex = filterPatternSchema.default("");
 const labels = z.array(z.string()).default([]);
 const selection = {
   filter: z

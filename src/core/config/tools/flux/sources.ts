@@ -5,12 +5,13 @@ import type { Parsed } from "../../../model/base/problem.ts";
 import { type JsonObject, textAt } from "../../../model/object/json.ts";
 import type { ObjectId } from "../../../model/object/object-id.ts";
 import { toolChildDefaultsOf } from "../../agent-config.ts";
+import { entryOf } from "../../values/entries.ts";
 import { withoutUnset } from "../../values/settings.ts";
 import { describeToolObject, type MappingContext, type ToolObject } from "../tool.ts";
 import { findGitOrigin } from "./artifact-generator.ts";
 import { isTopLevelSource } from "./configured-sources.ts";
 import { refuse } from "./keys.ts";
-import { entryOf, FLUX_SYSTEM, GROUPS } from "./names.ts";
+import { FLUX_SYSTEM, GROUPS } from "./names.ts";
 import { readSpec, SOURCE_SPEC, type SourceSpec, type TypedReference } from "./specs.ts";
 import { verifyKeysOf } from "./verification.ts";
 

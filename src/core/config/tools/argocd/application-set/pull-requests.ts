@@ -2,21 +2,17 @@
 // github.com/argoproj/argo-cd.
 
 import { z } from "zod";
-import { findRe2Error, Regex } from "../../../../model/base/regex.ts";
+import { Regex } from "../../../../model/base/regex.ts";
 import { type Json, type JsonObject, listAt, objectAt } from "../../../../model/object/json.ts";
 import type { StackConfig } from "../../../agent-config.ts";
-import type { ListedPullRequest } from "../../../environments/pull-request.ts";
+import { filterPatternSchema, type ListedPullRequest } from "../../../environments/pull-request.ts";
 import { findListedRepository } from "../../../environments/settings.ts";
 import { GeneratorError, type Parameters, validateOrThrow } from "./parameters.ts";
 
 const labels = z.array(z.string()).nullish();
 const common = { api: z.string().nullish(), labels, excludedLabels: labels };
 const ownerAndRepo = z.object({ ...common, owner: z.string(), repo: z.string() }).nullish();
-const regex = z
-  .string()
-  .refine((source) => findRe2Error(source) === undefined, "expected a regular expression")
-  .transform((source) => new Regex(source))
-  .nullish();
+const regex = filterPatternSchema.transform((source) => new Regex(source)).nullish();
 
 const generatorSchema = z.object({
   github: ownerAndRepo,
