@@ -17,6 +17,8 @@ import { type Assignment, formatSetPath, parseAssignments } from "./set-syntax.t
 export interface ReferencedText extends Pick<ValuesReference, "targetPath" | "literal"> {
   readonly where: string;
   readonly text: string;
+  /** The real text is unknown, as may be those before it, so its path need not fit the values. */
+  readonly isPlaceholder?: true;
   /** Called with each string and number of the text. Its result replaces the value. */
   readonly onValue?: ((value: string | number) => string | number) | undefined;
 }
@@ -48,7 +50,7 @@ export function mergeReferencedValues(
       continue;
     }
     result = merge(result, inlineValues);
-    if (!assignAll(result, targetPath, referenced)) {
+    if (!assignAll(result, targetPath, referenced) && !referenced.isPlaceholder) {
       const expected = "literal: true, or the syntax of helm --set and a path through mappings";
       return invalid(where, `cannot be set at ${targetPath}`, expected);
     }

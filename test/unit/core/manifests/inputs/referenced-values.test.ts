@@ -28,6 +28,12 @@ test.each<[string, JsonObject, Omit<ReferencedText, "where">[], JsonObject]>([
     [{ text: "a: [1, 2]\nb: 1" }, { text: "a: [3]\nb: null" }],
     { a: [3], b: null },
   ],
+  [
+    "without a cluster, an item of a list that is itself unread is no error",
+    {},
+    ["a", "a[2]"].map((targetPath) => ({ text: "x", targetPath, isPlaceholder: true })),
+    { a: "x" },
+  ],
   ["an empty text has no values", { a: 1 }, [{ text: "# none" }], { a: 1 }],
   [
     "a target path overrides a nested inline value",
