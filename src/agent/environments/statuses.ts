@@ -97,8 +97,9 @@ export class EnvironmentStatuses {
       const attempt = { pull, status: undefined, listing: this.#listing, count };
       this.#posted.set(keyOf(pull), attempt);
       const result = await this.#post(pull, status);
-      if (result)
+      if (result) {
         this.#posted.set(keyOf(pull), { ...attempt, ...result, status, count: count + 1 });
+      }
     }
   }
 

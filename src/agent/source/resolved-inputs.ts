@@ -213,7 +213,9 @@ function readText(
   if (sourceState.state !== "present" || !Object.hasOwn(sourceState.data, valuesKey)) {
     // Without a cluster the value is unknown. Set a placeholder, because the chart may require one.
     const needsPlaceholder = isUnread(sourceState) && targetPath !== undefined;
-    return needsPlaceholder ? { ...reference, text: "placeholder", isPlaceholder: true } : undefined;
+    return needsPlaceholder
+      ? { ...reference, text: "placeholder", isPlaceholder: true }
+      : undefined;
   }
   const { data, secrets: embeddedSecrets = [] } = sourceState;
   const text = data[valuesKey] ?? "";
