@@ -12,6 +12,7 @@ import { showHistory } from "./commands/history.ts";
 import { runHotfix } from "./commands/hotfix.ts";
 import { showPlan } from "./commands/plan.ts";
 import { releaseObjects } from "./commands/release/command.ts";
+import { runRestart, runRetry } from "./commands/restart.ts";
 import { runUntilStopped } from "./commands/run.ts";
 import { showStatus } from "./commands/status.ts";
 import { suspendOrResumeStack } from "./commands/suspend.ts";
@@ -110,7 +111,9 @@ const HANDLERS: {
   hotfix: runHotfix,
   plan: showPlan,
   release: releaseObjects,
+  restart: runRestart,
   resume: suspendOrResume,
+  retry: runRetry,
   rollback: async (each) => (await import("./commands/rollback/command.ts")).rollBackStack(each),
   status: showStatus,
   suspend: suspendOrResume,
@@ -130,14 +133,14 @@ async function suspendOrResume(invocation: InvocationOf<"suspend" | "resume">): 
   return isForAll ? suspendOrResumeAll(invocation) : suspendOrResumeStack(invocation);
 }
 
-/** `suspend`, `resume` and `rollback` report on the named stack, so they must not change only its children. */
+/** These commands report on the named stack, so they must not change only its children. */
 function requireNamedStack<Options extends RunnableCommand>(
   command: Options,
   { stacks }: LoadedConfig,
 ): Parsed<Options> {
   const { name, stack, namespace = "" } = command;
   const isSelected = stack === undefined || stacks.some((each) => each.name === stack);
-  if (isSelected || !["suspend", "resume", "rollback"].includes(name)) {
+  if (isSelected || !["suspend", "resume", "rollback", "retry"].includes(name)) {
     return { ok: true, value: command };
   }
   const what = `the stack ${stack} does not have the namespace ${namespace}`;

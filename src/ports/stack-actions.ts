@@ -1,9 +1,9 @@
-import type { ActionVerb } from "../core/config/access/verbs.ts";
+import type { Action } from "../core/config/access/verbs.ts";
 
 /** A request whose user has the verb on the stack, and on those that are below it now. */
 export interface ActionRequest {
   readonly stack: string;
-  readonly verb: ActionVerb;
+  readonly verb: Action;
   readonly user: string;
   readonly reason: string;
   readonly to?: string | undefined;

@@ -230,7 +230,7 @@ function explainReadOnly(
   const state = lookup.running(name)?.state;
   if (state?.current === undefined) return `waits for stack ${name} to start`;
   if (!state.allowsWrites && !state.awaitsSync) return `stack ${name} is suspended`;
-  if (lookup.running(child.name)?.state.awaitsSync === true) return "waits for a manual sync";
+  if (lookup.running(child.name)?.state.awaitsSync === true) return "waits for approval";
   // A child that only ever ran in observe mode owns no objects, so its state may be deleted.
   const hasMembers = (lookup.running(child.name)?.cache.orphans.size ?? 1) > 0;
   const isObserving = parent?.isRemoved !== true && (mode === "observe" || mode === "off");

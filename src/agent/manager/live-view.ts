@@ -130,6 +130,7 @@ function initialView(
     status: mask.apply(initialStatus(config)),
     namespace: accessNamespaceOf(config, agentNamespace),
     forge: linksOf(config, root).forge,
+    ...(config.apply.manual === true && { isManual: true }),
     mode,
     source: {
       url: maskCredentials(source.url),

@@ -93,6 +93,7 @@ export class StackManager {
     });
     options.registry.children.onChange = () => this.#update();
     this.webhooks.onAccepted = () => this.#replica.relayWebhook();
+    options.registry.relayFetch = this.webhooks.onAccepted;
     this.#deps = {
       ...options,
       leases: new LeaseGroups({

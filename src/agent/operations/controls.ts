@@ -10,6 +10,15 @@ import {
 } from "../../core/report/documents/actions.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
+/** The result of an action that needs no plan. Only `done` has changed anything. */
+export interface ActionOutcome {
+  readonly outcome: "done" | "invalid" | "refused";
+  readonly message: string;
+}
+
+/** The most stacks of one sync whose approval outlasts its commit. */
+const APPROVED_STACKS_MAX = 1_000;
+
 /**
  * Writes a suspension to the state ConfigMap, where the leader reads it. `undefined` resumes the
  * stack.
@@ -69,17 +78,22 @@ export async function confirmPrune(stack: Reconciler, revision: string): Promise
  * Records that a stack with `apply.manual` may apply its tip once. Nothing is recorded for a
  * suspended stack, because the request would take effect when the stack is resumed.
  * @param plannedTip The commit whose plan the user has seen.
+ * @param contents The `contentKey` of each stack in that plan.
  * @throws {ClusterError}
  */
 export async function requestSync(
   { setup, source, state }: Reconciler,
   plannedTip?: string,
+  contents?: readonly string[],
 ): Promise<void> {
   if (setup.config.apply.manual !== true) return;
   if (plannedTip === undefined) await source.fetch();
   await state.read();
   if (source.tip === "" || state.suspension !== undefined) return;
-  await state.write(() => ({ requestedSync: plannedTip ?? source.tip }));
+  await state.write(() => ({
+    requestedSync: plannedTip ?? source.tip,
+    approvedContent: contents?.slice(0, APPROVED_STACKS_MAX),
+  }));
 }
 
 /**

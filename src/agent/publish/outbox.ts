@@ -101,7 +101,8 @@ export class Outbox {
   async #deliver(notification: Notification, url: string | undefined): Promise<void> {
     const { currentStatus, elector, setup } = this.#deps;
     const { term } = elector;
-    const pageUrl = setup.linkTo(notification.stack);
+    const { approval, stack } = notification;
+    const pageUrl = setup.linkTo(approval === undefined ? stack : `${approval}/sync`);
     let wasLeftToNextLeader = false;
     function isLeftToNextLeader(): boolean {
       wasLeftToNextLeader = !elector.isLeader && elector.term !== term;

@@ -1,5 +1,6 @@
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import type { SourceTracker } from "../source/tracker.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import type { Recorder } from "./recorder.ts";
@@ -13,7 +14,8 @@ const QUIET_MS = 5_000;
 interface Deps {
   readonly setup: StackSetup;
   readonly registry: Pick<StackRegistry, "children">;
-  readonly state: Pick<InheritingStateStore, "current" | "write">;
+  readonly state: Pick<InheritingStateStore, "current" | "isApprovedBy" | "write">;
+  readonly source: Pick<SourceTracker, "contentKey" | "fetch">;
   readonly recorder: Pick<Recorder, "flush">;
 }
 
@@ -33,11 +35,10 @@ export class ManualSync {
     this.#deps = deps;
   }
 
-  /** Whether a sync was requested for the stack's current commit. */
+  /** Whether a sync was requested for the stack's current commit, or for the same content. */
   get isRunning(): boolean {
-    const { registry, setup, state } = this.#deps;
-    const commit = state.current?.content.requestedSync;
-    return commit !== undefined && registry.children.hasRendered(setup.config, commit);
+    const { state } = this.#deps;
+    return state.isApprovedBy(state.current?.content);
   }
 
   get retryAtMs(): number | undefined {
@@ -47,7 +48,7 @@ export class ManualSync {
 
   /**
    * Removes the sync request once the stack has settled. Call it after each complete pass.
-   * @returns whether the request was removed, which makes the status outdated.
+   * @returns whether the status is outdated, as after the request was removed.
    * @throws {ClusterError}
    */
   async onPassEnded({ status, isSettled, isLeader }: Progress): Promise<boolean> {
@@ -55,7 +56,7 @@ export class ManualSync {
     if (this.isRunning) registry.children.requeueAwaitingSync(setup.config.name);
     if (!this.isRunning || !isSettled() || !isLeader()) {
       this.#quietEndsAtMs = undefined;
-      return false;
+      return isLeader() && this.#reviewContent(isLeader);
     }
     const nowMs = setup.ports.clock.now();
     this.#quietEndsAtMs ??= nowMs + QUIET_MS;
@@ -65,7 +66,30 @@ export class ManualSync {
     // Store the status first, because `lockstep sync` prints it as soon as the request is removed.
     await recorder.flush();
     return state.write(({ requestedSync }) =>
-      isLeader() && requestedSync === commit ? { requestedSync: undefined } : {},
+      isLeader() && requestedSync === commit
+        ? { requestedSync: undefined, approvedContent: undefined }
+        : {},
     );
+  }
+
+  /**
+   * Adds the content to a request that names only a commit. Removes it once the stack has other content, or
+   * a commit that restores it would be applied without an approval.
+   * @returns whether another pass is needed.
+   */
+  async #reviewContent(isLeader: () => boolean): Promise<boolean> {
+    const { source, state } = this.#deps;
+    const { approvedContent, requestedSync: commit } = state.current?.content ?? {};
+    const { isRunning } = this;
+    const { contentKey } = source;
+    if (contentKey === undefined || isRunning === (approvedContent !== undefined)) return false;
+    // Another replica may have fetched the approved commit first.
+    if (!isRunning && (await source.fetch())) return true;
+    await state.write(({ requestedSync }) =>
+      isLeader() && requestedSync === commit
+        ? { approvedContent: isRunning ? [contentKey] : undefined }
+        : {},
+    );
+    return false;
   }
 }

@@ -13,6 +13,7 @@ import { describeChecks } from "../../core/report/judgement/checks.ts";
 import { CONFIG_REJECTED, explainListForbidden } from "../../core/report/messages/errors.ts";
 import { markServiceAccountDenial } from "../../core/report/messages/permissions.ts";
 import { isOutdatedHold } from "../../core/report/promotion/obstacles.ts";
+import { withApproval } from "../../core/report/status/approval.ts";
 import { withChildren, withRemoval } from "../../core/report/status/children.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { type PassSummary, StatusSummarizer } from "../../core/report/status/summary.ts";
@@ -169,13 +170,14 @@ export class StatusTracker {
 
   /** Clears `inSync` while there is no complete plan. The objects keep their last known state. */
   markUnknown(details: Partial<StackStatus> = {}): void {
-    const { rollout: _, reconciling: __, suspended, ...lastKnown } = this.#own;
+    const { rollout: _, reconciling: __, approval, suspended, ...lastKnown } = this.#own;
     const { state } = this.#deps;
     const keepsSuspension =
       suspended !== undefined && (suspended.manual !== true || state.awaitsSync);
     const lastKnownWithPins = this.#withPins({
       ...lastKnown,
       ...(keepsSuspension && { suspended }),
+      ...(keepsSuspension && approval && { approval }),
     });
     const next = withVerdict({ ...lastKnownWithPins, ...details }, false);
     this.#own = reuseIfEqual(
@@ -306,12 +308,12 @@ export class StatusTracker {
 
   /** Adds the other reasons to be out of sync: unmet health checks, hot-fixes, manual repairs. */
   #withOtherSyncConditions(summarized: StackStatus, snapshot: Snapshot): StackStatus {
-    const { healthChecks, hotfixes, rollouts } = this.#deps;
+    const { healthChecks, hotfixes, rollouts, setup, source } = this.#deps;
     const checks = snapshot.isRollback === true ? [] : describeChecks(rollouts.records[0]);
     const status = withHotfixes(
       {
         ...(checks.length > 0 && { checks }),
-        ...withoutNeedlessManualSuspension(summarized),
+        ...withApproval(summarized, setup.config, () => source.contentKey ?? ""),
         ...(healthChecks.unmet.length > 0 && { healthChecks: healthChecks.unmet }),
       },
       hotfixes.status,
@@ -391,15 +393,6 @@ export class StatusTracker {
     }
     return isFullyObserved || rollout === "incomplete" ? { ...fields, rollout } : fields;
   }
-}
-
-/**
- * Removes the "waiting for a manual sync" suspension from a stack that is in sync, because there is
- * nothing to sync.
- */
-function withoutNeedlessManualSuspension(status: StackStatus): StackStatus {
-  const { suspended, ...otherFields } = status;
-  return suspended?.manual === true && status.inSync ? otherFields : status;
 }
 
 function timeText(epochMs: number): string {

@@ -17,6 +17,7 @@ import { KeptValueStore } from "../revisions/kept-values.ts";
 import { RevisionStore } from "../revisions/store.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { Trigger } from "../runtime/trigger.ts";
+import { digestApprovedContent } from "./approved-content.ts";
 import { ChartTracker } from "./chart-tracker.ts";
 import type { CheckOutOptions, checkOut, readManifests } from "./checkout.ts";
 import { EarlierDigests } from "./earlier-digests.ts";
@@ -171,6 +172,12 @@ export class SourceTracker {
 
   get desired(): DesiredState | undefined {
     return this.active?.desired;
+  }
+
+  /** The digest by which an approval names the active revision. */
+  get contentKey(): string | undefined {
+    const { config, ports, workingSet } = this.#setup;
+    return this.active && workingSet.call(digestApprovedContent, this.active, config, ports.digest);
   }
 
   /** The valid checkout of the tip with the current inputs, even while another revision is pinned. */

@@ -91,6 +91,8 @@ export class StackRegistry {
   readonly calendar = new WindowCalendar();
   /** Whether the configuration file is invalid, so that the stacks run with an earlier version of it. */
   isConfigRejected = false;
+  /** Makes the other replicas fetch. Only the stack manager sets it. */
+  relayFetch: (() => void) | undefined;
   readonly possibleScopes = new PossibleScopeReader();
   readonly objects = new ObjectIndex(
     (name) => {

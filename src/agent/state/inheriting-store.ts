@@ -47,7 +47,10 @@ interface RunningStacks {
 interface RunningStack {
   readonly state: object;
   readonly queue: Pick<WorkQueue, "requestPass">;
-  readonly source: { readonly target: Pick<Target<unknown>, "pin"> };
+  readonly source: {
+    readonly target: Pick<Target<unknown>, "pin">;
+    readonly contentKey: string | undefined;
+  };
 }
 
 /**
@@ -125,17 +128,23 @@ export class InheritingStateStore extends StateStore {
     while (stack?.apply.manual === true) {
       if (!sharesCommit) stackToCompare = stack;
       const content = stack === config ? this.#lastKnownState : this.#contentOf(stack.name);
-      const commit = content?.requestedSync;
-      if (
-        commit !== undefined &&
-        this.#runningStacks.children.hasRendered(stackToCompare, commit)
-      ) {
-        return false;
-      }
+      if (this.isApprovedBy(content, stackToCompare)) return false;
       sharesCommit = stack.parent?.sharesCommit === true;
       stack = stack.parent && stacks.current.get(stack.parent.name);
     }
     return true;
+  }
+
+  /** Whether a state has a sync request for this stack's content, or for a commit that `compared` has rendered. */
+  isApprovedBy(content: StoredState | undefined, compared = this.#setup.config): boolean {
+    const { approvedContent, requestedSync: commit } = content ?? {};
+    if (commit === undefined) return false;
+    const stacks = this.#runningStacks;
+    return (
+      stacks.children.hasRendered(compared, commit) ||
+      approvedContent?.includes(stacks.get(this.#setup.config.name)?.source.contentKey ?? "") ===
+        true
+    );
   }
 
   override async write(change: (newest: StoredState) => Partial<StoredState>): Promise<boolean> {
@@ -210,6 +219,7 @@ export class InheritingStateStore extends StateStore {
       JSON.stringify([
         each?.suspension,
         each?.requestedSync,
+        each?.approvedContent,
         each?.keptBecause,
         config.parent?.isRemoved && each?.rollback,
       ]),

@@ -9,7 +9,7 @@ export const DEFAULT_CONFIG = "agent.config.yaml";
  * agent that is installed in the cluster.
  */
 export const ON_CALL_COMMANDS: readonly string[] =
-  "status history drift suspend resume rollback hotfix".split(" ");
+  "status history drift suspend resume rollback hotfix restart retry".split(" ");
 
 /** The format of the result on stdout. */
 type Output = "text" | "json";

@@ -323,6 +323,19 @@ export const COMMANDS = {
       timeoutMs: line.timeoutMs,
     }),
   },
+  restart: {
+    description: "replace the pods of a workload, without applying a held change",
+    argument: ["<id>", "a Deployment, StatefulSet or DaemonSet, such as deploy/web"],
+    options: [REASON],
+    read: (line) => ({ ...readId(line), reason: line.text("reason") ?? "" }),
+  },
+  retry: {
+    ...ON_STACK,
+    description: "run a stack's failed hooks and tests again",
+    argument: ["<stack>", "the name of the stack"],
+    options: [REASON],
+    read: (line) => ({ reason: line.text("reason") ?? "" }),
+  },
   release: {
     description: "stop managing an object or a stack, without deleting it",
     argument: ["<id>", "an object such as Deployment.apps/shop/web, or the name of a stack"],

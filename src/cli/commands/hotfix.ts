@@ -94,8 +94,8 @@ async function changeHotfix(
  * namespace, it searches the kubeconfig's namespace and the stacks' default namespaces.
  * @throws {ClusterError}
  */
-async function findOwningStack(
-  invocation: InvocationOf<"hotfix">,
+export async function findOwningStack(
+  invocation: InvocationOf<"hotfix" | "restart">,
 ): Promise<Parsed<{ readonly id: string; readonly stack: StackConfig }>> {
   const { command, loaded, context } = invocation;
   const { config, stacks } = loaded;

@@ -9,12 +9,14 @@ import {
 import { requestHotfix, waitForHotfix } from "../../agent/operations/hotfix.ts";
 import { previewStack } from "../../agent/operations/preview.ts";
 import { readReach } from "../../agent/operations/reach.ts";
+import { restartWorkload } from "../../agent/operations/restart.ts";
+import { retryHooks } from "../../agent/operations/retry.ts";
 import { requestRollback } from "../../agent/operations/rollback.ts";
 import { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import { withDeadline } from "../../agent/runtime/timers.ts";
 import { StackRegistry } from "../../agent/stacks/registry.ts";
 import { accessNamespaceOf } from "../../core/config/access/stack-namespace.ts";
-import type { ActionVerb } from "../../core/config/access/verbs.ts";
+import type { Action } from "../../core/config/access/verbs.ts";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { parseDuration } from "../../core/config/values/duration.ts";
@@ -103,7 +105,7 @@ export async function openStackActions(
   };
 }
 
-const ACTIONS: Readonly<Record<ActionVerb, (run: ActionRun) => Promise<ActionResult>>> = {
+const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>>> = {
   async suspend({ stack, request, context }) {
     if (request.until !== undefined && !isEndTime(request.until)) {
       return {
@@ -194,6 +196,7 @@ const ACTIONS: Readonly<Record<ActionVerb, (run: ActionRun) => Promise<ActionRes
     const rollouts = [choice.target, ...choice.undone].map(({ number }) => number);
     const content = [
       rollouts,
+      preview.plan?.tip,
       preview.children?.map(({ name, versions }) => [name, versions]),
       changesOf(preview.plan),
     ];
@@ -210,8 +213,8 @@ const ACTIONS: Readonly<Record<ActionVerb, (run: ActionRun) => Promise<ActionRes
       return refuse(`the stack is ${rollback ? "rolled back" : "suspended"}; resume it first`);
     }
     if (window !== undefined) return refuse("a deployment window holds the newest commit");
-    return withPlan(run, async ({ tip }) => {
-      await requestSync(stack, tip);
+    return withPlan(run, async ({ tip }, contents) => {
+      await requestSync(stack, tip, contents);
       return done(`${request.stack}: syncing ${shortCommit(tip)}`);
     });
   },
@@ -231,6 +234,16 @@ const ACTIONS: Readonly<Record<ActionVerb, (run: ActionRun) => Promise<ActionRes
       question,
     );
   },
+
+  async fetch(run) {
+    fetchEverywhere(run);
+    return done(`${run.request.stack}: fetching the newest commit`);
+  },
+
+  restart: async ({ stack, request }) =>
+    restartWorkload(stack, request.object ?? "", stack.setup.ports.cluster),
+
+  retry: async ({ stack }) => retryHooks(stack),
 };
 
 /** The options that the commands share. The reason names the user wherever it is shown. */
@@ -283,17 +296,24 @@ async function checkReach(
   return (await mayReach(scopes)) ? undefined : { outcome: "denied", message: "" };
 }
 
+/** The leader may be another replica, and a child may get its commits from an ancestor. */
+function fetchEverywhere({ stack, running }: ActionRun): void {
+  const { name: own, parent } = stack.setup.config;
+  for (const name of [...(parent?.lineage ?? []), own]) {
+    running.get(name)?.source.fetchTrigger.fire();
+  }
+  running.relayFetch?.();
+}
+
 /** Plans the newest commit. There may be thousands of descendants, so their plans are the agent's. */
 async function withPlan(
   run: ActionRun,
-  act: (plan: StackStatus) => Promise<ActionResult>,
+  act: (plan: StackStatus, contents: readonly string[]) => Promise<ActionResult>,
   heading = "",
 ): Promise<ActionResult> {
   const { stack, running, context } = run;
   const { config, ports, stacks } = stack.setup;
-  for (const name of [...(config.parent?.lineage ?? []), config.name]) {
-    running.get(name)?.source.fetchTrigger.fire();
-  }
+  fetchEverywhere(run);
   const limit = { timeoutMs: LIMITS.timeoutMs, signal: context.signal };
   const plan = await withDeadline(ports.clock, limit, async () =>
     previewStack(stack, { hasDiffs: true }),
@@ -314,9 +334,13 @@ async function withPlan(
   const plans = [plan, ...descendants.flatMap((each) => (each?.inSync === false ? each : []))];
   const text = heading + renderPlan({ stacks: plans }, { nowMs: context.now(), palette: PLAIN });
   if (plan.revision === "" || plan.problems.length > 0) return refuse(text);
-  return ifPlanIsSeen(run, { text, content: [heading, plans.map(changesOf)] }, async () =>
-    act(plan),
+  const contents = plans.flatMap(
+    (each) => (each === plan ? stack : running.get(each.name))?.source.contentKey ?? [],
   );
+  // An automatic stack may apply the commit between the two requests.
+  const isAutomatic = run.request.verb === "sync" && config.apply.manual !== true;
+  const content = isAutomatic ? contents[0] : [heading, contents, plans.map(changesOf)];
+  return ifPlanIsSeen(run, { text, content }, async () => act(plan, contents));
 }
 
 /** Acts only if the request has the digest of this plan's content. */
@@ -330,11 +354,11 @@ async function ifPlanIsSeen(
   return { outcome: request.plan === undefined ? "planned" : "plan-changed", plan, message: text };
 }
 
-/** What a plan would write, without the times and phases that change by themselves. */
+/** What a plan would write, without the commits, times and phases that change by themselves. */
 function changesOf(plan: StackStatus | undefined): unknown {
   if (plan === undefined) return undefined;
   const changes = plan.objects.flatMap(({ id, diff }) =>
     diff === undefined ? [] : [[id, diff.fields]],
   );
-  return [plan.name, plan.tip, plan.revision, changes, plan.orphans.map(({ id }) => id)];
+  return [plan.name, changes, plan.orphans.map(({ id }) => id)];
 }

@@ -10,6 +10,7 @@ import {
   findFailedCheck,
   findHoldingCheck,
 } from "../../core/report/messages/checks.ts";
+import { approveCommand, explainApproval } from "../../core/report/messages/incidents.ts";
 import { createObjectNamer } from "../../core/report/messages/objects.ts";
 import { DETAILED_STACKS_MAX, groupStacks } from "../../core/report/messages/overview.ts";
 import { describeState, explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
@@ -135,6 +136,8 @@ function describeFailure(status: StackStatus, hasCommit: boolean | undefined): s
   }
   if (isStackOff(status)) return "is not rolled out: the stack's mode is off";
   if (hasCommit === undefined) return `${unknownPrefix}: the repository did not respond`;
+  const { approval } = status;
+  if (approval) return `${explainApproval(approval)}; run: ${approveCommand(approval)}`;
   if (status.suspended?.manual === true) return `is not rolled out: ${status.suspended.reason}`;
   if (status.suspended !== undefined) return "is not rolled out: the stack is suspended";
   if ((status.rollback ?? status.window ?? assess(status).hold) !== undefined) {

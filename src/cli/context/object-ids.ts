@@ -7,7 +7,7 @@ import { invalid } from "../arguments/problems.ts";
 import type { CommandContext } from "./command-context.ts";
 
 export type ObjectCommand = CommandOf<
-  "blame" | "consumers" | "disown" | "hotfix" | "release" | "adopt"
+  "blame" | "consumers" | "disown" | "hotfix" | "release" | "restart" | "adopt"
 >;
 
 /**

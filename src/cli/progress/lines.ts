@@ -18,6 +18,7 @@ import {
 import { explainCause } from "../../core/report/messages/blockers.ts";
 import { explainCheck } from "../../core/report/messages/checks.ts";
 import {
+  approveCommand,
   explainRollback,
   listIncidentNotes,
   noteText,
@@ -395,9 +396,10 @@ export function orphanKey({ id, action }: OrphanStatus): string {
  */
 function waitLines({ previous, next }: StatusTransition): readonly string[] {
   const [previousKey, nextKey] = [previous, next].map((each) => each && waitKey(each));
+  const advice = next.approval ? `; run: ${approveCommand(next.approval)}` : "";
   return nextKey === undefined || nextKey === previousKey
     ? []
-    : [paintLine(summarizeStack(next), PLAIN)];
+    : [paintLine(summarizeStack(next), PLAIN) + advice];
 }
 
 /**
@@ -405,6 +407,7 @@ function waitLines({ previous, next }: StatusTransition): readonly string[] {
  * waiting.
  */
 function waitKey(status: StackStatus): string | undefined {
+  if (status.approval !== undefined) return `approval ${status.approval.content}`;
   if (status.suspended?.manual === true) return `sync ${status.revision}`;
   const hold = assess(status).hold;
   return hold === undefined ? status.healthChecks?.[0]?.target : `${hold} ${status.tip}`;

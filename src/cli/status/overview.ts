@@ -24,6 +24,7 @@ import { findingLine } from "./summary.ts";
 /** Each group's colour, and the maximum number of its stacks to list. */
 const GROUPS: Readonly<Record<StackGroup, { readonly tone: Tone; readonly rowsMax: number }>> = {
   failing: { tone: "bad", rowsMax: 50 },
+  approval: { tone: "wait", rowsMax: 50 },
   progressing: { tone: "wait", rowsMax: 10 },
   waiting: { tone: "wait", rowsMax: 10 },
   "waiting-for-parent": { tone: "wait", rowsMax: 10 },

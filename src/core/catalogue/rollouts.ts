@@ -56,7 +56,7 @@ const ROLLOUT_FACTS: ReadonlyMap<string, RolloutFacts> = new Map<string, Rollout
         manager: "flagger",
         // `kubectl rollout restart` may be used on either workload.
         ignoredKeys:
-          /toolkit\.fluxcd\.io|^(?:flagger-id|flagger\.app\/scale-to-zero|kubectl\.kubernetes\.io\/restartedAt)$/,
+          /toolkit\.fluxcd\.io|^(?:flagger-id|flagger\.app\/scale-to-zero|kubectl\.kubernetes\.io\/restartedAt|lockstep\.dev\/restarted-at)$/,
       },
       // `failedChecks` ends the analysis when it reaches the threshold.
       progressFields: ["iterations", "failedChecks"],

@@ -23,6 +23,8 @@ export interface PageStack {
   readonly namespace: string;
   /** What the visitor may do with it. */
   readonly verbs?: readonly ActionVerb[] | undefined;
+  /** Set with `apply.manual`. */
+  readonly isManual?: boolean;
   readonly mode: Mode;
   readonly source: SourceRef & { readonly url: string; readonly path: string };
   /** The configured forge, for links. Without it, the forge is inferred from `source.url`. */

@@ -43,7 +43,12 @@ const OBJECT_ID = /\b[A-Z][\w.-]*(?:\/[\w.:-]*\w){1,2}/g;
 /** The ways in which messages name a stack. After a colon comes that stack's own state. */
 const STACK_NAME =
   /(?<=\b[Ss]tacks?[ /]|\bstacks \S+ and |\blockstep [a-z]+ |\/lockstep-|dependsOn:? )([a-z\d-]+)(: .*)?/g;
-const NAME_FIELDS: ReadonlySet<string> = new Set(["movingTo", "inheritedFrom", "ignoredOverride"]);
+const NAME_FIELDS: ReadonlySet<string> = new Set([
+  "movingTo",
+  "inheritedFrom",
+  "ignoredOverride",
+  "stack",
+]);
 /** Parts of the stack's own objects. */
 const VALUE_FIELDS: ReadonlySet<string> = new Set(["live", "desired", "before", "after"]);
 

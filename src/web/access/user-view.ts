@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { LiveView } from "../../agent/manager/live-view.ts";
-import { ACTION_VERBS, type ActionVerb } from "../../core/config/access/verbs.ts";
+import { ACTION_VERBS, type ActionVerb, LOCAL_VERBS } from "../../core/config/access/verbs.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
@@ -92,7 +92,7 @@ export class UserView implements Visitor {
     );
     for (const stack of stacks) {
       const verbs = ACTION_VERBS.filter((_, index) => denials[index]?.includes(stack) === false);
-      if (haveSameItems(verbs, stack.verbs ?? [])) continue;
+      if (stack.verbs && haveSameItems(verbs, stack.verbs)) continue;
       this.#verbs.set(stack.status.name, verbs);
       this.#onChange();
     }
@@ -121,7 +121,7 @@ export class UserView implements Visitor {
     // Only a user with a cluster-wide right learns that a stack does not exist.
     const stack = stacks.find(({ status }) => status.name === name);
     const isAllowed = await this.#rights.hasOn(stack ?? { namespace: "", status: { name } }, verb);
-    if (!isAllowed || verb === "get" || verb === "hotfix") return isAllowed;
+    if (!isAllowed || LOCAL_VERBS.includes(verb)) return isAllowed;
     const children = groupBy(stacks, ({ status }) => status.parent);
     const descendants = new Set(children.get(name));
     for (const { status } of descendants) {

@@ -1,4 +1,4 @@
-import type { ActionVerb } from "../../core/config/access/verbs.ts";
+import type { Action } from "../../core/config/access/verbs.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { isGoodRollout } from "../../core/report/documents/rollout-record.ts";
@@ -10,31 +10,43 @@ import { type ElementContent, element, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
 import type { WebResponse } from "../http/response.ts";
 import type { Visit } from "../http/route-table.ts";
-import { ACTION_LABELS } from "../views/actions.ts";
+import { labelOf, listRestartable } from "../views/actions.ts";
 import { htmlReply } from "../views/reply.ts";
 import { stackPath } from "../views/route.ts";
 
-const EFFECTS: Readonly<Record<ActionVerb, string>> = {
+const EFFECTS: Readonly<Record<Action, string>> = {
   sync: "Applies the newest commit now.",
   rollback: "Returns to an earlier commit, until a commit changes the stack or you resume it.",
   suspend: "Stops all writes to the stack and its children, including reverts of drift.",
   resume: "Ends the suspension or, if there is none, the rollback.",
   hotfix: "Lets manual edits of one object stay live for a while.",
+  restart: "Replaces the pods of one workload. It applies no change from Git.",
+  retry: "Runs the failed hooks and tests again, and no completed one.",
+  fetch: "Looks for a new commit now.",
   confirm: "Allows the deletions or the older commit that Lockstep holds back.",
 };
 
 type FormValues = Partial<Pick<ActionRequest, "reason" | "to" | "until" | "object" | "for">>;
 
+type Fields = (stack: PageStack | undefined, values: FormValues) => ElementContent;
+
+/** The fields that a form has besides the reason. */
+const FIELDS: Readonly<Partial<Record<Action, Fields>>> = {
+  suspend: (_, { until }) => field("Until (such as 2h; empty for no end)", "until", until),
+  hotfix: renderHotfixFields,
+  restart: (stack, values) => objectField("Workload", stack ? listRestartable(stack) : [], values),
+};
+
 /** The page of an action: its plan or result, and the form that asks for it. */
 export function showActionForm(
   visit: Visit,
-  verb: ActionVerb,
+  verb: Action,
   values: FormValues,
   result?: ActionResult,
 ): WebResponse {
   const { stack: name = "" } = visit.params;
   const stack = visit.visitor.read().stacks.find(({ status }) => status.name === name);
-  const title = `${ACTION_LABELS[verb]} ${name}`;
+  const title = `${labelOf(verb, stack)} ${name}`;
   const path = `${stackPath(name)}/${verb}`;
   const { outcome = "planned", plan, message = "" } = result ?? {};
   const form = html.form(
@@ -42,8 +54,7 @@ export function showActionForm(
     Object.entries({ plan, to: values.to }).map(
       ([key, value]) => value && html.input({ type: "hidden", name: key, value }),
     ),
-    verb === "suspend" && field("Until (such as 2h; empty for no end)", "until", values.until),
-    verb === "hotfix" && renderHotfixFields(stack, values),
+    FIELDS[verb]?.(stack, values),
     field("Reason", "reason", values.reason),
     html.button({ class: "button primary" }, title),
   );
@@ -75,12 +86,20 @@ function field(label: string, name: string, value: string | undefined): PageNode
   return html.label(label, html.input({ name, value, maxlength: "500" }));
 }
 
-function renderHotfixFields(stack: PageStack | undefined, values: FormValues): ElementContent {
-  const options = (stack?.status.objects ?? []).map(({ id }) =>
+function objectField(
+  label: string,
+  objects: readonly { readonly id: string }[],
+  values: FormValues,
+): PageNode {
+  const options = objects.map(({ id }) =>
     element("option", { value: id, selected: id === values.object ? "" : undefined }, id),
   );
+  return html.label(label, element("select", { name: "object" }, options));
+}
+
+function renderHotfixFields(stack: PageStack | undefined, values: FormValues): ElementContent {
   return [
-    html.label("Object", element("select", { name: "object" }, options)),
+    objectField("Object", stack?.status.objects ?? [], values),
     field("For (up to 7d)", "for", values.for ?? "2h"),
     stack?.status.hotfixes &&
       html.label(

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { ACTION_VERBS, type ActionVerb } from "../../core/config/access/verbs.ts";
+import { ACTION_VERBS, type Action, verbOf } from "../../core/config/access/verbs.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import { parseJson } from "../../core/model/object/json.ts";
 import type { ActionRequest, ActionResult, StackActions } from "../../ports/stack-actions.ts";
@@ -26,7 +26,10 @@ const BODIES = {
     for: optional,
     end: z.union([z.boolean(), z.stringbool()]).optional(),
   }),
-} satisfies Record<ActionVerb, unknown>;
+  restart: z.strictObject({ reason, object: z.string() }),
+  retry: z.strictObject({ reason }),
+  fetch: z.strictObject({ reason }),
+} satisfies Record<Action, unknown>;
 
 const STATUS_CODES: Readonly<Record<ActionResult["outcome"], number>> = {
   done: 200,
@@ -37,13 +40,13 @@ const STATUS_CODES: Readonly<Record<ActionResult["outcome"], number>> = {
   refused: 409,
 };
 
-/** For each verb, a page with a form, and the route that the form and programs post to. */
+/** For each action, a page with a form, and the route that the form and programs post to. */
 export function listActionRoutes(act: StackActions): readonly RouteEntry[] {
-  return ACTION_VERBS.flatMap((verb): readonly RouteEntry[] => [
+  return [...ACTION_VERBS, "fetch" as const].flatMap((verb): readonly RouteEntry[] => [
     {
       method: "GET",
       path: `/stacks/:stack/${verb}`,
-      needs: onStack("get", verb),
+      needs: onStack("get", verbOf(verb)),
       async handle(visit) {
         const { to, object } = Object.fromEntries(visit.query);
         return "plan" in BODIES[verb].shape
@@ -54,7 +57,7 @@ export function listActionRoutes(act: StackActions): readonly RouteEntry[] {
     {
       method: "POST",
       path: `/api/stacks/:stack/${verb}`,
-      needs: verb === "suspend" || verb === "resume" ? onStack(verb) : onStack(verb, "get"),
+      needs: verb === "suspend" || verb === "resume" ? onStack(verb) : onStack(verbOf(verb), "get"),
       handle: async (visit) => perform(visit, verb, parseBody(visit), act),
     },
   ]);
@@ -71,7 +74,7 @@ function parseBody(visit: Visit): unknown {
 
 async function perform(
   visit: Visit,
-  verb: ActionVerb,
+  verb: Action,
   body: unknown,
   act: StackActions,
 ): Promise<WebResponse> {
@@ -84,7 +87,8 @@ async function perform(
     );
     return errorReply(visit, 400, issues.join("; "));
   }
-  const typedId = "object" in fields ? fields.object : undefined;
+  const typedId =
+    "object" in fields && typeof fields.object === "string" ? fields.object : undefined;
   const { objects = [] } =
     visitor.read().stacks.find(({ status }) => status.name === stack)?.status ?? {};
   const object = objects.find(({ id }) => id === typedId || withoutGroup(id) === typedId)?.id;
@@ -93,11 +97,12 @@ async function perform(
       return errorReply(visit, 400, `object: stack ${stack} has no ${typedId}`);
     }
     const right = { kind: "object", id: object } as const;
-    if (!(await visitor.may(right))) return denyRight(visit, right);
+    // A restart shows nothing of the object, and the stack's verb is enough for it.
+    if (verb === "hotfix" && !(await visitor.may(right))) return denyRight(visit, right);
   }
   const isPreview = visit.request.method === "GET";
   const request = { ...fields, isPreview, object, stack, verb, user: visitor.user ?? "" };
-  const stackRight = { kind: "stack", verb, stack } as const;
+  const stackRight = { kind: "stack", verb: verbOf(verb), stack } as const;
   const { status, ...outcome } = await withStatusCode(
     act(request, async (reach) => visitor.may({ ...stackRight, reach })),
   );
@@ -127,8 +132,8 @@ function showResult(
 ): WebResponse {
   const { stack, verb } = request;
   if (!wantsHtml(visit)) return jsonResponse(status, result);
-  // After a hot-fix or a resume, the message may have a warning.
-  const isQuiet = result.outcome === "done" && verb !== "hotfix" && verb !== "resume";
+  // After these, the message may have a warning.
+  const isQuiet = result.outcome === "done" && !["hotfix", "resume"].includes(verb);
   return isQuiet
     ? redirect(stackPath(stack))
     : { ...showActionForm(visit, verb, request, result), status };

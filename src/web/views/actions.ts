@@ -1,37 +1,102 @@
-import type { ActionVerb } from "../../core/config/access/verbs.ts";
+import type { Action, ActionVerb } from "../../core/config/access/verbs.ts";
+import { ROLLING_KINDS } from "../../core/model/object/kind-family.ts";
 import {
   describeActor,
   findConfirmation,
   nameAction,
 } from "../../core/report/documents/actions.ts";
+import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
+import { listFailedHooks } from "../../core/report/documents/status-predicates.ts";
+import type { IncidentNote } from "../../core/report/messages/incidents.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { ago, elementId, entryDetails, entryElement } from "../html/elements.ts";
-import type { ElementContent } from "../html/node.ts";
+import type { ElementContent, PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
-import { stackPath } from "./route.ts";
+import { stackLink, stackPath } from "./route.ts";
 
-export const ACTION_LABELS: Readonly<Record<ActionVerb, string>> = {
+const ACTION_LABELS: Readonly<Record<Action, string>> = {
   sync: "Sync",
   rollback: "Roll back",
   suspend: "Suspend",
   resume: "Resume",
   hotfix: "Hot-fix",
+  restart: "Restart",
+  retry: "Retry",
   confirm: "Confirm",
+  fetch: "Fetch now",
 };
 
-/** Links to the forms of the actions that the visitor may take, and that would do something. */
-export function renderButtons({ status, verbs = [] }: PageStack): ElementContent {
+/** The workloads whose pods a user can restart. */
+export function listRestartable({ status }: PageStack): readonly ObjectStatus[] {
+  return status.objects.filter(canRestart);
+}
+
+function canRestart({ appliedRevision, id, mode, skip }: ObjectStatus): boolean {
+  const kind = id.slice(0, id.indexOf("/"));
+  return ROLLING_KINDS.has(kind) && appliedRevision !== "" && (mode ?? skip) === undefined;
+}
+
+/** A sync of a stack with `apply.manual` is its approval. */
+export function labelOf(action: Action, stack: PageStack | undefined): string {
+  return action === "sync" && stack?.isManual === true ? "Approve" : ACTION_LABELS[action];
+}
+
+/** The buttons of the actions that the visitor may take, and that would do something. */
+export function renderButtons(stack: PageStack): ElementContent {
+  const { isManual = false, status, verbs = [] } = stack;
+  if (verbs.length === 0) return undefined;
   const isSuspended = status.suspended !== undefined && status.suspended.manual !== true;
   const applies: Partial<Record<ActionVerb, boolean>> = {
+    sync: isManual && !status.inSync && !isSuspended && status.rollback === undefined,
     resume: isSuspended || status.rollback !== undefined,
+    restart: !isSuspended && status.objects.some(canRestart),
+    retry: listFailedHooks(status).length > 0,
     confirm: findConfirmation(status) !== undefined,
   };
-  const buttons = verbs
-    .filter((verb) => applies[verb] ?? true)
-    .map((verb) =>
-      html.a({ class: "button", href: `${stackPath(status.name)}/${verb}` }, ACTION_LABELS[verb]),
-    );
-  return buttons.length === 0 ? undefined : html.p({ class: "actions" }, buttons);
+  return html.div(
+    { class: "actions" },
+    verbs.includes("sync") &&
+      html.form(
+        { method: "post", action: `/api${stackPath(status.name)}/fetch` },
+        html.button({ class: "button" }, ACTION_LABELS.fetch),
+      ),
+    verbs.filter((verb) => applies[verb] ?? true).map((verb) => formLink(stack, verb)),
+  );
+}
+
+/** The buttons for one of the stack's objects. */
+export function renderObjectButtons(stack: PageStack, object: ObjectStatus): ElementContent {
+  const query = `?${new URLSearchParams({ object: object.id }).toString()}`;
+  const links = (stack.verbs ?? [])
+    .filter((verb) => verb === "hotfix" || (verb === "restart" && canRestart(object)))
+    .map((verb) => formLink(stack, verb, "button", query));
+  return links.length === 0 ? undefined : html.div({ class: "actions" }, links);
+}
+
+/** The button for a next step, or who may take it. Without a login there are only the commands. */
+export function renderStep(
+  stack: PageStack,
+  { verb, stack: name }: NonNullable<IncidentNote["step"]>,
+): ElementContent {
+  if (stack.verbs === undefined) return undefined;
+  const isOwn = name === stack.status.name;
+  // `parent` is unset if the visitor may not see it.
+  const other = name === stack.status.parent ? stackLink(name) : name;
+  return html.span(
+    { class: "step" },
+    isOwn && stack.verbs.includes(verb)
+      ? formLink(stack, verb, "button primary")
+      : [
+          " This needs someone with the verb ",
+          html.code(verb),
+          isOwn ? " on this stack." : [" on stack ", other, "."],
+        ],
+  );
+}
+
+function formLink(stack: PageStack, verb: ActionVerb, style = "button", query = ""): PageNode {
+  const href = `${stackPath(stack.status.name)}/${verb}${query}`;
+  return html.a({ class: style, href }, labelOf(verb, stack));
 }
 
 /** Who acted on the stack, and why. */

@@ -14,6 +14,7 @@ export interface BadgeStyle extends IconStyle {
 /** How each group of stacks is shown. */
 export const GROUP_STYLES: Readonly<Record<StackGroup, BadgeStyle>> = {
   failing: { label: "Failing", iconName: "alert", tone: "bad" },
+  approval: { label: "Waits for approval", iconName: "pause", tone: "held" },
   progressing: { label: "In progress", iconName: "rolling", tone: "moving" },
   waiting: { label: "Waits for children", iconName: "dash", tone: "quiet" },
   "waiting-for-parent": { label: "Held by parent", iconName: "pause", tone: "held" },
@@ -66,8 +67,8 @@ export function stackAppearance(stack: PageStack): BadgeStyle {
   const { group, reasons, tone } = assess(status, mode);
   const style = GROUP_STYLES[group];
   if (isLoading(stack, tone)) return { ...GROUP_STYLES.progressing, label: "Loading" };
+  if (group === "approval") return style;
   if (group === "paused") {
-    if (status.suspended?.manual === true) return { ...style, label: "Waits for approval" };
     return (status.suspended ?? status.suspendedInGit) ? style : { ...style, label: "Off" };
   }
   const [reason] = reasons;

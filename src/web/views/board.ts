@@ -84,7 +84,7 @@ function renderBoard(context: StackContext): PageNode {
     html.div(
       { class: "toolbar" },
       html.h3("Objects"),
-      renderGroupToggles(stackName, objects),
+      renderGroupToggles(context.stack.status),
       renderFilter(stackName),
     ),
     scrollRegion(
@@ -99,7 +99,8 @@ function renderBoard(context: StackContext): PageNode {
   );
 }
 
-function renderGroupToggles(stackName: string, objects: readonly ObjectStatus[]): PageNode {
+function renderGroupToggles({ approval, name: stackName, objects }: PageStack["status"]): PageNode {
+  const labels: Partial<Record<ObjectGroup, string>> = approval ? { moving: "Waiting" } : {};
   const groups = groupBy(objects, (object) => appearanceOf(object).group);
   function countOf(group: ObjectGroup): number {
     return groups.get(group)?.length ?? 0;
@@ -123,7 +124,7 @@ function renderGroupToggles(stackName: string, objects: readonly ObjectStatus[])
           checked: group !== "ready" || countOf(group) <= SHOWN_READY_MAX ? "" : undefined,
         }),
         icon(iconName),
-        joinWithSpaces(html.span(label), element("b", {}, String(countOf(group)))),
+        joinWithSpaces(html.span(labels[group] ?? label), element("b", {}, String(countOf(group)))),
       ),
     ),
   );

@@ -1,8 +1,10 @@
+import { findConfirmation } from "../../core/report/documents/actions.ts";
 import { type IncidentNote, listIncidentNotes } from "../../core/report/messages/incidents.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId, labelledItem } from "../html/elements.ts";
 import type { PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
+import { renderStep } from "./actions.ts";
 import { pullRequestLink } from "./forge-links.ts";
 
 const LABELS: Readonly<Record<IncidentNote["label"], string>> = {
@@ -19,16 +21,27 @@ const LABELS: Readonly<Record<IncidentNote["label"], string>> = {
  * Renders notes on the stack's rollback, deployment window, hot-fixes, revert pull request and
  * hooks, and on what to do after a stall.
  */
-export function renderIncidents({ status }: PageStack): PageNode | undefined {
-  const notes = listIncidentNotes(status);
+export function renderIncidents(stack: PageStack): PageNode | undefined {
+  const { status } = stack;
+  const notes = [...listIncidentNotes(status), ...noteConfirmation(stack)];
   if (notes.length === 0) return undefined;
   return html.ul(
     { id: elementId("incidents", status.name), class: "incidents" },
-    notes.map(renderNote),
+    notes.map((each) => renderNote(each, stack)),
   );
 }
 
-function renderNote({ label, parts, pullRequest }: IncidentNote): PageNode {
+/** The command is in the status already, beside the orphan or the error. */
+function noteConfirmation({ status, verbs }: PageStack): readonly IncidentNote[] {
+  const { kind } = findConfirmation(status) ?? {};
+  if (kind === undefined || verbs === undefined) return [];
+  const subject = kind === "prune" ? "a prune" : "a reset to an older commit";
+  const step = { verb: "confirm", stack: status.name } as const;
+  return [{ label: "next", parts: [`${subject} waits for a confirmation`], step }];
+}
+
+function renderNote({ label, parts, pullRequest, step }: IncidentNote, stack: PageStack): PageNode {
   const text = parts.map((part) => (typeof part === "string" ? part : html.code(part.code)));
-  return labelledItem(LABELS[label], text, pullRequest && pullRequestLink(pullRequest));
+  const link = pullRequest && pullRequestLink(pullRequest);
+  return labelledItem(LABELS[label], text, link, step && renderStep(stack, step));
 }

@@ -161,7 +161,8 @@ test("the page's port answers the readiness probe without a login", async () => 
 
 describe.each(linesOf(ROUTES.filter(({ needs }) => needs !== "nothing")))("%s", (line) => {
   const isAction =
-    /\/(sync|rollback|suspend|resume|hotfix|confirm|log)\?/.test(line) || line.startsWith("POST");
+    /\/(sync|rollback|suspend|resume|hotfix|restart|retry|confirm|fetch|log)\?/.test(line) ||
+    line.startsWith("POST");
 
   test("is refused without a login, another team's rights, the verb or a review", async () => {
     const { send, logIn, world } = await serve();

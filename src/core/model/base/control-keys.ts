@@ -70,6 +70,12 @@ export const CONTROL_PREFIXES = {
 } as const;
 
 /**
+ * Annotation on a pod template: when a user last restarted the workload. It is not kubectl's key, because a
+ * manifest may set that one, and a change to it is then drift.
+ */
+export const RESTARTED_AT = "lockstep.dev/restarted-at";
+
+/**
  * Where a client-side `kubectl apply` keeps its copy of the manifest.
  * @see https://kubernetes.io/docs/reference/labels-annotations-taints/#kubectl-kubernetes-io-last-applied-configuration
  */

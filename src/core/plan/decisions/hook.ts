@@ -1,7 +1,6 @@
 import { type Hook, phaseNameOf } from "../../manifests/hook-annotations.ts";
-import { RETRY_HOOKS_ANNOTATION, TEST_FAILED } from "../../manifests/hooks/state.ts";
+import { TEST_FAILED } from "../../manifests/hooks/state.ts";
 import { isActiveHook } from "../../manifests/hooks/task.ts";
-import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import { textAt } from "../../model/object/json.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
 import { findUnreadyPod } from "../../rollout/health/stall-cause.ts";
@@ -94,7 +93,7 @@ function asWaiting(plan: ObjectPlan, outlook: string): ObjectPlan {
 function withFailure(plan: ObjectPlan, item: ObjectState, context: PlanContext): ObjectPlan {
   // No commit changes the hooks of a child that Git does not declare.
   const byCommit = item.manifest.hook?.trigger === "delete" ? "" : "commit a change or ";
-  const retry = `to retry, ${byCommit}set the annotation ${RETRY_HOOKS_ANNOTATION} of ConfigMap ${stackObjectName(context.snapshot.rules.name)} to a new value`;
+  const retry = `to retry, ${byCommit}run lockstep retry ${context.snapshot.rules.name}`;
   const podCause = findFailedPod(item, context);
   const failure = [podCause?.message, describeFailure(item, context)].filter(Boolean).join("; ");
   if (item.jobOutcome === "complete") {

@@ -51,6 +51,8 @@ export interface StoredState {
    * cleared when that sync ends.
    */
   readonly requestedSync?: string | undefined;
+  /** The `contentKey` of each stack that `requestedSync` covers. Later commits with that content are covered too. */
+  readonly approvedContent?: readonly string[] | undefined;
   /** Set while the stack is suspended. */
   readonly suspension: Suspension | undefined;
   /** The former parents and names of a child that were suspended when it moved, and still are. */
@@ -185,6 +187,7 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     confirmedPrune: { ...text("confirmedPrune"), damage: "tolerated" },
     confirmedOrphans: { ...optionalList("confirmedOrphans"), damage: "tolerated" },
     requestedSync: { ...optionalText("requestedSync"), damage: "tolerated" },
+    approvedContent: { ...optionalList("approvedContent"), damage: "tolerated" },
     // Any start time suspends the stack, and an invalid end time never comes.
     suspension: { ...SUSPENSION_KEYS, damage: "tolerated" },
     // A name without a state ConfigMap suspends nothing, and any text keeps the objects.

@@ -100,7 +100,7 @@ function explainNotStarted({ status, tip, hasAgent }: Dependency): Explanation {
 function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Explanation {
   const commit = shortCommit(tip);
   if (status.suspended !== undefined) {
-    const state = status.suspended.manual === true ? "waits for a manual sync" : "is suspended";
+    const state = status.suspended.manual === true ? "waits for approval" : "is suspended";
     return ["Stalled", `it ${state}, and has not rolled out ${commit}`];
   }
   if (assess(status).hold === "window") return WINDOW_EXPLANATION;

@@ -7,11 +7,11 @@ export const ACTIONS_MAX = 10;
 /** What users asked for on the page or through its API, newest first. */
 export const actionsSchema = z.array(
   z.object({
-    /** `sync`, `rollback`, `suspend`, `resume`, `hotfix` or `confirm`. */
+    /** One of `ACTION_VERBS`, or `fetch`. */
     verb: z.string(),
     user: z.string(),
     reason: z.string(),
-    /** The object of a hot-fix, and whether the user ended it. */
+    /** The object of a restart or hot-fix, and whether the user ended the hot-fix. */
     object: z.string().optional(),
     end: z.boolean().optional(),
     /** RFC 3339. */

@@ -69,6 +69,17 @@ export const endedHotfixSchema = hotfixSchema
 /** The fields of a stack's status for rollbacks, windows, hot-fixes and `onFailure`. */
 export const incidentFields = {
   actions: actionsSchema.exactOptional(),
+  /** Set while a stack with `apply.manual` has changes that only wait for a sync. */
+  approval: z
+    .object({
+      /** The number of its own objects to write or prune. */
+      changes: z.int(),
+      /** The stack to sync: this one or, if it was removed, its parent. */
+      stack: z.string(),
+      /** A digest of the stack's own content. A commit that does not change the stack keeps it. */
+      content: z.string(),
+    })
+    .exactOptional(),
   rollback: rollbackSchema.exactOptional(),
   /** Set while a window holds a change. */
   window: windowHoldSchema.exactOptional(),

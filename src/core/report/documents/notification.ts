@@ -43,6 +43,8 @@ export const notificationSchema = z.object({
   url: z.string().optional(),
   /** The stack's status page, if `agent.pageUrl` is set. */
   pageUrl: z.string().optional(),
+  /** With `held`: the stack whose sync the change waits for. `pageUrl` is then its plan. */
+  approval: z.string().optional(),
   /** A child's share of what an ancestor reports. Only receivers that leave out the top-level stack get it. */
   inherited: z.literal(true).optional(),
   /** With `rolled-out`: the commit changed nothing in the stack or its children. */

@@ -1,3 +1,4 @@
+import { TEST_FAILED } from "../../manifests/hooks/state.ts";
 import { findDifferingIndexes, memoizeScan } from "../../model/base/memoize.ts";
 import type { DriftStatus, ObjectStatus, StackStatus } from "./status-document.ts";
 
@@ -70,6 +71,14 @@ export const withoutReady: (objects: readonly ObjectStatus[]) => readonly Object
 /** Whether the object stays as the previous version of the agent left it. */
 export function hasUpgradeHold({ blockers }: ObjectStatus): boolean {
   return blockers.some(({ reason }) => reason === "HeldAfterUpgrade");
+}
+
+/** The ids of the hooks and tests that have failed, and hold the rollout until they are retried. */
+export function listFailedHooks({ objects }: StackStatus): readonly string[] {
+  return withoutReady(objects)
+    .filter(({ cause }) => cause?.reason === "Failed" || cause?.reason === TEST_FAILED)
+    .filter(({ conditions }) => conditions.some(({ type }) => type === "Hook"))
+    .map(({ id }) => id);
 }
 
 export function isDeadlocked({ conditions }: ObjectStatus): boolean {

@@ -24,7 +24,7 @@ const reportedStack = z.object({
   /** The active commit; empty before the first one. A child stays at the last commit that touched it. */
   commit: z.string(),
   commitUrl: z.string().exactOptional(),
-  verdict: z.enum(STACK_GROUPS),
+  verdict: z.enum(STACK_GROUPS).exclude(["approval"]),
   /** Why it is not in sync. */
   cause: z.string().exactOptional(),
   /** Set unless all of its own objects are rolled out and healthy. */

@@ -147,13 +147,13 @@ function describeOwnObjects(
   // Despite the stack's own window, rollback or hot-fix, the active commit counts as rolled out.
   const isOnHold = state === "success" && (hold ?? stack.window) !== undefined;
   // Only a late failure replaces a posted success, so it waits for prunes.
-  const isPruning =
-    state === "pending" && verdict.rollout === "pruning" && verdict.group !== "paused";
+  const isPaused = verdict.group === "paused" || verdict.group === "approval";
+  const isPruning = state === "pending" && verdict.rollout === "pruning" && !isPaused;
   const rolledOut = `rolled out ${shortCommit(commit)}`;
   const explanation = explainState(ownStatus, isPruning);
   const unblamedNote = judgedStatus === ownStatus ? "" : `${rolledOut}; unrelated: `;
   const text = isOnHold ? rolledOut : (state === "success" ? unblamedNote : "") + explanation;
-  const isUnknown = verdict.group === "paused" || verdict.reasons.includes("Reconciling");
+  const isUnknown = isPaused || verdict.reasons.includes("Reconciling");
   if (state === "success" || isUnknown || changesOwnObjects(stack, [commit])) {
     return { state, text, isPruning };
   }

@@ -1,5 +1,5 @@
 import { WINDOW_TRAILER } from "../../config/windows/calendar.ts";
-import { durationText, shortCommit } from "../../model/base/text.ts";
+import { countText, durationText, shortCommit } from "../../model/base/text.ts";
 import { parseObjectId } from "../../model/object/object-id.ts";
 import { describeAction } from "../documents/actions.ts";
 import { type ChildrenStatus, HOLDS, type Hold } from "../documents/children-status.ts";
@@ -9,7 +9,11 @@ import type {
   WindowHoldStatus,
 } from "../documents/incident-status.ts";
 import type { StackStatus } from "../documents/status-document.ts";
-import { listAwaitedDependents, withoutReady } from "../documents/status-predicates.ts";
+import {
+  listAwaitedDependents,
+  listFailedHooks,
+  withoutReady,
+} from "../documents/status-predicates.ts";
 import { createObjectNamer } from "./objects.ts";
 
 /** A line below a stack's state. */
@@ -17,6 +21,11 @@ export interface IncidentNote {
   readonly label: "rollback" | "window" | "hot-fix" | "revert" | "hook" | "next" | "action";
   /** Commands and commit trailers are `code` parts, which the status page formats as code. */
   readonly parts: readonly (string | { readonly code: string })[];
+  /** What the note's command does, for which the page has a button. */
+  readonly step?: {
+    readonly verb: "sync" | "rollback" | "resume" | "retry" | "confirm";
+    readonly stack: string;
+  };
   /** A pull request to link to at the end of the note. */
   readonly pullRequest?: HotfixStatus["pullRequest"] | undefined;
 }
@@ -53,13 +62,37 @@ export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly 
       pullRequest: revertPullRequest,
     },
     ...noteOnFailure(stack.onFailure, nowMs),
+    noteRetry(stack),
     noteStall(stack),
+    stack.approval && {
+      label: "next",
+      parts: ["to approve the changes, run: ", { code: approveCommand(stack.approval) }],
+      step: { verb: "sync", stack: stack.approval.stack },
+    },
     // The page, which gives no time, lists all actions.
     lastAction && (nowMs ?? Infinity) - Date.parse(lastAction.at) < ACTION_NOTE_MS
       ? { label: "action", parts: [describeAction(lastAction)] }
       : undefined,
   ];
   return notes.filter((each) => each !== undefined);
+}
+
+type Approval = NonNullable<StackStatus["approval"]>;
+
+/** `waits for approval (2 changes)`. */
+export function explainApproval({ changes }: Approval): string {
+  return `waits for approval (${countText(changes, "change")})`;
+}
+
+export function approveCommand({ stack }: Approval): string {
+  return `lockstep sync --stack ${stack}`;
+}
+
+function noteRetry(stack: StackStatus): IncidentNote | undefined {
+  if (stack.notEnforcing !== undefined || listFailedHooks(stack).length === 0) return undefined;
+  const code = `lockstep retry ${stack.name}`;
+  const parts = ["commit a fix, or run the failed hook again with ", { code }];
+  return { label: "next", parts, step: { verb: "retry", stack: stack.name } };
 }
 
 /** A note as plain text, without its label. */
@@ -88,6 +121,7 @@ export function noteRollback(
       `; it lasts until ${hasChangeHeldByWindow ? "a held change of the stack is deployed" : "a commit changes the stack"}, or you run `,
       { code: `lockstep resume ${inheritedFrom ?? stackName}` },
     ],
+    step: { verb: "resume", stack: inheritedFrom ?? stackName },
   };
 }
 
@@ -205,6 +239,7 @@ function noteStall(stack: StackStatus): IncidentNote | undefined {
       "; undo the last rollout with ",
       { code: `lockstep rollback ${name}` },
     ],
+    step: { verb: "rollback", stack: name },
   };
 }
 
@@ -215,7 +250,7 @@ function noteDependentAhead(stack: StackStatus): IncidentNote | undefined {
   if (ahead === undefined) return undefined;
   const advice = `the rollback waits for the stack of ${ahead.id}; if that does not go back by itself, roll it back`;
   const parts = parent ? [`${advice}, or run `, { code: `lockstep rollback ${parent}` }] : [advice];
-  return { label: "next", parts };
+  return { label: "next", parts, ...(parent && { step: { verb: "rollback", stack: parent } }) };
 }
 
 /**

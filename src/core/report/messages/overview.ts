@@ -24,6 +24,7 @@ export const DETAILED_STACKS_MAX = 8;
 
 export const GROUP_NAMES: Readonly<Record<StackGroup, string>> = {
   failing: "failing",
+  approval: "waiting for approval",
   progressing: "in progress",
   waiting: "waiting for children",
   "waiting-for-parent": "waiting for a parent",
@@ -63,7 +64,7 @@ export function describeStack({ status, mode }: ListedStack): StackRow {
 }
 
 function findCause(stack: StackStatus, { group }: StackVerdict): string {
-  if (["in-sync", "paused", "on-hold", "waiting"].includes(group)) return "";
+  if (["in-sync", "approval", "paused", "on-hold", "waiting"].includes(group)) return "";
   const nameOf = createObjectNamer(stack);
   // With `notEnforcing`, the statuses of the objects may be out of date.
   const delay = stack.notEnforcing === undefined ? findDelay(stack, nameOf) : undefined;
@@ -76,6 +77,7 @@ export function groupStacks<Stack extends ListedStack>(
 ): Readonly<Record<StackGroup, readonly Stack[]>> {
   const groups: Record<StackGroup, Stack[]> = {
     failing: [],
+    approval: [],
     progressing: [],
     waiting: [],
     "waiting-for-parent": [],

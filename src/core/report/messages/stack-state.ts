@@ -16,6 +16,7 @@ import { EFFECTS } from "../verdict/effects.ts";
 import { explainCheck, findFailedCheck, findHoldingCheck } from "./checks.ts";
 import { explainFailedRequests } from "./errors.ts";
 import {
+  explainApproval,
   explainRollback,
   explainWindow,
   hotfixCountText,
@@ -31,8 +32,9 @@ export interface StateSummary {
 /** Puts a stack's verdict into one sentence, without its name. */
 export function describeState(stack: StackStatus, verdict = assess(stack)): StateSummary {
   const severeState = explainSevereState(stack, verdict);
-  const { hotfixes = [], rollback, suspended, window } = stack;
-  const text = severeState ?? withMode(explainProgress(stack, verdict), stack);
+  const { approval, hotfixes = [], rollback, suspended, window } = stack;
+  const approvalText = approval && `${shortCommit(stack.revision)} ${explainApproval(approval)}`;
+  const text = severeState ?? withMode(approvalText ?? explainProgress(stack, verdict), stack);
   // Unlike `explainProgress`, the severe states do not mention a rollback, so add it here.
   const rollbackText =
     severeState && rollback && explainRollback(rollback, isRollbackFinished(stack));
@@ -40,7 +42,8 @@ export function describeState(stack: StackStatus, verdict = assess(stack)): Stat
     ...(isRollbackInOutage(stack) ? [rollbackText, text] : [text, rollbackText]),
     window && explainWindow(window, stack),
     hotfixes.length === 0 ? undefined : `${hotfixCountText(hotfixes.length)} live`,
-    suspended?.manual === true ? suspended.reason : undefined,
+    severeState && approvalText,
+    suspended?.manual === true && approval === undefined ? suspended.reason : undefined,
   ];
   return { text: parts.filter((part) => part !== undefined).join("; "), tone: verdict.tone };
 }

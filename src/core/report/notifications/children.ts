@@ -34,8 +34,8 @@ export function groupNotifications<Entry extends { readonly notification: Notifi
   const lastIndexByKey = new Map<string, number>();
   const lastIndexByChild = new Map<string, number>();
   for (const entry of entries) {
-    const { event, repeats, stack, unchanged, url } = entry.notification;
-    const key = JSON.stringify([event, repeats, unchanged, url]);
+    const { approval, event, repeats, stack, unchanged, url } = entry.notification;
+    const key = JSON.stringify([event, repeats, unchanged, url, approval !== undefined]);
     const matchIndex = lastIndexByKey.get(key) ?? -1;
     const index = matchIndex >= (lastIndexByChild.get(stack) ?? 0) ? matchIndex : groups.length;
     if (index === groups.length) groups.push([]);
@@ -67,16 +67,18 @@ export function mergeNotifications(
       details,
     };
   }
+  const state = last.approval === undefined ? SUMMARIES[last.event] : "wait for approval";
   const isOneCommit = group.every(({ commit }) => commit === last.commit);
   return {
     ...last,
     stack: rootName,
-    summary: `${names.length} children ${SUMMARIES[last.event]}: ${listNames(names)}`,
+    summary: `${names.length} children ${state}: ${listNames(names)}`,
     details,
     object: undefined,
+    approval: undefined,
     subject: isOneCommit ? last.subject : undefined,
     next: last.next && `lockstep status ${rootName}`,
     // The overview lists the children, even for a reader who may not see the top-level stack.
-    pageUrl: last.pageUrl?.replace(/stacks\/[^/]*$/, ""),
+    pageUrl: last.pageUrl?.replace(/stacks\/[^/]*(?:\/sync)?$/, ""),
   };
 }

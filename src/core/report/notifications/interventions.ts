@@ -1,5 +1,5 @@
 import { shortCommit } from "../../model/base/text.ts";
-import { describeActor } from "../documents/actions.ts";
+import { describeAction, describeActor } from "../documents/actions.ts";
 import type { HotfixStatus } from "../documents/incident-status.ts";
 import type { Change } from "../documents/notification.ts";
 import type { StackStatus, SuspensionStatus } from "../documents/status-document.ts";
@@ -54,6 +54,8 @@ function needsAnnouncement(hotfix: HotfixStatus, before: NotifiedHotfix | undefi
   );
 }
 
+const ANNOUNCED_VERBS = ["resume", "sync", "confirm", "restart", "retry"];
+
 /** Says who acted on the page. The reason of a suspension, rollback or new hot-fix already does. */
 export function findActionChanges(
   seenAt: string | undefined,
@@ -62,13 +64,13 @@ export function findActionChanges(
   const seenIndex = actions.findIndex(({ at }) => at === seenAt);
   return actions
     .slice(0, seenIndex === -1 ? undefined : seenIndex)
-    .filter(({ end, verb }) => end === true || ["resume", "sync", "confirm"].includes(verb))
+    .filter(({ end, verb }) => end === true || ANNOUNCED_VERBS.includes(verb))
     .map(
       (each): Change => ({
         event: "action",
         summary: `a user asked to ${each.end ? "end a hot-fix" : each.verb}`,
         object: each.object,
-        details: [describeActor(each)],
+        details: [each.verb === "restart" ? describeAction(each) : describeActor(each)],
       }),
     )
     .toReversed();

@@ -46,7 +46,7 @@ const notifiedSchema = z.object({
   rollback: z.object({ since: z.string(), tip: z.string() }).optional(),
   /** Set after an automatic rollback is reported, until its end is reported. */
   isRollingBack: z.literal(true).optional(),
-  /** The summary of the last `held` notification, by event. */
+  /** What the last `held` notification was about, for a window and for an approval (`listWaits`). */
   waits: z.record(z.string(), z.string()).optional(),
   /** The URL of the last revert pull request that was reported. */
   revert: z.string().optional(),

@@ -221,14 +221,18 @@ export class StateChanges {
     return [describeRecovery(status, nowMs - Date.parse(failedRollout?.start ?? rollback.since))];
   }
 
-  /** A wait is not forgotten when it ends, because it is also missing for a moment after a restart. */
+  /**
+   * A wait is not forgotten when it ends, because it is also missing for a moment after a restart. Only "in sync"
+   * shows that an approval is no longer needed.
+   */
   #reportWaits({ status }: StackView): readonly Change[] {
-    const { waits } = this.#notified;
-    const changes = listWaits(status).filter(({ event, summary }) => waits?.[event] !== summary);
-    if (changes.length === 0) return changes;
-    const reported = Object.fromEntries(changes.map(({ event, summary }) => [event, summary]));
-    this.#notified = { ...this.#notified, waits: { ...waits, ...reported } };
-    return changes;
+    const waits = new Map(Object.entries(this.#notified.waits ?? {}));
+    const unreported = listWaits(status).filter(({ key, value }) => waits.get(key) !== value);
+    for (const { key, value } of unreported) waits.set(key, value);
+    if (status.inSync) waits.delete("approval");
+    const stored = waits.size === 0 ? undefined : Object.fromEntries(waits);
+    this.#notified = { ...this.#notified, waits: stored };
+    return unreported.map(({ change }) => change);
   }
 
   #reportRevertPullRequest({ status, hasOnFailureActed }: StackView): readonly Change[] {

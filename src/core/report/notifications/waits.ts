@@ -1,12 +1,37 @@
+import { shortCommit } from "../../model/base/text.ts";
 import type { Change } from "../documents/notification.ts";
 import type { StackStatus } from "../documents/status-document.ts";
-import { explainWindow } from "../messages/incidents.ts";
+import { approveCommand, explainApproval, explainWindow } from "../messages/incidents.ts";
 
-/** What waits for a deployment window. */
-export function listWaits(status: StackStatus): readonly Change[] {
+/** A wait is reported again when the `value` of its `key` changes. */
+interface Wait {
+  readonly key: "held" | "approval";
+  readonly value: string;
+  readonly change: Change;
+}
+
+/** What waits for a deployment window or an approval. */
+export function listWaits(status: StackStatus): readonly Wait[] {
+  return [...findWindowWait(status), ...findApprovalWait(status)];
+}
+
+function findWindowWait(status: StackStatus): readonly Wait[] {
   const { tip, window } = status;
   if (window === undefined) return [];
   const summary = explainWindow(window, status);
   const held: Change = { event: "held", commit: tip, summary, details: [] };
-  return [window.inheritedFrom === undefined ? held : { ...held, inherited: true }];
+  const change: Change = window.inheritedFrom === undefined ? held : { ...held, inherited: true };
+  return [{ key: "held", value: summary, change }];
+}
+
+function findApprovalWait({ approval, revision }: StackStatus): readonly Wait[] {
+  if (approval === undefined) return [];
+  const change: Change = {
+    event: "held",
+    summary: `commit ${shortCommit(revision)} ${explainApproval(approval)}`,
+    details: [],
+    approval: approval.stack,
+    next: approveCommand(approval),
+  };
+  return [{ key: "approval", value: approval.content, change }];
 }

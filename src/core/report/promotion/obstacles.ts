@@ -2,13 +2,14 @@ import { rolloutOf } from "../../plan/stacks/rollout.ts";
 import type { CheckStatus } from "../documents/judgement.ts";
 import type { PromotionStatus, StackStatus } from "../documents/status-document.ts";
 import { isStackOff, withoutReady } from "../documents/status-predicates.ts";
+import { explainApproval } from "../messages/incidents.ts";
 import { assess, withVerdict } from "../verdict/assessment.ts";
 import type { Effects } from "../verdict/effects.ts";
 import type { KnownStack } from "./soak.ts";
 
 export interface PromotionHealth {
   readonly state: "healthy" | "unhealthy" | "unknown";
-  /** A suspension, rollback, hot-fix or skipped object, which holds every commit. */
+  /** A suspension, missing approval, rollback, hot-fix or skipped object, which holds every commit. */
   readonly hold: string | undefined;
   /** A check that holds every commit. */
   readonly check: string | undefined;
@@ -67,8 +68,9 @@ export function isOnlyPaused(
 }
 
 function findHold(status: StackStatus): string | undefined {
-  const { hotfixes = [], objects, rollback, suspended } = status;
-  if (suspended !== undefined) return "is suspended";
+  const { approval, hotfixes = [], objects, rollback, suspended } = status;
+  if (approval !== undefined) return explainApproval(approval);
+  if (suspended !== undefined && suspended.manual !== true) return "is suspended";
   if (rollback !== undefined) return "is rolled back";
   if (hotfixes.length > 0) return "has a live hot-fix";
   // Skipped objects count as in sync, but the commit was not tested on them.

@@ -47,7 +47,8 @@ export function toReportedStack(
     ...(parent !== undefined && { parent }),
     commit: revision,
     ...(commitUrl !== undefined && { commitUrl }),
-    verdict: group,
+    // Released readers reject a file with another value.
+    verdict: group === "approval" ? "on-hold" : group,
     ...(group !== "in-sync" && { cause: hide(cause || state) }),
     ...(!isHealthy && { unhealthy: true }),
     versions,

@@ -1,5 +1,6 @@
 import type { StackConfig } from "../../config/agent-config.ts";
 import type { StackStatus, SuspensionStatus } from "../documents/status-document.ts";
+import { approverOf } from "./approval.ts";
 
 /**
  * Updates a status with the current suspension from the state ConfigMap, which may have changed
@@ -10,15 +11,13 @@ export function withSuspension(
   suspended: SuspensionStatus | undefined,
 ): StackStatus {
   if (suspended === undefined && status.suspended?.manual === true) return status;
-  const { suspended: _, ...otherFields } = status;
+  const { suspended: _, approval: __, ...otherFields } = status;
   return suspended === undefined ? otherFields : { ...otherFields, suspended };
 }
 
 /** The suspension that a stack with `apply.manual` reports between syncs. */
-export function manualSuspension({ name, parent }: StackConfig): SuspensionStatus {
-  // `--stack` cannot select a removed child, so name its parent.
-  const stackName = parent?.isRemoved === true ? parent.name : name;
-  const reason = `it is synced manually; run: lockstep sync --stack ${stackName}`;
+export function manualSuspension(config: StackConfig): SuspensionStatus {
+  const reason = `it is synced manually; run: lockstep sync --stack ${approverOf(config)}`;
   return { reason, until: "", since: "", manual: true };
 }
 

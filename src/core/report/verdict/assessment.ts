@@ -42,10 +42,12 @@ export function assess(status: StackStatus, mode?: Mode): StackVerdict {
   const { group, tone } = effects[0] ?? { group: "in-sync", tone: "good" };
   // Git suspends a stack by observing it, so such a stack can still be known to match.
   const isWaiting = isPaused && !(status.suspendedInGit !== undefined && reasons.length === 0);
+  // A sync also reverts drift.
+  const needsApproval = status.approval && (tone !== "bad" || reasons[0] === "Reverting");
   return {
     reasons,
-    group: isPaused ? "paused" : chooseGroup({ group, tone }, status, mode),
-    tone: isWaiting ? "wait" : tone,
+    group: isPaused ? "paused" : chooseGroup(needsApproval ? "approval" : group, status, mode),
+    tone: isWaiting || needsApproval ? "wait" : tone,
     exitCode: worst("exitCode", [3, 2, 1], 0),
     progress: worst("progress", ["stops", "continues"], "none"),
     isQuiescent: status.suspended !== undefined || worst("progress", ["continues"], "") === "",
@@ -100,13 +102,8 @@ function isPausedWithoutFault(status: StackStatus, [reason]: readonly Reason[]):
 }
 
 /** Applies what affects the overview, but not `inSync`. */
-function chooseGroup(
-  { group, tone }: Pick<StackVerdict, "group" | "tone">,
-  status: StackStatus,
-  mode: Mode | undefined,
-): StackGroup {
+function chooseGroup(group: StackGroup, status: StackStatus, mode: Mode | undefined): StackGroup {
   if (group === "in-sync" && mode === "off") return "paused";
-  if (status.suspended?.manual === true && tone !== "bad") return "paused";
   return status.cycles.length > 0 || status.promotion?.state === "failed" ? "failing" : group;
 }
 

@@ -3,6 +3,7 @@ import type { Hold } from "../documents/children-status.ts";
 /** The groups of an overview, the most urgent first. Each stack is in exactly one. */
 export const STACK_GROUPS = [
   "failing",
+  "approval",
   "progressing",
   "waiting",
   "waiting-for-parent",

@@ -107,7 +107,9 @@ async function fail(...others: readonly JsonObject[]) {
 describe("a failed hook", () => {
   test("holds the removal until it is retried", async () => {
     const agent = await fail();
-    expect(JSON.stringify(agent.statusOf("db")?.objects)).toMatch(/(?=.*retry-hooks).*hooks=skip/);
+    expect(JSON.stringify(agent.statusOf("db")?.objects)).toMatch(
+      /(?=.*lockstep retry db).*hooks=skip/,
+    );
     await agent.annotate("retry-hooks", "1");
     await agent.end("backup");
     expect(agent.writes()).toBe("-backup +backup -db -backup");

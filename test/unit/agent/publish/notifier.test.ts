@@ -219,7 +219,8 @@ describe("a stack that cannot deploy within its progress deadline sends one `blo
         [SKY_PATH]: configMapText("sky", "red", WAITS_FOR_MISSING_TARGET),
         "apps/a/x.yaml": null,
       });
-      expect(await agent.sentWithin(2 * DEADLINE_MS)).toEqual([]);
+      const sent = await agent.sentWithin(2 * DEADLINE_MS);
+      expect(sent.filter(({ event }) => event !== "held")).toEqual([]);
     },
   );
 });

@@ -161,7 +161,7 @@ describe("apply.manual", () => {
   test("nothing is written before `lockstep sync`, which applies one commit once", async () => {
     const agent = await runParent(child("web", manual));
     expect(liveValue(agent, "web")).toBeUndefined();
-    expect(stateTextOf(agent, "web")).toContain("run: lockstep sync --stack web");
+    expect(stateTextOf(agent, "web")).toMatch(/^\w+ waits for approval \(1 change\)$/);
     await sync(agent, "web");
     expect(liveValue(agent, "web")).toBe("1");
     expect(stateTextOf(agent, "web")).toMatch(/^in sync at \w+ \(1 object\)$/);
@@ -201,7 +201,7 @@ describe("apply.manual", () => {
     expect([values(), agent.statusOf("prod")?.inSync]).toEqual([["1", "1", "1"], true]);
     await agent.push({ ...objectFile("db", "2"), "stacks/team/web.yaml": null });
     expect(values()).toEqual(["1", "1", "1"]);
-    expect(stateTextOf(agent, "web")).toContain("lockstep sync --stack team");
+    expect(agent.statusOf("web")?.approval).toMatchObject({ changes: 1, stack: "team" });
     await sync(agent, "team");
     expect(values()).toEqual(["1", "2", undefined]);
     expect(agent.has("ConfigMap/agents/lockstep-web")).toBe(false);

@@ -18,7 +18,7 @@ function formatParsed(parsed: Parsed<Command>): string {
 
 const DEFAULTS = "config=agent.config.yaml output=text";
 const COMMANDS =
-  "run, sync, plan, graph, status, wait, fleet, history, drift, blame, consumers, adopt, validate, suspend, resume, rollback, hotfix, release, disown, cluster, demo, init, check, install, version, completion";
+  "run, sync, plan, graph, status, wait, fleet, history, drift, blame, consumers, adopt, validate, suspend, resume, rollback, hotfix, restart, retry, release, disown, cluster, demo, init, check, install, version, completion";
 
 describe("a valid command line", () => {
   test.each([
@@ -295,6 +295,8 @@ Commands:
   rollback [options] <stack>  return a stack to its last good commit, until a commit changes it
   hotfix [options] <id>       let manual edits of one object stay live for a while, and propose them
                               to Git
+  restart [options] <id>      replace the pods of a workload, without applying a held change
+  retry [options] <stack>     run a stack's failed hooks and tests again
   release [options] <id>      stop managing an object or a stack, without deleting it
   disown [options] <id>       remove the owner references that Wave added to a Secret or ConfigMap
   cluster                     run only the embedded cluster, for kubectl, until it is stopped

@@ -1,12 +1,11 @@
 import { describe, expect, test } from "vitest";
-import { sha256Base64Url } from "../../../../src/adapters/digest/digests.ts";
-import { openStackActions } from "../../../../src/cli/commands/page-actions.ts";
 import type { ActionVerb } from "../../../../src/core/config/access/verbs.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { child, PARENT, WITHOUT_DB } from "../../../support/agent/child-removal.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { requestRollback, stateText } from "../../../support/agent/pins.ts";
+import { openPageActions } from "../../../support/cli/page-actions.ts";
 
 // The parent `prod` is in the namespace `shop`. The namespace `payroll` is another team's.
 const PAYROLL = { namespace: "payroll" };
@@ -15,19 +14,8 @@ const NESTED = { ...TEAM, ...child("db", PAYROLL, "team") };
 
 async function runPage(files: Parameters<typeof runParent>[0], settings = {}) {
   const agent = await runParent({ ...child("web"), ...files }, settings);
-  const { cluster, clock, registry } = agent;
-  const { mask, ports } = agent.stackOf("prod").setup;
-  const actions = await openStackActions(
-    { agent: { namespace: "agents" } },
-    {
-      openManagerPorts: async () => ({ mask, registry }),
-      inspect: async () => ({ cluster }),
-      log: ports.log,
-      now: () => clock.now(),
-      sha256: sha256Base64Url,
-      signal: new AbortController().signal,
-    },
-  );
+  const { cluster, clock } = agent;
+  const actions = await openPageActions(agent);
   /** Acts on `prod` with rights in these namespaces. The empty one stands for the cluster. */
   async function act(verb: ActionVerb, namespaces: readonly string[], plan?: string) {
     const result = actions(

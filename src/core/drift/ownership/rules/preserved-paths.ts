@@ -1,5 +1,5 @@
 import { escapePathComponent } from "fast-json-patch";
-import { CONTROL_KEYS, CONTROL_PREFIXES } from "../../../model/base/control-keys.ts";
+import { CONTROL_KEYS, CONTROL_PREFIXES, RESTARTED_AT } from "../../../model/base/control-keys.ts";
 import { groupBy } from "../../../model/base/group-by.ts";
 import { kindKey, type ObjectId } from "../../../model/object/object-id.ts";
 import { matchesPattern } from "../fields/pattern.ts";
@@ -29,6 +29,9 @@ export function preservedPathOptionsOf(rules: {
   };
 }
 
+/** Lockstep's own restart is never reverted, whatever `ownership.revert` says. */
+const RESTARTED_AT_PATH = `/spec/template/metadata/annotations/${escapePathComponent(RESTARTED_AT)}`;
+
 /**
  * Whether a path is preserved when Git does not set it. The server allocates such a field, a
  * controller depends on it, or reverting it would break something.
@@ -38,6 +41,7 @@ export function isPreservedPath(
   path: string,
   options: PreservedPathOptions,
 ): boolean {
+  if (path === RESTARTED_AT_PATH) return true;
   if (options.revert.some((pattern) => matchesPattern(pattern, path))) return false;
   const patterns = (PATTERNS_BY_KIND.get(kindKey(id)) ?? COMMON_PATTERNS).get(rootOf(path)) ?? [];
   return (

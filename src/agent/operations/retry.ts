@@ -1,0 +1,63 @@
+import { escapePathComponent } from "fast-json-patch";
+import {
+  hasFailed,
+  parseHookState,
+  RETRY_HOOKS_ANNOTATION,
+} from "../../core/manifests/hooks/state.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import { listText } from "../../core/model/base/text.ts";
+import { resourceVersionOf } from "../../core/model/object/live-object.ts";
+import { listFailedHooks } from "../../core/report/documents/status-predicates.ts";
+import type { Reconciler } from "../reconcile/reconciler.ts";
+import type { ActionOutcome } from "./controls.ts";
+
+/** The leader may write the state between the read and the patch. */
+const ATTEMPTS_MAX = 5;
+const NAMES_MAX = 5;
+
+/**
+ * Asks the leader to run the stack's failed hooks again. The request is a digest of the recorded runs, so
+ * asking twice about one failure runs them once.
+ * @throws {ClusterError}
+ */
+export async function retryHooks(stack: Reconciler): Promise<ActionOutcome> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await requestRetry(stack);
+    } catch (error) {
+      const isConflict = error instanceof ClusterError && error.code === "conflict";
+      if (!isConflict || attempt === ATTEMPTS_MAX) throw error;
+    } finally {
+      stack.state.invalidate();
+    }
+  }
+}
+
+async function requestRetry({
+  setup: { config, ports },
+  state,
+}: Reconciler): Promise<ActionOutcome> {
+  const status = await state.readStatus();
+  const { content, live = {} } = await state.read();
+  const runs = [...(parseHookState(content.hooks)?.runs.values() ?? [])];
+  // A retry is recorded in the runs before it shows in the status.
+  const failed = status && runs.some((each) => hasFailed(each)) ? listFailedHooks(status) : [];
+  if (failed.length === 0) {
+    return { outcome: "refused", message: `${config.name} has no failed hook` };
+  }
+  if (state.suspension !== undefined) {
+    return { outcome: "refused", message: "the stack is suspended; resume it first" };
+  }
+  const path = `/metadata/annotations/${escapePathComponent(RETRY_HOOKS_ANNOTATION)}`;
+  await ports.agentCluster.patchMetadata({
+    ref: state.ref,
+    patch: [
+      { op: "add", path, value: ports.digest(content.hooks).slice(-16) },
+      { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(live) },
+    ],
+  });
+  // A sync also applies the stack's other changes and its children's, which a retry must not.
+  const when = status?.suspended?.manual === true ? " once the stack is approved again" : "";
+  const message = `${config.name}: retrying ${listText(failed, NAMES_MAX)}${when}`;
+  return { outcome: "done", message };
+}

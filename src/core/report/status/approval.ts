@@ -1,0 +1,34 @@
+import type { StackConfig } from "../../config/agent-config.ts";
+import type { StackStatus } from "../documents/status-document.ts";
+import { listFailedHooks } from "../documents/status-predicates.ts";
+
+/**
+ * Says what a manual stack waits for between syncs. A stack that is in sync needs no sync. One that is only
+ * unhealthy, or whose hook has failed, gains nothing from an approval.
+ * @param readContent Returns the digest of the stack's own content.
+ */
+export function withApproval(
+  status: StackStatus,
+  config: StackConfig,
+  readContent: () => string,
+): StackStatus {
+  const { suspended, ...unsuspended } = status;
+  if (suspended?.manual !== true) return status;
+  if (status.inSync) return unsuspended;
+  const changes = listFailedHooks(status).length > 0 ? 0 : countChanges(status, config);
+  if (changes === 0) return status;
+  return { ...status, approval: { changes, stack: approverOf(config), content: readContent() } };
+}
+
+/** The stack to sync. `--stack` cannot select a removed child, so that is its parent. */
+export function approverOf({ name, parent }: StackConfig): string {
+  return parent?.isRemoved === true ? parent.name : name;
+}
+
+function countChanges({ objects, orphans }: StackStatus, { mode }: StackConfig): number {
+  const writes = objects.filter(
+    (each) => each.mode !== "observe" && each.action !== "keep" && each.action !== "skip",
+  );
+  const prunes = mode === "observe" ? [] : orphans.filter(({ action }) => action !== "keep");
+  return writes.length + prunes.length;
+}

@@ -1,0 +1,34 @@
+import { sha256Base64Url } from "../../../src/adapters/digest/digests.ts";
+import { openStackActions } from "../../../src/cli/commands/page-actions.ts";
+import type { ActionRequest } from "../../../src/ports/stack-actions.ts";
+import type { runParent } from "../agent/child-stacks.ts";
+
+type Agent = Awaited<ReturnType<typeof runParent>>;
+
+/** The page's actions on the stacks of `runParent`. */
+export async function openPageActions({ clock, cluster, registry, stackOf }: Agent) {
+  const { mask, ports } = stackOf("prod").setup;
+  return openStackActions(
+    { agent: { namespace: "agents" } },
+    {
+      openManagerPorts: async () => ({ mask, registry }),
+      inspect: async () => ({ cluster }),
+      log: ports.log,
+      now: () => clock.now(),
+      sha256: sha256Base64Url,
+      signal: new AbortController().signal,
+    },
+  );
+}
+
+/** Acts as `alice`, who has every right, and gives the agent a second. */
+export async function actOnPage(
+  agent: Agent,
+  request: Pick<ActionRequest, "stack" | "verb" | "object" | "plan">,
+) {
+  const actions = await openPageActions(agent);
+  const fields = { user: "alice", reason: "", isPreview: false };
+  const result = actions({ ...fields, ...request }, async () => true);
+  await agent.clock.advance(1_000);
+  return result;
+}

@@ -1,0 +1,146 @@
+import { describe, expect, test } from "vitest";
+import { assessPromotionHealth } from "../../../../src/core/report/promotion/obstacles.ts";
+import { assess } from "../../../../src/core/report/verdict/assessment.ts";
+import { child } from "../../../support/agent/child-removal.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
+import { actOnPage } from "../../../support/cli/page-actions.ts";
+
+const MANUAL = { apply: { manual: true } };
+const OTHER_CHANGE = { "other/a.yaml": configMapText("other", "2") };
+
+/** The ConfigMap `web` is applied only once the StatefulSet `db` has rolled out. */
+function webFiles(version: string, tag = "1.0.0") {
+  const annotations = { "lockstep.dev/after": "StatefulSet.apps/db" };
+  const map = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "web", annotations } };
+  return {
+    "web/a.yaml": JSON.stringify({ ...map, data: { x: version } }),
+    "web/db.yaml": workload("db", tag),
+  };
+}
+
+async function run(spec: object = MANUAL, settings = {}) {
+  const agent = await runParentWithStatefulSets(
+    { ...child("web", { ...spec }), ...webFiles("1"), ...child("other") },
+    { onFailure: {}, ...settings },
+  );
+  async function sync(plan?: string, stack = "web") {
+    return actOnPage(agent, { stack, verb: "sync", plan });
+  }
+  return {
+    ...agent,
+    sync,
+    approve: async (stack = "web") => sync((await sync(undefined, stack)).plan, stack),
+    waits: () => agent.notifications.filter(({ event }) => event === "held"),
+  };
+}
+
+test("a manual stack waits for approval, and tells its team once for each content", async () => {
+  const agent = await run();
+  const status = agent.stackOf("web").status;
+  expect(status.approval).toMatchObject({ changes: 2, stack: "web" });
+  expect(assess(status)).toMatchObject({ group: "approval", tone: "wait", exitCode: 1 });
+  expect(assessPromotionHealth(status).hold).toBe("stack web waits for approval (2 changes)");
+  await agent.restart(OTHER_CHANGE);
+  await agent.wait();
+  expect(agent.waits()).toMatchObject([
+    { approval: "web", summary: expect.stringContaining("waits for approval (2 changes)") },
+  ]);
+  await agent.push(webFiles("2"));
+  await agent.wait();
+  expect(agent.waits()).toHaveLength(2);
+  await agent.approve();
+  await agent.wait();
+  expect(agent.statusOf("web")?.inSync).toBe(true);
+  expect(agent.statusOf("web")).not.toHaveProperty("approval");
+});
+
+test("a manual stack that is only unhealthy, or is suspended, waits for no approval", async () => {
+  const agent = await run();
+  await agent.push({ "web/a.yaml": null, "web/db.yaml": workload("db", "1.0.9") });
+  await agent.approve();
+  await agent.wait(50_000);
+  expect(assess(agent.stackOf("web").status).group).toBe("failing");
+  expect(agent.statusOf("web")).not.toHaveProperty("approval");
+  await agent.push({ "web/db.yaml": workload("db", "1.1.0") });
+  expect(agent.statusOf("web")?.approval?.changes).toBe(1);
+  await agent.editState("web", { suspendedSince: "2030-01-01T00:00:00Z" });
+  expect(agent.statusOf("web")).not.toHaveProperty("approval");
+});
+
+describe("an approval", () => {
+  test.each([
+    ["another child", OTHER_CHANGE, "done"],
+    ["the stack", webFiles("2"), "plan-changed"],
+    [
+      "its settings",
+      { ...child("web", { apply: { manual: true, force: true } }), ...webFiles("1") },
+      "plan-changed",
+    ],
+  ])("of a plan from before a commit to %s", async (_, change, outcome) => {
+    const agent = await run();
+    const { plan } = await agent.sync();
+    await agent.push(change);
+    expect((await agent.sync(plan)).outcome).toBe(outcome);
+  });
+
+  test.each([
+    ["the stack", "web", {}],
+    ["its manual parent", "prod", MANUAL],
+  ])("of %s outlasts an unrelated commit and a restart", async (_, stack, settings) => {
+    const agent = await run(MANUAL, settings);
+    await agent.approve(stack);
+    expect([agent.tagOf("shop/db"), agent.valueOf("shop/web")]).toEqual(["1.0.0", undefined]);
+    await agent.restart({ "README.md": "new" });
+    await agent.wait();
+    expect(agent.valueOf("shop/web")).toBe("1");
+  });
+
+  test("that names only a commit, as from the command, outlasts an unrelated one too", async () => {
+    const agent = await run();
+    await agent.editState("web", { requestedSync: agent.firstCommit });
+    await agent.restart(OTHER_CHANGE);
+    await agent.wait();
+    expect(agent.valueOf("shop/web")).toBe("1");
+  });
+
+  test("ends at other content, and does not return with the approved one", async () => {
+    const agent = await run();
+    await agent.approve();
+    for (const version of ["2", "1"]) {
+      await agent.push(webFiles(version), `Set ${version}`);
+      await agent.wait();
+      expect(agent.statusOf("web")?.approval?.changes).toBe(1);
+      expect(agent.valueOf("shop/web")).toBeUndefined();
+    }
+  });
+
+  test("of a parent does not cover a later change of a child", async () => {
+    const agent = await run(MANUAL, MANUAL);
+    await agent.approve("prod");
+    await agent.push(webFiles("2"));
+    await agent.wait();
+    expect(agent.valueOf("shop/web")).toBeUndefined();
+  });
+});
+
+describe("an automatic stack", () => {
+  test("fetches in one step, on every replica", async () => {
+    const agent = await run({});
+    let relays = 0;
+    agent.registry.relayFetch = () => {
+      relays += 1;
+    };
+    const commit = agent.commit(webFiles("2"));
+    expect((await actOnPage(agent, { stack: "web", verb: "fetch" })).outcome).toBe("done");
+    expect([agent.statusOf("web")?.revision, relays]).toEqual([commit, 1]);
+  });
+
+  test("accepts the plan of a commit that it has applied meanwhile", async () => {
+    const agent = await run({});
+    agent.commit(webFiles("2", "1.1.0"));
+    const { plan } = await agent.sync();
+    await agent.wait();
+    expect((await agent.sync(plan)).outcome).toBe("done");
+  });
+});

@@ -1,0 +1,56 @@
+import { expect, test } from "vitest";
+import { ACTION_VERBS } from "../../../../src/core/config/access/verbs.ts";
+import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { PageStack } from "../../../../src/core/report/page-document.ts";
+import { renderHtml } from "../../../../src/web/html/serializer.ts";
+import { ROLLBACK } from "../../../support/documents/incidents.ts";
+import { NOW_MS, objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
+import { pageOf, pageStack } from "../../../support/web/page-builder.ts";
+import { pageLines, renderStackPage } from "../../../support/web/page-text.ts";
+
+const WAITING = {
+  objects: [objectStatus("ConfigMap/shop/a", { phase: "Pending", action: "apply" })],
+  suspended: { reason: "", since: "", until: "", manual: true },
+  approval: { changes: 1, stack: "shop", content: "" },
+} satisfies Partial<StackStatus>;
+const FAILED_HOOK = objectStatus("Job.batch/shop/migrate", {
+  phase: "Stalled",
+  conditions: [{ type: "Hook", since: "", message: "pre phase" }],
+  cause: { pod: "", reason: "Failed", message: "the hook failed" },
+});
+
+function render(status: Partial<StackStatus>, fields: Partial<PageStack>) {
+  const stack = pageStack(stackStatus({ name: "shop", inSync: false, ...status }));
+  const page = renderStackPage(pageOf({ ...stack, ...fields }));
+  return { html: renderHtml(page, NOW_MS), text: pageLines(page).join("\n") };
+}
+
+test.each<[string, Partial<StackStatus>]>([
+  ["sync", WAITING],
+  ["retry", { objects: [FAILED_HOOK] }],
+  ["rollback", { objects: [objectStatus("Deployment.apps/shop/web", { phase: "Stalled" })] }],
+  ["resume", { rollback: ROLLBACK }],
+  ["confirm", { orphans: [{ id: "ConfigMap/shop/a", action: "hold", reason: "", confirm: "c0" }] }],
+])("the next step %s is a button, or names the verb that it needs", (verb, status) => {
+  const button = `class="button primary" href="/stacks/shop/${verb}"`;
+  expect(render(status, { verbs: ACTION_VERBS }).html).toContain(button);
+  const viewer = render(status, { verbs: [] });
+  expect(viewer.html).not.toContain(button);
+  expect(viewer.text).toContain(`This needs someone with the verb ${verb} on this stack.`);
+  expect(render(status, {}).text).not.toContain("This needs someone");
+});
+
+test("an inherited rollback is resumed on the stack that it comes from", () => {
+  const rollback = { ...ROLLBACK, inheritedFrom: "prod" };
+  expect(render({ rollback }, { verbs: ACTION_VERBS }).text).toContain("resume on stack prod.");
+});
+
+test("every stack fetches in one step, and only a manual one asks", () => {
+  const automatic = render({}, { verbs: ["sync"] }).html;
+  expect(automatic).toContain('method="post" action="/api/stacks/shop/fetch"');
+  expect(automatic).not.toContain("/stacks/shop/sync");
+  const manual = render(WAITING, { verbs: ["sync"], isManual: true });
+  expect(manual.html).toContain('class="button" href="/stacks/shop/sync">Approve<');
+  expect(manual.text).toContain("Waits for approval");
+  expect(manual.text).not.toContain("In progress");
+});
