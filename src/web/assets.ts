@@ -21,7 +21,6 @@ export const PAGE_SCRIPTS = [
   "web/page/filter-objects.js",
   "web/page/age-updates.js",
   "web/page/patch-element.js",
-  "web/page/show-edges.js",
   "core/model/base/text.js",
 ] as const;
 

@@ -9,6 +9,7 @@ import { listActionRoutes } from "./actions/routes.ts";
 import type { PageAsset } from "./assets.ts";
 import { DEFAULT_LIMITS, type HubLimits } from "./events/hub.ts";
 import { EventHubPool } from "./events/hub-pool.ts";
+import { loadLayoutLibrary } from "./graph/layout.ts";
 import type { RunningServer } from "./http/listener.ts";
 import { jsonResponse, textResponse } from "./http/response.ts";
 import { matchPath, type Reply, type RouteEntry, type Visit } from "./http/route-table.ts";
@@ -16,7 +17,7 @@ import { type Request, startServer } from "./http/server.ts";
 import { objectRoutes } from "./objects/routes.ts";
 import { renderDocument } from "./views/document.ts";
 import { HTML_TYPE } from "./views/reply.ts";
-import { parseRoute } from "./views/route.ts";
+import { parseRoute, showsGraph } from "./views/route.ts";
 
 /**
  * Security headers that allow only the page's own files: no inline scripts or styles, no framing
@@ -129,13 +130,13 @@ export function listRoutes(
       ? [{ method: "GET", path: "/readyz", needs: "nothing", handle: answerReadiness } as const]
       : []),
     // A stack that the visitor may not see is missing from their document.
-    ...["/", "/stacks", "/stacks/:stack", "/search"].map(
+    ...["/", "/stacks", "/stacks/:stack", "/search", "/graph"].map(
       (path): RouteEntry => ({
         method: "GET",
         path,
         needs: "login",
         hasButtons: true,
-        handle: (visit) => showPage(visit, hubs),
+        handle: async (visit) => showPage(visit, hubs),
       }),
     ),
     {
@@ -148,7 +149,7 @@ export function listRoutes(
         const route = parseStreamedRoute(query);
         return route && "name" in route ? route.name : undefined;
       },
-      handle: (visit) => streamPage(visit, hubs),
+      handle: async (visit) => streamPage(visit, hubs),
     },
     {
       method: "GET",
@@ -169,9 +170,13 @@ export function listRoutes(
   ];
 }
 
-function showPage({ request, query, visitor, nowMs }: Visit, hubs: EventHubPool): Reply {
+async function showPage(
+  { request, query, visitor, nowMs }: Visit,
+  hubs: EventHubPool,
+): Promise<Reply> {
   const route = parseRoute(request.path, query);
   if (route === undefined) return NOT_FOUND;
+  if (showsGraph(route)) await loadLayoutLibrary();
   // A frame is one version of the page. Its hub sends each new one to the open browsers.
   const frame = hubs.open(route, visitor).current();
   const body = renderDocument(frame, nowMs, visitor.user);
@@ -184,9 +189,10 @@ function parseStreamedRoute(query: URLSearchParams): ReturnType<typeof parseRout
   return parseRoute(path, new URLSearchParams(pageQuery.join("?")));
 }
 
-function streamPage({ request, query, visitor }: Visit, hubs: EventHubPool): Reply {
+async function streamPage({ request, query, visitor }: Visit, hubs: EventHubPool): Promise<Reply> {
   const route = parseStreamedRoute(query);
   if (route === undefined) return NOT_FOUND;
+  if (showsGraph(route)) await loadLayoutLibrary();
   if (hubs.isFull()) {
     return {
       ...textResponse(503, "Too many open connections to this page. Close another tab and retry."),

@@ -132,6 +132,7 @@ function initialView(
     forge: linksOf(config, root).forge,
     ...(config.apply.manual === true && { isManual: true }),
     mode,
+    dependsOn: config.dependsOn,
     source: {
       url: maskCredentials(source.url),
       branch: source.branch,

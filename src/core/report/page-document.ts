@@ -31,6 +31,8 @@ export interface PageStack {
   readonly forge?: ForgeAddress | undefined;
   /** RFC 3339, when the last pass ended; empty before the first. */
   readonly lastPassAt: string;
+  /** The stacks that roll out first, with those that it inherits. */
+  readonly dependsOn?: readonly string[] | undefined;
   readonly edges: GraphDocument["edges"];
   /**
    * The stored rollout history, which `parseRollouts` reads. It stays text, so that only the stacks

@@ -95,7 +95,8 @@ export class Concealment {
       .join("\n");
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- strings are replaced and items removed
     const concealed = this.#data({ status, edges: stack.edges, passes: stack.passes }) as PageStack;
-    return { ...stack, ...concealed, rollouts };
+    const dependsOn = stack.dependsOn?.filter((name) => this.#visible.has(name));
+    return { ...stack, ...concealed, dependsOn, rollouts };
   }
 
   #hidesStack(name: string): boolean {

@@ -2,14 +2,12 @@ import { startAgeUpdates } from "./age-updates.ts";
 import { startFilters } from "./filter-objects.ts";
 import { watchEvents } from "./follow-events.ts";
 import { patchMain } from "./patch-element.ts";
-import { startEdgeHighlighting } from "./show-edges.ts";
 
 function start(): void {
   const main = document.querySelector("main");
   const connection = document.getElementById("connection");
   if (main === null || connection === null) return;
   const ages = startAgeUpdates(Number(document.body.dataset["now"]));
-  const redrawEdges = startEdgeHighlighting(main);
   const applyFilters = startFilters(main);
   const initialFrameId = document.body.dataset["frame"];
   if (initialFrameId === undefined) return;
@@ -24,7 +22,6 @@ function start(): void {
       patchMain(main, next);
       ages.tick();
       applyFilters();
-      redrawEdges();
     },
   });
 }

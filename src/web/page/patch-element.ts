@@ -1,7 +1,6 @@
 import type { PageChild, PageNode, UnchangedNode } from "../html/node.ts";
 
 const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
-const SVG_TAGS: ReadonlySet<string> = new Set(["svg", "use", "symbol", "path", "rect"]);
 
 /** Attributes that the user controls. The server sets only their initial values. */
 const USER_ATTRIBUTES: ReadonlySet<string> = new Set(["open", "checked"]);
@@ -47,7 +46,7 @@ function patchChildren(target: Element, children: readonly PageChild[]): void {
   let cursor = target.firstChild;
   for (const child of children) {
     const existing = findMatch(target, cursor, child);
-    const domNode = existing ?? buildChild(child);
+    const domNode = existing ?? buildChild(child, target);
     if (domNode === undefined) continue;
     if (domNode === cursor) cursor = cursor.nextSibling;
     else placeBefore(target, domNode, cursor);
@@ -113,21 +112,23 @@ function placeBefore(target: Element, node: ChildNode, cursor: ChildNode | null)
   }
 }
 
-function buildChild(child: PageChild): ChildNode | undefined {
+function buildChild(child: PageChild, parent: Element): ChildNode | undefined {
   if (typeof child === "string") return document.createTextNode(child);
   // The element to keep is missing, so the server assumed a different previous frame. The next full
   // frame repairs the page.
   if ("kept" in child) return undefined;
-  return buildElement(child);
+  return buildElement(child, parent);
 }
 
-function buildElement(node: PageNode): Element {
-  const newElement = SVG_TAGS.has(node.tag)
+function buildElement(node: PageNode, parent: Element): Element {
+  // Some tags, such as `a` and `title`, exist in both languages.
+  const isSvg = node.tag === "svg" || parent.namespaceURI === SVG_NAMESPACE;
+  const newElement = isSvg
     ? document.createElementNS(SVG_NAMESPACE, node.tag)
     : document.createElement(node.tag);
   for (const [name, value] of Object.entries(node.attributes)) newElement.setAttribute(name, value);
   for (const child of node.children) {
-    const domNode = buildChild(child);
+    const domNode = buildChild(child, newElement);
     if (domNode !== undefined) newElement.append(domNode);
   }
   return newElement;

@@ -23,8 +23,6 @@ import { type EdgeView, objectLink, type StackContext } from "./stack-context.ts
 
 /** The most entries in a card's "Depends on" or "Required by" list. */
 const LISTED_EDGES_MAX = 12;
-/** The most lines that are drawn from a card to its targets. */
-const DRAWN_EDGES_MAX = 150;
 const BLOCKERS_MAX = 8;
 
 const DIFF_LINES_MAX = 40;
@@ -57,7 +55,6 @@ export function renderCard(object: ObjectStatus, context: StackContext): PageNod
       "data-group": appearance.group,
       // The text that the search box matches against.
       "data-text": `${object.id} ${appearance.label} ${object.phase} ${version}`.toLowerCase(),
-      "data-targets": targetCardIds(object, context),
     },
     html.details(
       html.summary(
@@ -94,13 +91,6 @@ function describeId(id: string, context: StackContext): Record<"name" | "where",
 
 function cardLine(className: string, ...parts: readonly ElementContent[]): PageNode {
   return html.span({ class: className }, joinWithSpaces(...parts));
-}
-
-/** The card ids of the object's targets, separated by spaces. The script draws lines to them. */
-function targetCardIds({ id, blockers }: ObjectStatus, context: StackContext): string | undefined {
-  const targets = [...context.targetsOf(id), ...blockers.map(({ to }) => ({ id: to }))];
-  const cardIds = new Set(targets.flatMap((each) => context.cardIdOf(each.id) ?? []));
-  return cardIds.size === 0 ? undefined : [...cardIds].slice(0, DRAWN_EDGES_MAX).join(" ");
 }
 
 /** The notes that are visible while the card is collapsed. */

@@ -7,7 +7,7 @@ import type { Page } from "./page.ts";
 
 /**
  * Renders a frame (a version of the page) as a whole HTML document. It works without JavaScript;
- * the script adds the text filter, dependency lines and, if there is an `id`, live updates.
+ * the script adds the text filter and, if there is an `id`, live updates.
  */
 export function renderDocument(
   { id, title, cluster, navigation, main }: Omit<Page, "isFound"> & { readonly id?: string },

@@ -14,6 +14,7 @@ interface Section {
 
 const SECTIONS: readonly Section[] = [
   { label: "Stacks", href: "/", kinds: ["home", "group", "stack"] },
+  { label: "Graph", href: "/graph", kinds: ["graph"] },
 ];
 
 /** The site's links and its search box, for the banner. */

@@ -10,6 +10,7 @@ import { renderOverview } from "./overview.ts";
 import type { Route } from "./route.ts";
 import { renderSearch } from "./search.ts";
 import { renderStack } from "./stack.ts";
+import { renderClusterGraph } from "./stack-graph.ts";
 
 /** A rendered route. */
 export interface Page {
@@ -55,6 +56,11 @@ function renderContent(
         stacks.length === 0 ? renderNoStacks() : renderOverview(stacks, selection, memos);
       return { summary: summarizeStacks(stacks), content };
     }
+    case "graph": {
+      const content =
+        stacks.length === 0 ? renderNoStacks() : renderClusterGraph(stacks, route.focus);
+      return { summary: summarizeStacks(stacks), content };
+    }
     case "search":
       return renderSearch(stacks, route.query);
     case "stack": {
@@ -63,7 +69,7 @@ function renderContent(
         ? { summary: "No such stack", content: renderMissingStack(route.name), isFound: false }
         : {
             summary: summarizeStacks([stack]),
-            content: renderStack(stack, route.tab, { stacks, memos }),
+            content: renderStack(stack, route.tab, { stacks, memos, focus: route.focus }),
           };
     }
   }

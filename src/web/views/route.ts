@@ -5,10 +5,16 @@ import { html } from "../html/tags.ts";
 /** The page that a browser shows. */
 export type Route =
   | { readonly kind: "home" }
-  | { readonly kind: "stack"; readonly name: string; readonly tab?: string | undefined }
+  | ({ readonly kind: "stack"; readonly name: string; readonly tab?: string | undefined } & Focus)
+  | ({ readonly kind: "graph" } & Focus)
   /** One page of all stacks, or of those in one state, such as `failing`. Pages count from 1. */
   | { readonly kind: "group"; readonly group: StackGroup | undefined; readonly page: number }
   | { readonly kind: "search"; readonly query: string };
+
+/** The object or stack around which a graph is unfolded. */
+interface Focus {
+  readonly focus?: string | undefined;
+}
 
 export const HOME: Route = { kind: "home" };
 
@@ -18,31 +24,46 @@ export const QUERY_LENGTH_MAX = 200;
 /** Parses a URL into a route; `undefined` if it names no page. */
 export function parseRoute(path: string, query: URLSearchParams): Route | undefined {
   if (path === "/") return HOME;
+  const focus = query.get("focus") ?? undefined;
+  if (path === "/graph") return { kind: "graph", focus };
   if (path === "/search") {
     return { kind: "search", query: (query.get("q") ?? "").trim().slice(0, QUERY_LENGTH_MAX) };
   }
-  if (path === "/stacks") {
-    const group = STACK_GROUPS.find((each) => each === query.get("state"));
-    const page = query.get("page") ?? "1";
-    const isValidPage = /^[1-9]\d{0,5}$/.test(page);
-    return (group !== undefined || !query.has("state")) && isValidPage
-      ? { kind: "group", group, page: Number(page) }
-      : undefined;
-  }
+  if (path === "/stacks") return parseGroupRoute(query);
   const [, name] = /^\/stacks\/([^/]+)$/.exec(path) ?? [];
   if (name === undefined) return undefined;
   try {
     const tab = /^[a-z]{1,20}$/.exec(query.get("tab") ?? "")?.[0];
-    return { kind: "stack", name: decodeURIComponent(name), tab };
+    return { kind: "stack", name: decodeURIComponent(name), tab, focus };
   } catch {
     return undefined;
   }
+}
+
+function parseGroupRoute(query: URLSearchParams): Route | undefined {
+  const group = STACK_GROUPS.find((each) => each === query.get("state"));
+  const page = query.get("page") ?? "1";
+  const isValidPage = /^[1-9]\d{0,5}$/.test(page);
+  return (group !== undefined || !query.has("state")) && isValidPage
+    ? { kind: "group", group, page: Number(page) }
+    : undefined;
 }
 
 export function stackPath(name: string, tab?: string): string {
   // `encodeURIComponent` throws on a lone surrogate.
   const path = `/stacks/${encodeURIComponent(name.replaceAll(/\p{Cs}/gu, "\uFFFD"))}`;
   return tab === undefined ? path : `${path}?tab=${tab}`;
+}
+
+/** The graph of a stack's objects, or else that of all stacks. */
+export function graphPath(focus?: string, stack?: string): string {
+  const path = stack === undefined ? "/graph" : stackPath(stack, "graph");
+  if (focus === undefined) return path;
+  return `${path}${stack === undefined ? "?" : "&"}${new URLSearchParams({ focus }).toString()}`;
+}
+
+export function showsGraph(route: Route): boolean {
+  return route.kind === "graph" || (route.kind === "stack" && route.tab === "graph");
 }
 
 export function stackLink(name: string): PageNode {

@@ -21,6 +21,7 @@ import {
   objectLink,
   type StackContext,
 } from "./stack-context.ts";
+import { listDependencyFacts } from "./stack-graph.ts";
 import { findTab, renderTabs, type Surroundings } from "./tabs.ts";
 import { renderPodCount, renderVersions } from "./workloads.ts";
 
@@ -42,7 +43,7 @@ export function renderStack(
       badge: stackBadge(stack),
       actions: renderButtons(stack),
       sentence: stackState(stack).text,
-      facts: listFacts(stack, memos),
+      facts: [...listDependencyFacts(name, stacks), ...listFacts(stack, memos)],
     }),
     renderErrors(context),
     renderIncidents(stack),

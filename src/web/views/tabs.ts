@@ -9,9 +9,11 @@ import { renderObjects } from "./board.ts";
 import { renderChildren } from "./children.ts";
 import { renderDiagnostics } from "./diagnostics.ts";
 import { listWarnings, renderDrifts, renderProgress, renderRestarts } from "./findings.ts";
+import { renderObjectGraph } from "./object-graph.ts";
 import { renderRollouts } from "./rollouts.ts";
 import { stackPath } from "./route.ts";
 import type { StackContext } from "./stack-context.ts";
+import { renderNeighbours } from "./stack-graph.ts";
 
 /** What a tab may need besides its own stack. */
 export interface Surroundings {
@@ -19,6 +21,8 @@ export interface Surroundings {
   readonly stacks: readonly PageStack[];
   /** Lasts as long as the page is open. A context stays the same object until its stack changes. */
   readonly memos: Memos;
+  /** The object around which the graph is unfolded. */
+  readonly focus?: string | undefined;
 }
 
 export interface StackTab {
@@ -40,6 +44,7 @@ const STACK_TABS: readonly [StackTab, ...StackTab[]] = [
       memos.call(renderObjects, context),
     ],
   },
+  { id: "graph", label: "Graph", render: renderGraphs },
   {
     id: "history",
     label: "History",
@@ -76,6 +81,15 @@ export function renderTabs(status: StackStatus, current: StackTab): PageNode {
     );
   });
   return html.nav({ id: "tabs", class: "tabs", "aria-label": "Views of the stack" }, links);
+}
+
+function renderGraphs(context: StackContext, { stacks, focus }: Surroundings): ElementContent {
+  const { name, objects, notEnforcing } = context.stack.status;
+  const isKnown = objects.length > 0 && notEnforcing === undefined;
+  return [
+    isKnown ? renderObjectGraph(context.stack, stacks, focus) : renderObjects(context),
+    renderNeighbours(name, stacks),
+  ];
 }
 
 function renderHistory(context: StackContext): ElementContent {

@@ -18,13 +18,17 @@ function isBatch({ id }: ObjectStatus): boolean {
  * The versions that a stack runs: `1.4.0 → 1.5.0, 9.1.0 +2`. Those that are changing come first,
  * and then those of the last tier, which is usually the application rather than its database.
  */
-export function renderVersions({ status }: PageStack): ElementContent {
-  if (status.notEnforcing !== undefined) return undefined;
+export function listVersions({ status }: PageStack): readonly string[] {
+  if (status.notEnforcing !== undefined) return [];
   const texts = status.objects
     .filter((each) => (each.version.declared ?? each.version.running[0]) && !isBatch(each))
     .toSorted((a, b) => Number(isChanging(b)) - Number(isChanging(a)) || b.tier - a.tier)
     .map(describeChange);
-  const distinct = [...new Set(texts)];
+  return [...new Set(texts)];
+}
+
+export function renderVersions(stack: PageStack): ElementContent {
+  const distinct = listVersions(stack);
   if (distinct.length === 0) return undefined;
   const shown = distinct
     .slice(0, VERSIONS_MAX)
@@ -40,7 +44,7 @@ function isChanging({ version: { declared, running } }: ObjectStatus): boolean {
   return declared !== null && (running.length === 0 || running.some((each) => each !== declared));
 }
 
-function describeChange(object: ObjectStatus): string {
+export function describeChange(object: ObjectStatus): string {
   const { declared, running } = object.version;
   const others = running.filter((each) => each !== declared).map(shorten);
   if (declared === null) return others.join(", ");

@@ -4,7 +4,7 @@ import type { PageDocument } from "../../../src/core/report/page-document.ts";
 import { ago, objectStatus, stackStatus } from "../../support/documents/status-builder.ts";
 import { emptyPage } from "../../support/web/empty-pages.ts";
 import { largePage } from "../../support/web/large-page.ts";
-import { launchChromium, type OpenPage, openPage, PHONE } from "../../support/web/page-browser.ts";
+import { launchChromium, type OpenPage, openPage } from "../../support/web/page-browser.ts";
 import { pageOf, pageStack } from "../../support/web/page-builder.ts";
 import { driftPage, fightPage, heldPage, inSyncPage } from "../../support/web/page-documents.ts";
 import { stalledPage } from "../../support/web/stalled-page.ts";
@@ -159,38 +159,6 @@ describe("live updates of the page", () => {
     expect(tab.consoleErrors).toEqual([]);
     await tab.close();
   });
-
-  test("hovering over or focusing an object highlights its dependencies and dependents", async () => {
-    const tab = await open(heldPage());
-    await tab.page
-      .locator(".card", { has: tab.page.locator(".card-name", { hasText: /^kb$/ }) })
-      .hover();
-    // A `target` is a dependency of the hovered card.
-    expect(await highlightedCards(tab.page)).toEqual([
-      "elastic: target",
-      "main: target",
-      "kb: self",
-      "logs: dependent",
-      "web: dependent",
-    ]);
-    expect(await tab.page.locator(".lines path").count()).toBe(4);
-    await tab.page.mouse.move(2, 2);
-    expect(await highlightedCards(tab.page)).toEqual([]);
-    await tab.page.setViewportSize(PHONE);
-    await tab.page.locator("summary", { hasText: "fleet" }).focus();
-    await tab.page.keyboard.press("Shift+Tab");
-    await tab.page.keyboard.press("Tab");
-    await untilPageCondition(
-      tab.page,
-      "document.querySelector('[data-script-edge=self] .card-name')?.textContent === 'fleet'",
-    );
-    expect(await highlightedCards(tab.page)).toEqual([
-      "elastic: target",
-      "main: target",
-      "fleet: self",
-    ]);
-    await tab.close();
-  });
 });
 
 const MARK_CARDS_SCRIPT = `
@@ -227,12 +195,6 @@ async function untilPageCondition(page: Page, condition: string): Promise<void> 
 
 async function focusedText(page: Page): Promise<string> {
   return String(await page.evaluate("document.activeElement.textContent"));
-}
-
-async function highlightedCards(page: Page): Promise<unknown> {
-  return page.evaluate(
-    "[...document.querySelectorAll('[data-script-edge]')].map((card) => card.querySelector('.card-name').textContent + ': ' + card.dataset.scriptEdge)",
-  );
 }
 
 function pageWithConfigMaps(...names: readonly string[]): PageDocument {

@@ -1,5 +1,5 @@
 // Takes the manual's screenshots from a run of the example, with its repository on a real Gitea:
-// the pull request for a manual edit, the status page during an upgrade, and a crashing pod.
+// the pull request for a manual edit, the status page and its graph during an upgrade, and a crashing pod.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -78,7 +78,14 @@ async function captureUpgrade(): Promise<void> {
     ([name, text]) =>
       [name, text.replaceAll("8.19.2", "9.1.0").replaceAll("1.4.0", "1.5.0")] as const,
   );
+  const graph = await browser.newPage({
+    viewport: { width: 1400, height: 800 },
+    deviceScaleFactor: 1.5,
+  });
+  await graph.goto(`http://127.0.0.1:${pagePort}/stacks/example?tab=graph`);
   await account.commitFiles(repository, { branch: "main", files: Object.fromEntries(upgraded) });
+  await graph.getByText("4 of 10 objects ready").first().waitFor({ timeout: WAIT.timeoutMs });
+  await graph.screenshot({ path: join(ROOT, "docs/images/graph.png"), animations: "disabled" });
   await page.getByText("4 of 10 objects ready").first().waitFor({ timeout: WAIT.timeoutMs });
   await page.screenshot({
     path: join(ROOT, "docs/images/status-page.png"),

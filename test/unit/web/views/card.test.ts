@@ -183,8 +183,6 @@ test("an expanded card shows the full id, the commit, and the dependencies in bo
       "nothing",
     ],
   ]);
-  const [, web] = objects.map((object) => renderCard(object, context));
-  expect(web?.attributes["data-targets"]).toBe(context.cardIdOf(DB));
 });
 
 test("an object with many edges lists twelve and counts the rest", () => {

@@ -1,0 +1,50 @@
+import { elementId } from "../html/elements.ts";
+import { icon } from "../html/icon.ts";
+import { type ElementContent, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { html } from "../html/tags.ts";
+import { countTones, type Fold, type Scene, type Single } from "./scene.ts";
+
+/** The boxes of a scene in the order of a rollout, for screen readers, keyboards and phones. */
+export function listScene({ diagram, boxes }: Scene, id: string): PageNode {
+  const entries = boxes.map((box, index) => {
+    const before = diagram.lines
+      .filter(({ to }) => to === index)
+      .map(({ from, gate }) => `${titleOf(boxes[from])}${gate === "" ? "" : ` (${gate})`}`);
+    const unready = "rows" in box ? box.rows.filter(({ tone }) => tone !== "good") : [];
+    return html.li(
+      { id: elementId("entry", id, box.key), "data-tone": box.tone },
+      "rows" in box ? renderFold(box) : renderSingle(box),
+      before.length > 0 && html.p({ class: "graph-after" }, "after ", joinWith(", ", before)),
+      unready.length > 0 &&
+        html.ul(unready.map((row) => html.li({ "data-tone": row.tone }, renderSingle(row)))),
+    );
+  });
+  return html.ol({ id: `${id}-list`, class: "graph-list" }, entries);
+}
+
+function titleOf(box: Single | Fold | undefined): string {
+  if (box === undefined) return "";
+  if ("rows" in box) return `${box.name} (${box.caption})`;
+  return box.kind === "Stack" ? box.name : `${box.kind} ${box.name}`;
+}
+
+function renderSingle(single: Single): ElementContent {
+  const { name, href, caption, state, iconName, version, count, reason } = single;
+  return [
+    html.p(
+      joinWithSpaces(
+        href === undefined ? html.strong(name) : html.a({ href }, name),
+        html.span({ class: "graph-badge" }, icon(iconName), state),
+        html.small(joinWith(" · ", [caption, version, count].filter(Boolean))),
+      ),
+    ),
+    reason !== "" && html.p(reason),
+  ];
+}
+
+function renderFold({ name, href, caption, tones }: Fold): PageNode {
+  const counts = countTones(tones).map(([, words]) => words);
+  return html.p(
+    joinWithSpaces(html.a({ href }, name), html.small(`${caption} · ${counts.join(", ")}`)),
+  );
+}

@@ -1,0 +1,53 @@
+import { groupBy } from "../../core/model/base/group-by.ts";
+import { findStronglyConnectedComponents } from "../../core/rollout/graph/order/components.ts";
+
+/**
+ * What a graph consists of. It has no states, and it alone decides the layout, so that nothing
+ * moves during a rollout.
+ */
+export interface Outline {
+  /** Sorted by key. */
+  readonly items: readonly Item[];
+  /** Both ends are among the items. */
+  readonly links: readonly Link[];
+}
+
+/** An object or a stack. */
+export interface Item {
+  readonly key: string;
+  /** Items of one family, such as a kind, are folded together first. */
+  readonly family: string;
+  /** It only supports others, like a ConfigMap, and is folded early. */
+  readonly isMinor: boolean;
+}
+
+/** `to` comes after `from`. */
+export interface Link {
+  readonly from: string;
+  readonly to: string;
+  /** Empty for a link that is only structural, such as that to a Namespace. */
+  readonly gate: string;
+}
+
+/** The items with these keys, their direct neighbours, and the links between the two. */
+export function narrowOutline({ items, links }: Outline, keys: ReadonlySet<string>): Outline {
+  const near = links.filter(({ from, to }) => keys.has(from) || keys.has(to));
+  const shown = new Set([...keys, ...near.flatMap(({ from, to }) => [from, to])]);
+  return { items: items.filter(({ key }) => shown.has(key)), links: near };
+}
+
+/** The length of the longest chain before each item. The members of a cycle share a depth. */
+export function findDepths({ items, links }: Outline): ReadonlyMap<string, number> {
+  const incoming = groupBy(links, ({ to }) => to);
+  const before = new Map(
+    items.map(({ key }) => [key, (incoming.get(key) ?? []).map(({ from }) => from)]),
+  );
+  const depths = new Map<string, number>();
+  for (const component of findStronglyConnectedComponents(before)) {
+    const depth = component
+      .flatMap((key) => before.get(key) ?? [])
+      .reduce((deepest, key) => Math.max(deepest, (depths.get(key) ?? -1) + 1), 0);
+    for (const key of component) depths.set(key, depth);
+  }
+  return depths;
+}

@@ -1,0 +1,164 @@
+import { sortedUnique } from "../../core/model/base/collections.ts";
+import { haveSameItems, memoize } from "../../core/model/base/memoize.ts";
+import { mayDeclareVersion } from "../../core/model/object/kind-family.ts";
+import { kindKey, parseObjectId } from "../../core/model/object/object-id.ts";
+import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
+import { explainBlocker, explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
+import { createObjectNamer } from "../../core/report/messages/objects.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
+import { SELF_BLOCKER_ORIGIN } from "../../core/rollout/verdict.ts";
+import { renderFigure } from "../graph/figure.ts";
+import type { Outline } from "../graph/outline.ts";
+import type { Look, States, Tone } from "../graph/scene.ts";
+import type { PageNode } from "../html/node.ts";
+import { appearanceOf, type ObjectGroup } from "./appearance.ts";
+import { graphPath, objectPath } from "./route.ts";
+import { findRelations, gateOf } from "./stack-relations.ts";
+import { describeChange } from "./workloads.ts";
+
+/** A stack's objects, with those of other stacks that they depend on or that depend on them. */
+export function renderObjectGraph(
+  stack: PageStack,
+  stacks: readonly PageStack[],
+  focus: string | undefined,
+): PageNode {
+  const { name } = stack.status;
+  const { byName, dependencies } = findRelations(stacks);
+  const crossing = dependencies.flatMap(({ dependent, target, edge }) => {
+    if (edge === undefined || (dependent !== name && target !== name)) return [];
+    const isIncoming = target === name;
+    const owner = byName.get(isIncoming ? dependent : target);
+    return owner ? [{ edge, isIncoming, owner, id: isIncoming ? edge.from : edge.to }] : [];
+  });
+  const incoming = crossing.filter(({ isIncoming }) => isIncoming).map(({ edge }) => edge);
+  return renderFigure({
+    id: "object-graph",
+    title: "Objects",
+    outline: findOutline(stack, incoming),
+    states: statesOf(stack, new Map(crossing.map(({ id, owner }) => [id, owner]))),
+    focus,
+    pathTo: (key) => graphPath(key, name),
+  });
+}
+
+type Edges = PageStack["edges"];
+
+/** By a stack's edges, which stay the same array until a commit changes them. */
+const outlines = new WeakMap<Edges, { inputs: readonly unknown[]; outline: Outline }>();
+
+function findOutline({ edges, status }: PageStack, incoming: Edges): Outline {
+  const ids = status.objects.map(({ id }) => id);
+  const inputs = [...ids, ...incoming];
+  const cached = outlines.get(edges);
+  if (cached !== undefined && haveSameItems(cached.inputs, inputs)) return cached.outline;
+  const own = new Set(ids);
+  const links = [...edges.filter(({ from }) => own.has(from)), ...incoming].map((edge) => ({
+    from: edge.to,
+    to: edge.from,
+    gate: gateOf(edge),
+  }));
+  const gated = new Set(links.flatMap(({ from, to, gate }) => (gate === "" ? [] : [from, to])));
+  const keys = sortedUnique([...ids, ...links.flatMap(({ from, to }) => [from, to])]);
+  const items = keys.map((key) => {
+    const id = parseObjectId(key);
+    const isMinor = id !== undefined && !mayDeclareVersion(kindKey(id)) && !gated.has(key);
+    return { key, family: id?.kind ?? "", isMinor };
+  });
+  const outline = { items, links };
+  outlines.set(edges, { inputs, outline });
+  return outline;
+}
+
+const GROUP_TONES: Readonly<Record<ObjectGroup, Tone>> = {
+  stalled: "bad",
+  held: "held",
+  moving: "moving",
+  ready: "good",
+};
+
+interface Found {
+  readonly object: ObjectStatus;
+  readonly owner: PageStack;
+  /** Why the API server rejected it. */
+  readonly refusal: string | undefined;
+}
+
+/** Empty while the statuses may be out of date. */
+const indexObjects = memoize((owner: PageStack): ReadonlyMap<string, Found> => {
+  const { objects, refusals, notEnforcing } = owner.status;
+  const messages = new Map(refusals.map(({ id, message }) => [id, message]));
+  const known = notEnforcing === undefined ? objects : [];
+  return new Map(
+    known.map((object) => [object.id, { object, owner, refusal: messages.get(object.id) }]),
+  );
+});
+
+/** @param others The stacks of the objects that are not this one's. */
+function statesOf(stack: PageStack, others: ReadonlyMap<string, PageStack>): States {
+  function find(id: string): Found | undefined {
+    return indexObjects(others.get(id) ?? stack).get(id);
+  }
+  const objects = [
+    ...stack.status.objects,
+    ...[...others.keys()].flatMap((id) => find(id)?.object ?? []),
+  ];
+  return {
+    noun: "object",
+    toneOf(id) {
+      const found = find(id);
+      if (found === undefined) return "quiet";
+      if (found.refusal !== undefined) return "bad";
+      const { object } = found;
+      return object.phase === "Skipped" ? "quiet" : GROUP_TONES[appearanceOf(object).group];
+    },
+    describe: (id) => describe(id, find(id), others.get(id)?.status.name),
+    holds: objects.flatMap(({ id, blockers }) =>
+      blockers.map((blocker) => ({ from: blocker.to, to: id, reason: explainBlocker(blocker) })),
+    ),
+  };
+}
+
+function describe(id: string, found: Found | undefined, otherStack: string | undefined): Look {
+  const { name = id, kind = "", namespace = "" } = parseObjectId(id) ?? {};
+  const place = otherStack === undefined ? namespace : `stack ${otherStack}`;
+  const names = { name, kind, caption: place === "" ? kind : `${kind} · ${place}` };
+  if (found === undefined) {
+    const state = otherStack === undefined ? "Not in this stack" : "Unknown";
+    const blanks = { href: undefined, version: "", count: "", hint: "", reason: "" };
+    return { ...names, ...blanks, state, iconName: "dash" };
+  }
+  const { object, owner, refusal } = found;
+  const { label, icon, group } = appearanceOf(object);
+  const pods = (owner.inspect?.(id)?.groups ?? [])
+    .flatMap((each) => each.pods)
+    .filter(({ condition }) => condition !== "completed");
+  const readyCount = pods.filter(({ condition }) => condition === "ready").length;
+  return {
+    ...names,
+    href: objectPath(owner.status.name, id),
+    state: label,
+    iconName: group === "held" ? "pause" : icon,
+    version: describeChange(object),
+    count: pods.length === 0 ? "" : `${readyCount}/${pods.length} pods`,
+    ...explain(found),
+    ...(refusal !== undefined && { state: "Apply failed", iconName: "alert", reason: refusal }),
+  };
+}
+
+function explain({ object, owner }: Found): Pick<Look, "hint" | "reason"> {
+  const { cause, blockers, conditions } = object;
+  if (cause !== undefined) return { hint: cause.reason, reason: explainCause(cause) };
+  const [blocker] = blockers;
+  if (blocker === undefined) {
+    const drift = conditions.find(({ type }) => type === "Drifted" || type === "Contested");
+    return { hint: drift?.type ?? "", reason: (drift ?? conditions.at(-1))?.message ?? "" };
+  }
+  const target = parseObjectId(blocker.to);
+  const isOwn = blocker.origin === SELF_BLOCKER_ORIGIN || blocker.to === object.id;
+  return {
+    hint: isOwn
+      ? explainBlocker(blocker)
+      : `waits for ${target ? `${target.kind} ${target.name}` : blocker.to}`,
+    reason: explainHeld(blocker, createObjectNamer(owner.status)),
+  };
+}

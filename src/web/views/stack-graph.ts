@@ -1,0 +1,149 @@
+import { findReachable, sortedUnique } from "../../core/model/base/collections.ts";
+import { memoize } from "../../core/model/base/memoize.ts";
+import { compareText, countText, shortCommit } from "../../core/model/base/text.ts";
+import { withoutReady } from "../../core/report/documents/status-predicates.ts";
+import { explainBlocker } from "../../core/report/messages/blockers.ts";
+import { describeStack } from "../../core/report/messages/overview.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
+import { STACK_ORIGIN } from "../../core/rollout/verdict.ts";
+import { renderFigure } from "../graph/figure.ts";
+import type { Outline } from "../graph/outline.ts";
+import { type Hold, type Look, type States, TONES } from "../graph/scene.ts";
+import { joinFirst } from "../html/elements.ts";
+import type { ElementContent } from "../html/node.ts";
+import { stackAppearance } from "./badge.ts";
+import { fact, renderHeader } from "./header.ts";
+import { graphPath, stackLink, stackPath } from "./route.ts";
+import { findRelations, gateOf, type Relations } from "./stack-relations.ts";
+import { listVersions } from "./workloads.ts";
+
+/** The page with the graph of all stacks that the visitor sees. */
+export function renderClusterGraph(stacks: readonly PageStack[], focus?: string): ElementContent {
+  const relations = findRelations(stacks);
+  return [
+    renderHeader({ title: "Graph", sentence: "Each arrow leads to a stack that comes later." }),
+    renderFigure({
+      id: "stack-graph",
+      title: "Stacks",
+      outline: outlineOf(relations),
+      states: statesOf(relations),
+      focus,
+      pathTo: graphPath,
+    }),
+  ];
+}
+
+/** A stack between its parent and dependencies, and its children and dependents, if it has any. */
+export function renderNeighbours(name: string, stacks: readonly PageStack[]): ElementContent {
+  const relations = findRelations(stacks);
+  const outline = outlineOf(relations, name);
+  if (!outline.links.some(({ from, to }) => from === name || to === name)) return undefined;
+  return renderFigure({
+    id: "stack-graph",
+    title: "Related stacks",
+    outline,
+    states: statesOf(relations),
+    centre: name,
+    pathTo: graphPath,
+  });
+}
+
+const NAMES_MAX = 5;
+
+/** For a stack's header: the stacks that it depends on, and those that depend on it. */
+export function listDependencyFacts(
+  name: string,
+  stacks: readonly PageStack[],
+): readonly ElementContent[] {
+  const { dependencies } = findRelations(stacks);
+  const targets = dependencies.flatMap((each) => (each.dependent === name ? [each.target] : []));
+  const dependents = dependencies.flatMap((each) => (each.target === name ? [each.dependent] : []));
+  return Object.entries({ "Depends on": targets, "Required by": dependents }).map(
+    ([term, names]) =>
+      names.length > 0 && fact(term, joinFirst(sortedUnique(names), NAMES_MAX, stackLink)),
+  );
+}
+
+/** @param centre A stack that also gets the lines that it inherits. */
+function outlineOf({ byName, dependencies }: Relations, centre?: string): Outline {
+  const items = [...byName]
+    .toSorted(([a], [b]) => compareText(a, b))
+    .map(([key, { status }]) => ({
+      key,
+      family: byName.has(status.parent ?? "") ? `children of ${status.parent}` : "top level",
+      isMinor: false,
+    }));
+  const parents = [...byName].flatMap(([to, { status }]) =>
+    status.parent !== undefined && byName.has(status.parent)
+      ? [{ from: status.parent, to, gate: "" }]
+      : [],
+  );
+  const gates = dependencies.flatMap(({ dependent: to, target: from, edge }) => {
+    if (edge !== undefined) return [{ from, to, gate: gateOf(edge) }];
+    const isDrawn = to === centre || findDeclarer(to, from, byName) === to;
+    return isDrawn ? [{ from, to, gate: "dependsOn" }] : [];
+  });
+  const links = [...parents, ...gates].toSorted((a, b) => compareText(a.from, b.from));
+  return { items, links };
+}
+
+/** Children inherit `dependsOn`. The line goes only to the highest stack that has the entry. */
+function findDeclarer(name: string, target: string, byName: Relations["byName"]): string {
+  const heirs = findReachable([name], (each) => {
+    const parent = byName.get(each)?.status.parent ?? "";
+    return byName.get(parent)?.dependsOn?.includes(target) === true ? [parent] : [];
+  });
+  return [...heirs].at(-1) ?? name;
+}
+
+const appearanceOf = memoize(stackAppearance);
+
+function statesOf(relations: Relations): States {
+  const { byName } = relations;
+  return {
+    noun: "stack",
+    toneOf(name) {
+      const stack = byName.get(name);
+      return TONES.find((tone) => stack && tone === appearanceOf(stack).tone) ?? "quiet";
+    },
+    describe(name) {
+      const stack = byName.get(name);
+      if (stack === undefined) throw new Error(`the graph has no stack ${name}`);
+      return describe(stack);
+    },
+    holds: [...byName.values()].flatMap((stack) => listHolds(stack, relations)),
+  };
+}
+
+function describe(stack: PageStack): Look {
+  const { name, objects, children, revision } = stack.status;
+  const { label, iconName, tone } = appearanceOf(stack);
+  const { cause, state } = describeStack(stack);
+  const sizes = [
+    (objects.length > 0 || !children) && countText(objects.length, "object"),
+    children && (children.total === 1 ? "1 child" : `${children.total} children`),
+  ];
+  return {
+    name,
+    kind: "Stack",
+    caption: sizes.filter(Boolean).join(" · "),
+    href: stackPath(name, "graph"),
+    state: label,
+    iconName,
+    version: listVersions(stack)[0] ?? "",
+    count: shortCommit(revision),
+    hint: withoutReady(objects).find((each) => each.cause)?.cause?.reason ?? "",
+    reason: tone === "good" ? "" : cause || state,
+  };
+}
+
+function listHolds({ status }: PageStack, { byName, owners }: Relations): readonly Hold[] {
+  const blockers = withoutReady(status.objects).flatMap((object) => object.blockers);
+  return [...new Map(blockers.map((each) => [each.to, each])).values()].flatMap((blocker) => {
+    const isStack = blocker.origin === STACK_ORIGIN;
+    const from = isStack ? blocker.to.replace("Stack/", "") : owners.get(blocker.to);
+    if (from === undefined) return [];
+    const held = [status.name, ...(isStack ? [findDeclarer(status.name, from, byName)] : [])];
+    return held.map((to) => ({ from, to, reason: explainBlocker(blocker) }));
+  });
+}

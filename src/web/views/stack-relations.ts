@@ -1,0 +1,49 @@
+import { memoize } from "../../core/model/base/memoize.ts";
+import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
+
+type Edge = PageStack["edges"][number];
+
+/** How the stacks that a visitor sees depend on each other. It knows of no other stack. */
+export interface Relations {
+  readonly byName: ReadonlyMap<string, PageStack>;
+  readonly dependencies: readonly Dependency[];
+  /** The stack of each object that one in another stack depends on. */
+  readonly owners: ReadonlyMap<string, string>;
+}
+
+/** `dependent` comes after `target`, because of `dependsOn` or of an edge between their objects. */
+interface Dependency {
+  readonly dependent: string;
+  readonly target: string;
+  readonly edge?: Edge;
+}
+
+const listOutgoingEdges = memoize((edges: PageStack["edges"], objects: readonly ObjectStatus[]) => {
+  const ids = new Set(objects.map(({ id }) => id));
+  return edges.filter(({ from, to }) => ids.has(from) && !ids.has(to));
+});
+
+export const findRelations = memoize((stacks: readonly PageStack[]): Relations => {
+  const byName = new Map(stacks.map((each) => [each.status.name, each]));
+  const outgoing = stacks.flatMap(({ edges, status }) =>
+    listOutgoingEdges(edges, status.objects).map((edge) => ({ dependent: status.name, edge })),
+  );
+  const targets = new Set(outgoing.map(({ edge }) => edge.to));
+  const owners = new Map<string, string>();
+  for (const { status } of targets.size === 0 ? [] : stacks) {
+    for (const { id } of status.objects) if (targets.has(id)) owners.set(id, status.name);
+  }
+  const dependencies = [
+    ...stacks.flatMap(({ status, dependsOn = [] }) =>
+      dependsOn.map((target) => ({ dependent: status.name, target })),
+    ),
+    ...outgoing.map((each) => ({ ...each, target: owners.get(each.edge.to) ?? "" })),
+  ].filter(({ dependent, target }) => byName.has(target) && target !== dependent);
+  return { byName, dependencies, owners };
+});
+
+/** An edge's gate as a graph shows it: nothing if the edge only sets the order of creation. */
+export function gateOf({ gate, informational }: Edge): string {
+  return informational || gate === "exists" ? "" : gate;
+}

@@ -1,0 +1,148 @@
+import { beforeAll, describe, expect, test } from "vitest";
+import type { PageDocument } from "../../../../src/core/report/page-document.ts";
+import { Concealment, StackOwners } from "../../../../src/web/access/concealment.ts";
+import { loadLayoutLibrary } from "../../../../src/web/graph/layout.ts";
+import type { PageNode } from "../../../../src/web/html/node.ts";
+import { renderHtml } from "../../../../src/web/html/serializer.ts";
+import { parseRoute } from "../../../../src/web/views/route.ts";
+import { objectStatus } from "../../../support/documents/status-builder.ts";
+import { largePage } from "../../../support/web/large-page.ts";
+import { pageOf } from "../../../support/web/page-builder.ts";
+import { heldPage } from "../../../support/web/page-documents.ts";
+import { linkTargets, pageLines, renderPage, withClass } from "../../../support/web/page-text.ts";
+import { platformPage } from "../../../support/web/platform-page.ts";
+
+beforeAll(loadLayoutLibrary);
+
+function visit(document: PageDocument, path: string): PageNode {
+  const { pathname, searchParams } = new URL(path, "http://localhost");
+  return renderPage(document, parseRoute(pathname, searchParams));
+}
+
+/** The visible texts of each drawn element of a class. */
+function drawn(page: PageNode, className: string): string[] {
+  return withClass(page, className).map((node) =>
+    [...renderHtml(node, 0).matchAll(/<text[^>]*>([^<]*)/g)].map(([, text]) => text).join("|"),
+  );
+}
+
+function listed(page: PageNode): readonly string[] {
+  return withClass(page, "graph-list").flatMap(pageLines);
+}
+
+describe("the graph of a stack's objects", () => {
+  test("shows states and versions, links to the objects, and says why a gate holds", () => {
+    const page = visit(heldPage(), "/stacks/elastic?tab=graph");
+    expect(drawn(page, "graph-box")).toContain("kb|Kibana · elastic|Held|8.19.2 → 9.1.0");
+    expect(drawn(page, "graph-label")).toContain("lockstep|it runs 8.19.2,|9.1.0 wanted");
+    expect(linkTargets(withClass(page, "graph-drawing")[0])).toContain(
+      "/stacks/elastic/object?id=Deployment.apps%2Felastic%2Fweb",
+    );
+    expect(listed(page).join("\n")).toContain(
+      [
+        "kb Held Kibana · elastic · 8.19.2 → 9.1.0",
+        "waits for Elasticsearch/elastic/main: it runs 8.19.2, 9.1.0 wanted",
+        "after Elasticsearch main (lockstep)",
+      ].join("\n"),
+    );
+  });
+
+  test("names the one stalled object of 500, and unfolds its box page by page", () => {
+    const page = visit(largePage(), "/stacks/platform?tab=graph");
+    const [fold, ...others] = withClass(page, "graph-box").filter(
+      ({ attributes }) => attributes["data-tone"] === "bad",
+    );
+    expect(others).toEqual([]);
+    expect(drawn(fold, "graph-row")[0]).toBe("part-130|Stalled");
+    const first = visit(largePage(), linkTargets(fold)[0]);
+    const [pager] = withClass(first, "graph-pager");
+    expect(pageLines(pager)).toEqual(["Show all 1 to 12 of 14 Next"]);
+    const second = visit(largePage(), linkTargets(pager)[1]);
+    expect(pageLines(withClass(second, "graph-pager")[0])).toEqual([
+      "Show all 13 to 14 of 14 Previous",
+    ]);
+    expect([first, second].flatMap((each) => drawn(each, "graph-chip"))).toContain(
+      "CrashLoopBackOff",
+    );
+  });
+
+  test("has the objects of other stacks at both ends of a gate", () => {
+    const [api, web] = ["api", "web"].map((name) =>
+      drawn(visit(platformPage(0), `/stacks/${name}?tab=graph`), "graph-box"),
+    );
+    expect(api).toContain("server|Deployment · stack web|Held|1.4.0 → 1.5.0");
+    expect(web).toContain("server|Deployment · stack api|Held|1.4.0 → 1.5.0|waits for Stack db");
+  });
+
+  test("shows no state while the cluster cannot be compared with Git", () => {
+    const [stack] = heldPage().stacks;
+    const status = { ...stack.status, notEnforcing: { lastSeenAt: "" } };
+    const page = visit(pageOf({ ...stack, status }), "/stacks/elastic?tab=graph");
+    expect(drawn(page, "graph-box")).toEqual([]);
+  });
+});
+
+describe("the graph of stacks", () => {
+  test("has parents, gates and dependsOn, without the entries that children inherit", () => {
+    const page = visit(platformPage(2), "/graph");
+    expect(listed(page).filter((line) => line.startsWith("after"))).toEqual([
+      "after prod",
+      "after prod",
+      "after db (dependsOn)",
+      "after ingress (dependsOn)",
+      "after teams",
+      "after teams",
+      "after api (rolled-out)",
+    ]);
+    expect(drawn(page, "graph-label")).toEqual([
+      "dependsOn|it is rolling out",
+      "dependsOn",
+      "rolled-out|it is rolling out",
+    ]);
+  });
+
+  test("folds 300 children, and names the failing one first", () => {
+    const [fold] = drawn(visit(platformPage(300), "/graph"), "graph-fold");
+    expect(fold).toMatch(/^300 stacks\|1 failing\|children of teams\|team-1\|Stalled\|/);
+  });
+
+  test("a stack's header has both directions on every tab", () => {
+    const [facts] = withClass(visit(platformPage(0), "/stacks/api"), "facts");
+    expect(pageLines(facts).join(" ")).toContain("Depends on db Required by web");
+  });
+
+  test.each(["/graph", "/graph?focus=db", "/stacks/api?tab=graph", "/stacks/team-0?tab=graph"])(
+    "%s shows nothing of other teams",
+    (path) => {
+      const { stacks } = platformPage(3);
+      const owners = new StackOwners();
+      owners.update(stacks);
+      const visible = new Set(["api", "team-0"]);
+      const concealment = new Concealment(owners, visible);
+      const shown = stacks
+        .filter(({ status }) => visible.has(status.name))
+        .map((each) => concealment.stack(each, []));
+      expect(shown.flatMap(({ dependsOn }) => dependsOn)).toEqual([]);
+      const page = visit(pageOf(...shown), path);
+      expect(drawn(page, "graph-box")).not.toEqual([]);
+      expect(renderHtml(page, 0)).not.toMatch(/\b(db|web|prod|ingress|teams|team-1)\b/);
+    },
+  );
+});
+
+test.each([
+  ["/stacks/elastic?tab=graph", heldPage()],
+  ["/stacks/platform?tab=graph", largePage()],
+  ["/graph", platformPage(30)],
+])("nothing in %s moves when the rollout ends", (path, during) => {
+  const after = during.stacks.map((stack) => {
+    const objects = stack.status.objects.map(({ id }) => objectStatus(id)).toReversed();
+    return { ...stack, edges: [...stack.edges], status: { ...stack.status, objects } };
+  });
+  const [first, second] = [during, pageOf(...after)].map((document) =>
+    renderHtml(withClass(visit(document, path), "graph-drawing")[0], 0),
+  );
+  const geometry = /viewBox="[^"]+"|<g transform="[^"]+"|"graph-frame"[^>]+|<path d="[^"]+"/g;
+  expect(second).not.toBe(first);
+  expect(second.match(geometry)?.toSorted()).toEqual(first.match(geometry)?.toSorted());
+});
