@@ -7,7 +7,7 @@ import type { Masked } from "../core/model/masking/output-mask.ts";
 import type { JsonObject } from "../core/model/object/json.ts";
 import type { ObjectId, ObjectKey, ObjectRef } from "../core/model/object/object-id.ts";
 import type { Observation, Presence } from "../core/model/object/observation.ts";
-import type { LogRequest } from "../core/report/inspection.ts";
+import type { ContainerLogRequest } from "../core/report/inspection.ts";
 import type { KindFacts } from "../core/rollout/rollout-status.ts";
 
 /** A kind that the API server serves at one version. */
@@ -228,8 +228,8 @@ export interface ClusterPort {
   watch(selection: ObjectSelection, onChange: WatchHandler): ResourceWatch;
   /** Like `kubectl auth can-i`. Revisions are stored only through a port that has this method. */
   isAllowed?(permission: Permission): Promise<boolean>;
-  /** The lines of a container's log, as they arrive. */
-  readLog?(request: LogRequest, signal: AbortSignal): AsyncIterable<readonly string[]>;
+  /** The lines of a container's log as they arrive, each after its time. */
+  readLog?(request: ContainerLogRequest, signal: AbortSignal): AsyncIterable<readonly string[]>;
   recordEvent(event: ClusterEvent): Promise<void>;
   /** The number of requests sent so far, for metrics and tests. */
   requestCounts(): { readonly reads: number; readonly writes: number; readonly watches: number };

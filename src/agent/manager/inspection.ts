@@ -9,18 +9,24 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import { compareText } from "../../core/model/base/text.ts";
-import { type JsonObject, textAt } from "../../core/model/object/json.ts";
+import { type Json, type JsonObject, textAt } from "../../core/model/object/json.ts";
 import { idOf, uidOf } from "../../core/model/object/live-object.ts";
 import { objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
 import { diffOptions } from "../../core/report/diff/change.ts";
 import { maskManifest } from "../../core/report/diff/fields.ts";
-import { groupPods, type Inspection, titleOf } from "../../core/report/inspection.ts";
+import { diffTexts, limitToDeclared } from "../../core/report/diff/manifests.ts";
+import {
+  groupPods,
+  type Inspection,
+  type ManifestTexts,
+  titleOf,
+} from "../../core/report/inspection.ts";
 import { listWarnings } from "../../core/rollout/owned/warning-event.ts";
 import { terminationMessageOf } from "../../core/rollout/pods/containers.ts";
 import { findAllOwnedPods, findOwnedReplicaSets } from "../../core/rollout/pods/owned-pods.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { warningSelection } from "../runtime/selections.ts";
-import { pause } from "../runtime/timers.ts";
+import { openMergedLog } from "./merged-log.ts";
 
 /** The limits on lists of Events for pages, so that visitors cannot slow down the passes. */
 const EVENT_LISTS_MAX = { running: 2, waiting: 50 };
@@ -61,21 +67,7 @@ export class ObjectInspector {
         const pod = members().find((each) => titleOf(each) === `Pod ${name}`);
         return mask(terminationMessageOf(pod ?? {}, container));
       },
-      readLog(request) {
-        const controller = new AbortController();
-        async function* read(): AsyncIterable<readonly string[]> {
-          const batches = setup.ports.cluster.readLog?.(request, controller.signal) ?? [];
-          for await (const lines of batches) {
-            const startedAtMs = setup.ports.clock.now();
-            const masked = lines.map(mask);
-            const elapsedMs = setup.ports.clock.now() - startedAtMs;
-            yield masked;
-            // Masking is slow, and a busy log must leave most of the time to the passes.
-            if (elapsedMs > 0) await pause(setup.ports.clock, elapsedMs * 20, controller.signal);
-          }
-        }
-        return { lines: read(), stop: () => controller.abort() };
-      },
+      readLog: (request) => openMergedLog(request, { ...setup.ports, mask }),
     };
   }
 
@@ -107,10 +99,10 @@ function readManifests(
   { source, setup }: Reconciler,
   key: string,
   live: JsonObject | undefined,
-): ReturnType<Inspection["readManifests"]> {
+): ManifestTexts {
   const manifests = source.desired?.manifests ?? [];
   const manifest = manifests[indexOfKey(manifests, key)];
-  if (manifest === undefined) return { git: undefined, live: undefined };
+  if (manifest === undefined) return {};
   const { id, body: wanted, digest, rendering } = manifest;
   const isSensitive = isAnyDigestSensitive(digest, appliedDigestOf(live));
   const generated = rendering?.generated ?? [];
@@ -120,10 +112,18 @@ function readManifests(
     const isFromGit = inGit.includes(JSON.stringify(text).slice(1, -1));
     return isFromGit ? text : source.inputs.secrets.maskValue(text);
   }
-  function print(object: JsonObject): string {
-    const masked = maskManifest(object, { ...options, maskOld: maskPasted });
+  function mask(object: JsonObject): JsonObject {
+    return maskManifest(object, { ...options, maskOld: maskPasted });
+  }
+  function print(masked: Json | undefined): string {
     const style = { lineWidth: 0, aliasDuplicateObjects: false, sortMapEntries: true };
     return setup.mask.apply(stringify(masked, style));
   }
-  return { git: print(wanted), live: live && print(live) };
+  const maskedGit = mask(wanted);
+  const git = print(maskedGit);
+  if (live === undefined) return { git };
+  // Masked objects are compared, so that a difference cannot tell anything about a secret.
+  const maskedLive = mask(live);
+  const diff = diffTexts(print(limitToDeclared(maskedLive, maskedGit)), git);
+  return { git, live: print(maskedLive), diff };
 }

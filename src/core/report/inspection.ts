@@ -1,3 +1,4 @@
+import type { ClusterError } from "../model/base/errors.ts";
 import { groupBy } from "../model/base/group-by.ts";
 import { compareText } from "../model/base/text.ts";
 import { type JsonObject, textAt } from "../model/object/json.ts";
@@ -19,25 +20,75 @@ export interface Inspection {
   readonly groups: readonly PodGroup[];
   /** The Warning Events of the object and what it owns, newest first. @throws {ClusterError} */
   readWarnings(): Promise<readonly (WarningEvent & { readonly about: string })[]>;
-  /** As YAML; `undefined` if unknown. Needs `get` on the object. */
-  readManifests(): { readonly git: string | undefined; readonly live: string | undefined };
+  /** Needs `get` on the object. */
+  readManifests(): ManifestTexts;
   /** Needs the right to read the pod's log. */
   readTerminationMessage(pod: PodSummary, container: string): string;
-  /** Needs the right to read the pod's log. Iterating throws `ClusterError`. */
-  readLog(request: LogRequest): { readonly lines: AsyncIterable<readonly string[]>; stop(): void };
+  /** In order of time, until the logs end or `stop`. Needs the right to read each pod's log. */
+  readLog(request: LogRequest): OpenLog;
 }
 
-export interface LogRequest {
+export interface OpenLog {
+  readonly entries: AsyncIterable<readonly LogEntry[]>;
+  stop(): void;
+}
+
+/** An object as YAML. What is unknown is unset. */
+export interface ManifestTexts {
+  readonly git?: string;
+  readonly live?: string;
+  /** From the cluster to Git, in the fields that Git sets. Empty if they agree. */
+  readonly diff?: readonly string[];
+}
+
+export interface LogSource {
   readonly namespace: string;
   readonly pod: string;
   readonly container: string;
+}
+
+export interface LogRequest {
+  readonly sources: readonly LogSource[];
   /** The log of the run before the last restart. */
   readonly isPrevious: boolean;
   readonly isFollowed: boolean;
 }
 
-/** How much of a log is read: its last lines, and then what follows until one of the other limits. */
-export const LOG_LIMITS = { lines: 1_000, bytes: 8 * 1024 * 1024, durationMs: 30 * 60_000 };
+/** A line of a log, or why no more follow. */
+export interface LogEntry {
+  readonly source: LogSource;
+  /** 0 if the node gave no time. */
+  readonly atMs: number;
+  readonly text: string;
+  readonly error?: ClusterError;
+}
+
+/** What one request reads. Its containers share the lines and bytes. */
+export const LOG_LIMITS = {
+  pods: 10,
+  containers: 20,
+  lines: 3_000,
+  linesOfContainer: 1_000,
+  bytes: 8 * 1024 * 1024,
+  /** For a log that is not followed. */
+  answerMs: 15_000,
+  durationMs: 30 * 60_000,
+} as const;
+
+/** How much of one container's log is read: its last lines, and no more than so many bytes. */
+interface LogShare {
+  readonly lines: number;
+  readonly bytes: number;
+}
+
+export type ContainerLogRequest = LogSource & LogShare & Omit<LogRequest, "sources">;
+
+export function shareOfLog(containerCount: number): LogShare {
+  return {
+    lines: Math.min(LOG_LIMITS.linesOfContainer, Math.floor(LOG_LIMITS.lines / containerCount)),
+    bytes: Math.floor(LOG_LIMITS.bytes / containerCount),
+  };
+}
 
 /** The pods of one owner and revision. Those that need attention come first. */
 export interface PodGroup {
@@ -52,6 +103,8 @@ export interface PodSummary {
   readonly name: string;
   readonly namespace: string;
   readonly createdAt: string;
+  /** Empty until it is scheduled. */
+  readonly node: string;
   readonly condition: "ready" | "completed" | "starting" | "failing";
   /** As in `kubectl get pods`. */
   readonly state: string;
@@ -92,7 +145,7 @@ export function titleOf(object: JsonObject): string {
 
 const URGENCY: readonly PodSummary["condition"][] = ["failing", "starting", "ready", "completed"];
 
-function byUrgency(a: PodSummary, b: PodSummary): number {
+export function byUrgency(a: PodSummary, b: PodSummary): number {
   const difference = URGENCY.indexOf(a.condition) - URGENCY.indexOf(b.condition);
   return difference || compareText(a.name, b.name);
 }
@@ -105,7 +158,15 @@ function summarizePod(pod: JsonObject, mask: (text: string) => string): PodSumma
     imageId: mask(each.imageId),
     waitingMessage: mask(each.waitingMessage),
   }));
-  return { name, namespace, createdAt: createdAt(pod), containers, ...assess(pod, containers) };
+  const node = textAt(pod, "spec", "nodeName") ?? "";
+  return {
+    name,
+    namespace,
+    createdAt: createdAt(pod),
+    node,
+    containers,
+    ...assess(pod, containers),
+  };
 }
 
 /** The states through which every container passes. */

@@ -66,10 +66,11 @@ export function guardWithLogin(logins: Logins, checkMs: number): RouteGuard {
     if (ownStreams.length >= STREAMS_PER_USER_MAX) {
       return errorReply(visit, 429, "You have too many open pages. Close another tab and retry.");
     }
+    const { needs = [] } = reply;
     async function isStillAllowed(): Promise<boolean> {
       const [current] = await Promise.all([logins.identify(request), visitor.refresh()]);
       if (route.hasButtons === true) await visitor.refreshVerbs(stack);
-      return current !== undefined && (await findDenial(route, visit)) === undefined;
+      return current !== undefined && (await findDenial(route, visit, needs)) === undefined;
     }
     return {
       ...reply,
@@ -106,8 +107,12 @@ async function closeUnless(
   body.destroy();
 }
 
-async function findDenial({ needs }: RouteEntry, visit: Visit): Promise<WebResponse | undefined> {
-  for (const right of typeof needs === "string" ? [] : needs(visit)) {
+async function findDenial(
+  { needs }: RouteEntry,
+  visit: Visit,
+  more: readonly Right[] = [],
+): Promise<WebResponse | undefined> {
+  for (const right of [...(typeof needs === "string" ? [] : needs(visit)), ...more]) {
     if (!(await visit.visitor.may(right))) return denyRight(visit, right);
   }
   return undefined;

@@ -41,7 +41,8 @@ export interface Visit extends RouteArguments {
   readonly nowMs: number;
 }
 
-export type Reply = WebResponse | StreamingResponse;
+/** A stream may name more rights, which its handler has checked. It is closed once one of them ends. */
+export type Reply = WebResponse | (StreamingResponse & { readonly needs?: readonly Right[] });
 
 /** A row of the route table. `needs` is checked before `handle`, and for as long as a stream is open. */
 export interface RouteEntry {

@@ -147,11 +147,7 @@ function smallDetails(...parts: readonly ElementContent[]): ElementContent {
   return [" ", html.small(joinWith(" · ", parts))];
 }
 
-export function renderDetails(
-  object: ObjectStatus,
-  context: StackContext,
-  diffLinesMax = DIFF_LINES_MAX,
-): PageNode {
+export function renderDetails(object: ObjectStatus, context: StackContext): PageNode {
   const { id, appliedRevision } = object;
   return html.dl(
     { class: "more" },
@@ -161,15 +157,15 @@ export function renderDetails(
       "Applied commit",
       appliedRevision === "" ? "never" : commitLink(context.stack, appliedRevision),
     ),
-    diffDefinition(object, diffLinesMax),
+    diffDefinition(object),
     edgesDefinition("Depends on", context.targetsOf(id), context),
     edgesDefinition("Required by", context.dependentsOf(id), context),
   );
 }
 
-function diffDefinition({ diff }: ObjectStatus, linesMax: number): ElementContent {
+function diffDefinition({ diff }: ObjectStatus): ElementContent {
   if (diff === undefined || diff.fields.length === 0) return undefined;
-  const lines = renderDiff(diffLines(diff.fields, linesMax));
+  const lines = renderDiff(diffLines(diff.fields, DIFF_LINES_MAX));
   return [html.dt({ class: "wide" }, "Pending change"), html.dd({ class: "wide" }, lines)];
 }
 

@@ -7,7 +7,7 @@ import { html } from "../html/tags.ts";
 
 const IMAGES_MAX = 3;
 
-const APPEARANCES: Readonly<Record<PodSummary["condition"], IconStyle>> = {
+export const POD_STYLES: Readonly<Record<PodSummary["condition"], IconStyle>> = {
   ready: { iconName: "ready", tone: "good" },
   completed: { iconName: "ready", tone: "quiet" },
   starting: { iconName: "rolling", tone: "moving" },
@@ -24,27 +24,14 @@ export function countReady(pods: readonly PodSummary[]): string | undefined {
 }
 
 /** The tree below an object: each owner with its images, and the first `podsMax` of its pods. */
-export function renderPodTree(
-  groups: readonly PodGroup[],
-  podsMax: number,
-  renderMore: (pod: PodSummary) => ElementContent = () => undefined,
-): ElementContent {
+export function renderPodTree(groups: readonly PodGroup[], podsMax: number): ElementContent {
   if (groups.length === 0) return undefined;
-  const hasOld = groups.some(({ isOld }) => isOld);
-  const items = groups.map(({ owners, isOld, pods }) => {
-    const revision = isOld ? "Old" : "New";
-    const images = new Set(pods.flatMap(({ containers }) => containers.map(({ image }) => image)));
-    const omittedCount = pods.length - podsMax;
-    const facts = [
-      hasOld && html.strong(revision),
-      countReady(pods),
-      owners.join(" › ") || undefined,
-    ];
+  const items = groups.map((group) => {
+    const omittedCount = group.pods.length - podsMax;
     return html.li(
-      html.p(joinWith(" · ", facts)),
-      hint(listText([...images], IMAGES_MAX)),
+      describePodGroup(group, groups),
       html.ul(
-        pods.slice(0, podsMax).map((pod) => renderPod(pod, renderMore(pod))),
+        group.pods.slice(0, podsMax).map(renderPod),
         omittedCount > 0 && html.li({ class: "hint" }, `and ${omittedCount} more`),
       ),
     );
@@ -52,20 +39,27 @@ export function renderPodTree(
   return html.ul({ class: "tree" }, items);
 }
 
-function renderPod(
-  { name, condition, state, containers }: PodSummary,
-  more: ElementContent,
+/** Whether a group is old or new, its ready pods, its owners and its images. */
+export function describePodGroup(
+  { owners, isOld, pods }: PodGroup,
+  all: readonly PodGroup[],
 ): ElementContent {
-  const { iconName, tone } = APPEARANCES[condition];
+  const images = new Set(pods.flatMap(({ containers }) => containers.map(({ image }) => image)));
+  const facts = [
+    all.some((each) => each.isOld) && html.strong(isOld ? "Old" : "New"),
+    countReady(pods),
+    owners.join(" › ") || undefined,
+  ];
+  return [html.p(joinWith(" · ", facts)), hint(listText([...images], IMAGES_MAX))];
+}
+
+function renderPod({ name, condition, state, containers }: PodSummary): ElementContent {
+  const { iconName, tone } = POD_STYLES[condition];
   const restarts = containers.reduce((sum, each) => sum + each.restarts, 0);
   const text = joinWithSpaces(
     name,
     html.span({ class: "tag" }, state),
     restarts > 0 && html.small(countText(restarts, "restart")),
   );
-  return html.li(
-    { "data-tone": tone },
-    html.p({ class: "pod" }, icon(iconName), html.span(text)),
-    more,
-  );
+  return html.li({ "data-tone": tone }, html.p({ class: "pod" }, icon(iconName), html.span(text)));
 }

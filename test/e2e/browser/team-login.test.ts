@@ -81,7 +81,9 @@ describeReal("a team's login, under the generated roles", () => {
     await run(`-n ${cart} create rolebinding pods --role=pods --group=oidc:cart-team`);
     await run(`-n ${cart} create rolebinding stacks --clusterrole=lockstep-operator ${subjects}`);
     cleanups.push(
-      await serveKubeletLogs(admin(), (response) => response.end(`panic: no config ${MARKUP}\n`)),
+      await serveKubeletLogs(admin(), (response) =>
+        response.end(`2030-01-31T12:00:00.000000000Z panic: no config ${MARKUP}\n`),
+      ),
     );
     browser = await launchChromium();
     await agent.until("all stacks are in sync", async () => {

@@ -1,3 +1,4 @@
+import { PassThrough } from "node:stream";
 import { afterEach, describe, expect, test } from "vitest";
 import type { Permission } from "../../../src/core/config/install/rbac.ts";
 import { ClusterError } from "../../../src/core/model/base/errors.ts";
@@ -355,6 +356,22 @@ describe("an open stream", () => {
     world.rights.viewer = () => false;
     world.nowMs += 15_000;
     await expect.poll(() => stream.events.at(-1)?.data).toContain("No stacks");
+  });
+
+  test("of the logs of all pods ends with the right for one of them", async () => {
+    const { port, setDocument, world } = await serve();
+    const pods = [{ name: "web", namespace: "cart", containers: [{ name: "app" }] }];
+    const entries = new PassThrough();
+    const inspection = {
+      groups: [{ pods }],
+      readLog: () => ({ entries, stop: () => entries.end() }),
+    };
+    setDocument(pageOf({ ...stackOf("cart"), inspect: () => inspection }));
+    const url = `http://127.0.0.1:${port}/stacks/cart/log?id=ConfigMap/cart/cart-settings&follow`;
+    const response = await fetch(url, { headers: bearer("operator") });
+    world.rights.operator = world.rights.viewer;
+    world.nowMs += 15_000;
+    await expect(response.text()).rejects.toThrow("terminated");
   });
 
   test.each(["logout", "outage"])("ends at %s", async (cause) => {

@@ -99,7 +99,7 @@ async function captureCrash(): Promise<void> {
   const web = files["shop/web.yaml"] ?? "";
   const crashing = web.replace("@lockstep", "").replace("1.4.0", "crash-1.6.0");
   await account.commitFiles(repository, { branch: "main", files: { "shop/web.yaml": crashing } });
-  const page = await browser.newPage({ viewport: { width: 1200, height: 640 } });
+  const page = await browser.newPage({ viewport: { width: 1200, height: 720 } });
   await page.goto(`http://127.0.0.1:${pagePort}`);
   await page.getByText("Back-off restarting").first().waitFor({ timeout: WAIT.timeoutMs });
   await page.locator('[data-group="stalled"] .card-link').click();

@@ -50,6 +50,7 @@ interface SharedConnection {
   readonly closeController: AbortController;
   readonly restartGuard: RestartGuard;
   readonly watchSlots: Slots;
+  readonly logSlots: Slots;
   transport?: ApiTransport;
 }
 
@@ -102,6 +103,7 @@ export class ApiClient {
       closeController: new AbortController(),
       restartGuard: new RestartGuard(),
       watchSlots: createSlots(OPENING_WATCHES_MAX),
+      logSlots: createSlots(OPENING_WATCHES_MAX),
     };
     this.#slots = derivedOptions?.slots ?? createSlots(options.concurrency);
     this.#impersonatedUser = derivedOptions?.user;
@@ -167,6 +169,11 @@ export class ApiClient {
   /** Starts a watch. It fails when no data arrives for `idleMs`, or when it is aborted. */
   async openWatch(request: WatchRequest): Promise<ApiStream> {
     return this.#connection.watchSlots.run(async () => this.#connectWatch(request));
+  }
+
+  /** Like `openWatch`, in a queue of its own: a log may wait for a dead node, and no watch must wait with it. */
+  async openLog(request: WatchRequest): Promise<ApiStream> {
+    return this.#connection.logSlots.run(async () => this.#connectWatch(request));
   }
 
   counts(): Readonly<SharedConnection["counts"]> {

@@ -18,7 +18,7 @@ import {
   unreadable,
 } from "../../../core/model/object/observation.ts";
 import type { ErrorStatus } from "../../../core/report/documents/status-document.ts";
-import type { LogRequest } from "../../../core/report/inspection.ts";
+import type { ContainerLogRequest } from "../../../core/report/inspection.ts";
 import type {
   ClusterPort,
   KindSearchResult,
@@ -234,7 +234,10 @@ export class ScopedCluster implements ClusterPort {
   delete: ClusterPort["delete"] = async (request) =>
     this.#cluster.delete(await this.#allowed(request));
 
-  async *readLog(request: LogRequest, signal: AbortSignal): AsyncIterable<readonly string[]> {
+  async *readLog(
+    request: ContainerLogRequest,
+    signal: AbortSignal,
+  ): AsyncIterable<readonly string[]> {
     yield* this.#cluster.readLog?.(request, signal) ?? [];
   }
 

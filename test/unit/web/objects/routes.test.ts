@@ -103,14 +103,36 @@ describe("an object's page", () => {
     [["log"], ["last words", "Previous log"]],
     [["object"], ["kind: Pod"]],
   ])("with the rights %j shows %j", async (rights, expected) => {
-    const html = await (await runShop()).get("object", POD, ...rights);
+    const { get } = await runShop();
+    const tabs = [POD, `${POD}&tab=manifest`].map(async (each) => get("object", each, ...rights));
+    const html = (await Promise.all(tabs)).join("");
     const parts = ["last words", "Previous log", "kind: Pod", "hunter2", "<b>", "<i>"];
     expect(parts.filter((each) => html.includes(each))).toEqual(expected);
     expect(html).toContain("&lt;i&gt;probe output");
   });
 
+  test("shows a pod's age and node, and marks only the declared field that differs", async () => {
+    const { clock, cluster, get } = await runShop();
+    const pod = cluster.objects.get(keyFrom("Pod/shop/web"));
+    const metadata = { ...pod.metadata, creationTimestamp: "1969-12-31T23:55:00Z" };
+    const env = [{ name: "DB_PASSWORD", value: "another-password" }];
+    const containers = [{ name: "app", image: "web:0.9.0", env, tty: true }];
+    cluster.onRequest = (line) => {
+      if (!/^(get|list|watch)/.test(line)) throw new ClusterError("forbidden", "no");
+    };
+    cluster.put({ ...pod, metadata, spec: { containers, nodeName: "worker-2" } });
+    await clock.advance(1_000);
+    expect(await get("object", POD)).toMatch(/"Age"><time[^>]*>5m<.*"Node">worker-2</);
+    const html = await get("object", `${POD}&tab=manifest`, "object");
+    const changes = [...html.matchAll(/<(ins|del) .*?<code>(.*?)</g)].map((each) => each.slice(1));
+    expect(changes).toEqual([
+      ["del", "image: web:0.9.0"],
+      ["ins", "image: web:1.0.0"],
+    ]);
+  });
+
   test("shows a Secret's keys and none of its values", async () => {
-    const html = await (await runShop()).get("object", "id=Secret/shop/db", "object");
+    const html = await (await runShop()).get("object", "id=Secret/shop/db&tab=manifest", "object");
     expect(html.match(/word: \(secret\)/g)).toHaveLength(2);
     expect(html).not.toMatch(/c2VzYW1l|sesame/);
   });
@@ -139,7 +161,7 @@ describe("a log", () => {
         throw new ClusterError("forbidden", "no");
       },
     });
-    const html = await get("log", LOG);
+    const html = await get("log", LOG, "log");
     expect(html).toMatch(/<code>&lt;script&gt;<\/code>.*may not get pods\/log.*<\/html>/s);
     expect(html).not.toContain("hunter2");
   });
@@ -147,7 +169,7 @@ describe("a log", () => {
   test.each(["namespace=shop&pod=other&container=app", "namespace=other&pod=web&container=app"])(
     "is not found for %s, which is not the object's pod",
     async (search) => {
-      expect(await (await runShop()).get("log", `${POD}&${search}`)).toMatch(/^404 /);
+      expect(await (await runShop()).get("log", `${POD}&${search}`, "log")).toMatch(/^404 /);
     },
   );
 });

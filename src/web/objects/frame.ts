@@ -1,0 +1,112 @@
+import { ClusterError } from "../../core/model/base/errors.ts";
+import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
+import type { Inspection, PodSummary } from "../../core/report/inspection.ts";
+import { createObjectNamer, describeVersion } from "../../core/report/messages/objects.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
+import { hint } from "../html/elements.ts";
+import { type ElementContent, joinWith, type PageNode } from "../html/node.ts";
+import { html } from "../html/tags.ts";
+import type { WebResponse } from "../http/response.ts";
+import type { Visit } from "../http/route-table.ts";
+import { appearanceOf } from "../views/appearance.ts";
+import { badge } from "../views/badge.ts";
+import { renderHeader } from "../views/header.ts";
+import { countReady } from "../views/pods.ts";
+import { htmlReply } from "../views/reply.ts";
+import { objectPath, stackLink, stackPath } from "../views/route.ts";
+
+export interface FoundObject {
+  readonly stack: PageStack;
+  readonly object: ObjectStatus;
+  readonly inspection: Inspection | undefined;
+  readonly pods: readonly PodSummary[];
+}
+
+/** The object `id` of the stack in the path, if the visitor sees both. */
+export function findObject({ visitor, params, query }: Visit): FoundObject | undefined {
+  const stack = visitor.read().stacks.find(({ status }) => status.name === params["stack"]);
+  const object = stack?.status.objects.find(({ id }) => id === query.get("id"));
+  if (stack === undefined || object === undefined) return undefined;
+  const inspection = stack.inspect?.(object.id);
+  return { stack, object, inspection, pods: inspection?.groups.flatMap(({ pods }) => pods) ?? [] };
+}
+
+export function notFound(visit: Visit): WebResponse {
+  const title = "No such object";
+  const sentence = "It may have been deleted or replaced.";
+  const trail = [stackLink(visit.params["stack"] ?? "")];
+  return htmlReply(visit, { title, status: 404 }, renderHeader({ trail, title, sentence }));
+}
+
+export function logPath(
+  { stack, object }: FoundObject,
+  choice: Readonly<Record<string, string>> = {},
+): string {
+  const query = new URLSearchParams({ id: object.id, ...choice });
+  return `${stackPath(stack.status.name)}/log?${query.toString()}`;
+}
+
+const TONES = { stalled: "bad", held: "held", moving: "moving", ready: "good" } as const;
+
+/** One tab of an object's page, below the header that all of them share. */
+export function showTab(
+  visit: Visit,
+  found: FoundObject,
+  tab: "Summary" | "Logs" | "Manifest",
+  ...content: readonly ElementContent[]
+): WebResponse {
+  const { stack, object, pods } = found;
+  const { name, notEnforcing, rollback } = stack.status;
+  const title = createObjectNamer(stack.status)(object.id);
+  const { group, icon: iconName, label } = appearanceOf(object);
+  const facts = [describeVersion(object, rollback !== undefined) || undefined, countReady(pods)];
+  const state =
+    notEnforcing === undefined
+      ? { badge: badge({ iconName, tone: TONES[group] }, label), sentence: joinWith(" · ", facts) }
+      : {
+          badge: badge({ iconName: "alert", tone: "bad" }, "Unknown"),
+          sentence: "The stack is not enforced, so this page may be outdated.",
+        };
+  const paths = {
+    Summary: objectPath(name, object.id),
+    ...((pods.length > 0 || tab === "Logs") && { Logs: logPath(found) }),
+    Manifest: `${objectPath(name, object.id)}&tab=manifest`,
+  };
+  const links = Object.entries(paths).map(([text, href]) =>
+    html.a({ href, "aria-current": text === tab ? "page" : undefined }, text),
+  );
+  return htmlReply(
+    visit,
+    { title: tab === "Summary" ? title : `${tab} of ${title}` },
+    renderHeader({ trail: [stackLink(name)], title, ...state }),
+    html.nav({ class: "tabs", "aria-label": "Views of the object" }, links),
+    content,
+  );
+}
+
+export function titledSection(title: string, ...content: readonly ElementContent[]): PageNode {
+  return html.section({ class: "findings" }, html.h3(title), content);
+}
+
+/** Those of the pods whose logs the visitor may read. */
+export async function findReadable(
+  { visitor }: Visit,
+  pods: readonly PodSummary[],
+): Promise<readonly PodSummary[]> {
+  const rights = await Promise.all(
+    pods.map(async ({ namespace, name }) => visitor.may({ kind: "log", namespace, pod: name })),
+  );
+  return pods.filter((_, index) => rights[index]);
+}
+
+export function explainDenial({ visitor }: Visit, what: string, right: string): ElementContent {
+  return hint(`${what} need ${visitor.user === undefined ? "a login (agent.auth)" : right}.`);
+}
+
+/** @param permission What the stack's account lacks if the read was denied. */
+export function explainReadError(error: unknown, permission: string): string {
+  if (!(error instanceof ClusterError)) throw error;
+  return error.code === "forbidden"
+    ? `Not shown, because Lockstep may not ${permission} in this namespace. Add that to the stack's role, or run lockstep install again.`
+    : `Cannot be read: ${error.message}`;
+}
