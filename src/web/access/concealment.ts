@@ -1,16 +1,24 @@
 import { Index } from "../../core/model/base/collections.ts";
+import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type {
+  BlockerStatus,
+  ObjectStatus,
+  StackStatus,
+} from "../../core/report/documents/status-document.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { childStateOf, summarizeChildren } from "../../core/report/status/children.ts";
+import { STACK_ORIGIN } from "../../core/rollout/verdict.ts";
 
 /** Which stacks exist, and which have an object. All visitors share it. */
 export class StackOwners {
   readonly #statuses = new Map<string, StackStatus>();
   readonly #stacksById = new Index<string>();
+  readonly #dependsOn = new Map<string, readonly string[]>();
 
   update(stacks: readonly PageStack[]): void {
-    for (const { status } of stacks) {
+    for (const { status, dependsOn = [] } of stacks) {
+      this.#dependsOn.set(status.name, dependsOn);
       const previous = this.#statuses.get(status.name);
       if (previous?.objects === status.objects && previous.orphans === status.orphans) continue;
       for (const id of previous ? idsOf(previous) : []) this.#stacksById.delete(id, status.name);
@@ -22,6 +30,13 @@ export class StackOwners {
   /** A removed stack still counts, because a history may name it. */
   hasStack(name: string): boolean {
     return this.#statuses.has(name);
+  }
+
+  /** The names in the stack's own `dependsOn`, without those that it inherits. */
+  declaredBy({ name, parent }: StackStatus): readonly string[] {
+    const all = this.#dependsOn.get(name) ?? [];
+    const inherited = parent === undefined ? [] : (this.#dependsOn.get(parent) ?? all);
+    return all.filter((each) => !inherited.includes(each));
   }
 
   stacksOf(id: string): ReadonlySet<string> {
@@ -51,6 +66,9 @@ const NAME_FIELDS: ReadonlySet<string> = new Set([
 ]);
 /** Parts of the stack's own objects. */
 const VALUE_FIELDS: ReadonlySet<string> = new Set(["live", "desired", "before", "after"]);
+
+const AFTER_ORIGIN = `annotation:${CONTROL_KEYS.after}`;
+const STACK_WAIT_NOTE = "this stack continues once that one has rolled out; ask its team";
 
 /** Removes from a stack what it says about the stacks that a visitor may not see, and their objects. */
 export class Concealment {
@@ -93,10 +111,43 @@ export class Concealment {
     const rollouts = parseRollouts(stack.rollouts)
       .map((each) => JSON.stringify(this.#members(each)))
       .join("\n");
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- strings are replaced and items removed
-    const concealed = this.#data({ status, edges: stack.edges, passes: stack.passes }) as PageStack;
+    const concealed: unknown = {
+      status: { ...this.#copy(status), objects: this.#objects(stack) },
+      edges: this.#copy(stack.edges),
+      passes: this.#copy(stack.passes),
+    };
     const dependsOn = stack.dependsOn?.filter((name) => this.#visible.has(name));
-    return { ...stack, ...concealed, dependsOn, rollouts };
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the status is still masked
+    return { ...stack, ...(concealed as PageStack), dependsOn, rollouts };
+  }
+
+  #copy<Data>(data: Data): Data {
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- strings are replaced and items removed
+    return this.#data(data) as Data;
+  }
+
+  /** Gives a wait back the name of its target, if the stack's own declaration or manifest has it. */
+  #objects({ status, edges }: PageStack): readonly ObjectStatus[] {
+    // A visible stack's own objects are never hidden, so they keep their positions.
+    const objects = this.#copy(status.objects);
+    if (objects.every(({ blockers }) => blockers.length === 0)) return objects;
+    const stacks = new Set(this.#owners.declaredBy(status).map((name) => `Stack/${name}`));
+    const declaredEdges = new Set(
+      edges.flatMap(({ from, to, origin }) => (origin === AFTER_ORIGIN ? `${from} ${to}` : [])),
+    );
+    return objects.map((object, index) => {
+      const blockers = object.blockers.map((blocker, position): BlockerStatus => {
+        const to = status.objects[index]?.blockers[position]?.to ?? blocker.to;
+        if (to === blocker.to) return blocker;
+        const isDeclared = stacks.has(to) || declaredEdges.has(`${object.id} ${to}`);
+        return {
+          ...blocker,
+          ...(isDeclared && { to }),
+          ...(blocker.origin === STACK_ORIGIN && { have: "", note: STACK_WAIT_NOTE }),
+        };
+      });
+      return blockers.length === 0 ? object : { ...object, blockers };
+    });
   }
 
   #hidesStack(name: string): boolean {

@@ -1,3 +1,4 @@
+import { isAllHeld } from "../../core/report/documents/status-predicates.ts";
 import { describeState, type StateSummary } from "../../core/report/messages/stack-state.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
@@ -74,8 +75,12 @@ export function stackAppearance(stack: PageStack): BadgeStyle {
   const [reason] = reasons;
   // A cycle or a failed promotion makes a stack fail, whatever its reasons are.
   if (reason === undefined || (group === "failing" && tone !== "bad")) return style;
-  const isRollingBack = reason === "RollingOut" && status.rollback !== undefined;
-  return { ...style, ...REASON_STYLES[isRollingBack ? "RollbackRequested" : reason] };
+  return { ...style, ...REASON_STYLES[reason === "RollingOut" ? refineRollout(status) : reason] };
+}
+
+function refineRollout(status: PageStack["status"]): Reason {
+  if (status.rollback !== undefined) return "RollbackRequested";
+  return isAllHeld(status) ? "Held" : "RollingOut";
 }
 
 /** A stack's state in a sentence. */

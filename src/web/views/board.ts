@@ -2,10 +2,9 @@ import { describeRef, followsBranch } from "../../core/config/git/ref.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
-import { groupByTier } from "../../core/report/messages/objects.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
-import { elementId, hint, scrollRegion, statusLink } from "../html/elements.ts";
-import { DECORATIVE, icon } from "../html/icon.ts";
+import { elementId, hint, statusLink } from "../html/elements.ts";
+import { icon } from "../html/icon.ts";
 import { element, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
 import { appearanceOf, type ObjectGroup, phasesOf } from "./appearance.ts";
@@ -73,12 +72,13 @@ function emptyNote(title: string, text: string): PageNode {
   return html.section({ class: "empty" }, html.h3(title), html.p(text));
 }
 
-/** A stack's objects in tiers from left to right, with a search box and a checkbox per group. */
+/** A row for each of a stack's objects, with a search box and a checkbox per group. */
 function renderBoard(context: StackContext): PageNode {
   const { name: stackName, objects } = context.stack.status;
   // In a very large stack, only some objects get a card.
   const visibleObjects = objects.filter(({ id }) => context.cardIdOf(id) !== undefined);
   const hiddenCount = objects.length - visibleObjects.length;
+  const readyCount = visibleObjects.filter((each) => appearanceOf(each).group === "ready").length;
   return html.section(
     { class: "objects" },
     html.div(
@@ -87,14 +87,11 @@ function renderBoard(context: StackContext): PageNode {
       renderGroupToggles(context.stack.status),
       renderFilter(stackName),
     ),
-    scrollRegion(
-      { id: elementId("board", stackName), class: "board" },
-      `Tiers of ${stackName}, first to last`,
-      html.ol(
-        { class: "tiers" },
-        groupByTier(visibleObjects).map(([tier, members]) => renderTier(tier, members, context)),
-      ),
+    html.ul(
+      { id: elementId("board", stackName), class: "cards" },
+      sortByUrgency(visibleObjects).map((object) => renderCard(object, context)),
     ),
+    readyCount > 0 && html.p({ class: "hidden-ready hint" }, `${readyCount} ready, not shown`),
     hiddenCount > 0 && hint(`${countText(hiddenCount, "object")} not shown; see `, statusLink()),
   );
 }
@@ -147,49 +144,16 @@ function renderFilter(stackName: string): PageNode {
   );
 }
 
-function renderTier(
-  tier: number,
-  tierObjects: readonly ObjectStatus[],
-  context: StackContext,
-): PageNode {
-  const { name: stackName } = context.stack.status;
-  const headingId = elementId("tier-name", stackName, String(tier));
-  const readyCount = tierObjects.filter((each) => appearanceOf(each).group === "ready").length;
-  return html.li(
-    { id: elementId("tier", stackName, String(tier)), class: "tier" },
-    html.div(
-      { class: "tier-head" },
-      joinWithSpaces(
-        element("h4", { id: headingId }, `Tier ${tier}`),
-        html.span({ class: "tier-count" }, `${readyCount} of ${tierObjects.length} ready`),
-      ),
-      renderProgressBar(tierObjects),
-    ),
-    html.ul(
-      { class: "cards", "aria-labelledby": headingId },
-      tierObjects.map((object) => renderCard(object, context)),
-    ),
-    readyCount > 0 && html.p({ class: "hidden-ready hint" }, `${readyCount} ready, not shown`),
+/** Problems come first, in the order of the rollout. Of the ready objects, workloads come first. */
+function sortByUrgency(objects: readonly ObjectStatus[]): readonly ObjectStatus[] {
+  const groups = groupBy(
+    objects.toSorted((a, b) => a.tier - b.tier),
+    (each) => {
+      const { group } = appearanceOf(each);
+      return group === "ready" && each.version.declared !== null ? "workload" : group;
+    },
   );
-}
-
-/**
- * Renders a tier's progress bar. Widths are SVG attributes, because the Content-Security-Policy
- * forbids inline styles.
- */
-function renderProgressBar(tierObjects: readonly ObjectStatus[]): PageNode {
-  const groups = groupBy(tierObjects, (each) => appearanceOf(each).group);
-  let start = 0;
-  const segments: PageNode[] = [];
-  for (const group of ["ready", "moving", "held", "stalled"] as const) {
-    const width = ((groups.get(group)?.length ?? 0) / tierObjects.length) * 100;
-    const box = { x: start.toFixed(2), y: "0", width: width.toFixed(2), height: "4" };
-    if (width > 0) segments.push(element("rect", { ...box, "data-group": group }));
-    start += width;
-  }
-  return element(
-    "svg",
-    { class: "bar", viewBox: "0 0 100 4", preserveAspectRatio: "none", ...DECORATIVE },
-    segments,
+  return (["stalled", "moving", "held", "workload", "ready"] as const).flatMap(
+    (each) => groups.get(each) ?? [],
   );
 }

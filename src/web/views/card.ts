@@ -67,10 +67,10 @@ export function renderCard(object: ObjectStatus, context: StackContext): PageNod
           ),
           cardLine(
             "card-line card-facts",
-            html.span(where),
+            html.span({ class: "card-where" }, where),
             version !== "" && html.span({ class: "card-version" }, version),
           ),
-          readyCount && cardLine("card-line card-facts", readyCount),
+          readyCount && cardLine("card-pods", readyCount),
         ),
       ),
       !isExpanded && below,

@@ -5,7 +5,7 @@ import { explainPromotion } from "../../core/report/messages/promotion.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { STACK_GROUPS, type StackGroup } from "../../core/report/verdict/effects.ts";
 import { entryElement, hint, moreInStatus } from "../html/elements.ts";
-import { icon } from "../html/icon.ts";
+import { DECORATIVE, icon } from "../html/icon.ts";
 import { type ElementContent, element, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
 import { GROUP_STYLES } from "./badge.ts";
@@ -71,7 +71,22 @@ function renderTotals(groups: Groups, total: number, current: StackGroup | undef
       renderTotal(undefined, total),
       shown.map((group) => renderTotal(group, groups[group].length)),
     ),
+    renderBar(groups, total),
   );
+}
+
+/** Each state's share. Widths are SVG attributes, because the page allows no inline styles. */
+function renderBar(groups: Groups, total: number): PageNode {
+  let start = 0;
+  const segments: PageNode[] = [];
+  for (const group of STACK_GROUPS.filter((each) => groups[each].length > 0)) {
+    const width = (groups[group].length / total) * 100;
+    const box = { x: start.toFixed(2), y: "0", width: width.toFixed(2), height: "4" };
+    segments.push(element("rect", { ...box, "data-tone": GROUP_STYLES[group].tone }));
+    start += width;
+  }
+  const attributes = { class: "bar", viewBox: "0 0 100 4", preserveAspectRatio: "none" };
+  return element("svg", { ...attributes, ...DECORATIVE }, segments);
 }
 
 function renderPager({ group, page }: Selection, pageCount: number): PageNode {

@@ -1,5 +1,5 @@
 import type { Memos } from "../../core/model/base/memoize.ts";
-import { countText } from "../../core/model/base/text.ts";
+import { countText, escapeInvisibleCharacters } from "../../core/model/base/text.ts";
 import { groupStacks } from "../../core/report/messages/overview.ts";
 import type { PageDocument, PageStack } from "../../core/report/page-document.ts";
 import { type ElementContent, element, type PageNode } from "../html/node.ts";
@@ -40,7 +40,9 @@ export function renderRoute(document: PageDocument, route: Route, memos: Memos):
     content,
   );
   const navigation = renderNavigation(document, route);
-  return { title: `${summary} – Lockstep`, cluster, isFound, navigation, main };
+  // A live update sets the title as it is.
+  const title = `${escapeInvisibleCharacters(summary)} – Lockstep`;
+  return { title, cluster, isFound, navigation, main };
 }
 
 function renderContent(

@@ -1,8 +1,10 @@
 import { describeRef } from "../../core/config/git/ref.ts";
 import type { Memos } from "../../core/model/base/memoize.ts";
-import { countText } from "../../core/model/base/text.ts";
+import { countText, truncate } from "../../core/model/base/text.ts";
+import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
 import { describeChart } from "../../core/report/messages/chart.ts";
 import { describeApiErrors, describeValidationError } from "../../core/report/messages/errors.ts";
+import { describeStack } from "../../core/report/messages/overview.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId, hint, labelledItem } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";
@@ -22,16 +24,18 @@ import {
   type StackContext,
 } from "./stack-context.ts";
 import { listDependencyFacts } from "./stack-graph.ts";
-import { findTab, renderTabs, type Surroundings } from "./tabs.ts";
+import { findTab, renderTabs, type TabInputs } from "./tabs.ts";
 import { renderPodCount, renderVersions } from "./workloads.ts";
+
+const SUBJECT_MAX = 50;
 
 /** A stack's page: its header, what is wrong with it, and one of its tabs. */
 export function renderStack(
   stack: PageStack,
   tabId: string | undefined,
-  surroundings: Surroundings,
+  inputs: TabInputs,
 ): PageNode {
-  const { stacks, memos } = surroundings;
+  const { stacks, memos } = inputs;
   const { name, parent } = stack.status;
   const context = memos.call(createStackContext, stack, findIncomingEdges(stack, stacks, memos));
   const tab = findTab(tabId);
@@ -42,14 +46,24 @@ export function renderStack(
       title: name,
       badge: stackBadge(stack),
       actions: renderButtons(stack),
-      sentence: stackState(stack).text,
-      facts: [...listDependencyFacts(name, stacks), ...listFacts(stack, memos)],
+      sentence: renderSentence(stack),
+      facts: [...listFacts(stack, memos), ...listDependencyFacts(name, stacks)],
     }),
+    renderParentHold(stack),
     renderErrors(context),
     renderIncidents(stack),
     renderTabs(stack.status, tab),
-    html.div({ id: `tab-${tab.id}`, class: "panel" }, tab.render(context, surroundings)),
+    html.div({ id: `tab-${tab.id}`, class: "panel" }, tab.render(context, inputs)),
   );
+}
+
+/** The state, and below it the cause, unless the list of errors is about to give that. */
+function renderSentence(stack: PageStack): ElementContent {
+  const { refusals, problems, cycles, children } = stack.status;
+  const errors = [refusals, problems, cycles, children?.rejected ?? []];
+  const { text } = stackState(stack);
+  const cause = errors.some(({ length }) => length > 0) ? "" : describeStack(stack).cause;
+  return [text, cause !== "" && [" ", html.span({ class: "cause" }, cause)]];
 }
 
 function listFacts(stack: PageStack, memos: Memos): readonly ElementContent[] {
@@ -64,7 +78,16 @@ function listFacts(stack: PageStack, memos: Memos): readonly ElementContent[] {
     pods && fact("Pods ready", pods),
     fact("Commit", commitLink(stack, revision)),
     tip !== revision && tip !== "" && fact("Latest", commitLink(stack, tip), " (not active)"),
-    rollout && fact("Last rollout", renderRolloutAge(rollout)),
+    rollout &&
+      fact(
+        "Last rollout",
+        renderRolloutAge(rollout),
+        " ",
+        html.span(
+          { class: "hint", title: rollout.subject },
+          truncate(rollout.subject, SUBJECT_MAX),
+        ),
+      ),
     status.chart && fact("Chart", describeChart(status.chart)),
     ...(status.unpinned ?? []).map((each) => fact("Input", describeChart(each))),
     status.helmRevision !== undefined && fact("Helm revision", String(status.helmRevision)),
@@ -81,6 +104,22 @@ function explainObserveMode({ objects }: PageStack["status"]): string {
   return hasOtherModes ? " (except for objects with another mode)" : " (nothing is written)";
 }
 
+function isHeldByParent({ code }: ErrorStatus): boolean {
+  return code === "held-by-parent";
+}
+
+/** A child that waits for its parent has nothing of its own to fix. */
+function renderParentHold({ status }: PageStack): ElementContent {
+  const texts = describeApiErrors(status.refusals.filter(isHeldByParent));
+  return (
+    texts.length > 0 &&
+    html.ul(
+      { class: "incidents" },
+      texts.map((text) => labelledItem("Held", text)),
+    )
+  );
+}
+
 /** The most errors that the page shows. `/status.json` has all of them. */
 const ERRORS_MAX = 50;
 
@@ -89,7 +128,9 @@ function renderErrors(context: StackContext): PageNode | undefined {
   const { name, children, refusals, problems, cycles } = context.stack.status;
   const { rejected = [] } = children ?? {};
   const errors = [
-    ...describeApiErrors(refusals).map((text) => labelledItem("Error", text)),
+    ...describeApiErrors(refusals.filter((each) => !isHeldByParent(each))).map((text) =>
+      labelledItem("Error", text),
+    ),
     ...problems.map((each) => labelledItem("Invalid", describeValidationError(each))),
     ...rejected.map((each) => labelledItem("Rejected", describeValidationError(each))),
     ...cycles.map((ids) => labelledItem("Cycle", cycleText(ids, context))),

@@ -16,7 +16,7 @@ import type { StackContext } from "./stack-context.ts";
 import { renderNeighbours } from "./stack-graph.ts";
 
 /** What a tab may need besides its own stack. */
-export interface Surroundings {
+export interface TabInputs {
   /** All stacks that the visitor sees. */
   readonly stacks: readonly PageStack[];
   /** Lasts as long as the page is open. A context stays the same object until its stack changes. */
@@ -31,7 +31,7 @@ export interface StackTab {
   readonly label: string;
   /** How many things on the tab need attention. */
   readonly count?: (status: StackStatus) => number;
-  readonly render: (context: StackContext, surroundings: Surroundings) => ElementContent;
+  readonly render: (context: StackContext, inputs: TabInputs) => ElementContent;
 }
 
 const STACK_TABS: readonly [StackTab, ...StackTab[]] = [
@@ -83,7 +83,7 @@ export function renderTabs(status: StackStatus, current: StackTab): PageNode {
   return html.nav({ id: "tabs", class: "tabs", "aria-label": "Views of the stack" }, links);
 }
 
-function renderGraphs(context: StackContext, { stacks, focus }: Surroundings): ElementContent {
+function renderGraphs(context: StackContext, { stacks, focus }: TabInputs): ElementContent {
   const { name, objects, notEnforcing } = context.stack.status;
   const isKnown = objects.length > 0 && notEnforcing === undefined;
   return [

@@ -17,14 +17,23 @@ describe("the status page of many stacks", () => {
   test("without scripts, a user can find an object and open its card by keyboard", async () => {
     const tab = await openPage(browser, clusterPage(30), { javaScriptEnabled: false });
     const { page } = tab;
-    // The second tab stop is the search box.
-    await page.keyboard.press("Tab");
-    await page.keyboard.press("Tab");
+    await page.getByRole("searchbox").focus();
     await page.keyboard.type("cart-web deployment");
     await page.keyboard.press("Enter");
     await page.getByRole("link", { name: "Deployment/cart-web/server" }).press("Enter");
     expect(await page.locator(".card:target").innerText()).toContain("Deployment in cart-web");
     expect(await page.locator(".stack h2").allInnerTexts()).toEqual(["cart-web"]);
+    await tab.close();
+  });
+
+  test("without scripts, a user can filter the table, open a stack and go through its tabs", async () => {
+    const tab = await openPage(browser, clusterPage(30), { javaScriptEnabled: false });
+    const { page } = tab;
+    await page.getByRole("link", { name: "3 failing" }).click();
+    await page.getByRole("link", { name: "payments-api" }).click();
+    await page.getByRole("link", { name: "Diagnostics" }).click();
+    await page.getByText("Writes since startup").waitFor();
+    expect(await page.locator(".head .badge").innerText()).toBe("Stalled");
     await tab.close();
   });
 

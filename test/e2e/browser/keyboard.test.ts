@@ -4,6 +4,8 @@ import { findViolations } from "../../support/web/accessibility.ts";
 import { launchChromium, openPage } from "../../support/web/page-browser.ts";
 import { heldPage } from "../../support/web/page-documents.ts";
 
+const PATH = "/stacks/elastic";
+
 describe("keyboard use of the status page", () => {
   let browser: Browser;
   beforeAll(async () => {
@@ -13,26 +15,24 @@ describe("keyboard use of the status page", () => {
     await browser.close();
   });
 
-  test("Tab visits every control once, from left to right, and the focus is always visible", async () => {
-    const tab = await openPage(browser, heldPage());
+  test("Tab visits every control once, in order, and the focus is always visible", async () => {
+    const tab = await openPage(browser, heldPage(), { path: PATH });
     const visited: string[] = [];
-    for (let step = 0; step < 30; step += 1) {
+    for (let step = 0; step < 50; step += 1) {
       await tab.page.keyboard.press("Tab");
       const focused = String(await tab.page.evaluate(FOCUSED_NAME_SCRIPT));
       visited.push(focused);
       if (focused.startsWith("status.json")) break;
     }
-    expect(visited).toEqual([
-      "Skip to the stacks",
+    expect(visited.join()).not.toContain("focus not visible");
+    expect(visited.slice(0, 2)).toEqual(["Skip to the content", "Stacks"]);
+    expect(visited.slice(visited.indexOf("Diagnostics"))).toEqual([
+      "Diagnostics",
       "Stalled 0",
       "Held 4",
       "In progress 1",
       "Ready 3",
       "Filter the objects of elastic",
-      "Tiers of elastic, first to last",
-      "elastic",
-      "settings",
-      "users",
       "main",
       "kb",
       "Elasticsearch/elastic/main",
@@ -42,28 +42,28 @@ describe("keyboard use of the status page", () => {
       "Kibana/elastic/kb",
       "web",
       "Kibana/elastic/kb",
-      "Passes of elastic, newest first",
-      "1 object",
-      "3 objects",
+      "elastic",
+      "settings",
+      "users",
       "status.json",
     ]);
     await tab.close();
   });
 
   test("the keyboard opens an object, follows its dependencies, and hides ready objects", async () => {
-    const tab = await openPage(browser, heldPage());
+    const tab = await openPage(browser, heldPage(), { path: PATH });
     const { page } = tab;
-    // The first control is the link "Skip to the stacks".
+    // The first control is the link "Skip to the content".
     await page.keyboard.press("Tab");
     await page.keyboard.press("Enter");
     expect(await page.evaluate("document.activeElement.id")).toBe("main");
-    // The fourth control after it is the "Ready" switch, which hides ready objects.
+    // The fourth control after the last tab is the "Ready" switch, which hides ready objects.
+    await page.getByRole("link", { name: "Diagnostics" }).focus();
     await press(page, "Tab", 4);
     await page.keyboard.press("Space");
     expect(await page.locator(".card[data-group=ready]:visible").count()).toBe(0);
     expect(await page.locator(".hidden-ready:visible").allInnerTexts()).toEqual([
-      "1 ready, not shown",
-      "2 ready, not shown",
+      "3 ready, not shown",
     ]);
     await page.locator("summary", { hasText: "Kibana in elastic" }).focus();
     await page.keyboard.press("Enter");
@@ -83,18 +83,19 @@ describe("keyboard use of the status page", () => {
 
   test("every state is still readable with forced colours and reduced motion", async () => {
     const tab = await openPage(browser, heldPage(), {
+      path: PATH,
       forcedColors: "active",
       reducedMotion: "reduce",
     });
     expect(await tab.page.locator(".card-phase").allInnerTexts()).toEqual([
-      "Ready",
-      "Ready",
-      "Ready",
       "Rolling out",
       "Held",
       "Held",
       "Held",
       "Pending",
+      "Ready",
+      "Ready",
+      "Ready",
     ]);
     expect(await tab.page.evaluate("document.getAnimations().length")).toBe(0);
     expect(

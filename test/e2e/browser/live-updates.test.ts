@@ -18,8 +18,9 @@ describe("live updates of the page", () => {
     await browser.close();
   });
 
-  async function open(document: PageDocument): Promise<OpenPage> {
-    return openPage(browser, document, { timing: { coalesceMs: 20, heartbeatMs: 200 } });
+  async function open(document: PageDocument, query = ""): Promise<OpenPage> {
+    const path = `/stacks/${document.stacks[0]?.status.name}${query}`;
+    return openPage(browser, document, { path, timing: { coalesceMs: 20, heartbeatMs: 200 } });
   }
 
   test("a change from held to in sync reuses the existing elements", async () => {
@@ -27,7 +28,7 @@ describe("live updates of the page", () => {
     await tab.page.evaluate(MARK_CARDS_SCRIPT);
     tab.show(inSyncPage());
     await untilPageCondition(tab.page, "document.title.includes('in sync')");
-    expect(await tab.page.locator(".state").innerText()).toBe("in sync at 1a2b3c4 (8 objects)");
+    expect(await tab.page.locator(".sentence").innerText()).toBe("in sync at 1a2b3c4 (8 objects)");
     // A replaced card would lack the `mark` property that MARK_CARDS_SCRIPT set.
     expect(await tab.page.evaluate("cards().filter((card) => !card.mark).length")).toBe(0);
     expect(await tab.page.locator(".notes").count()).toBe(0);
@@ -35,13 +36,12 @@ describe("live updates of the page", () => {
     await tab.close();
   });
 
-  test("the focus, an expanded object, a selection, scroll positions and a filter survive an update", async () => {
+  test("the focus, an expanded object, a selection, the position on the screen and a filter survive an update", async () => {
     const tab = await open(largePageRollingOut(0));
     const { page } = tab;
     await page.locator("label.switch", { hasText: "Ready" }).click();
     const card = page.locator(".card", { hasText: "part-300" }).first();
     await card.locator("summary").click();
-    await page.evaluate("document.querySelector('.board').scrollLeft = 60");
     await page.evaluate("getSelection().selectAllChildren(document.querySelector('.facts'))");
     const before = await page.evaluate(POSITION_SCRIPT);
     tab.show(largePageRollingOut(7));
@@ -55,7 +55,7 @@ describe("live updates of the page", () => {
       "part-300",
     );
     expect(await card.locator("details").getAttribute("open")).toBe("");
-    await page.locator("input[type=search]").fill("part-00 configmap");
+    await page.locator(".filter input").fill("part-00 configmap");
     tab.show(largePageRollingOut(9));
     await untilPageCondition(
       page,
@@ -85,12 +85,18 @@ describe("live updates of the page", () => {
     await tab.close();
   });
 
-  test("an object keeps the focus when it moves to another tier", async () => {
+  test("an object keeps the focus when it moves up the list", async () => {
     const tab = await open(pageWithConfigMaps("a", "c"));
     await tab.page.locator("summary", { hasText: /^c/ }).focus();
-    const moved = [objectStatus("ConfigMap/shop/a"), objectStatus("ConfigMap/shop/c", { tier: 1 })];
+    const moved = [
+      objectStatus("ConfigMap/shop/a"),
+      objectStatus("ConfigMap/shop/c", { phase: "Stalled" }),
+    ];
     tab.show(pageOf(pageStack(stackStatus({ objects: moved }))));
-    await untilPageCondition(tab.page, "document.querySelectorAll('.tier').length === 2");
+    await untilPageCondition(
+      tab.page,
+      "document.querySelector('.card').dataset.group === 'stalled'",
+    );
     expect(await tab.page.locator(".card").count()).toBe(2);
     expect(await focusedText(tab.page)).toMatch(/^c/);
     await tab.close();
@@ -101,13 +107,13 @@ describe("live updates of the page", () => {
     // A `frame` event carries one page update, and a `beat` event is a heartbeat.
     await tab.page.evaluate(`
       window.updateSizes = [];
-      const events = new EventSource("/events?frame=" + document.body.dataset.frame);
+      const events = new EventSource("/events?page=/stacks/platform&frame=" + document.body.dataset.frame);
       events.addEventListener("frame", (event) => updateSizes.push(event.data.length));
       new Promise((resolve) => events.addEventListener("beat", resolve, { once: true }))`);
     tab.show(largePageRollingOut(0));
     tab.show(largePageRollingOut(1));
     await untilPageCondition(tab.page, "updateSizes.length > 0");
-    const fullPageSize = JSON.stringify(await (await fetch(tab.url)).text()).length;
+    const fullPageSize = JSON.stringify(await (await fetch(tab.page.url())).text()).length;
     const sizes: unknown = await tab.page.evaluate("updateSizes");
     expect(sizes).toEqual([expect.any(Number)]);
     expect(Number(Array.isArray(sizes) && sizes[0])).toBeLessThan(fullPageSize / 10);
@@ -115,7 +121,10 @@ describe("live updates of the page", () => {
   });
 
   test("ages are updated without touching other elements", async () => {
-    const tab = await open(pageOf(pageStack(stackStatus(), { lastPassAt: ago(4) })));
+    const tab = await open(
+      pageOf(pageStack(stackStatus(), { lastPassAt: ago(4) })),
+      "?tab=diagnostics",
+    );
     await tab.page.evaluate(`
       window.touched = new Set();
       new MutationObserver((all) => all.forEach(({ target }) => touched.add(target.nodeName)))
@@ -137,7 +146,7 @@ describe("live updates of the page", () => {
     expect(await connectionLostBanner.innerText()).toMatch(
       /^Connection lost; showing the status as of .*\. Reconnecting\.$/,
     );
-    expect(await tab.page.locator(".state").first().innerText()).toContain("4 held");
+    expect(await tab.page.locator(".sentence").innerText()).toContain("4 held");
     tab.show(inSyncPage());
     await tab.startServer();
     await tab.page.waitForSelector('[data-connection="live"]', { timeout: 20_000 });
@@ -145,20 +154,23 @@ describe("live updates of the page", () => {
     await tab.close();
   });
 
-  test("after each state change, the page equals what the server renders", async () => {
-    const tab = await open(emptyPage());
-    const states = [inSyncPage(), driftPage(), stalledPage(), emptyPage(), fightPage(), heldPage()];
-    const reloaded = await openPage(browser, emptyPage(), { javaScriptEnabled: false });
-    for (const state of states) {
-      tab.show(state);
-      reloaded.show(state);
-      await reloaded.page.reload();
-      await expect.poll(async () => outline(tab.page)).toEqual(await outline(reloaded.page));
-    }
-    await reloaded.close();
-    expect(tab.consoleErrors).toEqual([]);
-    await tab.close();
-  });
+  test.each(["/", "/stacks/elastic", "/stacks/elastic?tab=drift"])(
+    "after each state change, %s equals what the server renders",
+    async (path) => {
+      const tab = await openPage(browser, inSyncPage(), { path });
+      const states = [driftPage(), stalledPage(), emptyPage(), fightPage(), heldPage()];
+      const reloaded = await openPage(browser, emptyPage(), { path, javaScriptEnabled: false });
+      for (const state of states) {
+        tab.show(state);
+        reloaded.show(state);
+        await reloaded.page.reload();
+        await expect.poll(async () => outline(tab.page)).toEqual(await outline(reloaded.page));
+      }
+      await reloaded.close();
+      expect(tab.consoleErrors).toEqual([]);
+      await tab.close();
+    },
+  );
 });
 
 const MARK_CARDS_SCRIPT = `
@@ -166,8 +178,7 @@ const MARK_CARDS_SCRIPT = `
   for (const card of cards()) card.mark = true`;
 
 const POSITION_SCRIPT = `({
-  top: scrollY,
-  left: document.querySelector(".board").scrollLeft,
+  top: Math.round(document.activeElement.getBoundingClientRect().top),
   selected: String(getSelection()).slice(0, 14),
 })`;
 

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { emptyPage } from "../../support/web/empty-pages.ts";
 import { hostilePage } from "../../support/web/hostile-page.ts";
 import { launchChromium, openPage, PHONE } from "../../support/web/page-browser.ts";
+import { pageOf } from "../../support/web/page-builder.ts";
 import { inSyncPage } from "../../support/web/page-documents.ts";
 
 describe("names and values that look like markup", () => {
@@ -14,28 +15,44 @@ describe("names and values that look like markup", () => {
     await browser.close();
   });
 
+  // Each hostile text is in a stack of its own, whose name a URL cannot always carry.
+  const named = hostilePage().stacks.map((each) =>
+    pageOf({ ...each, status: { ...each.status, name: "elastic" } }),
+  );
+
   test.each([
-    ["rendered by the server", hostilePage()],
-    ["added by a live update", emptyPage()],
-    ["replacing other text in a live update", inSyncPage()],
-  ])("%s: no script runs, and no text is hidden or reversed", async (_, initialPage) => {
-    const tab = await openPage(browser, initialPage);
-    await tab.page.setViewportSize(PHONE);
-    tab.show(hostilePage());
-    await expect.poll(async () => tab.page.locator(".stack").count()).toBe(8);
-    await tab.page.evaluate(EXPAND_ALL_SCRIPT);
-    expect(await tab.page.evaluate(FINDINGS_SCRIPT)).toEqual({
-      // The hostile values try to set `window.hacked`.
-      hacked: "undefined",
-      injectedElements: 0,
-      inlineEventHandlers: 0,
-      nonHttpLinks: 0,
-      hiddenCharacters: false,
-      overflowPixels: 0,
-    });
-    expect(tab.consoleErrors).toEqual([]);
-    await tab.close();
-  });
+    ["rendered by the server", hostilePage(), "/", [hostilePage()]],
+    ["added by a live update", emptyPage(), "/", [hostilePage()]],
+    ["replacing a stack's text", inSyncPage(), "/stacks/elastic", named],
+    ["replacing its drift", inSyncPage(), "/stacks/elastic?tab=drift", named],
+  ])(
+    "%s: no script runs, and no text is hidden or reversed",
+    async (...[, first, path, updates]) => {
+      const tab = await openPage(browser, first, { path });
+      await tab.page.setViewportSize(PHONE);
+      for (const update of updates) {
+        const before =
+          update.stacks.length === 1 ? await tab.page.locator("main").innerText() : undefined;
+        tab.show(update);
+        await expect.poll(async () => tab.page.locator("main").innerText()).not.toBe(before);
+        await expect
+          .poll(async () => tab.page.locator("main .badge").count())
+          .toBeGreaterThanOrEqual(update.stacks.length);
+        await tab.page.evaluate(EXPAND_ALL_SCRIPT);
+        expect(await tab.page.evaluate(FINDINGS_SCRIPT)).toEqual({
+          // The hostile values try to set `window.hacked`.
+          hacked: "undefined",
+          injectedElements: 0,
+          inlineEventHandlers: 0,
+          nonHttpLinks: 0,
+          hiddenCharacters: false,
+          overflowPixels: 0,
+        });
+      }
+      expect(tab.consoleErrors).toEqual([]);
+      await tab.close();
+    },
+  );
 
   test("an injected script does not run", async () => {
     const tab = await openPage(browser, inSyncPage());

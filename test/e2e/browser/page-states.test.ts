@@ -18,18 +18,35 @@ import {
 import { driftPage, fightPage, heldPage, inSyncPage } from "../../support/web/page-documents.ts";
 import { stalledPage } from "../../support/web/stalled-page.ts";
 
-const STATES: readonly (readonly [name: string, document: PageDocument, text: string])[] = [
-  ["in sync", inSyncPage(), "in sync at 1a2b3c4 (8 objects)"],
-  ["held", heldPage(), "waits for Elasticsearch/elastic/main: it runs 8.19.2, 9.1.0 wanted"],
-  ["drift", driftPage(), "kubectl-edit changed spec.replicas from 3 to 5"],
-  ["fight", fightPage(), "k9s and kubectl-scale changed spec.replicas 7 times"],
-  ["stalled", stalledPage(), "pod main-es-default-2: ImagePullBackOff"],
-  ["rolled back", rolledBackPage(), "rollback succeeded 10m ago took 42s"],
-  ["empty", emptyPage(), "Add one under stacks: in agent.config.yaml"],
-  ["new stacks", newStacksPage(), "Commit 1a2b3c4 has no manifests"],
-  ["500 objects", largePage(), "84 ready, not shown"],
-  ["many stacks", clusterPage(30), "30 stacks, 600 objects 3 failing 1 in progress"],
-  ["hostile", hostilePage(), '<img src=x onerror="window.hacked=1">'],
+const STACK = "/stacks/elastic";
+
+const STATES: readonly (readonly [
+  name: string,
+  document: PageDocument,
+  path: string,
+  text: string,
+])[] = [
+  ["in sync", inSyncPage(), `${STACK}?tab=diagnostics`, "in sync at 1a2b3c4 (8 objects)"],
+  ["held", heldPage(), STACK, "waits for Elasticsearch/elastic/main: it runs 8.19.2, 9.1.0 wanted"],
+  ["drift", driftPage(), `${STACK}?tab=drift`, "kubectl-edit changed spec.replicas from 3 to 5"],
+  [
+    "fight",
+    fightPage(),
+    `${STACK}?tab=drift`,
+    "k9s and kubectl-scale changed spec.replicas 7 times",
+  ],
+  ["stalled", stalledPage(), STACK, "pod main-es-default-2: ImagePullBackOff"],
+  [
+    "rolled back",
+    rolledBackPage(),
+    "/stacks/shop?tab=history",
+    "rollback succeeded 10m ago took 42s",
+  ],
+  ["empty", emptyPage(), "/", "Add one under stacks: in agent.config.yaml"],
+  ["new stacks", newStacksPage(), "/", "first-look Loading"],
+  ["500 objects", largePage(), "/stacks/platform", "478 ready, not shown"],
+  ["many stacks", clusterPage(30), "/", "30 in all 3 failing 1 in progress"],
+  ["hostile", hostilePage(), "/", '<img src=x onerror="window.hacked=1">'],
 ];
 
 /**
@@ -54,10 +71,10 @@ describe("the status page", () => {
     await browser.close();
   });
 
-  describe.each(STATES)("%s", (name, document, text) => {
+  describe.each(STATES)("%s", (name, document, path, text) => {
     let tab: OpenPage;
     beforeAll(async () => {
-      tab = await openPage(browser, document);
+      tab = await openPage(browser, document, { path });
     });
     afterAll(async () => {
       await tab.close();
@@ -80,7 +97,7 @@ describe("the status page", () => {
   });
 
   test("without scripts the page is complete", async () => {
-    const tab = await openPage(browser, heldPage(), { javaScriptEnabled: false });
+    const tab = await openPage(browser, heldPage(), { path: STACK, javaScriptEnabled: false });
     const body = (await tab.page.locator("body").innerText()).replaceAll(/\s+/g, " ");
     for (const text of [
       "1a2b3c4 is rolling out, 3 of 8 objects ready, 4 held",

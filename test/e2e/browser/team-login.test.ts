@@ -124,10 +124,12 @@ describeReal("a team's login, under the generated roles", () => {
     await check(page, `panic: no config ${MARKUP}`);
 
     await page.goto(agent.workspace.pageUrl);
-    await page.getByRole("link", { name: "Roll back" }).click();
+    await page.getByRole("link", { name: "cart", exact: true }).click();
+    await page.getByRole("link", { name: "Roll back" }).first().click();
     await check(page, `roll back to ${goodCommit.slice(0, 7)}`);
     await page.getByLabel("Reason").fill(`it crashes ${MARKUP}`);
     await page.getByRole("button", { name: "Roll back cart" }).click();
+    await page.getByRole("link", { name: "History", exact: true }).first().click();
     await check(page, `rollback by oidc:ada${MARKUP}: it crashes ${MARKUP}`);
     const image = `-n ${cart} get deployment web -o jsonpath={..image}`;
     await expect.poll(async () => run(image)).toBe("web:1.0.0");

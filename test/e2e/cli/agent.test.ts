@@ -58,7 +58,7 @@ describeReal("The agent as a process", () => {
     expect((await get(`${workspace.probesUrl}/metrics`)).text).toMatch(
       /^lockstep_\w+\{[^}]*stack="shop"[^}]*\} \d/m,
     );
-    expect((await get(`${workspace.pageUrl}/`)).text).toContain("colours");
+    expect((await get(`${workspace.pageUrl}/stacks/shop`)).text).toContain("colours");
     expect(await leaseHolder()).not.toBe("");
 
     const commit = await workspace.commit(

@@ -111,7 +111,10 @@ describeReal("Secrets that restart workloads", () => {
     await until(workspace, ({ refusals }) => Array.isArray(refusals) && refusals.length >= 4);
     await applySecret(workspace, canaries.secret("external", "under a newer key"));
     await untilRestarted(workspace, 3);
-    outputs["page"] = await fetchText(`${workspace.pageUrl}/`);
+    const tabs = ["overview", "history", "drift", "diagnostics"];
+    const paths = ["/", ...tabs.map((tab) => `/stacks/shop?tab=${tab}`)];
+    const pages = paths.map(async (path) => fetchText(`${workspace.pageUrl}${path}`));
+    outputs["page"] = (await Promise.all(pages)).join("\n");
     outputs["status.json"] = await fetchText(`${workspace.pageUrl}/status.json`);
     outputs["metrics"] = await fetchText(`${workspace.probesUrl}/metrics`);
     agent.signal("SIGTERM");

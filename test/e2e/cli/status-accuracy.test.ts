@@ -103,7 +103,7 @@ describeReal("status is either current or marked as stale", () => {
       "the agent sees the suspension",
       ({ suspended }) => suspended !== undefined,
     );
-    const page = await (await fetch(workspace.pageUrl)).text();
+    const page = await (await fetch(`${workspace.pageUrl}/stacks/shop`)).text();
     expect(page).toContain(sentence);
     expect(page).toContain("incident-42");
     expect(page).not.toContain("Ready");

@@ -352,7 +352,7 @@ describe("an open stream", () => {
   test("loses a stack whose right is revoked", async () => {
     const { port, world } = await serve();
     const stream = await openEventStream(port, "/events", bearer("viewer"));
-    await expect.poll(() => stream.events.at(-1)?.data).toContain("cart-settings");
+    await expect.poll(() => stream.events.at(-1)?.data).toContain("/stacks/cart");
     world.rights.viewer = () => false;
     world.nowMs += 15_000;
     await expect.poll(() => stream.events.at(-1)?.data).toContain("No stacks");

@@ -72,8 +72,8 @@ async function writeConfig(): Promise<void> {
 }
 
 async function captureUpgrade(): Promise<void> {
-  const page = await browser.newPage({ viewport: { width: 1400, height: 720 } });
-  await page.goto(`http://127.0.0.1:${pagePort}`);
+  const page = await browser.newPage({ viewport: { width: 1400, height: 800 } });
+  await page.goto(`http://127.0.0.1:${pagePort}/stacks/example`);
   const upgraded = Object.entries(files).map(
     ([name, text]) =>
       [name, text.replaceAll("8.19.2", "9.1.0").replaceAll("1.4.0", "1.5.0")] as const,
@@ -100,7 +100,7 @@ async function captureCrash(): Promise<void> {
   const crashing = web.replace("@lockstep", "").replace("1.4.0", "crash-1.6.0");
   await account.commitFiles(repository, { branch: "main", files: { "shop/web.yaml": crashing } });
   const page = await browser.newPage({ viewport: { width: 1200, height: 720 } });
-  await page.goto(`http://127.0.0.1:${pagePort}`);
+  await page.goto(`http://127.0.0.1:${pagePort}/stacks/example`);
   await page.getByText("Back-off restarting").first().waitFor({ timeout: WAIT.timeoutMs });
   await page.locator('[data-group="stalled"] .card-link').click();
   await page.getByRole("heading", { name: "Warning Events" }).waitFor();

@@ -55,7 +55,7 @@ async function takeIdleTab(browser: Browser): Promise<Page | undefined> {
 
 /**
  * Opens the page and, if JavaScript is enabled, waits until it is connected to the event stream.
- * `timing` overrides the server's intervals for that stream.
+ * `timing` overrides the server's intervals for that stream, and `path` is the page to open.
  */
 export async function openPage(
   browser: Browser,

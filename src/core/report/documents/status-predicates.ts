@@ -69,6 +69,12 @@ export const withoutReady: (objects: readonly ObjectStatus[]) => readonly Object
   memoizeScan((objects) => objects.filter((each) => each.phase !== "Ready" || !isSettled(each)));
 
 /** Whether the object stays as the previous version of the agent left it. */
+/** Whether the rollout is unfinished, and every object that is left waits for a gate. */
+export function isAllHeld({ objects }: StackStatus): boolean {
+  const unsettled = withoutReady(objects).filter((each) => !isSettled(each));
+  return unsettled.length > 0 && unsettled.every(({ blockers }) => blockers.length > 0);
+}
+
 export function hasUpgradeHold({ blockers }: ObjectStatus): boolean {
   return blockers.some(({ reason }) => reason === "HeldAfterUpgrade");
 }

@@ -53,7 +53,8 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
   unsupported: "",
   "lost-commit": "push that commit again or sync a newer one",
   "behind-cluster": "",
-  "held-by-parent": "see the status of the parent",
+  "held-by-parent":
+    "fix or revert a rejected commit, or ask whoever runs the parent, whose status has the cause",
   "lost-race": "will retry",
   "push-refused": "",
   "no-signature": "",

@@ -4,6 +4,7 @@ import { countOnHold } from "../documents/children-status.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
   hasUpgradeHold,
+  isAllHeld,
   isDeadlocked,
   isOpenDrift,
   isSettled,
@@ -261,7 +262,8 @@ function describeUnfinished(stack: StackStatus, { reasons }: StackVerdict): stri
     return `${commit} waits for the window of a dependency`;
   }
   const isIdle = reasons.includes("HeldChangeObserved") || stack.suspended?.manual === true;
-  return `${commit} ${isIdle ? "is not rolled out" : "is rolling out"}`;
+  if (isIdle) return `${commit} is not rolled out`;
+  return `${commit} ${isAllHeld(stack) ? "is held" : "is rolling out"}`;
 }
 
 function explainOwnHold({ children, revision, rollback, window }: StackStatus): string {

@@ -1,8 +1,13 @@
 import { expect, test } from "vitest";
+import { explainHeld } from "../../../../src/core/report/messages/blockers.ts";
 import { childStateOf, summarizeChildren } from "../../../../src/core/report/status/children.ts";
 import { assess } from "../../../../src/core/report/verdict/assessment.ts";
 import { Concealment, StackOwners } from "../../../../src/web/access/concealment.ts";
-import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
+import {
+  blockerStatus,
+  objectStatus,
+  stackStatus,
+} from "../../../support/documents/status-builder.ts";
 import { rolloutRecords } from "../../../support/rollout/records.ts";
 import { pageEdge, pageStack } from "../../../support/web/page-builder.ts";
 
@@ -61,6 +66,40 @@ test("a wait for another team's object or stack stays, without what it found", (
     "Stack/(hidden) (hidden)",
     "Service/other/x 7.7.7",
   ]);
+});
+
+const ADVICE =
+  "it is making no progress; this stack continues once that one has rolled out; ask its team";
+
+test.each([
+  ["its own dependsOn", ["payroll"], [], `waits for Stack/payroll: ${ADVICE}`],
+  ["an inherited dependsOn", ["payroll"], ["payroll"], `waits for Stack/(hidden): ${ADVICE}`],
+  ["a dependency's dependsOn", ["other"], [], `waits for Stack/(hidden): ${ADVICE}`],
+])("a wait for a hidden stack from %s", (_, dependsOn, inherited, text) => {
+  const wait = { origin: "config:dependsOn", reason: "Stalled", have: `see ${LEDGER}` };
+  const objects = [objectStatus(WEB, { blockers: [blockerStatus("Stack/payroll", wait)] })];
+  const held = { ...cart, dependsOn, status: { ...cart.status, objects } };
+  const owners = new StackOwners();
+  owners.update([
+    held,
+    payroll,
+    pageStack(stackStatus({ name: "platform" }), { dependsOn: inherited }),
+  ]);
+  const { status } = new Concealment(owners, new Set(["cart"])).stack(held, []);
+  expect(explainHeld(status.objects[0].blockers[0], (id) => id)).toBe(text);
+});
+
+test.each([
+  ["own", WEB, LEDGER, LEDGER],
+  ["other team's", LEDGER, WEB, "(hidden)"],
+])("a wait for a hidden object from the %s annotation", (_, from, to, name) => {
+  const objects = [objectStatus(WEB, { blockers: [blockerStatus(LEDGER)] })];
+  const edges = [pageEdge(from, to, "lockstep", "annotation:lockstep.dev/after")];
+  const { status } = concealing("cart").stack(
+    { ...cart, edges, status: { ...cart.status, objects } },
+    [],
+  );
+  expect(status.objects[0].blockers).toMatchObject([{ to: name, have: "(hidden)" }]);
 });
 
 test("a parent counts and remembers only visible children, and is still not in sync", () => {

@@ -85,7 +85,7 @@ describe("tabs", () => {
   test.each([
     ["overview", "ConfigMap/elastic/old-settings: no longer in Git, kept: pruning is off"],
     ["history", "because Secret/elastic/users changed"],
-    ["drift", "kubectl-edit changed spec.replicas"],
+    ["drift", "k9s changed data.mode"],
     ["diagnostics", "the autoscaler of this Deployment owns replicas"],
     ["diagnostics", "Last checked 4s ago Writes since startup"],
     ["diagnostics", "Passes"],
@@ -127,20 +127,36 @@ test("API errors, invalid manifests and cycles are listed as errors to fix", () 
   ]);
 });
 
-describe("tiers", () => {
-  test("are in order, each with its count of ready objects", () => {
-    expect(textOfClass(heldPage(), "tier-head")).toEqual([
-      "Tier 0",
-      "1 of 1 ready",
-      "Tier 1",
-      "2 of 2 ready",
-      "Tier 2",
-      "0 of 1 ready",
-      "Tier 3",
-      "0 of 2 ready",
-      "Tier 4",
-      "0 of 2 ready",
-    ]);
+test("a child whose parent rejects a commit is held, and has no error to fix", () => {
+  const message = "its parent, stack (hidden), rejects commit 9f8e7d6";
+  const document = shopPage({
+    inSync: false,
+    refusals: [{ id: "", code: "held-by-parent", message }],
+  });
+  expect(textOfClass(document, "badge")).toEqual(["Held by parent"]);
+  expect(textOfClass(document, "faults")).toEqual([]);
+  expect(textOfClass(document, "incidents").join()).toMatch(/^Held its parent.*; fix or revert /);
+});
+
+test("every tab has the cause of a wait in its header", () => {
+  expect(textOfClass(heldPage(), "cause", "history")).toEqual([
+    "Elasticsearch/elastic/main: rolling out",
+  ]);
+});
+
+describe("objects", () => {
+  test("that need attention come first, in the order of the rollout, and then workloads", () => {
+    const version = { declared: "1", running: ["1"] };
+    const objects = [
+      objectStatus("ConfigMap/shop/settings"),
+      objectStatus("Deployment.apps/shop/ready", { tier: 1, version }),
+      objectStatus("Deployment.apps/shop/later", { tier: 3, phase: "DelayingChanges" }),
+      objectStatus("Deployment.apps/shop/held", { tier: 2, phase: "DelayingChanges" }),
+      objectStatus("Deployment.apps/shop/stalled", { tier: 4, phase: "Stalled" }),
+    ];
+    expect(textOfClass(shopPage({ objects }), "card-name").join(" ")).toBe(
+      "stalled held later ready settings",
+    );
   });
 
   test.each([

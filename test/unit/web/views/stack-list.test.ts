@@ -41,6 +41,7 @@ test.each<readonly [string, Partial<StackStatus>, Partial<PageStack>?]>([
   ["Rolling back moving", { ...web({ phase: "ApplyingChanges" }), rollback: ROLLBACK }],
   ["Rolled back held", { rollback: ROLLBACK }],
   ["Held held", web({ phase: "DelayingChanges", blockers: [STALLED_TARGET] })],
+  ["Held held", web({ phase: "Pending", blockers: [{ ...STALLED_TARGET, reason: "RollingOut" }] })],
   ["Waits for window held", { window: WINDOW }],
   ["Failing bad", { ...web({ phase: "ApplyingChanges" }), cycles: [[WEB]] }],
 ])("the badge and tone %s", (expected, status, overrides = {}) => {

@@ -43,7 +43,7 @@ describe("commit statuses", () => {
 
   test("a held object makes the status pending, and is named with its tier, target and reason", () => {
     const [line] = commitStatusLines({ inSync: false, objects: [ready, held] });
-    expect(line).toMatch(/^c0ff pending c0ffee\w* is rolling out, 1 of 2 objects ready, 1 held; /);
+    expect(line).toMatch(/^c0ff pending c0ffee\w* is held, 1 of 2 objects ready, 1 held; /);
     expect(line).toContain(
       "tier 1 held: Deployment/shop/web waits for Deployment/shop/db: it runs 8.19.2, 9.1.0 wanted",
     );

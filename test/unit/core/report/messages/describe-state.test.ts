@@ -1,7 +1,11 @@
 import { expect, test } from "vitest";
 import type { StackStatus } from "../../../../../src/core/report/documents/status-document.ts";
 import { describeState } from "../../../../../src/core/report/messages/stack-state.ts";
-import { objectStatus, stackStatus } from "../../../../support/documents/status-builder.ts";
+import {
+  blockerStatus,
+  objectStatus,
+  stackStatus,
+} from "../../../../support/documents/status-builder.ts";
 
 const WEB = "Deployment.apps/shop/web";
 const problem = { where: "a.yaml:1:1", what: "is broken", expected: "none" };
@@ -63,6 +67,19 @@ test.each<readonly [title: string, stack: Partial<StackStatus>, text: string]>([
       ],
     },
     "1a2b3c4 is blocked, 0 of 1 object ready",
+  ],
+  [
+    "a commit that waits for a stalled stack is held, not rolling out",
+    {
+      inSync: false,
+      objects: [
+        objectStatus(WEB, {
+          phase: "DelayingChanges",
+          blockers: [blockerStatus("Stack/db", { reason: "Stalled" })],
+        }),
+      ],
+    },
+    "1a2b3c4 is held, 0 of 1 object ready, 1 held",
   ],
   [
     "a skipped object is not counted as ready",
