@@ -7,7 +7,7 @@ process.exitCode = await start();
 
 async function start(): Promise<number> {
   const version = await readLockstepVersion();
-  const parsed = parseArguments(process.argv.slice(2), version);
+  const parsed = parseArguments(process.argv.slice(2), version, process.env["LOCKSTEP_SERVER"]);
   if (!parsed.ok) return (await import("./main.ts")).rejectArguments(parsed.problems);
   const command = parsed.value;
   if ("text" in command) {

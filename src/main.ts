@@ -38,6 +38,7 @@ import { ContextPins, chooseCredentials } from "./adapters/kubernetes/credential
 import { createLog, createLogSink } from "./adapters/log/log.ts";
 import { createMetrics } from "./adapters/metrics/metrics.ts";
 import { createReceivers } from "./adapters/notifications/receiver.ts";
+import { openPageClient } from "./adapters/page/client.ts";
 import { openArtifactOrRepository } from "./adapters/render/artifact/opener.ts";
 import { openCloneCache } from "./adapters/render/process/clone-cache.ts";
 import { abortRenders } from "./adapters/render/process/exit-handlers.ts";
@@ -247,6 +248,7 @@ function createCommandContext(): CommandContext {
       openStatusReader(stack.source, sourceOptionsOf(config, stack)),
     serveFleet: async (port, read) =>
       (await import("./web/fleet-server.ts")).startFleetServer(port, { read, mask, clock }),
+    openPage: async (address) => openPageClient(address, { ...environment, clock }, process.env),
     createFile: createConfigFile,
     temporaryFolder: async () => temporaryFolder(process),
     sha256: sha256Base64Url,

@@ -1,6 +1,6 @@
-import { type Parsed } from "../core/model/base/problem.ts";
+import { invariant } from "../core/model/base/invariant.ts";
 import type { Command, CommandOf } from "./arguments/command.ts";
-import { invalid } from "./arguments/problems.ts";
+import { SERVER_COMMANDS } from "./arguments/server-options.ts";
 import { adoptDrift } from "./commands/adopt.ts";
 import { showBlame } from "./commands/blame.ts";
 import { runCluster } from "./commands/cluster.ts";
@@ -28,7 +28,7 @@ import {
 } from "./context/children/selection.ts";
 import { loadToolRepository } from "./context/children/survey.ts";
 import type { CommandContext } from "./context/command-context.ts";
-import { type LoadedConfig, loadConfig } from "./context/config.ts";
+import { type LoadedConfig, loadConfig, requireNamedStack } from "./context/config.ts";
 import { withFullIds } from "./context/object-ids.ts";
 import { Invocation, type InvocationOf } from "./invocation/invocation.ts";
 import { showValidationErrors } from "./output/errors.ts";
@@ -63,6 +63,21 @@ export async function runCommand(
   command: RunnableCommand,
   context: CommandContext,
 ): Promise<number> {
+  if (command.server !== undefined && isServerCommand(command)) {
+    return (await import("./remote/commands.ts")).runOnServer(command, command.server, context);
+  }
+  invariant(command.name !== "login" && command.name !== "logout", "a login needs a server");
+  return runLocally(command, context);
+}
+
+function isServerCommand(command: Command): command is CommandOf<(typeof SERVER_COMMANDS)[number]> {
+  return SERVER_COMMANDS.some((name) => name === command.name);
+}
+
+async function runLocally(
+  command: Exclude<RunnableCommand, CommandOf<"login" | "logout">>,
+  context: CommandContext,
+): Promise<number> {
   if (command.name === "demo") {
     return (await import("./commands/demo.ts")).runDemo(command, context);
   }
@@ -94,7 +109,7 @@ export async function runCommand(
 
 type StackCommandName = Exclude<
   RunnableCommand["name"],
-  ConfigCommand["name"] | "demo" | "fleet" | "init" | "validate"
+  ConfigCommand["name"] | "demo" | "fleet" | "init" | "validate" | "login" | "logout"
 >;
 
 /** The commands that run on the selected stacks. */
@@ -131,20 +146,6 @@ async function handle<Name extends StackCommandName>(
 async function suspendOrResume(invocation: InvocationOf<"suspend" | "resume">): Promise<number> {
   const isForAll = invocation.command.stack === undefined;
   return isForAll ? suspendOrResumeAll(invocation) : suspendOrResumeStack(invocation);
-}
-
-/** These commands report on the named stack, so they must not change only its children. */
-function requireNamedStack<Options extends RunnableCommand>(
-  command: Options,
-  { stacks }: LoadedConfig,
-): Parsed<Options> {
-  const { name, stack, namespace = "" } = command;
-  const isSelected = stack === undefined || stacks.some((each) => each.name === stack);
-  if (isSelected || !["suspend", "resume", "rollback", "retry"].includes(name)) {
-    return { ok: true, value: command };
-  }
-  const what = `the stack ${stack} does not have the namespace ${namespace}`;
-  return invalid("--namespace", what, "no --namespace, or the name of a child in that namespace");
 }
 
 function isConfigCommand(command: RunnableCommand): command is ConfigCommand {

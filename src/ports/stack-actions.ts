@@ -1,4 +1,5 @@
 import type { Action } from "../core/config/access/verbs.ts";
+import type { Parsed } from "../core/model/base/problem.ts";
 
 /** A request whose user has the verb on the stack, and on those that are below it now. */
 export interface ActionRequest {
@@ -16,6 +17,17 @@ export interface ActionRequest {
   readonly isPreview: boolean;
   /** The digest of the plan that the user has seen. */
   readonly plan?: string | undefined;
+  readonly command?: CommandRequest | undefined;
+}
+
+/** Set by a command with `--server`, which asks its user nothing and prints the result itself. */
+export interface CommandRequest {
+  /** Whether the user did not name the stack, as with `--all`. */
+  readonly isForAll?: boolean | undefined;
+  readonly isDryRun?: boolean | undefined;
+  readonly timeoutMs?: number | undefined;
+  readonly confirmedPrune?: string | undefined;
+  readonly confirmedReset?: string | undefined;
 }
 
 export interface ActionResult {
@@ -24,6 +36,8 @@ export interface ActionResult {
   /** What the command of the same name would print. */
   readonly message: string;
   readonly plan?: string;
+  /** For a `command`, in place of `message`. */
+  readonly document?: Parsed<unknown>;
 }
 
 /** A stack as RBAC names it. It need not exist. An empty field stands for all. */

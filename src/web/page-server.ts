@@ -2,9 +2,12 @@ import type { LiveView } from "../agent/manager/live-view.ts";
 import type { ListenAddress } from "../core/config/agent-config.ts";
 import { isLoopback } from "../core/config/values/network.ts";
 import type { StackActions } from "../ports/stack-actions.ts";
+import type { StackQueries } from "../ports/stack-queries.ts";
+import { listCommandLoginRoutes } from "./access/command-login.ts";
 import { guardWithLogin, guardWithoutLogin } from "./access/guard.ts";
 import { listLoginRoutes } from "./access/login-routes.ts";
 import { type LoginOptions, Logins } from "./access/logins.ts";
+import { listQueryRoutes } from "./actions/queries.ts";
 import { listActionRoutes } from "./actions/routes.ts";
 import type { PageAsset } from "./assets.ts";
 import { DEFAULT_LIMITS, type HubLimits } from "./events/hub.ts";
@@ -55,6 +58,7 @@ export interface PageOptions {
   /** Set with `agent.auth`. */
   readonly login?: LoginOptions | undefined;
   readonly actions?: StackActions | undefined;
+  readonly queries?: StackQueries | undefined;
   /** With a login, the page also serves `/readyz`, for a load balancer that checks the page's own port. */
   readonly answerReadiness?: () => Reply;
   readonly timing?: Partial<HubLimits>;
@@ -120,11 +124,12 @@ const NOT_FOUND = textResponse(
 /** Every route of the page. */
 export function listRoutes(
   hubs: EventHubPool,
-  { actions, answerReadiness, assets }: PageOptions,
+  { actions, answerReadiness, assets, queries }: PageOptions,
   logins: Logins | undefined,
 ): readonly RouteEntry[] {
   return [
-    ...(logins ? listLoginRoutes(logins) : []),
+    ...(logins ? [...listLoginRoutes(logins), ...listCommandLoginRoutes(logins)] : []),
+    ...(queries ? listQueryRoutes(queries) : []),
     ...(logins && actions ? listActionRoutes(actions) : []),
     ...(logins && answerReadiness
       ? [{ method: "GET", path: "/readyz", needs: "nothing", handle: answerReadiness } as const]

@@ -25,8 +25,14 @@ export class ConfirmationWait {
   readonly #stack: Reconciler;
   #laggingSinceMs: number | undefined;
 
-  constructor(stack: Reconciler) {
+  /** @param laggingSinceMs Continues the wait of another instance. */
+  constructor(stack: Reconciler, laggingSinceMs?: number) {
     this.#stack = stack;
+    this.#laggingSinceMs = laggingSinceMs;
+  }
+
+  get laggingSinceMs(): number | undefined {
+    return this.#laggingSinceMs;
   }
 
   /** Whether the stack's settled status is still to change. @throws {ClusterError} */

@@ -54,7 +54,7 @@ export interface RollbackProgress {
   readonly descendantStatuses: readonly StackStatus[];
 }
 
-interface FollowOptions {
+export interface FollowOptions {
   readonly signal: AbortSignal;
   readonly onStatus: (status: StackStatus) => void;
 }
@@ -73,13 +73,10 @@ export async function followRollback(
   let hasSeenAgent = false;
   while (!signal.aborted) {
     try {
-      stack.state.invalidate();
-      status = (await readStatusWithLiveness(stack)) ?? status;
-      const stored = parseRollback(stack.state.current?.content.rollback);
-      const outcome = isSameRequest(stored, rollback) ? assessRollback(status, rollback) : "ended";
+      const { isAcknowledged, ...progress } = await checkRollback(stack, rollback, status);
+      ({ status } = progress);
       if (signal.aborted) break;
-      if (isSameRequest(status.rollback, rollback)) onStatus(status);
-      const progress = await withUnfinishedDescendants(stack, { outcome, status });
+      if (isAcknowledged) onStatus(status);
       if (progress.outcome !== "in-progress") return progress;
       // Keep waiting if an agent was running earlier, because it may only be restarting.
       hasSeenAgent ||= mayBeWatched(status);
@@ -92,6 +89,23 @@ export async function followRollback(
     await pause(ports.clock, POLL_MS, signal);
   }
   return { outcome: "in-progress", status, descendantStatuses: [] };
+}
+
+/**
+ * Reads once how far a rollback has come. `isAcknowledged` says whether the status is about it.
+ * @throws {AgentError}
+ */
+export async function checkRollback(
+  stack: Reconciler,
+  rollback: RollbackIdentity,
+  lastStatus = emptyStatus(stack.setup.config.name),
+): Promise<RollbackProgress & { readonly isAcknowledged: boolean }> {
+  stack.state.invalidate();
+  const status = (await readStatusWithLiveness(stack)) ?? lastStatus;
+  const stored = parseRollback(stack.state.current?.content.rollback);
+  const outcome = isSameRequest(stored, rollback) ? assessRollback(status, rollback) : "ended";
+  const progress = await withUnfinishedDescendants(stack, { outcome, status });
+  return { ...progress, isAcknowledged: isSameRequest(status.rollback, rollback) };
 }
 
 function mayBeWatched({ watch }: StackStatus): boolean {
@@ -133,7 +147,7 @@ function isSameRequest(a: RollbackIdentity | undefined, b: RollbackIdentity): bo
   return a?.since === b.since && a.to === b.to;
 }
 
-function assessRollback(status: StackStatus, rollback: StoredRollback): RollbackOutcome {
+function assessRollback(status: StackStatus, rollback: RollbackIdentity): RollbackOutcome {
   const isAcknowledged = isSameRequest(status.rollback, rollback);
   const hasBegun = isAcknowledged && status.revision === rollback.to;
   if (hasBegun && rolloutOf(status) === "complete") return "rolled-back";

@@ -146,15 +146,33 @@ async function waitForHolder(
     if (finalStatus !== undefined) return finalStatus;
     await pause(clock, HOLDER_POLL_MS);
   }
-  const status = await stack.state.readStatus();
-  const isInProgress =
-    status?.tip === stack.source.tip && !status.inSync && status.notEnforcing === undefined;
-  if (isInProgress && !options.signal.aborted) return { ...status, timedOut: true };
+  return endWaitForHolder(await stack.state.readStatus(), {
+    stack: stack.setup.config.name,
+    tip: stack.source.tip,
+    holder,
+    isStopped: options.signal.aborted,
+  });
+}
+
+interface EndedWait {
+  readonly stack: string;
+  readonly tip: string;
+  readonly holder: string;
+  readonly isStopped: boolean;
+}
+
+/** The result of a wait that has timed out or was stopped. @throws {ClusterError} unless the tip is in progress. */
+export function endWaitForHolder(
+  status: StackStatus | undefined,
+  { stack, tip, holder, isStopped }: EndedWait,
+): StackStatus {
+  const isInProgress = status?.tip === tip && !status.inSync && status.notEnforcing === undefined;
+  if (isInProgress && !isStopped) return { ...status, timedOut: true };
   const advice = explainDelay(status) ?? 'see "lockstep status", and its log';
-  const ending = options.signal.aborted ? "stopped" : "timed out";
+  const ending = isStopped ? "stopped" : "timed out";
   throw new ClusterError(
     "conflict",
-    `stack ${stack.setup.config.name}: ${ending} waiting for the Lease holder ${holder} to finish the sync; ${advice}`,
+    `stack ${stack}: ${ending} waiting for the Lease holder ${holder} to finish the sync; ${advice}`,
   );
 }
 
@@ -205,22 +223,31 @@ async function readHolderStatus(
   const status = await readNewStatus(stack);
   options.onStatus(status);
   if (stack.errors.has("source")) return withLocalErrors(stack, status);
+  const isDone = hasRenewedLease && (await isSyncFinished(stack, status, stack.source.tip));
+  return isDone && (await confirmation?.isOutdated(status)) !== true ? status : undefined;
+}
+
+/** Whether a stored status is the leader's last word on `tip`. The stack must have read its state. @throws {ClusterError} */
+export async function isSyncFinished(
+  stack: Reconciler,
+  status: StackStatus,
+  tip: string,
+): Promise<boolean> {
   // After `--confirm-reset`, the status is outdated until the holder has seen the confirmation.
   // `behind-cluster` means that the tip may be older than the applied commit.
   const isResetPending =
-    stack.state.current?.content.revision === stack.source.tip &&
+    stack.state.current?.content.revision === tip &&
     status.refusals.some(({ code }) => code === "behind-cluster");
   const isManualSyncPending =
-    stack.state.current?.content.requestedSync === stack.source.tip &&
+    stack.state.current?.content.requestedSync === tip &&
     !isTipRejected(status) &&
     (status.rollback ?? status.window) === undefined;
-  const isDone =
-    hasRenewedLease &&
+  return (
     !isManualSyncPending &&
     !isResetPending &&
     assess(status).isQuiescent &&
-    (await isStatusOfTip(stack.setup, status, stack.source.tip));
-  return isDone && (await confirmation?.isOutdated(status)) !== true ? status : undefined;
+    (await isStatusOfTip(stack.setup, status, tip))
+  );
 }
 
 /** Fetches again if the holder has moved on to another commit, because it will not report on ours any more. */
@@ -249,7 +276,7 @@ async function startWaiting(stack: Reconciler, holder: string): Promise<void> {
  * Adds this process's own errors, such as a failed fetch, to a status that another agent may have
  * written.
  */
-function withLocalErrors(stack: Reconciler, status: StackStatus): StackStatus {
+export function withLocalErrors(stack: Reconciler, status: StackStatus): StackStatus {
   const localErrors = stack.errors
     .list()
     .filter(({ message }) => !status.refusals.some((each) => each.message === message));

@@ -3,7 +3,7 @@ import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import { isPinned } from "../../core/report/documents/holds.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isStackOff } from "../../core/report/documents/status-predicates.ts";
-import type { StackSetup } from "../runtime/setup.ts";
+import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 import { pause } from "../runtime/timers.ts";
 import { isStatusOfTip, readCoveredCommits } from "../state/child-progress.ts";
 import { readStoredStatus } from "../state/stored-status.ts";
@@ -22,7 +22,7 @@ export interface WaitProgress {
   readonly isHeld?: boolean;
 }
 
-interface WaitOptions {
+export interface WaitOptions {
   readonly commit: string;
   readonly timeoutMs?: number;
   readonly signal: AbortSignal;
@@ -35,56 +35,74 @@ interface WaitOptions {
  *
  * @throws {AgentError} if a retry would not fix the error.
  */
-export async function waitForCommit(
-  setup: StackSetup,
-  { commit, timeoutMs = Infinity, signal, onProgress }: WaitOptions,
-): Promise<void> {
+export async function waitForCommit(setup: StackSetup, options: WaitOptions): Promise<void> {
+  const { commit, timeoutMs = Infinity, onProgress } = options;
   const { clock, log, source } = setup.ports;
-  const stack = setup.config.name;
-  const hasCommitByRevision = new Map([
-    ["", false],
-    [commit, true],
-  ]);
-  async function includesCommit(
-    revisions: readonly string[],
-    status: StackStatus,
-  ): Promise<boolean> {
-    for (const revision of revisions.includes(commit) ? [commit] : revisions) {
-      if (!hasCommitByRevision.has(revision)) {
-        onProgress({ status, hasCommit: undefined, isRolledOut: false });
-        await source.findTip();
-        hasCommitByRevision.set(revision, (await source.relate(commit, revision)) === "ancestor");
-      }
-      if (hasCommitByRevision.get(revision) === true) return true;
+  const ancestries = new Map<string, boolean>();
+  async function isAncestor(revision: string, status: StackStatus): Promise<boolean> {
+    if (!ancestries.has(revision)) {
+      onProgress({ status, hasCommit: undefined, isRolledOut: false });
+      await source.findTip();
+      ancestries.set(revision, (await source.relate(commit, revision)) === "ancestor");
     }
-    return false;
+    return ancestries.get(revision) === true;
   }
-  const deadlineMs = clock.now() + timeoutMs;
+  const question = { commit, deadlineMs: clock.now() + timeoutMs, isAncestor };
+  const poller = { clock, log, stack: setup.config.name };
+  await pollCommit(poller, options, async () => checkCommit(setup, question));
+}
+
+/** Repeats `check` until it ends the wait. @throws {AgentError} if a retry would not fix the error. */
+export async function pollCommit(
+  { clock, log, stack }: Pick<StackPorts, "clock" | "log"> & { readonly stack: string },
+  { signal, onProgress }: WaitOptions,
+  check: () => Promise<WaitProgress>,
+): Promise<void> {
   let lastWarning = "";
   while (!signal.aborted) {
     try {
-      const { status } = await readStoredStatus(setup, stack);
-      // A child stays at the last commit that changed it, so ancestor stacks' revisions count too.
-      const revisions = await readCoveredCommits(setup, status);
-      const hasCommit = await includesCommit(revisions, status);
-      const isCommitActive = hasCommit && !hasUnappliedInputs(status);
-      const isRolledOut = isCommitActive && rolloutOf(status) === "complete" && !isStackOff(status);
-      const isHeld =
-        !isCommitActive &&
-        (await includesCommit(await readHeldCommits(setup, status, deadlineMs), status));
-      onProgress({ status, hasCommit, isRolledOut, ...(isHeld && { isHeld }) });
-      if (isRolledOut || isHeld) return;
+      const progress = await check();
+      onProgress(progress);
+      if (progress.isRolledOut || progress.isHeld === true) return;
     } catch (error) {
+      if (signal.aborted) return;
       if (!(error instanceof AgentError) || !["unreachable", "throttled"].includes(error.code)) {
         throw error;
       }
-      if (error.message !== lastWarning && !signal.aborted) {
-        log.warn(error.message, { stack, code: error.code });
-      }
+      if (error.message !== lastWarning) log.warn(error.message, { stack, code: error.code });
       lastWarning = error.message;
     }
     await pause(clock, POLL_MS, signal);
   }
+}
+
+interface CommitQuestion {
+  readonly commit: string;
+  readonly deadlineMs: number;
+  /** Asks Git whether the commit is an ancestor of another revision. */
+  readonly isAncestor: (revision: string, status: StackStatus) => Promise<boolean>;
+}
+
+/** Reads once how far a stack has come with a commit. @throws {AgentError} */
+export async function checkCommit(
+  setup: StackSetup,
+  { commit, deadlineMs, isAncestor }: CommitQuestion,
+): Promise<WaitProgress> {
+  const { status } = await readStoredStatus(setup, setup.config.name);
+  async function includesCommit(revisions: readonly string[]): Promise<boolean> {
+    if (revisions.includes(commit)) return true;
+    for (const revision of revisions) {
+      if (revision !== "" && (await isAncestor(revision, status))) return true;
+    }
+    return false;
+  }
+  // A child stays at the last commit that changed it, so ancestor stacks' revisions count too.
+  const hasCommit = await includesCommit(await readCoveredCommits(setup, status));
+  const isCommitActive = hasCommit && !hasUnappliedInputs(status);
+  const isRolledOut = isCommitActive && rolloutOf(status) === "complete" && !isStackOff(status);
+  const isHeld =
+    !isCommitActive && (await includesCommit(await readHeldCommits(setup, status, deadlineMs)));
+  return { status, hasCommit, isRolledOut, ...(isHeld && { isHeld }) };
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { SourceError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
+import type { PageAddress } from "../../ports/page-client.ts";
 import { type COMMANDS } from "./definitions.ts";
 
 export const DEFAULT_CONFIG = "agent.config.yaml";
@@ -28,6 +29,8 @@ export interface CommandOptions {
   readonly kubeconfig?: string | undefined;
   /** `--agent`: the installed agent whose configuration to use, as `<namespace>[/<name>]`. */
   readonly agent?: string | undefined;
+  /** `--server` or `LOCKSTEP_SERVER`. Only the commands of `SERVER_COMMANDS` have it. */
+  readonly server?: PageAddress;
   /** Set if one of `ON_CALL_COMMANDS` has `--config`, and so must not look for an installed agent. */
   readonly needsConfigFile?: true;
   /** `--values`: the values files of the root's chart, without a configuration file. */

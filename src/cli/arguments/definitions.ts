@@ -32,6 +32,7 @@ const SECRET_ID = [
   "<id>",
   "an object ID, such as Secret/shop/db or ConfigMap/shop/settings",
 ] as const;
+const PAGE_URL = ["[url]", "the address of the page (default: LOCKSTEP_SERVER)"] as const;
 const TOKEN_ENV: OptionDefinition = [
   "--token-env <name>",
   "the environment variable with the token for the URL",
@@ -336,6 +337,21 @@ export const COMMANDS = {
     options: [REASON],
     read: (line) => ({ reason: line.text("reason") ?? "" }),
   },
+  login: {
+    description: "log in to the page of an agent with a browser, for commands with --server",
+    argument: PAGE_URL,
+    options: [
+      ["--no-browser", "only print the address to open"],
+      ["--port <number>", "the port on loopback that the browser returns to; 0 picks one", "0"],
+      ["--timeout <duration>", "maximum time to wait for the browser", "5m"],
+    ],
+    read: (line) => ({
+      opensBrowser: !line.has("browser"),
+      port: Number(line.text("port")),
+      timeoutMs: line.timeoutMs,
+    }),
+  },
+  logout: { description: "end the login to the page of an agent", argument: PAGE_URL },
   release: {
     description: "stop managing an object or a stack, without deleting it",
     argument: ["<id>", "an object such as Deployment.apps/shop/web, or the name of a stack"],

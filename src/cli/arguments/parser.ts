@@ -8,6 +8,7 @@ import { completionScript, SHELLS } from "./completion.ts";
 import { COMMANDS, type CommandDefinition } from "./definitions.ts";
 import { invalid } from "./problems.ts";
 import { buildProgram, type CapturedOutput } from "./program.ts";
+import { findServer, findServerProblems } from "./server-options.ts";
 import { findProblems } from "./validation.ts";
 
 /**
@@ -15,8 +16,13 @@ import { findProblems } from "./validation.ts";
  *
  * @param argv The arguments after the program's name.
  * @param version Printed for `--version`.
+ * @param serverVariable The value of `LOCKSTEP_SERVER`.
  */
-export function parseArguments(argv: readonly string[], version: string): Parsed<Command> {
+export function parseArguments(
+  argv: readonly string[],
+  version: string,
+  serverVariable?: string,
+): Parsed<Command> {
   const captured: CapturedOutput = { command: undefined, text: "" };
   const program = buildProgram(version, captured);
   try {
@@ -32,7 +38,7 @@ export function parseArguments(argv: readonly string[], version: string): Parsed
   const { command } = captured;
   if (command === undefined) return noCommandError(program, argv);
   if (command.name() === "completion") return completionOf(command.args[0] ?? "", program);
-  if (command.name() !== "version") return readCommand(new CommandLine(command));
+  if (command.name() !== "version") return readCommand(new CommandLine(command), serverVariable);
   const text = program.opts()["output"] === "json" ? JSON.stringify({ version }) : version;
   return { ok: true, value: { name: "version", text: `${text}\n` } };
 }
@@ -124,14 +130,17 @@ function argumentError(what: string, expected: string): Parsed<never> {
 }
 
 /** Validates the options and builds the command. */
-function readCommand(line: CommandLine): Parsed<Command> {
+function readCommand(line: CommandLine, serverVariable: string | undefined): Parsed<Command> {
   const { name } = line;
   const definitions: Readonly<Record<string, CommandDefinition>> = COMMANDS;
   const stack = definitions[name]?.stackOf?.(line);
-  const problems = findProblems(line, stack);
+  const server = findServer(line, serverVariable);
+  const serverProblems = findServerProblems(line, server);
+  const problems = serverProblems.length > 0 ? serverProblems : findProblems(line, stack);
   if (problems.length > 0) return { ok: false, problems };
   const command = {
     ...optionsOf(line, stack),
+    ...(server && { server: { url: new URL(server.text).origin, caFile: line.text("caFile") } }),
     name,
     ...definitions[name]?.read?.(line),
     // An explicit `--config` turns off the fallback to the installed agent's configuration.

@@ -46,6 +46,8 @@ export function buildProgram(version: string, captured: CapturedOutput): Program
       "--agent <namespace>",
       "use the agent installed there, or namespace/name, instead of a file",
     )
+    .option("--server <url>", "use the page of a running agent, instead of a file and a kubeconfig")
+    .option("--ca-file <file>", "with --server, more CA certificates to trust")
     .configureHelp({ showGlobalOptions: true })
     .configureOutput({
       writeOut: (text) => {

@@ -43,7 +43,8 @@ export function findProblems(line: CommandLine, stack: string | undefined): read
 }
 
 function findEmptyOptions(line: CommandLine): readonly Problem[] {
-  const keys = "config stack namespace context kubeconfig image as to sshKey knownHosts".split(" ");
+  const keys =
+    "config stack namespace context kubeconfig image as to sshKey knownHosts caFile".split(" ");
   const emptyKeys = [
     ...keys.filter((key) => line.text(key) === ""),
     ...(line.list("ref").includes("") ? ["ref"] : []),

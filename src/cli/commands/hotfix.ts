@@ -7,8 +7,12 @@ import type { Parsed } from "../../core/model/base/problem.ts";
 import { formatTime } from "../../core/model/base/time.ts";
 import { labelOf } from "../../core/model/object/live-object.ts";
 import { apiVersionOf, objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
+import type { HotfixStatus } from "../../core/report/documents/incident-status.ts";
+import type { CommandOf } from "../arguments/command.ts";
 import { invalid } from "../arguments/problems.ts";
-import type { InvocationOf } from "../invocation/invocation.ts";
+import type { CommandRun, InvocationOf } from "../invocation/invocation.ts";
+import { showDocument } from "../output/document.ts";
+import { showApiError, showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { printable } from "../terminal/line.ts";
 
@@ -24,69 +28,92 @@ const NAMESPACES_MAX = 10;
  * @throws {ClusterError}
  */
 export async function runHotfix(invocation: InvocationOf<"hotfix">): Promise<number> {
-  const { command } = invocation;
+  const { command, context } = invocation;
   await invocation.printKubeContext();
   const ownerResult = await findOwningStack(invocation);
   if (!ownerResult.ok) return invocation.reject(ownerResult.problems);
   const { id, stack: owner } = ownerResult.value;
-  // `--end`, which has no duration, is always allowed.
-  if (!owner.allowSkip && command.durationMs !== undefined) {
-    const what = `the stack ${owner.name} allows no hot-fixes (allowSkip: false)`;
-    const expected = "a commit with the fix, or lockstep rollback";
-    return invocation.reject([{ where: id, what, expected }]);
-  }
   const [exitCode] = await invocation
     .select([owner])
-    .withEachStack(async ({ stack }) => changeHotfix(id, stack, invocation));
+    .withEachStack(async ({ stack }) =>
+      showHotfix(await changeHotfix(stack, context.signal, { ...command, id }), invocation),
+    );
   return exitCode ?? EXIT_CODES.internalError;
 }
 
-async function changeHotfix(
-  id: string,
+export interface HotfixOutcome {
+  readonly name: string;
+  readonly id: string;
+  readonly result: "none" | "ended" | "started" | "extended" | "unconfirmed";
+  readonly hotfix: Pick<HotfixStatus, "id" | "reason" | "since" | "until" | "state"> | null;
+  readonly note?: string | undefined;
+}
+
+/** Stores the change, and waits for the leader to confirm a new end. @throws {ClusterError} */
+export async function changeHotfix(
   stack: Reconciler,
-  invocation: InvocationOf<"hotfix">,
-): Promise<number> {
-  const { command, context } = invocation;
-  const { durationMs, reason, timeoutMs } = command;
-  const { name } = stack.setup.config;
-  function show(result: string, hotfix: object | null, lines: readonly string[]): number {
-    invocation.show({ name, id, result, hotfix }, () =>
-      lines.map((line) => `${printable(line)}\n`).join(""),
-    );
-    return EXIT_CODES.success;
+  signal: AbortSignal,
+  {
+    id,
+    durationMs,
+    reason,
+    timeoutMs,
+  }: Pick<CommandOf<"hotfix">, "id" | "durationMs" | "reason" | "timeoutMs">,
+): Promise<Parsed<HotfixOutcome>> {
+  const { allowSkip, name } = stack.setup.config;
+  // `--end`, which has no duration, is always allowed.
+  if (!allowSkip && durationMs !== undefined) {
+    const what = `the stack ${name} allows no hot-fixes (allowSkip: false)`;
+    return invalid(id, what, "a commit with the fix, or lockstep rollback");
   }
   // A request without `end` ends the hot-fix now.
   const end = durationMs === undefined ? undefined : { afterMs: durationMs };
   const change = await requestHotfix(stack, { id, end, reason });
   if (change.kind === "refused") {
-    const expected = "a shorter --for, or a commit with the fix";
-    return invocation.reject([{ where: id, what: change.refusal, expected }]);
+    return invalid(id, change.refusal, "a shorter --for, or a commit with the fix");
   }
-  if (change.kind === "none") return show("none", null, [`${name}: ${id} has no hot-fix`]);
-  if (change.kind === "ended") {
-    return show("ended", null, [
-      `${name}: ended the hot-fix of ${id}; the agent reverts its edits`,
-    ]);
-  }
+  const outcome = { name, id, result: change.kind, hotfix: null };
+  if (change.kind === "none" || change.kind === "ended") return { ok: true, value: outcome };
   const { record } = change;
-  const confirmation = await waitForHotfix(stack, record, { signal: context.signal, timeoutMs });
-  if (confirmation === undefined) {
-    const message = `the hot-fix is stored, but the agent has not confirmed it and may still revert an edit; check lockstep status ${name} and the agent's version, then run this again`;
-    return invocation.fail({ id, code: "timeout", message });
+  const seen = await waitForHotfix(stack, record, { signal, timeoutMs });
+  if (seen === undefined) return { ok: true, value: { ...outcome, result: "unconfirmed" } };
+  if (seen !== "no-agent") {
+    return { ok: true, value: { ...outcome, hotfix: seen, note: seen.note } };
   }
-  const [since, until] = [record.sinceMs, record.untilMs].map(formatTime);
-  const hotfix =
-    confirmation === "no-agent"
-      ? { id, reason: record.reason, since, until, state: "active" }
-      : confirmation;
-  const note =
-    confirmation === "no-agent"
-      ? "no agent is running; it applies once one starts"
-      : confirmation.note;
-  return show(change.kind, hotfix, [
-    `${name}: ${change.kind} a hot-fix; edits of ${id} stay live until ${hotfix.until}`,
-    ...(note === undefined ? [] : [`  ${note}`]),
-  ]);
+  const [since, until] = [formatTime(record.sinceMs), formatTime(record.untilMs)];
+  const hotfix = { id, reason: record.reason, since, until, state: "active" } as const;
+  const note = "no agent is running; it applies once one starts";
+  return { ok: true, value: { ...outcome, hotfix, note } };
+}
+
+/** @returns the exit code. */
+export function showHotfix(
+  outcome: Parsed<HotfixOutcome>,
+  { command, context }: CommandRun<"hotfix">,
+): number {
+  if (!outcome.ok) return showValidationErrors(command, outcome.problems, context);
+  const { name, id, result, hotfix, note } = outcome.value;
+  if (result === "unconfirmed") {
+    const message = `the hot-fix is stored, but the agent has not confirmed it and may still revert an edit; check lockstep status ${name} and the agent's version, then run this again`;
+    return showApiError(command, { id, code: "timeout", message }, context);
+  }
+  const ending =
+    result === "none"
+      ? `${id} has no hot-fix`
+      : `ended the hot-fix of ${id}; the agent reverts its edits`;
+  const text = hotfix
+    ? `${result} a hot-fix; edits of ${id} stay live until ${hotfix.until}`
+    : ending;
+  const lines = [`${name}: ${text}`, ...(note === undefined ? [] : [`  ${note}`])];
+  showDocument(command, { name, id, result, hotfix }, context, () =>
+    lines
+      .map(
+        (line) => `${printable(line)}
+`,
+      )
+      .join(""),
+  );
+  return EXIT_CODES.success;
 }
 
 /**
@@ -137,7 +164,7 @@ export async function findOwningStack(
   return requireOneManagedMatch(objectKey(parsedId), matches);
 }
 
-function requireOneManagedMatch(
+export function requireOneManagedMatch(
   where: string,
   matches: readonly { readonly id: string; readonly stack: StackConfig | undefined }[],
 ): Parsed<{ readonly id: string; readonly stack: StackConfig }> {

@@ -40,6 +40,7 @@ import type { CommandContext } from "../context/command-context.ts";
 import { Invocation } from "../invocation/invocation.ts";
 import { renderPlan } from "../status/plan.ts";
 import { PLAIN } from "../terminal/palette.ts";
+import { actAsCommand } from "./page-commands.ts";
 import { prepareRollback } from "./rollback/command.ts";
 import { renderPreview } from "./rollback/output.ts";
 import { renderSuspension, resume, suspensionOf } from "./suspend.ts";
@@ -73,7 +74,10 @@ export async function openStackActions(
     const stack = new Reconciler(ownSetup, new StackRegistry());
     try {
       const run = { stack, request, mayReach, running, config, context };
-      const result = await ACTIONS[request.verb](run);
+      const { command: options } = request;
+      const asCommand = options && { ...run, options, checkReach: checkReach.bind(undefined, run) };
+      const result =
+        (asCommand && (await actAsCommand(asCommand))) ?? (await ACTIONS[request.verb](run));
       if (result.outcome === "done") {
         const { verb, user, reason, object, end } = request;
         const fields = { stack: request.stack, verb, user, reason };

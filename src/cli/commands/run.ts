@@ -17,6 +17,7 @@ import { type ProgressDisplay, startProgress } from "../progress/display.ts";
 import { logRejection } from "../progress/log-entries.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";
+import { openStackQueries } from "./page-queries.ts";
 
 /**
  * Runs the agent until it is stopped. An edit of the configuration file restarts only the stacks that
@@ -70,6 +71,7 @@ async function runAgent(
     actions:
       config.agent.auth &&
       (await (await import("./page-actions.ts")).openStackActions(config, context)),
+    queries: await openStackQueries(config, context),
     findStuck: () => manager.stuckLoops,
     readHealth: () => manager.health,
     isReady: () => manager.isReady,

@@ -10,7 +10,8 @@ import { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withLaggingChildren } from "../../core/report/status/children.ts";
-import type { Invocation } from "../invocation/invocation.ts";
+import type { CommandRun, Invocation, InvocationOf } from "../invocation/invocation.ts";
+import { showDocument } from "../output/document.ts";
 import { chooseExitCode } from "../output/exit-code.ts";
 import { renderStatusOrOverview } from "../status/overview.ts";
 
@@ -26,22 +27,43 @@ export async function statusBeforeFirstSync(stack: Reconciler): Promise<StackSta
   return { ...stack.status, refusals: stack.errors.list() };
 }
 
+export interface StatusReport {
+  readonly stacks: readonly StackStatus[];
+  /** The stacks whose mode is `off`. */
+  readonly offNames: readonly string[];
+}
+
 /** `status`: prints the status that the agent last stored for each stack. */
-export async function showStatus(invocation: Invocation): Promise<number> {
-  const { command } = invocation;
-  const stacks = await readStatuses(invocation);
+export async function showStatus(invocation: InvocationOf<"status">): Promise<number> {
+  return printStatuses(await readStatusReport(invocation), invocation);
+}
+
+/** @throws {ClusterError} */
+export async function readStatusReport(invocation: Invocation): Promise<StatusReport> {
+  const offNames = invocation.loaded.stacks.flatMap(({ mode, name }) =>
+    mode === "off" ? name : [],
+  );
+  return { stacks: await readStatuses(invocation), offNames };
+}
+
+/** @returns the exit code. */
+export function printStatuses(
+  { stacks, offNames }: StatusReport,
+  { command, context }: CommandRun<"status">,
+): number {
   // `watch` (whether an agent keeps the status current) is set only if an agent has stored a
   // status.
   const hint = stacks.every(({ watch }) => watch === undefined) ? NO_STATUS_HINT : "";
-  invocation.show(
+  showDocument(
+    command,
     { stacks },
+    context,
     (document, view) => renderStatusOrOverview(document, view, command.stack) + hint,
   );
   // A stack that is off stores no status once it is released, which must not fail the others.
-  const offNames = new Set(
-    invocation.loaded.stacks.flatMap(({ mode, name }) => (mode === "off" ? name : [])),
+  const judged = stacks.filter(
+    ({ name, watch }) => watch !== undefined || !offNames.includes(name),
   );
-  const judged = stacks.filter(({ name, watch }) => watch !== undefined || !offNames.has(name));
   return chooseExitCode({ stacks: judged.length > 0 ? judged : stacks });
 }
 

@@ -9,7 +9,9 @@ import {
   type Suspension,
 } from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
-import { type Invocation, type InvocationOf } from "../invocation/invocation.ts";
+import type { ChildStateConfigMap } from "../context/children/recorded.ts";
+import type { CommandRun, InvocationOf } from "../invocation/invocation.ts";
+import { showDocument } from "../output/document.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { printable } from "../terminal/line.ts";
 import { suspensionOf } from "./suspend.ts";
@@ -17,12 +19,13 @@ import { suspensionOf } from "./suspend.ts";
 type SuspensionRequest = Pick<Suspension, "reason" | "until">;
 
 /** The state of one stack after the command, and the `text` to print for it. */
-interface Result {
+export interface StackSuspension {
   readonly name: string;
   readonly suspended: SuspensionRequest | null;
   /** The commit that the stack stays rolled back to. */
   readonly rolledBackTo?: string;
   readonly text: string;
+  readonly isChanged?: boolean;
 }
 
 /**
@@ -40,25 +43,49 @@ export async function suspendOrResumeAll(
   await invocation.printKubeContext();
   const outcomes = await invocation.topmost.withAllStacks(async (opened) => {
     await requireStackInCluster(opened.map(({ stack }) => identityOfStack(stack.setup)));
-    return Promise.allSettled(opened.map(async ({ stack }) => suspendOrResume(stack, request)));
+    return Promise.allSettled(opened.map(async ({ stack }) => suspendOrResumeOne(stack, request)));
   });
-  const results = outcomes.flatMap((each) => (each.status === "fulfilled" ? each.value : []));
-  const failure = outcomes.find((each) => each.status === "rejected");
-  if (failure !== undefined) {
-    if (command.output !== "json") context.stdout(renderLines(results));
-    throw failure.reason;
+  const own = outcomes.flatMap((each) => (each.status === "fulfilled" ? each.value : []));
+  const failures = outcomes.flatMap((each): unknown =>
+    each.status === "rejected" ? each.reason : [],
+  );
+  const { loaded, topmost } = invocation;
+  const childStates = loaded.stacks
+    .filter((stack) => request === undefined && !topmost.loaded.stacks.includes(stack))
+    .flatMap(({ name }) => {
+      const live = loaded.childStates?.get(name)?.live;
+      return live === undefined ? [] : { name, live };
+    });
+  const children = findHeldChildren(childStates, nowMs);
+  return printAllSuspensions({ own, children, failures }, invocation);
+}
+
+/** @returns the exit code. @throws the first of the failures. */
+export function printAllSuspensions(
+  {
+    own,
+    children,
+    failures,
+  }: Record<"own" | "children", readonly StackSuspension[]> & {
+    readonly failures: readonly unknown[];
+  },
+  { command, context }: CommandRun<"suspend" | "resume">,
+): number {
+  if (failures.length > 0) {
+    if (command.output !== "json") context.stdout(renderLines(own));
+    throw failures[0];
   }
-  if (request === undefined) results.push(...findSuspendedOrRolledBackChildren(invocation, nowMs));
-  const stacks = results.map(({ text: _text, ...state }) => state);
-  invocation.show({ stacks }, () => renderLines(results));
+  const results = [...own, ...children];
+  const stacks = results.map(({ text: _text, isChanged: _isChanged, ...state }) => state);
+  showDocument(command, { stacks }, context, () => renderLines(results));
   return EXIT_CODES.success;
 }
 
-/** @param request `undefined` to resume. */
-async function suspendOrResume(
+/** @param request `undefined` to resume. @throws {ClusterError} */
+export async function suspendOrResumeOne(
   stack: Reconciler,
   request: SuspensionRequest | undefined,
-): Promise<Result> {
+): Promise<StackSuspension> {
   const { name } = stack.setup.config;
   await stack.state.read();
   const previousSuspension = stack.state.suspension;
@@ -69,7 +96,8 @@ async function suspendOrResume(
   }
   if (request !== undefined || previousSuspension !== undefined) await suspendStack(stack, request);
   if (request !== undefined) {
-    return resultOf(name, request, state, describeSuspension({ ...request, reason: "" }));
+    const text = describeSuspension({ ...request, reason: "" });
+    return { ...resultOf(name, request, state, text), isChanged: true };
   }
   const inheritedSuspension = stack.state.suspension;
   if (inheritedSuspension) {
@@ -80,17 +108,16 @@ async function suspendOrResume(
     previousSuspension === undefined
       ? "not suspended"
       : `resumed; it was ${describeSuspension(previousSuspension)}`;
-  return resultOf(name, undefined, state, text);
+  return { ...resultOf(name, undefined, state, text), isChanged: previousSuspension !== undefined };
 }
 
-function findSuspendedOrRolledBackChildren(
-  { loaded, topmost }: Invocation,
+/** The children that have a suspension or a rollback of their own. */
+export function findHeldChildren(
+  children: readonly Pick<ChildStateConfigMap, "name" | "live">[],
   nowMs: number,
-): readonly Result[] {
-  const children = loaded.stacks.filter((stack) => !topmost.loaded.stacks.includes(stack));
-  return children.flatMap(({ name }) => {
-    const stateConfigMap = loaded.childStates?.get(name)?.live;
-    const state = stateConfigMap && readStoredState(stateConfigMap);
+): readonly StackSuspension[] {
+  return children.flatMap(({ name, live }) => {
+    const state = readStoredState(live);
     const ownSuspension = activeSuspension(state, nowMs);
     const text = ownSuspension ? `still ${describeSuspension(ownSuspension)}` : "";
     const result = resultOf(name, ownSuspension, state, text);
@@ -103,7 +130,7 @@ function resultOf(
   suspension: SuspensionRequest | undefined,
   state: StoredState | undefined,
   text: string,
-): Result {
+): StackSuspension {
   const suspended = suspension ? { reason: suspension.reason, until: suspension.until } : null;
   const rolledBackTo = parseRollback(state?.rollback)?.to;
   if (rolledBackTo === undefined) return { name, suspended, text };
@@ -119,6 +146,6 @@ function describeSuspension({ reason, until }: SuspensionRequest): string {
   return `suspended${until === "" ? "" : ` until ${until}`}${reason === "" ? "" : `: ${reason}`}`;
 }
 
-function renderLines(results: readonly Result[]): string {
+function renderLines(results: readonly StackSuspension[]): string {
   return results.map(({ name, text }) => `${printable(`${name}: ${text}`)}\n`).join("");
 }

@@ -1,6 +1,8 @@
 import { once } from "node:events";
-import { type WaitProgress, waitForCommit } from "../../agent/operations/wait.ts";
-import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
+import { type WaitOptions, type WaitProgress, waitForCommit } from "../../agent/operations/wait.ts";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { AgentError } from "../../core/model/base/errors.ts";
+import type { Problem } from "../../core/model/base/problem.ts";
 import { countText, durationText, shortCommit } from "../../core/model/base/text.ts";
 import { followSameRef } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -17,7 +19,8 @@ import { describeState, explainNotEnforcing } from "../../core/report/messages/s
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
 import { STACK_GROUPS } from "../../core/report/verdict/effects.ts";
-import { type Invocation, type InvocationOf } from "../invocation/invocation.ts";
+import type { CommandRun, InvocationOf } from "../invocation/invocation.ts";
+import { showDocument } from "../output/document.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { renderStatus, statusAgeText } from "../status/report.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
@@ -26,27 +29,61 @@ import { readDescendantStatuses } from "./sync/children.ts";
 /** The extra time allowed, after `--timeout` has expired, for reading the statuses of child stacks. */
 const CHILDREN_READ_MS = 5_000;
 
+/** Reads the progress of stacks, from the cluster or from an agent's page. */
+interface CommitFollower {
+  /** Waiting for the topmost selected stacks is enough, because a parent is rolled out only when its children are. */
+  readonly names: readonly string[];
+  readonly deadlineMs: number;
+  follow(name: string, options: WaitOptions): Promise<void>;
+  readDescendants(name: string): Promise<readonly StackStatus[]>;
+}
+
 export async function waitForStacks(invocation: InvocationOf<"wait">): Promise<number> {
   const { command, context, topmost } = invocation;
-  // Waiting for the topmost selected stacks is enough, because a parent is rolled out only when its
-  // children are.
-  const { loaded } = topmost;
-  const [first] = loaded.stacks;
-  const mismatchedStack = first && loaded.stacks.find((each) => !followSameRef(first, each));
-  if (first !== undefined && mismatchedStack !== undefined) {
-    const what = `the stacks ${first.name} and ${mismatchedStack.name} follow different repositories or refs`;
-    const expected = "--stack <name> to select the stack to wait for";
-    return invocation.reject([{ where: "--commit", what, expected }]);
-  }
+  const problems = findRefProblems(topmost.loaded.stacks);
+  if (problems.length > 0) return invocation.reject(problems);
+  const deadlineMs = context.now() + command.timeoutMs;
+  return topmost.withAllStacks(async (opened) => {
+    const setups = new Map(opened.map(({ stack: { setup } }) => [setup.config.name, setup]));
+    return followCommit(invocation, {
+      names: [...setups.keys()],
+      deadlineMs,
+      async follow(name, options) {
+        const setup = setups.get(name);
+        if (setup !== undefined) await waitForCommit(setup, options);
+      },
+      async readDescendants(name) {
+        const setup = setups.get(name);
+        return setup === undefined ? [] : readDescendantStatuses(setup.config, topmost);
+      },
+    });
+  });
+}
+
+/** One commit cannot be awaited in several repositories. */
+export function findRefProblems(stacks: readonly StackConfig[]): readonly Problem[] {
+  const [first] = stacks;
+  const other = first && stacks.find((each) => !followSameRef(first, each));
+  if (first === undefined || other === undefined) return [];
+  const what = `the stacks ${first.name} and ${other.name} follow different repositories or refs`;
+  return [{ where: "--commit", what, expected: "--stack <name> to select the stack to wait for" }];
+}
+
+/** Waits, and prints the result. @returns the exit code. @throws {AgentError} */
+export async function followCommit(
+  { command, context }: CommandRun<"wait">,
+  follower: CommitFollower,
+): Promise<number> {
   const { commit, timeoutMs } = command;
   const abortController = new AbortController();
-  const timer = setTimeout(() => abortController.abort(), command.timeoutMs);
+  const remainingMs = Math.max(0, follower.deadlineMs - context.now());
+  const timer = setTimeout(() => abortController.abort(), remainingMs);
   const signal = AbortSignal.any([context.signal, abortController.signal]);
   const aborted = once(signal, "abort");
-  const results = await topmost
-    .withEachStack(async ({ stack: { setup } }) => {
+  const results = await Promise.all(
+    follower.names.map(async (name) => {
       let lastProgress: WaitProgress = {
-        status: emptyStatus(setup.config.name),
+        status: emptyStatus(name),
         hasCommit: false,
         isRolledOut: false,
       };
@@ -56,21 +93,21 @@ export async function waitForStacks(invocation: InvocationOf<"wait">): Promise<n
       // Race against the abort signal, so that a request that hangs cannot outlast the timeout. Each
       // stack gets its own signal, so that listeners do not pile up on one.
       await Promise.race([
-        waitForCommit(setup, { commit, timeoutMs, signal: AbortSignal.any([signal]), onProgress }),
+        follower.follow(name, { commit, timeoutMs, signal: AbortSignal.any([signal]), onProgress }),
         aborted,
       ]);
       return lastProgress;
-    })
-    .finally(() => {
-      clearTimeout(timer);
-      abortController.abort();
-    });
+    }),
+  ).finally(() => {
+    clearTimeout(timer);
+    abortController.abort();
+  });
   // Unless the command was interrupted, an unfinished stack without `isHeld` has timed out.
   const isUninterrupted = !context.signal.aborted;
   const unfinishedStacks = results
     .filter(({ isRolledOut }) => !isRolledOut)
     .map(({ status }) => status);
-  const children = isUninterrupted ? await readUnfinishedChildren(unfinishedStacks, topmost) : [];
+  const children = isUninterrupted ? await readUnfinishedChildren(unfinishedStacks, follower) : [];
   // `isHeld`: the wait ended early, because a rollback or a window keeps the commit from rolling out.
   const stacks = [
     ...results.map(({ status, isRolledOut, isHeld }) =>
@@ -81,7 +118,7 @@ export async function waitForStacks(invocation: InvocationOf<"wait">): Promise<n
   const timeoutSuffix = isUninterrupted
     ? `; timed out after ${durationText(command.timeoutMs)}`
     : "";
-  invocation.show({ stacks }, (_, view) => {
+  showDocument(command, { stacks }, context, (_, view) => {
     // `watch` (whether an agent holds the Lease) is set once the stack's status has been read.
     const stacksWithStatus = unfinishedStacks.filter(({ watch }) => watch !== undefined);
     const shown = [...stacksWithStatus, ...children.slice(0, DETAILED_STACKS_MAX)];
@@ -102,17 +139,16 @@ export async function waitForStacks(invocation: InvocationOf<"wait">): Promise<n
  */
 async function readUnfinishedChildren(
   parents: readonly StackStatus[],
-  invocation: Invocation,
+  follower: CommitFollower,
 ): Promise<readonly StackStatus[]> {
-  const parentsWithUnfinishedChildren = parents.flatMap(({ name, children }) =>
-    children?.notInSync.length ? [name] : [],
-  );
-  const reads = invocation.loaded.stacks
-    .filter(({ name }) => parentsWithUnfinishedChildren.includes(name))
-    .map(async (stack) => readDescendantStatuses(stack, invocation));
+  const reads = parents
+    .filter(({ children }) => children?.notInSync.length)
+    .map(async ({ name }) => follower.readDescendants(name));
   const timeout = once(AbortSignal.timeout(CHILDREN_READ_MS), "abort").then(() => []);
   const statuses =
-    (await Promise.race([Promise.all(reads), timeout]).catch(tolerate(ClusterError))) ?? [];
+    (await Promise.race([Promise.all(reads), timeout]).catch((error: unknown) => {
+      if (!(error instanceof AgentError)) throw error;
+    })) ?? [];
   const groups = groupStacks(statuses.flat().map((status) => ({ status })));
   return STACK_GROUPS.flatMap((group) => groups[group].map(({ status }) => status)).filter(
     ({ inSync }) => !inSync,

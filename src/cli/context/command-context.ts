@@ -15,11 +15,13 @@ import type { ClusterInspector } from "../../ports/inspector.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
+import type { PageAddress, PageClient } from "../../ports/page-client.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import type { SourceLocator } from "../../ports/source-locator.ts";
 import type { LocalPath, SourcePort } from "../../ports/source-port.ts";
 import type { StackActions } from "../../ports/stack-actions.ts";
+import type { StackQueries } from "../../ports/stack-queries.ts";
 import type { StatusReaderPort } from "../../ports/status-reader-port.ts";
 import type { WorkTreePort } from "../../ports/work-tree-port.ts";
 import type { PreviewSource } from "../arguments/command.ts";
@@ -96,6 +98,8 @@ export interface CommandContext {
     port: number,
     read: () => Promise<FleetDocument>,
   ) => Promise<{ readonly port: number; close(): Promise<void> }>;
+  /** Opens the page of a running agent. @throws {ServerError} */
+  readonly openPage: (address: PageAddress) => Promise<PageClient>;
   readonly locateSource: SourceLocator;
   /** @throws {SourceError} when the stack's credentials may not push. */
   readonly checkPush: (config: AgentConfig, stack: StackConfig) => Promise<void>;
@@ -168,6 +172,7 @@ interface ServerCallbacks {
   readonly view: LiveView;
   /** Set with `agent.auth`. */
   readonly actions: StackActions | undefined;
+  readonly queries: StackQueries;
   readonly readHealth: () => readonly StackHealth[];
   readonly isReady: () => boolean;
   /** Names the loops that have stopped making progress, for the liveness probe. */

@@ -154,6 +154,20 @@ export function selectStacks(
   return invalid("--namespace", `no stack has the namespace ${namespace ?? ""}`, expected);
 }
 
+/** These commands report on the named stack, so they must not change only its children. */
+export function requireNamedStack<Options extends CommandOptions & { readonly name: string }>(
+  command: Options,
+  { stacks }: LoadedConfig,
+): Parsed<Options> {
+  const { name, stack, namespace = "" } = command;
+  const isSelected = stack === undefined || stacks.some((each) => each.name === stack);
+  if (isSelected || !["suspend", "resume", "rollback", "retry"].includes(name)) {
+    return { ok: true, value: command };
+  }
+  const what = `the stack ${stack} does not have the namespace ${namespace}`;
+  return invalid("--namespace", what, "no --namespace, or the name of a child in that namespace");
+}
+
 function withDescendants(
   stacks: readonly StackConfig[],
   matches: (stack: StackConfig) => boolean,

@@ -38,7 +38,7 @@ export async function withFullIds(
  *
  * @throws {ClusterError}
  */
-async function resolveId(
+export async function resolveId(
   text: string,
   namespace: string | undefined,
   config: AgentConfig,

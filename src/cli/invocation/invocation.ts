@@ -14,6 +14,12 @@ export type InvocationOf<Name extends Command["name"]> = Invocation<
   CommandOf<Name> & CommandOptions
 >;
 
+/** What a command needs to print its result, whether it has read the cluster or asked an agent. */
+export interface CommandRun<Name extends Command["name"]> {
+  readonly command: CommandOf<Name>;
+  readonly context: CommandContext;
+}
+
 /** A command that runs on the stacks that it selects. */
 export class Invocation<Options extends CommandOptions = CommandOptions> {
   readonly command: Options;

@@ -1,5 +1,6 @@
 import { Index } from "../../core/model/base/collections.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
+import { groupBy } from "../../core/model/base/group-by.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import type {
   BlockerStatus,
@@ -150,6 +151,26 @@ export class Concealment {
     });
   }
 
+  /** Conceals any data. The status of a hidden stack is left out. @param stacks Including hidden ones. */
+  document(document: unknown, stacks: readonly PageStack[]): unknown {
+    const byName = new Map(stacks.map((each) => [each.status.name, each]));
+    const children = groupBy(stacks, ({ status }) => status.parent);
+    const conceal = (data: unknown, field?: string): unknown => {
+      if (isStatus(data)) {
+        const stack = this.#visible.has(data.name) ? byName.get(data.name) : undefined;
+        const bare = stack && { ...stack, status: data, passes: [], rollouts: "" };
+        return bare && this.stack(bare, children.get(data.name) ?? []).status;
+      }
+      if (!holdsStatus(data)) return this.#data(data, field);
+      return Array.isArray(data)
+        ? data.map((item) => conceal(item)).filter((item) => item !== undefined)
+        : Object.fromEntries(
+            Object.entries(data).map(([key, value]) => [key, conceal(value, key)]),
+          );
+    };
+    return conceal(document);
+  }
+
   #hidesStack(name: string): boolean {
     return !this.#visible.has(name) && this.#owners.hasStack(name);
   }
@@ -189,6 +210,15 @@ export class Concealment {
       ),
     );
   }
+}
+
+function isStatus(data: unknown): data is PageStack["status"] {
+  return typeof data === "object" && data !== null && "inSync" in data && "objects" in data;
+}
+
+function holdsStatus(data: unknown): data is object {
+  if (typeof data !== "object" || data === null) return false;
+  return Object.values(data).some((each) => isStatus(each) || holdsStatus(each));
 }
 
 /** Whether a list's item is a hidden object, an entry for one, or an edge that has one at an end. */

@@ -32,6 +32,7 @@ function anonymous(
     user: undefined,
     key: "",
     conceal: (text) => text,
+    concealData: (data) => data,
     may: async (right) => may(right),
   };
 }

@@ -2,7 +2,7 @@ import { SourceError } from "../../core/model/base/errors.ts";
 import type { IdentityProvider } from "../../ports/login-ports.ts";
 import { hint } from "../html/elements.ts";
 import { html } from "../html/tags.ts";
-import { redirect, type WebResponse } from "../http/response.ts";
+import { jsonResponse, redirect, type WebResponse } from "../http/response.ts";
 import type { RouteEntry, Visit } from "../http/route-table.ts";
 import { htmlReply } from "../views/reply.ts";
 import type { Logins } from "./logins.ts";
@@ -27,9 +27,11 @@ export function listLoginRoutes(logins: Logins): readonly RouteEntry[] {
         ? showLogin(visit, logins, next, "The cluster does not accept this token for this page.")
         : redirect(next, await logins.beginSession(login));
     }),
-    route("POST", "/logout", async ({ request }) =>
-      redirect("/login", await logins.endSession(request)),
-    ),
+    route("POST", "/logout", async ({ request }) => {
+      const cookie = await logins.endSession(request);
+      const isCommand = request.headers.authorization !== undefined;
+      return isCommand ? jsonResponse(200, {}) : redirect("/login", cookie);
+    }),
     { method: "GET", path: "/me", needs: "login", handle: async (visit) => showMe(visit, logins) },
     ...(provider === undefined
       ? []

@@ -8,7 +8,7 @@ import type { LogPort } from "../../ports/log-port.ts";
 import type { IdentityProvider, UserIdentity, VerifiedLogin } from "../../ports/login-ports.ts";
 import type { Request } from "../http/server.ts";
 import { StackOwners } from "./concealment.ts";
-import { SessionStore } from "./sessions.ts";
+import { randomKey, SessionStore } from "./sessions.ts";
 import { UserView, type UserViewDeps } from "./user-view.ts";
 
 const LIMITS = {
@@ -17,8 +17,13 @@ const LIMITS = {
   sessionMs: 12 * 3_600_000,
   /** For a token that does not say when it expires. */
   opaqueSessionMs: 3_600_000,
+  /** How long the browser may take to bring a code to `lockstep login`. */
+  codeMs: 60_000,
   users: 500,
 } as const;
+
+/** Marks the key of a command's session, which is sent as a bearer token. */
+const COMMAND_PREFIX = "lockstep_";
 
 export interface LoginOptions extends Pick<UserViewDeps, "reviews"> {
   readonly config: AuthConfig;
@@ -51,12 +56,10 @@ export class Logins {
 
   /** A request with an `Authorization` header never counts by its cookie. */
   async identify(request: Request): Promise<UserIdentity | undefined> {
-    const { authorization } = request.headers;
-    if (authorization === undefined) {
-      const key = this.readCookie(request, "session");
-      return key === "" ? undefined : this.#sessions.find(key);
-    }
-    const token = /^Bearer +(\S+)$/i.exec(authorization)?.[1] ?? "";
+    const key = this.#sessionKeyOf(request);
+    if (key !== "") return (await this.#sessions.find(key))?.identity;
+    if (request.headers.authorization === undefined) return undefined;
+    const token = bearerTokenOf(request);
     const hash = createHash("sha256").update(token).digest("base64");
     const nowMs = this.options.now();
     const known = this.#tokens.get(hash);
@@ -65,6 +68,38 @@ export class Logins {
     const endsAtMs = Math.min(login?.endsAtMs ?? 0, nowMs + LIMITS.tokenMs);
     if (login !== undefined) this.#tokens.set(hash, { ...login, endsAtMs });
     return login?.identity;
+  }
+
+  /** The session of a browser. */
+  async findSession(request: Request): Promise<VerifiedLogin | undefined> {
+    const key = this.readCookie(request, "session");
+    return key === "" ? undefined : this.#sessions.find(key);
+  }
+
+  /**
+   * Stores a code for `lockstep login` as a short session, so that any replica can redeem it. Its key
+   * has a space, which no cookie or token has.
+   */
+  async issueCode({ identity, endsAtMs }: VerifiedLogin, challenge: string): Promise<string> {
+    const code = `${randomKey()}.${endsAtMs}`;
+    const login = { identity, endsAtMs: Math.min(endsAtMs, this.options.now() + LIMITS.codeMs) };
+    await this.#sessions.begin(login, `${code} ${challenge}`);
+    return code;
+  }
+
+  /** Turns a code into a session that ends with the one that issued it. */
+  async redeemCode(
+    code: string,
+    verifier: string,
+  ): Promise<(VerifiedLogin & { readonly token: string }) | undefined> {
+    const key = `${code} ${createHash("sha256").update(verifier).digest("base64url")}`;
+    const { identity } = (await this.#sessions.find(key)) ?? {};
+    const token = COMMAND_PREFIX + randomKey();
+    // The end is part of the key, so it cannot be changed.
+    const endsAtMs = Number(code.slice(code.indexOf(".") + 1));
+    if (!identity || !(await this.#sessions.replace(key, token, endsAtMs))) return undefined;
+    this.options.log.info("a user logged in a command", { user: identity.username });
+    return { identity, endsAtMs, token };
   }
 
   viewOf(identity: UserIdentity): UserView {
@@ -103,7 +138,7 @@ export class Logins {
 
   /** @returns the `Set-Cookie` header. */
   async endSession(request: Request): Promise<string> {
-    const key = this.readCookie(request, "session");
+    const key = this.#sessionKeyOf(request);
     if (key !== "" && (await this.#sessions.find(key))) await this.#sessions.end(key);
     return this.cookie("session", "", 0);
   }
@@ -119,6 +154,13 @@ export class Logins {
     );
   }
 
+  /** Empty if the request names no session. */
+  #sessionKeyOf(request: Request): string {
+    if (request.headers.authorization === undefined) return this.readCookie(request, "session");
+    const token = bearerTokenOf(request);
+    return token.startsWith(COMMAND_PREFIX) ? token : "";
+  }
+
   get #isSecure(): boolean {
     return /^https:/i.test(this.options.url ?? "");
   }
@@ -127,6 +169,10 @@ export class Logins {
   #cookieName(name: string): string {
     return `${this.#isSecure ? "__Host-" : ""}lockstep-${name}`;
   }
+}
+
+function bearerTokenOf({ headers: { authorization = "" } }: Request): string {
+  return /^Bearer +(\S+)$/i.exec(authorization)?.[1] ?? "";
 }
 
 function keyOf({ username, groups, uid, extra }: UserIdentity): string {

@@ -7,7 +7,7 @@ import { type JsonObject, parseJson, textAt } from "../../core/model/object/json
 import { resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
 import type { ObjectRef } from "../../core/model/object/object-id.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
-import type { UserIdentity, VerifiedLogin } from "../../ports/login-ports.ts";
+import type { VerifiedLogin } from "../../ports/login-ports.ts";
 
 /** `cacheMs` is how long another replica may accept a session that has ended. */
 const LIMITS = { perUser: 10, bytes: 700_000, cacheMs: 2_000 } as const;
@@ -27,6 +27,10 @@ const sessionsSchema = z.array(
   }),
 );
 type StoredSession = VerifiedLogin & { readonly hash: string };
+
+export function randomKey(): string {
+  return randomBytes(32).toString("base64url");
+}
 
 interface SessionOptions {
   readonly cluster: Pick<ClusterPort, "read" | "apply">;
@@ -53,7 +57,7 @@ export class SessionStore {
     this.#options = options;
   }
 
-  async find(key: string): Promise<UserIdentity | undefined> {
+  async find(key: string): Promise<VerifiedLogin | undefined> {
     const { now } = this.#options;
     const hash = this.#hashOf(key);
     const lookUp = () => this.#sessions.find((each) => each.hash === hash && each.endsAtMs > now());
@@ -62,12 +66,11 @@ export class SessionStore {
       const readCount = this.#readCount;
       await this.#inTurn(async () => readCount === this.#readCount && this.#read());
     }
-    return lookUp()?.identity;
+    return lookUp();
   }
 
   /** Ends the oldest sessions if there are too many. @returns the key for the cookie. */
-  async begin(login: VerifiedLogin): Promise<string> {
-    const key = randomBytes(32).toString("base64url");
+  async begin(login: VerifiedLogin, key = randomKey()): Promise<string> {
     await this.#change((sessions) => {
       const own = sessions.filter((each) => each.identity.username === login.identity.username);
       const surplus = own.slice(LIMITS.perUser - 1);
@@ -75,6 +78,18 @@ export class SessionStore {
       return takeFitting([{ ...login, hash: this.#hashOf(key) }, ...others], LIMITS.bytes);
     });
     return key;
+  }
+
+  /** Gives a session a new key and end. Of several replicas that try, one succeeds. */
+  async replace(key: string, newKey: string, endsAtMs: number): Promise<boolean> {
+    const hash = this.#hashOf(key);
+    let isFound = false;
+    await this.#change((sessions) => {
+      isFound = sessions.some((each) => each.hash === hash);
+      const replacement = { endsAtMs, hash: this.#hashOf(newKey) };
+      return sessions.map((each) => (each.hash === hash ? { ...each, ...replacement } : each));
+    });
+    return isFound;
   }
 
   async end(key: string): Promise<void> {

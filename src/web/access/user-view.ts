@@ -71,6 +71,13 @@ export class UserView implements Visitor {
     return this.#concealment.text(text);
   }
 
+  concealData(data: unknown): unknown {
+    const { stacks } = this.#deps.view.read();
+    if (this.read().stacks.length === stacks.length) return data;
+    this.#deps.owners.update(stacks);
+    return this.#concealment.document(data, stacks);
+  }
+
   /** Finds out which stacks the user may see. @throws {ClusterError} */
   async refresh(): Promise<void> {
     const { stacks } = this.#deps.view.read();

@@ -3,6 +3,7 @@ import { ACTION_VERBS, type Action, verbOf } from "../../core/config/access/verb
 import { AgentError } from "../../core/model/base/errors.ts";
 import { parseJson } from "../../core/model/object/json.ts";
 import type { ActionRequest, ActionResult, StackActions } from "../../ports/stack-actions.ts";
+import { COMMAND_PROTOCOL } from "../../ports/stack-queries.ts";
 import { withoutGroup } from "../access/concealment.ts";
 import { denyRight } from "../access/guard.ts";
 import { jsonResponse, redirect, type WebResponse } from "../http/response.ts";
@@ -13,6 +14,18 @@ import { showActionForm } from "./form.ts";
 
 const optional = z.string().max(500).optional();
 const reason = z.string().max(500).default("");
+
+const commit = z.string().min(7).max(64).optional();
+/** What a command with `--server` adds to the body of any verb. */
+const commandSchema = z.looseObject({
+  command: z.object({
+    isForAll: z.boolean().optional(),
+    isDryRun: z.boolean().optional(),
+    timeoutMs: z.number().positive().optional(),
+    confirmedPrune: commit,
+    confirmedReset: commit,
+  }),
+});
 
 const BODIES = {
   sync: z.strictObject({ reason, plan: optional }),
@@ -72,6 +85,11 @@ function parseBody(visit: Visit): unknown {
   return Object.fromEntries([...new URLSearchParams(body)].filter(([, value]) => value !== ""));
 }
 
+function splitCommand(body: unknown): readonly [ActionRequest["command"], rest: unknown] {
+  const { command, ...rest } = commandSchema.safeParse(body).data ?? {};
+  return [command, command ? rest : body];
+}
+
 async function perform(
   visit: Visit,
   verb: Action,
@@ -80,7 +98,8 @@ async function perform(
 ): Promise<WebResponse> {
   const { visitor } = visit;
   const { stack = "" } = visit.params;
-  const { data: fields, error } = BODIES[verb].safeParse(body);
+  const [command, rest] = splitCommand(body);
+  const { data: fields, error } = BODIES[verb].safeParse(rest);
   if (fields === undefined) {
     const issues = error.issues.map(
       ({ path, message }) => `${path.join(".") || "JSON body"}: ${message}`,
@@ -101,7 +120,7 @@ async function perform(
     if (verb === "hotfix" && !(await visitor.may(right))) return denyRight(visit, right);
   }
   const isPreview = visit.request.method === "GET";
-  const request = { ...fields, isPreview, object, stack, verb, user: visitor.user ?? "" };
+  const request = { ...fields, command, isPreview, object, stack, verb, user: visitor.user ?? "" };
   const stackRight = { kind: "stack", verb: verbOf(verb), stack } as const;
   const { status, ...outcome } = await withStatusCode(
     act(request, async (reach) => visitor.may({ ...stackRight, reach })),
@@ -113,14 +132,14 @@ async function perform(
 
 async function withStatusCode(
   action: Promise<ActionResult>,
-): Promise<ActionResult & { readonly status: number }> {
+): Promise<ActionResult & { readonly status: number; readonly code?: string }> {
   try {
     const result = await action;
     return { ...result, status: STATUS_CODES[result.outcome] };
   } catch (error) {
     if (!(error instanceof AgentError)) throw error;
     const status = { conflict: 409, "no-such-stack": 404 }[error.code] ?? 503;
-    return { outcome: "refused", message: error.message, status };
+    return { outcome: "refused", message: error.message, code: error.code, status };
   }
 }
 
@@ -131,6 +150,10 @@ function showResult(
   status: number,
 ): WebResponse {
   const { stack, verb } = request;
+  if (result.document !== undefined) {
+    const document = visit.visitor.concealData({ protocol: COMMAND_PROTOCOL, ...result.document });
+    return jsonResponse(status, { ...result, document });
+  }
   if (!wantsHtml(visit)) return jsonResponse(status, result);
   // After these, the message may have a warning.
   const isQuiet = result.outcome === "done" && !["hotfix", "resume"].includes(verb);

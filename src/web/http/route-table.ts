@@ -24,6 +24,8 @@ export interface Visitor extends Pick<LiveView, "read" | "watch"> {
   readonly key: string;
   /** Removes the names of the stacks and objects that they may not see. */
   conceal(text: string): string;
+  /** The same for the document of a command, which may hold statuses. */
+  concealData(data: unknown): unknown;
   /** @throws {ClusterError} if the review cannot be made. */
   may(right: Right): Promise<boolean>;
 }

@@ -94,6 +94,10 @@ function setUp() {
     timing: { checkMs: 50, coalesceMs: 10 },
     login,
     answerReadiness: () => textResponse(200, "ok"),
+    queries: async ({ stack = "", visible }) =>
+      stack === "" || visible.has(stack)
+        ? { ok: true, value: { stacks: fake.view.read().stacks.map(({ status }) => status) } }
+        : { ok: false, problems: [] },
     async actions(request) {
       world.actions.push(request);
       return { outcome: "done", message: "waits for stack payroll" };
@@ -144,6 +148,10 @@ test("only the login, the readiness and the static files are open to everyone", 
     "POST /logout",
     "GET /login/oidc",
     "GET /login/callback",
+    "GET /login/cli",
+    "GET /login/cli/confirm",
+    "POST /login/cli/confirm",
+    "POST /login/cli/token",
     "GET /readyz",
     "GET /assets/page.css",
   ]);
@@ -162,8 +170,9 @@ test("the page's port answers the readiness probe without a login", async () => 
 
 describe.each(linesOf(ROUTES.filter(({ needs }) => needs !== "nothing")))("%s", (line) => {
   const isAction =
-    /\/(sync|rollback|suspend|resume|hotfix|restart|retry|confirm|fetch|log)\?/.test(line) ||
-    line.startsWith("POST");
+    /\/(sync|sync-progress|rollback|suspend|resume|hotfix|restart|retry|confirm|fetch|log)\?/.test(
+      line,
+    ) || line.startsWith("POST");
 
   test("is refused without a login, another team's rights, the verb or a review", async () => {
     const { send, logIn, world } = await serve();

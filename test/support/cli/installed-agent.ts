@@ -5,9 +5,11 @@ import { readStatus } from "../../../src/core/plan/inventory/stored-status.ts";
 import { realCluster } from "../cluster/real-cluster.ts";
 import { startGitServer } from "../git/git-server.ts";
 import { kubectl } from "../kubectl/kubectl.ts";
+import { freePorts } from "../real/free-ports.ts";
 import { pathWith } from "../real/programs.ts";
 import { writeKubeconfig } from "../real/write-kubeconfig.ts";
 import { eventually } from "../runner/eventually.ts";
+import { startRoundRobin } from "../web/round-robin.ts";
 import { lockstep, MAIN, type RunningLockstep, spawnLockstep } from "./run-lockstep.ts";
 import { type ConfigChange, openWorkspace, type Workspace } from "./workspace.ts";
 
@@ -15,10 +17,12 @@ type AgentChange = ConfigChange & { readonly env?: Readonly<Record<string, strin
 
 /**
  * An agent with the roles that `lockstep install` generates, and a Git server that can fail. Like a
- * rescheduled pod, each start has an empty work directory. The caller must close it.
+ * rescheduled pod, each start has an empty work directory. Two replicas are behind a round-robin proxy
+ * at `workspace.pageUrl`. The caller must close it.
  */
 export async function openInstalledAgent(
   change: AgentChange | ((workspace: Workspace) => Promise<AgentChange>),
+  { hasTwoReplicas = false } = {},
 ) {
   const workspace = await openWorkspace();
   const { source, stack, ...extras } =
@@ -38,21 +42,42 @@ export async function openInstalledAgent(
     source: { url: `${server.url}/repository.git`, tokenEnv: "GIT_TOKEN", ...source },
     stack: { schedule: "* * * * * *", ...stack },
   };
-  await workspace.configure({ ...config, cluster: { kubeconfig } });
-  await rename(join(folder, "agent.config.yaml"), join(folder, "installed.yaml"));
+  const ports = hasTwoReplicas ? await freePorts(4) : [];
+  const pagePorts = ports.slice(0, 2);
+  const replicas = hasTwoReplicas
+    ? pagePorts.map((port, index) => ({
+        workDir: join(workDir, String(index)),
+        page: `127.0.0.1:${port}`,
+        probes: `127.0.0.1:${ports[index + 2]}`,
+        pageUrl: workspace.pageUrl,
+      }))
+    : [{}];
+  const files = ["installed.yaml", "installed-second.yaml"].slice(0, replicas.length);
+  for (const [index, file] of files.entries()) {
+    const agent = { ...config.agent, ...replicas[index] };
+    await workspace.configure({ ...config, agent, cluster: { kubeconfig } });
+    await rename(join(folder, "agent.config.yaml"), join(folder, file));
+  }
   await workspace.configure(config);
-  let agent: RunningLockstep | undefined;
+  const proxy = hasTwoReplicas
+    ? await startRoundRobin(pagePorts, Number(new URL(workspace.pageUrl).port))
+    : undefined;
+  let agents: readonly RunningLockstep[] = [];
+
+  function output(): string {
+    return agents.map((each) => each.output()).join("");
+  }
 
   async function stop(signal: "SIGTERM" | "SIGKILL" = "SIGTERM"): Promise<void> {
-    agent?.signal(signal);
-    await agent?.exited;
+    for (const each of agents) each.signal(signal);
+    await Promise.all(agents.map(async ({ exited }) => exited));
   }
   async function run(commandLine: string, main = MAIN) {
     return lockstep(commandLine.split(" "), { folder, env, main });
   }
   async function until(what: string, check: () => Promise<boolean>): Promise<void> {
     await eventually(what, check, { timeoutMs: 40_000 }).catch(async (error) => {
-      throw new Error(`${error.message}\n${agent?.output().slice(-4000)}`);
+      throw new Error(`${error.message}\n${output().slice(-4000)}`);
     });
   }
   async function statusOf(name = "shop") {
@@ -67,7 +92,9 @@ export async function openInstalledAgent(
     stop,
     until,
     statusOf,
-    output: () => agent?.output() ?? "",
+    output,
+    /** With two replicas: their own pages, without the proxy. */
+    replicaUrls: pagePorts.map((port) => `http://127.0.0.1:${port}`),
     /** Grants the roles that this build generates, and returns the agent's token. */
     async install(main = MAIN): Promise<string> {
       const roles = await run("install", main);
@@ -84,12 +111,9 @@ export async function openInstalledAgent(
     async restart(main = MAIN): Promise<void> {
       await stop();
       await rm(workDir, { recursive: true, force: true });
-      agent = spawnLockstep(["run", "--config", "installed.yaml"], {
-        folder,
-        env,
-        main,
-        timeoutMs: 0,
-      });
+      agents = files.map((file) =>
+        spawnLockstep(["run", "--config", file], { folder, env, main, timeoutMs: 0 }),
+      );
     },
     setGitDown(isDown: boolean): void {
       server.intercept = (_, response) => isDown && Boolean(response.writeHead(503).end());
@@ -103,6 +127,7 @@ export async function openInstalledAgent(
     kubectl: async (...args: string[]) => (await kubectl(["-n", namespace, ...args])).stdout,
     async close(): Promise<void> {
       await stop("SIGKILL");
+      proxy?.close();
       await server.close();
       await workspace.close();
     },

@@ -144,9 +144,9 @@ const KEEPING_CHILDREN_MAX = 5;
 /** The statuses of the first descendants that warn of an object that this rollback has left as it is. */
 export function listKeepingChildren(
   { since }: Pick<StoredRollback, "since">,
-  states: ChildStates | undefined,
+  statuses: readonly StackStatus[],
 ): readonly StackStatus[] {
-  return listStatuses(states)
+  return statuses
     .filter(
       ({ lints, objects, rollback }) =>
         rollback?.since === since &&

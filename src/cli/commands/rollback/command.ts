@@ -1,4 +1,5 @@
 import {
+  type FollowOptions,
   followRollback,
   type RollbackProgress,
   requestRollback,
@@ -10,6 +11,7 @@ import {
 import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
 import { withDeadline } from "../../../agent/runtime/timers.ts";
 import { declaresChildren } from "../../../core/config/children/tree.ts";
+import { ServerError, tolerate } from "../../../core/model/base/errors.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import {
   type ChosenRollback,
@@ -26,7 +28,10 @@ import {
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../../core/report/status/empty-status.ts";
-import type { InvocationOf } from "../../invocation/invocation.ts";
+import type { ClockPort } from "../../../ports/clock-port.ts";
+import type { CommandRun, InvocationOf } from "../../invocation/invocation.ts";
+import { showDocument } from "../../output/document.ts";
+import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES, hasStackError } from "../../output/exit-code.ts";
 import { startProgress } from "../../progress/display.ts";
 import {
@@ -51,12 +56,16 @@ export async function rollBackStack(invocation: InvocationOf<"rollback">): Promi
   return exitCode;
 }
 
-interface PreparedRollback {
-  readonly request: RollbackRequest;
-  readonly choice: Exclude<RollbackChoice, { kind: "refused" }>;
+export interface RollbackDocuments {
   readonly planned: RollbackDocument;
   /** `planned`, with the hooks that are active now. */
   readonly preview: RollbackDocument;
+}
+
+interface SelectedRollback {
+  readonly request: RollbackRequest;
+  readonly choice: Exclude<RollbackChoice, { kind: "refused" }>;
+  readonly storedStatus: StackStatus | undefined;
 }
 
 /** Chooses and plans a rollback, and writes nothing. @throws {AgentError} */
@@ -64,7 +73,22 @@ export async function prepareRollback(
   stack: Reconciler,
   invocation: InvocationOf<"rollback">,
   requestedBy: string | undefined,
-): Promise<Parsed<PreparedRollback>> {
+  knownChoice?: Parsed<SelectedRollback>,
+): Promise<Parsed<SelectedRollback & RollbackDocuments>> {
+  const chosen = knownChoice ?? (await chooseRollbackOf(stack, invocation, requestedBy));
+  if (!chosen.ok) return chosen;
+  const { choice, storedStatus } = chosen.value;
+  const planned = await describeRollback(stack, choice, storedStatus, invocation);
+  const preview = { ...planned, ...describeActiveHooks(planned.plan ?? storedStatus) };
+  return { ok: true, value: { ...chosen.value, planned, preview } };
+}
+
+/** @throws {AgentError} */
+export async function chooseRollbackOf(
+  stack: Reconciler,
+  invocation: InvocationOf<"rollback">,
+  requestedBy: string | undefined,
+): Promise<Parsed<SelectedRollback>> {
   const { command, context } = invocation;
   await requireStackInCluster([identityOfStack(stack.setup)]);
   const storedStatus = await stack.state.readStatus();
@@ -90,9 +114,7 @@ export async function prepareRollback(
   const targetProblem =
     choice.kind === "chosen" ? findTargetProblem(stack, choice, storedStatus) : undefined;
   if (targetProblem !== undefined) return { ok: false, problems: [targetProblem] };
-  const planned = await describeRollback(stack, choice, storedStatus, invocation);
-  const preview = { ...planned, ...describeActiveHooks(planned.plan ?? storedStatus) };
-  return { ok: true, value: { request, choice, planned, preview } };
+  return { ok: true, value: { request, choice, storedStatus } };
 }
 
 async function rollBack(stack: Reconciler, invocation: InvocationOf<"rollback">): Promise<number> {
@@ -102,28 +124,61 @@ async function rollBack(stack: Reconciler, invocation: InvocationOf<"rollback">)
     : await (await context.inspect(loaded.config)).findUser();
   const prepared = await prepareRollback(stack, invocation, user);
   if (!prepared.ok) return invocation.reject(prepared.problems);
-  const { request, choice, planned: plannedDocument, preview } = prepared.value;
-  const { rollback } = choice;
-  async function readChildren(): Promise<Pick<RollbackDocument, "children">> {
-    const states = await readDescendantStates(stack.setup.config, invocation);
-    return findChildrenToRollBack(stack.setup.config, plannedDocument, states);
+  const { request, choice } = prepared.value;
+  return carryOutRollback(invocation, prepared.value, {
+    clock: stack.setup.ports.clock,
+    async request() {
+      if (choice.kind === "chosen") await requestRollback(stack, request, choice.rollback);
+      return { ok: true, value: prepared.value.planned.rollback };
+    },
+    follow: async (options) => followRollback(stack, choice.rollback, options),
+    readChildren: async () =>
+      listStatuses(await readDescendantStates(stack.setup.config, invocation)),
+  });
+}
+
+/** The steps of a planned rollback, in the cluster or through an agent's page. */
+interface RollbackSteps {
+  readonly clock: ClockPort;
+  /** @returns the rollback as it is stored. */
+  request(): Promise<Parsed<RollbackDocument["rollback"]>>;
+  follow(options: FollowOptions): Promise<RollbackProgress | undefined>;
+  /** The stored statuses of the stack's descendants. */
+  readChildren(): Promise<readonly StackStatus[]>;
+}
+
+/** Prints the plan, takes the steps and prints the outcome. @returns the exit code. @throws {AgentError} */
+export async function carryOutRollback(
+  run: CommandRun<"rollback">,
+  { planned, preview }: RollbackDocuments,
+  steps: RollbackSteps,
+): Promise<number> {
+  const { command, context } = run;
+  if (command.isDryRun || command.output === "text") {
+    showDocument(command, preview, context, renderPreview);
   }
-  if (command.isDryRun || command.output === "text") invocation.show(preview, renderPreview);
   if (command.isDryRun) return preview.obstacles ? EXIT_CODES.notInSync : EXIT_CODES.success;
   if (context.signal.aborted) return EXIT_CODES.notInSync;
-  if (choice.kind === "chosen") await requestRollback(stack, request, rollback);
-  const { outcome, status, descendantStatuses } = await waitForRollback(
-    stack,
-    rollback,
-    invocation,
-  );
+  const stored = await steps.request();
+  if (!stored.ok) return showValidationErrors(command, stored.problems, context);
+  const rollback = stored.value;
+  const { outcome, status, descendantStatuses } = await waitForRollback(planned.name, steps, run);
+  // After a timeout or an interrupt, no further request may delay the exit.
+  const readsChildren = outcome !== "in-progress" && planned.children !== undefined;
+  const children = readsChildren
+    ? await steps.readChildren().catch(tolerate(ServerError))
+    : undefined;
   const descendants =
-    outcome === "rolled-back"
-      ? listKeepingChildren(rollback, await readDescendantStates(stack.setup.config, invocation))
-      : descendantStatuses;
-  const result = { ...plannedDocument, outcome, stacks: [status, ...descendants] };
-  const activeHooks = await rereadActiveHooks(result, readChildren);
-  invocation.show({ ...result, ...activeHooks }, renderOutcome);
+    outcome === "rolled-back" ? listKeepingChildren(rollback, children ?? []) : descendantStatuses;
+  const result = {
+    ...planned,
+    rollback,
+    outcome,
+    stacks: [status, ...descendants],
+    ...describeActiveHooks(status),
+    ...(children && { children: withActiveHooks(planned.children ?? [], children) }),
+  };
+  showDocument(command, result, context, renderOutcome);
   return chooseExitCode(outcome, status, rollback);
 }
 
@@ -148,20 +203,22 @@ async function describeRollback(
   return addPlans(described, { stack, rollback: choice.rollback, states }, invocation);
 }
 
-/** The hooks that are active at the end of the command. Some may have finished since the plan. */
-async function rereadActiveHooks(
-  { children = [], outcome, stacks: [status] }: RollbackDocument,
-  readChildren: () => Promise<Pick<RollbackDocument, "children">>,
-): Promise<Pick<RollbackDocument, "activeHooks" | "children">> {
-  // After a timeout or an interrupt, no further request may delay the exit.
-  const mayRead = outcome !== "in-progress" && children.some(({ activeHooks }) => activeHooks);
-  return { ...describeActiveHooks(status), ...(mayRead && (await readChildren())) };
+/** The children with the hooks that are active at the end of the command. Some may have finished since the plan. */
+function withActiveHooks(
+  children: NonNullable<RollbackDocument["children"]>,
+  statuses: readonly StackStatus[],
+): NonNullable<RollbackDocument["children"]> {
+  const byName = new Map(statuses.map((each) => [each.name, each]));
+  return children.map((each) => {
+    const { activeHooks: _, ...child } = each;
+    return { ...child, ...describeActiveHooks(byName.get(child.name)) };
+  });
 }
 
 function chooseExitCode(
   outcome: RollbackProgress["outcome"],
   status: StackStatus,
-  { to: targetCommit }: StoredRollback,
+  { to: targetCommit }: Pick<StoredRollback, "to">,
 ): number {
   if (outcome === "rolled-back") return EXIT_CODES.success;
   const isBlockedByStackError =
@@ -210,19 +267,19 @@ function findTargetProblem(
 }
 
 async function waitForRollback(
-  stack: Reconciler,
-  rollback: StoredRollback,
-  { command, context }: InvocationOf<"rollback">,
+  name: string,
+  steps: RollbackSteps,
+  { command, context }: CommandRun<"rollback">,
 ): Promise<RollbackProgress> {
   const progress = startProgress(context);
-  let status = emptyStatus(stack.setup.config.name);
+  let status = emptyStatus(name);
   function onStatus(next: StackStatus): void {
     status = next;
     progress.show(next);
   }
   const limit = { timeoutMs: command.timeoutMs, signal: context.signal };
-  const result = await withDeadline(stack.setup.ports.clock, limit, async (signal) =>
-    followRollback(stack, rollback, { signal, onStatus }),
+  const result = await withDeadline(steps.clock, limit, async (signal) =>
+    steps.follow({ signal, onStatus }),
   ).finally(() => progress.end());
   return result ?? { outcome: "in-progress", status, descendantStatuses: [] };
 }

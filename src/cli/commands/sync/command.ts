@@ -19,7 +19,8 @@ import { withVerdict } from "../../../core/report/verdict/assessment.ts";
 import type { CommandOf } from "../../arguments/command.ts";
 import { oneStackRequiredProblem } from "../../arguments/problems.ts";
 import type { OpenedStack } from "../../context/command-context.ts";
-import { Invocation, type InvocationOf } from "../../invocation/invocation.ts";
+import { type CommandRun, Invocation, type InvocationOf } from "../../invocation/invocation.ts";
+import { showDocument } from "../../output/document.ts";
 import { chooseExitCode } from "../../output/exit-code.ts";
 import { type ProgressDisplay, startProgress } from "../../progress/display.ts";
 import { renderStatusOrOverview } from "../../status/overview.ts";
@@ -60,7 +61,15 @@ export async function syncStacks(selection: InvocationOf<"sync">): Promise<numbe
       );
     })
     .finally(() => progress.end());
-  invocation.show({ stacks }, (document, view) => {
+  return printSyncResult(stacks, invocation);
+}
+
+/** @returns the exit code. */
+export function printSyncResult(
+  stacks: readonly StackStatus[],
+  { command, context }: CommandRun<"sync">,
+): number {
+  showDocument(command, { stacks }, context, (document, view) => {
     const timeouts = stacks
       .filter(({ timedOut }) => timedOut === true)
       .map(({ name }) => `${name}: timed out after ${durationText(command.timeoutMs)}\n`);

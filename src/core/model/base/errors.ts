@@ -236,3 +236,16 @@ export class ListenError extends AgentError {
 export function stackTraceOf(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
+
+/** A command's failure to use an agent's page. If the agent itself failed, `code` is that of its error. */
+export class ServerError extends AgentError {
+  override readonly name = "ServerError";
+  readonly code: string;
+  readonly retry: Retry;
+
+  constructor(code: string, message: string) {
+    super(message);
+    this.code = code;
+    this.retry = ["unreachable", "throttled"].includes(code) ? "after-wait" : "after-change";
+  }
+}

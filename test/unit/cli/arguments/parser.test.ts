@@ -18,7 +18,7 @@ function formatParsed(parsed: Parsed<Command>): string {
 
 const DEFAULTS = "config=agent.config.yaml output=text";
 const COMMANDS =
-  "run, sync, plan, graph, status, wait, fleet, history, drift, blame, consumers, adopt, validate, suspend, resume, rollback, hotfix, restart, retry, release, disown, cluster, demo, init, check, install, version, completion";
+  "run, sync, plan, graph, status, wait, fleet, history, drift, blame, consumers, adopt, validate, suspend, resume, rollback, hotfix, restart, retry, login, logout, release, disown, cluster, demo, init, check, install, version, completion";
 
 describe("a valid command line", () => {
   test.each([
@@ -271,6 +271,8 @@ Options:
   --context <name>            the kubeconfig context to use
   --kubeconfig <file>         the kubeconfig file to use
   --agent <namespace>         use the agent installed there, or namespace/name, instead of a file
+  --server <url>              use the page of a running agent, instead of a file and a kubeconfig
+  --ca-file <file>            with --server, more CA certificates to trust
   -h, --help                  print this help
 
 Commands:
@@ -297,6 +299,9 @@ Commands:
                               to Git
   restart [options] <id>      replace the pods of a workload, without applying a held change
   retry [options] <stack>     run a stack's failed hooks and tests again
+  login [options] [url]       log in to the page of an agent with a browser, for commands with
+                              --server
+  logout [url]                end the login to the page of an agent
   release [options] <id>      stop managing an object or a stack, without deleting it
   disown [options] <id>       remove the owner references that Wave added to a Secret or ConfigMap
   cluster                     run only the embedded cluster, for kubectl, until it is stopped
@@ -338,4 +343,6 @@ Global Options:
   --context <name>          the kubeconfig context to use
   --kubeconfig <file>       the kubeconfig file to use
   --agent <namespace>       use the agent installed there, or namespace/name, instead of a file
+  --server <url>            use the page of a running agent, instead of a file and a kubeconfig
+  --ca-file <file>          with --server, more CA certificates to trust
 `;

@@ -1,0 +1,199 @@
+import {
+  confirmPrune,
+  confirmReset,
+  requestSync,
+  suspendStack,
+} from "../../agent/operations/controls.ts";
+import { requestRollback } from "../../agent/operations/rollback.ts";
+import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
+import type { StackRegistry } from "../../agent/stacks/registry.ts";
+import type { AgentConfig } from "../../core/config/agent-config.ts";
+import { parseDuration } from "../../core/config/values/duration.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import type { Parsed } from "../../core/model/base/problem.ts";
+import { activeSuspension } from "../../core/plan/inventory/state-config-map.ts";
+import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import { HOTFIX_MS_MAX } from "../../core/plan/policy/hotfix-request.ts";
+import { describeActor, findConfirmation } from "../../core/report/documents/actions.ts";
+import type { ActionRequest, ActionResult, CommandRequest } from "../../ports/stack-actions.ts";
+import { invalid } from "../arguments/problems.ts";
+import { isEndTime } from "../arguments/validation.ts";
+import type { CommandContext } from "../context/command-context.ts";
+import { Invocation } from "../invocation/invocation.ts";
+import { changeHotfix, type HotfixOutcome } from "./hotfix.ts";
+import { fetchIfBehind } from "./page-queries.ts";
+import { readDescendantStates } from "./rollback/children.ts";
+import { chooseRollbackOf, prepareRollback, type RollbackDocuments } from "./rollback/command.ts";
+import { describeChoice } from "./rollback/output.ts";
+import { resume, type SuspensionResult, suspensionOf } from "./suspend.ts";
+import { findHeldChildren, type StackSuspension, suspendOrResumeOne } from "./suspend-all.ts";
+
+/** The longest wait of one request, which a proxy may end after a minute. */
+const WAIT_MS_MAX = 45_000;
+
+type SuspensionAnswer =
+  | SuspensionResult
+  | { readonly own: StackSuspension; readonly children: readonly StackSuspension[] };
+
+/** What a command with `--server` gets for each verb, and prints as a local one would. */
+export interface CommandResults {
+  readonly suspend: SuspensionAnswer;
+  readonly resume: SuspensionAnswer;
+  readonly hotfix: HotfixOutcome;
+  /** Send `plan` back to store the rollback. It is absent if that is stored already. */
+  readonly rollback: RollbackDocuments & { readonly plan?: string };
+  readonly sync: null;
+  readonly confirm: null;
+}
+
+interface CommandAction {
+  readonly stack: Reconciler;
+  readonly request: ActionRequest;
+  readonly options: CommandRequest;
+  readonly running: StackRegistry;
+  readonly config: AgentConfig;
+  readonly context: CommandContext;
+  /** Checks the user's right on the stacks of a commit. @returns `undefined` if the action may go on. */
+  readonly checkReach: (target: string) => Promise<ActionResult | undefined>;
+}
+
+/** Like a command, and unlike a button, these ask nothing. `undefined` for a verb that has one form only. */
+export async function actAsCommand(action: CommandAction): Promise<ActionResult | undefined> {
+  const actions: Partial<Record<string, (typeof ACTIONS)[keyof CommandResults]>> = ACTIONS;
+  return actions[action.request.verb]?.(action);
+}
+
+const ACTIONS: Record<keyof CommandResults, (action: CommandAction) => Promise<ActionResult>> = {
+  async suspend({ stack, request, options, context }) {
+    const { until } = request;
+    if (until !== undefined && !isEndTime(until)) return refuse("--until", "is invalid");
+    const command = { ...commandOf(request), name: "suspend", until } as const;
+    const suspension = suspensionOf(command, context.now());
+    if (options.isForAll === true) {
+      const own = await suspendOrResumeOne(stack, suspension);
+      return answer({ own, children: [] }, own.isChanged === true);
+    }
+    await suspendStack(stack, suspension);
+    return answer({ stack: request.stack, suspension });
+  },
+
+  async resume(action) {
+    const { stack, request, options, context } = action;
+    const { content } = await stack.state.read();
+    const isSuspended = activeSuspension(content, context.now()) !== undefined;
+    const rollback = parseRollback(content.rollback);
+    const endsRollback = rollback !== undefined && !isSuspended && options.isForAll !== true;
+    const denial = await action.checkReach((endsRollback ? undefined : rollback?.to) ?? "tip");
+    if (denial !== undefined) return denial;
+    if (options.isForAll !== true) {
+      const result = { stack: request.stack, suspension: undefined, ...(await resume(stack)) };
+      return answer(result, isSuspended || endsRollback);
+    }
+    const states = await readDescendantStates(
+      stack.setup.config,
+      invocationOf(action, commandOf(request)),
+    );
+    const children = findHeldChildren([...(states?.values() ?? [])], context.now());
+    const own = await suspendOrResumeOne(stack, undefined);
+    return answer({ own, children }, own.isChanged === true);
+  },
+
+  async hotfix({ stack, request, options, context }) {
+    const afterMs = parseDuration(request.for ?? "2h") ?? 0;
+    if (afterMs === 0 || afterMs > HOTFIX_MS_MAX) return refuse("--for", "is invalid");
+    const outcome = await changeHotfix(stack, context.signal, {
+      id: request.object ?? "",
+      durationMs: request.end === true ? undefined : afterMs,
+      reason: `started ${describeActor(request)}`,
+      timeoutMs: Math.min(options.timeoutMs ?? WAIT_MS_MAX, WAIT_MS_MAX),
+    });
+    return outcome.ok ? answer(outcome.value, outcome.value.result !== "none") : reject(outcome);
+  },
+
+  async rollback(action) {
+    const { stack, request, options, context } = action;
+    const invocation = invocationOf(action, {
+      ...commandOf(request),
+      name: "rollback",
+      to: request.to,
+      isDryRun: options.isDryRun === true,
+      timeoutMs: options.timeoutMs ?? WAIT_MS_MAX,
+    } as const);
+    const user = options.isDryRun === true ? undefined : request.user;
+    const chosen = await chooseRollbackOf(stack, invocation, user);
+    if (!chosen.ok) return reject(chosen);
+    const { choice } = chosen.value;
+    const denial = await action.checkReach(choice.rollback.to);
+    if (denial !== undefined) return denial;
+    const plan = context.sha256(JSON.stringify({ ...choice.rollback, since: "" }));
+    if (request.plan === undefined) {
+      const prepared = await prepareRollback(stack, invocation, user, chosen);
+      if (!prepared.ok) return reject(prepared);
+      const { planned, preview } = prepared.value;
+      return answer({ planned, preview, ...(choice.kind === "chosen" && { plan }) }, false);
+    }
+    if (request.plan !== plan || choice.kind !== "chosen") {
+      const message = `stack ${request.stack}: nothing was changed, because another rollout has just begun; run the command again`;
+      throw new ClusterError("conflict", message);
+    }
+    await requestRollback(stack, chosen.value.request, choice.rollback);
+    const planned = describeChoice(request.stack, choice);
+    return answer({ planned, preview: planned });
+  },
+
+  async sync({ stack, options, running, checkReach }) {
+    await stack.source.fetch();
+    const { tip } = stack.source;
+    // The wait that follows reports why Git cannot be read.
+    if (tip === "") return answer(null, false);
+    const denial = await checkReach(tip);
+    if (denial !== undefined) return denial;
+    // Only a stack that the user has named is approved.
+    if (options.isForAll !== true) await requestSync(stack, tip);
+    fetchIfBehind(running, stack.setup.config, tip);
+    running.relayFetch?.();
+    return answer(null);
+  },
+
+  async confirm({ stack, options: { confirmedPrune, confirmedReset }, checkReach }) {
+    const status = await stack.state.readStatus();
+    const { kind, commit = "" } = (status && findConfirmation(status)) ?? {};
+    const typed = kind === "reset" ? confirmedReset : confirmedPrune;
+    if (kind === undefined || typed === undefined || !commit.startsWith(typed)) {
+      const where = confirmedPrune === undefined ? "--confirm-reset" : "--confirm-prune";
+      const what = `the stack ${stack.setup.config.name} does not ask for this confirmation, nothing was confirmed`;
+      return reject(invalid(where, what, kind === undefined ? "" : `--confirm-${kind} ${commit}`));
+    }
+    const denial = await checkReach(commit);
+    if (denial !== undefined) return denial;
+    return (await (kind === "prune" ? confirmPrune : confirmReset)(stack, commit))
+      ? answer(null)
+      : refuse(`--confirm-${kind}`, `${typed} is not the latest commit, nothing was confirmed`);
+  },
+};
+
+/** The reason names the user wherever it is shown. */
+function commandOf(request: ActionRequest) {
+  const reason = describeActor(request);
+  return { config: "", output: "json", stack: request.stack, reason } as const;
+}
+
+function invocationOf<Options extends Invocation["command"]>(
+  { stack, config, context }: CommandAction,
+  command: Options,
+): Invocation<Options> {
+  return new Invocation(command, { config, stacks: [stack.setup.config] }, context);
+}
+
+/** @param isChanged Only a change is recorded among the stack's actions. */
+function answer(value: CommandResults[keyof CommandResults], isChanged = true): ActionResult {
+  return { outcome: isChanged ? "done" : "planned", message: "", document: { ok: true, value } };
+}
+
+function reject(document: Parsed<never>): ActionResult {
+  return { outcome: "refused", message: "", document };
+}
+
+function refuse(where: string, what: string): ActionResult {
+  return reject(invalid(where, what, ""));
+}

@@ -1,0 +1,342 @@
+import { LRUCache } from "lru-cache";
+import pLimit from "p-limit";
+import { z } from "zod";
+import { asksForConfirmation, ConfirmationWait } from "../../agent/operations/confirmation-wait.ts";
+import { readHistory } from "../../agent/operations/history.ts";
+import { checkRollback, type RollbackProgress } from "../../agent/operations/rollback.ts";
+import { readStatusWithLiveness } from "../../agent/operations/status.ts";
+import { isSyncFinished, withLocalErrors } from "../../agent/operations/sync.ts";
+import { checkCommit, type WaitProgress } from "../../agent/operations/wait.ts";
+import { Reconciler } from "../../agent/reconcile/reconciler.ts";
+import type { StackSetup } from "../../agent/runtime/setup.ts";
+import { withDeadline } from "../../agent/runtime/timers.ts";
+import { NO_SOURCE } from "../../agent/source/no-source.ts";
+import { StackRegistry } from "../../agent/stacks/registry.ts";
+import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
+import { declaresChildren } from "../../core/config/children/tree.ts";
+import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
+import type { Parsed } from "../../core/model/base/problem.ts";
+import { objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
+import type { HistoryDocument } from "../../core/report/documents/history-document.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { StackQueries, StackQuery, StackQueryName } from "../../ports/stack-queries.ts";
+import { invalid } from "../arguments/problems.ts";
+import { findChildrenFromState, listChildStates } from "../context/children/recorded.ts";
+import type { CommandContext } from "../context/command-context.ts";
+import { requireNamedStack, selectStacks } from "../context/config.ts";
+import { resolveId } from "../context/object-ids.ts";
+import { Invocation } from "../invocation/invocation.ts";
+import { requireOneManagedMatch } from "./hotfix.ts";
+import { readStatusReport, type StatusReport } from "./status.ts";
+import { readDescendantStatuses, readFinalDescendantStatuses } from "./sync/children.ts";
+import { findRefProblems } from "./wait.ts";
+
+const LIMITS = {
+  concurrency: 4,
+  queued: 200,
+  timeoutMs: 30_000,
+  /** How long after its start a replica may still be looking for its child stacks. */
+  startMs: 120_000,
+  reviewMs: 3_000,
+  ancestries: 2_000,
+} as const;
+
+const flag = z.stringbool().default(false);
+const commitSha = z.string().regex(/^[\da-f]{40}$/);
+const parametersSchema = z.object({
+  namespace: z.string().optional(),
+  command: z.string().default(""),
+  id: z.string().default(""),
+  limit: z.coerce.number().int().min(1).max(100_000).default(20),
+  /** For `status`: only the descendants, as they are stored. */
+  stored: flag,
+  commit: commitSha.default(""),
+  timeoutMs: z.coerce.number().min(0).default(0),
+  to: z.string().default(""),
+  since: z.string().default(""),
+  hasConfirmedPrune: flag,
+  tip: z.string().default(""),
+  statusTip: z.string().default(""),
+  renewedAt: z.string().default(""),
+  laggingSinceMs: z.coerce.number().optional(),
+});
+type QueryParameters = z.output<typeof parametersSchema>;
+
+export interface SyncProgress {
+  readonly status: StackStatus;
+  readonly isFinished: boolean;
+  /** Whether the status still asks for the confirmation that the user has just given. */
+  readonly isStale: boolean;
+  readonly descendants: readonly StackStatus[];
+  readonly holder: string;
+  /** What the next poll must send, because it may reach another replica. An empty `tip` is fetched. */
+  readonly cursor: Pick<QueryParameters, "tip" | "statusTip" | "renewedAt" | "laggingSinceMs">;
+}
+
+export interface QueryAnswers {
+  readonly status: StatusReport;
+  readonly history: HistoryDocument;
+  /** The topmost selected stacks. */
+  readonly selection: readonly string[];
+  readonly owner: { readonly stack: string; readonly id: string };
+  readonly "commit-progress": WaitProgress;
+  readonly "rollback-progress": RollbackProgress & { readonly isAcknowledged: boolean };
+  readonly "sync-progress": SyncProgress;
+}
+
+interface QueryRun {
+  /** On the selected stacks that the user may see. It opens them without Git. */
+  readonly invocation: Invocation;
+  readonly parameters: QueryParameters;
+  readonly running: StackRegistry;
+  /** The running setup of the named stack. @throws {ClusterError} */
+  readonly setupOf: () => StackSetup;
+  /** Whether a revision includes a commit, which never changes. */
+  readonly ancestries: LRUCache<string, boolean>;
+}
+
+/** Answers the commands with `--server`. Like them it reads the stored state, so every replica says the same. */
+export async function openStackQueries(
+  config: AgentConfig,
+  context: CommandContext,
+): Promise<StackQueries> {
+  const { clock, lease, mask, registry: running } = await context.openManagerPorts(config);
+  // A Git server that hangs must not hold the queries that do not need it.
+  const [clusterQueue, gitQueue] = [pLimit(LIMITS.concurrency), pLimit(LIMITS.concurrency)];
+  const ancestries = new LRUCache<string, boolean>({ max: LIMITS.ancestries });
+  let lackedAtMs = -Infinity;
+  let startEndsAtMs = clock.now() + LIMITS.startMs;
+
+  /** A replica that lacks some children would leave them out of a selection, and would not conceal them. */
+  async function requireAllChildren({ agentNamespace, stacks }: StackSetup): Promise<void> {
+    const { all } = stacks.current;
+    if (clock.now() >= startEndsAtMs || !all.some(declaresChildren)) return;
+    const states = await listChildStates(config, context);
+    const isLacking = findChildrenFromState(all, states, agentNamespace).length > 0;
+    // If they have only just been found, the user's rights were reviewed without them.
+    const mustRetry = isLacking || clock.now() - lackedAtMs < LIMITS.reviewMs;
+    if (isLacking) lackedAtMs = clock.now();
+    if (mustRetry) throw startingError();
+    startEndsAtMs = 0;
+  }
+
+  async function answer({ name, stack, parameters: texts, visible }: StackQuery) {
+    const { data: parameters, error } = parametersSchema.safeParse(texts);
+    if (parameters === undefined) {
+      return invalid(error.issues[0]?.path.join("") ?? "", "is invalid", "");
+    }
+    const { setup } =
+      [...visible, ...config.stacks.map((each) => each.name)]
+        .map((each) => running.get(each))
+        .find((each) => each !== undefined) ?? {};
+    if (setup === undefined) throw startingError();
+    const { all } = setup.stacks.current;
+    const shown = all.filter((each) => visible.has(each.name));
+    const named = shown.find((each) => each.name === stack);
+    if (named === undefined || declaresChildren(named)) await requireAllChildren(setup);
+    if (shown.length === 0) {
+      const expected = "a role with the verb get on stacks.lockstep.dev";
+      return invalid("", "you may see no stack on this server", expected);
+    }
+    // With an id, the namespace is the object's.
+    const namespace = name === "owner" ? undefined : parameters.namespace;
+    const selected = selectStacks(shown, { stack, namespace });
+    if (!selected.ok) return selected;
+    const invocation = new Invocation(
+      { config: "", output: "json", stack, namespace },
+      { config: { ...config, stacks: all }, stacks: selected.value },
+      { ...context, openStack: async (_, each) => ({ stack: openBeside(setup, each), lease }) },
+    );
+    function setupOf(): StackSetup {
+      const found = running.get(stack ?? "")?.setup;
+      if (found === undefined) throw startingError();
+      return found;
+    }
+    return QUERIES[name]({ invocation, parameters, running, setupOf, ancestries });
+  }
+
+  return async (query) => {
+    const queue = ["commit-progress", "sync-progress"].includes(query.name)
+      ? gitQueue
+      : clusterQueue;
+    if (queue.pendingCount >= LIMITS.queued) {
+      throw new ClusterError("throttled", "too many commands are waiting");
+    }
+    const limit = { timeoutMs: LIMITS.timeoutMs, signal: context.signal };
+    const result = await queue(async () =>
+      withDeadline<Parsed<unknown>>(clock, limit, async () => answer(query)),
+    );
+    if (result === undefined) {
+      throw new ClusterError(
+        "unreachable",
+        "the cluster or the repository did not answer the agent",
+      );
+    }
+    return mask.apply(result);
+  };
+}
+
+function startingError(): ClusterError {
+  return new ClusterError("throttled", "the agent is still starting its stacks");
+}
+
+/** Opens a stack as a command does, so that the running one is not disturbed. The caller must close it. */
+function openBeside(setup: StackSetup, config: StackConfig, readsGit = false): Reconciler {
+  const own = setup.readOnlySetupOf(config, readsGit ? {} : { openOtherSource: () => NO_SOURCE });
+  return new Reconciler({ ...own, config }, new StackRegistry());
+}
+
+async function withStack<Result>(
+  stack: Reconciler,
+  use: (stack: Reconciler) => Promise<Result>,
+): Promise<Parsed<Result>> {
+  try {
+    return { ok: true, value: await use(stack) };
+  } finally {
+    await stack.close();
+  }
+}
+
+/** Lets this replica fetch, unless it has the tip. A child may get its commits from an ancestor. */
+export function fetchIfBehind(running: StackRegistry, config: StackConfig, tip: string): void {
+  const parent = config.parent?.sharesCommit === true && running.get(config.parent.name);
+  if (parent) return fetchIfBehind(running, parent.setup.config, tip);
+  const { source } = running.get(config.name) ?? {};
+  if (source?.tip !== tip) source?.fetchTrigger.fire();
+}
+
+const QUERIES: {
+  [Name in StackQueryName]: (run: QueryRun) => Promise<Parsed<QueryAnswers[Name]>>;
+} = {
+  async status({ invocation, parameters, setupOf }) {
+    const { command, context, loaded, topmost } = invocation;
+    if (parameters.stored) {
+      const stacks = await readDescendantStatuses(setupOf().config, invocation);
+      return { ok: true, value: { stacks, offNames: [] } };
+    }
+    const hasChildren = topmost.loaded.stacks.length < loaded.stacks.length;
+    const childStates = hasChildren ? await listChildStates(loaded.config, context) : undefined;
+    const withStates = new Invocation(command, { ...loaded, childStates }, context);
+    return { ok: true, value: await readStatusReport(withStates) };
+  },
+
+  async history({ invocation, parameters: { limit }, running }) {
+    const stacks = await invocation.topmost.withEachStack(async ({ stack: { setup, state } }) =>
+      // Only the running stack has the report branch.
+      readHistory(
+        { setup: running.get(setup.config.name)?.setup ?? setup, state },
+        { limit, mayReadGit: true },
+      ),
+    );
+    return { ok: true, value: { stacks } };
+  },
+
+  async selection({ invocation: { command, loaded, topmost }, parameters }) {
+    const { stacks } = topmost.loaded;
+    const problems = parameters.command === "wait" ? findRefProblems(stacks) : [];
+    if (problems.length > 0) return { ok: false, problems };
+    const named = requireNamedStack({ ...command, name: parameters.command }, loaded);
+    return named.ok ? { ok: true, value: stacks.map(({ name }) => name) } : named;
+  },
+
+  async owner({ invocation: { context, loaded }, parameters, running }) {
+    const full = await resolveId(parameters.id, parameters.namespace, loaded.config, context);
+    if (!full.ok) return full;
+    const wanted = parseObjectId(full.value);
+    const matches = loaded.stacks.flatMap((stack) =>
+      (running.get(stack.name)?.status.objects ?? []).flatMap(({ id }) => {
+        const withoutNamespace = parseObjectId(id);
+        const ids = [id, withoutNamespace && objectKey({ ...withoutNamespace, namespace: "" })];
+        return wanted && ids.includes(objectKey(wanted)) ? { id, stack } : [];
+      }),
+    );
+    if (matches.length === 0) {
+      const expected = "an object that Lockstep has applied";
+      return invalid(full.value, "is not managed by any selected stack", expected);
+    }
+    const match = requireOneManagedMatch(full.value, matches);
+    return match.ok
+      ? { ok: true, value: { ...match.value, stack: match.value.stack.name } }
+      : match;
+  },
+
+  async "commit-progress"({ parameters: { commit, timeoutMs }, setupOf, ancestries }) {
+    if (commit === "") return invalid("commit", "is missing", "");
+    const setup = setupOf();
+    let unknown: WaitProgress | undefined;
+    async function isAncestor(revision: string, status: StackStatus): Promise<boolean> {
+      unknown = { status, hasCommit: undefined, isRolledOut: false };
+      const key = `${setup.config.source.url} ${commit} ${revision}`;
+      if (!ancestries.has(key)) {
+        const source = setup.openOtherSource(setup.config);
+        try {
+          await source.findTip();
+          ancestries.set(key, (await source.relate(commit, revision)) === "ancestor");
+        } finally {
+          await source.close();
+        }
+      }
+      return ancestries.get(key) === true;
+    }
+    const deadlineMs = setup.ports.clock.now() + timeoutMs;
+    const value = await checkCommit(setup, { commit, deadlineMs, isAncestor }).catch(
+      (error: unknown) => {
+        if (unknown && error instanceof SourceError && error.retry === "after-wait") return unknown;
+        throw error;
+      },
+    );
+    return { ok: true, value };
+  },
+
+  async "rollback-progress"({ parameters: { since, to }, setupOf }) {
+    const setup = setupOf();
+    return withStack(openBeside(setup, setup.config), async (stack) =>
+      checkRollback(stack, { since, to }),
+    );
+  },
+
+  async "sync-progress"(run) {
+    const setup = run.setupOf();
+    return withStack(openBeside(setup, setup.config, true), async (stack) => checkSync(stack, run));
+  },
+};
+
+/** Fetches again if the leader has moved on to another commit, because it will not report on the known one. */
+async function findTip(
+  stack: Reconciler,
+  status: StackStatus,
+  { statusTip, tip }: QueryParameters,
+): Promise<string> {
+  if (tip !== "" && [statusTip, tip].includes(status.tip)) return tip;
+  await stack.source.fetch();
+  return stack.source.tip;
+}
+
+/** One round of the wait that a local `sync` has while an agent holds the Lease. */
+async function checkSync(
+  stack: Reconciler,
+  { invocation, parameters, running }: QueryRun,
+): Promise<SyncProgress> {
+  const { watch = { state: "unwatched", asOf: "", holder: "" } } =
+    (await readStatusWithLiveness(stack)) ?? {};
+  const status = (await stack.state.readStatus()) ?? stack.status;
+  const tip = await findTip(stack, status, parameters);
+  const hasFailed = stack.errors.has("source");
+  if (!hasFailed) fetchIfBehind(running, stack.setup.config, tip);
+  const confirmation = parameters.hasConfirmedPrune
+    ? new ConfirmationWait(stack, parameters.laggingSinceMs)
+    : undefined;
+  // A killed leader leaves a status too, so none counts until the Lease is renewed during the wait.
+  const renewedAt = parameters.renewedAt || watch.asOf;
+  const hasRenewed = watch.state === "watched" && watch.asOf !== renewedAt;
+  const isDone = hasRenewed && (await isSyncFinished(stack, status, tip));
+  const isFinished = hasFailed || (isDone && (await confirmation?.isOutdated(status)) !== true);
+  return {
+    status: withLocalErrors(stack, status),
+    isFinished,
+    isStale: parameters.hasConfirmedPrune && asksForConfirmation(stack, status),
+    descendants: isFinished ? await readFinalDescendantStatuses(stack, status, invocation) : [],
+    holder: watch.holder,
+    cursor: { tip, statusTip: status.tip, renewedAt, laggingSinceMs: confirmation?.laggingSinceMs },
+  };
+}

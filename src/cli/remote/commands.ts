@@ -1,0 +1,147 @@
+import { pollCommit } from "../../agent/operations/wait.ts";
+import { ServerError, tolerate } from "../../core/model/base/errors.ts";
+import type { PageAddress } from "../../ports/page-client.ts";
+import type { CommandOf } from "../arguments/command.ts";
+import type { SERVER_COMMANDS } from "../arguments/server-options.ts";
+import { showHotfix } from "../commands/hotfix.ts";
+import { printStatuses } from "../commands/status.ts";
+import { renderSuspension } from "../commands/suspend.ts";
+import { printAllSuspensions, type StackSuspension } from "../commands/suspend-all.ts";
+import { followCommit } from "../commands/wait.ts";
+import type { CommandContext } from "../context/command-context.ts";
+import { showDocument } from "../output/document.ts";
+import { showValidationErrors } from "../output/errors.ts";
+import { EXIT_CODES } from "../output/exit-code.ts";
+import { withTextWarnings } from "../output/warnings.ts";
+import { renderHistory } from "../status/history.ts";
+import { RemoteAgent, type RemoteRun } from "./agent.ts";
+import { logIn, logOut } from "./login.ts";
+import { rollBack } from "./rollback.ts";
+import { readSelection, withinTimeout } from "./selection.ts";
+import { sync } from "./sync.ts";
+
+type RemoteName = (typeof SERVER_COMMANDS)[number];
+
+/** The agent reads and decides with the code of the local command, and the same code prints. */
+const REMOTE_HANDLERS: { [Name in RemoteName]: (run: RemoteRun<Name>) => Promise<number> } = {
+  status: showStatus,
+  history: showHistory,
+  wait,
+  sync,
+  rollback: rollBack,
+  suspend: suspendOrResume,
+  resume: suspendOrResume,
+  hotfix,
+  login: logIn,
+  logout: logOut,
+};
+
+/** Runs a command through the page of an agent. @returns the exit code. @throws {ServerError} */
+export async function runOnServer(
+  command: CommandOf<RemoteName>,
+  server: PageAddress,
+  plainContext: CommandContext,
+): Promise<number> {
+  const context = withTextWarnings(command, plainContext);
+  const client = await context.openPage(server);
+  try {
+    const agent = new RemoteAgent(server.url, client, context);
+    return await handle(command.name, { command, context, agent });
+  } finally {
+    await client.close();
+  }
+}
+
+async function handle<Name extends RemoteName>(name: Name, run: RemoteRun<Name>): Promise<number> {
+  return REMOTE_HANDLERS[name](run);
+}
+
+async function showStatus(run: RemoteRun<"status">): Promise<number> {
+  const { agent, command, context } = run;
+  const { stack, namespace } = command;
+  const answer = await agent.query("status", { stack, namespace });
+  if (!answer.ok) return showValidationErrors(command, answer.problems, context);
+  return printStatuses(answer.value, run);
+}
+
+async function showHistory({ agent, command, context }: RemoteRun<"history">): Promise<number> {
+  const { stack, namespace, limit } = command;
+  const answer = await agent.query("history", { stack, namespace, limit });
+  if (!answer.ok) return showValidationErrors(command, answer.problems, context);
+  showDocument(command, answer.value, context, renderHistory);
+  return EXIT_CODES.success;
+}
+
+async function wait(run: RemoteRun<"wait">): Promise<number> {
+  const { agent, command, context } = run;
+  const deadlineMs = context.now() + command.timeoutMs;
+  const selection = await withinTimeout(run, async (signal) =>
+    agent.persist(signal, async () => readSelection(run, signal)),
+  );
+  if (!selection.ok) return showValidationErrors(command, selection.problems, context);
+  const { clock } = agent.client;
+  return followCommit(run, {
+    names: selection.value,
+    deadlineMs,
+    async follow(stack, options) {
+      const { commit, signal } = options;
+      await pollCommit({ clock, log: context.log, stack }, options, async () => {
+        // The two machines' clocks may differ, so the agent gets a duration.
+        const timeoutMs = Math.max(0, deadlineMs - context.now());
+        return agent.poll("commit-progress", { stack, commit, timeoutMs }, signal);
+      });
+    },
+    async readDescendants(stack) {
+      const { stacks } = await agent.poll("status", { stack, stored: true }, context.signal);
+      return stacks;
+    },
+  });
+}
+
+async function suspendOrResume(run: RemoteRun<"suspend" | "resume">): Promise<number> {
+  const { agent, command, context } = run;
+  const { name: verb, stack, namespace } = command;
+  const fields = verb === "suspend" ? { reason: command.reason, until: command.until } : {};
+  // These verbs need no `get`, and without it a stack is in no selection.
+  const selection =
+    stack === undefined || namespace !== undefined
+      ? await readSelection(run)
+      : ({ ok: true, value: [stack] } as const);
+  if (!selection.ok) return showValidationErrors(command, selection.problems, context);
+  const request = { ...fields, command: { isForAll: stack === undefined } };
+  const [own, children]: [StackSuspension[], StackSuspension[]] = [[], []];
+  const failures: unknown[] = [];
+  for (const name of selection.value) {
+    const answer = await agent.run(name, verb, request).catch((error: unknown) => {
+      failures.push(error);
+    });
+    if (answer === undefined) continue;
+    if (!answer.ok) return showValidationErrors(command, answer.problems, context);
+    if ("stack" in answer.value) {
+      context.stdout(renderSuspension(answer.value, command.output));
+      return EXIT_CODES.success;
+    }
+    own.push(answer.value.own);
+    children.push(...answer.value.children);
+  }
+  if (stack !== undefined) {
+    // An unknown name is an invalid argument, as it is for a local command.
+    const named = await readSelection(run).catch(tolerate(ServerError));
+    if (named?.ok === false) return showValidationErrors(command, named.problems, context);
+  }
+  return printAllSuspensions({ own, children, failures }, run);
+}
+
+async function hotfix(run: RemoteRun<"hotfix">): Promise<number> {
+  const { agent, command, context } = run;
+  const { id, stack, namespace, durationMs, reason, timeoutMs } = command;
+  const owner = await agent.query("owner", { stack, namespace, id });
+  if (!owner.ok) return showValidationErrors(command, owner.problems, context);
+  const result = await agent.run(owner.value.stack, "hotfix", {
+    object: owner.value.id,
+    reason,
+    ...(durationMs === undefined ? { end: true } : { for: `${durationMs}ms` }),
+    command: { timeoutMs },
+  });
+  return showHotfix(result, run);
+}
