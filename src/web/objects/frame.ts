@@ -8,6 +8,7 @@ import { type ElementContent, joinWith, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
 import type { WebResponse } from "../http/response.ts";
 import type { Visit } from "../http/route-table.ts";
+import { renderObjectButtons } from "../views/actions.ts";
 import { appearanceOf } from "../views/appearance.ts";
 import { badge } from "../views/badge.ts";
 import { renderHeader } from "../views/header.ts";
@@ -67,6 +68,7 @@ export function showTab(
           badge: badge({ iconName: "alert", tone: "bad" }, "Unknown"),
           sentence: "The stack is not enforced, so this page may be outdated.",
         };
+  const actions = renderObjectButtons(stack, object);
   const paths = {
     Summary: objectPath(name, object.id),
     ...((pods.length > 0 || tab === "Logs") && { Logs: logPath(found) }),
@@ -78,7 +80,7 @@ export function showTab(
   return htmlReply(
     visit,
     { title: tab === "Summary" ? title : `${tab} of ${title}` },
-    renderHeader({ trail: [stackLink(name)], title, ...state }),
+    renderHeader({ trail: [stackLink(name)], title, actions, ...state }),
     html.nav({ class: "tabs", "aria-label": "Views of the object" }, links),
     content,
   );

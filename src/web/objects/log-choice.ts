@@ -22,7 +22,7 @@ export interface LogChoice extends Omit<LogRequest, "sources"> {
   readonly isDownload: boolean;
 }
 
-export function parseLogChoice(query: URLSearchParams): LogChoice {
+export function logChoiceOf(query: URLSearchParams): LogChoice {
   const [isPrevious, isDownload] = [query.has("previous"), query.has("download")];
   return {
     namespace: query.get("namespace") ?? "",

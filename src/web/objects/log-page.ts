@@ -7,7 +7,7 @@ import { html } from "../html/tags.ts";
 import { textResponse } from "../http/response.ts";
 import type { Reply, Visit } from "../http/route-table.ts";
 import { explainDenial, findObject, notFound, showTab } from "./frame.ts";
-import { chooseSources, type LogChoice, parseLogChoice, renderLogForm } from "./log-choice.ts";
+import { chooseSources, type LogChoice, logChoiceOf, renderLogForm } from "./log-choice.ts";
 import { filterLog, type LogBatches, printLog, renderLog } from "./log-lines.ts";
 
 const OPEN_MAX = { logs: 50, containers: 200 };
@@ -24,7 +24,7 @@ export async function showLog(visit: Visit, openLogs: OpenLogs): Promise<Reply> 
   const found = findObject(visit);
   if (found?.inspection === undefined) return notFound(visit);
   const { inspection, pods } = found;
-  const choice = parseLogChoice(visit.query);
+  const choice = logChoiceOf(visit.query);
   const { sources, matchCount, isAnyDenied } = await chooseSources(visit, pods, choice);
   const form = renderLogForm(found, choice);
   const denial = isAnyDenied && explainDenial(visit, "Logs", "the right to get pods/log");

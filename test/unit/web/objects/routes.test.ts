@@ -2,7 +2,7 @@ import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import { describe, expect, test } from "vitest";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
-import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import type { Right } from "../../../../src/web/http/route-table.ts";
 import { objectRoutes } from "../../../../src/web/objects/routes.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
@@ -114,7 +114,7 @@ describe("an object's page", () => {
   test("shows a pod's age and node, and marks only the declared field that differs", async () => {
     const { clock, cluster, get } = await runShop();
     const pod = cluster.objects.get(keyFrom("Pod/shop/web"));
-    const metadata = { ...pod.metadata, creationTimestamp: "1969-12-31T23:55:00Z" };
+    const metadata = { ...objectAt(pod, "metadata"), creationTimestamp: "1969-12-31T23:55:00Z" };
     const env = [{ name: "DB_PASSWORD", value: "another-password" }];
     const containers = [{ name: "app", image: "web:0.9.0", env, tty: true }];
     cluster.onRequest = (line) => {
