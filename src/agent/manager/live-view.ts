@@ -21,6 +21,7 @@ import type { PassStep } from "../apply/executor.ts";
 import type { PassOutcome } from "../reconcile/pass.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { ObjectInspector } from "./inspection.ts";
+import { type ShownStatus, showStatus } from "./shown-status.ts";
 
 /** The stacks as of their last passes, for the status page. It is kept in memory only. */
 export interface LiveView {
@@ -29,8 +30,11 @@ export interface LiveView {
   watch(onChange: () => void): () => void;
 }
 
-/** A stack with its graph, whose edges are described only when the page is read. */
-type StackView = Omit<PageStack, "edges"> & { readonly graph?: Graph | undefined };
+/** A stack with the status of this process. Its edges and the status to show are made only when the page is read. */
+type StackView = Omit<PageStack, "edges"> & {
+  readonly graph?: Graph | undefined;
+  readonly shown?: ShownStatus | undefined;
+};
 
 /** The live view, and the methods that update it. */
 export interface LiveViewStore {
@@ -53,8 +57,9 @@ export function openLiveViewStore(
   const inspector = new ObjectInspector();
   const listeners = new Set<() => void>();
   const edgesOf = memoize((graph: Graph) => describeGraph(graph).edges);
-  const toPage = memoize(({ graph, ...view }: StackView) => ({
+  const toPage = memoize(({ graph, shown, ...view }: StackView) => ({
     ...view,
+    ...(shown && { status: shown.read(), isStandby: shown.isStandby }),
     edges: graph === undefined ? [] : edgesOf(graph),
   }));
   function notify(): void {
@@ -91,6 +96,7 @@ export function openLiveViewStore(
       views.set(name, {
         ...previous,
         status: mask.apply({ ...initialStatus(configs.get(name) ?? { name }), refusals }),
+        shown: undefined,
       });
       notify();
     },
@@ -100,6 +106,7 @@ export function openLiveViewStore(
       views.set(config.name, {
         ...previous,
         status: stack.status,
+        shown: showStatus(stack),
         inspect: (id) => inspector.inspect(stack, id),
         ...(stack.state.current && {
           rollouts: stack.rollouts.historyToStore(stack.state.current.content),

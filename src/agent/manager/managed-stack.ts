@@ -56,6 +56,8 @@ export class ManagedStack {
    * settings stops. Otherwise a replica with the old settings could take it in between.
    */
   #leaseClaim: LeaseClaim | undefined;
+  /** The last commit of another leader that caused a fetch. */
+  #followedCommit = "";
 
   constructor(config: StackConfig, deps: ManagedStackDeps) {
     this.config = config;
@@ -153,8 +155,9 @@ export class ManagedStack {
         },
         lease: undefined,
         slots: this.config.parent && registry.children.sharedPassSlots(clock),
-        onStatus(status, outcome) {
+        onStatus: (status, outcome) => {
           onStatus(stack, status, outcome);
+          this.#followLeader(stack);
           // Tell the parent mid-pass, so that it is not shown as in sync while this child is not.
           if (outcome === undefined) registry.children.onStatus(stack.setup.config);
           previews?.onPassEnded();
@@ -169,6 +172,15 @@ export class ManagedStack {
       await stopPreviews?.();
       await stack.close();
     }
+  }
+
+  /** A standby fetches as soon as the leader records a new commit, so that both show the same manifests and edges. */
+  #followLeader({ elector, followsParent, source, state, status }: Reconciler): void {
+    const commit = state.current?.content.revision ?? "";
+    const isKnown = ["", source.tip, status.revision, this.#followedCommit].includes(commit);
+    if (isKnown || followsParent || elector.otherHolder === undefined) return;
+    this.#followedCommit = commit;
+    source.fetchTrigger.fire();
   }
 
   /** Starts what a parent does for its children besides its passes. */

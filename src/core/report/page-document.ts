@@ -29,6 +29,8 @@ export interface PageStack {
   readonly source: SourceRef & { readonly url: string; readonly path: string };
   /** The configured forge, for links. Without it, the forge is inferred from `source.url`. */
   readonly forge?: ForgeAddress | undefined;
+  /** Whether another replica leads the stack. `lastPassAt`, `passes` and `status.writes` are always this process's. */
+  readonly isStandby?: boolean | undefined;
   /** RFC 3339, when the last pass ended; empty before the first. */
   readonly lastPassAt: string;
   /** The stacks that roll out first, with those that it inherits. */

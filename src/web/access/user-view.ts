@@ -4,7 +4,6 @@ import { ACTION_VERBS, type ActionVerb, LOCAL_VERBS } from "../../core/config/ac
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
-import { DETAILED_STACKS_MAX } from "../../core/report/messages/overview.ts";
 import type { PageDocument, PageStack } from "../../core/report/page-document.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { AccessReviews, UserIdentity } from "../../ports/login-ports.ts";
@@ -90,19 +89,17 @@ export class UserView implements Visitor {
     this.#onChange();
   }
 
-  /** Finds the buttons of the named stack, or of all if the home page shows them in full. */
+  /** Finds the buttons of the named stack. */
   async refreshVerbs(name: string | undefined): Promise<void> {
-    const isDetailed = name === undefined && this.#visible.size <= DETAILED_STACKS_MAX;
-    const stacks = this.read().stacks.filter(({ status }) => isDetailed || status.name === name);
+    const stack = this.read().stacks.find(({ status }) => status.name === name);
+    if (stack === undefined) return;
     const denials = await Promise.all(
-      ACTION_VERBS.map(async (verb) => this.#rights.findDenied(stacks, verb)),
+      ACTION_VERBS.map(async (verb) => this.#rights.findDenied([stack], verb)),
     );
-    for (const stack of stacks) {
-      const verbs = ACTION_VERBS.filter((_, index) => denials[index]?.includes(stack) === false);
-      if (stack.verbs && haveSameItems(verbs, stack.verbs)) continue;
-      this.#verbs.set(stack.status.name, verbs);
-      this.#onChange();
-    }
+    const verbs = ACTION_VERBS.filter((_, index) => denials[index]?.length === 0);
+    if (stack.verbs && haveSameItems(verbs, stack.verbs)) return;
+    this.#verbs.set(stack.status.name, verbs);
+    this.#onChange();
   }
 
   async may(right: Right): Promise<boolean> {

@@ -8,7 +8,7 @@ import type { StackContext } from "./stack-context.ts";
 
 /** A stack's warnings, and what the process that serves the page has done for it. */
 export function renderDiagnostics(context: StackContext): ElementContent {
-  const { lastPassAt, status } = context.stack;
+  const { isStandby, lastPassAt, status } = context.stack;
   const figures = html.dl(
     { class: "facts" },
     // A child runs a pass only when a change affects it. "Last checked" would wrongly suggest that
@@ -19,9 +19,14 @@ export function renderDiagnostics(context: StackContext): ElementContent {
     ),
     fact("Writes since startup", String(status.writes)),
   );
+  const note =
+    isStandby === true &&
+    html.p(
+      "Another replica leads this stack, and makes its writes. These figures and passes are those of the standby that served this page.",
+    );
   return [
     renderWarnings(context),
-    html.section({ id: "process", class: "findings" }, html.h3("This agent"), figures),
+    html.section({ id: "process", class: "findings" }, html.h3("This replica"), note, figures),
     renderPasses(context),
   ];
 }

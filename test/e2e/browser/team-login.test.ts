@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { stackDocument } from "../../support/agent/child-stacks.ts";
@@ -38,7 +39,7 @@ async function check(page: Page, text: string): Promise<void> {
   expect(await findViolations(page)).toEqual([]);
 }
 
-describeReal("a team's login, under the generated roles", () => {
+describeReal("a team's login to two replicas, under the generated roles", () => {
   let agent: Awaited<ReturnType<typeof openInstalledAgent>>;
   let browser: Browser;
   let cart = "";
@@ -49,17 +50,25 @@ describeReal("a team's login, under the generated roles", () => {
   beforeAll(async () => {
     cart = await freshNamespace("cart");
     payroll = await freshNamespace("payroll");
-    agent = await openInstalledAgent(async ({ pageUrl }) => {
-      const provider = await startOpenIdProvider(pageUrl, { [`ada${MARKUP}`]: ["cart-team"] });
-      cleanups.push(provider.close);
-      const oidc = { issuer: provider.issuer, clientId: "lockstep", scopes: ["groups"] };
-      return {
-        env: { CLIENT_SECRET: provider.clientSecret },
-        agent: { auth: { oidc: { ...oidc, clientSecretEnv: "CLIENT_SECRET" } } },
-        source: { path: "cluster" },
-        stack: { name: "platform", children: { from: ["lockstep"] } },
-      };
-    });
+    agent = await openInstalledAgent(
+      async ({ pageUrl }) => {
+        const provider = await startOpenIdProvider(pageUrl, { [`ada${MARKUP}`]: ["cart-team"] });
+        cleanups.push(provider.close);
+        const oidc = {
+          issuer: provider.issuer,
+          clientId: "lockstep",
+          scopes: ["groups"],
+          sessionLength: "10h",
+        };
+        return {
+          env: { CLIENT_SECRET: provider.clientSecret },
+          agent: { auth: { oidc: { ...oidc, clientSecretEnv: "CLIENT_SECRET" } } },
+          source: { path: "cluster" },
+          stack: { name: "platform", children: { from: ["lockstep"] } },
+        };
+      },
+      { hasTwoReplicas: true },
+    );
     goodCommit = await agent.workspace.commit({
       "cluster/cart.yaml": stackDocument("cart", {
         namespace: cart,
@@ -89,11 +98,26 @@ describeReal("a team's login, under the generated roles", () => {
     await agent.until("all stacks are in sync", async () => {
       return (await agent.statusOf("platform"))?.inSync === true;
     });
+    await agent.until("both replicas show the same", async () => {
+      const [first, second] = await readReplicas().catch(() => []);
+      return first !== undefined && isDeepStrictEqual(first, second);
+    });
   });
 
   afterAll(async () => {
     await Promise.all([browser?.close(), agent?.close(), ...cleanups.map((each) => each())]);
   });
+
+  /** The `/status.json` of each replica, without the count of its own writes. */
+  async function readReplicas(): Promise<readonly unknown[]> {
+    const headers = { authorization: `Bearer ${realCluster().token}` };
+    return Promise.all(
+      agent.replicaUrls.map(async (url) => {
+        const response = await fetch(`${url}/status.json`, { headers });
+        return JSON.parse((await response.text()).replaceAll(/"writes": ?\d+/g, '"writes":0'));
+      }),
+    );
+  }
 
   function poster(token: string) {
     return async function post(path: string, body: object) {

@@ -1,0 +1,162 @@
+import { beforeAll, expect, test } from "vitest";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { loadLayoutLibrary } from "../../../../src/web/graph/layout.ts";
+import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
+import { series } from "../../../support/agent/fake-external.ts";
+import { type FakeManager, runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { release, runReleasingParent } from "../../../support/agent/releasing-parent.ts";
+import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { release as releaseApp, runSeconds, runWaveAgent } from "../../../support/agent/wave.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+import { pageLines, renderPage } from "../../../support/web/page-text.ts";
+
+type Leader = FakeManager & { readonly prod: JsonObject };
+
+const TABS = ["overview", "graph", "history", "drift", "diagnostics"];
+
+beforeAll(loadLayoutLibrary);
+
+async function joinStandby(leader: Leader): Promise<FakeManager> {
+  const standby = runFakeManager(leader.world);
+  Object.assign(standby.hooks, leader.hooks);
+  for (const name of leader.heldLeases) standby.foreignLeases.add(name);
+  await standby.install({ prod: leader.prod });
+  return standby;
+}
+
+function shownStatus({ manager }: FakeManager, name: string) {
+  return manager.view.read().stacks.find(({ status }) => status.name === name)?.status;
+}
+
+/** All data and pages of a replica, without the figures of its process. */
+function describeReplica({ manager }: FakeManager) {
+  const document = manager.view.read();
+  const stacks = document.stacks.map((each) => ({
+    ...each,
+    status: { ...each.status, writes: 0 },
+    passes: [],
+    lastPassAt: "2030-01-01T00:00:00Z",
+    isStandby: false,
+  }));
+  const routes = [
+    { kind: "home" },
+    ...stacks.flatMap(({ status: { name } }) => TABS.map((tab) => ({ kind: "stack", name, tab }))),
+  ];
+  return {
+    stacks: JSON.parse(JSON.stringify(stacks)),
+    pages: routes.map((route) => pageLines(renderPage({ ...document, stacks }, route))),
+  };
+}
+
+function expectSame(leader: FakeManager, standby: FakeManager): void {
+  expect(standby.manager.view.read().stacks.every(({ isStandby }) => isStandby)).toBe(true);
+  expect(describeReplica(standby)).toEqual(describeReplica(leader));
+}
+
+function edit({ cluster }: FakeManager, id: string, patch: JsonObject): void {
+  cluster.put(editObject(cluster.objects.get(keyFrom(id)), "kubectl-edit", patch));
+}
+
+test("a standby shows the leader's reverted drift, checks, holds and rollback", async () => {
+  const prometheus = { url: "http://prometheus:9090", query: "errors", max: 0.01 };
+  const check = { name: "errors", every: "5s", object: "StatefulSet.apps/db", prometheus };
+  const leader = await runReleasingParent({ gates: { analysis: [check] } });
+  leader.external.answer("errors", () => series(leader.tags().startsWith("2.0.0") ? 0.5 : 0));
+  const standby = await joinStandby(leader);
+  await leader.wait(90);
+  expectSame(leader, standby);
+
+  edit(leader, "StatefulSet.apps/shop/web", { spec: { replicas: 3 } });
+  await leader.wait(10);
+  expect(shownStatus(standby, "front")?.drift).toMatchObject([{ action: "reverted" }]);
+  expectSame(leader, standby);
+
+  await leader.deploy(release({ db: "2.0.0", api: "2.0.0", web: "2.0.0" }), 11);
+  expect(shownStatus(standby, "shop")?.checks).toMatchObject([{ state: "failing" }]);
+  expect(shownStatus(standby, "front")?.objects).toMatchObject([{ diff: { source: "git" } }]);
+  expectSame(leader, standby);
+
+  await leader.wait(60);
+  expect(shownStatus(standby, "shop")?.rollback).toBeDefined();
+  expectSame(leader, standby);
+});
+
+test("a standby shows the leader's promotion, and idle replicas write nothing", async () => {
+  const leader = await runWaveAgent({ promote: { branch: "production", after: "40s" } });
+  const standby = await joinStandby(leader);
+  await runSeconds(60, leader);
+  const commit = leader.commit(releaseApp("web", "1.1.0"));
+  for (const seconds of [15, 60]) {
+    await runSeconds(seconds, leader);
+    expect(shownStatus(standby, "prod")?.promotion).toMatchObject({ commit });
+    expectSame(leader, standby);
+  }
+  leader.cluster.requests.length = 0;
+  for (const poll of [...leader.schedules, ...standby.schedules]) poll();
+  await runSeconds(60, leader);
+  expect(leader.cluster.writes()).toEqual([]);
+});
+
+test("a standby shows what the API server refused, and a stack that waits for a sync", async () => {
+  const spec = { namespace: "shop", source: { path: "manual" }, apply: { manual: true } };
+  const leader = await runParent({
+    "apps/db/a.yaml": configMapText("a", "1"),
+    "clusters/prod/manual.yaml": stackDocument("manual", spec),
+    "manual/b.yaml": configMapText("b", "1"),
+  });
+  const standby = await joinStandby(leader);
+  expectSame(leader, standby);
+  const apply = leader.cluster.apply.bind(leader.cluster);
+  leader.cluster.apply = async (request) => {
+    if (request.ref.id.name !== "a" || request.isDryRun) return apply(request);
+    throw new ClusterError("invalid", "x is not allowed");
+  };
+  await leader.push({ "apps/db/a.yaml": configMapText("a", "2") });
+  expect(shownStatus(standby, "db")?.refusals).toMatchObject([{ code: "invalid" }]);
+  // The diff of a refused change is not stored, and only the leader has tried the write.
+  const { objects, ...status } = shownStatus(leader, "db");
+  expect(shownStatus(standby, "db")).toEqual({
+    ...status,
+    objects: objects.map((each) => ({ ...each, diff: undefined })),
+    writes: 0,
+  });
+});
+
+test("replicas that started at different commits show the same commit for a child", async () => {
+  const leader = await runParent({ "apps/db/a.yaml": configMapText("a", "1") });
+  await leader.restart({ "README.md": "1" });
+  await leader.push({ "README.md": "2" });
+  expect(shownStatus(leader, "db")?.revision).toBe(leader.firstCommit);
+  expectSame(leader, await joinStandby(leader));
+});
+
+test("only a standby's diagnostics say that its passes write nothing", async () => {
+  const leader = await runParent({});
+  const hasNote = [leader, await joinStandby(leader)].map(({ manager }) => {
+    const route = { kind: "stack", name: "prod", tab: "diagnostics" } as const;
+    return pageLines(renderPage(manager.view.read(), route)).join().includes("Another replica");
+  });
+  expect(hasNote).toEqual([false, true]);
+});
+
+test("a standby does not repeat the 'in sync' of a leader that has stopped", async () => {
+  const leader = await runParent({ "apps/db/a.yaml": configMapText("a", "1") });
+  const standby = await joinStandby(leader);
+  await leader.stop();
+  expect(shownStatus(standby, "db")?.inSync).toBe(true);
+  edit(leader, "ConfigMap/db/a", { data: { x: "edited" } });
+  await leader.clock.advance(1_000);
+  expect(shownStatus(standby, "db")).toMatchObject({ inSync: false, reconciling: true });
+});
+
+test("a standby that missed a commit fetches when the leader records it", async () => {
+  const leader = await runParent({ "clusters/prod/a.yaml": configMapText("a", "1") });
+  // Only the leader hears of commits.
+  leader.repository("prod").watch = () => () => undefined;
+  const standby = await joinStandby(leader);
+  const revision = await leader.push({ "clusters/prod/a.yaml": configMapText("a", "2") });
+  expect(standby.statusOf("prod")?.revision).toBe(revision);
+  expectSame(leader, standby);
+});

@@ -1,0 +1,23 @@
+import { expect, test } from "vitest";
+import { statusOnStandby } from "../../../../../src/core/report/status/standby.ts";
+import { objectStatus, stackStatus } from "../../../../support/documents/status-builder.ts";
+
+const READY = objectStatus("ConfigMap/shop/a");
+const STALLED = objectStatus("Deployment.apps/shop/b", { phase: "Stalled" });
+const IN_SYNC = stackStatus({ objects: [READY], inSync: true, rollout: "complete" });
+
+test("a large stack gets back the ready objects and warnings that were not stored", () => {
+  const lints = [{ where: "a.yaml", what: "odd" }];
+  const own = stackStatus({ objects: [READY, { ...STALLED, phase: "Pending" }], lints });
+  const stored = stackStatus({ objects: [STALLED], inSync: false });
+  expect(statusOnStandby(own, stored, true)).toMatchObject({ objects: [READY, STALLED], lints });
+});
+
+test.each([
+  ["agrees", {}, true, true],
+  ["sees an object fail", { objects: [{ ...READY, phase: "Stalled" }] }, true, false],
+  ["may compare with an old commit", { objects: [{ ...READY, phase: "Stalled" }] }, false, true],
+  ["cannot see all objects", { rollout: undefined }, false, false],
+])("the leader's 'in sync' on a standby that %s", (...[, own, hasGit, inSync]) => {
+  expect(statusOnStandby({ ...IN_SYNC, ...own }, IN_SYNC, hasGit).inSync).toBe(inSync);
+});
