@@ -3,7 +3,6 @@ import type { StandstillStatus } from "../../report/documents/judgement.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import type { ObjectHistory, Snapshot } from "../model/snapshot.ts";
-import type { PhaseDecision } from "./phase.ts";
 
 /** A shorter wait is not stored, so that a rollout which progresses causes no further writes of the status. */
 const STORED_AFTER_MS = 10_000;
@@ -19,7 +18,7 @@ interface StandstillReport {
 /** Puts the time of a rollout's last progress into the status, so that its deadline survives a restart. */
 export function reportStandstill(
   item: ObjectState,
-  { phase, progress }: Pick<PhaseDecision, "phase" | "progress">,
+  { phase, progress }: Pick<ObjectPlan, "phase"> & { readonly progress: Progress },
   snapshot: Snapshot,
 ): StandstillReport {
   const none = { fields: {}, requeueAtMs: undefined };
