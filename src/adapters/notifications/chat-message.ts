@@ -11,11 +11,12 @@ export interface ChatMessage {
 
 export function chatMessageOf(notification: Notification, cluster: string): ChatMessage {
   const { stack, summary, commit, subject, details, next, url, pageUrl } = notification;
+  const pageLabel = notification.approval === undefined ? "Status page" : "Review the plan";
   return {
     title: `${stack} on ${cluster}: ${summary}`,
     lines: subject === undefined ? details : [`${shortCommit(commit)} ${subject}`, ...details],
     next: next === undefined ? undefined : `Next: ${next}`,
-    links: Object.entries({ "Pull request": url, "Status page": pageUrl })
+    links: Object.entries({ "Pull request": url, [pageLabel]: pageUrl })
       .map(([label, address = ""]) => ({ label, url: address }))
       .filter((link) => /^https?:\/\/[\w.~%:/-]+$/.test(link.url)),
   };

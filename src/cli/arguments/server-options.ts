@@ -11,6 +11,8 @@ export const SERVER_COMMANDS = [
   "suspend",
   "resume",
   "hotfix",
+  "restart",
+  "retry",
   "login",
   "logout",
 ] as const;

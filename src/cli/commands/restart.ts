@@ -5,7 +5,10 @@ import { identityOfStack, requireStackInCluster } from "../../agent/operations/s
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { formatTime } from "../../core/model/base/time.ts";
-import type { InvocationOf } from "../invocation/invocation.ts";
+import type { ActionResult } from "../../ports/stack-actions.ts";
+import type { CommandRun, InvocationOf } from "../invocation/invocation.ts";
+import { showDocument } from "../output/document.ts";
+import { showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { printable } from "../terminal/line.ts";
 import { findOwningStack } from "./hotfix.ts";
@@ -41,20 +44,31 @@ export async function runRetry(invocation: InvocationOf<"retry">): Promise<numbe
 async function finish(
   invocation: InvocationOf<"restart" | "retry">,
   stack: Reconciler,
-  { id, message, outcome }: ActionOutcome & { readonly id?: string },
+  { id, ...result }: ActionOutcome & { readonly id?: string },
 ): Promise<number> {
   const { command, context } = invocation;
   const { name } = stack.setup.config;
-  if (outcome !== "done") {
-    return invocation.reject([{ where: command.name, what: message, expected: "" }]);
+  if (result.outcome === "done") {
+    const { name: verb, reason } = command;
+    const action = { verb, user: USER, reason, object: id, at: formatTime(context.now()) };
+    // The action has taken effect, so a failure here must not be reported as its own.
+    await recordAction(stack, action).catch((error: unknown) => {
+      if (!(error instanceof ClusterError)) throw error;
+      context.log.warn(`cannot record the ${verb}: ${error.message}`, { stack: name });
+    });
   }
-  const { name: verb, reason } = command;
-  const action = { verb, user: USER, reason, object: id, at: formatTime(context.now()) };
-  // The action has taken effect, so a failure here must not be reported as its own.
-  await recordAction(stack, action).catch((error: unknown) => {
-    if (!(error instanceof ClusterError)) throw error;
-    context.log.warn(`cannot record the ${verb}: ${error.message}`, { stack: name });
-  });
-  invocation.show({ name, id, message }, () => `${printable(message)}\n`);
+  return showOutcome(invocation, { name, id }, result);
+}
+
+/** @returns the exit code. */
+export function showOutcome(
+  { command, context }: CommandRun<"restart" | "retry">,
+  subject: { readonly name: string; readonly id?: string | undefined },
+  { message, outcome }: ActionResult,
+): number {
+  if (outcome !== "done") {
+    return showValidationErrors(command, [{ where: "", what: message, expected: "" }], context);
+  }
+  showDocument(command, { ...subject, message }, context, () => `${printable(message)}\n`);
   return EXIT_CODES.success;
 }

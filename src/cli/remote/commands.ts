@@ -4,6 +4,7 @@ import type { PageAddress } from "../../ports/page-client.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import type { SERVER_COMMANDS } from "../arguments/server-options.ts";
 import { showHotfix } from "../commands/hotfix.ts";
+import { showOutcome } from "../commands/restart.ts";
 import { printStatuses } from "../commands/status.ts";
 import { renderSuspension } from "../commands/suspend.ts";
 import { printAllSuspensions, type StackSuspension } from "../commands/suspend-all.ts";
@@ -32,6 +33,8 @@ const REMOTE_HANDLERS: { [Name in RemoteName]: (run: RemoteRun<Name>) => Promise
   suspend: suspendOrResume,
   resume: suspendOrResume,
   hotfix,
+  restart,
+  retry,
   login: logIn,
   logout: logOut,
 };
@@ -144,4 +147,21 @@ async function hotfix(run: RemoteRun<"hotfix">): Promise<number> {
     command: { timeoutMs },
   });
   return showHotfix(result, run);
+}
+
+async function restart(run: RemoteRun<"restart">): Promise<number> {
+  const { agent, command, context } = run;
+  const { stack, namespace, reason } = command;
+  const owner = await agent.query("owner", { stack, namespace, id: command.id });
+  if (!owner.ok) return showValidationErrors(command, owner.problems, context);
+  const { id, stack: name } = owner.value;
+  return showOutcome(run, { name, id }, await agent.act(name, "restart", { object: id, reason }));
+}
+
+async function retry(run: RemoteRun<"retry">): Promise<number> {
+  const { agent, command, context } = run;
+  const { stack: name = "", reason } = command;
+  const selection = await readSelection(run);
+  if (!selection.ok) return showValidationErrors(command, selection.problems, context);
+  return showOutcome(run, { name }, await agent.act(name, "retry", { reason }));
 }

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { openInstalledAgent } from "../../support/cli/installed-agent.ts";
+import { lockstep } from "../../support/cli/run-lockstep.ts";
 import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { helmHook, hookJob } from "../../support/manifests/hook-manifests.ts";
 import { deployment } from "../../support/manifests/kube-manifests.ts";
@@ -16,22 +17,18 @@ describeReal("a tenant's stack under the generated roles", () => {
       stack: { serviceAccount: "deployer", ownership: { strict: true } },
     });
     onTestFinished(async () => agent.close());
-    const { commit, namespace, pageUrl } = agent.workspace;
+    const { folder, namespace, pageUrl } = agent.workspace;
     for (const [name, role] of Object.entries({ deployer: "admin", dev: "lockstep-operator" })) {
       await agent.kubectl("create", "serviceaccount", name);
       const options = [`--clusterrole=${role}`, `--serviceaccount=${namespace}:${name}`];
       await agent.kubectl("create", "rolebinding", name, ...options);
     }
-    const first = await commit({ "web.json": web("1.0.0") });
+    const first = await agent.workspace.commit({ "web.json": web("1.0.0") });
     await agent.install();
     await agent.restart();
     await agent.waitUntilInSync(first);
     const token = (await agent.kubectl("create", "token", "dev")).trim();
-    async function post(verb: string, body = {}): Promise<string> {
-      const headers = { authorization: `Bearer ${token}` };
-      const request = { method: "POST", headers, body: JSON.stringify(body) };
-      return (await fetch(`${pageUrl}/api/stacks/shop/${verb}`, request)).text();
-    }
+    const asTeam = { folder, env: { LOCKSTEP_SERVER: pageUrl, LOCKSTEP_TOKEN: token } };
     async function read(kind: string, path: string): Promise<string> {
       return agent.kubectl("get", kind, "-o", `jsonpath={.items[*].${path}}`);
     }
@@ -44,23 +41,29 @@ describeReal("a tenant's stack under the generated roles", () => {
     }
 
     const hook = hookJob("migrate", helmHook("pre-upgrade"), { tag: "fail-1" });
-    await commit({ "web.json": web("1.1.0"), "migrate.json": JSON.stringify(hook) });
+    await agent.workspace.commit({
+      "web.json": web("1.1.0"),
+      "migrate.json": JSON.stringify(hook),
+    });
     const firstRun = await untilHookFails();
-    expect(await post("restart", { object: `Deployment/${namespace}/web` })).toContain('"done"');
-    expect(await post("retry")).toContain('"done"');
+    const restarted = { code: 0, stdout: `shop: restarting Deployment.apps/${namespace}/web\n` };
+    const retried = { code: 0, stdout: `shop: retrying Job.batch/${namespace}/migrate\n` };
+    expect(await lockstep(["restart", "deploy/web"], asTeam)).toMatchObject(restarted);
+    expect(await lockstep(["retry", "shop"], asTeam)).toMatchObject(retried);
     const secondRun = await untilHookFails(firstRun);
-    expect(await agent.run("restart deploy/web")).toMatchObject({ code: 0 });
-    expect(await agent.run("retry shop")).toMatchObject({ code: 0 });
+    expect(await agent.run("restart deploy/web")).toMatchObject(restarted);
+    expect(await agent.run("retry shop")).toMatchObject(retried);
     await untilHookFails(secondRun);
     expect(await read("deployments", "spec..image")).toBe("web:1.0.0");
     const restartedAt = await read("deployments", "spec.template.metadata.annotations");
     expect(restartedAt).toContain("lockstep.dev/restarted-at");
 
-    await agent.waitUntilInSync(await commit({ "migrate.json": null }));
+    await agent.waitUntilInSync(await agent.workspace.commit({ "migrate.json": null }));
     expect(await read("deployments", "spec.template.metadata.annotations")).toBe(restartedAt);
     expect((await read("replicasets", "spec..image")).split(" ")).toHaveLength(4);
     const { actions = [], drift } = (await agent.statusOf()) ?? {};
     expect(drift).toEqual([]);
     expect(actions.map(({ verb }) => verb)).toEqual(["retry", "restart", "retry", "restart"]);
+    expect(await lockstep(["retry", "shop"], asTeam)).toMatchObject({ code: 2 });
   });
 });

@@ -41,6 +41,7 @@ test("a manual stack waits for approval, and tells its team once for each conten
   expect(status.approval).toMatchObject({ changes: 2, stack: "web" });
   expect(assess(status)).toMatchObject({ group: "approval", tone: "wait", exitCode: 1 });
   expect(assessPromotionHealth(status).hold).toBe("stack web waits for approval (2 changes)");
+  agent.hooks.pageUrl = "https://lockstep.example";
   await agent.restart(OTHER_CHANGE);
   await agent.wait();
   expect(agent.waits()).toMatchObject([
@@ -48,7 +49,9 @@ test("a manual stack waits for approval, and tells its team once for each conten
   ]);
   await agent.push(webFiles("2"));
   await agent.wait();
-  expect(agent.waits()).toHaveLength(2);
+  expect(agent.waits().slice(1)).toMatchObject([
+    { pageUrl: "https://lockstep.example/stacks/web/sync" },
+  ]);
   await agent.approve();
   await agent.wait();
   expect(agent.statusOf("web")?.inSync).toBe(true);

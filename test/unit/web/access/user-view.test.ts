@@ -75,6 +75,8 @@ test.each([
   ["suspend", ["suspend"], true],
   ["rollback", ["rollback"], false],
   ["rollback", ["rollback", "get"], true],
+  ["restart", [], true],
+  ["retry", [], true],
 ])("%s with the verbs %j on a grandchild is allowed: %s", async (verb, verbs, expected) => {
   const { user } = await openView(
     (each) => inCart(each) || verbs.includes(each.verb),
