@@ -11,8 +11,9 @@ import { html } from "../html/tags.ts";
 import type { WebResponse } from "../http/response.ts";
 import type { Visit } from "../http/route-table.ts";
 import { labelOf, listRestartable } from "../views/actions.ts";
+import { renderHeader } from "../views/header.ts";
 import { htmlReply } from "../views/reply.ts";
-import { stackPath } from "../views/route.ts";
+import { stackLink, stackPath } from "../views/route.ts";
 
 const EFFECTS: Readonly<Record<Action, string>> = {
   sync: "Applies the newest commit now.",
@@ -61,10 +62,9 @@ export function showActionForm(
   return htmlReply(
     visit,
     { title },
-    html.div({ class: "navigation" }, html.a({ href: stackPath(name) }, `Back to ${name}`)),
+    renderHeader({ trail: [stackLink(name)], title }),
     html.section(
       { class: "form" },
-      html.h2({ class: "title" }, title),
       hint(outcome === "done" ? "Done." : EFFECTS[verb]),
       verb === "rollback" && renderTargets(stack, path, values.to),
       outcome === "plan-changed" &&

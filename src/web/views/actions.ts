@@ -87,7 +87,7 @@ export function renderStep(
     isOwn && stack.verbs.includes(verb)
       ? formLink(stack, verb, "button primary")
       : [
-          " This needs someone with the verb ",
+          ". This needs someone with the verb ",
           html.code(verb),
           isOwn ? " on this stack." : [" on stack ", other, "."],
         ],

@@ -41,7 +41,12 @@ function noteConfirmation({ status, verbs }: PageStack): readonly IncidentNote[]
 }
 
 function renderNote({ label, parts, pullRequest, step }: IncidentNote, stack: PageStack): PageNode {
-  const text = parts.map((part) => (typeof part === "string" ? part : html.code(part.code)));
+  const text = parts.map((part) => {
+    if (typeof part === "string") return part;
+    // Without a login there are no buttons, so the command is the only way.
+    const words = stack.verbs === undefined ? undefined : part.words;
+    return words ?? [part.lead, html.code(part.code)];
+  });
   const link = pullRequest && pullRequestLink(pullRequest);
   return labelledItem(LABELS[label], text, link, step && renderStep(stack, step));
 }

@@ -16,11 +16,19 @@ import {
 } from "../documents/status-predicates.ts";
 import { createObjectNamer } from "./objects.ts";
 
+interface CodePart {
+  readonly code: string;
+  /** The words that lead up to a command. */
+  readonly lead?: string;
+  /** What a page with buttons says instead of `lead` and the command. */
+  readonly words?: string;
+}
+
 /** A line below a stack's state. */
 export interface IncidentNote {
   readonly label: "rollback" | "window" | "hot-fix" | "revert" | "hook" | "next" | "action";
   /** Commands and commit trailers are `code` parts, which the status page formats as code. */
-  readonly parts: readonly (string | { readonly code: string })[];
+  readonly parts: readonly (string | CodePart)[];
   /** What the note's command does, for which the page has a button. */
   readonly step?: {
     readonly verb: "sync" | "rollback" | "resume" | "retry" | "confirm";
@@ -66,7 +74,7 @@ export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly 
     noteStall(stack),
     stack.approval && {
       label: "next",
-      parts: ["to approve the changes, run: ", { code: approveCommand(stack.approval) }],
+      parts: [{ lead: "to approve the changes, run: ", code: approveCommand(stack.approval), words: "review the changes, and approve them" }],
       step: { verb: "sync", stack: stack.approval.stack },
     },
     // The page, which gives no time, lists all actions.
@@ -91,13 +99,13 @@ export function approveCommand({ stack }: Approval): string {
 function noteRetry(stack: StackStatus): IncidentNote | undefined {
   if (stack.notEnforcing !== undefined || listFailedHooks(stack).length === 0) return undefined;
   const code = `lockstep retry ${stack.name}`;
-  const parts = ["commit a fix, or run the failed hook again with ", { code }];
+  const parts = ["commit a fix, or run the failed hook again", { lead: " with ", code, words: "" }];
   return { label: "next", parts, step: { verb: "retry", stack: stack.name } };
 }
 
 /** A note as plain text, without its label. */
 export function noteText({ parts, pullRequest }: IncidentNote): string {
-  const text = parts.map((part) => (typeof part === "string" ? part : part.code)).join("");
+  const text = parts.map((part) => (typeof part === "string" ? part : `${part.lead ?? ""}${part.code}`)).join("");
   return pullRequest === undefined
     ? text
     : `${text}pull request ${pullRequest.number}: ${pullRequest.url}`;
@@ -118,8 +126,8 @@ export function noteRollback(
     parts: [
       origin,
       reason === "" ? "" : ` (${reason})`,
-      `; it lasts until ${hasChangeHeldByWindow ? "a held change of the stack is deployed" : "a commit changes the stack"}, or you run `,
-      { code: `lockstep resume ${inheritedFrom ?? stackName}` },
+      `; it lasts until ${hasChangeHeldByWindow ? "a held change of the stack is deployed" : "a commit changes the stack"}, or you `,
+      { lead: "run ", code: `lockstep resume ${inheritedFrom ?? stackName}`, words: "resume" },
     ],
     step: { verb: "resume", stack: inheritedFrom ?? stackName },
   };
@@ -234,10 +242,10 @@ function noteStall(stack: StackStatus): IncidentNote | undefined {
   return {
     label: "next",
     parts: [
-      "see what changed with ",
-      { code: `lockstep history ${name}` },
-      "; undo the last rollout with ",
-      { code: `lockstep rollback ${name}` },
+      "see what changed ",
+      { lead: "with ", code: `lockstep history ${name}`, words: "under History" },
+      "; undo the last rollout",
+      { lead: " with ", code: `lockstep rollback ${name}`, words: "" },
     ],
     step: { verb: "rollback", stack: name },
   };
@@ -249,7 +257,8 @@ function noteDependentAhead(stack: StackStatus): IncidentNote | undefined {
   const [ahead] = listAwaitedDependents(stack);
   if (ahead === undefined) return undefined;
   const advice = `the rollback waits for the stack of ${ahead.id}; if that does not go back by itself, roll it back`;
-  const parts = parent ? [`${advice}, or run `, { code: `lockstep rollback ${parent}` }] : [advice];
+  const command = { lead: "run ", code: `lockstep rollback ${parent}`, words: "roll back the parent" };
+  const parts = parent ? [`${advice}, or `, command] : [advice];
   return { label: "next", parts, ...(parent && { step: { verb: "rollback", stack: parent } }) };
 }
 

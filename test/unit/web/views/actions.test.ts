@@ -37,6 +37,7 @@ test.each<[string, Partial<StackStatus>]>([
   const viewer = render(status, { verbs: [] });
   expect(viewer.html).not.toContain(button);
   expect(viewer.text).toContain(`This needs someone with the verb ${verb} on this stack.`);
+  expect(viewer.text).not.toContain(`lockstep ${verb}`);
   expect(render(status, {}).text).not.toContain("This needs someone");
 });
 
