@@ -43,14 +43,16 @@ describe("live updates of the page", () => {
     const card = page.locator(".card", { hasText: "part-300" }).first();
     await card.locator("summary").click();
     await page.evaluate("getSelection().selectAllChildren(document.querySelector('.facts'))");
-    const before = await page.evaluate(POSITION_SCRIPT);
+    const before = await page.evaluate<{ top: number }>(POSITION_SCRIPT);
     tab.show(largePageRollingOut(7));
     // `moving` is the group of objects that are rolling out.
     await untilPageCondition(
       page,
       "document.querySelectorAll('[data-group=moving].card').length === 7",
     );
-    expect(await page.evaluate(POSITION_SCRIPT)).toEqual(before);
+    // The header grows by a fraction of a pixel, and the browser scrolls by whole ones.
+    const top: unknown = expect.closeTo(before.top, -1);
+    expect(await page.evaluate(POSITION_SCRIPT)).toEqual({ ...before, top });
     expect(await page.evaluate("document.activeElement.closest('.card').textContent")).toContain(
       "part-300",
     );
@@ -178,7 +180,7 @@ const MARK_CARDS_SCRIPT = `
   for (const card of cards()) card.mark = true`;
 
 const POSITION_SCRIPT = `({
-  top: Math.round(document.activeElement.getBoundingClientRect().top),
+  top: document.activeElement.getBoundingClientRect().top,
   selected: String(getSelection()).slice(0, 14),
 })`;
 
