@@ -72,7 +72,7 @@ async function writeConfig(): Promise<void> {
 }
 
 async function captureUpgrade(): Promise<void> {
-  const page = await browser.newPage({ viewport: { width: 1400, height: 800 } });
+  const page = await browser.newPage({ viewport: { width: 1400, height: 960 } });
   await page.goto(`http://127.0.0.1:${pagePort}/stacks/example`);
   const upgraded = Object.entries(files).map(
     ([name, text]) =>

@@ -74,7 +74,13 @@ export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly 
     noteStall(stack),
     stack.approval && {
       label: "next",
-      parts: [{ lead: "to approve the changes, run: ", code: approveCommand(stack.approval), words: "review the changes, and approve them" }],
+      parts: [
+        {
+          lead: "to approve the changes, run: ",
+          code: approveCommand(stack.approval),
+          words: "review the changes, and approve them",
+        },
+      ],
       step: { verb: "sync", stack: stack.approval.stack },
     },
     // The page, which gives no time, lists all actions.
@@ -105,7 +111,9 @@ function noteRetry(stack: StackStatus): IncidentNote | undefined {
 
 /** A note as plain text, without its label. */
 export function noteText({ parts, pullRequest }: IncidentNote): string {
-  const text = parts.map((part) => (typeof part === "string" ? part : `${part.lead ?? ""}${part.code}`)).join("");
+  const text = parts
+    .map((part) => (typeof part === "string" ? part : `${part.lead ?? ""}${part.code}`))
+    .join("");
   return pullRequest === undefined
     ? text
     : `${text}pull request ${pullRequest.number}: ${pullRequest.url}`;
@@ -257,7 +265,11 @@ function noteDependentAhead(stack: StackStatus): IncidentNote | undefined {
   const [ahead] = listAwaitedDependents(stack);
   if (ahead === undefined) return undefined;
   const advice = `the rollback waits for the stack of ${ahead.id}; if that does not go back by itself, roll it back`;
-  const command = { lead: "run ", code: `lockstep rollback ${parent}`, words: "roll back the parent" };
+  const command = {
+    lead: "run ",
+    code: `lockstep rollback ${parent}`,
+    words: "roll back the parent",
+  };
   const parts = parent ? [`${advice}, or `, command] : [advice];
   return { label: "next", parts, ...(parent && { step: { verb: "rollback", stack: parent } }) };
 }
