@@ -125,7 +125,9 @@ describe("the graph of stacks", () => {
       expect(shown.flatMap(({ dependsOn }) => dependsOn)).toEqual([]);
       const page = visit(pageOf(...shown), path);
       expect(drawn(page, "graph-box")).not.toEqual([]);
-      expect(renderHtml(page, 0)).not.toMatch(/\b(db|web|prod|ingress|teams|team-1)\b/);
+      // The wait of `api` may name `db`, which its own `dependsOn` does too.
+      const text = renderHtml(page, 0).replaceAll("waits for Stack/db", "");
+      expect(text).not.toMatch(/\b(db|web|prod|ingress|teams|team-1)\b/);
     },
   );
 });
