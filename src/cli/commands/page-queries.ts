@@ -39,6 +39,8 @@ const LIMITS = {
   startMs: 120_000,
   reviewMs: 3_000,
   ancestries: 2_000,
+  /** A mirror that lags may not have known the commit. */
+  ancestryMs: 60_000,
 } as const;
 
 const flag = z.stringbool().default(false);
@@ -91,7 +93,7 @@ interface QueryRun {
   readonly running: StackRegistry;
   /** The running setup of the named stack. @throws {ClusterError} */
   readonly setupOf: () => StackSetup;
-  /** Whether a revision includes a commit, which never changes. */
+  /** Whether a revision includes a commit. */
   readonly ancestries: LRUCache<string, boolean>;
 }
 
@@ -103,7 +105,10 @@ export async function openStackQueries(
   const { clock, lease, mask, registry: running } = await context.openManagerPorts(config);
   // A Git server that hangs must not hold the queries that do not need it.
   const [clusterQueue, gitQueue] = [pLimit(LIMITS.concurrency), pLimit(LIMITS.concurrency)];
-  const ancestries = new LRUCache<string, boolean>({ max: LIMITS.ancestries });
+  const ancestries = new LRUCache<string, boolean>({
+    max: LIMITS.ancestries,
+    ttl: LIMITS.ancestryMs,
+  });
   let lackedAtMs = -Infinity;
   let startEndsAtMs = clock.now() + LIMITS.startMs;
 

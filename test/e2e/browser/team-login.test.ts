@@ -3,6 +3,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { stackDocument } from "../../support/agent/child-stacks.ts";
 import { openInstalledAgent } from "../../support/cli/installed-agent.ts";
+import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { serveKubeletLogs } from "../../support/cluster/kubelet-logs.ts";
 import {
   admin,
@@ -12,6 +13,7 @@ import {
 } from "../../support/cluster/real-cluster.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { configMapManifest, deployment } from "../../support/manifests/kube-manifests.ts";
+import { eventually } from "../../support/runner/eventually.ts";
 import { findViolations } from "../../support/web/accessibility.ts";
 import { startOpenIdProvider } from "../../support/web/openid-provider.ts";
 import { DESKTOP, launchChromium } from "../../support/web/page-browser.ts";
@@ -241,5 +243,48 @@ describeReal("a team's login to two replicas, under the generated roles", () => 
     await planAndAct("payroll/confirm", "confirms the prune");
     await planAndAct("payroll/sync", "ledger");
     await expect.poll(async () => run(values)).toBe("");
+  });
+
+  test("a developer logs in the command with the browser", async () => {
+    const { folder, pageUrl } = agent.workspace;
+    const options = { folder, env: { HOME: folder, LOCKSTEP_SERVER: pageUrl } };
+    const login = startLockstep(["login", "--no-browser"], options);
+    const link = await eventually("a link", () => /http\S+(?=\n)/.exec(login.output())?.[0]);
+    const page = await browser.newPage({ viewport: DESKTOP });
+    await page.goto(link);
+    await page.getByRole("textbox").fill(`ada${MARKUP}`);
+    await page.getByRole("button", { name: "Sign in" }).click();
+    await check(page, "will act as");
+    await page.getByRole("button", { name: "Log in the command" }).click();
+    await page.getByText("return to the terminal").waitFor();
+    expect(await login.exited).toMatchObject({ code: 0 });
+    const { stdout } = await lockstep(["status"], options);
+    expect(stdout).toMatch(/^cart: /);
+    expect(stdout).not.toMatch(/ledger|platform/);
+  });
+
+  test("sync with a server approves a manual stack, and confirms the prune that it names", async () => {
+    const { folder, pageUrl } = agent.workspace;
+    const env = { LOCKSTEP_SERVER: pageUrl, LOCKSTEP_TOKEN: realCluster().token };
+    async function sync(...flags: string[]) {
+      return lockstep(["sync", "payroll", "--timeout", "40s", ...flags], { folder, env });
+    }
+    const ledgers = `-n ${payroll} get configmap ledger --ignore-not-found -o name`;
+    const spec = { namespace: payroll, source: { path: "payroll" }, apply: { manual: true } };
+    await agent.workspace.commit({
+      "cluster/payroll.yaml": stackDocument("payroll", spec),
+      "payroll/ledger.json": ledger("third"),
+    });
+    expect(await sync()).toMatchObject({ code: 0 });
+    const files = { "payroll/ledger.json": null, "payroll/README.md": "none" };
+    const removal = await agent.workspace.commit(files);
+    expect(await sync()).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining("--confirm-prune"),
+    });
+    expect(await sync("--confirm-prune", "0000000")).toMatchObject({ code: 2 });
+    expect(await run(ledgers)).not.toBe("");
+    expect(await sync("--confirm-prune", removal)).toMatchObject({ code: 0 });
+    expect(await run(ledgers)).toBe("");
   });
 });

@@ -17,9 +17,14 @@ async function runPage(files: Parameters<typeof runParent>[0], settings = {}) {
   const { cluster, clock } = agent;
   const actions = await openPageActions(agent);
   /** Acts on `prod` with rights in these namespaces. The empty one stands for the cluster. */
-  async function act(verb: ActionVerb, namespaces: readonly string[], plan?: string) {
+  async function act(
+    verb: ActionVerb,
+    namespaces: readonly string[],
+    plan?: string,
+    command?: object,
+  ) {
     const result = actions(
-      { stack: "prod", verb, user: "alice", reason: "", isPreview: false, plan },
+      { stack: "prod", verb, user: "alice", reason: "", isPreview: false, plan, command },
       async (stacks) => stacks.every(({ namespace }) => namespaces.includes(namespace)),
     );
     await clock.advance(1_000);
@@ -109,6 +114,34 @@ test("the confirmation of a reset needs the right on the older commit's children
   await page.install({ prod: page.prod });
   expect(page.has("ConfigMap/payroll/db")).toBe(false);
   expect((await page.act("confirm", ["shop"])).outcome).toBe("denied");
+});
+
+test("a command's action needs the right on the children of its commit too", async () => {
+  const page = await runPage(child("db", PAYROLL));
+  await page.push(WITHOUT_DB);
+  await page.clock.advance(10_000);
+  page.commit(child("later", PAYROLL));
+  for (const verb of ["rollback", "sync", "resume"] as const) {
+    expect(await page.act(verb, ["shop"], undefined, {})).toEqual({
+      outcome: "denied",
+      message: "",
+    });
+  }
+  const both = ["shop", "payroll"];
+  const { plan } = (await page.act("rollback", both, undefined, {})).document.value;
+  expect(stateText(page.cluster, "prod", "actions")).toBe("");
+  expect((await page.act("rollback", ["shop"], plan, {})).outcome).toBe("denied");
+  expect((await page.act("rollback", both, plan, {})).outcome).toBe("done");
+});
+
+test("a command approves a manual stack only if it names it", async () => {
+  const page = await runPage({}, { apply: { manual: true } });
+  await page.act("sync", [""], undefined, { isForAll: true });
+  await page.clock.advance(10_000);
+  expect(page.has("ConfigMap/shop/web")).toBe(false);
+  await page.act("sync", [""], undefined, {});
+  await page.clock.advance(10_000);
+  expect(page.has("ConfigMap/shop/web")).toBe(true);
 });
 
 test("a rejected child belongs to the namespace that it declares, if that is allowed", async () => {
