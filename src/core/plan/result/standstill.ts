@@ -5,7 +5,7 @@ import type { ObjectPlan } from "../model/plan.ts";
 import type { ObjectHistory, Snapshot } from "../model/snapshot.ts";
 
 /** A shorter wait is not stored, so that a rollout which progresses causes no further writes of the status. */
-const STORED_AFTER_MS = 10_000;
+const STORED_AFTER_MS = 30_000;
 const DIGEST_LENGTH = 12;
 
 type Progress = ObjectHistory["progress"];

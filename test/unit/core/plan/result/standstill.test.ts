@@ -14,9 +14,9 @@ function report(ageMs, { kind = "Deployment", phase = "ApplyingChanges" } = {}) 
   return reportStandstill({ ref: { id: { kind } } }, { phase, progress }, snapshot);
 }
 
-test("a standstill is stored only once it has lasted ten seconds", () => {
-  expect(report(9_999)).toEqual({ fields: {}, requeueAtMs: NOW_MS + 1 });
-  expect(report(10_000).fields.standstill.since).toBe("1970-01-01T00:16:30Z");
+test("a standstill is stored only once it has lasted 30 seconds", () => {
+  expect(report(29_999)).toEqual({ fields: {}, requeueAtMs: NOW_MS + 1 });
+  expect(report(30_000).fields.standstill.since).toBe("1970-01-01T00:16:10Z");
 });
 
 test.each([{ kind: "Secret" }, { phase: "Ready" }])("none is stored for %o", (object) => {
