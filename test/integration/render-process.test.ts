@@ -58,12 +58,12 @@ test("a program sees only its inputs, in a private folder that is then removed",
 test.each<[string, Files, string, number]>([
   ["a kustomization", APP, "app/a.yaml", 1],
   ["a chart", { ...chart("app", "words"), "app/.helmignore": "*.md" }, "app/values.yaml", 1],
-  // Two pinned renders follow the plain one.
+  // The script prints nothing, so the attempt to combine the three renders is followed by each alone.
   [
     "a chart with a random call",
     { ...chart("app", "words"), "app/.helmignore": "*.md", "app/templates/a.yaml": "{{ now }}" },
     "app/values.yaml",
-    3,
+    4,
   ],
 ])("%s is rendered again only when an input changes", async (_, files, input, startsPerRender) => {
   const { render, starts } = await openScriptedStack("");

@@ -15,6 +15,7 @@ import {
   findProgram,
   type Host,
   isolatedVariables,
+  LimitError,
   type Program,
   type ProgramResult,
   runProgram,
@@ -55,6 +56,8 @@ interface Build {
    * two pinned copies, which show the random parts of the output.
    */
   readonly hasTemplates: boolean;
+  /** Lets one process do those three renders, if the chart allows it. */
+  readonly combine?: (files: Files) => CombinedRender | undefined;
   /** Whether the inputs are an earlier build's output with secrets, as in post-rendering. */
   readonly holdsSecrets?: boolean;
   /** Edits the inputs once they are loaded. */
@@ -70,6 +73,15 @@ interface Build {
     files: Files,
     hidesSecrets: boolean,
   ) => Promise<ClusterConnection | undefined>;
+}
+
+/** A build whose output has both the plain render and the pinned ones. */
+export interface CombinedRender {
+  readonly files: Files;
+  /** Whatever it cannot vouch for is `undefined`, and needs a process of its own. */
+  split(
+    output: Buffer,
+  ): { readonly plain: Buffer; readonly pinned: readonly Buffer[] | undefined } | undefined;
 }
 
 /** A program's access to a cluster, for the duration of one build. */
@@ -102,6 +114,11 @@ interface LoadedBuild extends Build {
   readonly files: Files;
   readonly hasPlaintext: boolean;
   readonly connection?: ClusterConnection | undefined;
+}
+
+interface Runs extends Pick<LoadedBuild, "connection"> {
+  /** The plain render, and then the pinned ones. */
+  readonly results: readonly ProgramResult[];
 }
 
 interface Pinning {
@@ -185,18 +202,25 @@ export class Builder {
     return result?.ok === false && result.stderr === message;
   }
 
-  async #runWithClusterAccess(
-    build: LoadedBuild,
-    hidesSecrets: boolean,
-  ): Promise<Pick<LoadedBuild, "connection"> & { readonly results: readonly ProgramResult[] }> {
+  async #runWithClusterAccess(build: LoadedBuild, hidesSecrets: boolean): Promise<Runs> {
+    const { args, files, hasTemplates } = build;
+    async function connected(run: (build: LoadedBuild) => Promise<Runs["results"]>): Promise<Runs> {
+      const connection = await build.connect?.(files, hidesSecrets);
+      try {
+        return { results: await run({ ...build, connection }), connection };
+      } finally {
+        await connection?.close();
+      }
+    }
     return this.#slots.run(
       async () => {
-        const connection = await build.connect?.(build.files, hidesSecrets);
-        try {
-          return { results: await this.#runAll({ ...build, connection }), connection };
-        } finally {
-          await connection?.close();
-        }
+        const isRandom = hasTemplates && (args.some(mayCallRandom) || mayBeRandom(files));
+        const combined = isRandom && isSmall(build) ? build.combine?.(files) : undefined;
+        const attempt =
+          combined && (await connected(async (each) => this.#runCombined(each, combined)));
+        // A chart's own error comes from a run of only its files.
+        const isFinal = attempt && (attempt.results.length > 0 || attempt.connection?.error);
+        return isFinal ? attempt : connected(async (each) => this.#runAll(each, isRandom));
       },
       build.inputs.isDeferrable ? "deferrable" : "normal",
     );
@@ -206,14 +230,31 @@ export class Builder {
     return memoryBudgetFor(this.#host.variables[BUDGET_VARIABLE]).buildSlots;
   }
 
+  /** Has no results if the process fails, because a pinned render may be the cause. */
+  async #runCombined(build: LoadedBuild, combined: CombinedRender): Promise<Runs["results"]> {
+    const { connection, files } = build;
+    const result = await this.#withFiles(build, combined.files, async (folder) =>
+      this.#run(build, folder, connection?.env),
+    ).catch((error: unknown) => {
+      // The limits are those of one render.
+      if (!(error instanceof LimitError)) throw error;
+    });
+    const outputs = result?.ok === true ? combined.split(result.output) : undefined;
+    if (outputs === undefined) return [];
+    const { plain, pinned = [] } = outputs;
+    const results = [plain, ...pinned].map((output) => ({ ok: true, output }) as const);
+    if (pinned.length > 0) return results;
+    const pinning = { copies: await makePinnedCopies(files), firstOutput: plain, early: undefined };
+    return this.#withFiles(build, files, async (folder) => [
+      ...results,
+      ...(await this.#runPinned(build, folder, pinning)),
+    ]);
+  }
+
   /** Runs the build on its files, and then on their pinned copies if it may be random. */
-  async #runAll(build: LoadedBuild): Promise<readonly ProgramResult[]> {
-    const { args, connection, files, hasTemplates } = build;
-    const makeCopies = once(async () =>
-      hasTemplates && (args.some(mayCallRandom) || mayBeRandom(files))
-        ? makePinnedCopies(files)
-        : [],
-    );
+  async #runAll(build: LoadedBuild, isRandom: boolean): Promise<Runs["results"]> {
+    const { connection, files } = build;
+    const makeCopies = once(async () => (isRandom ? makePinnedCopies(files) : []));
     return this.#withFiles(build, files, async (folder) => {
       const firstRun = this.#run(build, folder, connection?.env).finally(() =>
         connection?.startReplay(),

@@ -35,7 +35,7 @@ export async function makePinnedCopies(files: Files): Promise<readonly Files[]> 
 }
 
 /** A `templates` folder that is not beside a Chart.yaml holds data, which a chart may print. */
-function isTemplate(path: string, files: Files): boolean {
+export function isTemplate(path: string, files: Files): boolean {
   return [...path.matchAll(/(?<=^|\/)templates\//g)].some(({ index }) =>
     files.has(`${path.slice(0, index)}Chart.yaml`),
   );

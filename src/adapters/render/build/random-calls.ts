@@ -9,10 +9,22 @@ const PARENTHESES_MAX = 12;
 const CALLS_PER_ACTION_MAX = 200;
 
 /**
- * Each stand-in looks up this made-up kind, which tells the API on loopback that it was called. A named
- * template has no other way to leave a trace outside its result.
+ * A template looks up this made-up kind to tell the API on loopback what it does. A named template has no
+ * other way to leave a trace outside its result.
  */
-export const STAND_IN_KIND = { apiVersion: "pinned.lockstep.dev/v1", kind: "Call" };
+export const SIGNAL_KIND = { apiVersion: "pinned.lockstep.dev/v1", kind: "Signal" };
+
+/**
+ * - `called`: a stand-in was called.
+ * - `uncalled`: finds an object if none was. Without the API it finds nothing.
+ * - `repeat`: the rest of the process only repeats the render.
+ */
+export type Signal = "called" | "uncalled" | "repeat";
+
+/** The action that sends a signal. */
+export function signal(name: Signal, assignment = "$_ :="): string {
+  return `{{ ${assignment} lookup "${SIGNAL_KIND.apiVersion}" "${SIGNAL_KIND.kind}" "" "${name}" }}`;
+}
 
 const STRING = String.raw`"(?:[^"\\]|\\[\s\S])*"|'(?:[^'\\]|\\[\s\S])*'|\x60[^\x60]*\x60`;
 /** Besides quotes, these cannot occur in an action outside a string. Stopping there keeps a search linear. */
@@ -46,7 +58,7 @@ const RULES = GROUPS.map(({ templates, conversion, hasParameters }) => {
   return { names, source, pattern: new RegExp(source), replacement };
 });
 
-const ACTIONS = new RegExp(COMMENT_OR_ACTION, "g");
+export const ACTIONS = new RegExp(COMMENT_OR_ACTION, "g");
 const REPLACED_NAME = new RegExp(String.raw`[\s(|={](?:${NAMES.join("|")}|tpl)\b`);
 const RANDOM_CALL = new RegExp(String.raw`${BEFORE_NAME}(?:${NAMES.join("|")})\b`);
 /** Names that are not words of prose. They count anywhere, since a chart may assemble a call for `tpl`. */
@@ -101,10 +113,9 @@ function renderTplHelpers(): Readonly<Record<string, string>> {
 
 /** The template file that defines what `pinCalls` refers to. */
 export function renderPinnedHelpers(set: PinSet): string {
-  const report = `{{ $_ := lookup "${STAND_IN_KIND.apiVersion}" "${STAND_IN_KIND.kind}" "" "any" }}`;
   const standIns = pinnedGroupsOf(set)
     .flatMap(({ templates }) => Object.entries(templates))
-    .map(([name, template]) => [name, report + template]);
+    .map(([name, template]) => [name, signal("called") + template]);
   return [...standIns, ...Object.entries(renderTplHelpers())]
     .map(([name, template]) => `{{ define "lockstep.${name}" }}${template}{{ end }}\n`)
     .join("");

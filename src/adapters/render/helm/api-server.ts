@@ -10,7 +10,7 @@ import { isSecret } from "../../../core/model/object/kind-family.ts";
 import { groupOf, versionOfApiVersion } from "../../../core/model/object/object-id.ts";
 import type { LookupPort } from "../../../ports/renderer.ts";
 import type { ClusterConnection } from "../build/builder.ts";
-import { STAND_IN_KIND } from "../build/random-calls.ts";
+import { SIGNAL_KIND } from "../build/random-calls.ts";
 
 /** How many base64 characters of a Secret's value are used to recognize it in the output. */
 const SECRET_LENGTH_MAX = 8 * 1024;
@@ -58,6 +58,8 @@ export class HelmApiServer implements ClusterConnection {
   replayEnv: ClusterConnection["env"] = {};
   error: Error | undefined;
   readonly #options: Options;
+  /** Whether the first run has gone on to its pinned copies. */
+  #isRepeating = false;
   readonly #responsesByPath = new Map<string, JsonObject | undefined>();
   startReplay: () => void = () => undefined;
   readonly #replayStarted = new Promise<void>((resolve) => {
@@ -130,10 +132,13 @@ export class HelmApiServer implements ClusterConnection {
     }
     const [, coreVersion, apiVersion = coreVersion ?? "", namespace = "", resource, name = ""] =
       API_PATH.exec(path) ?? [];
-    const kinds = this.#serveKinds(apiVersion, isReplay);
+    const isSignal = apiVersion === SIGNAL_KIND.apiVersion;
+    const kinds = isSignal ? [SIGNAL_KIND.kind] : this.#kindsByVersion.get(apiVersion);
     if (resource === undefined) return kinds && resourceListResponse(apiVersion, kinds);
     const kind = kinds?.find((each) => each.toLowerCase() === resource);
     if (kind === undefined) return undefined;
+    if (isSignal) return this.#receiveSignal(name);
+    if (this.#isRepeating) return this.#responsesByPath.get(path);
     if (isReplay) return this.#replayStarted.then(() => this.#responsesByPath.get(path));
     const objects = await this.#options.lookups.read({
       apiVersion,
@@ -147,13 +152,11 @@ export class HelmApiServer implements ClusterConnection {
     return body;
   }
 
-  /** Returns the kinds of an API version, and records a request from a stand-in. */
-  #serveKinds(apiVersion: string, isReplay: boolean): readonly string[] | undefined {
-    if (!isReplay || apiVersion !== STAND_IN_KIND.apiVersion) {
-      return this.#kindsByVersion.get(apiVersion);
-    }
-    this.hasSeenStandIn = true;
-    return [STAND_IN_KIND.kind];
+  /** See `Signal`. */
+  #receiveSignal(name: string): JsonObject | undefined {
+    this.hasSeenStandIn ||= name === "called";
+    this.#isRepeating ||= name === "repeat";
+    return name === "uncalled" && !this.hasSeenStandIn ? SIGNAL_KIND : undefined;
   }
 
   /** Returns the Secret as Helm may see it, and records the values to mask in `secrets`. */

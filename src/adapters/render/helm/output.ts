@@ -28,12 +28,23 @@ export function splitByTemplate(
   }));
 }
 
-/** The output of each template, by its name. Text before the first header has the name `""`. */
-function groupByTemplate(output: string): ReadonlyMap<string, string> {
+/** What follows each header of the output. Text before the first header has the name `""`. */
+export function splitDocuments(
+  output: string,
+): readonly { readonly template: string; readonly text: string }[] {
   const [preamble = "", ...parts] = output.split(SOURCE_HEADER);
-  const texts = new Map(preamble.trim() === "" ? [] : [["", preamble]]);
+  const documents = preamble.trim() === "" ? [] : [{ template: "", text: preamble }];
   for (let index = 0; index < parts.length; index += 2) {
     const [template = "", text = ""] = parts.slice(index, index + 2);
+    documents.push({ template, text });
+  }
+  return documents;
+}
+
+/** The output of each template, by its name. */
+export function groupByTemplate(output: string): ReadonlyMap<string, string> {
+  const texts = new Map<string, string>();
+  for (const { template, text } of splitDocuments(output)) {
     const previousText = texts.get(template);
     texts.set(template, previousText === undefined ? text : `${previousText}---\n${text}`);
   }

@@ -9,18 +9,11 @@ import type { BuildInputs, Files } from "../build/inputs.ts";
 import { LimitError } from "../process/program.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import { HelmApiServer } from "./api-server.ts";
+import { combineRenders, REVISION_TEMPLATE } from "./combined-render.ts";
 import type { CrdApis } from "./crds.ts";
 import { splitByTemplate } from "./output.ts";
 import { HELM } from "./program.ts";
 import { embedRemoteSchemas } from "./remote-schemas.ts";
-
-/**
- * The path of a generated template that sets `.Release.Revision`, for which `helm template` has no
- * flag. All charts of a render share the `.Release` map, and Helm executes the deepest path first
- * (`sortTemplates`), so this template runs before all others. `helm upgrade --dry-run` would set
- * the revision, but does not print CRDs.
- */
-const REVISION_TEMPLATE = `templates/${"z/".repeat(32)}lockstep-revision.yaml`;
 
 /**
  * A chart reads the cluster only if one of these words occurs in a template, or in a value that is
@@ -135,6 +128,7 @@ export class TemplateRun {
       ],
       inputs,
       hasTemplates: true,
+      combine: (files) => combineRenders(files, buildPath),
       locate,
       editFiles: async (files) =>
         this.#hasRemoteSchemas ? embedRemoteSchemas(files, { downloads, where }) : files,

@@ -12,6 +12,8 @@ import {
   renderOnce,
 } from "../../../support/stack/render-stack.ts";
 
+const BLOCK = '{{ block "unused" . }}{{ end }}';
+
 const CLUSTER = {
   kubeVersion: "v1.33.2",
   apiVersions: ["v1", "v1/Secret", "v1/Node", "apps/v1", "apps/v1/Deployment"],
@@ -91,23 +93,30 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     expect(files[0]?.secrets).toEqual(["s3cret-value"]);
   });
 
+  // With a `block`, each render takes a process of its own.
   test.each([
-    ["db", 2],
-    ["missing", 3],
-  ])("with a lookup of %s before a random call, Helm renders %i times", async (name, count) => {
-    const script = `#!/bin/sh\necho "$1" >> "$0.log"\nexec ${programPath(helm)} "$@"\n`;
-    const bin = await folderWith({ helm: script });
-    const stack = await openRenderStack({
-      variables: { PATH: bin },
-      release: async () => ({ revision: 1, lookups: LOOKUPS }),
-    });
-    // The first pinned copy takes the lowest number, so its output is that of the unchanged chart.
-    const expression = `or (lookup "v1" "Secret" "store" "${name}").kind (randInt 0 1)`;
-    const files = { ...chart("app", "words"), ...chartPrinting(expression) };
-    expect((await stack.render(files, CLUSTER)).errors).toEqual([]);
-    const log = await readFile(join(bin, "helm.log"), "utf8");
-    expect(log).toBe(`version\n${"template\n".repeat(count)}`);
-  });
+    ["db", 1, ""],
+    ["missing", 1, ""],
+    ["db", 2, BLOCK],
+    ["missing", 3, BLOCK],
+  ])(
+    "with a lookup of %s before a random call, Helm starts %i times",
+    async (name, count, text) => {
+      const script = `#!/bin/sh\necho "$1" >> "$0.log"\nexec ${programPath(helm)} "$@"\n`;
+      const bin = await folderWith({ helm: script });
+      const stack = await openRenderStack({
+        variables: { PATH: bin },
+        release: async () => ({ revision: 1, lookups: LOOKUPS }),
+      });
+      // The first pinned copy takes the lowest number, so its output is that of the unchanged chart.
+      const expression = `or (lookup "v1" "Secret" "store" "${name}").kind (randInt 0 1)`;
+      const helpers = { "app/templates/_helpers.tpl": text };
+      const files = { ...chart("app", "words"), ...chartPrinting(expression), ...helpers };
+      expect((await stack.render(files, CLUSTER)).errors).toEqual([]);
+      const log = await readFile(join(bin, "helm.log"), "utf8");
+      expect(log).toBe(`version\n${"template\n".repeat(count)}`);
+    },
+  );
 
   test("the capabilities are exactly those of the cluster", async () => {
     const expression =

@@ -1,11 +1,14 @@
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { packChart } from "../../../../src/adapters/render/build/archive.ts";
-import { pathWith } from "../../../support/real/programs.ts";
+import { pathWith, programPath } from "../../../support/real/programs.ts";
 import {
   chart,
   configMap,
   type Files,
+  folderWith,
   objectsOf,
   openRenderStack,
   renderOnce,
@@ -52,23 +55,55 @@ const CALLS = [
   ['.Files.Get "files/templates/a"', "{{ randAlpha 2 }}", "{{ randAlpha 2 }}"],
 ];
 
+/** A `block` makes each render take a process of its own. */
+const SEPARATELY = { "app/templates/_block.tpl": '{{ block "unused" . }}{{ end }}' };
+
+function archiveOf(name: string, files: Readonly<Record<string, string>>): Files {
+  const all = { "Chart.yaml": `{ apiVersion: v2, name: ${name}, version: 1.0.0 }`, ...files };
+  const entries = Object.entries(all).map(([path, text]) => [path, Buffer.from(text)] as const);
+  return { [`app/charts/${name}-1.0.0.tgz`]: packChart(new Map(entries)) };
+}
+
+/** Renders an upgrade, and counts the processes of `helm template`. */
+async function renderCounting(helm: "helm" | "helm3", files: Files) {
+  const script = `#!/bin/sh\necho "$1" >> "\${0%/*}/starts"\nexec ${programPath(helm)} "$@"\n`;
+  const bin = await folderWith({ helm: script });
+  const options = { variables: { PATH: bin }, release: async () => ({ revision: 2 }) };
+  const result = await renderOnce(files, options);
+  const starts = (await readFile(join(bin, "starts"), "utf8")).match(/template/g)?.length;
+  return { ...result, starts };
+}
+
+const HOOK = "kind: Pod\nmetadata: { name: hook, annotations: { helm.sh/hook: pre-install } }\n";
+const LIBRARY = '{{- define "password" -}} {{ if true }}{{ randAlpha 3 }}{{ end }} {{- end -}}';
+
+/** What a repetition could get wrong: order, names, white space, hooks, CRDs, notes and a library. */
+const VARIED_CHART: Files = {
+  ...chartPrinting(
+    'include "password" .',
+    'include (print .Template.BasePath "/a/b.yaml") . | sha256sum',
+    "cat .Template.Name .Release.Revision",
+    'tpl "{{ include `password` . }}" .',
+  ),
+  ...archiveOf("library", { "templates/_names.tpl": LIBRARY }),
+  "app/crds/widget.yaml": "kind: CustomResourceDefinition\n\n",
+  "app/templates/.hidden": "{{ fail now }}",
+  "app/templates/NOTES.txt": "{{ now }}",
+  "app/templates/a/b.yaml": `\uFEFF${configMap("b", "é{{ .Values.none }}")}  n: a {{- define "n" }}{{ randNumeric 2 }}{{ end -}} b{{ template "n" }}`,
+  "app/templates/last.yaml": `kind: Widget\ntext: |+\n  {{ randAlpha 1 }}\n\n---\n${HOOK}---\nkind: Widget\ntext: |+\n  à\n\n`,
+};
+
 describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
   const variables = { PATH: pathWith(helm) };
 
   test("pins calls in templates, in archives and in text that reaches tpl", async () => {
     const expressions = CALLS.map(([expression]) => expression);
-    const subchart = {
-      "Chart.yaml": "{ apiVersion: v2, name: db, version: 1.0.0 }",
-      "templates/map.yaml": templatePrinting(["randAlpha 4"]),
-    };
     const greeting = 'é {{ randInt 1 3 }} {{/* " */}}{{ lower (randAlpha 2) }} {{ "{{ now }}" }}';
     const { files, errors } = await renderOnce(
       {
         ...chartPrinting(...expressions),
         "app/files/templates/a": "{{ randAlpha 2 }}",
-        "app/charts/db-1.0.0.tgz": packChart(
-          new Map(Object.entries(subchart).map(([path, text]) => [path, Buffer.from(text)])),
-        ),
+        ...archiveOf("db", { "templates/map.yaml": templatePrinting(["randAlpha 4"]) }),
       },
       { variables, config: { helm: { values: { greeting } } } },
     );
@@ -82,10 +117,26 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     ).toEqual(CALLS);
   });
 
-  // The first pinned render starts early. It waits for a slow lookup, and is repeated after a very slow one.
-  test.each([200, 2_100])(
+  test("one process prints the same pinned outputs as three", async () => {
+    const [combined, separate] = await Promise.all(
+      [{}, SEPARATELY].map(async (files) => renderCounting(helm, { ...VARIED_CHART, ...files })),
+    );
+    const [outputs, expected] = [combined, separate].map(({ files }) =>
+      files.map(({ path, text, pinnedTexts }) => [path, pinnedTexts ?? text, text.length]),
+    );
+    expect([combined.errors, combined.starts, separate.starts]).toEqual([[], 1, 3]);
+    expect(outputs).toEqual(expected);
+    expect(combined.files.filter(({ pinnedTexts }) => pinnedTexts)).toHaveLength(3);
+  });
+
+  // On its own, the first pinned render starts early. It waits for a slow lookup, and is repeated after a very slow one.
+  test.each([
+    [0, {}],
+    [200, SEPARATELY],
+    [2_100, SEPARATELY],
+  ])(
     "pinned renders get the same lookups of %i ms, and make no others",
-    async (delayMs) => {
+    async (delayMs, moreFiles) => {
       const names: string[] = [];
       const lookups = {
         id: "test",
@@ -100,10 +151,13 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
         release: async () => ({ revision: 1, lookups }),
       });
       const { files } = await stack.render(
-        chartPrinting(
-          '(lookup "v1" "Node" "" "a").count',
-          'lookup "v1" "Node" "" (randAlpha 9) | len',
-        ),
+        {
+          ...chartPrinting(
+            '(lookup "v1" "Node" "" "a").count',
+            'lookup "v1" "Node" "" (randAlpha 9) | len',
+          ),
+          ...moreFiles,
+        },
         { kubeVersion: "v1.33.2", apiVersions: ["v1", "v1/Node"] },
       );
       expect(names).toHaveLength(2);
@@ -113,6 +167,25 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
       ]);
     },
   );
+});
+
+test.each<[string, string, Files]>([
+  [
+    "stores its password in the values",
+    '(hasKey .Values "p" | ternary dict (dict "p" (randAlpha 3)) | merge .Values).p',
+    {},
+  ],
+  [
+    "overrides a library's random template",
+    'include "password" .',
+    {
+      ...archiveOf("library", { "templates/_names.tpl": LIBRARY.replace("3", "5") }),
+      "app/templates/_names.tpl": LIBRARY,
+    },
+  ],
+])("a chart that %s is pinned in processes of their own", async (_, call, moreFiles) => {
+  const { files, starts } = await renderCounting("helm", { ...chartPrinting(call), ...moreFiles });
+  expect([fieldsOf(files[0], 1)[0].slice(1), starts]).toEqual([["qqq", "zzz"], 3]);
 });
 
 test("a hash is pinned to a word that changes with its arguments only", async () => {
