@@ -306,6 +306,13 @@ export class ClusterCache {
     for (const watch of [...this.watches.all, ...this.#agentWatches.all]) watch.relist();
   }
 
+  /** Call it only before `close`. Returns none if they may lag behind the stack's own writes or prunes. */
+  detachWatches(): readonly ResourceWatch[] {
+    this.forgetConfirmedWrites();
+    if (this.#responses.writtenObjects.size + this.#orphans.size > 0) return [];
+    return [...this.watches.detach(), ...this.#agentWatches.detach()];
+  }
+
   close(): void {
     this.#ownedObjects.close();
     this.watches.set([]);

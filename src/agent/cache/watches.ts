@@ -30,6 +30,7 @@ export class Watches {
   readonly #byScope = new Index<ResourceWatch>();
   readonly #listTrigger = new Trigger();
   #needsResync = false;
+  #isDetached = false;
   #onObject: ((object: JsonObject) => void) | undefined;
 
   constructor(ports: Ports, queue: Pick<WorkQueue, "add" | "requestPass">) {
@@ -71,15 +72,26 @@ export class Watches {
       this.#needsResync = true;
     }
     for (const [key, selection] of wantedSelections) {
-      const watch = this.#ports.cluster.watch(selection, (changedKey, previous) =>
-        changedKey === undefined
-          ? this.#onListChange(selection)
-          : this.#onObjectChange(selection, changedKey, previous),
-      );
+      const watch = this.#ports.cluster.watch(selection, (changedKey, previous) => {
+        if (this.#isDetached) return;
+        if (changedKey === undefined) this.#onListChange(selection);
+        else this.#onObjectChange(selection, changedKey, previous);
+      });
       this.#watches.set(key, watch);
       this.#byScope.add(coverageKey(selection), watch);
       this.#needsResync = true;
     }
+  }
+
+  /** Ignores all further events, and gives up the watches that hold just what a new list would. */
+  detach(): readonly ResourceWatch[] {
+    this.#isDetached = true;
+    return [...this.#watches].flatMap(([key, watch]) => {
+      const { kind, deletedJobs, edits } = watch.state();
+      if (kind !== "synced" || deletedJobs.size + (edits?.size ?? 0) > 0) return [];
+      this.#watches.delete(key);
+      return watch;
+    });
   }
 
   async waitForInitialLists(waitMs = INITIAL_LIST_WAIT_MS): Promise<void> {

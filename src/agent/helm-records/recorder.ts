@@ -20,6 +20,7 @@ import type { WorkQueue } from "../runtime/work-queue.ts";
 import { warnOfDroppedObjects } from "../source/release/helm-records.ts";
 import {
   decodeRelease,
+  isCurrentRecord,
   listRecords,
   type ReleaseSecret,
   readObjects,
@@ -93,6 +94,8 @@ export class HelmRecorder {
   /** The last of Helm's records that brought back objects, and the orphans that were made of them. */
   #adoption: { readonly uid: string; readonly ids: readonly ObjectId[] } | undefined;
   #watch: ResourceWatch | undefined;
+  /** Whether the stack has written objects since the last comparison, so that a new record is likely. */
+  #hasWritten = false;
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -140,6 +143,7 @@ export class HelmRecorder {
     if (["observe", "off"].includes(pass.snapshot.rules.mode) || !mayWrite()) return;
     // Whatever deleted an object may have deleted the records too, which no watch shows.
     if (this.#watch !== undefined && recreatesObjects(pass.plan)) this.reset();
+    this.#hasWritten ||= pass.results.size > 0;
     const before = JSON.stringify(this.warnings);
     const writer = { cluster: setup.ports.cluster, mayWrite, nowMs: setup.ports.clock.now() };
     const rollout = this.#findUnrecordedRollout(pass);
@@ -206,12 +210,16 @@ export class HelmRecorder {
   async #record(writer: RecordWriter, rollout: EndedRollout, pass: Pass): Promise<void> {
     const { config } = this.#deps.setup;
     const location = recordLocationOf(config);
-    const current = await this.#listIfRecorded(writer);
-    if (current === undefined) return;
+    // The history can be large, and only a new record needs it.
+    const which = this.#hasWritten && this.#expectsRecords ? "all" : "current";
+    this.#hasWritten = false;
+    const listed = await this.#listIfRecorded(writer, which);
+    if (listed === undefined) return;
+    const current = listed.filter(isCurrentRecord);
     this.#watchHelm();
     const isLate = rollout.outcome === "failed-late";
     if (current.length === 1 && !isLate && this.#isRecordOf(current[0], rollout)) return;
-    const records = await listRecords(writer.cluster, location, "all");
+    const records = which === "all" ? listed : await listRecords(writer.cluster, location, "all");
     const [newest] = records;
     if (newest !== undefined && this.#mustWaitFor(newest, rollout, pass.plan)) return;
     // Helm's record stays the newest for one more pass, so that a crash meanwhile repeats the search.
@@ -265,16 +273,24 @@ export class HelmRecorder {
     return true;
   }
 
-  /** The current records. `undefined` if `helm.record` is unset, and the release has none. */
-  async #listIfRecorded(writer: RecordWriter): Promise<readonly ReleaseSecret[] | undefined> {
+  get #expectsRecords(): boolean {
+    const isRequired = helmRecordSettingsOf(this.#deps.setup.config).record === true;
+    return isRequired || this.#releases.includes(this.#location);
+  }
+
+  /** `undefined` if `helm.record` is unset, and the release has no current record. */
+  async #listIfRecorded(
+    writer: RecordWriter,
+    which: "all" | "current",
+  ): Promise<readonly ReleaseSecret[] | undefined> {
     const { config } = this.#deps.setup;
     const isRequired = helmRecordSettingsOf(config).record === true;
     const isKnown = this.#releases.includes(this.#location);
-    const listing = listRecords(writer.cluster, recordLocationOf(config), "current");
-    const records = await (isRequired || isKnown
+    const listing = listRecords(writer.cluster, recordLocationOf(config), which);
+    const records = await (this.#expectsRecords
       ? listing
       : listing.catch(tolerate(ClusterError, "forbidden")));
-    if (!isRequired && (records ?? []).length === 0) return undefined;
+    if (!isRequired && records?.some(isCurrentRecord) !== true) return undefined;
     if (!isKnown) await this.#storeReleases(writer, [...this.#releases, this.#location]);
     return records;
   }

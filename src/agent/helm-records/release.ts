@@ -115,6 +115,8 @@ export async function readChart(
   const charts: { readonly job: RenderJob; readonly files: readonly RenderedFile[] }[] = [];
   await readManifests(commit, {
     ...activeOptions,
+    // Only the files are used, and digests would need a read of the stack's key.
+    digests: undefined,
     onChart: (job, files) => charts.push({ job, files }),
   });
   const [chart, ...others] = charts;

@@ -14,6 +14,7 @@ import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { pause } from "../runtime/timers.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
 import { yieldToEarlierLease } from "./earlier-lease.ts";
+import type { KeptWatches } from "./kept-watches.ts";
 import type { LeaseClaim, LeaseGroups } from "./lease-group.ts";
 import { runStack } from "./loop.ts";
 import type { WebhookRouter } from "./webhooks.ts";
@@ -30,6 +31,7 @@ export interface RunnableStack {
 export interface ManagedStackDeps {
   readonly clock: ClockPort;
   readonly leases: LeaseGroups;
+  readonly keptWatches: KeptWatches;
   readonly schedule: SchedulePort;
   readonly registry: StackRegistry;
   readonly webhooks: WebhookRouter;
@@ -51,6 +53,7 @@ export class ManagedStack {
   readonly #deps: ManagedStackDeps;
   readonly #abortController = new AbortController();
   #reconciler: Reconciler | undefined;
+  #isRestarting = false;
   /**
    * Claimed in the constructor, so that the Lease is not released when the instance with the old
    * settings stops. Otherwise a replica with the old settings could take it in between.
@@ -96,7 +99,8 @@ export class ManagedStack {
   }
 
   /** Ends the run after the current pass. */
-  stop(): void {
+  stop(isRestarting = false): void {
+    this.#isRestarting = isRestarting;
     this.#abortController.abort();
   }
 
@@ -131,7 +135,7 @@ export class ManagedStack {
   }
 
   async #run({ stack, previews }: OpenStack): Promise<void> {
-    const { clock, leases, onStatus, registry, schedule, webhooks } = this.#deps;
+    const { clock, keptWatches, leases, onStatus, registry, schedule, webhooks } = this.#deps;
     this.#reconciler = stack;
     this.#leaseClaim ??= leases.claim(this.config);
     const { signal } = this.#abortController;
@@ -158,6 +162,7 @@ export class ManagedStack {
         onStatus: (status, outcome) => {
           onStatus(stack, status, outcome);
           this.#followLeader(stack);
+          if (stack.cache.version > 0) keptWatches.release(status.name);
           // Tell the parent mid-pass, so that it is not shown as in sync while this child is not.
           if (outcome === undefined) registry.children.onStatus(stack.setup.config);
           previews?.onPassEnded();
@@ -170,6 +175,9 @@ export class ManagedStack {
       await this.#leaveLease();
       await asParent?.stop();
       await stopPreviews?.();
+      if (this.#isRestarting && stack.ownStatus.inSync) {
+        keptWatches.keep(this.config.name, stack.cache.detachWatches());
+      }
       await stack.close();
     }
   }

@@ -7,6 +7,7 @@ import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { ConfiguredStacks } from "../runtime/configured-stacks.ts";
 import { untilAborted } from "../runtime/timers.ts";
+import { KeptWatches } from "./kept-watches.ts";
 import { LeaseGroups } from "./lease-group.ts";
 import { type LiveView, type LiveViewStore, openLiveViewStore } from "./live-view.ts";
 import { ManagedStack, type ManagedStackDeps, type RunnableStack } from "./managed-stack.ts";
@@ -101,6 +102,7 @@ export class StackManager {
         balancerOf: (name) => this.#replica.balancerOf(name),
         onInternalError: (error) => this.#internalError.abort(error),
       }),
+      keptWatches: new KeptWatches(options.clock),
       webhooks: this.webhooks,
       open: async (config) => options.open(config, this.#allStacks),
       onStatus: (stack, status, outcome) => {
@@ -184,7 +186,8 @@ export class StackManager {
     );
     const changes = this.#compareWithRunning(stacksToRun);
     onChanges?.(changes);
-    for (const { name } of [...changes.removed, ...changes.changed]) this.#stop(name);
+    for (const { name } of changes.removed) this.#stop(name, false);
+    for (const { name } of changes.changed) this.#stop(name, true);
     if (current !== previous) {
       const wasStackRemoved = previous.all.some(({ name }) => current.get(name) === undefined);
       for (const stack of this.#reconcilers) stack.onStacksChanged(wasStackRemoved);
@@ -225,6 +228,7 @@ export class StackManager {
     ]);
     for (const name of this.#stacks.keys()) registry.setInTransition(name, false);
     registry.children.close();
+    this.#deps.keptWatches.releaseAll();
     this.#internalError.signal.throwIfAborted();
   }
 
@@ -257,13 +261,13 @@ export class StackManager {
     this.#runs.set(stack, run);
   }
 
-  #stop(name: string): void {
+  #stop(name: string, isRestarting: boolean): void {
     const { onStopped, registry } = this.#options;
     const stack = this.#stacks.get(name);
     if (stack === undefined) return;
     this.#stacks.delete(name);
     registry.setInTransition(name, true);
-    stack.stop();
+    stack.stop(isRestarting);
     const run = Promise.resolve(this.#runs.get(stack)).finally(() => onStopped(name));
     for (const usedName of namesOf(stack.config)) {
       const writesEnded = Promise.all([this.#writesEndedByName.get(usedName), run]).finally(() => {

@@ -39,7 +39,7 @@ export interface CheckOutOptions extends ContentOptions, BuildOptions {
   /** The stack's variables, or the errors from reading them. */
   readonly variables?: Parsed<Variables | undefined>;
   /** Provides the digest functions for rendered manifests. If absent, they get no digests. */
-  readonly digests?: (needsKey: boolean) => Promise<Digests>;
+  readonly digests?: ((needsKey: boolean) => Promise<Digests>) | undefined;
   /** Receives the secret values that went into the manifests. */
   readonly onSecrets?: (secrets: readonly string[]) => void;
   /** The errors in a child stack's declaration, which make every commit invalid. */

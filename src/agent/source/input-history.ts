@@ -173,16 +173,15 @@ export class InputHistory {
     return undefined;
   }
 
-  /** Returns a digest function that uses the stack's key. */
-  async keyedDigest(): Promise<Digest> {
-    await this.read();
+  /** Returns a digest function that uses the stack's key, as of the last `read`. */
+  keyedDigest(): Digest {
     if (this.#accessError !== undefined) throw this.#accessError;
     return this.#openKeyedDigest();
   }
 
   /**
-   * Like `keyedDigest`, but reuses the Secret from the last read if there was one, and does not
-   * throw if the Secret is inaccessible.
+   * Like `keyedDigest`, but reads the Secret if none has been found yet, and does not throw if it is
+   * inaccessible.
    */
   async cachedKeyedDigest(): Promise<Digest> {
     if (this.#secret === undefined) await this.read();
@@ -295,7 +294,7 @@ export class InputHistory {
     };
     const body = { apiVersion: "v1", kind: "Secret", metadata, type: "Opaque", data };
     try {
-      if (this.#secret === undefined) await cluster.create({ ref, body, mayWrite });
+      if (this.#secret === undefined) this.#secret = await cluster.create({ ref, body, mayWrite });
       else {
         await cluster.apply({
           ref,

@@ -312,8 +312,8 @@ export class StackInputs {
     if (active?.id === undefined || [requiredLevel, "all"].includes(active.recordedLevel)) {
       return;
     }
-    await this.#checkDigestKeyUnchanged(active);
     const [newest] = await this.#history.read();
+    this.#checkDigestKeyUnchanged(active);
     const usedCapabilities =
       (await this.readUsedCapabilities(active.options)) ?? newest?.capabilities;
     const release = this.#releaseToStore(active, newest, hasWrites);
@@ -391,13 +391,9 @@ export class StackInputs {
     );
   }
 
-  async #checkDigestKeyUnchanged({ keyFingerprint }: ActiveInputs): Promise<void> {
-    if (
-      keyFingerprint === undefined ||
-      (await this.#history.keyedDigest())("") === keyFingerprint
-    ) {
-      return;
-    }
+  /** Call it just after a read of the history. */
+  #checkDigestKeyUnchanged({ keyFingerprint }: ActiveInputs): void {
+    if (keyFingerprint === undefined || this.#history.keyedDigest()("") === keyFingerprint) return;
     this.deactivate();
     throw new ClusterError(
       "conflict",
@@ -422,7 +418,8 @@ export class StackInputs {
       digests: async (needsKey) => {
         const plain = this.#setup.ports.digest;
         if (!needsKey) return { plain, keyed: plain };
-        const keyed = await this.#history.keyedDigest();
+        await this.#history.read();
+        const keyed = this.#history.keyedDigest();
         this.#keyFingerprint = keyed("");
         return { plain, keyed };
       },

@@ -4,7 +4,7 @@ import { RenderError } from "../../core/manifests/render/error.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { withLiveEdits } from "../../core/plan/desired/live-release.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
-import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import { findLive, type Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { CheckOutResult, Checkout } from "./checkout.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
@@ -173,6 +173,7 @@ export class ReleaseRenderer {
   ): "confirmed" | "wrong-revision" | "release-missing" {
     if (stored !== undefined) {
       this.#baseline = { kind: "applied", ...stored, lookups: stored.lookups?.responses };
+      stored.lookups?.markOwnRequests((key) => findLive(key, snapshot));
     }
     if (predatesRevisionTracking(this.#baseline) && snapshot.members.size === 0) {
       // Lockstep seemed to have installed the release, but no live object has the stack's labels.

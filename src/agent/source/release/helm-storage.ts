@@ -21,6 +21,8 @@ const UNPACKED_BYTES_MAX = 64 * 2 ** 20;
  */
 const ORIGIN_LABEL = "lockstep.dev/record";
 
+const PAST_STATUSES = ["superseded", "uninstalled"];
+
 /** Where the records of a release are. */
 export interface RecordLocation {
   readonly namespace: string;
@@ -62,7 +64,7 @@ export async function listRecords(
   { namespace, name }: RecordLocation,
   which: "all" | "current",
 ): Promise<readonly ReleaseSecret[]> {
-  const filter = which === "all" ? "" : ",status notin (superseded,uninstalled)";
+  const filter = which === "all" ? "" : `,status notin (${PAST_STATUSES.join(",")})`;
   const labelSelector = `owner=helm,name=${name}${filter}`;
   const selection = { apiVersion: "v1", kind: "Secret", namespace, name: "", labelSelector };
   return (await cluster.list(selection))
@@ -74,6 +76,10 @@ export async function listRecords(
     }))
     .filter(({ number }) => Number.isSafeInteger(number) && number > 0)
     .toSorted((a, b) => b.number - a.number);
+}
+
+export function isCurrentRecord({ status }: ReleaseSecret): boolean {
+  return !PAST_STATUSES.includes(status);
 }
 
 export function originOf(secret: JsonObject): RecordOrigin | undefined {

@@ -9,7 +9,7 @@ import {
 import { compareText } from "../../../core/model/base/text.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { idOf } from "../../../core/model/object/live-object.ts";
-import { objectKey } from "../../../core/model/object/object-id.ts";
+import { idOfSelection, type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type { LookupPort } from "../../../ports/renderer.ts";
 import type { LookupReader } from "./lookup-reader.ts";
 
@@ -38,7 +38,7 @@ export class Lookups implements LookupPort {
   readonly #options: LookupOptions;
   readonly #responses: Map<string, Lookup>;
   readonly #runningReads = new Map<string, Promise<Lookup>>();
-  /** Requests whose named object `refresh` found to be the release's own. They are not repeated. */
+  /** Requests whose named object was found to be the release's own. They are not repeated. */
   readonly #ownRequests = new Set<string>();
 
   /** @param seed Distinguishes sets of lookups that start with the same responses. */
@@ -94,6 +94,18 @@ export class Lookups implements LookupPort {
       }),
     );
     return this.with(responses);
+  }
+
+  /**
+   * Spares `refresh` the requests for objects that the release has created since, which are watched.
+   * Call it only for an applied revision.
+   */
+  markOwnRequests(findLive: (key: ObjectKey) => JsonObject | undefined): void {
+    for (const [description, lookup] of this.#responses) {
+      if (lookup.name === "" || lookup.denial !== undefined) continue;
+      const live = findLive(objectKey(idOfSelection(lookup)));
+      if (live !== undefined && this.isOwn(live)) this.#ownRequests.add(description);
+    }
   }
 
   /** A copy with the given responses, or this object if they are unchanged. */

@@ -60,11 +60,11 @@ describe("a forbidden read", () => {
     const fake = openFakeStack(RENAMED);
     forbid(fake, "read Secret/agents/lockstep-store-inputs");
     const history = new InputHistory(fake.reconciler.setup);
-    await expect(history.keyedDigest()).rejects.toThrow(
-      "inputs of the stack under its earlier name",
-    );
+    await history.read();
+    expect(() => history.keyedDigest()).toThrow("inputs of the stack under its earlier name");
     fake.cluster.onRequest = () => undefined;
-    await expect(history.keyedDigest()).resolves.toBeTypeOf("function");
+    await history.read();
+    expect(history.keyedDigest()).toBeTypeOf("function");
   });
 
   test.each([`read ${STATE}`, "list ConfigMap"])(
