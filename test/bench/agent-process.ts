@@ -92,14 +92,18 @@ export class AgentProcess {
   async untilInSync(stackCount: number): Promise<void> {
     await this.until(
       async () => {
-        const metrics = await fetch(`http://127.0.0.1:${this.#options.probesPort}/metrics`)
-          .then(async (response) => response.text())
-          .catch(() => "");
+        const metrics = await this.#readMetrics();
         return metrics.match(/^lockstep_passes_total.*"in-sync".* [1-9]/gm)?.length === stackCount;
       },
       // Polls less often with many stacks, because each stack makes `/metrics` costlier to serve.
       250 + 4 * stackCount,
     );
+  }
+
+  /** The passes of all stacks since the process started. */
+  async countPasses(): Promise<number> {
+    const counters = (await this.#readMetrics()).matchAll(/^lockstep_passes_total.* (\d+)$/gm);
+    return [...counters].reduce((sum, [, count]) => sum + Number(count), 0);
   }
 
   /** Waits until the agent runs no program and uses less than a fifth of a core, or 200 intervals. */
@@ -118,6 +122,12 @@ export class AgentProcess {
     const timer = setTimeout(() => this.#child.kill("SIGKILL"), 30_000);
     await this.#exit;
     clearTimeout(timer);
+  }
+
+  async #readMetrics(): Promise<string> {
+    return fetch(`http://127.0.0.1:${this.#options.probesPort}/metrics`)
+      .then(async (response) => response.text())
+      .catch(() => "");
   }
 
   #failure(): Error {

@@ -34,6 +34,10 @@ export interface LoggedRequest {
   readonly verbAndResource: string;
   /** Whether the request created one of the benchmark's objects, which are named `app-…`. */
   readonly isCreateOfApp: boolean;
+  /** Whether it is about one folder's namespace or stack, which are named `team-…`. */
+  readonly namesFolder: boolean;
+  /** Set once a watch has closed. */
+  hasEnded?: true;
 }
 
 export interface Scenario extends Pick<AgentOptions, "main" | "profilePrefix"> {
@@ -177,13 +181,22 @@ export class BenchCluster {
     const user = `"username":"${this.#agentUser.name}"`;
     let start = (await stat(auditLog)).size;
     const requests: LoggedRequest[] = [];
+    const watchesById = new Map<string | undefined, LoggedRequest>();
     return async () => {
       const bytes = await buffer(createReadStream(auditLog, { start }));
       const length = bytes.lastIndexOf("\n") + 1;
       start += length;
       for (const line of bytes.toString("latin1", 0, length).split("\n")) {
-        const isEndOfWatch = line.includes('"verb":"watch"') && line.includes("ResponseComplete");
-        if (line.includes(user) && !isEndOfWatch) requests.push(parseRequest(line));
+        if (!line.includes(user)) continue;
+        const watchId = line.includes('"verb":"watch"') ? readField(line, "auditID") : undefined;
+        if (watchId !== undefined && line.includes("ResponseComplete")) {
+          const watch = watchesById.get(watchId);
+          if (watch !== undefined) watch.hasEnded = true;
+          continue;
+        }
+        const logged = parseRequest(line);
+        requests.push(logged);
+        if (watchId !== undefined) watchesById.set(watchId, logged);
       }
       return requests;
     };
@@ -196,13 +209,18 @@ function parseRequest(line: string): LoggedRequest {
     "verb",
     "resource",
     "requestURI",
-  ].map((field) => new RegExp(`"${field}":"([^"]+)"`).exec(line)?.[1]);
+  ].map((field) => readField(line, field));
   const isDryRun = uri?.includes("dryRun") === true;
   return {
     atMs: Date.parse(time ?? "") - performance.timeOrigin,
     verbAndResource: `${isDryRun ? "dry-run" : verb} ${resource}`,
     isCreateOfApp: !isDryRun && uri?.includes("/app-") === true && line.includes('"code":201'),
+    namesFolder: /"objectRef":\{[^}]*team-\d/.test(line),
   };
+}
+
+function readField(line: string, field: string): string | undefined {
+  return new RegExp(`"${field}":"([^"]+)"`).exec(line)?.[1];
 }
 
 function pathOf(object: JsonObject): string {

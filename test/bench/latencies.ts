@@ -78,6 +78,13 @@ export async function measureCommits(run: ActiveRun): Promise<Figure> {
   return describeLatency(samples);
 }
 
+/** Commits a change of one file, and waits until it is applied. */
+export async function applyCommit(run: ActiveRun, file: number, mode: string): Promise<void> {
+  const trigger = await prepareCommit(run, [file], mode);
+  const change = { awaitedEvent: `app-${file}-0 ${mode}`, trigger };
+  await withEvents(run.cluster, async (events) => timeChange(run, events, change));
+}
+
 /** Writes a commit beforehand, so that timing can start when the returned function moves the branch. */
 async function prepareCommit(
   { repository, size }: Run,

@@ -9,6 +9,7 @@ import { commitFiles } from "../support/git/git-repository.ts";
 import type { AgentProcess } from "./agent-process.ts";
 import { measureCheckedReverts } from "./checked-reverts.ts";
 import { BenchCluster, type LoggedRequest } from "./cluster.ts";
+import { COUNT_ROWS, isWatch, measureCounts } from "./counts.ts";
 import {
   describeProcesses,
   measureBusyReverts,
@@ -62,6 +63,7 @@ export async function measureScenario(run: Run): Promise<void> {
     }
     await writeStatuses(activeRun, true);
     await agent.untilInSync(countStacks(size));
+    if (COUNT_ROWS.some((row) => rows.has(row))) await measureCounts(activeRun, readRequests);
     if (["idle", "idle-requests", "status"].some((row) => rows.has(row))) await delay(SETTLE_MS);
     if (rows.has("idle") || rows.has("idle-requests")) {
       await measureIdle(activeRun, await readRequests());
@@ -166,10 +168,6 @@ async function measureIdle(
   const text = `${value} (${watches} watches)`;
   report("idle-requests", { value, text, requests: describeRequests(requests) });
   await agent.restartProfile("idle");
-}
-
-function isWatch({ verbAndResource }: LoggedRequest): boolean {
-  return verbAndResource.startsWith("watch ");
 }
 
 async function measureStatus(run: ActiveRun, isRolledOut: boolean): Promise<Figure> {

@@ -20,6 +20,9 @@ export const ROWS = {
   "no-preflight": "The same without preflight",
   memory: "Peak resident memory",
   anonymous: "Peak anonymous memory, with child processes",
+  "count-sync": "Work for each folder in a first sync",
+  "count-commit": "Work for a commit of one file",
+  "count-rest": "Work at rest, after that commit",
   restart: "Requests after a restart",
   "restart-revert": "Restart to an edit reverted",
 };
@@ -37,7 +40,7 @@ export interface Figure {
 
 export interface Run extends Scenario {
   readonly rows: ReadonlySet<string>;
-  /** How long each status row lasts. */
+  /** How long each status row and `count-rest` last. */
   readonly statusMs: number;
   readonly report: (row: Row, figure: Figure) => void;
 }

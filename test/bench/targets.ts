@@ -60,6 +60,7 @@ export function compareWithTargets(columns: readonly Column[]): readonly (readon
     .flatMap((column) => [
       ...(column.size.shape === "children" ? compareChildren(column, mergedColumn) : []),
       ...lineOf(column, "stored", STORED_KB_MAX),
+      ...lineOf(column, "count-rest", 0),
       ...lineOf(column, "revert-busy", BUSY_REVERT_RATIO_MAX),
       ...compareWithBaseline(column),
     ]);
@@ -69,7 +70,7 @@ export function compareWithTargets(columns: readonly Column[]): readonly (readon
 function compareWithBaseline(column: Column): readonly string[][] {
   const reference = { name: "baseline", figures: column.baseline };
   return [...column.figures.keys()]
-    .filter((row) => !["raw", "revert-busy", "revert-checked"].includes(row))
+    .filter((row) => !["raw", "revert-busy", "revert-checked", "count-rest"].includes(row))
     .flatMap((row) => {
       const max = BASELINE_RATIOS_MAX[column.size.shape]?.[row] ?? BASELINE_RATIO_MAX;
       return lineOf(column, row, max, reference);
