@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { devNull } from "node:os";
-import { dataEntriesOf } from "../../../core/manifests/render/lookup.ts";
+import { dataEntriesOf, type LookupRequest } from "../../../core/manifests/render/lookup.ts";
 import type { Capabilities } from "../../../core/manifests/render/rendered-file.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
@@ -138,14 +138,24 @@ export class HelmApiServer implements ClusterConnection {
     const kind = kinds?.find((each) => each.toLowerCase() === resource);
     if (kind === undefined) return undefined;
     if (isSignal) return this.#receiveSignal(name);
-    if (this.#isRepeating) return this.#responsesByPath.get(path);
-    if (isReplay) return this.#replayStarted.then(() => this.#responsesByPath.get(path));
-    const objects = await this.#options.lookups.read({
+    const request = {
       apiVersion,
       kind,
       namespace: decodeURIComponent(namespace),
       name: decodeURIComponent(name),
-    });
+    };
+    return this.#lookUp(path, request, isReplay);
+  }
+
+  async #lookUp(
+    path: string,
+    request: LookupRequest,
+    isReplay: boolean,
+  ): Promise<JsonObject | undefined> {
+    if (isReplay && !this.#isRepeating) await this.#replayStarted;
+    if (isReplay || this.#isRepeating) return this.#responsesByPath.get(path);
+    const { apiVersion, kind, name } = request;
+    const objects = await this.#options.lookups.read(request);
     const items = objects.map((each) => (isSecret(each) ? this.#serveSecret(each) : each));
     const body = name === "" ? { apiVersion, kind: `${kind}List`, metadata: {}, items } : items[0];
     this.#responsesByPath.set(path, body);

@@ -89,11 +89,7 @@ function pinChart(files: Files, folder: string): PinnedChart | undefined {
   const names: string[] = [];
   const bodies = new Map<string, string>();
   const textsByName = new Map<string, Set<string>>();
-  for (const [path, bytes] of files) {
-    if (!path.startsWith(`${folder}/`) || !isTemplate(path, files)) continue;
-    const pathInChart = path.slice(folder.length + 1);
-    // Helm ignores hidden files in `templates`.
-    if (pathInChart === REVISION_TEMPLATE || pathInChart.startsWith("templates/.")) continue;
+  for (const [path, bytes] of listTemplates(files, folder)) {
     const file = splitDefinitions(bytes.toString("latin1").replace(BYTE_ORDER_MARK, ""));
     if (file === undefined) return undefined;
     for (const { name, text } of file.definitions) {
@@ -102,13 +98,21 @@ function pinChart(files: Files, folder: string): PinnedChart | undefined {
     const body = pinCalls(file.body);
     const isExecuted = !posix.basename(path).startsWith("_");
     if (!isExecuted && body === file.body) continue;
-    const [, name = ""] = /^templates\/(.*)/.exec(pathInChart) ?? [];
+    const [, name = ""] = /^templates\/(.*)/.exec(path) ?? [];
     if (!TEMPLATE_NAME.test(name)) return undefined;
     if (isExecuted) names.push(name);
     if (body !== file.body) bodies.set(name, body);
   }
   const definitions = pinDefinitions([...textsByName.values()]);
   return definitions === undefined ? undefined : { names: names.toSorted(), definitions, bodies };
+}
+
+/** The templates of a chart and its dependencies, by their path in the chart. Helm ignores hidden ones. */
+function listTemplates(files: Files, folder: string): readonly (readonly [string, Buffer])[] {
+  return [...files]
+    .filter(([path]) => path.startsWith(`${folder}/`) && isTemplate(path, files))
+    .map(([path, bytes]) => [path.slice(folder.length + 1), bytes] as const)
+    .filter(([path]) => path !== REVISION_TEMPLATE && !path.startsWith("templates/."));
 }
 
 /** `undefined` if one that changes has a rival of the same name, because only Helm knows which counts. */
@@ -206,7 +210,12 @@ function splitOutput(
   );
   const report = reports.map(({ text }) => `${text}\n`).join("");
   const pinned = [low, report.includes(ONLY_FIRST_COPY) ? low : high] as const;
-  const isTrusted = new Set(report.match(STATE)).size === 1 && explainsDifferences(plain, pinned);
+  const hasRepeatedAll = documents.every(
+    ({ path, template }) =>
+      !template.includes("/templates/") || names.has(path) || path.includes(PREFIX),
+  );
+  const hasOneState = new Set(report.match(STATE)).size === 1;
+  const isTrusted = hasRepeatedAll && hasOneState && explainsDifferences(plain, pinned);
   return { plain: toBytes(plain), pinned: isTrusted ? pinned.map(toBytes) : undefined };
 }
 
