@@ -62,9 +62,8 @@ function describeWork(before: Work, after: Work, folderCount: number): Figure {
     return Number((count / folderCount).toFixed(1));
   }
   const requests = after.requests.slice(before.requests.length);
-  const [own, shared] = [true, false].map((isOwn) =>
-    requests.filter(({ namesFolder }) => namesFolder === isOwn),
-  );
+  const own = requests.filter(({ namesFolder }) => namesFolder);
+  const shared = requests.filter(({ namesFolder }) => !namesFolder);
   const [ownWatches, sharedWatches] = [own, shared].map(
     (some) => some.filter((request) => isWatch(request) && !request.hasEnded).length,
   );

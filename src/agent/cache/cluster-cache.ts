@@ -42,6 +42,7 @@ import { findCopiedSourceReads } from "./copied-sources.ts";
 import { DigestKeys } from "./digest-keys.ts";
 import { KindFactsCache } from "./kind-facts.ts";
 import { MemberKinds, withoutUnservedKinds } from "./member-kinds.ts";
+import type { ObservedState } from "./observed-state.ts";
 import { OperatorWatches } from "./operator-watches.ts";
 import { type OwnedLists } from "./owned-lists.ts";
 import { OwnedObjects } from "./owned-objects.ts";
@@ -66,29 +67,6 @@ const NAMED_WATCHES_MAX = 500;
  * watch, and a longer chain continues in the next pass.
  */
 const OWNER_DEPTH_MAX = 8;
-
-/**
- * The cluster as the watches show it. The maps are updated in place, by `observe` and (for
- * `sources`) by `recordReferenceRead`.
- */
-export interface ObservedState
-  extends Pick<
-    Snapshot,
-    | "observations"
-    | "rollouts"
-    | "deletedJobs"
-    | "edits"
-    | "members"
-    | "autoscalers"
-    | "operatorResources"
-    | "sources"
-    | "listFailed"
-    | "listForbidden"
-  > {
-  readonly index: RevisionIndex;
-  /** The objects whose entries changed since the previous observation. */
-  readonly changedKeys: ReadonlySet<ObjectKey>;
-}
 
 interface ObserveOptions {
   /** Kinds in Git that the cluster did not serve when the revision was checked out. */

@@ -20,7 +20,7 @@ export interface StoredRevision<Inputs>
 
 /** The options of a checkout that also apply to a stored one. */
 export interface RestoreOptions extends BuildOptions {
-  readonly digests?: (needsKey: boolean) => Promise<Digests>;
+  readonly digests?: ((needsKey: boolean) => Promise<Digests>) | undefined;
   readonly onSecrets?: (secrets: readonly string[]) => void;
 }
 

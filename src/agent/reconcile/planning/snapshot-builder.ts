@@ -14,7 +14,7 @@ import {
 } from "../../../core/plan/model/snapshot.ts";
 import type { WarningEvent } from "../../../core/rollout/owned/warning-event.ts";
 import type { RolloutStatus } from "../../../core/rollout/rollout-status.ts";
-import type { ObservedState } from "../../cache/cluster-cache.ts";
+import type { ObservedState } from "../../cache/observed-state.ts";
 import { SLOW_REASON } from "../../runtime/slow-requests.ts";
 import type { QueryResult } from "./cluster-queries.ts";
 import { ObjectHistoryStore } from "./history-store.ts";

@@ -8,7 +8,7 @@ import {
   findUnrecordedWrites,
   type Remains,
 } from "../../../core/plan/policy/unrecorded-writes.ts";
-import type { ObservedState } from "../../cache/cluster-cache.ts";
+import type { ObservedState } from "../../cache/observed-state.ts";
 import type { FamilyMember } from "../../children/family-member.ts";
 import { memberLabelSelector } from "../../runtime/selections.ts";
 import type { StackSetup } from "../../runtime/setup.ts";

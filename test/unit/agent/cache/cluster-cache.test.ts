@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { ClusterCache, type ObservedState } from "../../../../src/agent/cache/cluster-cache.ts";
+import { ClusterCache } from "../../../../src/agent/cache/cluster-cache.ts";
+import type { ObservedState } from "../../../../src/agent/cache/observed-state.ts";
 import { WorkQueue } from "../../../../src/agent/runtime/work-queue.ts";
 import { CONTROL_KEYS } from "../../../../src/core/model/base/control-keys.ts";
 import { objectKey } from "../../../../src/core/model/object/object-id.ts";
