@@ -19,7 +19,7 @@ export const SIGNAL_KIND = { apiVersion: "pinned.lockstep.dev/v1", kind: "Signal
  * - `uncalled`: finds an object if none was. Without the API it finds nothing.
  * - `repeat`: the rest of the process only repeats the render.
  */
-export type Signal = "called" | "uncalled" | "repeat";
+type Signal = "called" | "uncalled" | "repeat";
 
 /** The action that sends a signal. */
 export function signal(name: Signal, assignment = "$_ :="): string {

@@ -162,7 +162,7 @@ export class HelmApiServer implements ClusterConnection {
     return body;
   }
 
-  /** See `Signal`. */
+  /** See `signal`. */
   #receiveSignal(name: string): JsonObject | undefined {
     this.hasSeenStandIn ||= name === "called";
     this.#isRepeating ||= name === "repeat";
