@@ -170,7 +170,10 @@ describeReal("a team's login to two replicas, under the generated roles", () => 
     await page.getByRole("button", { name: "Log out" }).click();
     await check(page, "Log in with the token");
     const headers = { cookie: `${name}=${value}` };
-    expect((await fetch(agent.workspace.pageUrl, { headers })).status).toBe(401);
+    // The other replica may accept the session for two more seconds.
+    for (const url of agent.replicaUrls) {
+      await expect.poll(async () => (await fetch(url, { headers })).status).toBe(401);
+    }
     expect(agent.output()).not.toContain(value);
   });
 
