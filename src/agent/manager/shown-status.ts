@@ -1,4 +1,4 @@
-import { memoize, once } from "../../core/model/base/memoize.ts";
+import { once } from "../../core/model/base/memoize.ts";
 import type { Masked } from "../../core/model/masking/output-mask.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
@@ -15,25 +15,20 @@ export interface ShownStatus {
   readonly read: () => Masked<StackStatus>;
 }
 
-const readStored = memoize(({ revision, status }: StoredState) => {
+function readStored({ revision, status }: StoredState): StackStatus | undefined {
   const stored = readStatus(status);
   if (stored?.inSync !== true || stored.revision === revision) return stored;
   // The leader stores a revision before it applies it, and the status afterwards.
   return withVerdict({ ...stored, reconciling: true }, false);
-});
+}
 
-const onStandby = memoize(statusOnStandby);
-
-const atStoredCommit = memoize(
-  (status: StackStatus, revision: string): StackStatus => ({
-    ...status,
-    revision,
-    tip: revision,
-  }),
-);
+function atStoredCommit(status: StackStatus, revision: string): StackStatus {
+  return { ...status, revision, tip: revision };
+}
 
 export function showStatus(stack: Reconciler): ShownStatus {
   const { elector, errors, setup, state, status } = stack;
+  const { mask, workingSet } = setup;
   const content = state.current?.content;
   const isStandby = !elector.isLeader && elector.otherHolder !== undefined;
   if (content === undefined || content.revision === "") return { isStandby, read: () => status };
@@ -44,7 +39,9 @@ export function showStatus(stack: Reconciler): ShownStatus {
       setup.config.parent?.sharesCommit === true &&
       status.inSync &&
       status.revision !== content.revision;
-    const shown = isKept ? setup.mask.apply(atStoredCommit(status, content.revision)) : status;
+    const shown = isKept
+      ? mask.apply(workingSet.call(atStoredCommit, status, content.revision))
+      : status;
     return { isStandby, read: () => shown };
   }
   if (!isStateWatched(stack)) return { isStandby, read: () => status };
@@ -52,10 +49,9 @@ export function showStatus(stack: Reconciler): ShownStatus {
   return {
     isStandby,
     read: once(() => {
-      const stored = readStored(content);
-      return setup.mask.apply(
-        stored?.name === status.name ? onStandby(status, stored, hasGit) : status,
-      );
+      const stored = workingSet.call(readStored, content);
+      if (stored?.name !== status.name) return status;
+      return mask.apply(workingSet.call(statusOnStandby, status, stored, hasGit));
     }),
   };
 }
