@@ -126,7 +126,7 @@ describe("the graph of stacks", () => {
       const page = visit(pageOf(...shown), path);
       expect(drawn(page, "graph-box")).not.toEqual([]);
       // The wait of `api` may name `db`, which its own `dependsOn` does too.
-      const text = renderHtml(page, 0).replaceAll("waits for Stack/db", "");
+      const text = renderHtml(page, 0).replaceAll(/waits for Stack[ /]db/g, "");
       expect(text).not.toMatch(/\b(db|web|prod|ingress|teams|team-1)\b/);
     },
   );
