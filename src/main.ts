@@ -26,7 +26,7 @@ import { environmentForgesOf } from "./adapters/forge/environments.ts";
 import { PullRequestPool } from "./adapters/forge/pull-request-pool.ts";
 import { openPromotion } from "./adapters/git/branches/promotion-branch.ts";
 import { openReportBranch } from "./adapters/git/branches/report-branch.ts";
-import { openStatusReader } from "./adapters/git/branches/status-reader.ts";
+import { openStackReaders, openStatusReader } from "./adapters/git/branches/status-reader.ts";
 import { openDemoEnvironment } from "./adapters/git/example/demo-environment.ts";
 import { checkPushAccess, locateSource } from "./adapters/git/locator.ts";
 import { chooseAuthorship } from "./adapters/git/signing/commit-signer.ts";
@@ -380,7 +380,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
       pullRequests: openPullRequests(request),
       openForge: environmentForgesOf(stack, options, tokenOf),
       promotion: stack.promote && openPromotion(stack.source, options),
-      statusReader: stack.promote && openStatusReader(stack.source, options),
+      ...openStackReaders(stack, options),
       external: createExternalClient({ findServer, recordCredentials }),
       clock,
       log: preview.adHoc === "working-tree" ? withoutLostCommitWarnings(log) : log,

@@ -3,6 +3,20 @@ import type { TreeEntry } from "../core/manifests/files/source-tree.ts";
 /** How one commit relates to another. `unknown` means that the available history is too short. */
 export type CommitRelation = "same" | "ancestor" | "descendant" | "diverged" | "unknown";
 
+/** A tip and its nearest ancestors. */
+export interface CommitHistory {
+  /** The tip comes first. */
+  readonly commits: readonly {
+    readonly id: string;
+    readonly parents: readonly string[];
+    readonly message: string;
+    readonly author: string;
+    readonly committedAtMs: number;
+  }[];
+  /** Like `readRepositoryTree`, for display only: the tip's signature covers its ancestors. */
+  readonly readTree: (commit: string) => Promise<readonly TreeEntry[]>;
+}
+
 /** A local folder or file that is used instead of a stack's source. */
 export interface LocalPath {
   readonly isFile: boolean;
@@ -63,6 +77,11 @@ export interface SourcePort {
   verifySignedCommit?(commit: string, signed: string): Promise<void>;
   /** How `commit` relates to `other`. `ancestor` means that `commit` comes before `other`. */
   relate(commit: string, other: string): Promise<CommitRelation>;
+  /**
+   * Up to 500 commits that lead to `tip`. A shallow clone is deepened once, unless that is too large.
+   * An artifact or a local folder has none.
+   */
+  readHistory?(tip: string): Promise<CommitHistory | undefined>;
   /**
    * Calls back when the ref of a local repository changes. Other sources have no such events.
    * Returns a function that stops it.

@@ -12,6 +12,7 @@ import { listActionRoutes } from "./actions/routes.ts";
 import type { PageAsset } from "./assets.ts";
 import { DEFAULT_LIMITS, type HubLimits } from "./events/hub.ts";
 import { EventHubPool } from "./events/hub-pool.ts";
+import { PageLookups } from "./events/lookups.ts";
 import { loadLayoutLibrary } from "./graph/layout.ts";
 import type { RunningServer } from "./http/listener.ts";
 import { jsonResponse, textResponse } from "./http/response.ts";
@@ -118,15 +119,16 @@ export async function startPageServer(
 
 const NOT_FOUND = textResponse(
   404,
-  "Not found. Available paths: /, /stacks/<name>, /search, /events and /status.json.",
+  "Not found. Available paths: /, /stacks/<name>, /commits/<id>, /fleet, /search, /events and /status.json.",
 );
 
 /** Every route of the page. */
 export function listRoutes(
   hubs: EventHubPool,
-  { actions, answerReadiness, assets, queries }: PageOptions,
+  { actions, answerReadiness, assets, now, queries }: PageOptions,
   logins: Logins | undefined,
 ): readonly RouteEntry[] {
+  const lookups = new PageLookups(now);
   return [
     ...(logins ? [...listLoginRoutes(logins), ...listCommandLoginRoutes(logins)] : []),
     ...(queries ? listQueryRoutes(queries) : []),
@@ -135,13 +137,13 @@ export function listRoutes(
       ? [{ method: "GET", path: "/readyz", needs: "nothing", handle: answerReadiness } as const]
       : []),
     // A stack that the visitor may not see is missing from their document.
-    ...["/", "/stacks", "/stacks/:stack", "/search", "/graph"].map(
+    ...["/", "/stacks", "/stacks/:stack", "/search", "/graph", "/commits/:commit", "/fleet"].map(
       (path): RouteEntry => ({
         method: "GET",
         path,
         needs: "login",
         hasButtons: true,
-        handle: async (visit) => showPage(visit, hubs),
+        handle: async (visit) => showPage(visit, hubs, lookups),
       }),
     ),
     {
@@ -154,7 +156,7 @@ export function listRoutes(
         const route = parseStreamedRoute(query);
         return route && "name" in route ? route.name : undefined;
       },
-      handle: async (visit) => streamPage(visit, hubs),
+      handle: async (visit) => streamPage(visit, hubs, lookups),
     },
     {
       method: "GET",
@@ -178,12 +180,13 @@ export function listRoutes(
 async function showPage(
   { request, query, visitor, nowMs }: Visit,
   hubs: EventHubPool,
+  lookups: PageLookups,
 ): Promise<Reply> {
   const route = parseRoute(request.path, query);
   if (route === undefined) return NOT_FOUND;
   if (showsGraph(route)) await loadLayoutLibrary();
   // A frame is one version of the page. Its hub sends each new one to the open browsers.
-  const frame = hubs.open(route, visitor).current();
+  const frame = hubs.open(route, await lookups.extend(visitor, route)).current();
   const body = renderDocument(frame, nowMs, visitor.user);
   return { status: frame.isFound ? 200 : 404, contentType: HTML_TYPE, body };
 }
@@ -194,9 +197,14 @@ function parseStreamedRoute(query: URLSearchParams): ReturnType<typeof parseRout
   return parseRoute(path, new URLSearchParams(pageQuery.join("?")));
 }
 
-async function streamPage({ request, query, visitor }: Visit, hubs: EventHubPool): Promise<Reply> {
+async function streamPage(
+  { request, query, visitor }: Visit,
+  hubs: EventHubPool,
+  lookups: PageLookups,
+): Promise<Reply> {
   const route = parseStreamedRoute(query);
   if (route === undefined) return NOT_FOUND;
+  const reader = await lookups.extend(visitor, route);
   if (showsGraph(route)) await loadLayoutLibrary();
   if (hubs.isFull()) {
     return {
@@ -208,7 +216,7 @@ async function streamPage({ request, query, visitor }: Visit, hubs: EventHubPool
     String(request.headers["last-event-id"] ?? "") || (query.get("frame") ?? "");
   return {
     contentType: "text/event-stream; charset=utf-8",
-    open: (body) => hubs.open(route, visitor).attach(body, clientFrameId),
+    open: (body) => hubs.open(route, reader).attach(body, clientFrameId),
   };
 }
 

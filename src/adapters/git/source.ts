@@ -86,6 +86,18 @@ export function openSource(config: SourceConfig, options: SourceOptions): Reposi
       readVerified(commit, async ({ store }) => verifier?.copy(store, commit)),
     verifySignedCommit: async (commit, signed) => verifier?.verifyCopy(commit, signed),
     relate: async (commit, other) => repository.relate(commit, other),
+    async readHistory(tip) {
+      async function readCommits(): ReturnType<CommitReader["readHistory"]> {
+        return readVerified(tip, async (reader) => reader.readHistory(tip));
+      }
+      const local = await readCommits();
+      const isDeeper = local.isShallow && "deepen" in repository && (await repository.deepen());
+      return {
+        commits: (isDeeper ? await readCommits() : local).commits,
+        readTree: async (commit) =>
+          repository.read(commit, async (reader) => reader.readTree(commit, "")),
+      };
+    },
     ...("watch" in repository && { watch: (onChange) => repository.watch(onChange) }),
     close: async () => repository.close(),
   };

@@ -16,7 +16,11 @@ export function chatMessageOf(notification: Notification, cluster: string): Chat
     title: `${stack} on ${cluster}: ${summary}`,
     lines: subject === undefined ? details : [`${shortCommit(commit)} ${subject}`, ...details],
     next: next === undefined ? undefined : `Next: ${next}`,
-    links: Object.entries({ "Pull request": url, [pageLabel]: pageUrl })
+    links: Object.entries({
+      "Pull request": url,
+      [pageLabel]: pageUrl,
+      Commit: notification.commitPageUrl,
+    })
       .map(([label, address = ""]) => ({ label, url: address }))
       .filter((link) => /^https?:\/\/[\w.~%:/-]+$/.test(link.url)),
   };

@@ -21,6 +21,8 @@ import type { PassStep } from "../apply/executor.ts";
 import type { PassOutcome } from "../reconcile/pass.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { ObjectInspector } from "./inspection.ts";
+import { PromotionView } from "./promotion-view.ts";
+import { RepositoryView } from "./repository-view.ts";
 import { type ShownStatus, showStatus } from "./shown-status.ts";
 
 /** The stacks as of their last passes, for the status page. It is kept in memory only. */
@@ -55,24 +57,28 @@ export function openLiveViewStore(
   let views = new Map<string, StackView>();
   let configs: ReadonlyMap<string, StackConfig> = new Map();
   const inspector = new ObjectInspector();
+  const repositories = new RepositoryView();
+  const promotions = new PromotionView((name) => views.get(name)?.shown?.read());
   const listeners = new Set<() => void>();
-  const edgesOf = memoize((graph: Graph) => describeGraph(graph).edges);
-  const toPage = memoize(({ graph, shown, ...view }: StackView) => ({
-    ...view,
-    ...(shown && { status: shown.read(), isStandby: shown.isStandby }),
-    edges: graph === undefined ? [] : edgesOf(graph),
-  }));
+  const toPage = openPageMemo();
   function notify(): void {
     for (const onChange of listeners) onChange();
   }
   function viewOf(config: StackConfig, root: StackConfig): StackView {
     const previous = views.get(config.name);
     if (previous !== undefined && configs.get(config.name) === config) return previous;
-    return { ...initialView(config, root, mask, agentNamespace), passes: previous?.passes ?? [] };
+    return {
+      ...initialView(config, root, mask, agentNamespace),
+      ...repositories.open(config, root),
+      passes: previous?.passes ?? [],
+    };
   }
   return {
     view: {
-      read: () => ({ cluster, stacks: [...views.values()].map((each) => toPage(each)) }),
+      read: () => ({
+        cluster,
+        stacks: [...views].map(([name, each]) => toPage(each, promotions.of(name))),
+      }),
       watch(onChange) {
         listeners.add(onChange);
         return () => {
@@ -87,6 +93,7 @@ export function openLiveViewStore(
         stacks.map((each) => [each.name, viewOf(each, next.get(rootNameOf(each)) ?? each)]),
       );
       configs = next;
+      for (const each of [repositories, promotions]) each.setStacks(next);
       notify();
     },
     showStartError(name, { code, message }) {
@@ -103,6 +110,7 @@ export function openLiveViewStore(
     update(stack, outcome) {
       const { config } = stack.setup;
       const previous = views.get(config.name) ?? initialView(config, config, mask, agentNamespace);
+      repositories.update(stack);
       views.set(config.name, {
         ...previous,
         status: stack.status,
@@ -120,6 +128,17 @@ export function openLiveViewStore(
       notify();
     },
   };
+}
+
+/** Returns a function that keeps the page of a stack the same object until the stack changes. */
+function openPageMemo(): (view: StackView, promotion: PageStack["promotion"]) => PageStack {
+  const edgesOf = memoize((graph: Graph) => describeGraph(graph).edges);
+  return memoize(({ graph, shown, ...view }: StackView, promotion: PageStack["promotion"]) => ({
+    ...view,
+    ...(shown && { status: shown.read(), isStandby: shown.isStandby }),
+    ...(promotion && { promotion }),
+    edges: graph === undefined ? [] : edgesOf(graph),
+  }));
 }
 
 function initialStatus({ name, parent }: Pick<StackConfig, "name" | "parent">): StackStatus {

@@ -16,6 +16,7 @@ import {
   describeEarlierCommit,
   describeLateOutcome,
 } from "../../core/report/history/commit-status.ts";
+import { commitPageUrl } from "../../core/report/messages/forge-urls.ts";
 import type { ForgePort, PostedStatus } from "../../ports/forge-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { Timer } from "../runtime/timers.ts";
@@ -47,11 +48,10 @@ interface Context extends Pick<PublisherContext, "setup" | "currentStatus" | "el
   readonly rollouts: Rollouts;
 }
 
-type DesiredStatus = PostedStatus &
-  Pick<CommitState, "child"> & {
-    /** Whether it is a late failure. Nothing else replaces a success. */
-    readonly isLate?: boolean;
-  };
+type DesiredStatus = PostedStatus & {
+  /** Whether it is a late failure. Nothing else replaces a success. */
+  readonly isLate?: boolean;
+};
 
 interface TrackedCommit {
   readonly commit: string;
@@ -181,11 +181,12 @@ export class CommitStatusPublisher {
 
   /** Sends one request: a read if the forge's status is unknown, and otherwise the update. */
   async #deliver(forge: ForgePort, { trackedCommit, desiredStatus }: Update): Promise<void> {
-    const { clusterName, config, linkTo, mask, pageUrl, ports } = this.#context.setup;
+    const { clusterName, config, mask, pageUrl, ports, publicUrl } = this.#context.setup;
     const context = `lockstep/${clusterName}/${config.name}`;
     const { commit, postedStatus } = trackedCommit;
-    const { state, description, child = config.name } = desiredStatus;
-    const url = state === "failure" ? `${pageUrl}/stacks/${child}` : linkTo(child);
+    const { state, description } = desiredStatus;
+    const base = state === "failure" ? pageUrl : publicUrl;
+    const url = base && commitPageUrl(base, commit);
     try {
       if (postedStatus === "unknown") {
         trackedCommit.postedStatus = (await forge.findCommitStatus(commit, context)) ?? "none";

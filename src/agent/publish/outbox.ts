@@ -2,6 +2,7 @@ import { dequal } from "dequal";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import type { Masked } from "../../core/model/masking/output-mask.ts";
 import { type Notification, selectsStack } from "../../core/report/documents/notification.ts";
+import { commitPageUrl } from "../../core/report/messages/forge-urls.ts";
 import type { NotificationPort } from "../../ports/notification-port.ts";
 import { pause, Timer } from "../runtime/timers.ts";
 import type { LeaderElector } from "../state/leader-elector.ts";
@@ -103,6 +104,7 @@ export class Outbox {
     const { term } = elector;
     const { approval, stack } = notification;
     const pageUrl = setup.linkTo(approval === undefined ? stack : `${approval}/sync`);
+    const commitPage = setup.publicUrl && commitPageUrl(setup.publicUrl, notification.commit);
     let wasLeftToNextLeader = false;
     function isLeftToNextLeader(): boolean {
       wasLeftToNextLeader = !elector.isLeader && elector.term !== term;
@@ -115,6 +117,7 @@ export class Outbox {
       ...notification,
       ...(url !== undefined && { url }),
       ...(pageUrl !== undefined && { pageUrl }),
+      ...(commitPage && { commitPageUrl: commitPage }),
       ...(hasOutdatedAdvice && { next: `lockstep status ${setup.config.name}` }),
     };
     await sendToAll(setup.ports.receivers ?? [], setup.mask.apply(message), isLeftToNextLeader);

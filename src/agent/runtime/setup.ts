@@ -71,6 +71,8 @@ export interface StackPorts {
   readonly promotion?: PromotionPort | undefined;
   /** Reads the reports of `promote.clusters`. */
   readonly statusReader?: StatusReaderPort | undefined;
+  /** Reads the reports of all clusters for the page. It keeps no signatures, so no wave may use it. */
+  readonly fleetReader?: StatusReaderPort | undefined;
   readonly receivers?: readonly NotificationPort[];
 }
 
@@ -78,7 +80,8 @@ export interface StackPorts {
 export async function closePorts(ports: StackPorts): Promise<void> {
   const { proposals, receivers = [] } = ports;
   const branches = [ports.reportBranch, proposals?.branch, ports.pullRequests, ports.promotion];
-  const resources = [ports.source, proposals?.forge, ports.statusReader, ...branches, ...receivers];
+  const readers = [ports.statusReader, ports.fleetReader];
+  const resources = [ports.source, proposals?.forge, ...readers, ...branches, ...receivers];
   await Promise.all(resources.map(async (each) => each?.close()));
 }
 
@@ -105,6 +108,8 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   readonly clusterLabels: Readonly<Record<string, string>>;
   /** Where users open the status page. */
   readonly pageUrl: string;
+  /** `agent.pageUrl`. */
+  readonly publicUrl: string | undefined;
   /** The address of a stack's page, if `agent.pageUrl` is set. */
   readonly linkTo: (stack: string) => string | undefined;
   readonly agentNamespace: string;
@@ -250,6 +255,7 @@ export function createSetup(
     clusterName: config.cluster.name,
     clusterLabels: config.cluster.labels ?? {},
     pageUrl: config.agent.pageUrl ?? urlOfListener(config.agent.page),
+    publicUrl: config.agent.pageUrl,
     linkTo: (name) => config.agent.pageUrl && `${config.agent.pageUrl}/stacks/${name}`,
     agentNamespace: config.agent.namespace,
     concurrency: config.agent.concurrency,

@@ -148,14 +148,18 @@ async function checkCommit(
 ): Promise<FleetDocument> {
   const { filter, stack } = command;
   const reports = await read();
-  const { clusters } = describeFleet(reports, { ...filter, stack }, context.now());
+  const document = describeFleet(reports, { ...filter, stack }, context.now());
+  const { clusters } = document;
   const running = new Set(clusters.flatMap(({ name, problems }) => (problems[0] ? [] : name)));
   const keeps = isUndone(reports, commit) ? async (each: string) => each === commit : includes;
   for (const each of reports) {
     if (!running.has(each.cluster) || each.kind !== "valid") continue;
     if (!(await runsCommit(each.file, stack, keeps))) running.delete(each.cluster);
   }
-  return { clusters: clusters.map((each) => ({ ...each, runsCommit: running.has(each.name) })) };
+  return {
+    ...document,
+    clusters: clusters.map((each) => ({ ...each, runsCommit: running.has(each.name) })),
+  };
 }
 
 /** Returns a function that tells whether a reported commit is `wanted`, or descends from it and keeps its change. */

@@ -4,7 +4,12 @@ import type { ForgeAddress } from "../config/values/forge-address.ts";
 import type { Mode } from "../model/base/mode.ts";
 import type { Masked } from "../model/masking/output-mask.ts";
 import type { GraphDocument } from "../rollout/graph/document.ts";
+import type { FoundCommit } from "./commits/search.ts";
+import type { FollowingStack } from "./commits/stack.ts";
+import type { CommitTrace } from "./commits/trace.ts";
 import type { StackStatus } from "./documents/status-document.ts";
+import type { FleetDocument } from "./fleet/fleet.ts";
+import type { BranchReport } from "./fleet/status-file.ts";
 import type { Inspection } from "./inspection.ts";
 
 /**
@@ -15,9 +20,17 @@ export interface PageDocument {
   /** The cluster's name in the config. */
   readonly cluster: string;
   readonly stacks: readonly PageStack[];
+  readonly lookup?: PageLookup | undefined;
 }
 
-export interface PageStack {
+/** What one page has read from Git for one visitor. */
+export interface PageLookup {
+  readonly trace?: CommitTrace;
+  readonly commits?: readonly FoundCommit[];
+  readonly fleet?: { readonly document: FleetDocument; readonly errors: readonly string[] };
+}
+
+export interface PageStack extends FollowingStack {
   readonly status: Masked<StackStatus>;
   /** Where RBAC grants rights on the stack. */
   readonly namespace: string;
@@ -43,6 +56,11 @@ export interface PageStack {
   readonly rollouts?: string | undefined;
   /** Looks at one of the stack's objects now. Absent before the first pass. */
   readonly inspect?: (id: string) => Inspection | undefined;
+  /**
+   * With `reports.status`: what all clusters report to the repository, including other teams' stacks.
+   * @throws {SourceError}
+   */
+  readonly readFleet?: () => Promise<readonly BranchReport[]>;
   /** Newest first; bounded. */
   readonly passes: readonly PassRecord[];
 }

@@ -10,6 +10,7 @@ import type {
 import type { PageStack } from "../../core/report/page-document.ts";
 import { childStateOf, summarizeChildren } from "../../core/report/status/children.ts";
 import { STACK_ORIGIN } from "../../core/rollout/verdict.ts";
+import { concealPromotion } from "./promotion-reasons.ts";
 
 /** Which stacks exist, and which have an object. All visitors share it. */
 export class StackOwners {
@@ -112,10 +113,15 @@ export class Concealment {
     const rollouts = parseRollouts(stack.rollouts)
       .map((each) => JSON.stringify(this.#members(each)))
       .join("\n");
+    const promotion = stack.promotion && {
+      ...stack.promotion,
+      status: concealPromotion(stack.promotion.status, (name) => this.#visible.has(name)),
+    };
     const concealed: unknown = {
       status: { ...this.#copy(status), objects: this.#objects(stack) },
       edges: this.#copy(stack.edges),
       passes: this.#copy(stack.passes),
+      promotion: this.#copy(promotion),
     };
     const dependsOn = stack.dependsOn?.filter((name) => this.#visible.has(name));
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the status is still masked

@@ -28,6 +28,13 @@ export function timeElement(at: string): ElementContent {
   return element("time", { datetime, title: utcText(atMs), "data-age": "" });
 }
 
+/** `in 3m`, which the browser counts down. @param at RFC 3339. Other text is shown as it is. */
+export function timeLeft(at: string): ElementContent {
+  const time = timeElement(at);
+  if (typeof time !== "object" || !("tag" in time)) return time;
+  return ["in ", { ...time, attributes: { ...time.attributes, "data-age": "left" } }];
+}
+
 /** Formats a time in whole seconds: `2026-01-31 12:00:00 UTC`. */
 export function utcText(atMs: number): string {
   return new Date(atMs)

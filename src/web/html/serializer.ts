@@ -19,6 +19,7 @@ export function renderHtml(node: PageNode, nowMs: number): string {
 
 function contentOf(node: PageNode, nowMs: number): string {
   const { "data-age": age, datetime = "" } = node.attributes;
+  if (age === "left") return durationText(Date.parse(datetime) - nowMs);
   if (age !== undefined) return durationText(nowMs - Date.parse(datetime));
   return node.children.map((child) => renderChild(child, nowMs)).join("");
 }

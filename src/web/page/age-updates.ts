@@ -19,7 +19,8 @@ export function startAgeUpdates(initialServerTimeMs: number): AgeUpdater {
   function tick(): void {
     const nowMs = Date.now() + clockOffsetMs;
     for (const time of document.querySelectorAll<HTMLTimeElement>("time[data-age]")) {
-      const ageText = durationText(nowMs - Date.parse(time.dateTime));
+      const ageMs = nowMs - Date.parse(time.dateTime);
+      const ageText = durationText(time.dataset["age"] === "left" ? -ageMs : ageMs);
       if (time.textContent !== ageText) time.textContent = ageText;
     }
   }

@@ -153,10 +153,7 @@ export function renderDetails(object: ObjectStatus, context: StackContext): Page
     { class: "more" },
     definition("Object", html.code(id)),
     definition("Phase", appearanceOf(object).label),
-    definition(
-      "Applied commit",
-      appliedRevision === "" ? "never" : commitLink(context.stack, appliedRevision),
-    ),
+    definition("Applied commit", appliedRevision === "" ? "never" : commitLink(appliedRevision)),
     diffDefinition(object),
     edgesDefinition("Depends on", context.targetsOf(id), context),
     edgesDefinition("Required by", context.dependentsOf(id), context),

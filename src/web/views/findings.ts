@@ -21,7 +21,6 @@ import {
   explainFightState,
 } from "../../core/report/messages/drift.ts";
 import { explainOrphan, explainRestart } from "../../core/report/messages/outcomes.ts";
-import { explainPromotion } from "../../core/report/messages/promotion.ts";
 import {
   ago,
   elementId,
@@ -36,6 +35,7 @@ import type { IconName } from "../html/icon.ts";
 import { type ElementContent, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
 import { linkPullRequest, linkUrl } from "./forge-links.ts";
+import { describePromotion } from "./promotion.ts";
 import { objectLink, type StackContext } from "./stack-context.ts";
 
 /** The most entries that one list shows. `/status.json` has all of them. */
@@ -53,7 +53,7 @@ export function renderProgress(context: StackContext): ElementContent {
   const { status } = context.stack;
   return renderLists(context, {
     Checks: { entries: (status.checks ?? []).map((each) => renderCheck(each, context)) },
-    Promotion: { entries: renderPromotion(status) },
+    Promotion: { entries: renderPromotion(context.stack) },
     "No longer in Git": { entries: status.orphans.map((each) => renderOrphan(each, context)) },
   });
 }
@@ -106,11 +106,19 @@ function renderCheck(check: CheckStatus, { name }: StackContext): PageNode {
   return entryElement({ iconName: tone === "good" ? "ready" : "alert", tone }, html.p(text));
 }
 
-function renderPromotion({ promotion }: StackStatus): readonly PageNode[] {
+function renderPromotion(stack: StackContext["stack"]): readonly PageNode[] {
+  const promotion = stack.promotion?.status ?? stack.status.promotion;
   if (promotion === undefined) return [];
-  const iconName = promotion.state === "promoted" ? "ready" : "alert";
+  const icons = {
+    held: "pause",
+    waiting: "clock",
+    proposed: "clock",
+    promoted: "ready",
+    failed: "alert",
+  } as const;
+  const iconName = icons[promotion.state];
   const tone = promotion.state === "failed" ? "bad" : "quiet";
-  const text = html.p(linkUrl(explainPromotion(promotion), promotion.url));
+  const text = html.p(describePromotion(promotion));
   return [entryElement({ iconName, tone }, text)];
 }
 

@@ -1,6 +1,7 @@
 import { shortCommit } from "../../core/model/base/text.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import {
-  commitUrl,
+  commitPageUrl,
   type LinkedStack,
   pullRequestUrl,
   webUrl,
@@ -9,11 +10,23 @@ import type { PullRequest } from "../../ports/forge-port.ts";
 import { type ElementContent, joinWith, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
 
-/** A short commit id with the full id as its tooltip. It is a link if the forge is known. */
-export function commitLink(stack: LinkedStack, commit: string): PageNode {
-  const code = html.code({ title: commit === "" ? undefined : commit }, shortCommit(commit));
-  const href = commitUrl(stack, commit);
+/** A link to a commit's page, with the full id as its tooltip. That page links to the forge. */
+export function commitLink(commit: string, text = shortCommit(commit)): PageNode {
+  const code = html.code({ title: commit === "" ? undefined : commit }, text);
+  const href = commitPageUrl("", commit);
   return href === undefined ? code : html.a({ href }, code);
+}
+
+/** A sentence about a stack, in which the ids of its commits are links. */
+export function linkCommits(
+  sentence: string,
+  { revision, rollback, tip }: StackStatus,
+): ElementContent {
+  const commits = [revision, tip, rollback?.from ?? "", rollback?.to ?? ""];
+  return sentence.split(/(?<![\w:/-])([0-9a-f]{7})(?![\w-])/).map((part) => {
+    const commit = commits.find((each) => each !== "" && shortCommit(each) === part);
+    return commit === undefined ? part : commitLink(commit);
+  });
 }
 
 /** A sentence in which `pull request <number>` is a link, if the forge is known. */

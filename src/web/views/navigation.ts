@@ -15,6 +15,12 @@ interface Section {
 const SECTIONS: readonly Section[] = [
   { label: "Stacks", href: "/", kinds: ["home", "group", "stack"] },
   { label: "Graph", href: "/graph", kinds: ["graph"] },
+  {
+    label: "Fleet",
+    href: "/fleet",
+    kinds: ["fleet"],
+    isShown: ({ stacks }) => stacks.some(({ readFleet }) => readFleet),
+  },
 ];
 
 /** The site's links and its search box, for the banner. */

@@ -5,6 +5,8 @@ import type { PageDocument, PageStack } from "../../core/report/page-document.ts
 import { type ElementContent, element, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
 import { stackState } from "./badge.ts";
+import { renderCommit } from "./commit.ts";
+import { renderFleetSection } from "./fleet.ts";
 import { renderNavigation } from "./navigation.ts";
 import { renderOverview } from "./overview.ts";
 import type { Route } from "./route.ts";
@@ -30,8 +32,8 @@ export interface Page {
  * @param memos Caches the rendering of stacks that have not changed.
  */
 export function renderRoute(document: PageDocument, route: Route, memos: Memos): Page {
-  const { cluster, stacks } = document;
-  const { summary, content, isFound = true } = renderContent(stacks, route, memos);
+  const { cluster } = document;
+  const { summary, content, isFound = true } = renderContent(document, route, memos);
   const main = element(
     "main",
     { id: "main", tabindex: "-1" },
@@ -46,11 +48,16 @@ export function renderRoute(document: PageDocument, route: Route, memos: Memos):
 }
 
 function renderContent(
-  stacks: readonly PageStack[],
+  document: PageDocument,
   route: Route,
   memos: Memos,
 ): { readonly summary: string; readonly content: ElementContent; readonly isFound?: boolean } {
+  const { stacks } = document;
   switch (route.kind) {
+    case "commit":
+      return renderCommit(document, route.commit);
+    case "fleet":
+      return { summary: "Fleet", content: renderFleetSection(document) };
     case "home":
     case "group": {
       const selection = route.kind === "home" ? { page: 1 } : route;
@@ -64,7 +71,7 @@ function renderContent(
       return { summary: summarizeStacks(stacks), content };
     }
     case "search":
-      return renderSearch(stacks, route.query);
+      return renderSearch(document, route.query);
     case "stack": {
       const stack = stacks.find(({ status }) => status.name === route.name);
       return stack === undefined

@@ -35,7 +35,7 @@ function renderPass(pass: PassRecord, context: StackContext): PageNode {
     html.p(countsText(counts, inSync)),
     entryDetails(
       html.span(ago(at)),
-      commitLink(context.stack, revision),
+      commitLink(revision),
       html.span(`took ${elapsedText(durationMs)}`),
       // `quietPasses` counts the later passes that wrote nothing and found nothing new.
       quietPasses !== 0 && html.span(`then ${passes} without changes`),

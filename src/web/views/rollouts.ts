@@ -103,7 +103,7 @@ function renderEntry(entry: Entry, context: StackContext): PageNode {
       { class: "rollout-title" },
       joinWithSpaces(
         isRollback && "Back to",
-        commitLink(context.stack, commit),
+        commitLink(commit),
         subject,
         ...badges.map((text) => html.span({ class: "count" }, text)),
       ),

@@ -1,3 +1,4 @@
+import { isCommitReference } from "../../core/report/messages/forge-urls.ts";
 import { STACK_GROUPS, type StackGroup } from "../../core/report/verdict/effects.ts";
 import type { PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
@@ -9,6 +10,9 @@ export type Route =
   | ({ readonly kind: "graph" } & Focus)
   /** One page of all stacks, or of those in one state, such as `failing`. Pages count from 1. */
   | { readonly kind: "group"; readonly group: StackGroup | undefined; readonly page: number }
+  /** `commit` may be only the start of an id. */
+  | { readonly kind: "commit"; readonly commit: string }
+  | { readonly kind: "fleet" }
   | { readonly kind: "search"; readonly query: string };
 
 /** The object or stack around which a graph is unfolded. */
@@ -24,6 +28,8 @@ export const QUERY_LENGTH_MAX = 200;
 /** Parses a URL into a route; `undefined` if it names no page. */
 export function parseRoute(path: string, query: URLSearchParams): Route | undefined {
   if (path === "/") return HOME;
+  if (path === "/fleet") return { kind: "fleet" };
+  if (path.startsWith("/commits/")) return parseCommitRoute(path);
   const focus = query.get("focus") ?? undefined;
   if (path === "/graph") return { kind: "graph", focus };
   if (path === "/search") {
@@ -47,6 +53,16 @@ function parseGroupRoute(query: URLSearchParams): Route | undefined {
   return (group !== undefined || !query.has("state")) && isValidPage
     ? { kind: "group", group, page: Number(page) }
     : undefined;
+}
+
+function parseCommitRoute(path: string): Route | undefined {
+  const commit = path.slice("/commits/".length).toLowerCase().replace("%3a", ":");
+  return isCommitReference(commit) ? { kind: "commit", commit } : undefined;
+}
+
+/** The words of a search, in lower case. */
+export function wordsOf(query: string): readonly string[] {
+  return [...new Set(query.toLowerCase().split(/\s+/))].filter((word) => word !== "");
 }
 
 export function stackPath(name: string, tab?: string): string {

@@ -4,18 +4,20 @@ import type { ObjectStatus, StackStatus } from "../../core/report/documents/stat
 import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
 import { createObjectNamer, describeVersion } from "../../core/report/messages/objects.ts";
 import { describeStack, GROUP_NAMES, groupStacks } from "../../core/report/messages/overview.ts";
-import type { PageStack } from "../../core/report/page-document.ts";
+import type { PageDocument, PageStack } from "../../core/report/page-document.ts";
 import { STACK_GROUPS } from "../../core/report/verdict/effects.ts";
 import { elementId, hint } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";
 import { type ElementContent, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
 import { type Appearance, appearanceOf } from "./appearance.ts";
-import { QUERY_LENGTH_MAX, stackLink, stackPath } from "./route.ts";
+import { renderFoundCommits } from "./commit-rows.ts";
+import { QUERY_LENGTH_MAX, stackLink, stackPath, wordsOf } from "./route.ts";
 import { renderExcerpt, renderStackRows } from "./stack-list.ts";
 
 /** The most results that are listed. */
 const STACKS_MAX = 25;
+const COMMITS_MAX = 10;
 const OBJECTS_MAX = 100;
 
 /** The search box. It is a plain form, so it needs no script. */
@@ -28,7 +30,7 @@ export function renderSearchForm(query: string): PageNode {
       value: query,
       maxlength: String(QUERY_LENGTH_MAX),
       "aria-label": "Search stacks and objects",
-      placeholder: "Stack, object, phase or version",
+      placeholder: "Stack, object, image or commit",
       autocomplete: "off",
       spellcheck: "false",
     }),
@@ -38,25 +40,33 @@ export function renderSearchForm(query: string): PageNode {
 
 /** The stacks and objects that match every word of the query, problems first. */
 export function renderSearch(
-  stacks: readonly PageStack[],
+  { lookup, stacks }: PageDocument,
   query: string,
 ): { readonly summary: string; readonly content: ElementContent } {
-  const words = [...new Set(query.toLowerCase().split(/\s+/))].filter((word) => word !== "");
+  const words = wordsOf(query);
+  const foundCommits = lookup?.commits ?? [];
   const foundStacks = words.length === 0 ? [] : findStacks(stacks, words);
   const foundObjects = words.length === 0 ? [] : findObjects(stacks, words);
-  const counts = `${countText(foundStacks.length, "stack")} and ${countText(foundObjects.length, "object")}`;
+  const commitCount =
+    foundCommits.length === 0 ? "" : `${countText(foundCommits.length, "commit")}, `;
+  const counts = `${commitCount}${countText(foundStacks.length, "stack")} and ${countText(foundObjects.length, "object")}`;
   const summary = words.length === 0 ? "Search" : `${counts} match “${query}”`;
   const advice = "add a word to narrow the search";
   const rule =
-    "Every word must occur in a stack's name, parent, path, commit or state, or in an object's kind, namespace, name, phase or version.";
+    "Every word must occur in a stack's name, parent, path, commit or state, in an object's kind, namespace, name, phase, version or image, or in a commit's id or subject.";
   return {
     summary,
     content: [
       html.h2({ class: "title" }, summary),
-      foundStacks.length + foundObjects.length === 0 ? hint(rule) : undefined,
+      foundStacks.length + foundObjects.length + foundCommits.length === 0 ? hint(rule) : undefined,
       renderExcerpt(
         { id: "found-stacks", title: "Stacks", count: foundStacks.length },
         renderStackRows(foundStacks.slice(0, STACKS_MAX)),
+        advice,
+      ),
+      renderExcerpt(
+        { id: "found-commits", title: "Commits", count: foundCommits.length },
+        renderFoundCommits(foundCommits.slice(0, COMMITS_MAX)),
         advice,
       ),
       renderExcerpt(
@@ -98,12 +108,14 @@ function findObjects(
   stacks: readonly PageStack[],
   words: readonly string[],
 ): readonly FoundObject[] {
-  const matches = stacks.flatMap(({ status }) => {
+  const matches = stacks.flatMap(({ images, status }) => {
+    const imagesById = images?.();
     const wordsBesidesStackName = words.filter((word) => word !== status.name);
     const objectWords = wordsBesidesStackName.length === 0 ? words : wordsBesidesStackName;
     return status.objects.flatMap((object) => {
       const text = status.notEnforcing === undefined ? objectText(object) : object.id.toLowerCase();
-      return hasWords(text, objectWords) ? { status, object } : [];
+      const imageText = imagesById?.get(object.id)?.join(" ").toLowerCase() ?? "";
+      return hasWords(`${text} ${imageText}`, objectWords) ? { status, object } : [];
     });
   });
   const groups = groupBy(matches, ({ status, object }) => appearanceIn(status, object).group);

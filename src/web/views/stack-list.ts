@@ -5,7 +5,7 @@ import { elementId, hint } from "../html/elements.ts";
 import { type ElementContent, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
 import { stackBadge, stackState } from "./badge.ts";
-import { commitLink } from "./forge-links.ts";
+import { commitLink, linkCommits } from "./forge-links.ts";
 import { findLastRollout, renderRolloutAge } from "./rollouts.ts";
 import { stackLink } from "./route.ts";
 import { renderPodCount, renderVersions } from "./workloads.ts";
@@ -33,7 +33,8 @@ function renderRow(stack: PageStack, memos: Memos): PageNode {
     html.td(
       { class: "row-state" },
       stackBadge(stack),
-      group !== "in-sync" && html.p({ class: "row-text" }, cause || stackState(stack).text),
+      group !== "in-sync" &&
+        html.p({ class: "row-text" }, linkCommits(cause || stackState(stack).text, stack.status)),
     ),
     html.td({ class: "row-version" }, renderVersions(stack)),
     html.td({ class: "row-pods" }, renderPodCount(stack, memos)),
@@ -42,7 +43,7 @@ function renderRow(stack: PageStack, memos: Memos): PageNode {
       html.p(
         joinWithSpaces(
           rollout && html.span(renderRolloutAge(rollout)),
-          commit !== "" && commitLink(stack, commit),
+          commit !== "" && commitLink(commit),
           rollout && html.span({ class: "subject", title: rollout.subject }, rollout.subject),
         ),
       ),

@@ -12,7 +12,7 @@ import { type ElementContent, joinWith, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
 import { renderButtons } from "./actions.ts";
 import { stackBadge, stackState } from "./badge.ts";
-import { commitLink } from "./forge-links.ts";
+import { commitLink, linkCommits } from "./forge-links.ts";
 import { fact, renderHeader } from "./header.ts";
 import { renderIncidents } from "./incidents.ts";
 import { findLastRollout, renderRolloutAge } from "./rollouts.ts";
@@ -63,7 +63,10 @@ function renderSentence(stack: PageStack): ElementContent {
   const errors = [refusals, problems, cycles, children?.rejected ?? []];
   const { text } = stackState(stack);
   const cause = errors.some(({ length }) => length > 0) ? "" : describeStack(stack).cause;
-  return [text, cause !== "" && [" ", html.span({ class: "cause" }, cause)]];
+  return [
+    linkCommits(text, stack.status),
+    cause !== "" && [" ", html.span({ class: "cause" }, cause)],
+  ];
 }
 
 function listFacts(stack: PageStack, memos: Memos): readonly ElementContent[] {
@@ -76,8 +79,8 @@ function listFacts(stack: PageStack, memos: Memos): readonly ElementContent[] {
   return [
     versions && fact("Version", versions),
     pods && fact("Pods ready", pods),
-    fact("Commit", commitLink(stack, revision)),
-    tip !== revision && tip !== "" && fact("Latest", commitLink(stack, tip), " (not active)"),
+    fact("Commit", commitLink(revision)),
+    tip !== revision && tip !== "" && fact("Latest", commitLink(tip), " (not active)"),
     rollout &&
       fact(
         "Last rollout",

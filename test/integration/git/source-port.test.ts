@@ -22,6 +22,16 @@ describe.each([
     await fixture.close();
   });
 
+  test("reads the history behind the tip, although a new clone has only the tip", async () => {
+    const { folder, url } = await fixture.makeRepository();
+    const first = await commitFiles(folder, { files: { a: "1" } });
+    const second = await commitFiles(folder, { files: { b: "1" } });
+    const source = fixture.openSource(url);
+    const history = await source.readHistory(await source.findTip());
+    expect(history.commits).toMatchObject([{ id: second, parents: [first] }, { id: first }]);
+    expect(summarizeTree(await history.readTree(first))).toEqual(["file a"]);
+  });
+
   test("reads the tip's tree, file contents and commit message", async () => {
     const { folder, url } = await fixture.makeRepository();
     const files = {

@@ -137,7 +137,10 @@ const ROUTES = listRoutes(new EventHubPool(Date.now, {}), tableOptions, tableLog
 const QUERY = "?q=cart&state=in-sync&id=ConfigMap/cart/cart-settings&namespace=cart&pod=web";
 
 function linesOf(routes: typeof ROUTES): string[] {
-  return routes.map(({ method, path }) => `${method} ${path.replace(":stack", "cart")}${QUERY}`);
+  return routes.map(
+    ({ method, path }) =>
+      `${method} ${path.replace(":stack", "cart").replace(":commit", stackStatus().revision)}${QUERY}`,
+  );
 }
 
 test("only the login, the readiness and the static files are open to everyone", () => {

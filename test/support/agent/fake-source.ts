@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { TreeEntry } from "../../../src/core/manifests/files/source-tree.ts";
 import { SourceError } from "../../../src/core/model/base/errors.ts";
-import type { CommitRelation, SourcePort } from "../../../src/ports/source-port.ts";
+import type { CommitHistory, CommitRelation, SourcePort } from "../../../src/ports/source-port.ts";
 
 /** A file's content, a symlink's target, or a submodule's commit. */
 export type FakeEntry =
@@ -100,6 +100,20 @@ export class FakeSource implements SourcePort {
 
   async relate(commit: string, other: string): Promise<CommitRelation> {
     return Promise.resolve(commit === other ? "same" : this.relation);
+  }
+
+  /** Each commit's parent is the one that was made before it. */
+  async readHistory(tip: string): Promise<CommitHistory> {
+    await this.#recordRequest("history");
+    const ids = [...this.#trees.keys()];
+    const commits = ids.slice(0, ids.indexOf(tip) + 1).map((id, index) => ({
+      id,
+      parents: ids.slice(Math.max(0, index - 1), index),
+      message: this.#messages.get(id) ?? "",
+      author: "someone",
+      committedAtMs: index,
+    }));
+    return { commits: commits.toReversed(), readTree: async (commit) => this.readTree(commit) };
   }
 
   watch(onChange: () => void): () => void {

@@ -80,6 +80,7 @@ export async function runWaveAgent(
     reportBranch,
     ...(parent === undefined && { proposals: { forge, branch: forge } }),
     receivers: [{ send, close: async () => undefined }],
+    fleetReader: { read: async () => readReports(reportBranch), close: async () => undefined },
     statusReader: {
       read: async () => readReports(options.reportsOf),
       close: async () => undefined,

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import type { SourceConfig } from "../../../core/config/agent-config.ts";
+import type { SourceConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import {
   type BranchReport,
@@ -43,6 +43,18 @@ interface Tips {
 interface ReadFile {
   readonly report: BranchReport;
   readonly signed?: SignedCommit | undefined;
+}
+
+/** A stack's readers: one for `promote.clusters`, and one for the page. */
+export function openStackReaders(
+  { parent, promote, reports, source }: StackConfig,
+  options: RepositoryOptions,
+): Record<"fleetReader" | "statusReader", StatusReaderPort | undefined> {
+  const showsFleet = reports.status === true && parent === undefined;
+  return {
+    statusReader: promote && openStatusReader(source, options),
+    fleetReader: showsFleet ? openStatusReader(source, options) : undefined,
+  };
 }
 
 /** Opens a remote or local repository. Sends no request, and keeps nothing on disk between reads. */

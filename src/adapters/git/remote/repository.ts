@@ -63,6 +63,11 @@ export class RemoteRepository {
     return relation === "unknown" && (await this.#clone.deepen()) ? relateLocally() : relation;
   }
 
+  /** @returns whether the clone now has more history. */
+  async deepen(): Promise<boolean> {
+    return await this.#clone.deepen();
+  }
+
   async close(): Promise<void> {
     await this.#clone.close();
   }

@@ -5,7 +5,7 @@ import {
   type TreeEntry,
 } from "../../../core/manifests/files/source-tree.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
-import type { CommitRelation } from "../../../ports/source-port.ts";
+import type { CommitHistory, CommitRelation } from "../../../ports/source-port.ts";
 import { relateCommits } from "./ancestry.ts";
 import { type GitCommit, parseGitCommit } from "./commit-format.ts";
 import { DamagedStoreError } from "./errors.ts";
@@ -18,6 +18,7 @@ import { TreeReader } from "./tree-reader.ts";
  */
 const CACHED_BYTES_MAX = 16 * 1024 * 1024;
 const ANCESTORS_MAX = 10_000;
+const HISTORY_MAX = 500;
 
 /**
  * Reads commits, trees and blobs of one object store. Throws `DamagedStoreError` for a missing
@@ -117,6 +118,30 @@ export class CommitReader {
       for (const parent of (await this.findCommit(id))?.parents ?? []) found.add(parent);
     }
     return found;
+  }
+
+  /**
+   * The newest commits that lead to `tip`. The walk goes by time, so that the long history behind a merged
+   * branch does not displace recent commits.
+   */
+  async readHistory(
+    tip: string,
+  ): Promise<Pick<CommitHistory, "commits"> & { readonly isShallow: boolean }> {
+    const commits: CommitHistory["commits"][number][] = [];
+    const open = [{ id: tip, ...(await this.readCommit(tip)) }];
+    const seen = new Set([tip]);
+    let isShallow = false;
+    for (let next = open.shift(); next && commits.length < HISTORY_MAX; next = open.shift()) {
+      commits.push(next);
+      for (const id of next.parents.filter((each) => !seen.has(each))) {
+        seen.add(id);
+        const parent = await this.findCommit(id);
+        if (parent === undefined) isShallow = true;
+        else open.push({ id, ...parent });
+      }
+      open.sort((a, b) => b.committedAtMs - a.committedAtMs);
+    }
+    return { commits, isShallow };
   }
 
   async relate(commit: string, other: string): Promise<CommitRelation> {

@@ -26,6 +26,7 @@ import {
   toReportedCommit,
   toReportedPaths,
   toReportedStack,
+  toReportedWave,
 } from "../../../core/report/promotion/status-entries.ts";
 import { pause } from "../../runtime/timers.ts";
 import type { RegisteredStack } from "../../stacks/registry.ts";
@@ -113,10 +114,12 @@ export class StatusPublisher {
     if (isStarting && !isSettled) return;
     const stacks = this.family.map((each) => this.#describeStack(each));
     const commits = candidates.map(toReportedCommit);
+    const wave = this.#describeWave();
     // A healthy period that only grows longer is no change.
     const starts = candidates.map(({ periods }) => periods?.running?.fromMs);
-    const key = JSON.stringify([health.hold, stacks, commits, starts], (name, value: unknown) =>
-      name === "healthy" ? true : value,
+    const key = JSON.stringify(
+      [health.hold, wave, stacks, commits, starts],
+      (name, value: unknown) => (name === "healthy" ? true : value),
     );
     const isIdle = written?.key === key;
     if (isIdle && sinceMs < written.intervalMs) return;
@@ -130,6 +133,7 @@ export class StatusPublisher {
       sequence: await this.#takeSequence(),
       nextWriteSeconds: intervalMs / 1_000,
       ...(health.hold !== undefined && { hold: health.hold }),
+      ...wave,
       stacks,
       commits,
     };
@@ -155,6 +159,12 @@ export class StatusPublisher {
     );
     this.#last = { term, sequence };
     return sequence;
+  }
+
+  #describeWave(): Pick<StatusFile, "branch" | "pageUrl" | "promotion"> {
+    const { config, publicUrl } = this.#deps.setup;
+    const { promotion } = this.#deps.registry.get(config.name)?.status ?? {};
+    return { ...toReportedWave(config, promotion), ...(publicUrl && { pageUrl: publicUrl }) };
   }
 
   #describeStack({ name, parent }: StackConfig): ReportedStack {

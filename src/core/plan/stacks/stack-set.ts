@@ -84,7 +84,8 @@ function repositoryAndRefKey({ source }: StackConfig): string {
   return `${repositoryOrFolderKey(source.url)}\n${describeRef(source)}`;
 }
 
-function promotionKey(stack: StackConfig): string {
+/** Stacks with the same key are promoted together. */
+export function promotionKey(stack: StackConfig): string {
   return stack.promote === undefined
     ? ""
     : `${stack.promote.branch}\n${repositoryAndRefKey(stack)}`;

@@ -45,6 +45,8 @@ export const notificationSchema = z.object({
   pageUrl: z.string().optional(),
   /** With `held`: the stack whose sync the change waits for. `pageUrl` is then its plan. */
   approval: z.string().optional(),
+  /** The page of `commit`, if `agent.pageUrl` is set. */
+  commitPageUrl: z.string().optional(),
   /** A child's share of what an ancestor reports. Only receivers that leave out the top-level stack get it. */
   inherited: z.literal(true).optional(),
   /** With `rolled-out`: the commit changed nothing in the stack or its children. */

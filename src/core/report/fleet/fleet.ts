@@ -5,6 +5,7 @@ import { compareText, durationText } from "../../model/base/text.ts";
 import { webUrl } from "../messages/forge-urls.ts";
 import { STACK_GROUPS } from "../verdict/effects.ts";
 import { type BranchReport, isStale, type ReportedStack, type StatusFile } from "./status-file.ts";
+import { type FleetWave, listWaves } from "./waves.ts";
 
 /** The most urgent first. `unknown` stands for a report that is missing, stale or unreadable. */
 export const FLEET_STATES = ["unknown", ...STACK_GROUPS] as const;
@@ -24,6 +25,10 @@ export interface FleetStack extends Omit<ReportedStack, "paths" | "verdict"> {
 export interface FleetCluster {
   readonly name: string;
   readonly labels: StatusFile["labels"];
+  /** Its console. */
+  readonly pageUrl?: string;
+  /** The number of its first wave. */
+  readonly wave?: number;
   /** The most urgent state of its reports and selected stacks. */
   readonly state: FleetState;
   /** Why the state of some of its stacks is unknown. */
@@ -33,8 +38,10 @@ export interface FleetCluster {
   readonly runsCommit?: boolean;
 }
 
-/** The output of `lockstep fleet`. Clusters with problems come first. */
+/** The output of `lockstep fleet`. Clusters are in the order of their waves, and then the most urgent first. */
 export interface FleetDocument {
+  /** Absent unless a cluster promotes. */
+  readonly waves?: readonly FleetWave[];
   readonly clusters: readonly FleetCluster[];
 }
 
@@ -88,13 +95,33 @@ export function describeFleet(
       each.kind === "valid" ? describeStacks(each.file, filter, nowMs) : [],
     );
     const state = problems.length > 0 ? "unknown" : worstOf(stacks.map(({ verdict }) => verdict));
-    return { name, labels: labelsOf(own) ?? {}, state, problems, stacks };
+    const [pageUrl] = own.flatMap(
+      (each) => (each.kind === "valid" && webUrl(each.file.pageUrl ?? "")) || [],
+    );
+    const link = pageUrl && { pageUrl: pageUrl.replace(/\/$/, "") };
+    return { name, labels: labelsOf(own) ?? {}, ...link, state, problems, stacks };
   });
-  return {
-    clusters: clusters
-      .filter(({ problems, stacks }) => problems.length + stacks.length > 0)
-      .toSorted((a, b) => compareStates(a.state, b.state) || compareText(a.name, b.name)),
-  };
+  const shown = clusters.filter(({ problems, stacks }) => problems.length + stacks.length > 0);
+  const names = new Set(shown.map(({ name }) => name));
+  const waves = listWaves(
+    reports.flatMap((each) => (each.kind === "valid" ? each.file : [])),
+    (file) => names.has(file.cluster) && selectStacks(file, filter.stack).length > 0,
+    nowMs,
+  );
+  const placed = shown.map((cluster): FleetCluster => {
+    const wave = waves.find((each) => each.clusters.includes(cluster.name));
+    return { ...cluster, ...(wave && { wave: wave.number }) };
+  });
+  return { ...(waves.length > 0 && { waves }), clusters: placed.toSorted(compareClusters) };
+}
+
+function compareClusters(a: FleetCluster, b: FleetCluster): number {
+  const last = Number.MAX_SAFE_INTEGER;
+  return (
+    (a.wave ?? last) - (b.wave ?? last) ||
+    compareStates(a.state, b.state) ||
+    compareText(a.name, b.name)
+  );
 }
 
 function problemOf(report: BranchReport, nowMs: number): string | undefined {

@@ -55,6 +55,19 @@ const reportedCommit = z.object({
 });
 export type ReportedCommit = ReadonlyOutput<typeof reportedCommit>;
 
+const reportedPromotion = z.object({
+  /** The branch that it moves. */
+  branch: z.string(),
+  /** The other fields are those of the stack's status. All are absent while there is no candidate. */
+  commit: z.string().exactOptional(),
+  /** Any text, so that a state of a later release does not make the file unreadable. */
+  state: z.string().exactOptional(),
+  reason: z.string().exactOptional(),
+  dueAt: z.string().exactOptional(),
+  url: z.string().exactOptional(),
+});
+export type ReportedPromotion = ReadonlyOutput<typeof reportedPromotion>;
+
 const statusFileSchema = z.object({
   version: z.literal(STATUS_FILE_VERSION),
   cluster: z.string(),
@@ -70,6 +83,11 @@ const statusFileSchema = z.object({
   nextWriteSeconds: z.number().min(1).max(604_800),
   /** Why no commit may be promoted: a suspension, rollback, hot-fix, skipped object or check. */
   hold: z.string().exactOptional(),
+  /** The branch that the top-level stack follows. Absent for another kind of ref. */
+  branch: z.string().exactOptional(),
+  promotion: reportedPromotion.exactOptional(),
+  /** `agent.pageUrl`. */
+  pageUrl: z.string().exactOptional(),
   /** The top-level stack, then its descendants. */
   stacks: z.array(reportedStack).min(1),
   /** Recent tips of the top-level stack's source, newest first. */

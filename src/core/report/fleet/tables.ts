@@ -1,5 +1,6 @@
 import { groupBy } from "../../model/base/group-by.ts";
 import { compareText, countText, shortCommit, truncate } from "../../model/base/text.ts";
+import { commitPageUrl } from "../messages/forge-urls.ts";
 import { markdownCode, markdownRow } from "../messages/markdown.ts";
 import { GROUP_NAMES } from "../messages/overview.ts";
 import {
@@ -11,6 +12,7 @@ import {
   type FleetState,
   worstOf,
 } from "./fleet.ts";
+import { explainWave, type FleetWave } from "./waves.ts";
 
 /** With more clusters, a column for each would be too wide, so those that agree share a row. */
 const COLUMNS_MAX = 6;
@@ -26,6 +28,12 @@ export interface FleetCell {
   readonly text: string;
   readonly state?: FleetState;
   readonly url?: string | undefined;
+  /** The clusters that `text` stands for. */
+  readonly clusters?: readonly string[];
+  /** A pull request whose address is part of `text`. */
+  readonly pullRequestUrl?: string | undefined;
+  /** RFC 3339: a time in `text` that is still to come. */
+  readonly dueAt?: string | undefined;
 }
 
 /** What the terminal, Markdown and the page show. */
@@ -37,14 +45,17 @@ export interface FleetTable {
 
 interface Placement {
   readonly cluster: string;
+  readonly pageUrl: string | undefined;
   readonly stack: FleetStack;
 }
 
-/** The problems, if there are any, and then the applications. */
-export function tabulateFleet({ clusters }: FleetDocument): readonly FleetTable[] {
+/** The problems and the waves, if there are any, and then the applications. */
+export function tabulateFleet({ clusters, waves = [] }: FleetDocument): readonly FleetTable[] {
   // A stale cluster is one problem, and not one for each of its stacks.
-  const placements = clusters.flatMap(({ name, stacks }) =>
-    stacks.flatMap((stack) => (stack.verdict === "unknown" ? [] : { cluster: name, stack })),
+  const placements = clusters.flatMap(({ name, pageUrl, stacks }) =>
+    stacks.flatMap((stack) =>
+      stack.verdict === "unknown" ? [] : { cluster: name, pageUrl, stack },
+    ),
   );
   const applications = [...groupBy(placements, ({ stack }) => stack.name)]
     .map(([name, places]) => ({ name, places, state: stateOf(places) }))
@@ -65,7 +76,33 @@ export function tabulateFleet({ clusters }: FleetDocument): readonly FleetTable[
       : listVariants(name, places),
   );
   const versions = { title: "Applications", columns: ["Application", ...headings], rows };
-  return [problems, versions].filter((each) => each.rows.length > 0);
+  return [problems, tabulateWaves(waves), versions].filter((each) => each.rows.length > 0);
+}
+
+const PROMOTION_STATES: ReadonlyMap<string | undefined, FleetState> = new Map([
+  ["held", "on-hold"],
+  ["proposed", "approval"],
+  ["promoted", "in-sync"],
+  ["failed", "failing"],
+  ["unknown", "unknown"],
+]);
+
+function tabulateWaves(waves: readonly FleetWave[]): FleetTable {
+  const rows = waves.flatMap(({ branch, clusters, number, promotions }) => {
+    const cells = promotions.map((each): FleetCell => {
+      const state = PROMOTION_STATES.get(each.state);
+      const text = explainWave(each, CAUSE_LENGTH_MAX);
+      return { text, ...(state && { state }), pullRequestUrl: each.url, dueAt: each.dueAt };
+    });
+    const names = listClusters(clusters.map((cluster) => ({ cluster })));
+    return (cells.length === 0 ? [{ text: "–" }] : cells).map((cell) => [
+      { text: String(number) },
+      { text: branch },
+      names,
+      cell,
+    ]);
+  });
+  return { title: "Waves", columns: ["Wave", "Branch", "Clusters", "Promotion"], rows };
 }
 
 function stateOf(places: readonly Placement[]): FleetState {
@@ -98,13 +135,13 @@ function listStackProblems(name: string, places: readonly Placement[]): FleetTab
 
 function cellOfCluster({ name, problems }: FleetCluster, places: readonly Placement[]): FleetCell {
   const place = places.find(({ cluster }) => cluster === name);
-  if (place !== undefined) return cellOf(place.stack);
+  if (place !== undefined) return cellOf(place);
   return problems.length > 0 ? { text: STATE_NAMES.unknown, state: "unknown" } : { text: "–" };
 }
 
 /** One row for each different cell: the most urgent first, and then the most common. */
 function listVariants(name: string, places: readonly Placement[]): FleetTable["rows"] {
-  const cells = places.map(({ cluster, stack }) => ({ cluster, cell: cellOf(stack) }));
+  const cells = places.map((place) => ({ cluster: place.cluster, cell: cellOf(place) }));
   return [...groupBy(cells, ({ cell }) => cell.text).values()]
     .flatMap((group) => (group[0] === undefined ? [] : [{ cell: group[0].cell, group }]))
     .toSorted(
@@ -114,7 +151,7 @@ function listVariants(name: string, places: readonly Placement[]): FleetTable["r
 }
 
 /** `1.3.0 → 1.4.0 (failing)`. A stack without versions shows its commit. */
-function cellOf(stack: FleetStack): Required<FleetCell> {
+function cellOf({ pageUrl, stack }: Placement): FleetCell & { readonly state: FleetState } {
   const { commit, commitUrl, drifted, verdict, versions } = stack;
   const changes = versions.map(({ running, wanted }) => {
     const isWanted = wanted === null || (running.length === 1 && running[0] === wanted);
@@ -133,13 +170,14 @@ function cellOf(stack: FleetStack): Required<FleetCell> {
     ...(drifted > 0 ? [`${drifted} drifted`] : []),
   ];
   const suffix = notes.length === 0 ? "" : ` (${notes.join(", ")})`;
-  return { text: (runs || shortCommit(commit) || "none") + suffix, state: verdict, url: commitUrl };
+  const url = (pageUrl && commitPageUrl(pageUrl, commit)) ?? commitUrl;
+  return { text: (runs || shortCommit(commit) || "none") + suffix, state: verdict, url };
 }
 
 function listClusters(places: readonly Pick<Placement, "cluster">[]): FleetCell {
   const names = places.map(({ cluster }) => cluster).toSorted(compareText);
-  if (names.length <= NAMES_MAX) return { text: names.join(", ") };
-  return { text: `${names.length} clusters: ${names[0]}, ${names[1]}, …` };
+  if (names.length <= NAMES_MAX) return { text: names.join(", "), clusters: names };
+  return { text: `${names.length} clusters: ${names[0]}, ${names[1]}, …`, clusters: names };
 }
 
 /** `3 clusters: 1 failing, 2 in sync`. */

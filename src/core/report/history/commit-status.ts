@@ -12,7 +12,7 @@ import { createObjectNamer, groupByTier } from "../messages/objects.ts";
 import { describeStack } from "../messages/overview.ts";
 import { type ChildState, childStateOf, summarizeChildren } from "../status/children.ts";
 import { assess } from "../verdict/assessment.ts";
-import { type ChildRollout, changesOwnObjects, listDescendants } from "./children.ts";
+import { type ChildRollout, changesOwnObjects } from "./children.ts";
 import { findLateFailureOf, withoutUnblamed } from "./commit-blame.ts";
 
 /** Forges cut a description short, and the cause follows the names of the children. */
@@ -27,8 +27,6 @@ export interface CommitState {
   readonly state: "pending" | "success" | "failure";
   /** One line. */
   readonly description: string;
-  /** The child whose page explains the state. */
-  readonly child?: string | undefined;
   /** The stacks that decide the state of a parent's commit. */
   readonly awaited?: { readonly isOwnChanged: boolean; readonly children: readonly string[] };
 }
@@ -92,7 +90,7 @@ export function describeEarlierCommit(
 export function describeLateOutcome(
   commit: string,
   postedDescription: string | undefined,
-  { children, records }: Pick<ChildRollout, "children" | "records">,
+  { records }: Pick<ChildRollout, "records">,
   lengthMax: number,
 ): CommitState | undefined {
   const failed = findLateFailureOf(commit, records);
@@ -105,10 +103,7 @@ export function describeLateOutcome(
   }
   const isRolledBack = records[records.indexOf(failed) - 1]?.trigger === "rollback";
   const text = `${LATE_FAILURE}${isRolledBack ? ", and was rolled back" : ""}: ${failed.cause}`;
-  const child = listDescendants(children).findLast((each) =>
-    findLateFailureOf(commit, each.records),
-  )?.name;
-  return toCommitState(commit, { state: "failure", text, child }, lengthMax);
+  return toCommitState(commit, { state: "failure", text }, lengthMax);
 }
 
 /** Judges a commit by the stacks that it changes, of which the parent may be one. */
@@ -199,8 +194,7 @@ function withChildren(
   const outcome = judgeChildren(changed === undefined ? children : summarizeChanged(changed));
   // A child may fail only until its parent's objects exist, such as its namespace.
   if (outcome === "failure" && (own.state === "success" || isPruning)) {
-    const { cause, child } = findFailedChild(changed ?? []);
-    return { state: "failure", text: text + cause, child };
+    return { state: "failure", text: text + explainFailedChild(changed ?? []) };
   }
   if (own.state !== "success") return { ...own, text: text + noteOf(own) };
   if (outcome === "success") return { state: "success", text: `rolled out; ${text}` };
@@ -229,18 +223,18 @@ function stateOf({ isStopped, name, records, status }: ChildRollout): ChildState
   return { ...state, ...(isStopped && { isProgressing: false }) };
 }
 
-function findFailedChild(changed: readonly ChildRollout[]): { cause: string; child?: string } {
+function explainFailedChild(changed: readonly ChildRollout[]): string {
   const unfinished = changed.filter(
     (each) => judgeChildren(summarizeChanged([each])) === "failure",
   );
   // A child that is only held may be waiting for one that has failed.
   const failed =
     unfinished.find(({ status }) => status && assess(status).group === "failing") ?? unfinished[0];
-  if (failed === undefined) return { cause: "" };
+  if (failed === undefined) return "";
   const { hasOwnSource, name, status } = failed;
   // The errors of a child from another repository may quote what that repository holds.
   const row = !hasOwnSource && status !== undefined ? describeStack({ status }) : undefined;
-  return { cause: row === undefined ? "" : `; ${name}: ${row.cause || row.state}`, child: name };
+  return row === undefined ? "" : `; ${name}: ${row.cause || row.state}`;
 }
 
 /** Describes the first held object of each tier. */

@@ -43,6 +43,16 @@ export function commitUrl(stack: LinkedStack, commit: string): string | undefine
   return COMMIT_HASH.test(commit) ? pageUrl(stack, "commit", commit) : undefined;
 }
 
+/** A commit's id or its start, or the digest of an artifact. */
+export function isCommitReference(text: string): boolean {
+  return /^(?:sha256:)?[0-9a-f]{4,64}$/.test(text);
+}
+
+/** A commit's page in the console at `base`. There is none for a placeholder, such as `working-tree`. */
+export function commitPageUrl(base: string, commit: string): string | undefined {
+  return isCommitReference(commit) ? `${base}/commits/${commit}` : undefined;
+}
+
 /** The page of the commits that `head` adds to `base`. */
 export function compareUrl(stack: LinkedStack, base: string, head: string): string | undefined {
   const isValid = base !== head && COMMIT_HASH.test(base) && COMMIT_HASH.test(head);

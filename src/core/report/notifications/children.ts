@@ -77,6 +77,7 @@ export function mergeNotifications(
     object: undefined,
     approval: undefined,
     subject: isOneCommit ? last.subject : undefined,
+    commitPageUrl: isOneCommit ? last.commitPageUrl : undefined,
     next: last.next && `lockstep status ${rootName}`,
     // The overview lists the children, even for a reader who may not see the top-level stack.
     pageUrl: last.pageUrl?.replace(/stacks\/[^/]*(?:\/sync)?$/, ""),

@@ -1,10 +1,11 @@
 import type { StackConfig } from "../../config/agent-config.ts";
+import { followsBranch } from "../../config/git/ref.ts";
 import { hideValues } from "../../drift/proposals/private-values.ts";
 import type { Footprint } from "../../manifests/files/footprint.ts";
 import { folderOf } from "../../manifests/files/source-tree.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { isOpenDrift } from "../documents/status-predicates.ts";
-import type { ReportedCommit, ReportedStack } from "../fleet/status-file.ts";
+import type { ReportedCommit, ReportedStack, StatusFile } from "../fleet/status-file.ts";
 import { describeStack } from "../messages/overview.ts";
 import type { PromotionCandidate } from "./candidate-log.ts";
 import { shorterPeriod } from "./soak.ts";
@@ -53,6 +54,18 @@ export function toReportedStack(
     ...(!isHealthy && { unhealthy: true }),
     versions,
     drifted: new Set(drift.map(({ id }) => id)).size,
+  };
+}
+
+/** What places a top-level stack in the waves. */
+export function toReportedWave(
+  { promote, source }: StackConfig,
+  status: StackStatus["promotion"],
+): Pick<StatusFile, "branch" | "promotion"> {
+  const { interruption: _, proposal: __, reportBranches: ___, ...current } = status ?? {};
+  return {
+    ...(followsBranch(source) && { branch: source.branch }),
+    ...(promote && { promotion: { branch: promote.branch, ...current } }),
   };
 }
 

@@ -23,6 +23,7 @@ test("a parent's page lists its children, the failing ones with their cause", as
     "/stacks/b",
     "/stacks/c",
     "/stacks/a",
+    expect.stringMatching(/^\/commits\//),
   ]);
   expect(withClass(page, "row-text").map((each) => pageLines(each)[0])).toEqual([
     expect.stringContaining("apps/b/b.yaml"),

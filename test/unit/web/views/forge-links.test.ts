@@ -4,7 +4,12 @@ import { maskCredentials } from "../../../../src/core/model/base/masking.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { stackStatus } from "../../../support/documents/status-builder.ts";
 import { pageOf, pageStack } from "../../../support/web/page-builder.ts";
-import { linkTargets, renderStackPage, withClass } from "../../../support/web/page-text.ts";
+import {
+  linkTargets,
+  renderPage,
+  renderStackPage,
+  withClass,
+} from "../../../support/web/page-text.ts";
 
 const COMMIT = stackStatus().revision;
 
@@ -19,7 +24,17 @@ function linksOf(
   const panels = [overview, renderStackPage(document, "drift")].map((each) =>
     withClass(each, "panel"),
   );
-  return [...withClass(overview, "facts"), ...panels.flat()].flatMap(linkTargets);
+  return [...withClass(overview, "facts"), ...panels.flat()]
+    .flatMap(linkTargets)
+    .filter((each) => !each.startsWith("/"));
+}
+
+/** The links to the forge on the page of a commit. */
+function commitLinksOf(url: string, commit: string, forge?: ForgeAddress): readonly string[] {
+  const stack = pageStack(stackStatus(), { source: { url, branch: "main", path: "." }, forge });
+  const trace = { kind: "found", commit, seenBy: stack.status.name, stacks: [] };
+  const page = renderPage({ ...pageOf(stack), lookup: { trace } }, { kind: "commit", commit });
+  return withClass(page, "facts").flatMap(linkTargets);
 }
 
 test.each<readonly [string, string, ForgeAddress?]>([
@@ -37,8 +52,8 @@ test.each<readonly [string, string, ForgeAddress?]>([
     { forge: "gitlab", api: "https://code.example/api/v4", repository: "team/stack" },
   ],
 ])("a commit of %s links to %s", (url: string, prefix: string, forge?: ForgeAddress) => {
-  expect(linksOf(url, {}, forge)).toEqual([`${prefix}/${COMMIT}`]);
-  expect(linksOf(maskCredentials(url), {}, forge)).toEqual([`${prefix}/${COMMIT}`]);
+  expect(commitLinksOf(url, COMMIT, forge)).toEqual([`${prefix}/${COMMIT}`]);
+  expect(commitLinksOf(maskCredentials(url), COMMIT, forge)).toEqual([`${prefix}/${COMMIT}`]);
 });
 
 test.each([
@@ -47,7 +62,7 @@ test.each([
   ["../repository", COMMIT],
   ["https://github.com/team/stack", "working-tree"],
 ])("%s at %s has no link", (url, revision) => {
-  expect(linksOf(url, { revision })).toEqual([]);
+  expect(commitLinksOf(url, revision)).toEqual([]);
 });
 
 test.each([

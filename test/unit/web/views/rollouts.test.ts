@@ -38,7 +38,7 @@ test("the timeline gives each rollout's outcome, cause, author and versions", ()
 test("a rollback links to the same comparison as the rollout that it undid", () => {
   const links = linkTargets(timelineOf([ROLLED_BACK, FAILED, LAST_GOOD]));
   const comparison = `${REPOSITORY}/compare/${GOOD}...${BAD}`;
-  expect(links.filter((each) => !each.includes("#") && !each.includes("/commit/"))).toEqual([
+  expect(links.filter((each) => !each.includes("#") && !each.includes("/commits/"))).toEqual([
     comparison,
     comparison,
     `${REPOSITORY}/pull/412`,

@@ -247,7 +247,7 @@ test("a commit that changes a declaration is judged by that child, and not by a 
   expect(prod.finalStatesOf(good)).toEqual(["success"]);
 });
 
-test("a failure gives the child's cause, and links to its page", async () => {
+test("a failure gives the child's cause, and links to the commit's page", async () => {
   const prod = await runProd();
   prod.cluster.onRequest = (line) => {
     if (line.startsWith("dry-run ConfigMap/web/")) throw new ClusterError("invalid", "no way");
@@ -257,7 +257,7 @@ test("a failure gives the child's cause, and links to its page", async () => {
   expect(await prod.forge.findCommitStatus(commit, context)).toMatchObject({
     state: "failure",
     description: expect.stringMatching(/^1 of 2 children not in sync: web; web: .*no way/),
-    url: "http://127.0.0.1:8080/stacks/web",
+    url: `http://127.0.0.1:8080/commits/${commit}`,
   });
 });
 

@@ -104,7 +104,7 @@ test("with perChild, each child that drifts gets its own pull request, based on 
   expect(agent.statusOf("pay-api")?.pullRequest).toMatchObject({ offered: 1 });
 });
 
-test("with agent.pageUrl, commit statuses, messages and pull requests link to the stack's page", async () => {
+test("with agent.pageUrl, commit statuses, messages and pull requests link to the console", async () => {
   const agent = await runReportingParent(apps("1"), {}, ({ hooks }) => {
     hooks.pageUrl = "https://lockstep.example";
   });
@@ -113,8 +113,10 @@ test("with agent.pageUrl, commit statuses, messages and pull requests link to th
   const [parentUrl, childUrl] = ["prod", "search"].map(
     (name) => `https://lockstep.example/stacks/${name}`,
   );
+  const commitUrl = `https://lockstep.example/commits/${agent.firstCommit}`;
   const status = await agent.forge.findCommitStatus(agent.firstCommit, "lockstep/demo/prod");
-  expect(status).toMatchObject({ state: "success", url: parentUrl });
+  expect(status).toMatchObject({ state: "success", url: commitUrl });
+  expect(agent.notifications[0]?.commitPageUrl).toBe(commitUrl);
   expect(agent.notifications.map(({ pageUrl }) => pageUrl)).toEqual([parentUrl, childUrl]);
   expect(agent.forge.pulls[0]?.body).toContain(`(${childUrl})`);
 });

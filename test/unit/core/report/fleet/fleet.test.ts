@@ -103,3 +103,45 @@ test.each([
 ])("%s runs the commit: %#", async (_, file, stack, expected) => {
   expect(await runsCommit(file, stack, async (each) => each === NEW)).toBe(expected);
 });
+
+function waveFiles(west = {}) {
+  const waiting = { commit: NEW, state: "waiting", dueAt: "2030-01-01T00:00:00Z" };
+  const proposed = { commit: OLD, state: "proposed", url: "https://git.example/pulls/4" };
+  return [
+    statusFile("canary", NEW, { branch: "main", promotion: { branch: "regions", ...waiting } }),
+    statusFile("north", OLD, { branch: "regions" }),
+    statusFile("production", OLD, { branch: "production" }),
+    statusFile("west", OLD, {
+      branch: "regions",
+      promotion: { branch: "production", ...proposed },
+      ...west,
+    }),
+  ];
+}
+
+test("waves are in order, each with its due time or pull request", () => {
+  const [waves, [columns]] = textsOf(fleetOf([statusFile("alone", OLD), ...waveFiles()]));
+  expect(waves).toEqual([
+    "Wave | Branch | Clusters | Promotion",
+    "1 | main | canary | canary: bbbbbbb will be promoted to regions at 2030-01-01T00:00:00Z if it stays healthy",
+    "2 | regions | north, west | west: aaaaaaa was proposed for production in https://git.example/pulls/4",
+    "3 | production | production | –",
+  ]);
+  expect(columns).toBe("Application | canary | north | west | production | alone");
+  expect(fleetOf(waveFiles(), { clusters: ["production"] }).waves).toMatchObject([{ number: 3 }]);
+});
+
+test.each([
+  [
+    { promotion: { branch: "production", commit: OLD, state: "held", reason: "why" } },
+    "is not promoted to production: why",
+  ],
+  [{ writtenAt: "2020-01-01T00:00:00Z" }, "the promotion to production is unknown"],
+  [
+    { promotion: { branch: "production", commit: OLD, state: "parked" } },
+    "to production is parked",
+  ],
+  [{ promotion: { branch: "main" } }, "no commit waits for main"],
+])("a wave with %j says so", (west, text) => {
+  expect(textsOf(fleetOf(waveFiles(west))).join()).toContain(text);
+});

@@ -1,0 +1,34 @@
+import type { PromotionStatus } from "../../core/report/documents/status-document.ts";
+
+const STACK = /\b(?:the check \S+ of )?stack ([a-z\d-]+)/g;
+
+/**
+ * Removes the stacks that a visitor may not see from the texts of a promotion. They may name stacks of
+ * other clusters, so every name counts that is not known to be visible.
+ */
+export function concealPromotion<
+  Promotion extends Pick<PromotionStatus, "interruption" | "reason">,
+>(promotion: Promotion, isVisible: (stack: string) => boolean): Promotion {
+  const { interruption, reason } = promotion;
+  const isInHidden = [...(interruption ?? "").matchAll(STACK)].some(
+    ([, name = ""]) => !isVisible(name),
+  );
+  return {
+    ...promotion,
+    ...(isInHidden && { interruption: "another stack was disturbed" }),
+    ...(reason !== undefined && { reason: concealReason(reason, isVisible) }),
+  };
+}
+
+export function concealReason(reason: string, isVisible: (stack: string) => boolean): string {
+  // A report's branch ends with the name of a stack.
+  const text = reason.replaceAll(/ on lockstep\/\S+/g, "");
+  const hidden = [...text.matchAll(STACK)].find(([, name = ""]) => !isVisible(name));
+  if (hidden === undefined) return text;
+  // What follows a colon is that stack's own cause.
+  const end = text.indexOf(": ", hidden.index);
+  return text.slice(0, end === -1 ? undefined : end).replaceAll(STACK, (match, name: string) => {
+    if (isVisible(name)) return match;
+    return match.startsWith("stack") ? "another stack" : "a check of another stack";
+  });
+}

@@ -1,0 +1,120 @@
+import { randomUUID } from "node:crypto";
+import { setTimeout as delay } from "node:timers/promises";
+import { dequal } from "dequal";
+import { LRUCache } from "lru-cache";
+import { Memos } from "../../core/model/base/memoize.ts";
+import { findCommits } from "../../core/report/commits/search.ts";
+import { readHistories, traceCommit } from "../../core/report/commits/trace.ts";
+import type { PageDocument, PageLookup } from "../../core/report/page-document.ts";
+import { readFleetAs } from "../access/fleet.ts";
+import type { Visitor } from "../http/route-table.ts";
+import { type Route, wordsOf } from "../views/route.ts";
+
+/** How long a request waits for Git. A later result arrives as a live update. */
+const WAIT_MS = 5_000;
+/** How often an open page looks again if no stack changes. Other clusters' reports cause no event. */
+const REPEAT_MS = 15_000;
+const LOOKUPS_MAX = 50;
+
+type Load = (visitor: Visitor, memos: Memos) => Promise<PageLookup>;
+
+/** Adds to a visitor's document what a page needs from Git, so that the page renders and updates like any other. */
+export class PageLookups {
+  readonly #open = new LRUCache<string, Lookup>({ max: LOOKUPS_MAX });
+  readonly #now: () => number;
+
+  constructor(now: () => number) {
+    this.#now = now;
+  }
+
+  async extend(visitor: Visitor, route: Route): Promise<Visitor> {
+    const load = loaderOf(route, this.#now);
+    if (load === undefined) return visitor;
+    const key = JSON.stringify([route, visitor.key]);
+    const lookup = this.#open.get(key) ?? new Lookup(visitor, load);
+    this.#open.set(key, lookup);
+    await Promise.race([lookup.refresh(), delay(WAIT_MS, undefined, { ref: false })]);
+    return lookup.visitor;
+  }
+}
+
+function loaderOf(route: Route, now: () => number): Load | undefined {
+  if (route.kind === "fleet") {
+    return async (visitor) => ({ fleet: await readFleetAs(visitor, now()) });
+  }
+  if (route.kind === "commit") {
+    return async (visitor, memos) => ({
+      trace: await traceCommit(await readHistories(visitor.read().stacks, memos), route.commit),
+    });
+  }
+  if (route.kind !== "search" || route.query === "") return undefined;
+  return async (visitor, memos) => ({
+    commits: await findCommits(
+      await readHistories(visitor.read().stacks, memos),
+      wordsOf(route.query),
+    ),
+  });
+}
+
+function withLookup(document: PageDocument, lookup: PageLookup | undefined): PageDocument {
+  return { ...document, lookup };
+}
+
+/** The latest result for one visitor and page. It is loaded again only when the page is rendered. */
+class Lookup {
+  readonly visitor: Visitor;
+  readonly #load: () => Promise<PageLookup>;
+  readonly #listeners = new Set<() => void>();
+  #result: PageLookup | undefined;
+  #isStale = false;
+  #running: Promise<unknown> = Promise.resolve();
+  #queued: Promise<void> | undefined;
+
+  constructor(visitor: Visitor, load: Load) {
+    const memos = new Memos();
+    this.#load = async () => load(visitor, memos);
+    this.visitor = {
+      user: visitor.user,
+      key: randomUUID(),
+      conceal: (text) => visitor.conceal(text),
+      concealData: (data) => visitor.concealData(data),
+      may: async (right) => visitor.may(right),
+      read: () => {
+        // An error is reported to the next request, which waits for its own result.
+        if (this.#isStale) this.refresh().catch(() => undefined);
+        return memos.call(withLookup, visitor.read(), this.#result);
+      },
+      watch: (onChange) => this.#watch(visitor, onChange),
+    };
+  }
+
+  /** Resolves with a load that began after the call. Loads do not overlap. */
+  async refresh(): Promise<void> {
+    this.#isStale = false;
+    this.#queued ??= this.#running.then(async () => {
+      this.#queued = undefined;
+      const result = await this.#load();
+      if (dequal(result, this.#result)) return undefined;
+      this.#result = result;
+      for (const listener of this.#listeners) listener();
+      return undefined;
+    });
+    this.#running = this.#queued.catch(() => undefined);
+    return this.#queued;
+  }
+
+  #watch(visitor: Visitor, onChange: () => void): () => void {
+    const markStale = (): void => {
+      this.#isStale = true;
+      onChange();
+    };
+    const stop = visitor.watch(markStale);
+    const timer = setInterval(markStale, REPEAT_MS).unref();
+    this.#listeners.add(onChange);
+    return () => {
+      stop();
+      clearInterval(timer);
+      this.#listeners.delete(onChange);
+    };
+  }
+}

@@ -1,0 +1,88 @@
+import { expect, onTestFinished, test } from "vitest";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import { StackOwners } from "../../../../src/web/access/concealment.ts";
+import { concealReason } from "../../../../src/web/access/promotion-reasons.ts";
+import { UserView } from "../../../../src/web/access/user-view.ts";
+import { PageLookups } from "../../../../src/web/events/lookups.ts";
+import { parseRoute } from "../../../../src/web/views/route.ts";
+import { release, runSeconds, runWaveAgent } from "../../../support/agent/wave.ts";
+import { linkTargets, pageLines, renderPage } from "../../../support/web/page-text.ts";
+
+const PROMOTING = {
+  promote: { branch: "live", after: "1h" },
+  reports: { status: true, every: "1s" },
+};
+
+/** The console of a promoting agent, for a user who may see one stack, or all. */
+async function openConsole(only?: string) {
+  const agent = await runWaveAgent(PROMOTING);
+  await runSeconds(5, agent);
+  const now = agent.clock.now.bind(agent.clock);
+  const reviews = { isAllowed: async (_, { name }) => only === undefined || name === only };
+  const deps = { view: agent.manager.view, owners: new StackOwners(), reviews, now };
+  const user = new UserView({ username: "ada" }, deps);
+  await user.refresh();
+  const lookups = new PageLookups(now);
+  async function open(address: string) {
+    const { pathname, searchParams } = new URL(address, "http://localhost");
+    const route = parseRoute(pathname, searchParams);
+    const visitor = await lookups.extend(user, route);
+    return {
+      visitor,
+      text: () => pageLines(renderPage(visitor.read(), route)).join("\n"),
+      links: () => linkTargets(renderPage(visitor.read(), route)),
+    };
+  }
+  return { agent, open };
+}
+
+test("the open page of a commit changes once the commit is fetched", async () => {
+  const { agent, open } = await openConsole("web");
+  const commit = agent.commit(release("web", "1.1.0"), false);
+  const page = await open(`/commits/${commit.slice(0, 7).toUpperCase()}`);
+  expect(page.text()).toContain("None of your stacks has fetched this commit");
+  onTestFinished(page.visitor.watch(() => undefined));
+  agent.fetch();
+  await runSeconds(5, agent);
+  await expect.poll(page.text).toMatch(/web Live\n.*1\.0\.0 → 1\.1\.0.*will be promoted to live/s);
+  for (const address of ["/search?q=example/web:1.1.0", "/stacks/web", "/"]) {
+    expect((await open(address)).links()).toContain(`/commits/${commit}`);
+  }
+});
+
+test("a team sees that another stack holds the promotion, but not which", async () => {
+  const { agent, open } = await openConsole("web");
+  const commit = agent.commit({ ...release("web", "1.1.0"), ...release("mail", "1.1.9") });
+  await runSeconds(30, agent);
+  for (const address of [`/commits/${commit}`, "/stacks/web", "/fleet"]) {
+    const text = (await open(address)).text();
+    expect(text).toMatch(/is not promoted to live: .*another stack/);
+    expect(text).not.toMatch(/mail|1\.1\.9/);
+  }
+});
+
+test("the fleet shows all stacks to a user with a cluster-wide right, and says when Git is down", async () => {
+  const { agent, open } = await openConsole();
+  expect((await open("/fleet")).text()).toMatch(/Wave 1.*will be promoted to live.*mail/s);
+  agent.reportBranch.error = new SourceError("unreachable", "Git is down");
+  await runSeconds(16, agent);
+  expect((await open("/fleet")).text()).toContain("The reports cannot be read: Git is down");
+});
+
+test.each([
+  [
+    "in cluster north, stack pay is failing: no pod of pay",
+    "in cluster north, another stack is failing",
+  ],
+  [
+    "in cluster north, stack web is failing: no pod",
+    "in cluster north, stack web is failing: no pod",
+  ],
+  ["the check refunds of stack pay has no data", "a check of another stack has no data"],
+  [
+    "the report of cluster north on lockstep/north/apps is stale",
+    "the report of cluster north is stale",
+  ],
+])("to the team of web, %j reads %j", (reason, expected) => {
+  expect(concealReason(reason, (name) => name === "web")).toBe(expected);
+});
