@@ -92,10 +92,11 @@ function placeLinkedBoxes({ heights, lines }: Shape): PartialLayout {
   dagre.layout(graph);
   // A line runs straight through each column of boxes or labels, and bends only between them.
   const columnWidths = new Map<number, number>([
-    ...nodes.flatMap((node) => (node ? [[roundPoint(node).x, BOX_WIDTH] as const] : [])),
     ...edges.flatMap(({ edge }) =>
       edge.width ? [[roundPoint(edge).x, LABEL.width] as const] : [],
     ),
+    // The label of a long line may be in a column of boxes, whose width then counts.
+    ...nodes.flatMap((node) => (node ? [[roundPoint(node).x, BOX_WIDTH] as const] : [])),
   ]);
   const routes = edges.map(({ edge, from, to }) => {
     const stops = [from, ...(edge.points ?? []).slice(1, -1), to].map(roundPoint);
