@@ -209,7 +209,7 @@ async function measureGraphs(): Promise<readonly Row[]> {
   const firstMs = performance.now() - startMs;
   if (!page.includes("graph-drawing")) throw new Error("the page has no graph");
   const timesMs: [alone: number[], watched: number[]] = [[], []];
-  const perRound = LARGE_STACK_PARTS / 4;
+  const perRound = 15;
   for (const round of range(4)) {
     const viewers = new AbortController();
     for (const user of range(round % 2 === 0 ? 0 : GRAPHS)) {

@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import type { Visitor } from "../http/route-table.ts";
 import type { Route } from "../views/route.ts";
+import { FrameQueue } from "./frame-queue.ts";
 import { openFrameSeries } from "./frames.ts";
 import { DEFAULT_LIMITS, EventHub, type HubLimits } from "./hub.ts";
 
@@ -17,11 +18,13 @@ const IDLE_HUBS_MAX = 4;
 export class EventHubPool {
   readonly #now: () => number;
   readonly #limits: HubLimits;
+  readonly #queue: FrameQueue;
   /** By route, the least recently requested first. */
   readonly #hubs = new Map<string, EventHub>();
 
   constructor(now: () => number, limits: Partial<HubLimits>) {
     this.#now = now;
+    this.#queue = new FrameQueue(now);
     this.#limits = { ...DEFAULT_LIMITS, ...limits };
   }
 
@@ -53,6 +56,12 @@ export class EventHubPool {
 
   #createHub(route: Route, visitor: Visitor): EventHub {
     const series = openFrameSeries(() => visitor.read(), route, randomUUID());
-    return new EventHub({ series, visitor, now: this.#now, limits: this.#limits });
+    return new EventHub({
+      series,
+      visitor,
+      now: this.#now,
+      limits: this.#limits,
+      queue: this.#queue,
+    });
   }
 }

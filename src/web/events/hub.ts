@@ -2,6 +2,7 @@ import type { Writable } from "node:stream";
 import { once } from "../../core/model/base/memoize.ts";
 import type { PageNode } from "../html/node.ts";
 import type { Visitor } from "../http/route-table.ts";
+import type { FrameQueue } from "./frame-queue.ts";
 import { diffFrame, type Frame, type FrameSeries } from "./frames.ts";
 
 export const DEFAULT_LIMITS = {
@@ -16,9 +17,6 @@ export const DEFAULT_LIMITS = {
   readersMax: 20,
 } as const;
 
-/** The longest that a change waits to be rendered on a large page. */
-const FRAME_DELAY_MS_MAX = 5_000;
-
 export type HubLimits = { readonly [Key in keyof typeof DEFAULT_LIMITS]: number };
 
 interface HubOptions {
@@ -27,6 +25,8 @@ interface HubOptions {
   /** Returns the time in epoch milliseconds. */
   readonly now: () => number;
   readonly limits: HubLimits;
+  /** All hubs share it. */
+  readonly queue: FrameQueue;
 }
 
 /**
@@ -43,10 +43,11 @@ export class EventHub {
   #frameTimer: NodeJS.Timeout | undefined;
   #heartbeatTimer: NodeJS.Timeout | undefined;
   #isStale = false;
-  /** How long the last frame took to render and send, in milliseconds. */
-  #lastFrameMs = 0;
+  readonly #queue: FrameQueue;
+  readonly #takeTurn = (): void => this.#refresh();
 
-  constructor({ series, visitor, now, limits }: HubOptions) {
+  constructor({ series, visitor, now, limits, queue }: HubOptions) {
+    this.#queue = queue;
     this.#series = series;
     this.#now = now;
     this.#limits = limits;
@@ -100,6 +101,7 @@ export class EventHub {
   }
 
   #stopTimers(): void {
+    this.#queue.delete(this.#takeTurn);
     clearTimeout(this.#frameTimer);
     clearInterval(this.#heartbeatTimer);
     this.#frameTimer = undefined;
@@ -108,9 +110,7 @@ export class EventHub {
 
   #refreshSoon(): void {
     const { coalesceMs } = this.#limits;
-    // Wait nine times as long as the last frame took, to leave about 90% of the time for passes.
-    const delayMs = Math.min(this.#lastFrameMs * 9, FRAME_DELAY_MS_MAX);
-    this.#frameTimer ??= setTimeout(() => this.#refresh(), Math.max(coalesceMs, delayMs)).unref();
+    this.#frameTimer ??= setTimeout(() => this.#queue.add(this.#takeTurn), coalesceMs).unref();
   }
 
   #refresh(): void {
@@ -118,10 +118,8 @@ export class EventHub {
     this.#frameTimer = undefined;
     if (!this.#isStale) return;
     this.#isStale = false;
-    const startedAtMs = this.#now();
     const previousFrame = this.#series.advance();
     if (previousFrame !== undefined && this.#clients.size > 0) this.#broadcast(previousFrame);
-    this.#lastFrameMs = Math.max(0, this.#now() - startedAtMs);
   }
 
   #broadcast(previousFrame: Frame): void {

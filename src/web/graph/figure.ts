@@ -7,7 +7,7 @@ import { drawScene } from "./drawing.ts";
 import { type Diagram, foldOutline } from "./folding.ts";
 import { listScene } from "./list.ts";
 import { narrowOutline, type Outline } from "./outline.ts";
-import { countTones, createScene, type States } from "./scene.ts";
+import { countTones, createScene, type Scene, type States } from "./scene.ts";
 
 export interface Figure {
   /** Unique in the page. */
@@ -32,6 +32,7 @@ export function renderFigure(figure: Figure): PageNode {
   const { diagram, pinned, pager } = chooseView(figure);
   const scene = createScene(diagram, states, pathTo);
   const counts = countTones(scene.boxes.flatMap((box) => ("rows" in box ? box.tones : [box.tone])));
+  const { drawing, list } = renderOnce(scene, id, pinned);
   const { omittedCount } = diagram;
   return html.section(
     { id, class: "graph" },
@@ -45,11 +46,25 @@ export function renderFigure(figure: Figure): PageNode {
       pager,
       renderLegend(),
     ),
-    scrollRegion({ class: "graph-canvas" }, `${title}, as a drawing`, drawScene(scene, id, pinned)),
+    scrollRegion({ class: "graph-canvas" }, `${title}, as a drawing`, drawing),
     omittedCount > 0 &&
       hint(`No room for ${countText(omittedCount, "more line")}. Unfold a box to see its own.`),
-    listScene(scene, id),
+    list,
   );
+}
+
+type Rendered = Readonly<Record<"drawing" | "list", PageNode>>;
+
+/** The last rendering of each diagram. Most passes change nothing in it, and visitors share it. */
+const renderings = new WeakMap<Diagram, Rendered & { readonly key: string }>();
+
+function renderOnce(scene: Scene, id: string, pinned: ReadonlySet<string>): Rendered {
+  const key = JSON.stringify([id, [...pinned], scene.boxes, scene.reasons]);
+  const last = renderings.get(scene.diagram);
+  if (last?.key === key) return last;
+  const rendered = { key, drawing: drawScene(scene, id, pinned), list: listScene(scene, id) };
+  renderings.set(scene.diagram, rendered);
+  return rendered;
 }
 
 const foldWhole = memoize((outline: Outline) => foldOutline(outline));

@@ -84,19 +84,18 @@ interface Found {
 }
 
 /** Empty while the statuses may be out of date. */
-const indexObjects = memoize((owner: PageStack): ReadonlyMap<string, Found> => {
-  const { objects, refusals, notEnforcing } = owner.status;
+const indexObjects = memoize(({ objects, refusals, notEnforcing }: PageStack["status"]) => {
   const messages = new Map(refusals.map(({ id, message }) => [id, message]));
   const known = notEnforcing === undefined ? objects : [];
-  return new Map(
-    known.map((object) => [object.id, { object, owner, refusal: messages.get(object.id) }]),
-  );
+  return new Map(known.map((object) => [object.id, { object, refusal: messages.get(object.id) }]));
 });
 
 /** @param others The stacks of the objects that are not this one's. */
 function statesOf(stack: PageStack, others: ReadonlyMap<string, PageStack>): States {
   function find(id: string): Found | undefined {
-    return indexObjects(others.get(id) ?? stack).get(id);
+    const owner = others.get(id) ?? stack;
+    const known = indexObjects(owner.status).get(id);
+    return known && { object: known.object, refusal: known.refusal, owner };
   }
   const objects = [
     ...stack.status.objects,
@@ -109,6 +108,7 @@ function statesOf(stack: PageStack, others: ReadonlyMap<string, PageStack>): Sta
       if (found === undefined) return "quiet";
       if (found.refusal !== undefined) return "bad";
       const { object } = found;
+      if (awaitsApproval(found)) return "held";
       return object.phase === "Skipped" ? "quiet" : GROUP_TONES[appearanceOf(object).group];
     },
     describe: (id) => describe(id, find(id), others.get(id)?.status.name),
@@ -141,8 +141,13 @@ function describe(id: string, found: Found | undefined, otherStack: string | und
     version: describeChange(object),
     count: pods.length === 0 ? "" : `${readyCount}/${pods.length} pods`,
     ...explain(found),
+    ...(awaitsApproval(found) && { hint: "waits for approval", reason: "waits for approval" }),
     ...(refusal !== undefined && { state: "Apply failed", iconName: "alert", reason: refusal }),
   };
+}
+
+function awaitsApproval({ object, owner }: Found): boolean {
+  return object.phase === "Pending" && owner.status.approval !== undefined;
 }
 
 function explain({ object, owner }: Found): Pick<Look, "hint" | "reason"> {

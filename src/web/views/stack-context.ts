@@ -1,5 +1,5 @@
 import { addTo } from "../../core/model/base/group-by.ts";
-import type { Memos } from "../../core/model/base/memoize.ts";
+import { type Memos, once } from "../../core/model/base/memoize.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import { createObjectNamer, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
@@ -65,24 +65,32 @@ export function createStackContext(
 ): StackContext {
   const { status, edges } = stack;
   // No object gets a card while Lockstep cannot compare the cluster with Git (`notEnforcing`).
-  const cardIds = new Map(
-    chooseVisibleObjects(status.notEnforcing === undefined ? status.objects : []).map(
-      ({ id }) => [id, elementId("object", status.name, id)] as const,
-    ),
+  // Both are built on first use, because most tabs need neither.
+  const cardIds = once(
+    () =>
+      new Map(
+        chooseVisibleObjects(status.notEnforcing === undefined ? status.objects : []).map(
+          ({ id }) => [id, elementId("object", status.name, id)] as const,
+        ),
+      ),
   );
-  const targets = new Map<string, EdgeView[]>();
-  const dependents = new Map<string, EdgeView[]>();
-  for (const { from, to, gate, origin } of [...edges, ...incoming]) {
-    addTo(targets, from, { id: to, gate, origin });
-    addTo(dependents, to, { id: from, gate, origin });
-  }
+  const lists = once(() => {
+    const targets = new Map<string, EdgeView[]>();
+    const dependents = new Map<string, EdgeView[]>();
+    for (const { from, to, gate, origin } of [...edges, ...incoming]) {
+      addTo(targets, from, { id: to, gate, origin });
+      addTo(dependents, to, { id: from, gate, origin });
+    }
+    return { targets, dependents };
+  });
   return {
     stack,
     name: createObjectNamer(status),
-    cardIdOf: (id) => cardIds.get(id),
-    hrefOf: (id) => (cardIds.has(id) ? `${stackPath(status.name)}#${cardIds.get(id)}` : undefined),
-    targetsOf: (id) => targets.get(id) ?? [],
-    dependentsOf: (id) => dependents.get(id) ?? [],
+    cardIdOf: (id) => cardIds().get(id),
+    hrefOf: (id) =>
+      cardIds().has(id) ? `${stackPath(status.name)}#${cardIds().get(id)}` : undefined,
+    targetsOf: (id) => lists().targets.get(id) ?? [],
+    dependentsOf: (id) => lists().dependents.get(id) ?? [],
   };
 }
 

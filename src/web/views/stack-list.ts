@@ -17,11 +17,11 @@ export function renderStackRows(stacks: readonly PageStack[], memos = new Memos(
   return html.table(
     { class: "table stacks" },
     html.thead(html.tr(COLUMNS.map((each) => html.th({ scope: "col" }, each)))),
-    html.tbody(stacks.map((each) => memos.call(renderRow, each, memos))),
+    html.tbody(stacks.map((each) => memos.call(renderRow, each))),
   );
 }
 
-function renderRow(stack: PageStack, memos: Memos): PageNode {
+function renderRow(stack: PageStack): PageNode {
   const { name, revision } = stack.status;
   const { group, cause } = describeStack(stack);
   const rollout = findLastRollout(stack);
@@ -37,7 +37,7 @@ function renderRow(stack: PageStack, memos: Memos): PageNode {
         html.p({ class: "row-text" }, linkCommits(cause || stackState(stack).text, stack.status)),
     ),
     html.td({ class: "row-version" }, renderVersions(stack)),
-    html.td({ class: "row-pods" }, renderPodCount(stack, memos)),
+    html.td({ class: "row-pods" }, renderPodCount(stack)),
     html.td(
       { class: "row-rollout" },
       html.p(

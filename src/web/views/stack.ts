@@ -1,5 +1,4 @@
 import { describeRef } from "../../core/config/git/ref.ts";
-import type { Memos } from "../../core/model/base/memoize.ts";
 import { countText, truncate } from "../../core/model/base/text.ts";
 import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
 import { describeChart } from "../../core/report/messages/chart.ts";
@@ -47,7 +46,7 @@ export function renderStack(
       badge: stackBadge(stack),
       actions: renderButtons(stack),
       sentence: renderSentence(stack),
-      facts: [...listFacts(stack, memos), ...listDependencyFacts(name, stacks)],
+      facts: [...listFacts(stack), ...listDependencyFacts(name, stacks)],
     }),
     renderParentHold(stack),
     renderErrors(context),
@@ -69,12 +68,12 @@ function renderSentence(stack: PageStack): ElementContent {
   ];
 }
 
-function listFacts(stack: PageStack, memos: Memos): readonly ElementContent[] {
+function listFacts(stack: PageStack): readonly ElementContent[] {
   const { status, source, mode } = stack;
   // `revision` is the active commit, and `tip` the newest one, which may be invalid.
   const { revision, tip } = status;
   const versions = renderVersions(stack);
-  const pods = renderPodCount(stack, memos);
+  const pods = renderPodCount(stack);
   const rollout = findLastRollout(stack);
   return [
     versions && fact("Version", versions),

@@ -1,4 +1,4 @@
-import type { Memos } from "../../core/model/base/memoize.ts";
+import { memoize } from "../../core/model/base/memoize.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
@@ -60,15 +60,17 @@ function shorten(version: string): string {
 }
 
 /** `2/3`, for the ready pods of a stack's workloads. Nothing if it has none, or they are unknown. */
-export function renderPodCount({ inspect, status }: PageStack, memos: Memos): ElementContent {
+export function renderPodCount({ inspect, status }: PageStack): ElementContent {
   if (inspect === undefined || status.notEnforcing !== undefined) return undefined;
-  const { ready, total } = memos.call(countPods, inspect, status.objects);
+  const { ready, total } = countPodsOnce(inspect, status.objects);
   if (total === 0) return undefined;
   const attributes = { class: "pod-count", "data-tone": ready === total ? undefined : "held" };
   return html.span(attributes, `${ready}/${total}`);
 }
 
-/** A stack gets a new `inspect` with each update, so the result can be cached by it. */
+/** A stack gets a new `inspect` with each update, so all visitors can share the result by it. */
+const countPodsOnce = memoize(countPods);
+
 function countPods(
   inspect: NonNullable<PageStack["inspect"]>,
   objects: readonly ObjectStatus[],

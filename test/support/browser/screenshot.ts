@@ -79,18 +79,18 @@ async function captureUpgrade(): Promise<void> {
       [name, text.replaceAll("8.19.2", "9.1.0").replaceAll("1.4.0", "1.5.0")] as const,
   );
   const graph = await browser.newPage({
-    viewport: { width: 1400, height: 800 },
+    viewport: { width: 1400, height: 772 },
     deviceScaleFactor: 1.5,
   });
   await graph.goto(`http://127.0.0.1:${pagePort}/stacks/example?tab=graph`);
   await account.commitFiles(repository, { branch: "main", files: Object.fromEntries(upgraded) });
-  await graph.getByText("4 of 10 objects ready").first().waitFor({ timeout: WAIT.timeoutMs });
-  await graph.screenshot({ path: join(ROOT, "docs/images/graph.png"), animations: "disabled" });
-  await page.getByText("4 of 10 objects ready").first().waitFor({ timeout: WAIT.timeoutMs });
-  await page.screenshot({
-    path: join(ROOT, "docs/images/status-page.png"),
-    animations: "disabled",
-  });
+  // Both at once, because this step of the rollout is short.
+  await Promise.all(
+    Object.entries({ "status-page": page, graph }).map(async ([name, tab]) => {
+      await tab.getByText("4 of 10 objects ready").first().waitFor({ timeout: WAIT.timeoutMs });
+      await tab.screenshot({ path: join(ROOT, `docs/images/${name}.png`), animations: "disabled" });
+    }),
+  );
   output = "";
   await eventually("in sync", () => output.includes("example: in sync"), WAIT);
 }

@@ -66,7 +66,11 @@ test("lines that find no room are counted, and each box keeps one", () => {
 });
 
 test("an arrow ends at its box, also in a column that has the label of a longer line", () => {
-  const lines = [[0, 1], [1, 2], [0, 2]].map(([from, to]) => ({ from, to, hasLabel: true }));
+  const lines = [
+    [0, 1],
+    [1, 2],
+    [0, 2],
+  ].map(([from, to]) => ({ from, to, hasLabel: true }));
   const { corners, routes } = layOut({ heights: [80, 80, 80], lines });
   expect(routes[0].curve).toMatch(new RegExp(` ${corners[1].x - 7} ${corners[1].y + 40}$`));
 });

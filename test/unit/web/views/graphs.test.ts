@@ -5,9 +5,9 @@ import { loadLayoutLibrary } from "../../../../src/web/graph/layout.ts";
 import type { PageNode } from "../../../../src/web/html/node.ts";
 import { renderHtml } from "../../../../src/web/html/serializer.ts";
 import { parseRoute } from "../../../../src/web/views/route.ts";
-import { objectStatus } from "../../../support/documents/status-builder.ts";
+import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
 import { largePage } from "../../../support/web/large-page.ts";
-import { pageOf } from "../../../support/web/page-builder.ts";
+import { pageOf, pageStack } from "../../../support/web/page-builder.ts";
 import { heldPage } from "../../../support/web/page-documents.ts";
 import { linkTargets, pageLines, renderPage, withClass } from "../../../support/web/page-text.ts";
 import { platformPage } from "../../../support/web/platform-page.ts";
@@ -72,6 +72,14 @@ describe("the graph of a stack's objects", () => {
     );
     expect(api).toContain("server|Deployment · stack web|Held|1.4.0 → 1.5.0");
     expect(web).toContain("server|Deployment · stack api|Held|1.4.0 → 1.5.0|waits for Stack db");
+  });
+
+  test("an unapproved change is held, not in progress", () => {
+    const objects = [objectStatus("ConfigMap/shop/a", { phase: "Pending" })];
+    const status = stackStatus({ name: "shop", objects, approval: { changes: 1, stack: "shop" } });
+    const page = visit(pageOf(pageStack(status)), "/stacks/shop?tab=graph");
+    expect(drawn(page, "graph-chip")).toEqual(["waits for approval"]);
+    expect(pageLines(withClass(page, "graph-counts")[0])).toEqual(["1 held"]);
   });
 
   test("shows no state while the cluster cannot be compared with Git", () => {
