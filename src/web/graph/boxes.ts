@@ -2,7 +2,7 @@ import { type Attributes, type ElementContent, element, type PageNode } from "..
 import type { Box } from "./folding.ts";
 import { glyphOf } from "./glyphs.ts";
 import { BOX_WIDTH } from "./layout.ts";
-import { countTones, type Fold, type Single, TONES, type Tone } from "./scene.ts";
+import { countTones, type Fold, type GraphTone, type Single, TONES } from "./scene.ts";
 import { fitName, fitText, measureText } from "./text-fitting.ts";
 
 /** Font sizes, as in graph.css. That of the name allows for bold text. */
@@ -151,7 +151,7 @@ function drawRow(row: Single, foldCaption: string, y: number): PageNode {
 }
 
 /** One dashed path for each tone, with a stroke for each run of squares. */
-function drawCells(tones: readonly Tone[]): ElementContent {
+function drawCells(tones: readonly GraphTone[]): ElementContent {
   const perCell = Math.ceil(tones.length / CELLS.countMax);
   const cells = Array.from({ length: Math.ceil(tones.length / perCell) }, (_, index) => {
     const members = tones.slice(index * perCell, (index + 1) * perCell);

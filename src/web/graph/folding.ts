@@ -22,7 +22,7 @@ export interface Box {
 }
 
 /** The links between two boxes, which are given by index. */
-export interface Line {
+interface Line {
   readonly from: number;
   readonly to: number;
   /** Empty if all links are structural. */

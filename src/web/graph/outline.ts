@@ -22,7 +22,7 @@ export interface Item {
 }
 
 /** `to` comes after `from`. */
-export interface Link {
+interface Link {
   readonly from: string;
   readonly to: string;
   /** Empty for a link that is only structural, such as that to a Namespace. */

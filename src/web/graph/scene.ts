@@ -5,17 +5,17 @@ import type { Box, Diagram } from "./folding.ts";
 
 /** The colours of states, the most urgent first. */
 export const TONES = ["bad", "moving", "held", "good", "quiet"] as const;
-export type Tone = (typeof TONES)[number];
+export type GraphTone = (typeof TONES)[number];
 
 /** The present state of a graph's items. */
 export interface States {
   /** `object` or `stack`. */
   readonly noun: string;
   /** Is called for every item, so it must be cheap. */
-  readonly toneOf: (key: string) => Tone;
+  readonly toneOf: (key: string) => GraphTone;
   /** Is called only for the items that are named. */
   readonly describe: (key: string) => Look;
-  readonly holds: readonly Hold[];
+  readonly holds: readonly GraphHold[];
 }
 
 export interface Look {
@@ -36,7 +36,7 @@ export interface Look {
 }
 
 /** `to` waits for `from`. */
-export interface Hold {
+export interface GraphHold {
   readonly from: string;
   readonly to: string;
   readonly reason: string;
@@ -52,7 +52,7 @@ export interface Scene {
 
 export interface Single extends Look {
   readonly key: string;
-  readonly tone: Tone;
+  readonly tone: GraphTone;
 }
 
 export interface Fold {
@@ -62,9 +62,9 @@ export interface Fold {
   readonly caption: string;
   /** The page that unfolds it. */
   readonly href: string;
-  readonly tone: Tone;
+  readonly tone: GraphTone;
   /** Of each member. */
-  readonly tones: readonly Tone[];
+  readonly tones: readonly GraphTone[];
   /** The most urgent members. */
   readonly rows: readonly Single[];
 }
@@ -83,7 +83,7 @@ export function createScene(
   };
 }
 
-function summarizeHolds(holds: readonly Hold[]): string {
+function summarizeHolds(holds: readonly GraphHold[]): string {
   const count = new Set(holds.map(({ to }) => to)).size;
   const reason = holds[0]?.reason ?? "";
   return count > 1 ? `${count} held; first: ${reason}` : reason;
@@ -114,7 +114,7 @@ function describeBox(
   };
 }
 
-const TONE_NAMES: Readonly<Record<Tone, string>> = {
+const TONE_NAMES: Readonly<Record<GraphTone, string>> = {
   bad: "failing",
   moving: "in progress",
   held: "held",
@@ -123,7 +123,7 @@ const TONE_NAMES: Readonly<Record<Tone, string>> = {
 };
 
 /** `1 failing`, `80 ready`: the most urgent first. */
-export function countTones(tones: readonly Tone[]): readonly (readonly [Tone, string])[] {
+export function countTones(tones: readonly GraphTone[]): readonly (readonly [GraphTone, string])[] {
   const groups = groupBy(tones, (tone) => tone);
   return TONES.flatMap((tone) => {
     const count = groups.get(tone)?.length;

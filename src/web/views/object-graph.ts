@@ -9,7 +9,7 @@ import type { PageStack } from "../../core/report/page-document.ts";
 import { SELF_BLOCKER_ORIGIN } from "../../core/rollout/verdict.ts";
 import { renderFigure } from "../graph/figure.ts";
 import type { Outline } from "../graph/outline.ts";
-import type { Look, States, Tone } from "../graph/scene.ts";
+import type { GraphTone, Look, States } from "../graph/scene.ts";
 import type { PageNode } from "../html/node.ts";
 import { appearanceOf, type ObjectGroup } from "./appearance.ts";
 import { graphPath, objectPath } from "./route.ts";
@@ -69,7 +69,7 @@ function findOutline({ edges, status }: PageStack, incoming: Edges): Outline {
   return outline;
 }
 
-const GROUP_TONES: Readonly<Record<ObjectGroup, Tone>> = {
+const GROUP_TONES: Readonly<Record<ObjectGroup, GraphTone>> = {
   stalled: "bad",
   held: "held",
   moving: "moving",
@@ -129,21 +129,25 @@ function describe(id: string, found: Found | undefined, otherStack: string | und
   }
   const { object, owner, refusal } = found;
   const { label, icon, group } = appearanceOf(object);
-  const pods = (owner.inspect?.(id)?.groups ?? [])
-    .flatMap((each) => each.pods)
-    .filter(({ condition }) => condition !== "completed");
-  const readyCount = pods.filter(({ condition }) => condition === "ready").length;
   return {
     ...names,
     href: objectPath(owner.status.name, id),
     state: label,
     iconName: group === "held" ? "pause" : icon,
     version: describeChange(object),
-    count: pods.length === 0 ? "" : `${readyCount}/${pods.length} pods`,
+    count: describePods(found),
     ...explain(found),
     ...(awaitsApproval(found) && { hint: "waits for approval", reason: "waits for approval" }),
     ...(refusal !== undefined && { state: "Apply failed", iconName: "alert", reason: refusal }),
   };
+}
+
+function describePods({ object: { id }, owner }: Found): string {
+  const pods = (owner.inspect?.(id)?.groups ?? [])
+    .flatMap((each) => each.pods)
+    .filter(({ condition }) => condition !== "completed");
+  const readyCount = pods.filter(({ condition }) => condition === "ready").length;
+  return pods.length === 0 ? "" : `${readyCount}/${pods.length} pods`;
 }
 
 function awaitsApproval({ object, owner }: Found): boolean {

@@ -8,7 +8,7 @@ import type { PageStack } from "../../core/report/page-document.ts";
 import { STACK_ORIGIN } from "../../core/rollout/verdict.ts";
 import { renderFigure } from "../graph/figure.ts";
 import type { Outline } from "../graph/outline.ts";
-import { type Hold, type Look, type States, TONES } from "../graph/scene.ts";
+import { type GraphHold, type Look, type States, TONES } from "../graph/scene.ts";
 import { joinFirst } from "../html/elements.ts";
 import type { ElementContent } from "../html/node.ts";
 import { stackAppearance } from "./badge.ts";
@@ -137,7 +137,7 @@ function describe(stack: PageStack): Look {
   };
 }
 
-function listHolds({ status }: PageStack, { byName, owners }: Relations): readonly Hold[] {
+function listHolds({ status }: PageStack, { byName, owners }: Relations): readonly GraphHold[] {
   const blockers = withoutReady(status.objects).flatMap((object) => object.blockers);
   return [...new Map(blockers.map((each) => [each.to, each])).values()].flatMap((blocker) => {
     const isStack = blocker.origin === STACK_ORIGIN;

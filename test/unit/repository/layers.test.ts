@@ -62,6 +62,15 @@ const MODULE_MEMOS = [
   "core/report/messages/objects.ts: findKinds",
   "core/drift/ownership/fields/manager-entry.ts: readManagerEntries",
   "core/drift/ownership/fields/path.ts: parseItemElementCached",
+  // All visitors share these, so that ten open graphs cost little more than one.
+  "web/graph/figure.ts: foldAround",
+  "web/graph/figure.ts: foldWhole",
+  "web/graph/layout.ts: layouts",
+  "web/views/object-graph.ts: indexObjects",
+  "web/views/stack-graph.ts: appearanceOf",
+  "web/views/stack-relations.ts: findRelations",
+  "web/views/stack-relations.ts: listOutgoingEdges",
+  "web/views/workloads.ts: countPodsOnce",
 ];
 
 const ROOT = join(import.meta.dirname, "../../..");
