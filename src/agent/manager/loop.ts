@@ -1,3 +1,4 @@
+import { pollScheduleOf } from "../../core/config/values/schedule.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import type { Slots } from "../../core/model/base/slots.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -73,7 +74,8 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
   function startScheduleIfNeeded(): void {
     const needsSchedule = source.chart.isFollowing || source.rendersOnSchedule;
     if (signal.aborted || (stack.followsParent && !needsSchedule)) return;
-    stopSchedule ??= options.schedule.repeat(setup.config.schedule, () => {
+    const expression = pollScheduleOf(setup.config.schedule, setup.clusterName);
+    stopSchedule ??= options.schedule.repeat(expression, () => {
       source.chart.startVersionCheck();
       if (stack.followsParent) source.recheckLookups();
       else wake();

@@ -1,5 +1,6 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
+import { pollScheduleOf } from "../../core/config/values/schedule.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
@@ -196,9 +197,10 @@ export class ManagedStack {
     const { clock, registry, schedule } = this.#deps;
     const { name, parent } = this.config;
     const feed = registry.children.feedOf(name);
+    const expression = pollScheduleOf(this.config.schedule, stack.setup.clusterName);
     const stopRequeuing =
       parent === undefined
-        ? schedule.repeat(this.config.schedule, () => registry.children.requeueOutOfSync(name))
+        ? schedule.repeat(expression, () => registry.children.requeueOutOfSync(name))
         : undefined;
     const stopStoring = feed.announcedRollouts.serve(async (starts) =>
       stack.rollouts.recordForChildren(starts),

@@ -1,3 +1,4 @@
+import { pollScheduleOf } from "../../core/config/values/schedule.ts";
 import { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { AgentError, ForgeError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
@@ -149,9 +150,9 @@ export class PreviewPublisher {
   }
 
   async #run(schedule: SchedulePort, signal: AbortSignal): Promise<void> {
-    const { config, ports } = this.#stack.setup;
+    const { clusterName, config, ports } = this.#stack.setup;
     const { clock } = ports;
-    const stop = schedule.repeat(config.schedule, () => this.poll());
+    const stop = schedule.repeat(pollScheduleOf(config.schedule, clusterName), () => this.poll());
     signal.addEventListener("abort", this.#requestRound, { once: true });
     try {
       while (!signal.aborted) {

@@ -156,6 +156,8 @@ export class CommitStatusPublisher {
   }
 
   #findUpdates(forge: ForgePort): readonly Update[] {
+    const { commitStatuses = "all" } = this.#context.setup.config.reports.pullRequest ?? {};
+    if (commitStatuses === "none") return [];
     const status = this.#context.currentStatus();
     const { children, records } = this.#context.rollouts;
     const rollouts = { children, records };
@@ -173,6 +175,7 @@ export class CommitStatusPublisher {
         followChanges(trackedCommit, rollouts, status, lengthMax) ??
         describeSuperseded(trackedCommit.commit, status);
       if (desiredStatus === undefined) return [];
+      if (commitStatuses === "final" && desiredStatus.state === "pending") return [];
       if (staysFailed(trackedCommit, desiredStatus, records)) return [];
       const dueAtMs = findDueTime(trackedCommit, desiredStatus);
       return dueAtMs === undefined ? [] : [{ trackedCommit, desiredStatus, dueAtMs }];

@@ -41,7 +41,7 @@ interface Deps {
   readonly state: Pick<InheritingStateStore, "current" | "suspension" | "awaitsSync">;
   readonly cleared: { readonly status: StackStatus["cleared"] };
   readonly healthChecks: Pick<HealthChecks, "unmet">;
-  readonly errors: Pick<StackErrors, "list">;
+  readonly errors: Pick<StackErrors, "list" | "listWarnings">;
   readonly cache: Pick<ClusterCache, "kinds" | "findErrors" | "findWarnings">;
   readonly planning: Pick<
     PlannerState,
@@ -231,6 +231,7 @@ export class StatusTracker {
         ...staleWarnings,
         ...orphanWarnings,
         ...cache.findWarnings(),
+        ...errors.listWarnings(),
       ],
       leftOut: source.active?.skippedInputs ?? [],
       suspension: this.#suspension(isPreview),

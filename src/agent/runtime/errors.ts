@@ -1,3 +1,4 @@
+import type { Warning } from "../../core/manifests/manifest.ts";
 import { withMissingRule } from "../../core/model/base/denial.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
@@ -77,9 +78,20 @@ export class StackErrors {
     return this.#errors.has(origin);
   }
 
+  /** The errors that keep the stack from being in sync. */
   list(): readonly ErrorStatus[] {
-    return [...this.#errors.values()];
+    return [...this.#errors.values()].filter((each) => !isForgeRateLimit(each));
   }
+
+  listWarnings(): readonly Warning[] {
+    const limits = [...this.#errors.values()].filter(isForgeRateLimit);
+    return limits.map(({ message }) => ({ where: "forge", what: message }));
+  }
+}
+
+/** It ends by itself and delays no rollout. All clusters that share an account meet it at once. */
+function isForgeRateLimit({ code, service }: ErrorStatus): boolean {
+  return service === "forge" && code === "rate-limited";
 }
 
 /** Logs an API error instead of throwing it. */

@@ -1,4 +1,5 @@
 import type { Manifest } from "../manifests/manifest.ts";
+import { hashOf } from "../model/base/text.ts";
 import { type ObjectKey, objectKey } from "../model/object/object-id.ts";
 
 /** A group of more than this many characters of JSON is split, unless it is one object. */
@@ -51,13 +52,4 @@ export function partition(
     ((shifted & 1) === 0 ? zeros : ones).push(each);
   }
   return [...partition(zeros, bit + 1), ...partition(ones, bit + 1)];
-}
-
-/** FNV-1a, with the high bits folded into the low ones, which are used first. */
-function hashOf(text: string): number {
-  let hash = 0x81_1c_9d_c5;
-  for (let index = 0; index < text.length; index += 1) {
-    hash = Math.imul(hash ^ text.charCodeAt(index), 0x01_00_01_93);
-  }
-  return hash ^ (hash >>> 16);
 }

@@ -257,10 +257,12 @@ export class PullRequestPublisher {
   #handleError(error: unknown): void {
     if (!(error instanceof AgentError)) throw error;
     const { errors, queue } = this.#context;
-    const { pullRequest } = this.#pullRequestState;
+    const { proposals, pullRequest } = this.#pullRequestState;
+    const hasNone = pullRequest === undefined && proposals.length === 0;
     const subject =
       pullRequest === undefined ? "the pull request" : `pull request ${pullRequest.number}`;
-    const message = `cannot update ${subject}: ${error.message}`;
+    const action = hasNone ? "look for a drift pull request" : `update ${subject}`;
+    const message = `cannot ${action}: ${error.message}`;
     if (errors.set("forge", { code: error.code, message })) queue.requestPass();
     this.#retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: this.#now(), error });
     this.#retry(this.#retryAtMs - this.#now());

@@ -42,6 +42,10 @@ const pullRequest = section({
     .boolean()
     .optional()
     .describe("If `true`, each child stack gets a drift pull request of its own."),
+  commitStatuses: z
+    .enum(["all", "final", "none"])
+    .optional()
+    .describe("Statuses of synced commits: `all` (if unset), `final` for no progress, or `none`."),
   labels: boundedList(text(checkForgeLabel), 10, "at most ten labels")
     .default([])
     .describe("Up to 10 labels for a new pull request. Created if missing."),

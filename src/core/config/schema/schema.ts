@@ -383,9 +383,9 @@ const stack = section({
     .default(true)
     .describe("Honour the skip label on live objects. If false, the label is reported as denied."),
   schedule: text(checkSchedule)
-    .default("*/1 * * * *")
+    .optional()
     .describe(
-      "Cron schedule for polling a remote repository; six fields start with seconds. Local repositories and the cluster are also watched.",
+      "Cron schedule for polling a remote repository; six fields start with seconds. If unset, every minute, at a second that depends on `cluster.name`. Local repositories and the cluster are also watched.",
     ),
   mode: mode.default("enforce").describe("Mode: `enforce`, `observe`, `create-only` or `off`."),
   modes: z

@@ -1,3 +1,4 @@
+import { hashOf } from "../../model/base/text.ts";
 import { type Checked, invalid } from "./checked.ts";
 
 interface Field {
@@ -40,6 +41,14 @@ export function checkSchedule(text: string): Checked<string> {
   if (!values.ok) return values;
   const [days = [], months = []] = values.value.slice(-3);
   return doesAnyDateExist(days, months) ? { ok: true, value: fieldTexts.join(" ") } : NEVER_RUNS;
+}
+
+/**
+ * When a stack polls. By default each cluster has its own second of the minute, so that a fleet does not
+ * reach the Git server at once. The stacks of one cluster poll together, because they share fetches.
+ */
+export function pollScheduleOf(written: string | undefined, clusterName: string): string {
+  return written ?? `${(hashOf(clusterName) >>> 0) % 60} * * * * *`;
 }
 
 /** The times at which a window starts. */

@@ -129,3 +129,12 @@ export function withoutTrailing(text: string, characters: string): string {
 export function intern(text: string): string {
   return Object.keys({ __proto__: null, [text]: true })[0] ?? text;
 }
+
+/** Spreads texts evenly, and must never change: FNV-1a, with the high bits folded into the low ones. */
+export function hashOf(text: string): number {
+  let hash = 0x81_1c_9d_c5;
+  for (let index = 0; index < text.length; index += 1) {
+    hash = Math.imul(hash ^ text.charCodeAt(index), 0x01_00_01_93);
+  }
+  return hash ^ (hash >>> 16);
+}

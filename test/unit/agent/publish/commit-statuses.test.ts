@@ -11,8 +11,9 @@ import { objectStatus, stackStatus } from "../../../support/documents/status-bui
 
 const BROKEN_TIP = { tip: "b", problems: [{ where: "a.yaml", what: "no kind", expected: "" }] };
 
-function openPublisher() {
-  const { reconciler, forge, clock } = openFakeStack({ config: PROPOSAL_CONFIG });
+function openPublisher(...pullRequestLines: readonly string[]) {
+  const config = [...PROPOSAL_CONFIG, ...pullRequestLines.map((line) => `    ${line}`)];
+  const { reconciler, forge, clock } = openFakeStack({ config });
   const { setup, elector, errors, rollouts } = reconciler;
   let currentStatus = reconciler.status;
   const context = { setup, elector, errors, rollouts, currentStatus: () => currentStatus };
@@ -67,6 +68,21 @@ test("a commit gets no further status after its success, even after a restart", 
   await publish("a", "Stalled");
   await publish("b", "Ready");
   expect(states()).toEqual(["a pending", "a success", "b success"]);
+});
+
+test.each([
+  ["all", ["a pending", "a success", "b pending", "b superseded", "c pending", "c failure"]],
+  ["final", ["a success", "c failure"]],
+  ["none", []],
+])("commitStatuses: %s posts %j", async (setting, expected) => {
+  const { publish, states, forge } = openPublisher(`commitStatuses: ${setting}`);
+  await publish("a", "ApplyingChanges");
+  expect(forge.requestCount > 0).toBe(setting === "all");
+  await publish("a", "Ready");
+  await publish("b", "ApplyingChanges");
+  await publish("c", "ApplyingChanges");
+  await publish("c", "Stalled");
+  expect(states()).toEqual(expected);
 });
 
 test("a commit that keeps flapping gets 100 statuses, and after those only its success", async () => {

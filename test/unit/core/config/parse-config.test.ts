@@ -110,7 +110,6 @@ describe("a valid configuration", () => {
                 caFile: undefined,
               },
               namespace: "default",
-              schedule: "*/1 * * * *",
               mode: "enforce",
               modes: [],
               allowSkip: true,

@@ -3,8 +3,26 @@ import { parseDuration } from "../../../../src/core/config/values/duration.ts";
 import { checkBranch } from "../../../../src/core/config/values/git.ts";
 import { parseListen } from "../../../../src/core/config/values/network.ts";
 import { checkManagerPattern } from "../../../../src/core/config/values/rules.ts";
-import { checkSchedule } from "../../../../src/core/config/values/schedule.ts";
+import { checkSchedule, pollScheduleOf } from "../../../../src/core/config/values/schedule.ts";
 import { suggestKey } from "../../../../src/core/model/base/spelling.ts";
+
+describe("the schedule of polls", () => {
+  test("spreads 100 clusters over the minute by default", () => {
+    const schedules = Array.from({ length: 100 }, (_, index) =>
+      pollScheduleOf(undefined, `store-${index}`),
+    );
+    expect(schedules.every((each) => checkSchedule(each).ok)).toBe(true);
+    expect(schedules.map((each) => each.replace(/^\d+/, ""))).toEqual(
+      schedules.map(() => " * * * * *"),
+    );
+    const counts = schedules.map((each) => schedules.filter((other) => other === each).length);
+    expect(Math.max(...counts)).toBeLessThan(8);
+  });
+
+  test("stays as a user wrote it, even if that is every minute", () => {
+    expect(pollScheduleOf("*/1 * * * *", "store-1")).toBe("*/1 * * * *");
+  });
+});
 
 describe("a duration", () => {
   test.each([

@@ -1,8 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { ForgeError } from "../../../../../src/core/model/base/errors.ts";
-import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";
 import {
   openProposalStack,
+  PROPOSAL_CONFIG,
   pass,
   publishObserved,
   REPORT_INTERVAL_MS,
@@ -37,6 +38,29 @@ describe("forge errors", () => {
     const { requestCount } = fake.forge;
     await fake.clock.advance(9 * RETRY_MS);
     expect(fake.forge.requestCount).toBe(requestCount);
+  });
+
+  test.each([
+    { code: "rate-limited", inSync: true, errors: 0, warnings: 1 },
+    { code: "unauthorized", inSync: false, errors: 1, warnings: 0 },
+  ] as const)("after $code, the stack is in sync: $inSync", async ({ code, ...expected }) => {
+    const fake = openFakeStack({
+      config: PROPOSAL_CONFIG.filter((line) => line !== "mode: observe"),
+    });
+    async function passTwice(): Promise<typeof fake.reconciler.status> {
+      await pass(fake);
+      await fake.reconciler.readers.pullRequests.settle();
+      await pass(fake);
+      return fake.reconciler.status;
+    }
+    fake.forge.error = new ForgeError(code, "no", { retryAtMs: fake.clock.now() + RETRY_MS });
+    fake.source.commit({ "a.yaml": configMapText("a", "1") });
+    const { inSync, refusals, lints } = await passTwice();
+    expect({ inSync, errors: refusals.length, warnings: lints.length }).toEqual(expected);
+    expect(JSON.stringify([refusals, lints])).toContain("cannot look for a drift pull request: no");
+    fake.forge.error = undefined;
+    await fake.clock.advance(2 * RETRY_MS);
+    expect(await passTwice()).toMatchObject({ inSync: true, refusals: [], lints: [] });
   });
 
   test("a branch with another author's commits is not overwritten, and the status reports it", async () => {
