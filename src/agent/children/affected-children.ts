@@ -111,7 +111,7 @@ function needsCommit({ source, state, status }: RunningStack, changes: CommitCha
   return (
     status.orphans.some((each) => each.action !== "keep" || each.movingTo !== undefined) ||
     (changes.hasTrailer && !status.inSync) ||
-    (state.suspension !== undefined && HAS_TRAILER.test(source.tipRevision?.message ?? "")) ||
+    (HAS_TRAILER.test(source.tipRevision?.message ?? "") && state.suspension !== undefined) ||
     state.current?.content.requestedSync === changes.commit
   );
 }

@@ -81,8 +81,10 @@ export class ManualSync {
     const { source, state } = this.#deps;
     const { approvedContent, requestedSync: commit } = state.current?.content ?? {};
     const { isRunning } = this;
+    if (isRunning === (approvedContent !== undefined)) return false;
+    // Read it last, because it digests every manifest of the stack.
     const { contentKey } = source;
-    if (contentKey === undefined || isRunning === (approvedContent !== undefined)) return false;
+    if (contentKey === undefined) return false;
     // Another replica may have fetched the approved commit first.
     if (!isRunning && (await source.fetch())) return true;
     await state.write(({ requestedSync }) =>

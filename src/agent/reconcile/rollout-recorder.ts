@@ -1,9 +1,10 @@
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
+import { once } from "../../core/model/base/memoize.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import {
   countUnreported,
-  parseRollouts,
+  reparseRollouts,
   serializeRollouts,
 } from "../../core/plan/inventory/rollout-history.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
@@ -225,15 +226,19 @@ export class RolloutRecorder {
     if (state.current === undefined) return;
     const { rollouts: base = "" } = state.current.content;
     const { records } = this;
+    const previous = { text: this.historyToStore(state.current.content), records };
     let next = records;
     if ((state.suspension ?? status.otherAgent) !== undefined) {
       this.stop();
       next = pauseHealthyTime(records, setup.ports.clock.now());
     } else if (source.isCurrent(status.revision)) {
       const observation = this.#observer.observe(planned, status);
-      const ending = await this.#assessEnd(records, planned.snapshot, execution, observation);
+      // Listing them reads every descendant.
+      const listChildren = once(() => this.children);
+      const family = { records, listChildren };
+      const ending = await this.#assessEnd(family, planned.snapshot, execution, observation);
       const { inSync, total } = currentStatus().children ?? {};
-      const descendants = inSync === total ? [] : listDescendants(this.children);
+      const descendants = inSync === total ? [] : listDescendants(listChildren());
       const { progress } = ending;
       next = advanceRollout(ending.records, {
         ...observation,
@@ -245,14 +250,13 @@ export class RolloutRecorder {
       this.#observer.runChecks(next[0]);
     }
     if (next === records) return;
-    const text = this.#serialize(next);
-    this.#unstored = { base, text, records: parseRollouts(text) };
+    this.#unstored = { base, ...reparseRollouts(previous, this.#serialize(next)) };
     if (!isSameForPlanAndStatus(records[0], next[0])) queue.requestPass();
   }
 
   /** The history with the active revision's rollout first, and the progress if that rollout may end. */
   async #assessEnd(
-    records: Records,
+    { records, listChildren }: { records: Records; listChildren: () => readonly ChildRollout[] },
     snapshot: Snapshot,
     { results }: Execution,
     { rules, status }: RolloutObservation,
@@ -264,9 +268,9 @@ export class RolloutRecorder {
     const own = assessProgress(status, results, (each) =>
       findBlame(each, records[0]?.watch, rules),
     );
-    const family = { children: this.children, records };
+    const family = { children: listChildren(), records };
     const progress = assessFamilyProgress(this.#withFirstFailure(own, records), status, family);
-    const recordsToEnd = await this.#findRecordsToEnd(records, snapshot, progress);
+    const recordsToEnd = await this.#findRecordsToEnd(family, snapshot, progress);
     if (recordsToEnd === undefined) return { records, progress: undefined };
     if (progress.isDone) this.#rolledOutCommit = status.revision;
     // A rollout that has only now got its record must still pass its checks.
@@ -292,7 +296,7 @@ export class RolloutRecorder {
    * first, or follows a rollout that was not good.
    */
   async #findRecordsToEnd(
-    records: Records,
+    { children, records }: Pick<ChildRollout, "children" | "records">,
     snapshot: Snapshot,
     { isDone, isPartial, cause }: RolloutProgress & { readonly isPartial: boolean },
   ): Promise<Records | undefined> {
@@ -302,7 +306,7 @@ export class RolloutRecorder {
     const origin = this.#origin(snapshot);
     // A commit that repairs a child leaves the parent's content unchanged, so compare commits
     // instead.
-    const mayBeRepair = newest?.outcome !== "in-progress" && this.children.length > 0;
+    const mayBeRepair = newest?.outcome !== "in-progress" && children.length > 0;
     if (mayBeRepair ? isRolloutOf(newest, origin) : hasSameContent(newest, origin)) return records;
     if (isPartial || ["observe", "off"].includes(setup.config.mode)) return undefined;
     // The trigger `found` means that the cluster already matched Git when the history began.

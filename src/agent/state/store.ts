@@ -18,7 +18,7 @@ import {
   unionScopes,
 } from "../../core/plan/inventory/apply-set.ts";
 import { maskStoredState } from "../../core/plan/inventory/masked-state.ts";
-import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import { type ParsedRollouts, reparseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import {
   activeSuspension,
   EMPTY_STORED_STATE,
@@ -69,7 +69,7 @@ export class StateStore {
   #exists = false;
   #isReleased = false;
   #writeAheadCount = 0;
-  #rollouts = { text: "", records: parseRollouts("") };
+  #rollouts: ParsedRollouts = { text: "", records: [] };
   #lastKnownRollouts = this.#rollouts.records;
   readonly #onConfigMapMissing: () => void;
 
@@ -104,8 +104,7 @@ export class StateStore {
   }
 
   protected rolloutsOf(content: StoredState | undefined): readonly RolloutRecord[] {
-    const text = content?.rollouts ?? "";
-    if (text !== this.#rollouts.text) this.#rollouts = { text, records: parseRollouts(text) };
+    this.#rollouts = reparseRollouts(this.#rollouts, content?.rollouts ?? "");
     return this.#rollouts.records;
   }
 

@@ -1,4 +1,4 @@
-import { ancestorsOf, isWithin, type TreeEntry } from "./source-tree.ts";
+import { ancestorsOf, type TreeEntry } from "./source-tree.ts";
 
 /**
  * The paths that a stack's render depends on, whether or not they exist. A commit that touches none
@@ -46,9 +46,16 @@ export function entriesInFootprint(
   tree: readonly TreeEntry[],
 ): readonly TreeEntry[] {
   if (footprint.length === 0) return [];
-  return tree.filter(
-    (entry) => mayAffectAnyPath(entry) || footprint.some((path) => isWithin(entry.path, path)),
-  );
+  // A parent passes the paths of all its descendants, so an entry must not be compared with each.
+  const paths = new Set(footprint);
+  return tree.filter((entry) => mayAffectAnyPath(entry) || isWithinAny(entry.path, paths));
+}
+
+function isWithinAny(path: string, folders: ReadonlySet<string>): boolean {
+  for (let end = path.length; end > 0; end = path.lastIndexOf("/", end - 1)) {
+    if (folders.has(path.slice(0, end))) return true;
+  }
+  return folders.has(".");
 }
 
 function mayAffectAnyPath({ path, kind }: TreeEntry): boolean {

@@ -19,6 +19,27 @@ export function parseRollouts(text = ""): readonly RolloutRecord[] {
   return text.split("\n").flatMap((line) => parseLine(line) ?? []);
 }
 
+/** A stored history, and the result of parsing it. */
+export interface ParsedRollouts {
+  readonly text: string;
+  readonly records: readonly RolloutRecord[];
+}
+
+/** Like `parseRollouts`, but validates only the lines that differ from `previous`, which is usually one. */
+export function reparseRollouts(previous: ParsedRollouts, text: string): ParsedRollouts {
+  if (text === previous.text) return previous;
+  const lines = previous.text.split("\n");
+  // After a skipped line, the records no longer line up with the lines.
+  const reusable = lines.length === previous.records.length ? previous.records : [];
+  const byLine = new Map(reusable.map((record, index) => [lines[index], record]));
+  const records = text.split("\n").flatMap((line) => {
+    const record = byLine.get(line) ?? parseLine(line);
+    byLine.delete(line);
+    return record ?? [];
+  });
+  return { text, records };
+}
+
 /**
  * Serializes the newest rollouts as one line of JSON each. The last two good rollouts are kept
  * however old they are, because a rollback from the newer one returns to the older one.
