@@ -6,20 +6,26 @@ import { withVerdict } from "../verdict/assessment.ts";
  * What a standby shows: the status that the leader stored. Only the leader knows what it has reverted,
  * promoted or been refused. The standby's own status adds what is not stored.
  *
- * @param hasGit Whether the standby can fetch. If not, its objects may belong to an older commit.
+ * @param hasGit Whether the standby can fetch. If not, the stored status must know of that outage, because
+ * its writer may have stopped before it began.
  */
 export function statusOnStandby(
   own: StackStatus,
   stored: StackStatus,
   hasGit: boolean,
 ): StackStatus {
+  if (!hasGit && (stored.inSync || !hasErrorsOf(own, stored))) return own;
   const status = { ...withUnstoredParts(stored, own), writes: own.writes };
   if (!status.inSync) return status;
   // The leader may have stopped since it stored "in sync".
   const { objects, drift, orphans, rollout } = own;
   const seesNoDifference = withVerdict({ ...status, objects, drift, orphans }, true).inSync;
-  const isConfirmed = rollout !== undefined && (seesNoDifference || !hasGit);
+  const isConfirmed = rollout !== undefined && seesNoDifference;
   return isConfirmed ? status : withVerdict({ ...status, reconciling: true }, false);
+}
+
+function hasErrorsOf(own: StackStatus, stored: StackStatus): boolean {
+  return own.refusals.every(({ code }) => stored.refusals.some((each) => each.code === code));
 }
 
 /** Puts back what `renderStatusText` leaves out: diffs, and the ready objects and lists of a large stack. */

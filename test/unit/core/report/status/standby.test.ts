@@ -4,6 +4,7 @@ import { objectStatus, stackStatus } from "../../../../support/documents/status-
 
 const READY = objectStatus("ConfigMap/shop/a");
 const STALLED = objectStatus("Deployment.apps/shop/b", { phase: "Stalled" });
+const OUTAGE = { code: "unreachable", message: "Git is down" };
 const IN_SYNC = stackStatus({ objects: [READY], inSync: true, rollout: "complete" });
 
 test("a large stack gets back the ready objects and warnings that were not stored", () => {
@@ -16,8 +17,16 @@ test("a large stack gets back the ready objects and warnings that were not store
 test.each([
   ["agrees", {}, true, true],
   ["sees an object fail", { objects: [{ ...READY, phase: "Stalled" }] }, true, false],
-  ["may compare with an old commit", { objects: [{ ...READY, phase: "Stalled" }] }, false, true],
-  ["cannot see all objects", { rollout: undefined }, false, false],
+  ["cannot fetch", { inSync: false, refusals: [OUTAGE] }, false, false],
+  ["cannot see all objects", { rollout: undefined }, true, false],
 ])("the leader's 'in sync' on a standby that %s", (...[, own, hasGit, inSync]) => {
   expect(statusOnStandby({ ...IN_SYNC, ...own }, IN_SYNC, hasGit).inSync).toBe(inSync);
+});
+
+test("without Git, a standby shows the stored status only if that knows of the outage", () => {
+  const own = stackStatus({ objects: [READY], inSync: false, refusals: [OUTAGE] });
+  const stored = stackStatus({ objects: [READY, STALLED], inSync: false });
+  expect(statusOnStandby(own, stored, false)).toBe(own);
+  const aware = { ...stored, refusals: [OUTAGE] };
+  expect(statusOnStandby(own, aware, false).objects).toContain(STALLED);
 });
