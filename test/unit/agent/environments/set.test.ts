@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { findRequiredStacks } from "../../../../src/agent/publish/promotion/required-stacks.ts";
+import { groupLeaseNamesOf } from "../../../../src/core/config/children/lease-name.ts";
 import { ForgeError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import { StackSet } from "../../../../src/core/plan/stacks/stack-set.ts";
 import { git, list, matrix, templateFor } from "../../../support/agent/application-sets.ts";
@@ -129,7 +130,8 @@ describe("a failed listing", () => {
       const agent = await run({ pulls: [listedPull(1)], limits: { every: "1h" } });
       agent.forge.pulls.push(listedPull(2));
       agent.forge.error = error;
-      for (const name of agent.heldLeases) agent.foreignLeases.add(name);
+      const leases = [...agent.heldLeases, ...groupLeaseNamesOf("prod")];
+      for (const name of leases) agent.foreignLeases.add(name);
       await agent.clock.advance(20_000);
       const other = runFakeManager(agent.world);
       const reachable = Object.assign(new FakeEnvironmentForge(), { pulls: agent.forge.pulls });

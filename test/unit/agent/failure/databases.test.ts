@@ -2,7 +2,6 @@ import { assert, expect, test } from "vitest";
 import { listKeepingChildren } from "../../../../src/cli/commands/rollback/children.ts";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { textAt } from "../../../../src/core/model/object/json.ts";
-import { readRecordedChild } from "../../../../src/core/plan/inventory/child-record.ts";
 import { requestRollback } from "../../../support/agent/pins.ts";
 import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
@@ -65,10 +64,9 @@ test.each([
   requestRollback(cluster, "prod", clock.now());
   await agent.wait();
   expect(agent.versions()).toEqual([image, "1.0.0"]);
-  const live = cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-shop")) ?? {};
-  const [child, rollback] = [readRecordedChild(live), agent.statusOf("prod")?.rollback];
+  const [child, rollback] = [agent.statusOf("shop"), agent.statusOf("prod")?.rollback];
   assert(child && rollback);
-  const shown = listKeepingChildren(rollback, new Map([["shop", { ...child, live }]]));
+  const shown = listKeepingChildren(rollback, [child]);
   expect(shown.map(({ name }) => name)).toEqual(isRefused ? ["shop"] : []);
   expect(agent.stackOf("shop").rollouts.records[0]).toMatchObject({
     trigger: "rollback",
