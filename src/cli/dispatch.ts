@@ -1,4 +1,5 @@
 import { invariant } from "../core/model/base/invariant.ts";
+import type { PageAddress } from "../ports/page-client.ts";
 import type { Command, CommandOf } from "./arguments/command.ts";
 import { SERVER_COMMANDS } from "./arguments/server-options.ts";
 import { adoptDrift } from "./commands/adopt.ts";
@@ -33,6 +34,7 @@ import { withFullIds } from "./context/object-ids.ts";
 import { Invocation, type InvocationOf } from "./invocation/invocation.ts";
 import { showValidationErrors } from "./output/errors.ts";
 import { withTextWarnings } from "./output/warnings.ts";
+import { explainLocalOnly } from "./remote/links.ts";
 
 /** Every command except `help`, `version` and `completion`, which only print a text. */
 type RunnableCommand = Exclude<Command, { readonly text: string }>;
@@ -63,11 +65,22 @@ export async function runCommand(
   command: RunnableCommand,
   context: CommandContext,
 ): Promise<number> {
-  if (command.server !== undefined && isServerCommand(command)) {
-    return (await import("./remote/commands.ts")).runOnServer(command, command.server, context);
+  const server = command.server ?? (await findFallback(command, context));
+  if (server !== undefined) {
+    return isServerCommand(command)
+      ? (await import("./remote/commands.ts")).runOnServer(command, server, context)
+      : showValidationErrors(command, [explainLocalOnly(command, server)], context);
   }
   invariant(command.name !== "login" && command.name !== "logout", "a login needs a server");
   return runLocally(command, context);
+}
+
+async function findFallback(
+  { config, fallbackServer }: RunnableCommand,
+  context: CommandContext,
+): Promise<PageAddress | undefined> {
+  const file = fallbackServer && (await context.readConfig(config));
+  return file?.ok === true && file.value === undefined ? fallbackServer : undefined;
 }
 
 function isServerCommand(command: Command): command is CommandOf<(typeof SERVER_COMMANDS)[number]> {

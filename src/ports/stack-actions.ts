@@ -36,6 +36,8 @@ export interface ActionResult {
   /** What the command of the same name would print. */
   readonly message: string;
   readonly plan?: string;
+  /** The newest commit that `fetch` has found. */
+  readonly commit?: string;
   /** For a `command`, in place of `message`. */
   readonly document?: Parsed<unknown>;
 }

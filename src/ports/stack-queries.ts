@@ -6,6 +6,7 @@ export const COMMAND_PROTOCOL = 1;
 export type StackQueryName =
   | "status"
   | "history"
+  | "graph"
   | "selection"
   | "owner"
   | "commit-progress"

@@ -5,9 +5,11 @@ import type { Masked } from "../../core/model/masking/output-mask.ts";
 import { hasJustDroppedChange } from "../../core/plan/desired/rollback.ts";
 import { withHotfixes } from "../../core/plan/hotfixes/lifecycle.ts";
 import { lastWriteTimeOf } from "../../core/plan/inventory/agent-liveness.ts";
+import { hasRollbackTarget } from "../../core/plan/inventory/rollout-history.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { parseActions } from "../../core/report/documents/actions.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { describeFights } from "../../core/report/entries/drift.ts";
 import { describeChecks } from "../../core/report/judgement/checks.ts";
 import { CONFIG_REJECTED, explainListForbidden } from "../../core/report/messages/errors.ts";
@@ -311,8 +313,12 @@ export class StatusTracker {
   #withOtherSyncConditions(summarized: StackStatus, snapshot: Snapshot): StackStatus {
     const { healthChecks, hotfixes, rollouts, setup, source } = this.#deps;
     const checks = snapshot.isRollback === true ? [] : describeChecks(rollouts.records[0]);
+    const lacksGoodCommit =
+      withoutReady(summarized.objects).some(({ phase }) => phase === "Stalled") &&
+      !hasRollbackTarget(rollouts.records, summarized.revision);
     const status = withHotfixes(
       {
+        ...(lacksGoodCommit && { noGoodCommit: true as const }),
         ...(checks.length > 0 && { checks }),
         ...withApproval(summarized, setup.config, () => source.contentKey ?? ""),
         ...(healthChecks.unmet.length > 0 && { healthChecks: healthChecks.unmet }),

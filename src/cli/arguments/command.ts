@@ -31,6 +31,8 @@ export interface CommandOptions {
   readonly agent?: string | undefined;
   /** `--server` or `LOCKSTEP_SERVER`. Only the commands of `SERVER_COMMANDS` have it. */
   readonly server?: PageAddress;
+  /** `LOCKSTEP_SERVER`, where it counts only if there is no configuration file. */
+  readonly fallbackServer?: PageAddress;
   /** Set if one of `ON_CALL_COMMANDS` has `--config`, and so must not look for an installed agent. */
   readonly needsConfigFile?: true;
   /** `--values`: the values files of the root's chart, without a configuration file. */

@@ -8,7 +8,7 @@ import { completionScript, SHELLS } from "./completion.ts";
 import { COMMANDS, type CommandDefinition } from "./definitions.ts";
 import { invalid } from "./problems.ts";
 import { buildProgram, type CapturedOutput } from "./program.ts";
-import { findServer, findServerProblems } from "./server-options.ts";
+import { findFallbackServer, findServer, findServerProblems } from "./server-options.ts";
 import { findProblems } from "./validation.ts";
 
 /**
@@ -138,9 +138,11 @@ function readCommand(line: CommandLine, serverVariable: string | undefined): Par
   const serverProblems = findServerProblems(line, server);
   const problems = serverProblems.length > 0 ? serverProblems : findProblems(line, stack);
   if (problems.length > 0) return { ok: false, problems };
+  const fallbackServer = server ? undefined : findFallbackServer(line, serverVariable);
   const command = {
     ...optionsOf(line, stack),
     ...(server && { server: { url: new URL(server.text).origin, caFile: line.text("caFile") } }),
+    ...(fallbackServer && { fallbackServer }),
     name,
     ...definitions[name]?.read?.(line),
     // An explicit `--config` turns off the fallback to the installed agent's configuration.

@@ -1,10 +1,13 @@
 import type { Problem } from "../../core/model/base/problem.ts";
+import type { PageAddress } from "../../ports/page-client.ts";
 import type { CommandLine } from "./command-line.ts";
 
 /** The commands that `--server` sends to the page of a running agent. */
 export const SERVER_COMMANDS = [
   "status",
   "history",
+  "plan",
+  "graph",
   "wait",
   "sync",
   "rollback",
@@ -17,8 +20,12 @@ export const SERVER_COMMANDS = [
   "logout",
 ] as const;
 
+/** These also serve to try out a change, so a configuration file comes before `LOCKSTEP_SERVER`. */
+const LOCAL_FIRST_COMMANDS: ReadonlySet<string> = new Set(["plan", "graph"]);
+const COMMANDS_WITHOUT_CONFIG: ReadonlySet<string> = new Set(["demo", "fleet", "init", "validate"]);
+
 /** The options that name a file, a cluster or a repository, or run a pass in this process. */
-const LOCAL_OPTIONS = "config context kubeconfig agent ref path tokenEnv onePass".split(" ");
+const LOCAL_OPTIONS = "config context kubeconfig agent ref path tokenEnv onePass from".split(" ");
 
 const LOOPBACK = /^(?:localhost|\[::1\]|127(?:\.\d+){3})$/;
 
@@ -33,7 +40,22 @@ export function findServer(line: CommandLine, variable = ""): NamedServer | unde
   const [argument] = isLoginCommand(line) ? line.args : [];
   if (argument !== undefined) return { text: argument, where: "arguments" };
   if (line.has("server")) return { text: line.text("server") ?? "", where: "--server" };
-  return variable === "" ? undefined : { text: variable, where: "LOCKSTEP_SERVER" };
+  if (variable === "" || LOCAL_FIRST_COMMANDS.has(line.name)) return undefined;
+  return { text: variable, where: "LOCKSTEP_SERVER" };
+}
+
+/** The variable's address, for a command that has no server and nothing local to work on but a configuration file. */
+export function findFallbackServer(line: CommandLine, variable = ""): PageAddress | undefined {
+  const isLocal =
+    COMMANDS_WITHOUT_CONFIG.has(line.name) ||
+    LOCAL_OPTIONS.some((key) => line.has(key)) ||
+    namesSource(line);
+  if (isLocal || checkAddress({ text: variable, where: "" }).length > 0) return undefined;
+  return { url: new URL(variable).origin };
+}
+
+function namesSource({ name, sourceOptions: { source, mayBeStack } }: CommandLine): boolean {
+  return (name === "sync" || name === "plan") && source !== undefined && mayBeStack !== true;
 }
 
 export function findServerProblems(
@@ -42,7 +64,6 @@ export function findServerProblems(
 ): readonly Problem[] {
   if (server === undefined) return findProblemsWithoutServer(line);
   const cause = server.where === "arguments" ? line.name : server.where;
-  const { source, mayBeStack } = line.name === "sync" ? line.sourceOptions : {};
   const what = `a URL or folder cannot be combined with ${cause}`;
   return [
     ...checkAddress(server),
@@ -54,9 +75,7 @@ export function findServerProblems(
       test: (value) => /^\d{1,5}$/.test(value) && Number(value) < 65_536,
       expected: "a number from 0 to 65535",
     }),
-    ...(source && mayBeStack !== true
-      ? [{ where: "arguments", what, expected: "the name of a stack" }]
-      : []),
+    ...(namesSource(line) ? [{ where: "arguments", what, expected: "the name of a stack" }] : []),
   ];
 }
 

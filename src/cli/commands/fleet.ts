@@ -6,7 +6,7 @@ import { withoutUnset } from "../../core/config/values/settings.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { invariant } from "../../core/model/base/invariant.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
-import { durationText, shortCommit } from "../../core/model/base/text.ts";
+import { durationText, listText, shortCommit } from "../../core/model/base/text.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import {
   describeFleet,
@@ -19,6 +19,7 @@ import {
 import { type BranchReport, selectReportBranches } from "../../core/report/fleet/status-file.ts";
 import {
   type FleetCell,
+  listReportTimes,
   renderFleetMarkdown,
   summarizeFleet,
   tabulateFleet,
@@ -36,6 +37,8 @@ import type { Tone, View } from "../terminal/palette.ts";
 
 /** How often `--wait` asks Git. */
 const POLL_MS = 5_000;
+/** The most reports whose age is printed. */
+const AGES_MAX = 6;
 
 const TONES: Partial<Record<FleetState, Tone>> = {
   unknown: "bad",
@@ -201,7 +204,7 @@ function show({ command, context }: Fleet, document: FleetDocument, ...notes: Li
   );
 }
 
-function renderText(document: FleetDocument, { palette }: View): string {
+function renderText(document: FleetDocument, { nowMs, palette }: View): string {
   const tables = tabulateFleet(document).map(({ columns, rows }): readonly Line[] => {
     const widths = columns.map((title, index) =>
       maxTextWidth([title, ...rows.map((row) => row[index]?.text ?? "")]),
@@ -213,5 +216,9 @@ function renderText(document: FleetDocument, { palette }: View): string {
     const header = columns.map((title, index) => padText(title, (widths[index] ?? 0) + 2)).join("");
     return [[{ text: header.trimEnd(), tone: "strong" }], ...rows.map((row) => row.map(align))];
   });
-  return paintSections([...tables, [[summarizeFleet(document)]]], palette);
+  const ages = listReportTimes(document).map(
+    ({ at, name }) => `${name} ${durationText(nowMs - Date.parse(at))} ago`,
+  );
+  const reported = ages.length === 0 ? [] : [[`reported: ${listText(ages, AGES_MAX)}`]];
+  return paintSections([...tables, [...reported, [summarizeFleet(document)]]], palette);
 }

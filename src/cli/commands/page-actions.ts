@@ -75,7 +75,12 @@ export async function openStackActions(
     try {
       const run = { stack, request, mayReach, running, config, context };
       const { command: options } = request;
-      const asCommand = options && { ...run, options, checkReach: checkReach.bind(undefined, run) };
+      const asCommand = options && {
+        ...run,
+        options,
+        checkReach: checkReach.bind(undefined, run),
+        readPlans: readPlans.bind(undefined, run),
+      };
       const result =
         (asCommand && (await actAsCommand(asCommand))) ?? (await ACTIONS[request.verb](run));
       if (result.outcome === "done") {
@@ -240,8 +245,22 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
   },
 
   async fetch(run) {
+    const { stack, running, context } = run;
+    const { config, ports } = stack.setup;
+    // A child may stay at the last commit that touched it.
+    const known = [...(config.parent?.lineage ?? []), config.name].map(
+      (name) => running.get(name)?.source.tip,
+    );
     fetchEverywhere(run);
-    return done(`${run.request.stack}: fetching the newest commit`);
+    const limit = { timeoutMs: LIMITS.timeoutMs, signal: context.signal };
+    await withDeadline(ports.clock, limit, async () => stack.source.fetch());
+    const { tip: commit } = stack.source;
+    if (commit === "") {
+      const cause = stack.errors.list()[0]?.message ?? "the repository did not answer in time";
+      return refuse(`${config.name}: cannot fetch: ${cause}`);
+    }
+    const found = known.includes(commit) ? "no new commit; the newest is" : "found the new commit";
+    return { ...done(`${config.name}: ${found} ${shortCommit(commit)}`), commit };
   },
 
   restart: async ({ stack, request }) =>
@@ -310,11 +329,9 @@ function fetchEverywhere({ stack, running }: ActionRun): void {
 }
 
 /** Plans the newest commit. There may be thousands of descendants, so their plans are the agent's. */
-async function withPlan(
+async function readPlans(
   run: ActionRun,
-  act: (plan: StackStatus, contents: readonly string[]) => Promise<ActionResult>,
-  heading = "",
-): Promise<ActionResult> {
+): Promise<ActionResult | { readonly plans: readonly [StackStatus, ...StackStatus[]] }> {
   const { stack, running, context } = run;
   const { config, ports, stacks } = stack.setup;
   fetchEverywhere(run);
@@ -335,7 +352,20 @@ async function withPlan(
   if (isBehind) {
     return refuse(`the agent is still planning ${shortCommit(plan.tip)}; try again in a moment`);
   }
-  const plans = [plan, ...descendants.flatMap((each) => (each?.inSync === false ? each : []))];
+  return { plans: [plan, ...descendants.flatMap((each) => (each?.inSync === false ? each : []))] };
+}
+
+async function withPlan(
+  run: ActionRun,
+  act: (plan: StackStatus, contents: readonly string[]) => Promise<ActionResult>,
+  heading = "",
+): Promise<ActionResult> {
+  const { stack, running, context } = run;
+  const { config } = stack.setup;
+  const result = await readPlans(run);
+  if (!("plans" in result)) return result;
+  const { plans } = result;
+  const [plan] = plans;
   const text = heading + renderPlan({ stacks: plans }, { nowMs: context.now(), palette: PLAIN });
   if (plan.revision === "" || plan.problems.length > 0) return refuse(text);
   const contents = plans.flatMap(

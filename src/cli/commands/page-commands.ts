@@ -15,6 +15,7 @@ import { activeSuspension } from "../../core/plan/inventory/state-config-map.ts"
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { HOTFIX_MS_MAX } from "../../core/plan/policy/hotfix-request.ts";
 import { describeActor, findConfirmation } from "../../core/report/documents/actions.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { ActionRequest, ActionResult, CommandRequest } from "../../ports/stack-actions.ts";
 import { invalid } from "../arguments/problems.ts";
 import { isEndTime } from "../arguments/validation.ts";
@@ -42,7 +43,8 @@ export interface CommandResults {
   readonly hotfix: HotfixOutcome;
   /** Send `plan` back to store the rollback. It is absent if that is stored already. */
   readonly rollback: RollbackDocuments & { readonly plan?: string };
-  readonly sync: null;
+  /** The plans, for a dry run. */
+  readonly sync: readonly StackStatus[] | null;
   readonly confirm: null;
 }
 
@@ -55,6 +57,8 @@ interface CommandAction {
   readonly context: CommandContext;
   /** Checks the user's right on the stacks of a commit. @returns `undefined` if the action may go on. */
   readonly checkReach: (target: string) => Promise<ActionResult | undefined>;
+  /** Plans the newest commit, as the page does before an approval. */
+  readonly readPlans: () => Promise<ActionResult | { readonly plans: readonly StackStatus[] }>;
 }
 
 /** Like a command, and unlike a button, these ask nothing. `undefined` for a verb that has one form only. */
@@ -141,7 +145,11 @@ const ACTIONS: Record<keyof CommandResults, (action: CommandAction) => Promise<A
     return answer({ planned, preview: planned });
   },
 
-  async sync({ stack, options, running, checkReach }) {
+  async sync({ stack, options, running, checkReach, readPlans }) {
+    if (options.isDryRun === true) {
+      const result = await readPlans();
+      return "plans" in result ? answer(result.plans, false) : result;
+    }
     await stack.source.fetch();
     const { tip } = stack.source;
     // The wait that follows reports why Git cannot be read.

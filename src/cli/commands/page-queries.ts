@@ -27,6 +27,7 @@ import { requireNamedStack, selectStacks } from "../context/config.ts";
 import { resolveId } from "../context/object-ids.ts";
 import { Invocation } from "../invocation/invocation.ts";
 import { requireOneManagedMatch } from "./hotfix.ts";
+import { describeRunningGraphs, type RunningGraphs } from "./page-graph.ts";
 import { readStatusReport, type StatusReport } from "./status.ts";
 import { readDescendantStatuses, readFinalDescendantStatuses } from "./sync/children.ts";
 import { findRefProblems } from "./wait.ts";
@@ -78,6 +79,7 @@ export interface SyncProgress {
 export interface QueryAnswers {
   readonly status: StatusReport;
   readonly history: HistoryDocument;
+  readonly graph: RunningGraphs;
   /** The topmost selected stacks. */
   readonly selection: readonly string[];
   readonly owner: { readonly stack: string; readonly id: string };
@@ -91,6 +93,7 @@ interface QueryRun {
   readonly invocation: Invocation;
   readonly parameters: QueryParameters;
   readonly running: StackRegistry;
+  readonly visible: StackQuery["visible"];
   /** The running setup of the named stack. @throws {ClusterError} */
   readonly setupOf: () => StackSetup;
   /** Whether a revision includes a commit. */
@@ -157,7 +160,7 @@ export async function openStackQueries(
       if (found === undefined) throw startingError();
       return found;
     }
-    return QUERIES[name]({ invocation, parameters, running, setupOf, ancestries });
+    return QUERIES[name]({ invocation, parameters, running, visible, setupOf, ancestries });
   }
 
   return async (query) => {
@@ -234,6 +237,10 @@ const QUERIES: {
       ),
     );
     return { ok: true, value: { stacks } };
+  },
+
+  async graph({ invocation: { loaded }, running, visible }) {
+    return { ok: true, value: describeRunningGraphs(loaded.stacks, running, visible) };
   },
 
   async selection({ invocation: { command, loaded, topmost }, parameters }) {

@@ -55,7 +55,7 @@ export async function showPlan(invocation: InvocationOf<"plan">): Promise<number
       stacks: document.stacks.map((each) => rewordAdHocPlan(each, preview, hasFromOption)),
     };
     return command.isMarkdown === true
-      ? renderMarkdown(shown, ref)
+      ? renderPlanMarkdown(shown, ref)
       : renderPlan(shown, { ...view, ref }, command.showsContent);
   });
   const exitCode = chooseExitCode({ stacks });
@@ -122,7 +122,7 @@ function withChildSummaries(
   return [...byName.values()];
 }
 
-function renderMarkdown(document: StatusDocument, ref: string | undefined): string {
+export function renderPlanMarkdown(document: StatusDocument, ref?: string): string {
   const stacks = withoutUnchangedChildren(document.stacks).map((each) => ({
     ...each,
     problems: [...each.problems, ...(each.children?.rejected ?? [])],

@@ -16,7 +16,9 @@ import { EXIT_CODES } from "../output/exit-code.ts";
 import { withTextWarnings } from "../output/warnings.ts";
 import { renderHistory } from "../status/history.ts";
 import { RemoteAgent, type RemoteRun } from "./agent.ts";
+import { renderLogLinks } from "./links.ts";
 import { logIn, logOut } from "./login.ts";
+import { showGraph, showPlan } from "./previews.ts";
 import { rollBack } from "./rollback.ts";
 import { readSelection, withinTimeout } from "./selection.ts";
 import { sync } from "./sync.ts";
@@ -27,6 +29,8 @@ type RemoteName = (typeof SERVER_COMMANDS)[number];
 const REMOTE_HANDLERS: { [Name in RemoteName]: (run: RemoteRun<Name>) => Promise<number> } = {
   status: showStatus,
   history: showHistory,
+  plan: showPlan,
+  graph: showGraph,
   wait,
   sync,
   rollback: rollBack,
@@ -64,7 +68,11 @@ async function showStatus(run: RemoteRun<"status">): Promise<number> {
   const { stack, namespace } = command;
   const answer = await agent.query("status", { stack, namespace });
   if (!answer.ok) return showValidationErrors(command, answer.problems, context);
-  return printStatuses(answer.value, run);
+  const exitCode = printStatuses(answer.value, run);
+  if (command.output === "text") {
+    context.stderr.write(renderLogLinks(answer.value.stacks, agent.url));
+  }
+  return exitCode;
 }
 
 async function showHistory({ agent, command, context }: RemoteRun<"history">): Promise<number> {

@@ -3,7 +3,10 @@ import type { RemoteRun } from "./agent.ts";
 
 /** The names of the topmost stacks that a command selects, among those that the user may see. @throws {ServerError} */
 export async function readSelection(
-  { agent, command }: RemoteRun<"wait" | "sync" | "rollback" | "suspend" | "resume" | "retry">,
+  {
+    agent,
+    command,
+  }: RemoteRun<"plan" | "wait" | "sync" | "rollback" | "suspend" | "resume" | "retry">,
   signal?: AbortSignal,
 ): Promise<Parsed<readonly string[]>> {
   const { name, stack, namespace } = command;

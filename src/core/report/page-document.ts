@@ -26,6 +26,8 @@ export interface PageDocument {
 /** What one page has read from Git for one visitor. */
 export interface PageLookup {
   readonly trace?: CommitTrace;
+  /** The stacks on which the visitor may take the commit's next step: fetch an unknown one, or roll back a failed one. */
+  readonly actionable?: readonly string[];
   readonly commits?: readonly FoundCommit[];
   readonly fleet?: { readonly document: FleetDocument; readonly errors: readonly string[] };
 }

@@ -25,10 +25,8 @@ export function concealReason(reason: string, isVisible: (stack: string) => bool
   const text = reason.replaceAll(/ on lockstep\/\S+/g, "");
   const hidden = [...text.matchAll(STACK)].find(([, name = ""]) => !isVisible(name));
   if (hidden === undefined) return text;
-  // What follows a colon is that stack's own cause.
-  const end = text.indexOf(": ", hidden.index);
-  return text.slice(0, end === -1 ? undefined : end).replaceAll(STACK, (match, name: string) => {
-    if (isVisible(name)) return match;
-    return match.startsWith("stack") ? "another stack" : "a check of another stack";
-  });
+  // All that follows the name is about that stack.
+  const lead = text.slice(0, hidden.index);
+  const isSubject = /(?:^|[,:;] |because )$/.test(lead);
+  return `${lead}another stack${isSubject ? " holds it" : ""}`;
 }

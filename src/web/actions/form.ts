@@ -2,15 +2,17 @@ import type { Action } from "../../core/config/access/verbs.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { isGoodRollout } from "../../core/report/documents/rollout-record.ts";
+import { listFailedHooks } from "../../core/report/documents/status-predicates.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import type { ActionRequest, ActionResult } from "../../ports/stack-actions.ts";
 import { renderPlanText } from "../html/diff.ts";
 import { hint } from "../html/elements.ts";
-import { type ElementContent, element, type PageNode } from "../html/node.ts";
+import { type ElementContent, element, joinWith, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
 import type { WebResponse } from "../http/response.ts";
 import type { Visit } from "../http/route-table.ts";
 import { labelOf, listRestartable } from "../views/actions.ts";
+import { commitLink } from "../views/forge-links.ts";
 import { renderHeader } from "../views/header.ts";
 import { htmlReply } from "../views/reply.ts";
 import { stackLink, stackPath } from "../views/route.ts";
@@ -36,6 +38,13 @@ const FIELDS: Readonly<Partial<Record<Action, Fields>>> = {
   suspend: (_, { until }) => field("Until (such as 2h; empty for no end)", "until", until),
   hotfix: renderHotfixFields,
   restart: (stack, values) => objectField("Workload", stack ? listRestartable(stack) : [], values),
+  retry: renderFailedHooks,
+};
+
+/** The actions on one object must not read as if they were on the whole stack. */
+const SUBMIT_LABELS: Readonly<Partial<Record<Action, string>>> = {
+  hotfix: "Hot-fix the object",
+  restart: "Restart the workload",
 };
 
 /** The page of an action: its plan or result, and the form that asks for it. */
@@ -49,7 +58,7 @@ export function showActionForm(
   const stack = visit.visitor.read().stacks.find(({ status }) => status.name === name);
   const title = `${labelOf(verb, stack)} ${name}`;
   const path = `${stackPath(name)}/${verb}`;
-  const { outcome = "planned", plan, message = "" } = result ?? {};
+  const { outcome = "planned", commit, plan, message = "" } = result ?? {};
   const form = html.form(
     { method: "post", action: `/api${path}` },
     Object.entries({ plan, to: values.to }).map(
@@ -57,7 +66,7 @@ export function showActionForm(
     ),
     FIELDS[verb]?.(stack, values),
     field("Reason", "reason", values.reason),
-    html.button({ class: "button primary" }, title),
+    html.button({ class: "button primary" }, SUBMIT_LABELS[verb] ?? title),
   );
   return htmlReply(
     visit,
@@ -77,9 +86,14 @@ export function showActionForm(
           { class: plan || outcome === "done" ? "plan" : "problem" },
           renderPlanText(message),
         ),
-      outcome !== "done" && outcome !== "refused" && form,
+      outcome === "done" ? renderWayBack(name, commit) : outcome !== "refused" && form,
     ),
   );
+}
+
+function renderWayBack(stack: string, commit: string | undefined): PageNode {
+  const lead = commit === undefined ? "Go" : ["Follow ", commitLink(commit), ", or go"];
+  return html.p(lead, " back to ", stackLink(stack), ".");
 }
 
 function field(label: string, name: string, value: string | undefined): PageNode {
@@ -94,7 +108,14 @@ function objectField(
   const options = objects.map(({ id }) =>
     element("option", { value: id, selected: id === values.object ? "" : undefined }, id),
   );
-  return html.label(label, element("select", { name: "object" }, options));
+  const isChosen = objects.length === 1 || objects.some(({ id }) => id === values.object);
+  const prompt = !isChosen && element("option", { value: "" }, "Choose one");
+  return html.label(label, element("select", { name: "object", required: "" }, prompt, options));
+}
+
+function renderFailedHooks(stack: PageStack | undefined): ElementContent {
+  const ids = (stack ? listFailedHooks(stack.status) : []).map((id) => html.code(id));
+  return ids.length > 0 && html.p("Failed: ", joinWith(", ", ids));
 }
 
 function renderHotfixFields(stack: PageStack | undefined, values: FormValues): ElementContent {

@@ -155,8 +155,9 @@ function showResult(
     return jsonResponse(status, { ...result, document });
   }
   if (!wantsHtml(visit)) return jsonResponse(status, result);
-  // After these, the message may have a warning.
-  const isQuiet = result.outcome === "done" && !["hotfix", "resume"].includes(verb);
+  // The stack's state shows the effect of these. After the others, only the message does.
+  const isQuiet =
+    result.outcome === "done" && ["sync", "rollback", "suspend", "confirm"].includes(verb);
   return isQuiet
     ? redirect(stackPath(stack))
     : { ...showActionForm(visit, verb, request, result), status };

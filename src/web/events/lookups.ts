@@ -6,6 +6,7 @@ import { Memos } from "../../core/model/base/memoize.ts";
 import { findCommits } from "../../core/report/commits/search.ts";
 import { readHistories, traceCommit } from "../../core/report/commits/trace.ts";
 import type { PageDocument, PageLookup } from "../../core/report/page-document.ts";
+import { findActionable } from "../access/commit-steps.ts";
 import { readFleetAs } from "../access/fleet.ts";
 import type { Visitor } from "../http/route-table.ts";
 import { type Route, wordsOf } from "../views/route.ts";
@@ -43,9 +44,11 @@ function loaderOf(route: Route, now: () => number): Load | undefined {
     return async (visitor) => ({ fleet: await readFleetAs(visitor, now()) });
   }
   if (route.kind === "commit") {
-    return async (visitor, memos) => ({
-      trace: await traceCommit(await readHistories(visitor.read().stacks, memos), route.commit),
-    });
+    return async (visitor, memos) => {
+      const histories = await readHistories(visitor.read().stacks, memos);
+      const trace = await traceCommit(histories, route.commit);
+      return { trace, actionable: await findActionable(visitor, trace) };
+    };
   }
   if (route.kind !== "search" || route.query === "") return undefined;
   return async (visitor, memos) => ({

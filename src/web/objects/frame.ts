@@ -14,7 +14,7 @@ import { badge } from "../views/badge.ts";
 import { renderHeader } from "../views/header.ts";
 import { countReady } from "../views/pods.ts";
 import { htmlReply } from "../views/reply.ts";
-import { objectPath, stackLink, stackPath } from "../views/route.ts";
+import { objectLogPath, objectPath, stackLink } from "../views/route.ts";
 
 export interface FoundObject {
   readonly stack: PageStack;
@@ -43,8 +43,7 @@ export function logPath(
   { stack, object }: FoundObject,
   choice: Readonly<Record<string, string>> = {},
 ): string {
-  const query = new URLSearchParams({ id: object.id, ...choice });
-  return `${stackPath(stack.status.name)}/log?${query.toString()}`;
+  return objectLogPath(stack.status.name, object.id, choice);
 }
 
 const TONES = { stalled: "bad", held: "held", moving: "moving", ready: "good" } as const;

@@ -1,5 +1,6 @@
 import type { Action, ActionVerb } from "../../core/config/access/verbs.ts";
 import { ROLLING_KINDS } from "../../core/model/object/kind-family.ts";
+import { hasRollbackTarget, parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import {
   describeActor,
   findConfirmation,
@@ -36,6 +37,21 @@ function canRestart({ appliedRevision, id, mode, skip }: ObjectStatus): boolean 
   return ROLLING_KINDS.has(kind) && appliedRevision !== "" && (mode ?? skip) === undefined;
 }
 
+function canHotfix({ appliedRevision }: ObjectStatus): boolean {
+  return appliedRevision !== "";
+}
+
+export function canRollBack({ rollouts, status }: PageStack): boolean {
+  return hasRollbackTarget(parseRollouts(rollouts), status.revision);
+}
+
+export function renderFetchButton(stack: string, label = ACTION_LABELS.fetch): PageNode {
+  return html.form(
+    { method: "post", action: `/api${stackPath(stack)}/fetch` },
+    html.button({ class: "button" }, label),
+  );
+}
+
 /** A sync of a stack with `apply.manual` is its approval. */
 export function labelOf(action: Action, stack: PageStack | undefined): string {
   return action === "sync" && stack?.isManual === true ? "Approve" : ACTION_LABELS[action];
@@ -48,6 +64,8 @@ export function renderButtons(stack: PageStack): ElementContent {
   const isSuspended = status.suspended !== undefined && status.suspended.manual !== true;
   const applies: Partial<Record<ActionVerb, boolean>> = {
     sync: isManual && !status.inSync && !isSuspended && status.rollback === undefined,
+    rollback: canRollBack(stack),
+    hotfix: status.hotfixes !== undefined || status.objects.some(canHotfix),
     resume: isSuspended || status.rollback !== undefined,
     restart: !isSuspended && status.objects.some(canRestart),
     retry: listFailedHooks(status).length > 0,
@@ -55,11 +73,7 @@ export function renderButtons(stack: PageStack): ElementContent {
   };
   return html.div(
     { class: "actions" },
-    verbs.includes("sync") &&
-      html.form(
-        { method: "post", action: `/api${stackPath(status.name)}/fetch` },
-        html.button({ class: "button" }, ACTION_LABELS.fetch),
-      ),
+    verbs.includes("sync") && renderFetchButton(status.name),
     verbs.filter((verb) => applies[verb] ?? true).map((verb) => formLink(stack, verb)),
   );
 }
@@ -68,7 +82,10 @@ export function renderButtons(stack: PageStack): ElementContent {
 export function renderObjectButtons(stack: PageStack, object: ObjectStatus): ElementContent {
   const query = `?${new URLSearchParams({ object: object.id }).toString()}`;
   const links = (stack.verbs ?? [])
-    .filter((verb) => verb === "hotfix" || (verb === "restart" && canRestart(object)))
+    .filter(
+      (verb) =>
+        (verb === "hotfix" && canHotfix(object)) || (verb === "restart" && canRestart(object)),
+    )
     .map((verb) => formLink(stack, verb, "button", query));
   return links.length === 0 ? undefined : html.div({ class: "actions" }, links);
 }
@@ -94,7 +111,12 @@ export function renderStep(
   );
 }
 
-function formLink(stack: PageStack, verb: ActionVerb, style = "button", query = ""): PageNode {
+export function formLink(
+  stack: PageStack,
+  verb: ActionVerb,
+  style = "button",
+  query = "",
+): PageNode {
   const href = `${stackPath(stack.status.name)}/${verb}${query}`;
   return html.a({ class: style, href }, labelOf(verb, stack));
 }

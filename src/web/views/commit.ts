@@ -10,12 +10,13 @@ import type { PageDocument, PageStack } from "../../core/report/page-document.ts
 import { ago, elementId, hint, timeLeft } from "../html/elements.ts";
 import { type ElementContent, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
+import { canRollBack, formLink, renderFetchButton } from "./actions.ts";
 import { badge } from "./badge.ts";
 import { commitAppearance } from "./commit-rows.ts";
 import { commitLink } from "./forge-links.ts";
 import { fact, renderHeader } from "./header.ts";
 import { describePromotion } from "./promotion.ts";
-import { stackLink } from "./route.ts";
+import { objectLogPath, objectPath, stackLink } from "./route.ts";
 import { renderListing } from "./stack-list.ts";
 
 /** The most stacks that are listed, and the most versions and checks of each. */
@@ -32,7 +33,7 @@ interface Content {
 
 /** The page of a commit: the stacks that it changed, and how far it has come in each. */
 export function renderCommit({ lookup, stacks }: PageDocument, prefix: string): Content {
-  const { trace } = lookup ?? {};
+  const { actionable = [], trace } = lookup ?? {};
   const title = `Commit ${shortCommit(prefix)}`;
   function explain(...sentence: readonly ElementContent[]): PageNode {
     return renderHeader({ trail: [], title, sentence });
@@ -42,7 +43,12 @@ export function renderCommit({ lookup, stacks }: PageDocument, prefix: string): 
     case "unknown": {
       const advice =
         "It may be on another branch, not be promoted to this cluster yet, or wait for the next poll. Lockstep knows the last 500 commits of each branch that your stacks follow.";
-      const content = [explain("None of your stacks has fetched this commit."), hint(advice)];
+      const buttons = actionable.map((name) =>
+        renderFetchButton(name, actionable.length > 1 ? `Fetch now for ${name}` : undefined),
+      );
+      const actions = buttons.length > 0 && html.div({ class: "actions" }, buttons);
+      const sentence = "None of your stacks has fetched this commit.";
+      const content = [renderHeader({ trail: [], title, sentence, actions }), hint(advice)];
       return { summary: `${title}: not fetched`, content, isFound: false };
     }
     case "ambiguous": {
@@ -51,11 +57,19 @@ export function renderCommit({ lookup, stacks }: PageDocument, prefix: string): 
       return { summary: `${title}: ambiguous`, content };
     }
     case "found":
-      return renderTrace(trace, new Map(stacks.map((each) => [each.status.name, each])));
+      return renderTrace(
+        trace,
+        new Map(stacks.map((each) => [each.status.name, each])),
+        actionable,
+      );
   }
 }
 
-function renderTrace(trace: FoundTrace, visible: ReadonlyMap<string, PageStack>): Content {
+function renderTrace(
+  trace: FoundTrace,
+  visible: ReadonlyMap<string, PageStack>,
+  actionable: readonly string[],
+): Content {
   const { commit, details, isPartial, seenBy, stacks: all } = trace;
   // A right may have ended since the lookup.
   const stacks = all.filter(({ name }) => visible.has(name));
@@ -63,7 +77,9 @@ function renderTrace(trace: FoundTrace, visible: ReadonlyMap<string, PageStack>)
   const style = stacks[0] && commitAppearance(stacks[0]);
   const rows = stacks.slice(0, STACKS_MAX).flatMap((each) => {
     const stack = visible.get(each.name);
-    return stack === undefined ? [] : renderStackRow(each, stack, commit);
+    return stack === undefined
+      ? []
+      : renderStackRow(each, stack, commit, actionable.includes(each.name));
   });
   const content = [
     renderHeader({
@@ -104,13 +120,20 @@ function listFacts(
   ];
 }
 
-function renderStackRow(traced: TracedStack, stack: PageStack, commit: string): PageNode {
-  const { cause, checks = [], deadlines = [], name, promotion, rollout } = traced;
+function renderStackRow(
+  traced: TracedStack,
+  stack: PageStack,
+  commit: string,
+  mayRollBack: boolean,
+): PageNode {
+  const { cause, checks = [], deadlines = [], name, promotion } = traced;
   const style = commitAppearance(traced);
   const nameOf = createObjectNamer(stack.status);
   const isMoving = ["rolling-out", "waiting", "live", "replaced", "unchanged"].includes(
     traced.state,
   );
+  // Once the stack has moved on, its objects and its rollback concern another commit.
+  const isFailing = traced.state === "failed" && traced.successor === undefined;
   return html.li(
     { id: elementId("commit", name), class: "commit-stack" },
     html.p({ class: "commit-name" }, joinWithSpaces(stackLink(name), badge(style, style.label))),
@@ -119,17 +142,44 @@ function renderStackRow(traced: TracedStack, stack: PageStack, commit: string): 
       html.dl(
         { class: "commit-facts" },
         cause !== undefined && fact(traced.state === "rolling-out" ? "Now" : "Why", cause),
-        (rollout?.versions ?? [])
-          .slice(0, LINES_MAX)
-          .map((each) => fact("Version", `${nameOf(each.id)} ${describeVersionChange(each)}`)),
+        isFailing && renderStalled(stack),
+        renderVersions(traced, nameOf),
         checks.slice(0, LINES_MAX).map((each) => fact("Check", explainCheck(each, nameOf))),
         deadlines.map(({ at, kind }) => fact(DEADLINE_LABELS[kind], timeLeft(at))),
         promotion &&
           (isMoving || promotion.kind !== "behind") &&
           fact("Promotion", explainCommitPromotion(promotion, commit)),
       ),
+      isFailing &&
+        mayRollBack &&
+        canRollBack(stack) &&
+        html.p(formLink(stack, "rollback", "button")),
     ),
   );
+}
+
+function renderVersions({ rollout }: TracedStack, nameOf: (id: string) => string): ElementContent {
+  const lines = (rollout?.versions ?? [])
+    .slice(0, LINES_MAX)
+    .map((each) => html.div(`${nameOf(each.id)} ${describeVersionChange(each)}`));
+  return lines.length > 0 && fact(lines.length === 1 ? "Version" : "Versions", lines);
+}
+
+function renderStalled({ status }: PageStack): ElementContent {
+  const nameOf = createObjectNamer(status);
+  const lines = status.objects
+    .filter(({ phase }) => phase === "Stalled")
+    .slice(0, LINES_MAX)
+    .map(({ cause, id }) =>
+      html.div(
+        html.a({ href: objectPath(status.name, id) }, nameOf(id)),
+        (cause?.pod ?? "") !== "" && [
+          " · ",
+          html.a({ href: objectLogPath(status.name, id) }, "Logs"),
+        ],
+      ),
+    );
+  return lines.length > 0 && fact("Stalled", lines);
 }
 
 const DEADLINE_LABELS: Readonly<Record<Deadline["kind"], string>> = {

@@ -2,11 +2,12 @@ import type { FleetCluster, FleetDocument, FleetState } from "../../core/report/
 import {
   type FleetCell,
   type FleetTable,
+  listReportTimes,
   summarizeFleet,
   tabulateFleet,
 } from "../../core/report/fleet/tables.ts";
 import type { PageDocument } from "../../core/report/page-document.ts";
-import { elementId, hint } from "../html/elements.ts";
+import { ago, elementId, hint } from "../html/elements.ts";
 import { type ElementContent, joinWith, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
 import { GROUP_STYLES } from "./badge.ts";
@@ -16,6 +17,8 @@ import { stackPath } from "./route.ts";
 
 /** The most rows of a table. `lockstep fleet` has all. */
 const ROWS_MAX = 1_000;
+/** The ages of more reports are folded. */
+const AGES_MAX = 6;
 
 /** The console's page. */
 export function renderFleetSection({ lookup, stacks }: PageDocument): ElementContent {
@@ -42,6 +45,7 @@ export function renderFleet(
   const isUnread = clusters.size === 0 && errors.length > 0;
   return [
     renderHeader({ title: "Fleet", sentence: !isUnread && summarizeFleet(document) }),
+    renderAges(document),
     failures.length > 0 &&
       html.section(
         { class: "faults" },
@@ -50,6 +54,23 @@ export function renderFleet(
     tabulateFleet(document).map((each) => renderTable(each, clusters)),
     renderConsoles(document.clusters),
   ];
+}
+
+function renderAges(document: FleetDocument): ElementContent {
+  const ages = listReportTimes(document)
+    .slice(0, ROWS_MAX)
+    .map(({ at, name }) => html.span(`${name} `, ago(at)));
+  if (ages.length === 0) return undefined;
+  const line = hint(
+    "Reported: ",
+    joinWith(", ", ages),
+    ". A change may take ",
+    html.code("reports.every"),
+    " to show here.",
+  );
+  return ages.length <= AGES_MAX
+    ? line
+    : html.details(html.summary("Oldest report: ", ages[0]), line);
 }
 
 type Clusters = ReadonlyMap<string, FleetCluster>;

@@ -90,6 +90,15 @@ export function objectPath(stack: string, id: string): string {
   return `${stackPath(stack)}/object?${new URLSearchParams({ id }).toString()}`;
 }
 
+/** The log of all pods of an object. */
+export function objectLogPath(
+  stack: string,
+  id: string,
+  choice: Readonly<Record<string, string>> = {},
+): string {
+  return `${stackPath(stack)}/log?${new URLSearchParams({ id, ...choice }).toString()}`;
+}
+
 export function groupPath(group: StackGroup | undefined, page = 1): string {
   if (group === undefined) return page === 1 ? "/" : `/stacks?page=${page}`;
   return `/stacks?state=${group}${page === 1 ? "" : `&page=${page}`}`;

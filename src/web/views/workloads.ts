@@ -24,7 +24,9 @@ export function listVersions({ status }: PageStack): readonly string[] {
     .filter((each) => (each.version.declared ?? each.version.running[0]) && !isBatch(each))
     .toSorted((a, b) => Number(isChanging(b)) - Number(isChanging(a)) || b.tier - a.tier)
     .map(describeChange);
-  return [...new Set(texts)];
+  // While others are on their way to a version, that one has arrived is no news.
+  const targets = new Set(texts.map((each) => each.split(" → ")[1]));
+  return [...new Set(texts)].filter((each) => !targets.has(each));
 }
 
 export function renderVersions(stack: PageStack): ElementContent {

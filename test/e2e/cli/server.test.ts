@@ -120,6 +120,15 @@ describeReal("commands with --server, on two replicas under the generated roles"
     expect(await run("get deployments -o jsonpath={..image}")).toBe("web:2.0.0 web:2.0.0");
   });
 
+  test("a team reads its plan and its graph", async () => {
+    await expectSame("plan alpha", 0);
+    const { code, stdout } = await remote("graph");
+    expect({ code, stacks: stdout.match(/^stack .*/gm) }).toEqual({
+      code: 0,
+      stacks: ["stack alpha", "stack bravo"],
+    });
+  });
+
   test("and so do the commands that change a stack", async () => {
     await expectSame("rollback alpha --to 0000000 -o json", 2);
     await expectSame("rollback alpha --reason slow", 0);

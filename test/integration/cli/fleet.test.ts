@@ -37,6 +37,7 @@ test("fleet needs only read access to Git, and its exit code says whether all is
   const all = await lockstep(command, options);
   expect(all).toMatchObject({ code: 1, stderr: "" });
   expect(all.stdout).toMatch(/^web +1\.4\.0 \(failing\) +1\.4\.0$/m);
+  expect(all.stdout).toMatch(/^reported: \w+ \w+ ago, /m);
   expect(all.stdout).not.toContain("\u001B");
   const east = await lockstep([...command, "--cluster", "east", "-o", "json"], options);
   expect(east.code).toBe(0);

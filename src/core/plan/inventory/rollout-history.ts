@@ -100,6 +100,12 @@ export function findLastGood(
   return listGood(records, options)[0];
 }
 
+/** Whether a rollback from `revision` has a rollout to return to. That of `revision` may not be recorded yet. */
+export function hasRollbackTarget(records: readonly RolloutRecord[], revision: string): boolean {
+  const [from] = records;
+  return findLastGood(records, from?.commit === revision ? { from } : {}) !== undefined;
+}
+
 /**
  * Whether a stall of the stack's own objects counts against the newest rollout. One that succeeded for other
  * stacks still contains the changes since the last good one.

@@ -81,6 +81,8 @@ export const incidentFields = {
     })
     .exactOptional(),
   rollback: rollbackSchema.exactOptional(),
+  /** Set during a stall if the history has no good commit that a rollback could return to. */
+  noGoodCommit: z.literal(true).exactOptional(),
   /** Set while a window holds a change. */
   window: windowHoldSchema.exactOptional(),
   /** Set while the stack stays at `revision`, because only the upgraded agent resolves its ref to `tip`. */

@@ -18,7 +18,7 @@ export interface FleetFilter {
   readonly stack: string | undefined;
 }
 
-export interface FleetStack extends Omit<ReportedStack, "paths" | "verdict"> {
+export interface FleetStack extends Omit<ReportedStack, "approval" | "paths" | "verdict"> {
   readonly verdict: FleetState;
 }
 
@@ -27,6 +27,8 @@ export interface FleetCluster {
   readonly labels: StatusFile["labels"];
   /** Its console. */
   readonly pageUrl?: string;
+  /** RFC 3339: when the oldest of its readable reports was written. */
+  readonly reportedAt?: string;
   /** The number of its first wave. */
   readonly wave?: number;
   /** The most urgent state of its reports and selected stacks. */
@@ -99,7 +101,11 @@ export function describeFleet(
       (each) => (each.kind === "valid" && webUrl(each.file.pageUrl ?? "")) || [],
     );
     const link = pageUrl && { pageUrl: pageUrl.replace(/\/$/, "") };
-    return { name, labels: labelsOf(own) ?? {}, ...link, state, problems, stacks };
+    const [reportedAt] = own
+      .flatMap((each) => (each.kind === "valid" ? each.file.writtenAt : []))
+      .toSorted((a, b) => Date.parse(a) - Date.parse(b));
+    const age = reportedAt && { reportedAt };
+    return { name, labels: labelsOf(own) ?? {}, ...link, ...age, state, problems, stacks };
   });
   const shown = clusters.filter(({ problems, stacks }) => problems.length + stacks.length > 0);
   const names = new Set(shown.map(({ name }) => name));
@@ -135,9 +141,10 @@ function problemOf(report: BranchReport, nowMs: number): string | undefined {
 function describeStacks(file: StatusFile, filter: FleetFilter, nowMs: number): FleetStack[] {
   const isUnknown = isStale(file, nowMs);
   return selectStacks(file, filter.stack).map((reported) => {
-    const { commitUrl = "", paths: _, ...stack } = reported;
+    const { approval, commitUrl = "", paths: _, ...stack } = reported;
     const url = webUrl(commitUrl);
-    return { ...stack, ...(url && { commitUrl: url }), ...(isUnknown && { verdict: "unknown" }) };
+    const verdict = approval === true && stack.verdict === "on-hold" ? "approval" : stack.verdict;
+    return { ...stack, ...(url && { commitUrl: url }), verdict: isUnknown ? "unknown" : verdict };
   });
 }
 

@@ -25,6 +25,8 @@ const reportedStack = z.object({
   commit: z.string(),
   commitUrl: z.string().exactOptional(),
   verdict: z.enum(STACK_GROUPS).exclude(["approval"]),
+  /** Set if `on-hold` stands for a wait for approval. */
+  approval: z.literal(true).exactOptional(),
   /** Why it is not in sync. */
   cause: z.string().exactOptional(),
   /** Set unless all of its own objects are rolled out and healthy. */

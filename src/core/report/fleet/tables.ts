@@ -180,6 +180,15 @@ function listClusters(places: readonly Pick<Placement, "cluster">[]): FleetCell 
   return { text: `${names.length} clusters: ${names[0]}, ${names[1]}, …`, clusters: names };
 }
 
+/** When each cluster last reported, the oldest first. */
+export function listReportTimes({
+  clusters,
+}: FleetDocument): readonly Readonly<Record<"name" | "at", string>>[] {
+  return clusters
+    .flatMap(({ name, reportedAt: at }) => (at === undefined ? [] : { name, at }))
+    .toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at));
+}
+
 /** `3 clusters: 1 failing, 2 in sync`. */
 export function summarizeFleet({ clusters }: FleetDocument): string {
   if (clusters.length === 0) {

@@ -247,6 +247,10 @@ function noteStall(stack: StackStatus): IncidentNote | undefined {
     ({ id, phase }) => phase === "Stalled" && !explainedIds.has(id),
   );
   if (!hasStall) return undefined;
+  if (stack.noGoodCommit === true) {
+    const advice = "commit a fix; there is no good commit to roll back to";
+    return noteRetry(stack) === undefined ? { label: "next", parts: [advice] } : undefined;
+  }
   return {
     label: "next",
     parts: [

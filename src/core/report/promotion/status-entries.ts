@@ -50,6 +50,7 @@ export function toReportedStack(
     ...(commitUrl !== undefined && { commitUrl }),
     // Released readers reject a file with another value.
     verdict: group === "approval" ? "on-hold" : group,
+    ...(group === "approval" && { approval: true }),
     ...(group !== "in-sync" && { cause: hide(cause || state) }),
     ...(!isHealthy && { unhealthy: true }),
     versions,

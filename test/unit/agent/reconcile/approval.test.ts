@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { assessPromotionHealth } from "../../../../src/core/report/promotion/obstacles.ts";
+import { toReportedStack } from "../../../../src/core/report/promotion/status-entries.ts";
 import { assess } from "../../../../src/core/report/verdict/assessment.ts";
 import { child } from "../../../support/agent/child-removal.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
@@ -41,6 +42,8 @@ test("a manual stack waits for approval, and tells its team once for each conten
   expect(status.approval).toMatchObject({ changes: 2, stack: "web" });
   expect(assess(status)).toMatchObject({ group: "approval", tone: "wait", exitCode: 1 });
   expect(assessPromotionHealth(status).hold).toBe("stack web waits for approval (2 changes)");
+  const reported = toReportedStack(status, { mode: "enforce", hide: (text) => text });
+  expect(reported).toMatchObject({ verdict: "on-hold", approval: true });
   agent.hooks.pageUrl = "https://lockstep.example";
   await agent.restart(OTHER_CHANGE);
   await agent.wait();

@@ -4,6 +4,7 @@ import { StackOwners } from "../../../../src/web/access/concealment.ts";
 import { concealReason } from "../../../../src/web/access/promotion-reasons.ts";
 import { UserView } from "../../../../src/web/access/user-view.ts";
 import { PageLookups } from "../../../../src/web/events/lookups.ts";
+import { renderHtml } from "../../../../src/web/html/serializer.ts";
 import { parseRoute } from "../../../../src/web/views/route.ts";
 import { release, runSeconds, runWaveAgent } from "../../../support/agent/wave.ts";
 import { linkTargets, pageLines, renderPage } from "../../../support/web/page-text.ts";
@@ -21,15 +22,17 @@ async function openConsole(only?: string) {
   const reviews = { isAllowed: async (_, { name }) => only === undefined || name === only };
   const deps = { view: agent.manager.view, owners: new StackOwners(), reviews, now };
   const user = new UserView({ username: "ada" }, deps);
-  await user.refresh();
   const lookups = new PageLookups(now);
   async function open(address: string) {
     const { pathname, searchParams } = new URL(address, "http://localhost");
     const route = parseRoute(pathname, searchParams);
+    await user.refresh();
+    await user.refreshVerbs(only);
     const visitor = await lookups.extend(user, route);
     return {
       visitor,
       text: () => pageLines(renderPage(visitor.read(), route)).join("\n"),
+      html: () => renderHtml(renderPage(visitor.read(), route), now()),
       links: () => linkTargets(renderPage(visitor.read(), route)),
     };
   }
@@ -41,6 +44,7 @@ test("the open page of a commit changes once the commit is fetched", async () =>
   const commit = agent.commit(release("web", "1.1.0"), false);
   const page = await open(`/commits/${commit.slice(0, 7).toUpperCase()}`);
   expect(page.text()).toContain("None of your stacks has fetched this commit");
+  expect(page.html()).toContain('action="/api/stacks/web/fetch"');
   onTestFinished(page.visitor.watch(() => undefined));
   agent.fetch();
   await runSeconds(5, agent);
@@ -48,6 +52,26 @@ test("the open page of a commit changes once the commit is fetched", async () =>
   for (const address of ["/search?q=example/web:1.1.0", "/stacks/web", "/"]) {
     expect((await open(address)).links()).toContain(`/commits/${commit}`);
   }
+});
+
+test("the page of a failed commit leads to the object and the rollback", async () => {
+  const { agent, open } = await openConsole("web");
+  const commit = agent.commit(release("web", "1.1.9"));
+  await runSeconds(30, agent);
+  const links = (await open(`/commits/${commit}`)).links();
+  expect(links).toContain("/stacks/web/rollback");
+  expect(links).toContainEqual(expect.stringContaining("/stacks/web/object?id=StatefulSet"));
+});
+
+test("a first rollout that fails offers no rollback", async () => {
+  const { agent, open } = await openConsole("cart");
+  const commit = agent.commit(release("cart", "1.0.9"));
+  await runSeconds(35, agent);
+  const page = await open("/stacks/cart");
+  expect(page.text()).toContain("there is no good commit to roll back to");
+  expect([...page.links(), ...(await open(`/commits/${commit}`)).links()]).not.toContain(
+    "/stacks/cart/rollback",
+  );
 });
 
 test("a team sees that another stack holds the promotion, but not which", async () => {
@@ -63,7 +87,9 @@ test("a team sees that another stack holds the promotion, but not which", async 
 
 test("the fleet shows all stacks to a user with a cluster-wide right, and says when Git is down", async () => {
   const { agent, open } = await openConsole();
-  expect((await open("/fleet")).text()).toMatch(/Wave 1.*will be promoted to live.*mail/s);
+  expect((await open("/fleet")).text()).toMatch(
+    /Reported: demo .*ago.*Wave 1.*will be promoted to live.*mail/s,
+  );
   agent.reportBranch.error = new SourceError("unreachable", "Git is down");
   await runSeconds(16, agent);
   expect((await open("/fleet")).text()).toContain("The reports cannot be read: Git is down");
@@ -72,13 +98,15 @@ test("the fleet shows all stacks to a user with a cluster-wide right, and says w
 test.each([
   [
     "in cluster north, stack pay is failing: no pod of pay",
-    "in cluster north, another stack is failing",
+    "in cluster north, another stack holds it",
   ],
   [
     "in cluster north, stack web is failing: no pod",
     "in cluster north, stack web is failing: no pod",
   ],
-  ["the check refunds of stack pay has no data", "a check of another stack has no data"],
+  ["the check refunds of stack pay has no data", "another stack holds it"],
+  ["stack pay waits for approval (3 changes)", "another stack holds it"],
+  ["it waits for stack pay: no pod", "it waits for another stack"],
   [
     "the report of cluster north on lockstep/north/apps is stale",
     "the report of cluster north is stale",

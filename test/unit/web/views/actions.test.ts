@@ -55,3 +55,8 @@ test("every stack fetches in one step, and only a manual one asks", () => {
   expect(manual.text).toContain("Waits for approval");
   expect(manual.text).not.toContain("In progress");
 });
+
+test("a stack that was never applied offers no rollback and no hot-fix", () => {
+  const objects = [objectStatus("ConfigMap/shop/a", { phase: "Pending", appliedRevision: "" })];
+  expect(render({ objects }, { verbs: ACTION_VERBS }).html).not.toMatch(/shop\/(rollback|hotfix)/);
+});

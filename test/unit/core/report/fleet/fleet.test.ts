@@ -50,6 +50,12 @@ test("problems come first, and a bad report affects only its cluster's column", 
   ]);
 });
 
+test("a stack that waits for approval says so", () => {
+  const waiting = { verdict: "on-hold", approval: true };
+  const [problems] = textsOf(fleetOf([statusFile("east", NEW, {}, [waiting])]));
+  expect(problems[1]).toContain("web | waiting for approval | east");
+});
+
 test("a stale report is never in sync", () => {
   const writtenAt = new Date(Date.now() - 3 * 3_600_000).toISOString();
   const [cluster] = fleetOf([statusFile("east", NEW, { writtenAt })]).clusters;
