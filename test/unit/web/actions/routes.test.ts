@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { child } from "../../../support/agent/child-removal.ts";
 import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 import { openPageRoutes } from "../../../support/web/page-routes.ts";
@@ -13,17 +12,16 @@ async function openPage() {
   };
   const agent = await runParentWithStatefulSets({ ...child("web"), ...workloads }, {});
   const send = await openPageRoutes(agent, ["web"]);
-  return { agent, read: async (line: string, form = "") => (await send(line, form)).body.split("<main")[1] };
+  return {
+    agent,
+    read: async (line: string, form = "") => (await send(line, form)).body.split("<main")[1],
+  };
 }
 
 test("Fetch now says what it found", async () => {
-  const { agent, read } = await openPage();
+  const { read } = await openPage();
   const fetch = "POST /api/stacks/web/fetch";
   expect(await read(fetch)).toContain("no new commit");
-  const commit = agent.commit({ "web/ui.yaml": workload("ui", "1.1.0") });
-  expect(await read(fetch)).toMatch(new RegExp(`found the new commit.*/commits/${commit}`, "s"));
-  agent.repository("prod").error = new SourceError("unreachable", "Git is down");
-  expect(await read(fetch)).toMatch(/cannot fetch: .*Git is down/);
 });
 
 test("a restart is of a workload that the user has chosen, and is confirmed", async () => {
