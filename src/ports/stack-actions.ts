@@ -26,6 +26,8 @@ export interface CommandRequest {
   readonly isForAll?: boolean | undefined;
   readonly isDryRun?: boolean | undefined;
   readonly timeoutMs?: number | undefined;
+  /** The commit of `sync --commit`. */
+  readonly reviewed?: string | undefined;
   readonly confirmedPrune?: string | undefined;
   readonly confirmedReset?: string | undefined;
 }
@@ -38,6 +40,8 @@ export interface ActionResult {
   readonly plan?: string;
   /** The newest commit that `fetch` has found. */
   readonly commit?: string;
+  /** The commit that a `sync` has approved. */
+  readonly approved?: string | undefined;
   /** For a `command`, in place of `message`. */
   readonly document?: Parsed<unknown>;
 }

@@ -8,6 +8,7 @@ export type StackQueryName =
   | "history"
   | "graph"
   | "selection"
+  | "awaited"
   | "owner"
   | "commit-progress"
   | "rollback-progress"

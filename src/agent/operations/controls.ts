@@ -1,3 +1,4 @@
+import { declaresChildren } from "../../core/config/children/tree.ts";
 import { uidOf } from "../../core/model/object/live-object.ts";
 import { type Suspension, withRevision } from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
@@ -79,21 +80,41 @@ export async function confirmPrune(stack: Reconciler, revision: string): Promise
  * suspended stack, because the request would take effect when the stack is resumed.
  * @param plannedTip The commit whose plan the user has seen.
  * @param contents The `contentKey` of each stack in that plan.
+ * @returns the commit that is now approved, if any.
  * @throws {ClusterError}
  */
 export async function requestSync(
   { setup, source, state }: Reconciler,
   plannedTip?: string,
   contents?: readonly string[],
-): Promise<void> {
-  if (setup.config.apply.manual !== true) return;
+): Promise<string | undefined> {
+  if (setup.config.apply.manual !== true) return undefined;
   if (plannedTip === undefined) await source.fetch();
   await state.read();
-  if (source.tip === "" || state.suspension !== undefined) return;
+  if (source.tip === "" || state.suspension !== undefined) return undefined;
+  const requestedSync = plannedTip ?? source.tip;
   await state.write(() => ({
-    requestedSync: plannedTip ?? source.tip,
+    requestedSync,
     approvedContent: contents?.slice(0, APPROVED_STACKS_MAX),
   }));
+  return requestedSync;
+}
+
+/**
+ * Whether the fetched tip has for the stack what the user has reviewed. A child waits at the last commit that
+ * touched it, so its content counts too.
+ * @param reviewed A commit's SHA, or a prefix of it.
+ * @throws {ClusterError}
+ */
+export async function isTipReviewed(
+  { setup, source, state }: Reconciler,
+  reviewed: string,
+): Promise<boolean> {
+  if (source.tip.startsWith(reviewed)) return true;
+  const { approval, revision = "" } = (await state.readStatus()) ?? {};
+  if (!revision.startsWith(reviewed) || declaresChildren(setup.config)) return false;
+  await source.activate();
+  return source.desired?.revision === source.tip && source.contentKey === (approval?.content ?? "");
 }
 
 /**

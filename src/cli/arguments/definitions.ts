@@ -84,6 +84,7 @@ export const COMMANDS = {
       LOG_FORMAT,
       ["--one-pass", "run one reconciliation pass and do not wait"],
       ["--timeout <duration>", "maximum time to wait", "1h"],
+      ["--commit <commit>", "approve the named stack only if it is still as in this commit"],
       [
         "--confirm-prune <commit>",
         "confirm the deletions of this commit that the prune limit blocks",
@@ -93,6 +94,8 @@ export const COMMANDS = {
     read: (line) => ({
       ...line.sourceOptions,
       isOnePass: line.has("onePass"),
+      /** The commit that the user has reviewed. It may be abbreviated. */
+      reviewed: line.text("commit"),
       /** The commit whose deletes the user confirms, as a SHA or a prefix of it. */
       confirmedPrune: line.text("confirmPrune"),
       /** The tip to apply even if the cluster records a newer commit. It may be abbreviated. */

@@ -10,3 +10,10 @@ export function oneStackRequiredProblem(where: string, count: number, purpose: s
   const what = `applies to one stack, but ${count} are configured`;
   return { where, what, expected: `--stack <name> to select the stack ${purpose}` };
 }
+
+/** For `sync --commit`, if the branch has moved on. */
+export function unreviewedTipProblem(stack: string, commit: string, tip: string): Problem {
+  const what = `${commit} is not the latest commit of the stack ${stack}, nothing was approved`;
+  const expected = tip === "" ? "a reachable repository" : `${tip}, after lockstep plan ${stack}`;
+  return { where: "--commit", what, expected };
+}

@@ -131,7 +131,7 @@ function findConflicts(line: CommandLine): readonly Problem[] {
     case "plan":
       return [...findFromOptionProblems(line, ["allowHost"]), ...findSourceConflicts(line)];
     case "sync":
-      return findSourceConflicts(line);
+      return [...findSourceConflicts(line), ...findReviewProblems(line)];
     case "suspend":
     case "resume":
       return findStackOrAllConflicts(line);
@@ -154,6 +154,14 @@ function findConflicts(line: CommandLine): readonly Problem[] {
     default:
       return [];
   }
+}
+
+function findReviewProblems(line: CommandLine): readonly Problem[] {
+  const { source, mayBeStack } = line.sourceOptions;
+  const isNamed = source ? mayBeStack === true : line.has("stack") || line.args.length > 0;
+  return isNamed
+    ? validateConfirmation(line, "commit", "to approve")
+    : line.reject(["commit"], "needs the name of a stack", "--stack <name>");
 }
 
 function findFleetConflicts(line: CommandLine): readonly Problem[] {

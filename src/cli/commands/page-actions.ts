@@ -94,6 +94,7 @@ export async function openStackActions(
           reason,
           object,
           end,
+          approved: result.approved,
           at: formatTime(context.now()),
         }).catch((error: unknown) => {
           if (!(error instanceof ClusterError)) throw error;
@@ -223,8 +224,8 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
     }
     if (window !== undefined) return refuse("a deployment window holds the newest commit");
     return withPlan(run, async ({ tip }, contents) => {
-      await requestSync(stack, tip, contents);
-      return done(`${request.stack}: syncing ${shortCommit(tip)}`);
+      const approved = await requestSync(stack, tip, contents);
+      return { ...done(`${request.stack}: syncing ${shortCommit(tip)}`), approved };
     });
   },
 

@@ -1,6 +1,7 @@
 import {
   confirmPrune,
   confirmReset,
+  isTipReviewed,
   requestSync,
   suspendStack,
 } from "../../agent/operations/controls.ts";
@@ -17,7 +18,7 @@ import { HOTFIX_MS_MAX } from "../../core/plan/policy/hotfix-request.ts";
 import { describeActor, findConfirmation } from "../../core/report/documents/actions.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { ActionRequest, ActionResult, CommandRequest } from "../../ports/stack-actions.ts";
-import { invalid } from "../arguments/problems.ts";
+import { invalid, unreviewedTipProblem } from "../arguments/problems.ts";
 import { isEndTime } from "../arguments/validation.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import { Invocation } from "../invocation/invocation.ts";
@@ -156,11 +157,15 @@ const ACTIONS: Record<keyof CommandResults, (action: CommandAction) => Promise<A
     if (tip === "") return answer(null, false);
     const denial = await checkReach(tip);
     if (denial !== undefined) return denial;
+    if (options.reviewed !== undefined && !(await isTipReviewed(stack, options.reviewed))) {
+      const problems = [unreviewedTipProblem(stack.setup.config.name, options.reviewed, tip)];
+      return reject({ ok: false, problems });
+    }
     // Only a stack that the user has named is approved.
-    if (options.isForAll !== true) await requestSync(stack, tip);
+    const approved = options.isForAll === true ? undefined : await requestSync(stack, tip);
     fetchIfBehind(running, stack.setup.config, tip);
     running.relayFetch?.();
-    return answer(null);
+    return { ...answer(null), approved };
   },
 
   async confirm({ stack, options: { confirmedPrune, confirmedReset }, checkReach }) {

@@ -12,11 +12,13 @@ import type { StackSetup } from "../../agent/runtime/setup.ts";
 import { withDeadline } from "../../agent/runtime/timers.ts";
 import { NO_SOURCE } from "../../agent/source/no-source.ts";
 import { StackRegistry } from "../../agent/stacks/registry.ts";
+import { readStoredStatus } from "../../agent/state/stored-status.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
 import { objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
+import { followSameRef } from "../../core/plan/stacks/stack-set.ts";
 import type { HistoryDocument } from "../../core/report/documents/history-document.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { StackQueries, StackQuery, StackQueryName } from "../../ports/stack-queries.ts";
@@ -82,6 +84,8 @@ export interface QueryAnswers {
   readonly graph: RunningGraphs;
   /** The topmost selected stacks. */
   readonly selection: readonly string[];
+  /** The same for `wait`, and whether this replica knows all children that their ref declares so far. */
+  readonly awaited: { readonly names: readonly string[]; readonly isSettled: boolean };
   readonly owner: { readonly stack: string; readonly id: string };
   readonly "commit-progress": WaitProgress;
   readonly "rollback-progress": RollbackProgress & { readonly isAcknowledged: boolean };
@@ -251,6 +255,14 @@ const QUERIES: {
     return named.ok ? { ok: true, value: stacks.map(({ name }) => name) } : named;
   },
 
+  async awaited({ invocation, running }) {
+    const { stacks } = invocation.topmost.loaded;
+    const problems = findRefProblems(stacks);
+    if (problems.length > 0) return { ok: false, problems };
+    const isSettled = await knowsAllChildren(invocation, running);
+    return { ok: true, value: { names: stacks.map(({ name }) => name), isSettled } };
+  },
+
   async owner({ invocation: { context, loaded }, parameters, running }) {
     const full = await resolveId(parameters.id, parameters.namespace, loaded.config, context);
     if (!full.ok) return full;
@@ -312,6 +324,26 @@ const QUERIES: {
     return withStack(openBeside(setup, setup.config, true), async (stack) => checkSync(stack, run));
   },
 };
+
+/** Whether the parents on the selection's ref have rendered their leader's tip, and no child with a state is unknown. */
+async function knowsAllChildren(
+  { context, loaded: { config, stacks } }: Invocation,
+  running: StackRegistry,
+): Promise<boolean> {
+  const [first] = stacks;
+  const parents = config.stacks.filter(
+    (each) => first !== undefined && declaresChildren(each) && followSameRef(first, each),
+  );
+  if (parents.length === 0) return true;
+  for (const { name } of parents) {
+    const parent = running.get(name);
+    if (parent === undefined || parent.source.target.freshness === "deciding") return false;
+    const { status } = await readStoredStatus(parent.setup, name);
+    if (status.tip !== parent.source.tip) return false;
+  }
+  const states = await listChildStates(config, context);
+  return findChildrenFromState(config.stacks, states, config.agent.namespace).length === 0;
+}
 
 /** Fetches again if the leader has moved on to another commit, because it will not report on the known one. */
 async function findTip(

@@ -33,6 +33,8 @@ const CHILDREN_READ_MS = 5_000;
 interface CommitFollower {
   /** Waiting for the topmost selected stacks is enough, because a parent is rolled out only when its children are. */
   readonly names: readonly string[];
+  /** Selects again, once those are rolled out. The commit may add stacks below a parent that is not selected. */
+  readonly reselect?: (signal: AbortSignal) => Promise<readonly string[]>;
   readonly deadlineMs: number;
   follow(name: string, options: WaitOptions): Promise<void>;
   readDescendants(name: string): Promise<readonly StackStatus[]>;
@@ -79,26 +81,7 @@ export async function followCommit(
   const remainingMs = Math.max(0, follower.deadlineMs - context.now());
   const timer = setTimeout(() => abortController.abort(), remainingMs);
   const signal = AbortSignal.any([context.signal, abortController.signal]);
-  const aborted = once(signal, "abort");
-  const results = await Promise.all(
-    follower.names.map(async (name) => {
-      let lastProgress: WaitProgress = {
-        status: emptyStatus(name),
-        hasCommit: false,
-        isRolledOut: false,
-      };
-      function onProgress(progress: WaitProgress): void {
-        lastProgress = progress;
-      }
-      // Race against the abort signal, so that a request that hangs cannot outlast the timeout. Each
-      // stack gets its own signal, so that listeners do not pile up on one.
-      await Promise.race([
-        follower.follow(name, { commit, timeoutMs, signal: AbortSignal.any([signal]), onProgress }),
-        aborted,
-      ]);
-      return lastProgress;
-    }),
-  ).finally(() => {
+  const results = await followAll(follower, { commit, timeoutMs, signal }).finally(() => {
     clearTimeout(timer);
     abortController.abort();
   });
@@ -131,6 +114,33 @@ export async function followCommit(
     return renderStatus({ stacks: shown }, view) + paintLines(lines, view.palette);
   });
   return unfinishedStacks.length === 0 ? EXIT_CODES.success : EXIT_CODES.notInSync;
+}
+
+async function followAll(
+  follower: CommitFollower,
+  { signal, ...options }: Omit<WaitOptions, "onProgress">,
+): Promise<readonly WaitProgress[]> {
+  const aborted = once(signal, "abort");
+  const results = new Map<string, WaitProgress>();
+  async function follow(name: string): Promise<void> {
+    results.set(name, { status: emptyStatus(name), hasCommit: false, isRolledOut: false });
+    function onProgress(progress: WaitProgress): void {
+      results.set(name, progress);
+    }
+    // Race against the abort signal, so that a request that hangs cannot outlast the timeout. Each
+    // stack gets its own signal, so that listeners do not pile up on one.
+    await Promise.race([
+      follower.follow(name, { ...options, signal: AbortSignal.any([signal]), onProgress }),
+      aborted,
+    ]);
+  }
+  let { names } = follower;
+  while (names.length > 0) {
+    await Promise.all(names.map(follow));
+    if ([...results.values()].some(({ isRolledOut }) => !isRolledOut)) break;
+    names = ((await follower.reselect?.(signal)) ?? []).filter((name) => !results.has(name));
+  }
+  return [...results.values()];
 }
 
 /**
@@ -173,7 +183,7 @@ function describeFailure(status: StackStatus, hasCommit: boolean | undefined): s
   if (isStackOff(status)) return "is not rolled out: the stack's mode is off";
   if (hasCommit === undefined) return `${unknownPrefix}: the repository did not respond`;
   const { approval } = status;
-  if (approval) return `${explainApproval(approval)}; run: ${approveCommand(approval)}`;
+  if (approval) return `${explainApproval(approval)}; run: ${approveCommand(status)}`;
   if (status.suspended?.manual === true) return `is not rolled out: ${status.suspended.reason}`;
   if (status.suspended !== undefined) return "is not rolled out: the stack is suspended";
   if ((status.rollback ?? status.window ?? assess(status).hold) !== undefined) {

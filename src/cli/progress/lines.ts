@@ -396,7 +396,7 @@ export function orphanKey({ id, action }: OrphanStatus): string {
  */
 function waitLines({ previous, next }: StatusTransition): readonly string[] {
   const [previousKey, nextKey] = [previous, next].map((each) => each && waitKey(each));
-  const advice = next.approval ? `; run: ${approveCommand(next.approval)}` : "";
+  const advice = next.approval ? `; run: ${approveCommand(next)}` : "";
   return nextKey === undefined || nextKey === previousKey
     ? []
     : [paintLine(summarizeStack(next), PLAIN) + advice];

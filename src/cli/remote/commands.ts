@@ -1,4 +1,3 @@
-import { pollCommit } from "../../agent/operations/wait.ts";
 import { ServerError, tolerate } from "../../core/model/base/errors.ts";
 import type { PageAddress } from "../../ports/page-client.ts";
 import type { CommandOf } from "../arguments/command.ts";
@@ -8,7 +7,6 @@ import { showOutcome } from "../commands/restart.ts";
 import { printStatuses } from "../commands/status.ts";
 import { renderSuspension } from "../commands/suspend.ts";
 import { printAllSuspensions, type StackSuspension } from "../commands/suspend-all.ts";
-import { followCommit } from "../commands/wait.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import { showDocument } from "../output/document.ts";
 import { showValidationErrors } from "../output/errors.ts";
@@ -20,8 +18,9 @@ import { renderLogLinks } from "./links.ts";
 import { logIn, logOut } from "./login.ts";
 import { showGraph, showPlan } from "./previews.ts";
 import { rollBack } from "./rollback.ts";
-import { readSelection, withinTimeout } from "./selection.ts";
+import { readSelection } from "./selection.ts";
 import { sync } from "./sync.ts";
+import { wait } from "./wait.ts";
 
 type RemoteName = (typeof SERVER_COMMANDS)[number];
 
@@ -81,32 +80,6 @@ async function showHistory({ agent, command, context }: RemoteRun<"history">): P
   if (!answer.ok) return showValidationErrors(command, answer.problems, context);
   showDocument(command, answer.value, context, renderHistory);
   return EXIT_CODES.success;
-}
-
-async function wait(run: RemoteRun<"wait">): Promise<number> {
-  const { agent, command, context } = run;
-  const deadlineMs = context.now() + command.timeoutMs;
-  const selection = await withinTimeout(run, async (signal) =>
-    agent.persist(signal, async () => readSelection(run, signal)),
-  );
-  if (!selection.ok) return showValidationErrors(command, selection.problems, context);
-  const { clock } = agent.client;
-  return followCommit(run, {
-    names: selection.value,
-    deadlineMs,
-    async follow(stack, options) {
-      const { commit, signal } = options;
-      await pollCommit({ clock, log: context.log, stack }, options, async () => {
-        // The two machines' clocks may differ, so the agent gets a duration.
-        const timeoutMs = Math.max(0, deadlineMs - context.now());
-        return agent.poll("commit-progress", { stack, commit, timeoutMs }, signal);
-      });
-    },
-    async readDescendants(stack) {
-      const { stacks } = await agent.poll("status", { stack, stored: true }, context.signal);
-      return stacks;
-    },
-  });
 }
 
 async function suspendOrResume(run: RemoteRun<"suspend" | "resume">): Promise<number> {

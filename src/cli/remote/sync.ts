@@ -40,7 +40,7 @@ async function requestSyncs(
   names: readonly string[],
   { agent, command }: RemoteRun<"sync">,
 ): Promise<readonly Problem[]> {
-  const { confirmedPrune, confirmedReset, stack: named } = command;
+  const { confirmedPrune, confirmedReset, reviewed, stack: named } = command;
   const isConfirming = (confirmedPrune ?? confirmedReset) !== undefined;
   if (isConfirming && names.length > 1) {
     const where = confirmedPrune === undefined ? "--confirm-reset" : "--confirm-prune";
@@ -51,7 +51,9 @@ async function requestSyncs(
       ? await agent.run(name, "confirm", { command: { confirmedPrune, confirmedReset } })
       : undefined;
     if (confirmed?.ok === false) return confirmed.problems;
-    const requested = await agent.run(name, "sync", { command: { isForAll: name !== named } });
+    const requested = await agent.run(name, "sync", {
+      command: { isForAll: name !== named, reviewed },
+    });
     if (!requested.ok) return requested.problems;
   }
   return [];
@@ -76,7 +78,9 @@ async function followSync(
       if (!signal.aborted || last === undefined) throw error;
       break;
     }
-    if (!last.isStale) progress.show(last.status);
+    // The stored status may still ask for the approval that this command has given.
+    const isApproved = last.status.approval !== undefined && command.stack === stack;
+    if (!last.isStale && !isApproved) progress.show(last.status);
     if (last.isFinished) return [last.status, ...last.descendants];
     await pause(agent.client.clock, POLL_MS, signal);
   }

@@ -11,7 +11,7 @@ import { type ElementContent, element, joinWith, type PageNode } from "../html/n
 import { html } from "../html/tags.ts";
 import type { WebResponse } from "../http/response.ts";
 import type { Visit } from "../http/route-table.ts";
-import { labelOf, listRestartable } from "../views/actions.ts";
+import { canHotfix, labelOf, listRestartable } from "../views/actions.ts";
 import { commitLink } from "../views/forge-links.ts";
 import { renderHeader } from "../views/header.ts";
 import { htmlReply } from "../views/reply.ts";
@@ -29,7 +29,12 @@ const EFFECTS: Readonly<Record<Action, string>> = {
   confirm: "Allows the deletions or the older commit that Lockstep holds back.",
 };
 
-type FormValues = Partial<Pick<ActionRequest, "reason" | "to" | "until" | "object" | "for">>;
+type FormValues = Partial<
+  Pick<ActionRequest, "reason" | "to" | "until" | "object" | "for" | "end">
+> & {
+  /** The objects not to offer. */
+  readonly denied?: readonly string[];
+};
 
 type Fields = (stack: PageStack | undefined, values: FormValues) => ElementContent;
 
@@ -66,7 +71,7 @@ export function showActionForm(
     ),
     FIELDS[verb]?.(stack, values),
     field("Reason", "reason", values.reason),
-    html.button({ class: "button primary" }, SUBMIT_LABELS[verb] ?? title),
+    html.button({ class: "button primary" }, submitLabelOf(verb, values) ?? title),
   );
   return htmlReply(
     visit,
@@ -89,6 +94,10 @@ export function showActionForm(
       outcome === "done" ? renderWayBack(name, commit) : outcome !== "refused" && form,
     ),
   );
+}
+
+function submitLabelOf(verb: Action, { end }: FormValues): string | undefined {
+  return verb === "hotfix" && end === true ? "End the hot-fix" : SUBMIT_LABELS[verb];
 }
 
 function renderWayBack(stack: string, commit: string | undefined): PageNode {
@@ -119,8 +128,18 @@ function renderFailedHooks(stack: PageStack | undefined): ElementContent {
 }
 
 function renderHotfixFields(stack: PageStack | undefined, values: FormValues): ElementContent {
+  const objects = (stack?.status.objects ?? []).filter(
+    (each) => canHotfix(each) && values.denied?.includes(each.id) !== true,
+  );
+  if (values.end === true) {
+    return [
+      html.input({ type: "hidden", name: "end", value: "true" }),
+      html.input({ type: "hidden", name: "object", value: values.object }),
+      html.p("Ending the hot-fix of ", html.code(values.object), " reverts its edits."),
+    ];
+  }
   return [
-    objectField("Object", stack?.status.objects ?? [], values),
+    objectField("Object", objects, values),
     field("For (up to 7d)", "for", values.for ?? "2h"),
     stack?.status.hotfixes &&
       html.label(

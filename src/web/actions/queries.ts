@@ -7,7 +7,7 @@ import {
 import { jsonResponse, type WebResponse } from "../http/response.ts";
 import { onStack, type RouteEntry, type Visit } from "../http/route-table.ts";
 
-const ON_SELECTIONS = ["status", "history", "graph", "selection", "owner"] as const;
+const ON_SELECTIONS = ["status", "history", "graph", "selection", "awaited", "owner"] as const;
 
 /** What the commands with `--server` read. A stack that the visitor may not see is in no selection. */
 export function listQueryRoutes(ask: StackQueries): readonly RouteEntry[] {

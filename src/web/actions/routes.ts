@@ -12,6 +12,8 @@ import { errorReply, wantsHtml } from "../views/reply.ts";
 import { stackPath } from "../views/route.ts";
 import { showActionForm } from "./form.ts";
 
+const REVIEWED_OBJECTS_MAX = 50;
+
 const optional = z.string().max(500).optional();
 const reason = z.string().max(500).default("");
 
@@ -22,6 +24,7 @@ const commandSchema = z.looseObject({
     isForAll: z.boolean().optional(),
     isDryRun: z.boolean().optional(),
     timeoutMs: z.number().positive().optional(),
+    reviewed: commit,
     confirmedPrune: commit,
     confirmedReset: commit,
   }),
@@ -61,10 +64,10 @@ export function listActionRoutes(act: StackActions): readonly RouteEntry[] {
       path: `/stacks/:stack/${verb}`,
       needs: onStack("get", verbOf(verb)),
       async handle(visit) {
-        const { to, object } = Object.fromEntries(visit.query);
-        return "plan" in BODIES[verb].shape
-          ? perform(visit, verb, to ? { to } : {}, act)
-          : showActionForm(visit, verb, { object });
+        const { to, object, end } = Object.fromEntries(visit.query);
+        if ("plan" in BODIES[verb].shape) return perform(visit, verb, to ? { to } : {}, act);
+        const denied = verb === "hotfix" ? await findDeniedObjects(visit) : [];
+        return showActionForm(visit, verb, { object, end: end === "true", denied });
       },
     },
     {
@@ -74,6 +77,15 @@ export function listActionRoutes(act: StackActions): readonly RouteEntry[] {
       handle: async (visit) => perform(visit, verb, parseBody(visit), act),
     },
   ]);
+}
+
+/** The objects that the visitor may not get. Each costs a review, so those of a large stack are all offered. */
+async function findDeniedObjects({ params, visitor }: Visit): Promise<readonly string[]> {
+  const stack = visitor.read().stacks.find(({ status }) => status.name === params["stack"]);
+  const ids = stack?.status.objects.map(({ id }) => id) ?? [];
+  if (ids.length > REVIEWED_OBJECTS_MAX) return [];
+  const rights = await Promise.all(ids.map(async (id) => visitor.may({ kind: "object", id })));
+  return ids.filter((_, index) => rights[index] !== true);
 }
 
 /** JSON, or a browser's form, in which an empty field is unset. */

@@ -37,7 +37,7 @@ function canRestart({ appliedRevision, id, mode, skip }: ObjectStatus): boolean 
   return ROLLING_KINDS.has(kind) && appliedRevision !== "" && (mode ?? skip) === undefined;
 }
 
-function canHotfix({ appliedRevision }: ObjectStatus): boolean {
+export function canHotfix({ appliedRevision }: ObjectStatus): boolean {
   return appliedRevision !== "";
 }
 
@@ -108,6 +108,16 @@ export function renderStep(
           html.code(verb),
           isOwn ? " on this stack." : [" on stack ", other, "."],
         ],
+  );
+}
+
+/** The button that ends the hot-fix of an object. */
+export function renderEndButton({ status, verbs }: PageStack, object: string): ElementContent {
+  const query = new URLSearchParams({ object, end: "true" });
+  const href = `${stackPath(status.name)}/hotfix?${query.toString()}`;
+  return (
+    verbs?.includes("hotfix") === true &&
+    html.span({ class: "step" }, html.a({ class: "button", href }, "End"))
   );
 }
 

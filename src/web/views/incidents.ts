@@ -4,7 +4,7 @@ import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId, labelledItem } from "../html/elements.ts";
 import type { PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
-import { renderStep } from "./actions.ts";
+import { renderEndButton, renderStep } from "./actions.ts";
 import { pullRequestLink } from "./forge-links.ts";
 
 const LABELS: Readonly<Record<IncidentNote["label"], string>> = {
@@ -40,7 +40,10 @@ function noteConfirmation({ status, verbs }: PageStack): readonly IncidentNote[]
   return [{ label: "next", parts: [`${subject} waits for a confirmation`], step }];
 }
 
-function renderNote({ label, parts, pullRequest, step }: IncidentNote, stack: PageStack): PageNode {
+function renderNote(
+  { label, object, parts, pullRequest, step }: IncidentNote,
+  stack: PageStack,
+): PageNode {
   const text = parts.map((part) => {
     if (typeof part === "string") return part;
     // Without a login there are no buttons, so the command is the only way.
@@ -48,5 +51,11 @@ function renderNote({ label, parts, pullRequest, step }: IncidentNote, stack: Pa
     return words ?? [part.lead, html.code(part.code)];
   });
   const link = pullRequest && pullRequestLink(pullRequest);
-  return labelledItem(LABELS[label], text, link, step && renderStep(stack, step));
+  return labelledItem(
+    LABELS[label],
+    text,
+    link,
+    step && renderStep(stack, step),
+    object !== undefined && renderEndButton(stack, object),
+  );
 }

@@ -143,6 +143,19 @@ describeReal("commands with --server, on two replicas under the generated roles"
     expect((await remote("resume --all")).stdout).toMatch(/^alpha: resumed.*\nbravo: resumed/);
   });
 
+  test("wait covers a stack that its commit adds", async () => {
+    const commit = await agent.workspace.commit({
+      "cluster/mail.yaml": stackDocument("mail", { namespace: cart, source: { path: "mail" } }),
+      "mail/a.json": JSON.stringify(configMapManifest("mail", { value: "1" })),
+    });
+    const lines = [`wait --commit ${commit}`, `wait mail --commit ${commit}`];
+    for (const result of await Promise.all(
+      lines.map(async (each) => remote(`${each} --timeout 60s`)),
+    )) {
+      expect(result).toMatchObject({ code: 0, stdout: expect.stringMatching(/^mail: .* rolled/m) });
+    }
+  });
+
   test("wait outlasts a restart of both replicas, and ends only with its commit", async () => {
     await agent.stop("SIGTERM");
     const commit = await agent.workspace.commit(release("3.0.0"));
@@ -150,6 +163,6 @@ describeReal("commands with --server, on two replicas under the generated roles"
     await agent.restart();
     const { code, stdout } = await waiting;
     expect(await run("get deployments -o jsonpath={..image}")).toBe("web:3.0.0 web:3.0.0");
-    expect({ code, lines: stdout.trim().split("\n").length }).toEqual({ code: 0, lines: 2 });
+    expect({ code, lines: stdout.trim().split("\n").length }).toEqual({ code: 0, lines: 3 });
   });
 });

@@ -24,7 +24,7 @@ export async function openPageActions({ clock, cluster, registry, stackOf }: Age
 /** Acts as `alice`, who has every right, and gives the agent a second. */
 export async function actOnPage(
   agent: Agent,
-  request: Pick<ActionRequest, "stack" | "verb" | "object" | "plan">,
+  request: Pick<ActionRequest, "stack" | "verb" | "object" | "plan" | "command">,
 ) {
   const actions = await openPageActions(agent);
   const fields = { user: "alice", reason: "", isPreview: false };

@@ -1,4 +1,9 @@
-import { confirmPrune, confirmReset, requestSync } from "../../../agent/operations/controls.ts";
+import {
+  confirmPrune,
+  confirmReset,
+  isTipReviewed,
+  requestSync,
+} from "../../../agent/operations/controls.ts";
 import {
   identityOfStack,
   requireStackInCluster,
@@ -17,7 +22,7 @@ import { durationText } from "../../../core/model/base/text.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { withVerdict } from "../../../core/report/verdict/assessment.ts";
 import type { CommandOf } from "../../arguments/command.ts";
-import { oneStackRequiredProblem } from "../../arguments/problems.ts";
+import { oneStackRequiredProblem, unreviewedTipProblem } from "../../arguments/problems.ts";
 import type { OpenedStack } from "../../context/command-context.ts";
 import { type CommandRun, Invocation, type InvocationOf } from "../../invocation/invocation.ts";
 import { showDocument } from "../../output/document.ts";
@@ -122,8 +127,17 @@ async function syncWithChildren(
  */
 async function recordRequests(
   stack: Reconciler,
-  { confirmedPrune, confirmedReset, timeoutMs, stack: selectedStack }: CommandOf<"sync">,
+  { confirmedPrune, confirmedReset, reviewed, timeoutMs, stack: selectedStack }: CommandOf<"sync">,
 ): Promise<StackStatus | undefined> {
+  const { name } = stack.setup.config;
+  if (reviewed !== undefined) {
+    await stack.source.fetch();
+    if (!(await isTipReviewed(stack, reviewed))) {
+      const problems = [unreviewedTipProblem(name, reviewed, stack.source.tip)];
+      return withVerdict({ ...stack.status, problems }, false);
+    }
+  }
+  const reviewedTip = reviewed && stack.source.tip;
   if (confirmedPrune !== undefined && !(await confirmPrune(stack, confirmedPrune))) {
     return statusForWrongCommit(stack, confirmedPrune, "--confirm-prune");
   }
@@ -134,7 +148,7 @@ async function recordRequests(
     // `refusals` is the status field for API and Git errors.
     return withVerdict({ ...stack.status, refusals: stack.errors.list() }, false);
   }
-  if (selectedStack === stack.setup.config.name) await requestSync(stack);
+  if (selectedStack === name) await requestSync(stack, reviewedTip);
   return undefined;
 }
 

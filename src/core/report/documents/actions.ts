@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { shortCommit } from "../../model/base/text.ts";
 import { parseJson } from "../../model/object/json.ts";
 
 /** How many actions a stack remembers. */
@@ -14,6 +15,8 @@ export const actionsSchema = z.array(
     /** The object of a restart or hot-fix, and whether the user ended the hot-fix. */
     object: z.string().optional(),
     end: z.boolean().optional(),
+    /** The commit that a sync of a manual stack has approved. */
+    approved: z.string().optional(),
     /** RFC 3339. */
     at: z.string(),
   }),
@@ -31,7 +34,8 @@ export function describeActor({ user, reason }: Pick<StackAction, "user" | "reas
 }
 
 /** `suspend`, or `end of hotfix Deployment.apps/shop/web`. */
-export function nameAction({ end, object, verb }: StackAction): string {
+export function nameAction({ approved, end, object, verb }: StackAction): string {
+  if (approved !== undefined) return `approval of ${shortCommit(approved)}`;
   return `${end === true ? "end of " : ""}${verb}${object === undefined ? "" : ` ${object}`}`;
 }
 

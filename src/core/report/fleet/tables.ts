@@ -153,7 +153,9 @@ function listVariants(name: string, places: readonly Placement[]): FleetTable["r
 /** `1.3.0 → 1.4.0 (failing)`. A stack without versions shows its commit. */
 function cellOf({ pageUrl, stack }: Placement): FleetCell & { readonly state: FleetState } {
   const { commit, commitUrl, drifted, verdict, versions } = stack;
-  const changes = versions.map(({ running, wanted }) => {
+  // A Job that has finished runs no version, and is not waiting for one.
+  const serving = versions.filter(({ id }) => !/^(?:Cron)?Job\.batch\//.test(id));
+  const changes = serving.map(({ running, wanted }) => {
     const isWanted = wanted === null || (running.length === 1 && running[0] === wanted);
     const text = truncate(running.join(" + "), VERSION_LENGTH_MAX) || "none";
     return {

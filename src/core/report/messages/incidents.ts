@@ -34,6 +34,8 @@ export interface IncidentNote {
     readonly verb: "sync" | "rollback" | "resume" | "retry" | "confirm";
     readonly stack: string;
   };
+  /** The object of a hot-fix. */
+  readonly object?: string;
   /** A pull request to link to at the end of the note. */
   readonly pullRequest?: HotfixStatus["pullRequest"] | undefined;
 }
@@ -77,7 +79,7 @@ export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly 
       parts: [
         {
           lead: "to approve the changes, run: ",
-          code: approveCommand(stack.approval),
+          code: approveCommand(stack),
           words: "review the changes, and approve them",
         },
       ],
@@ -98,8 +100,18 @@ export function explainApproval({ changes }: Approval): string {
   return `waits for approval (${countText(changes, "change")})`;
 }
 
-export function approveCommand({ stack }: Approval): string {
-  return `lockstep sync --stack ${stack}`;
+/** It names the commit, so that it cannot approve a later change. */
+export function approveCommand({
+  approval,
+  children,
+  name,
+  parent,
+  revision,
+}: StackStatus): string {
+  const { stack = name } = approval ?? {};
+  // The revision of a parent that is itself a child may be older than the changes of its children.
+  const isExact = stack === name && !(children && parent) && /^[\da-f]{40}$/.test(revision);
+  return `lockstep sync --stack ${stack}${isExact ? ` --commit ${shortCommit(revision)}` : ""}`;
 }
 
 function noteRetry(stack: StackStatus): IncidentNote | undefined {
@@ -212,6 +224,7 @@ export function noteHotfix(hotfix: HotfixStatus, objectName: string, nowMs?: num
   const advice = state === "merged" ? "; see" : "; to keep them, merge";
   return {
     label: "hot-fix",
+    object: hotfix.id,
     parts: [
       `edits of ${objectName} stay live until ${end}`,
       reason === "" ? "" : ` (${reason})`,

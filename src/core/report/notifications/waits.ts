@@ -24,14 +24,15 @@ function findWindowWait(status: StackStatus): readonly Wait[] {
   return [{ key: "held", value: summary, change }];
 }
 
-function findApprovalWait({ approval, revision }: StackStatus): readonly Wait[] {
+function findApprovalWait(status: StackStatus): readonly Wait[] {
+  const { approval, revision } = status;
   if (approval === undefined) return [];
   const change: Change = {
     event: "held",
     summary: `commit ${shortCommit(revision)} ${explainApproval(approval)}`,
     details: [],
     approval: approval.stack,
-    next: approveCommand(approval),
+    next: approveCommand(status),
   };
   return [{ key: "approval", value: approval.content, change }];
 }

@@ -3,9 +3,14 @@ import { parseArguments } from "../../../../src/cli/arguments/parser.ts";
 import { runCommand } from "../../../../src/cli/dispatch.ts";
 import { renderLogLinks } from "../../../../src/cli/remote/links.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import { describeAction, parseActions } from "../../../../src/core/report/documents/actions.ts";
+import { approveCommand } from "../../../../src/core/report/messages/incidents.ts";
 import { child } from "../../../support/agent/child-removal.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { stateText } from "../../../support/agent/pins.ts";
+import { actOnPage } from "../../../support/cli/page-actions.ts";
 import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
 import { openPageRoutes } from "../../../support/web/page-routes.ts";
 
@@ -17,22 +22,27 @@ function configMap(name: string, after: string): string {
 }
 
 /** A terminal with only `LOCKSTEP_SERVER`, of a team that has the manual stack `web` and `db`, but not `payroll`. */
-async function openTerminal() {
+async function openTerminal(
+  web: object = { apply: { manual: true }, dependsOn: ["db", "payroll"] },
+) {
   const agent = await runParent({
-    ...child("web", { apply: { manual: true }, dependsOn: ["db", "payroll"] }),
+    ...child("web", { ...web }),
     ...child("db"),
     ...child("payroll"),
     "web/b.yaml": configMap("b", "ConfigMap/db"),
     "web/c.yaml": configMap("c", "ConfigMap/payroll"),
   });
-  const send = await openPageRoutes(agent, ["web", "db"]);
-  async function run(commandLine: string) {
+  const send = await openPageRoutes(agent, ["web", "db", "mail"]);
+  /** @param onReply Called after each reply. */
+  async function run(commandLine: string, onReply = async () => undefined) {
     const output = { stdout: "", stderr: "" };
     const client = {
       async send({ method, path, body }) {
         const reply = await send(`${method} ${path}`, JSON.stringify(body));
+        await onReply();
         return { status: reply.status, body: JSON.parse(reply.body) };
       },
+      clock: agent.clock,
       close: async () => undefined,
     };
     const code = await runCommand(parseArguments(commandLine.split(" "), "0", SERVER).value, {
@@ -40,6 +50,8 @@ async function openTerminal() {
       openPage: async () => client,
       stdout: (text) => (output.stdout += text),
       stderr: { palette: PLAIN, write: (text) => (output.stderr += text) },
+      log: { warn: (text) => (output.stderr += text) },
+      redirectLog: () => () => undefined,
       palette: PLAIN,
       now: () => agent.clock.now(),
       signal: new AbortController().signal,
@@ -47,6 +59,11 @@ async function openTerminal() {
     return { code, ...output };
   }
   return { agent, run };
+}
+
+/** Moves the clock for a command that pauses between its requests, which move it themselves. */
+async function tickUntil(agent, signal: AbortSignal): Promise<void> {
+  for (let count = 0; count < 120 && !signal.aborted; count += 1) await agent.clock.advance(1_000);
 }
 
 test("plan shows what an approval would apply, and approves nothing", async () => {
@@ -69,6 +86,44 @@ test("graph shows what depends on what, among the team's stacks", async () => {
   expect(stdout).toContain("web after db (dependsOn)");
   expect(stdout).toMatch(/after ConfigMap\/shop\/db \(.*in stack db/);
   expect(stdout + (await run("graph web -o json")).stdout).not.toMatch(/payroll|prod/);
+});
+
+test("an approval is of the reviewed content, and is recorded as one", async () => {
+  const { agent, run } = await openTerminal();
+  const advice = approveCommand(agent.stackOf("web").status).replace("lockstep ", "");
+  await agent.push({ "web/a.yaml": configMapText("web", "2") });
+  expect(await run(advice)).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("nothing was approved"),
+  });
+  expect(stateText(agent.cluster, "web", "requestedSync")).toBe("");
+  const { revision } = agent.stackOf("web").status;
+  agent.commit({ "db/a.yaml": configMapText("db", "2") });
+  await agent.clock.advance(5_000);
+  const command = { reviewed: revision.slice(0, 7) };
+  expect((await actOnPage(agent, { stack: "web", verb: "sync", command })).outcome).toBe("done");
+  await agent.clock.advance(5_000);
+  expect(agent.has("ConfigMap/shop/web")).toBe(true);
+  const [action] = parseActions(stateText(agent.cluster, "web", "actions"));
+  expect(describeAction(action)).toMatch(/^approval of \w{7} at .* by alice/);
+});
+
+test.each(["wait", "wait mail"])("`%s` waits for a stack that the commit adds", async (line) => {
+  const { agent, run } = await openTerminal({});
+  const repository = agent.repository("prod");
+  repository.error = new SourceError("unreachable", "not fetched yet");
+  const commit = agent.commit(child("mail"));
+  const ended = new AbortController();
+  const result = run(`${line} --commit ${commit}`, async () => {
+    if (repository.error === undefined) return;
+    repository.error = undefined;
+    agent.commit({});
+  }).finally(() => ended.abort());
+  await tickUntil(agent, ended.signal);
+  expect(await result).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/^mail: \w+ is rolled out/m),
+  });
 });
 
 test("a command that needs a configuration names the page", async () => {

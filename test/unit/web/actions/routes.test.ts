@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { child } from "../../../support/agent/child-removal.ts";
 import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 import { openPageRoutes } from "../../../support/web/page-routes.ts";
@@ -19,9 +20,19 @@ async function openPage() {
 }
 
 test("Fetch now says what it found", async () => {
-  const { read } = await openPage();
+  const { agent, read } = await openPage();
   const fetch = "POST /api/stacks/web/fetch";
   expect(await read(fetch)).toContain("no new commit");
+  // A commit of the fake repository tells the agent, which a move of its tip does not.
+  const repository = agent.repository("prod");
+  const { tip } = repository;
+  repository.error = new SourceError("unreachable", "Git is down");
+  const commit = agent.commit({ "web/ui.yaml": workload("ui", "1.1.0") });
+  expect(await read(fetch)).toMatch(/cannot fetch: .*Git is down/);
+  Object.assign(repository, { tip, error: undefined });
+  await read(fetch);
+  repository.tip = commit;
+  expect(await read(fetch)).toMatch(new RegExp(`found the new commit.*/commits/${commit}`, "s"));
 });
 
 test("a restart is of a workload that the user has chosen, and is confirmed", async () => {
@@ -36,4 +47,10 @@ test("a restart is of a workload that the user has chosen, and is confirmed", as
 test("an object that is no workload has only a hot-fix", async () => {
   const page = await (await openPage()).read("GET /stacks/web/object?id=ConfigMap/shop/web");
   expect(page.match(/(?<=\/stacks\/web\/)\w+(?=\?object=)/g)).toEqual(["hotfix"]);
+});
+
+test("the form of a hot-fix offers only the objects that the user may get", async () => {
+  const form = await (await openPage()).read("GET /stacks/web/hotfix");
+  // The user has rights on the name `web` only.
+  expect(form.match(/(?<=<option value=")[^"]+/g)).toEqual(["ConfigMap/shop/web"]);
 });

@@ -60,3 +60,10 @@ test("a stack that was never applied offers no rollback and no hot-fix", () => {
   const objects = [objectStatus("ConfigMap/shop/a", { phase: "Pending", appliedRevision: "" })];
   expect(render({ objects }, { verbs: ACTION_VERBS }).html).not.toMatch(/shop\/(rollback|hotfix)/);
 });
+
+test("a hot-fix is ended from its note", () => {
+  const hotfixes = [{ id: "ConfigMap/shop/a", reason: "", state: "active", until: "" }];
+  const link = "/stacks/shop/hotfix?object=ConfigMap%2Fshop%2Fa&amp;end=true";
+  expect(render({ hotfixes }, { verbs: ["hotfix"] }).html).toContain(link);
+  expect(render({ hotfixes }, { verbs: [] }).html).not.toContain(link);
+});

@@ -56,6 +56,11 @@ test("a stack that waits for approval says so", () => {
   expect(problems[1]).toContain("web | waiting for approval | east");
 });
 
+test("a finished Job is not waiting for its version", () => {
+  const versions = [{ id: "Job.batch/web/migrate", running: [], wanted: "1" }];
+  expect(textsOf(fleetOf([statusFile("east", NEW, {}, [{ versions }])])).join()).not.toContain("→");
+});
+
 test("a stale report is never in sync", () => {
   const writtenAt = new Date(Date.now() - 3 * 3_600_000).toISOString();
   const [cluster] = fleetOf([statusFile("east", NEW, { writtenAt })]).clusters;
