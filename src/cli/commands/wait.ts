@@ -182,8 +182,17 @@ function describeFailure(status: StackStatus, hasCommit: boolean | undefined): s
   }
   if (isStackOff(status)) return "is not rolled out: the stack's mode is off";
   if (hasCommit === undefined) return `${unknownPrefix}: the repository did not respond`;
-  const { approval } = status;
-  if (approval) return `${explainApproval(approval)}; run: ${approveCommand(status)}`;
+  const { approval, problems } = status;
+  // Neither an approval nor more time would help.
+  if (problems.length > 0 && (!hasCommit || status.suspended?.manual === true)) {
+    return "is not rolled out: the newest commit is invalid for this stack";
+  }
+  return approval
+    ? `${explainApproval(approval)}; run: ${approveCommand(status)}`
+    : describeHold(status, hasCommit);
+}
+
+function describeHold(status: StackStatus, hasCommit: boolean): string {
   if (status.suspended?.manual === true) return `is not rolled out: ${status.suspended.reason}`;
   if (status.suspended !== undefined) return "is not rolled out: the stack is suspended";
   if ((status.rollback ?? status.window ?? assess(status).hold) !== undefined) {

@@ -66,7 +66,9 @@ export function renderButtons(stack: PageStack): ElementContent {
     sync: isManual && !status.inSync && !isSuspended && status.rollback === undefined,
     rollback: canRollBack(stack),
     hotfix: status.hotfixes !== undefined || status.objects.some(canHotfix),
-    resume: isSuspended || status.rollback !== undefined,
+    resume: [isSuspended ? status.suspended : undefined, status.rollback].some(
+      (hold) => hold !== undefined && hold.inheritedFrom === undefined,
+    ),
     restart: !isSuspended && status.objects.some(canRestart),
     retry: listFailedHooks(status).length > 0,
     confirm: findConfirmation(status) !== undefined,

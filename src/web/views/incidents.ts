@@ -23,7 +23,7 @@ const LABELS: Readonly<Record<IncidentNote["label"], string>> = {
  */
 export function renderIncidents(stack: PageStack): PageNode | undefined {
   const { status } = stack;
-  const notes = [...listIncidentNotes(status), ...noteConfirmation(stack)];
+  const notes = [...listIncidentNotes(status), ...noteConfirmation(stack), ...noteSuspendedAncestor(stack)];
   if (notes.length === 0) return undefined;
   return html.ul(
     { id: elementId("incidents", status.name), class: "incidents" },
@@ -38,6 +38,13 @@ function noteConfirmation({ status, verbs }: PageStack): readonly IncidentNote[]
   const subject = kind === "prune" ? "a prune" : "a reset to an older commit";
   const step = { verb: "confirm", stack: status.name } as const;
   return [{ label: "next", parts: [`${subject} waits for a confirmation`], step }];
+}
+
+function noteSuspendedAncestor({ status }: PageStack): readonly IncidentNote[] {
+  const { inheritedFrom: stack } = status.suspended ?? {};
+  if (stack === undefined) return [];
+  const parts = ["ask the team of the suspended stack above to resume it"];
+  return [{ label: "next", parts, step: { verb: "resume", stack } }];
 }
 
 function renderNote(

@@ -447,6 +447,8 @@ const suspension = z.object({
   since: z.string(),
   /** Set if the stack only waits for `lockstep sync`, because of `apply.manual`. */
   manual: z.literal(true).exactOptional(),
+  /** For a child that follows the suspension of an ancestor, the ancestor's name. */
+  inheritedFrom: z.string().exactOptional(),
 });
 export type SuspensionStatus = ReadonlyOutput<typeof suspension>;
 

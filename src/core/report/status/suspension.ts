@@ -36,7 +36,7 @@ export function inheritSuspension(
     relation === "above"
       ? `stack ${stackName} above it ${state}`
       : `stack ${stackName}, ${clause}, ${state}; run: lockstep resume ${stackName}`;
-  return { ...suspension, reason };
+  return { ...suspension, reason, ...(relation === "above" && { inheritedFrom: stackName }) };
 }
 
 /** The suspension of a child that came from a stack that is suspended in Git. */

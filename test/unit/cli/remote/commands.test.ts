@@ -33,13 +33,14 @@ async function openTerminal(
     "web/c.yaml": configMap("c", "ConfigMap/payroll"),
   });
   const send = await openPageRoutes(agent, ["web", "db", "mail"]);
+  const interrupt = new AbortController();
   /** @param onReply Called after each reply. */
-  async function run(commandLine: string, onReply = async () => undefined) {
+  async function run(commandLine: string, onReply = async (_path: string) => undefined) {
     const output = { stdout: "", stderr: "" };
     const client = {
       async send({ method, path, body }) {
         const reply = await send(`${method} ${path}`, JSON.stringify(body));
-        await onReply();
+        await onReply(path);
         return { status: reply.status, body: JSON.parse(reply.body) };
       },
       clock: agent.clock,
@@ -54,11 +55,11 @@ async function openTerminal(
       redirectLog: () => () => undefined,
       palette: PLAIN,
       now: () => agent.clock.now(),
-      signal: new AbortController().signal,
+      signal: interrupt.signal,
     });
     return { code, ...output };
   }
-  return { agent, run };
+  return { agent, interrupt, run };
 }
 
 /** Moves the clock for a command that pauses between its requests, which move it themselves. */
@@ -124,6 +125,16 @@ test.each(["wait", "wait mail"])("`%s` waits for a stack that the commit adds", 
     code: 0,
     stdout: expect.stringMatching(/^mail: \w+ is rolled out/m),
   });
+});
+
+test("wait says that a commit was rejected", async () => {
+  const { agent, interrupt, run } = await openTerminal({});
+  const commit = agent.commit({ "web/a.yaml": "kind: [" });
+  await agent.clock.advance(5_000);
+  const { stdout } = await run(`wait web --commit ${commit}`, async (path) => {
+    if (path.includes("commit-progress")) setImmediate(() => interrupt.abort());
+  });
+  expect(stdout).toContain("is not rolled out: the newest commit is invalid");
 });
 
 test("a command that needs a configuration names the page", async () => {

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { ACTION_VERBS } from "../../../../src/core/config/access/verbs.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import type { PageStack } from "../../../../src/core/report/page-document.ts";
+import { inheritSuspension } from "../../../../src/core/report/status/suspension.ts";
 import { renderHtml } from "../../../../src/web/html/serializer.ts";
 import { ROLLBACK } from "../../../support/documents/incidents.ts";
 import { NOW_MS, objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
@@ -66,4 +67,11 @@ test("a hot-fix is ended from its note", () => {
   const link = "/stacks/shop/hotfix?object=ConfigMap%2Fshop%2Fa&amp;end=true";
   expect(render({ hotfixes }, { verbs: ["hotfix"] }).html).toContain(link);
   expect(render({ hotfixes }, { verbs: [] }).html).not.toContain(link);
+});
+
+test("an inherited suspension has no Resume, and says who ends it", () => {
+  const suspended = inheritSuspension({ reason: "", since: "", until: "" }, "prod");
+  const page = render({ suspended }, { verbs: ACTION_VERBS });
+  expect(page.html).not.toContain("/stacks/shop/resume");
+  expect(page.text).toContain("resume on stack prod.");
 });
