@@ -23,7 +23,11 @@ const LABELS: Readonly<Record<IncidentNote["label"], string>> = {
  */
 export function renderIncidents(stack: PageStack): PageNode | undefined {
   const { status } = stack;
-  const notes = [...listIncidentNotes(status), ...noteConfirmation(stack), ...noteSuspendedAncestor(stack)];
+  const notes = [
+    ...listIncidentNotes(status),
+    ...noteConfirmation(stack),
+    ...noteSuspendedAncestor(stack),
+  ];
   if (notes.length === 0) return undefined;
   return html.ul(
     { id: elementId("incidents", status.name), class: "incidents" },

@@ -329,6 +329,7 @@ Options:
   --log-format <format>     format of the lines on stderr: text or json
   --one-pass                run one reconciliation pass and do not wait
   --timeout <duration>      maximum time to wait (default: "1h")
+  --commit <commit>         approve the named stack only if it is still as in this commit
   --confirm-prune <commit>  confirm the deletions of this commit that the prune limit blocks
   --confirm-reset <commit>  apply this commit even if the cluster records a newer one
   -h, --help                print this help
