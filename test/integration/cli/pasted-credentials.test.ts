@@ -72,7 +72,7 @@ test("the agent's credentials are in no output after they are pasted into a Conf
   async function readAgentOutputs(): Promise<readonly string[]> {
     return Promise.all([
       fetch(`http://${page}/status.json`).then(async (response) => response.text()),
-      fetch(`http://${page}/stacks/shop`).then(async (response) => response.text()),
+      fetch(`http://${page}/stacks/shop?tab=drift`).then(async (response) => response.text()),
       send("GET", "namespaces/lockstep-system/configmaps"),
       git(repository, ["log", "--patch", "--all"]),
       lockstep(["status", "--output", "json"], options).then(({ stdout }) => stdout),
