@@ -20,6 +20,7 @@ import { manifestFiles } from "../../support/manifests/kube-manifests.ts";
 import { secret, secretConsumer } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
+import { fetchStackPages } from "../../support/web/stack-pages.ts";
 
 // The Secret `managed` is in Git, and `external` is not.
 const WEB = secretConsumer("web", "external", "managed");
@@ -111,10 +112,7 @@ describeReal("Secrets that restart workloads", () => {
     await until(workspace, ({ refusals }) => Array.isArray(refusals) && refusals.length >= 4);
     await applySecret(workspace, canaries.secret("external", "under a newer key"));
     await untilRestarted(workspace, 3);
-    const tabs = ["overview", "history", "drift", "diagnostics"];
-    const paths = ["/", ...tabs.map((tab) => `/stacks/shop?tab=${tab}`)];
-    const pages = paths.map(async (path) => fetchText(`${workspace.pageUrl}${path}`));
-    outputs["page"] = (await Promise.all(pages)).join("\n");
+    outputs["page"] = await fetchStackPages(workspace.pageUrl, "shop");
     outputs["status.json"] = await fetchText(`${workspace.pageUrl}/status.json`);
     outputs["metrics"] = await fetchText(`${workspace.probesUrl}/metrics`);
     agent.signal("SIGTERM");

@@ -11,6 +11,7 @@ import { startGitServer } from "../../support/git/git-server.ts";
 import { startReceiver } from "../../support/network/webhook-receiver.ts";
 import { freePorts } from "../../support/real/free-ports.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { fetchStackPages } from "../../support/web/stack-pages.ts";
 
 const GIT_TOKEN = "5f1c9ae7b24d08c3f6a1e9b7d2c4f8a0b3e6d9aa";
 const PASSWORD = "Zq8!vN3#rT6m";
@@ -72,7 +73,7 @@ test("the agent's credentials are in no output after they are pasted into a Conf
   async function readAgentOutputs(): Promise<readonly string[]> {
     return Promise.all([
       fetch(`http://${page}/status.json`).then(async (response) => response.text()),
-      fetch(`http://${page}/stacks/shop?tab=drift`).then(async (response) => response.text()),
+      fetchStackPages(`http://${page}`, "shop"),
       send("GET", "namespaces/lockstep-system/configmaps"),
       git(repository, ["log", "--patch", "--all"]),
       lockstep(["status", "--output", "json"], options).then(({ stdout }) => stdout),

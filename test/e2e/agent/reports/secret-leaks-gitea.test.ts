@@ -21,6 +21,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { type GiteaStack, openGiteaStack } from "../../../support/stack/gitea-stack.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";
 import type { TestStack } from "../../../support/stack/test-stack.ts";
+import { fetchStackPages } from "../../../support/web/stack-pages.ts";
 
 /**
  * Generates unique secret values and records them as search strings (needles) for the leak check.
@@ -78,7 +79,7 @@ describeReal("Secrets in the agent's output, with Gitea", () => {
       );
 
       const outputs = {
-        page: await fetchText(pagePort, "/"),
+        page: await fetchStackPages(`http://127.0.0.1:${pagePort}`, stack.name),
         "status.json": await fetchText(pagePort, "/status.json"),
         metrics: await fetchText(probesPort, "/metrics"),
         log: agent.output(),
