@@ -34,7 +34,7 @@ export interface StackTab {
   readonly render: (context: StackContext, inputs: TabInputs) => ElementContent;
 }
 
-const STACK_TABS: readonly [StackTab, ...StackTab[]] = [
+export const STACK_TABS: readonly [StackTab, ...StackTab[]] = [
   {
     id: "overview",
     label: "Overview",

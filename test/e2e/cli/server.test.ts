@@ -149,9 +149,10 @@ describeReal("commands with --server, on two replicas under the generated roles"
       "mail/a.json": JSON.stringify(configMapManifest("mail", { value: "1" })),
     });
     const lines = [`wait --commit ${commit}`, `wait mail --commit ${commit}`];
-    for (const result of await Promise.all(
-      lines.map(async (each) => remote(`${each} --timeout 60s`)),
-    )) {
+    const waiting = Promise.all(lines.map(async (each) => remote(`${each} --timeout 120s`)));
+    // The generated roles do not cover the new stack until now.
+    await agent.install();
+    for (const result of await waiting) {
       expect(result).toMatchObject({ code: 0, stdout: expect.stringMatching(/^mail: .* rolled/m) });
     }
   });
