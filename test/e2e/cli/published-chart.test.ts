@@ -92,7 +92,7 @@ describeReal("a chart from a Helm repository, with a version range", () => {
     await eventually("the agent is in sync", () => agent.output().includes("in sync"));
     await charts.publish(CHART, "1.1.0");
     async function readPage() {
-      return fetch(workspace.pageUrl).then(
+      return fetch(`${workspace.pageUrl}/stacks/shop`).then(
         async (response) => response.text(),
         () => "",
       );
