@@ -58,7 +58,7 @@ interface Part extends Partial<Point> {
 let dagre: Dagre | undefined;
 const layouts = new LRUCache<string, Layout>({ max: 200 });
 
-/** Must have ended before `layOut`. An agent whose graphs nobody opens never loads the library. */
+/** Await this before calling `layOut`. The library is loaded only when a graph is first requested. */
 export async function loadLayoutLibrary(): Promise<void> {
   dagre ??= await import("@dagrejs/dagre");
 }
