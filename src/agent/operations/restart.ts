@@ -1,6 +1,5 @@
 import { escapePathComponent } from "fast-json-patch";
 import { CONTROL_KEYS, RESTARTED_AT } from "../../core/model/base/control-keys.ts";
-import { ClusterError } from "../../core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../core/model/object/json.ts";
 import { ROLLING_KINDS } from "../../core/model/object/kind-family.ts";
 import { labelOf, resourceVersionOf } from "../../core/model/object/live-object.ts";
@@ -8,15 +7,13 @@ import { kindKey, parseObjectId } from "../../core/model/object/object-id.ts";
 import { isPausedByStrategy } from "../../core/rollout/health/workloads.ts";
 import type { ClusterPort, JsonPatchOperation } from "../../ports/cluster-port.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
+import { retryConflicts } from "../runtime/errors.ts";
 import type { ActionOutcome } from "./controls.ts";
-
-/** A controller's status update may come between the read and the patch. */
-const ATTEMPTS_MAX = 5;
 
 /**
  * Replaces the pods of one of a stack's workloads. It is a single patch of the live object, which no pass
  * takes part in. So it cannot apply a held change, and nothing is left for another leader to repeat.
- * @param cluster Has the rights of whoever writes.
+ * @param cluster The connection that sends the patch: the user's, or the stack's for a request to the page.
  * @throws {ClusterError}
  */
 export async function restartWorkload(
@@ -37,7 +34,8 @@ export async function restartWorkload(
   const ref = { id, apiVersion: "apps/v1" };
   // The same time in each attempt, because a patch that seems to fail may have arrived.
   const time = new Date(ports.clock.now()).toISOString();
-  for (let attempt = 1; ; attempt += 1) {
+  // A controller's status update may come between the read and the patch.
+  return retryConflicts(async () => {
     const live = await cluster.read(ref);
     if (live.kind !== "present") return refuse("it does not exist");
     if (labelOf(live.object, CONTROL_KEYS.stack) !== config.name) {
@@ -46,14 +44,9 @@ export async function restartWorkload(
     if (isPausedByStrategy(live.object)) {
       return refuse("it is paused, or its update strategy keeps its pods; delete the pods instead");
     }
-    try {
-      await cluster.patchMetadata({ ref, patch: restartPatchOf(live.object, time) });
-      return { outcome: "done", message: `${config.name}: restarting ${key}` };
-    } catch (error) {
-      const isConflict = error instanceof ClusterError && error.code === "conflict";
-      if (!isConflict || attempt === ATTEMPTS_MAX) throw error;
-    }
-  }
+    await cluster.patchMetadata({ ref, patch: restartPatchOf(live.object, time) });
+    return { outcome: "done", message: `${config.name}: restarting ${key}` };
+  });
 }
 
 /** Why Lockstep must not write the object at all. */

@@ -4,15 +4,13 @@ import {
   parseHookState,
   RETRY_HOOKS_ANNOTATION,
 } from "../../core/manifests/hooks/state.ts";
-import { ClusterError } from "../../core/model/base/errors.ts";
 import { listText } from "../../core/model/base/text.ts";
 import { resourceVersionOf } from "../../core/model/object/live-object.ts";
 import { listFailedHooks } from "../../core/report/documents/status-predicates.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
+import { retryConflicts } from "../runtime/errors.ts";
 import type { ActionOutcome } from "./controls.ts";
 
-/** The leader may write the state between the read and the patch. */
-const ATTEMPTS_MAX = 5;
 const NAMES_MAX = 5;
 
 /**
@@ -21,16 +19,8 @@ const NAMES_MAX = 5;
  * @throws {ClusterError}
  */
 export async function retryHooks(stack: Reconciler): Promise<ActionOutcome> {
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      return await requestRetry(stack);
-    } catch (error) {
-      const isConflict = error instanceof ClusterError && error.code === "conflict";
-      if (!isConflict || attempt === ATTEMPTS_MAX) throw error;
-    } finally {
-      stack.state.invalidate();
-    }
-  }
+  // The leader may write the state between the read and the patch.
+  return retryConflicts(async () => requestRetry(stack).finally(() => stack.state.invalidate()));
 }
 
 async function requestRetry({
