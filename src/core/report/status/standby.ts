@@ -16,12 +16,9 @@ export function statusOnStandby(
 ): StackStatus {
   if (!hasGit && (stored.inSync || !hasErrorsOf(own, stored))) return own;
   const status = { ...withUnstoredParts(stored, own), writes: own.writes };
-  if (!status.inSync) return status;
-  // The leader may have stopped since it stored "in sync".
-  const { objects, drift, orphans, rollout } = own;
-  const seesNoDifference = withVerdict({ ...status, objects, drift, orphans }, true).inSync;
-  const isConfirmed = rollout !== undefined && seesNoDifference;
-  return isConfirmed ? status : withVerdict({ ...status, reconciling: true }, false);
+  // The stored "in sync" may be old, so it counts only while this replica finds the same.
+  const isUnconfirmed = status.inSync && !own.inSync;
+  return isUnconfirmed ? withVerdict({ ...status, reconciling: true }, false) : status;
 }
 
 function hasErrorsOf(own: StackStatus, stored: StackStatus): boolean {

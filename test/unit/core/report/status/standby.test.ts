@@ -16,9 +16,10 @@ test("a large stack gets back the ready objects and warnings that were not store
 
 test.each([
   ["agrees", {}, true, true],
-  ["sees an object fail", { objects: [{ ...READY, phase: "Stalled" }] }, true, false],
+  ["sees an object fail", { inSync: false, objects: [STALLED] }, true, false],
+  ["has not rendered a newer commit yet", { inSync: false, tip: "b".repeat(40) }, true, false],
   ["cannot fetch", { inSync: false, refusals: [OUTAGE] }, false, false],
-  ["cannot see all objects", { rollout: undefined }, true, false],
+  ["cannot see all objects", { inSync: false, rollout: undefined }, true, false],
 ])("the leader's 'in sync' on a standby that %s", (...[, own, hasGit, inSync]) => {
   expect(statusOnStandby({ ...IN_SYNC, ...own }, IN_SYNC, hasGit).inSync).toBe(inSync);
 });
