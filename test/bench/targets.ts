@@ -38,19 +38,16 @@ const STORED_KB_MAX = 200;
 /** The limit for a revert while releases render, as a multiple of its usual time. */
 const BUSY_REVERT_RATIO_MAX = 5;
 
-/** Limits as multiples of the figures of release `a0193d6`. Other rows may be a tenth above it. */
-const BASELINE_RATIOS_MAX: Partial<Record<Size["shape"], Partial<Record<Row, number>>>> = {
-  charts: {
-    sync: 0.6,
-    "sync-cpu": 0.7,
-    commit: 0.5,
-    "commit-cpu": 0.5,
-    "restart-revert": 0.15,
-    anonymous: 0.8,
-  },
-  children: { sync: 0.7, status: 0.4, "status-rollout": 0.4, anonymous: 0.8 },
-};
-const BASELINE_RATIO_MAX = 1.1;
+/** Limits as multiples of the figures of release `87d3b7f`, by size. */
+const BASELINE_RATIOS_MAX = new Map<string, Partial<Record<Row, number>>>([
+  ["charts:50", { sync: 0.65, "sync-cpu": 0.55, "count-sync": 0.6 }],
+  ["children:200x20", { sync: 0.75, "sync-cpu": 0.75, "commit-cpu": 0.6 }],
+  ["4000", { "commit-cpu": 0.6 }],
+]);
+const BASELINE_RATIO_MAX = 1.05;
+
+/** The limit for the time of a commit, as a multiple of that in a workload a tenth the size. */
+const COMMIT_GROWTH_MAX = 2;
 
 /** A table of the performance targets whose figures were measured. Empty if there are none. */
 export function compareWithTargets(columns: readonly Column[]): readonly (readonly string[])[] {
@@ -63,6 +60,7 @@ export function compareWithTargets(columns: readonly Column[]): readonly (readon
       ...lineOf(column, "count-rest", 0),
       ...lineOf(column, "revert-busy", BUSY_REVERT_RATIO_MAX),
       ...compareWithBaseline(column),
+      ...compareWithSmaller(column, columns),
     ]);
   return lines.length === 0 ? [] : [["Target", "Size", "Result", "At most", ""], ...lines];
 }
@@ -72,9 +70,20 @@ function compareWithBaseline(column: Column): readonly string[][] {
   return [...column.figures.keys()]
     .filter((row) => !["raw", "revert-busy", "revert-checked", "count-rest"].includes(row))
     .flatMap((row) => {
-      const max = BASELINE_RATIOS_MAX[column.size.shape]?.[row] ?? BASELINE_RATIO_MAX;
+      const max = BASELINE_RATIOS_MAX.get(column.size.label)?.[row] ?? BASELINE_RATIO_MAX;
       return lineOf(column, row, max, reference);
     });
+}
+
+function compareWithSmaller(column: Column, columns: readonly Column[]): readonly string[][] {
+  const { files, shape } = column.size;
+  const smaller = columns.find(
+    ({ isBaseline, size }) =>
+      isBaseline !== true && size.shape === shape && size.files * 10 === files,
+  );
+  if (smaller === undefined) return [];
+  const reference = { name: smaller.size.label, figures: smaller.figures };
+  return lineOf(column, "commit", COMMIT_GROWTH_MAX, reference);
 }
 
 function compareChildren(column: Column, mergedColumn: Column | undefined): readonly string[][] {
