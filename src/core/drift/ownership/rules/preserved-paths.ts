@@ -247,6 +247,8 @@ const PRESERVED_PATHS: readonly PreservedPathEntry[] = [
     kinds: ["PersistentVolumeClaim"],
     paths: ["/spec/volumeName", "/metadata/annotations/volume.*kubernetes.io~1*"],
   },
+  // A restore from a snapshot sets these. They are immutable, so a revert could never succeed.
+  { kinds: ["PersistentVolumeClaim"], paths: ["/spec/dataSource", "/spec/dataSourceRef"] },
   { kinds: ["PersistentVolume"], paths: ["/spec/claimRef"] },
   {
     kinds: ["PersistentVolumeClaim", "PersistentVolume"],

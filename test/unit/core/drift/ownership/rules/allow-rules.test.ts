@@ -191,6 +191,8 @@ describe("isPreservedPath", () => {
     { kind: "Namespace", path: "/spec/finalizers", expected: true },
     { kind: "ConfigMap", path: "/metadata/labels/kubernetes.io~1metadata.name", expected: false },
     { kind: "PersistentVolumeClaim", path: "/spec/volumeName", expected: true },
+    { kind: "PersistentVolumeClaim", path: "/spec/dataSource/name", expected: true },
+    { kind: "PersistentVolumeClaim", path: "/spec/dataSourceRef", expected: true },
     {
       kind: "PersistentVolumeClaim",
       path: "/metadata/annotations/pv.kubernetes.io~1bind-completed",
