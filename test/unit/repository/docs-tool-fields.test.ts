@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { expect, test } from "vitest";
 import { TOOLS } from "../../../src/core/config/children/tools.ts";
 import type { FieldRule, FieldTable } from "../../../src/core/config/tools/fields.ts";
@@ -10,7 +11,8 @@ const INTRODUCTION = `# Flux and Argo CD fields
 <!-- Generated from src/core/config/tools by npm run docs. -->
 
 What Lockstep does with each field of \`spec\`, and the [setting](configuration.md) that it becomes. An unsupported or unknown
-field holds the children that use it. To ignore one, list it in \`children.accept\`, as in \`OCIRepository.spec.verify\`.`;
+field holds the children that use it. To ignore one, list it in \`children.accept\`, as in \`GitRepository.spec.verify\`.
+The fields of an Application's \`source\` apply to each entry of \`sources\` too.`;
 
 const STATUSES = {
   honoured: "Honoured",
@@ -31,7 +33,15 @@ test("the page of Flux's and Argo CD's fields is up to date (npm run docs)", asy
 
 /** Fields with the same rule share a row. */
 function section(kind: string, table: FieldTable): string {
-  const entries = Object.entries(table).toSorted(([a], [b]) => a.localeCompare(b, "en"));
+  const entries = Object.entries(table)
+    .filter(
+      ([path, rule]) =>
+        !(
+          path.startsWith("spec.sources.") &&
+          isDeepStrictEqual(rule, table[path.replace("sources", "source")])
+        ),
+    )
+    .toSorted(([a], [b]) => a.localeCompare(b, "en"));
   const rows = Object.entries(STATUSES).flatMap(([status, label]) => {
     const entriesWithStatus = entries.filter(([, rule]) => rule.status === status);
     return [...groupBy(entriesWithStatus, ([, rule]) => noteOf(rule))].map(

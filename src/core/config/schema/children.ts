@@ -50,7 +50,7 @@ export const childrenConfig = section({
     .array(text(checkFieldName))
     .optional()
     .describe(
-      "Unsupported fields of Flux or Argo CD objects to ignore, such as `OCIRepository.spec.verify`.",
+      "Unsupported fields of Flux or Argo CD objects to ignore, such as `GitRepository.spec.verify`.",
     ),
   exclude: z
     .array(text(checkApplication))
@@ -143,7 +143,7 @@ function isSourceName(entry: string): boolean {
 
 function checkFieldName(name: string): Checked<string> {
   if (/^[A-Z]\w*\.\S{1,300}$/.test(name)) return { ok: true, value: name };
-  return invalid("is not a valid field", "a kind and a path, such as OCIRepository.spec.verify");
+  return invalid("is not a valid field", "a kind and a path, such as GitRepository.spec.verify");
 }
 
 function checkAccountPattern(pattern: string): Checked<string> {

@@ -143,3 +143,21 @@ describe("an invalid commit that changes a child's settings applies nothing", ()
     expect(agent.statusOf("prod")?.inSync).toBe(true);
   });
 });
+
+test.each<[string, JsonObject]>([
+  ["namespace", { namespace: "x", createNamespace: true }],
+  ["path", { source: { path: "next" } }],
+])(
+  "a child enforces its stored revision after an invalid commit changes its %s",
+  async (_, spec) => {
+    const agent = await runParent(child("db"));
+    await agent.push({
+      ...child("db", spec),
+      "db/b.yaml": INVALID_FILE,
+      "next/b.yaml": INVALID_FILE,
+    });
+    expect(await deleteAndReadRestoredValue(agent)).toBe("1");
+    await agent.restart();
+    expect(await deleteAndReadRestoredValue(agent)).toBe("1");
+  },
+);
