@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=docs/reference/configuration.schema.json
 # Used by `npm start`. For a real cluster, change `cluster.connect` and `source.url`.
-# docs/reference/configuration.md lists every key.
+# `lockstep explain <key>` says what a key means.
 cluster:
   name: demo # used in the report's branch and folder names
   # A simulated cluster inside this process. Its state and kubeconfig are in workDir.

@@ -1,4 +1,4 @@
-# Runs Lockstep in the cluster (see docs/install.md). Set your repository in the ConfigMap and your
+# Runs Lockstep in the cluster; `lockstep install` generates this. Set your repository in the ConfigMap and your
 # image in the Deployment, adapt rbac.yaml, then run:
 #   kubectl apply --server-side -f manifests-example/agent/
 apiVersion: v1

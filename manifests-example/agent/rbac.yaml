@@ -83,17 +83,17 @@ rules:
     resourceNames: ["lockstep-shop"]
     verbs: ["delete"]
   # Digest keys for restarts. RBAC cannot limit "create" by name; to drop that rule, create the Secret
-  # yourself (see docs/concepts/restarts.md).
+  # yourself, with 32 random bytes in the key k1.
   - apiGroups: [""]
     resources: ["secrets"]
     resourceNames: ["lockstep-digest-keys"]
     verbs: ["get", "list", "watch"]
-  # One for each stack that uses Helm, variables or SOPS: see docs/concepts/inputs.md.
+  # One for each stack that uses Helm, variables or SOPS: the history of its inputs.
   - apiGroups: [""]
     resources: ["secrets"]
     resourceNames: ["lockstep-shop-inputs"]
     verbs: ["get", "patch", "delete"]
-  # Optional, one for each stack: see docs/concepts/revisions.md.
+  # Optional, one for each stack: see `lockstep explain history.revisions`.
   - apiGroups: [""]
     resources: ["secrets"]
     resourceNames: ["lockstep-shop.revisions"]

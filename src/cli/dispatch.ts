@@ -94,6 +94,9 @@ async function runLocally(
   if (command.name === "demo") {
     return (await import("./commands/demo.ts")).runDemo(command, context);
   }
+  if (command.name === "explain") {
+    return (await import("./explain/command.ts")).explainName(command, context);
+  }
   if (command.name === "init") {
     return (await import("./commands/setup/init.ts")).initConfig(command, context);
   }
@@ -122,7 +125,7 @@ async function runLocally(
 
 type StackCommandName = Exclude<
   RunnableCommand["name"],
-  ConfigCommand["name"] | "demo" | "fleet" | "init" | "validate" | "login" | "logout"
+  ConfigCommand["name"] | "demo" | "explain" | "fleet" | "init" | "validate" | "login" | "logout"
 >;
 
 /** The commands that run on the selected stacks. */

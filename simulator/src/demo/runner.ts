@@ -36,7 +36,7 @@ const OPENING_TEXT = [
 ];
 
 const CLOSING_TEXT = [
-  "The demo is complete. Next, “npm start” runs the same example until you stop it, with a status page and commands to try. See README.md for more.",
+  "The demo is complete. In a checkout, “npm start” runs the same example until you stop it, with a status page and commands to try. “lockstep init” starts with your own repository.",
 ];
 
 /** The time limit of one act. */

@@ -1,8 +1,9 @@
-import { AgentError } from "../../core/model/base/errors.ts";
+import { AgentError, SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import { isPinned } from "../../core/report/documents/holds.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isStackOff } from "../../core/report/documents/status-predicates.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 import { pause } from "../runtime/timers.ts";
 import { isStatusOfTip, readCoveredCommits } from "../state/child-progress.ts";
@@ -23,6 +24,7 @@ export interface WaitProgress {
 }
 
 export interface WaitOptions {
+  /** It may be abbreviated. */
   readonly commit: string;
   readonly timeoutMs?: number;
   readonly signal: AbortSignal;
@@ -43,13 +45,28 @@ export async function waitForCommit(setup: StackSetup, options: WaitOptions): Pr
     if (!ancestries.has(revision)) {
       onProgress({ status, hasCommit: undefined, isRolledOut: false });
       await source.findTip();
-      ancestries.set(revision, (await source.relate(commit, revision)) === "ancestor");
+      ancestries.set(revision, await isInHistory(source, commit, revision));
     }
     return ancestries.get(revision) === true;
   }
   const question = { commit, deadlineMs: clock.now() + timeoutMs, isAncestor };
   const poller = { clock, log, stack: setup.config.name };
   await pollCommit(poller, options, async () => checkCommit(setup, question));
+}
+
+/**
+ * Whether a commit is an ancestor of a revision. A Git server cannot look up an abbreviated id, so
+ * that is searched for among the revision's nearest ancestors.
+ * @throws {SourceError}
+ */
+export async function isInHistory(
+  source: SourcePort,
+  commit: string,
+  revision: string,
+): Promise<boolean> {
+  if (commit.length === 40) return (await source.relate(commit, revision)) === "ancestor";
+  const history = await source.readHistory?.(revision).catch(tolerate(SourceError, "lost-commit"));
+  return history?.commits.some(({ id }) => id.startsWith(commit)) === true;
 }
 
 /** Repeats `check` until it ends the wait. @throws {AgentError} if a retry would not fix the error. */
@@ -90,7 +107,7 @@ export async function checkCommit(
 ): Promise<WaitProgress> {
   const { status } = await readStoredStatus(setup, setup.config.name);
   async function includesCommit(revisions: readonly string[]): Promise<boolean> {
-    if (revisions.includes(commit)) return true;
+    if (revisions.some((each) => each.startsWith(commit))) return true;
     for (const revision of revisions) {
       if (revision !== "" && (await isAncestor(revision, status))) return true;
     }

@@ -44,6 +44,7 @@ import type { StatusReaderPort } from "../../ports/status-reader-port.ts";
 import { ScopedCluster } from "./access/scoped-cluster.ts";
 import { ConfiguredStacks } from "./configured-stacks.ts";
 import { LazyHealthRules } from "./health-rules.ts";
+import { stackPath } from "./page-paths.ts";
 import { compileToolRules, installerAllowRules } from "./tool-rules.ts";
 
 export interface StackPorts {
@@ -256,7 +257,7 @@ export function createSetup(
     clusterLabels: config.cluster.labels ?? {},
     pageUrl: config.agent.pageUrl ?? urlOfListener(config.agent.page),
     publicUrl: config.agent.pageUrl,
-    linkTo: (name) => config.agent.pageUrl && `${config.agent.pageUrl}/stacks/${name}`,
+    linkTo: (name) => config.agent.pageUrl && config.agent.pageUrl + stackPath(name),
     agentNamespace: config.agent.namespace,
     concurrency: config.agent.concurrency,
     version: options.version,

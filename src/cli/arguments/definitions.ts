@@ -73,7 +73,7 @@ function readId({ args: [id = ""] }: CommandLine): { readonly id: string } {
   return { id };
 }
 
-/** The commands, in the order of the help. The type `Command` is derived from what `read` returns. */
+/** The commands. The type `Command` is derived from what `read` returns. */
 export const COMMANDS = {
   run: { ...ON_STACK, description: "run the agent until it is stopped", options: [LOG_FORMAT] },
   sync: {
@@ -153,7 +153,7 @@ export const COMMANDS = {
     ...ON_STACK,
     description: "wait until a commit or a descendant of it is rolled out",
     options: [
-      ["--commit <id>", "the full SHA of the commit (required)"],
+      ["--commit <id>", "the SHA of the commit, 7 to 40 digits (required)"],
       ["--timeout <duration>", "maximum time to wait", "10m"],
     ],
     read: (line) => ({
@@ -373,6 +373,14 @@ export const COMMANDS = {
     argument: SECRET_ID,
     options: [["--dry-run", "only show which owner references would be removed"]],
     read: (line) => ({ ...readId(line), isDryRun: line.has("dryRun") }),
+  },
+  explain: {
+    description: "show what a configuration key, an annotation or a code means, and what to do",
+    argument: [
+      "[name...]",
+      "such as apply.manual, lockstep.dev/after or VersionBehind (default: list the names)",
+    ],
+    read: ({ args }) => ({ topic: args.length === 0 ? undefined : args.join(" ") }),
   },
   cluster: { description: "run only the embedded cluster, for kubectl, until it is stopped" },
   demo: {

@@ -1,4 +1,4 @@
-import { Command as Program } from "commander";
+import { Help, Command as Program } from "commander";
 import { DEFAULT_CONFIG } from "./command.ts";
 import { COMMANDS, type CommandDefinition, REPEATED } from "./definitions.ts";
 
@@ -15,6 +15,33 @@ export interface CapturedOutput {
  */
 const HELP_COLUMNS = 100;
 
+const DEFINITIONS = {
+  ...COMMANDS,
+  version: { description: "print the version" },
+  completion: {
+    description: "print a shell completion script",
+    argument: ["<shell>", "bash, zsh or fish"],
+  },
+} satisfies Record<string, CommandDefinition>;
+
+/** The headings of the help and their commands, in its order. A command that is not here does not exist. */
+const GROUPS: Readonly<Record<string, readonly (keyof typeof DEFINITIONS)[]>> = {
+  "Every day:": ["status", "plan", "sync", "wait", "history", "validate", "explain"],
+  "During an incident:": ["rollback", "suspend", "resume", "hotfix", "restart", "retry"],
+  "Look closer:": ["drift", "blame", "graph", "consumers", "fleet"],
+  "Change what Lockstep manages:": ["adopt", "release", "disown"],
+  "Set up:": ["init", "check", "install", "run", "login", "logout", "completion"],
+  "Try it without a cluster:": ["demo", "cluster"],
+  "About Lockstep:": ["version"],
+};
+
+/** Commander lists the options before the commands, but a reader looks for a command first. */
+function formatHelp(command: Program, help: Help): string {
+  const parts = Help.prototype.formatHelp.call(help, command, help).trimEnd().split("\n\n");
+  const options = parts.filter((part) => command.parent === null && part.startsWith("Options:"));
+  return `${[...parts.filter((part) => !options.includes(part)), ...options].join("\n\n")}\n`;
+}
+
 function collectRepeated(value: string, earlier: readonly string[] | undefined): readonly string[] {
   return [...(earlier ?? []), value];
 }
@@ -28,7 +55,6 @@ export function buildProgram(version: string, captured: CapturedOutput): Program
     .description("Syncs a Kubernetes cluster with a Git repository, in dependency order.")
     .version(version, "--version", "print the version")
     .helpOption("-h, --help", "print this help")
-    .helpCommand("help [command]", "print help for a command")
     .option("--config <file>", "path to the configuration file", DEFAULT_CONFIG)
     .option(
       "-o, --output <format>",
@@ -48,7 +74,7 @@ export function buildProgram(version: string, captured: CapturedOutput): Program
     )
     .option("--server <url>", "use the page of a running agent, instead of a file and a kubeconfig")
     .option("--ca-file <file>", "with --server, more CA certificates to trust")
-    .configureHelp({ showGlobalOptions: true })
+    .configureHelp({ showGlobalOptions: true, formatHelp })
     .configureOutput({
       writeOut: (text) => {
         captured.text += text;
@@ -62,13 +88,11 @@ export function buildProgram(version: string, captured: CapturedOutput): Program
     .hook("preSubcommand", (_program, command) => {
       captured.command = command;
     });
-  for (const [name, definition] of Object.entries(COMMANDS)) addCommand(program, name, definition);
-  addCommand(program, "version", { description: "print the version" });
-  addCommand(program, "completion", {
-    description: "print a shell completion script",
-    argument: ["<shell>", "bash, zsh or fish"],
-  });
-  return program;
+  for (const [heading, names] of Object.entries(GROUPS)) {
+    program.commandsGroup(heading);
+    for (const name of names) addCommand(program, name, DEFINITIONS[name]);
+  }
+  return program.helpCommand("help [command]", "print help for a command");
 }
 
 function addCommand(program: Program, name: string, definition: CommandDefinition): void {

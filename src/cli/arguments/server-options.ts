@@ -22,7 +22,9 @@ export const SERVER_COMMANDS = [
 
 /** These also serve to try out a change, so a configuration file comes before `LOCKSTEP_SERVER`. */
 const LOCAL_FIRST_COMMANDS: ReadonlySet<string> = new Set(["plan", "graph"]);
-const COMMANDS_WITHOUT_CONFIG: ReadonlySet<string> = new Set(["demo", "fleet", "init", "validate"]);
+const COMMANDS_WITHOUT_CONFIG: ReadonlySet<string> = new Set(
+  "demo explain fleet init validate".split(" "),
+);
 
 /** The options that name a file, a cluster or a repository, or run a pass in this process. */
 const LOCAL_OPTIONS = "config context kubeconfig agent ref path tokenEnv onePass from".split(" ");

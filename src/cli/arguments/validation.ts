@@ -29,7 +29,7 @@ export function findProblems(line: CommandLine, stack: string | undefined): read
     }),
     ...validateConfirmation(line, "confirmPrune", "whose deletions to confirm"),
     ...validateConfirmation(line, "confirmReset", "to apply"),
-    ...(line.name === "wait" ? validateCommit(line, "commit") : []),
+    ...(line.name === "wait" ? validateAwaitedCommit(line) : []),
     ...(namesTwoStacks ? line.exclude(["stack"], `the stack ${stack}`) : findConflicts(line)),
     ...validateAgent(line),
     ...line.check("until", {
@@ -83,10 +83,19 @@ function validateConfirmation(line: CommandLine, key: string, purpose: string): 
   });
 }
 
+function validateAwaitedCommit(line: CommandLine): readonly Problem[] {
+  const expected = "7 to 40 hex digits, as printed by git rev-parse HEAD";
+  if (!line.has("commit")) return [{ where: "--commit", what: "is missing", expected }];
+  return line.check("commit", {
+    noun: "commit SHA",
+    test: (value) => /^[0-9a-f]{7,40}$/i.test(value),
+    expected,
+  });
+}
+
 /** Requires a full SHA, because a Git server cannot look up an abbreviated one. */
-function validateCommit(line: CommandLine, key: string): readonly Problem[] {
+function validateFullCommit(line: CommandLine, key: string): readonly Problem[] {
   const expected = "40 hex digits, as printed by git rev-parse HEAD";
-  if (!line.has(key)) return [{ where: `--${key}`, what: "is missing", expected }];
   return line.check(key, {
     noun: "commit SHA",
     test: (value) => /^[0-9a-f]{40}$/i.test(value),
@@ -172,7 +181,7 @@ function findFleetConflicts(line: CommandLine): readonly Problem[] {
     ),
     ...line.excludeWith("serve", ["wait", "output"]),
     ...(line.has("wait")
-      ? validateCommit(line, "wait")
+      ? validateFullCommit(line, "wait")
       : line.reject(["timeout"], "needs --wait", "--wait <commit>")),
     ...(line.has("serve") ? [] : line.reject(["port"], "needs --serve", "--serve")),
     ...line.check("port", {

@@ -6,7 +6,7 @@ import { readHistory } from "../../agent/operations/history.ts";
 import { checkRollback, type RollbackProgress } from "../../agent/operations/rollback.ts";
 import { readStatusWithLiveness } from "../../agent/operations/status.ts";
 import { isSyncFinished, withLocalErrors } from "../../agent/operations/sync.ts";
-import { checkCommit, type WaitProgress } from "../../agent/operations/wait.ts";
+import { checkCommit, isInHistory, type WaitProgress } from "../../agent/operations/wait.ts";
 import { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { StackSetup } from "../../agent/runtime/setup.ts";
 import { withDeadline } from "../../agent/runtime/timers.ts";
@@ -47,7 +47,7 @@ const LIMITS = {
 } as const;
 
 const flag = z.stringbool().default(false);
-const commitSha = z.string().regex(/^[\da-f]{40}$/);
+const commitSha = z.string().regex(/^[\da-f]{7,40}$/);
 const parametersSchema = z.object({
   namespace: z.string().optional(),
   command: z.string().default(""),
@@ -295,7 +295,7 @@ const QUERIES: {
         const source = setup.openOtherSource(setup.config);
         try {
           await source.findTip();
-          ancestries.set(key, (await source.relate(commit, revision)) === "ancestor");
+          ancestries.set(key, await isInHistory(source, commit, revision));
         } finally {
           await source.close();
         }

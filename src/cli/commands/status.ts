@@ -10,6 +10,7 @@ import { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withLaggingChildren } from "../../core/report/status/children.ts";
+import { REASONS, reasonInfo } from "../../core/rollout/reasons.ts";
 import type { CommandRun, Invocation, InvocationOf } from "../invocation/invocation.ts";
 import { showDocument } from "../output/document.ts";
 import { chooseExitCode } from "../output/exit-code.ts";
@@ -54,17 +55,31 @@ export function printStatuses(
   // `watch` (whether an agent keeps the status current) is set only if an agent has stored a
   // status.
   const hint = stacks.every(({ watch }) => watch === undefined) ? NO_STATUS_HINT : "";
-  showDocument(
-    command,
-    { stacks },
-    context,
-    (document, view) => renderStatusOrOverview(document, view, command.stack) + hint,
-  );
+  showDocument(command, { stacks }, context, (document, view) => {
+    const text = renderStatusOrOverview(document, view, command.stack);
+    return text + hint + suggestExplain(stacks, text);
+  });
   // A stack that is off stores no status once it is released, which must not fail the others.
   const judged = stacks.filter(
     ({ name, watch }) => watch !== undefined || !offNames.includes(name),
   );
   return chooseExitCode({ stacks: judged.length > 0 ? judged : stacks });
+}
+
+/** One line about the first printed reason code that a rollout does not clear by itself, if there is one. */
+function suggestExplain(stacks: readonly StackStatus[], text: string): string {
+  const codes = stacks.flatMap(({ objects }) =>
+    objects.flatMap(({ blockers }) => blockers.map(({ reason }) => reason)),
+  );
+  const code = [...new Set(codes)].find(
+    (each) => Object.hasOwn(REASONS, each) && needsAttention(each) && text.includes(`(${each}`),
+  );
+  return code === undefined ? "" : `what to do: lockstep explain ${code}\n`;
+}
+
+function needsAttention(code: string): boolean {
+  const { endsBy, failsPreview } = reasonInfo(code);
+  return endsBy === "user" || failsPreview !== "never";
 }
 
 /** The stored statuses of the selected stacks, each after its parent. @throws {ClusterError} */

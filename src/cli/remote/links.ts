@@ -1,3 +1,4 @@
+import { objectLogPath, stackPath } from "../../agent/runtime/page-paths.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { createObjectNamer } from "../../core/report/messages/objects.ts";
@@ -7,17 +8,13 @@ import { printable } from "../terminal/line.ts";
 
 const LOG_LINKS_MAX = 10;
 
-function stackUrl(url: string, stack: string): string {
-  return `${url}/stacks/${encodeURIComponent(stack)}`;
-}
-
 /** The error for a command that needs a configuration, and has only `LOCKSTEP_SERVER`. */
 export function explainLocalOnly(
   { config, name, stack }: CommandOptions & { readonly name: string },
   { url }: PageAddress,
 ): Problem {
-  const tab = name === "drift" || name === "adopt" ? "?tab=drift" : "";
-  const page = stack === undefined ? `${url}/` : stackUrl(url, stack) + tab;
+  const tab = name === "drift" || name === "adopt" ? "drift" : undefined;
+  const page = url + (stack === undefined ? "/" : stackPath(stack, tab));
   return {
     where: "LOCKSTEP_SERVER",
     what: `${name} does not work with a server, and there is no ${config}; the page is at ${page}`,
@@ -30,7 +27,7 @@ export function renderLogLinks(stacks: readonly StackStatus[], url: string): str
   const lines = stacks.flatMap((stack) => {
     const failing = stack.objects.filter(({ cause }) => (cause?.pod ?? "") !== "");
     return failing.slice(0, LOG_LINKS_MAX).map(({ id }) => {
-      const link = `${stackUrl(url, stack.name)}/log?${new URLSearchParams({ id }).toString()}`;
+      const link = url + objectLogPath(stack.name, id);
       return `${printable(`log of ${createObjectNamer(stack)(id)}: ${link}`)}\n`;
     });
   });

@@ -40,7 +40,7 @@ interface Reason {
   readonly message: Message;
 }
 
-/** The row of a code in docs/reference/reason-codes.md, which `npm run docs` generates. */
+/** What `lockstep explain` prints for a code, and its row in docs/reference/reason-codes.md. */
 interface Documentation {
   readonly cause: string;
   readonly nextStep: string;

@@ -1,3 +1,4 @@
+import { stackPath } from "../../agent/runtime/page-paths.ts";
 import type { Action } from "../../core/config/access/verbs.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
@@ -15,7 +16,7 @@ import { canHotfix, labelOf, listRestartable } from "../views/actions.ts";
 import { commitLink } from "../views/forge-links.ts";
 import { renderHeader } from "../views/header.ts";
 import { htmlReply } from "../views/reply.ts";
-import { stackLink, stackPath } from "../views/route.ts";
+import { stackLink } from "../views/route.ts";
 
 const EFFECTS: Readonly<Record<Action, string>> = {
   sync: "Applies the newest commit now.",

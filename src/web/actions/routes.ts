@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { stackPath } from "../../agent/runtime/page-paths.ts";
 import { ACTION_VERBS, type Action, verbOf } from "../../core/config/access/verbs.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import { parseJson } from "../../core/model/object/json.ts";
@@ -9,7 +10,6 @@ import { denyRight } from "../access/guard.ts";
 import { jsonResponse, redirect, type WebResponse } from "../http/response.ts";
 import { onStack, type RouteEntry, type Visit } from "../http/route-table.ts";
 import { errorReply, wantsHtml } from "../views/reply.ts";
-import { stackPath } from "../views/route.ts";
 import { showActionForm } from "./form.ts";
 
 const REVIEWED_OBJECTS_MAX = 50;

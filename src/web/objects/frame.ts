@@ -1,3 +1,4 @@
+import { objectLogPath, objectPath } from "../../agent/runtime/page-paths.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import type { Inspection, PodSummary } from "../../core/report/inspection.ts";
@@ -14,7 +15,7 @@ import { badge } from "../views/badge.ts";
 import { renderHeader } from "../views/header.ts";
 import { countReady } from "../views/pods.ts";
 import { htmlReply } from "../views/reply.ts";
-import { objectLogPath, objectPath, stackLink } from "../views/route.ts";
+import { stackLink } from "../views/route.ts";
 
 export interface FoundObject {
   readonly stack: PageStack;

@@ -1,3 +1,4 @@
+import { stackPath } from "../../agent/runtime/page-paths.ts";
 import {
   byUrgency,
   LOG_LIMITS,
@@ -7,7 +8,6 @@ import {
 import { type ElementContent, element, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
 import type { Visit } from "../http/route-table.ts";
-import { stackPath } from "../views/route.ts";
 import { type FoundObject, findReadable } from "./frame.ts";
 
 const FILTER_LENGTH_MAX = 200;

@@ -1,3 +1,4 @@
+import { objectPath } from "../../agent/runtime/page-paths.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import { diffLines } from "../../core/report/diff/lines.ts";
 import type { Inspection } from "../../core/report/inspection.ts";
@@ -8,7 +9,6 @@ import { html } from "../html/tags.ts";
 import type { Reply, Visit } from "../http/route-table.ts";
 import { appearanceOf } from "../views/appearance.ts";
 import { renderDetails, renderNotes } from "../views/card.ts";
-import { objectPath } from "../views/route.ts";
 import { createStackContext, findIncomingEdges } from "../views/stack-context.ts";
 import {
   explainDenial,

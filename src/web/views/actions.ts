@@ -1,3 +1,4 @@
+import { stackPath } from "../../agent/runtime/page-paths.ts";
 import type { Action, ActionVerb } from "../../core/config/access/verbs.ts";
 import { ROLLING_KINDS } from "../../core/model/object/kind-family.ts";
 import { hasRollbackTarget, parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
@@ -13,7 +14,7 @@ import type { PageStack } from "../../core/report/page-document.ts";
 import { ago, elementId, entryDetails, entryElement } from "../html/elements.ts";
 import type { ElementContent, PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
-import { stackLink, stackPath } from "./route.ts";
+import { stackLink } from "./route.ts";
 
 const ACTION_LABELS: Readonly<Record<Action, string>> = {
   sync: "Sync",

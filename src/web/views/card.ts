@@ -1,3 +1,4 @@
+import { objectPath } from "../../agent/runtime/page-paths.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
 import { diffLines } from "../../core/report/diff/lines.ts";
 import type {
@@ -18,7 +19,6 @@ import { html } from "../html/tags.ts";
 import { appearanceOf } from "./appearance.ts";
 import { commitLink } from "./forge-links.ts";
 import { countReady, renderPodTree } from "./pods.ts";
-import { objectPath } from "./route.ts";
 import { type EdgeView, objectLink, type StackContext } from "./stack-context.ts";
 
 /** The most entries in a card's "Depends on" or "Required by" list. */

@@ -1,3 +1,4 @@
+import { objectLogPath, objectPath } from "../../agent/runtime/page-paths.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import type { CommitStage, Deadline } from "../../core/report/commits/progress.ts";
 import type { CommitPromotion } from "../../core/report/commits/promotion.ts";
@@ -16,7 +17,7 @@ import { commitAppearance } from "./commit-rows.ts";
 import { commitLink } from "./forge-links.ts";
 import { fact, renderHeader } from "./header.ts";
 import { describePromotion } from "./promotion.ts";
-import { objectLogPath, objectPath, stackLink } from "./route.ts";
+import { stackLink } from "./route.ts";
 import { renderListing } from "./stack-list.ts";
 
 /** The most stacks that are listed, and the most versions and checks of each. */

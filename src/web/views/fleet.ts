@@ -1,3 +1,4 @@
+import { stackPath } from "../../agent/runtime/page-paths.ts";
 import type { FleetCluster, FleetDocument, FleetState } from "../../core/report/fleet/fleet.ts";
 import {
   type FleetCell,
@@ -13,7 +14,6 @@ import { html } from "../html/tags.ts";
 import { GROUP_STYLES } from "./badge.ts";
 import { renderHeader } from "./header.ts";
 import { withTimeLeft } from "./promotion.ts";
-import { stackPath } from "./route.ts";
 
 /** The most rows of a table. `lockstep fleet` has all. */
 const ROWS_MAX = 1_000;

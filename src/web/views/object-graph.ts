@@ -1,3 +1,4 @@
+import { objectPath } from "../../agent/runtime/page-paths.ts";
 import { sortedUnique } from "../../core/model/base/collections.ts";
 import { haveSameItems, memoize } from "../../core/model/base/memoize.ts";
 import { mayDeclareVersion } from "../../core/model/object/kind-family.ts";
@@ -12,7 +13,7 @@ import type { Outline } from "../graph/outline.ts";
 import type { GraphTone, Look, States } from "../graph/scene.ts";
 import type { PageNode } from "../html/node.ts";
 import { appearanceOf, type ObjectGroup } from "./appearance.ts";
-import { graphPath, objectPath } from "./route.ts";
+import { graphPath } from "./route.ts";
 import { findRelations, gateOf } from "./stack-relations.ts";
 import { describeChange } from "./workloads.ts";
 

@@ -1,3 +1,4 @@
+import { stackPath } from "../../agent/runtime/page-paths.ts";
 import { isCommitReference } from "../../core/report/messages/forge-urls.ts";
 import { STACK_GROUPS, type StackGroup } from "../../core/report/verdict/effects.ts";
 import type { PageNode } from "../html/node.ts";
@@ -65,12 +66,6 @@ export function wordsOf(query: string): readonly string[] {
   return [...new Set(query.toLowerCase().split(/\s+/))].filter((word) => word !== "");
 }
 
-export function stackPath(name: string, tab?: string): string {
-  // `encodeURIComponent` throws on a lone surrogate.
-  const path = `/stacks/${encodeURIComponent(name.replaceAll(/\p{Cs}/gu, "\uFFFD"))}`;
-  return tab === undefined ? path : `${path}?tab=${tab}`;
-}
-
 /** The graph of a stack's objects, or else that of all stacks. */
 export function graphPath(focus?: string, stack?: string): string {
   const path = stack === undefined ? "/graph" : stackPath(stack, "graph");
@@ -84,19 +79,6 @@ export function showsGraph(route: Route): boolean {
 
 export function stackLink(name: string): PageNode {
   return html.a({ href: stackPath(name) }, name);
-}
-
-export function objectPath(stack: string, id: string): string {
-  return `${stackPath(stack)}/object?${new URLSearchParams({ id }).toString()}`;
-}
-
-/** The log of all pods of an object. */
-export function objectLogPath(
-  stack: string,
-  id: string,
-  choice: Readonly<Record<string, string>> = {},
-): string {
-  return `${stackPath(stack)}/log?${new URLSearchParams({ id, ...choice }).toString()}`;
 }
 
 export function groupPath(group: StackGroup | undefined, page = 1): string {

@@ -1,3 +1,4 @@
+import { stackPath } from "../../agent/runtime/page-paths.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { countText } from "../../core/model/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
@@ -12,7 +13,7 @@ import { type ElementContent, joinWithSpaces, type PageNode } from "../html/node
 import { html } from "../html/tags.ts";
 import { type Appearance, appearanceOf } from "./appearance.ts";
 import { renderFoundCommits } from "./commit-rows.ts";
-import { QUERY_LENGTH_MAX, stackLink, stackPath, wordsOf } from "./route.ts";
+import { QUERY_LENGTH_MAX, stackLink, wordsOf } from "./route.ts";
 import { renderExcerpt, renderStackRows } from "./stack-list.ts";
 
 /** The most results that are listed. */

@@ -1,3 +1,4 @@
+import { stackPath } from "../../agent/runtime/page-paths.ts";
 import { addTo } from "../../core/model/base/group-by.ts";
 import { type Memos, once } from "../../core/model/base/memoize.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
@@ -6,7 +7,6 @@ import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId } from "../html/elements.ts";
 import { type ElementContent, element, joinWith } from "../html/node.ts";
 import { html } from "../html/tags.ts";
-import { stackPath } from "./route.ts";
 
 /** A dependency, as seen from one of its two objects. `id` is the other object. */
 export interface EdgeView {

@@ -1,3 +1,4 @@
+import { stackPath } from "../../agent/runtime/page-paths.ts";
 import { findReachable, sortedUnique } from "../../core/model/base/collections.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import { compareText, countText, shortCommit } from "../../core/model/base/text.ts";
@@ -13,7 +14,7 @@ import { joinFirst } from "../html/elements.ts";
 import type { ElementContent } from "../html/node.ts";
 import { stackAppearance } from "./badge.ts";
 import { fact, renderHeader } from "./header.ts";
-import { graphPath, stackLink, stackPath } from "./route.ts";
+import { graphPath, stackLink } from "./route.ts";
 import { findRelations, gateOf, type Relations } from "./stack-relations.ts";
 import { listVersions } from "./workloads.ts";
 

@@ -1,3 +1,4 @@
+import { stackPath } from "../../agent/runtime/page-paths.ts";
 import type { Memos } from "../../core/model/base/memoize.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isOpenDrift } from "../../core/report/documents/status-predicates.ts";
@@ -11,7 +12,6 @@ import { renderDiagnostics } from "./diagnostics.ts";
 import { listWarnings, renderDrifts, renderProgress, renderRestarts } from "./findings.ts";
 import { renderObjectGraph } from "./object-graph.ts";
 import { renderRollouts } from "./rollouts.ts";
-import { stackPath } from "./route.ts";
 import type { StackContext } from "./stack-context.ts";
 import { renderNeighbours } from "./stack-graph.ts";
 

@@ -2,6 +2,12 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { z } from "zod";
+import {
+  describeDefault,
+  flattenKeys,
+  readConfigKeys,
+  writtenDefault,
+} from "../../../src/cli/explain/keys.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { configFileSchema } from "../../../src/core/config/schema/schema.ts";
 import { formatJson } from "../../support/documents/format-json.ts";
@@ -28,7 +34,10 @@ const TABLES = Object.entries({
   reports: /^reports\./,
   stack: /^/,
 });
-const FIELDS = listFields(configFileSchema, "");
+/** The keys that hold values, as in `stacks[].source.url`, and the sections that have a description. */
+const FIELDS = flattenKeys(readConfigKeys())
+  .filter(({ keys, schema }) => keys.length === 0 || schema.description !== undefined)
+  .map(({ name, schema }) => [name, schema] as const);
 const SCHEMA = z.toJSONSchema(configFileSchema, {
   io: "input",
   target: "draft-7",
@@ -63,7 +72,7 @@ test("the reference is up to date (npm run docs)", async () => {
   const parts = TABLES.map(([name]) => {
     const rows = FIELDS.filter(([key]) => tableOf(key) === name).map(([key, field]) => [
       `\`${key}\``,
-      defaultCell(field),
+      describeDefault(field),
       field.description ?? "",
     ]);
     return [name, table(["Key", "Default", "Description"], rows)] as const;
@@ -118,45 +127,6 @@ function completeExample(code: string): object {
   return { cluster: { name: "demo", connect: "embedded" }, ...config, stacks };
 }
 
-/** The keys that hold values, as in `stacks[].source.url`, and the sections that have a description. */
-function listFields(schema: z.ZodType, key: string): [string, z.ZodType][] {
-  const inner = unwrap(schema);
-  const isList = inner instanceof z.ZodArray;
-  const section = isList ? inner.element : inner;
-  if (!(section instanceof z.ZodObject)) return [[key, schema]];
-  const prefix = key === "" ? "" : `${key}${isList ? "[]" : ""}.`;
-  const fields = Object.entries<z.ZodType>(section.shape).flatMap(([name, field]) =>
-    listFields(field, `${prefix}${name}`),
-  );
-  return schema.description === undefined ? fields : [[key, schema], ...fields];
-}
-
-function unwrap(schema: z.core.$ZodType): z.core.$ZodType {
-  if (schema instanceof z.ZodPipe && schema.in instanceof z.ZodObject) return schema.in;
-  const isWrapper =
-    schema instanceof z.ZodOptional ||
-    schema instanceof z.ZodDefault ||
-    schema instanceof z.ZodPrefault;
-  return isWrapper ? unwrap(schema.unwrap()) : schema;
-}
-
-/**
- * A field's default as a user would write it. If parsing converts the value, as with `10m`, the
- * schema must declare it with `prefault`, because `default` holds the converted value.
- */
-function writtenDefault(field: z.ZodType): unknown {
-  return field instanceof z.ZodDefault || field instanceof z.ZodPrefault
-    ? field.def.defaultValue
-    : undefined;
-}
-
 function tableOf(key: string): string | undefined {
   return TABLES.find(([, keys]) => keys.test(key.replace("stacks[].", "")))?.[0];
-}
-
-function defaultCell(field: z.ZodType): string {
-  const value = writtenDefault(field);
-  if (value === undefined) return field.safeParse(undefined).success ? "" : "required";
-  if (Array.isArray(value)) return `\`[${value.join(", ")}]\``;
-  return `\`${typeof value === "string" ? value : JSON.stringify(value)}\``;
 }

@@ -1,19 +1,11 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { PROTECTION_NAMES } from "../../../src/cli/explain/annotations.ts";
 import { PROTECTIONS } from "../../../src/core/catalogue/protections/protections.ts";
 import { table, withGeneratedParts } from "./generated-parts.ts";
 import { ROOT } from "./manual.ts";
 
 const PAGE = "docs/reference/protections.md";
-
-const EFFECTS = {
-  keep: "Do not delete",
-  confirm: "Ask first",
-  "create-once": "Create once",
-  "hands-off": "Do not touch",
-  unmanaged: "Do not manage",
-  unsupported: "Unsupported",
-} as const;
 
 const COMPARISONS = {
   exact: "exact",
@@ -29,7 +21,7 @@ test("the protections of other tools are up to date (npm run docs)", async () =>
     ["Annotation", "Meaning", "Value", "Tool"],
     PROTECTIONS.map(({ tool, key, value, comparison, isAlsoLabel, effect, source }) => [
       value === "" ? `\`${key}\`` : `\`${key}: ${value}\``,
-      EFFECTS[effect],
+      PROTECTION_NAMES[effect],
       `${COMPARISONS[comparison]}${isAlsoLabel ? "; also as a label" : ""}`,
       `[${tool}](${source})`,
     ]),

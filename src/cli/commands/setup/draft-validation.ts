@@ -86,6 +86,6 @@ function adviseExclusion({ cannotRun }: Applications, tool: ToolName): readonly 
   const { title } = TOOLS[tool];
   return [
     [`what cannot run can stay with ${title}: set children.exclude: [${entries}],`],
-    [`  keep ${title} running, and suspend its other applications, as docs/migration.md shows`],
+    [`  keep ${title} running, and suspend its other applications without deleting them`],
   ];
 }

@@ -60,7 +60,7 @@ export function renderDraft(cluster: ClusterDraft, stacks: readonly StackDraft[]
     );
   });
   const text = [
-    "# Test this file with lockstep check. docs/reference/configuration.md lists every key.\n",
+    "# Test this file with lockstep check. lockstep explain stacks lists the keys of a stack.\n",
     stringifyConfig({ cluster: { name, connect: "kubeconfig", ...cluster } }, yamlOptions),
     "stacks:\n",
     ...entries,

@@ -71,9 +71,15 @@ const oidc = section({
   caFile: plainString.optional().describe("PEM file with more CA certificates for the provider."),
   scopes: z.array(plainString).default(["profile", "email"]).describe("Scopes besides `openid`."),
   usernameClaim: plainString.default("sub").describe("Claim with the user's name."),
-  usernamePrefix: z.string().default("oidc:").describe("Prefix of that name in role bindings."),
+  usernamePrefix: z
+    .string()
+    .default("oidc:")
+    .describe("Prefix of the user's name in role bindings."),
   groupsClaim: plainString.default("groups").describe("Claim with the user's groups."),
-  groupsPrefix: z.string().default("oidc:").describe("Prefix of those groups in role bindings."),
+  groupsPrefix: z
+    .string()
+    .default("oidc:")
+    .describe("Prefix of the user's groups in role bindings."),
   sessionLength: text(checkDuration("1m", "24h"))
     .optional()
     .describe(

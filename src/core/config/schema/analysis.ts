@@ -57,11 +57,11 @@ function analysisOf(adapt: (check: TextCheck) => TextCheck) {
     secretRef,
   }).refine(hasNoPlainCredentials, PLAIN_CREDENTIALS);
   const check = section({
-    name: dnsLabel.describe("A unique name. A stack may have 20 checks."),
+    name: dnsLabel.describe("Unique name of the check. A stack may have 20 checks."),
     object: text(adapt(checkObject))
       .optional()
       .describe(
-        "The object that it judges, as `Kind[.group]/[namespace/]name`. If omitted, the whole stack.",
+        "The object that the check judges, as `Kind[.group]/[namespace/]name`. If omitted, the whole stack.",
       ),
     every: text(checkDuration("1s", "1h"))
       .prefault("30s")
@@ -95,8 +95,12 @@ export const childGatesConfig = boundedList(
     stacks: namePatterns.describe(
       "Names of the stacks below this one that get the entry, with `*` as a wildcard and `!` to exclude. If omitted, all. Up to 50 entries.",
     ),
-    namespaces: namePatterns.describe("The same for their `namespace`. Both must match."),
-    stableFor: stableForConfig.describe("Their `gates.stableFor`, unless they declare one."),
+    namespaces: namePatterns.describe(
+      "Like `stacks`, for the children's `namespace`. Both must match.",
+    ),
+    stableFor: stableForConfig.describe(
+      "The `gates.stableFor` of the selected children, unless they declare one.",
+    ),
     analysis: analysisOf(allowPlaceholders).optional(),
   }),
   CHILD_GATES_MAX,

@@ -25,8 +25,8 @@ export const directoryConfig = section({
 export const namespaceMetadataConfig = section({
   labels: stringMap
     .optional()
-    .describe("Labels of that namespace. The stack then owns it, but never deletes it."),
-  annotations: stringMap.optional().describe("Annotations of that namespace."),
+    .describe("Labels of the stack's `namespace`. The stack then owns it, but never deletes it."),
+  annotations: stringMap.optional().describe("Annotations of the stack's `namespace`."),
 });
 
 /** `cluster.argocd`. */
@@ -57,9 +57,11 @@ export const projectConfig = section({
     "Namespace that Argo CD is installed in. It reads projects only from there.",
   ),
   namespaces: patterns.describe("Globs of the permitted namespaces. A leading `!` negates."),
-  deniedNamespaces: patterns.describe("Exceptions to them."),
+  deniedNamespaces: patterns.describe("Exceptions to `namespaces`."),
   kinds: patterns.describe("Globs of the permitted namespaced kinds, as `group/kind`."),
-  deniedKinds: patterns.describe("Exceptions to them."),
-  clusterKinds: patterns.describe("The same for cluster-scoped kinds, or `group/kind/name`."),
-  deniedClusterKinds: patterns.describe("Exceptions to them."),
+  deniedKinds: patterns.describe("Exceptions to `kinds`."),
+  clusterKinds: patterns.describe(
+    "Globs of the permitted cluster-scoped kinds, as `group/kind` or `group/kind/name`.",
+  ),
+  deniedClusterKinds: patterns.describe("Exceptions to `clusterKinds`."),
 });

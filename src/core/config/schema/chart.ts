@@ -25,10 +25,10 @@ export const chartConfig = section({
   repository: text(checkRepository).describe(
     "`https://`, `oci://` or `git+` URL of a published chart's repository.",
   ),
-  name: text(STRING_CHECKS.folder).describe("Name of that chart, or its folder in Git."),
+  name: text(STRING_CHECKS.folder).describe("Name of the chart, or its folder in Git."),
   version: text(checkVersion)
     .optional()
-    .describe("Its version, a range, a tag or a Git revision. Required without `digest`."),
+    .describe("The chart's version, a range, a tag or a Git revision. Required without `digest`."),
   digest: text(checkDigest)
     .optional()
     .describe("Digest of the chart's manifest in a registry. It overrides `version`."),

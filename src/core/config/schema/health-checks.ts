@@ -9,12 +9,12 @@ const healthCheck = section({
   stack: stackName.optional().describe("Instead of an object, a stack that must have rolled out."),
   apiVersion: text(checkApiVersion)
     .optional()
-    .describe("Its API version; `v1` if omitted. Only the group matters."),
+    .describe("The object's API version; `v1` if omitted. Only the group matters."),
   kind: kindName
     .optional()
     .describe("Kind of an object that must be ready for the stack to count as rolled out."),
-  namespace: dnsLabel.optional().describe("Its namespace, if not the stack's."),
-  name: text(checkNamePattern).optional().describe("Its name."),
+  namespace: dnsLabel.optional().describe("The object's namespace, if not the stack's."),
+  name: text(checkNamePattern).optional().describe("The object's name."),
 }).refine(
   ({ stack, ...object }) =>
     stack === undefined

@@ -29,12 +29,12 @@ const expression = text(keepOriginalString(checkExpression));
 /** An entry of `ownership.autoscalers`: a kind of autoscaler, and the fields that it manages. */
 export const autoscalerConfig = section({
   kind: kindName.describe("Kind of an autoscaler. Replaces the built-in entry for it."),
-  version: dnsLabel.describe("Its API version, without the group."),
-  target: kindName.describe("Kind that it scales, in its own namespace."),
-  targetName: field.describe("Its field that names the target."),
+  version: dnsLabel.describe("The autoscaler's API version, without the group."),
+  target: kindName.describe("Kind that the autoscaler scales, in its own namespace."),
+  targetName: field.describe("The autoscaler's field that names the target."),
   policies: field
     .optional()
-    .describe("Its list of policies. If unset, the autoscaler is the policy."),
+    .describe("The autoscaler's list of policies. If unset, the autoscaler is the policy."),
   items: text(keepOriginalString(checkDottedPath))
     .optional()
     .describe("The target's list of named items. If unset, the target is the item."),
@@ -64,7 +64,7 @@ export const recreateConfig = section({
     .describe("Expression that is true when the live object is safe to delete."),
   reason: plainString
     .default("apply.neverRecreate lists its kind")
-    .describe("Shown in the status."),
+    .describe("Why the kind is not recreated, for the status."),
 });
 
 /** An entry of `external.endpoints`: where a service outside the cluster reports its version. */
@@ -72,7 +72,9 @@ export const endpointConfig = section({
   kind: kindName.describe(
     "Target kind of an association. Replaces the built-in entry for that kind.",
   ),
-  path: text(checkUrlPath).describe("Appended to the URL in the Secret."),
+  path: text(checkUrlPath).describe(
+    "Path that reports the version. It is appended to the URL in the Secret.",
+  ),
   version: field.describe("Field of the JSON response that holds the version, as in `1.2.3`."),
   serverless: expression
     .optional()

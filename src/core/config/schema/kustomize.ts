@@ -19,20 +19,20 @@ export const patch = section({
   patch: text(checkPatch).describe("Strategic merge or JSON patch, as text."),
   target: section({
     group: z.string().optional().describe("API group of the objects to patch."),
-    version: optionalString.describe("Their API version."),
-    kind: optionalString.describe("Their kind."),
-    name: optionalString.describe("Their name, as a regular expression."),
-    namespace: optionalString.describe("Their namespace."),
-    labelSelector: optionalString.describe("Selector for their labels."),
-    annotationSelector: optionalString.describe("Selector for their annotations."),
+    version: optionalString.describe("API version of the objects to patch."),
+    kind: optionalString.describe("Kind of the objects to patch."),
+    name: optionalString.describe("Name of the objects to patch, as a regular expression."),
+    namespace: optionalString.describe("Namespace of the objects to patch."),
+    labelSelector: optionalString.describe("Label selector for the objects to patch."),
+    annotationSelector: optionalString.describe("Annotation selector for the objects to patch."),
   }).optional(),
 });
 
 export const image = section({
   name: plainString.describe("Image to change."),
-  newName: optionalString.describe("Its new name."),
-  newTag: optionalString.describe("Its new tag."),
-  digest: optionalString.describe("Its new digest."),
+  newName: optionalString.describe("The image's new name."),
+  newTag: optionalString.describe("The image's new tag."),
+  digest: optionalString.describe("The image's new digest."),
 });
 
 export function entries<Item extends z.ZodType>(item: Item): z.ZodArray<Item> {
@@ -46,13 +46,15 @@ const patchOptions = section({
 
 const labels = section({
   pairs: stringMap.describe("Labels for every object."),
-  includeSelectors: optionalFlag.describe("If true, also for selectors and pod templates."),
-  includeTemplates: optionalFlag.describe("If true, also for pod templates."),
+  includeSelectors: optionalFlag.describe(
+    "If true, the labels also go into selectors and pod templates.",
+  ),
+  includeTemplates: optionalFlag.describe("If true, the labels also go into pod templates."),
 });
 
 const replicas = section({
   name: plainString.describe("Name of a workload."),
-  count: wholeNumber({ min: 0, max: 2 ** 31 - 1 }).describe("Its number of replicas."),
+  count: wholeNumber({ min: 0, max: 2 ** 31 - 1 }).describe("The workload's number of replicas."),
 });
 
 /** `stacks[].kustomize`. */

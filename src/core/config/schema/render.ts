@@ -33,7 +33,9 @@ export const helmRenderKeys = {
   parameters: entries(
     section({
       name: plainString.describe("Path of a value for `helm --set`. It overrides `values`."),
-      value: parameterValue.describe("Its value, in the syntax of `--set`: escape commas."),
+      value: parameterValue.describe(
+        "The parameter's value, in the syntax of `--set`: escape commas.",
+      ),
       forceString: optionalFlag.describe("If true, uses `--set-string`."),
     }),
   ).optional(),
@@ -41,7 +43,7 @@ export const helmRenderKeys = {
   fileParameters: entries(
     section({
       name: text(checkFileParameter).describe("Path of a value for `helm --set-file`."),
-      path: plainString.describe("File with its text, written as in `valuesFiles`."),
+      path: plainString.describe("File with the value's text, written as in `valuesFiles`."),
     }),
   ).optional(),
   postRenderers: entries(
@@ -59,7 +61,9 @@ export const helmRenderKeys = {
     install: crdPolicy
       .optional()
       .describe("`create`, `replace` or `skip`: the policy for `crds/` in the first revision."),
-    upgrade: crdPolicy.optional().describe("The same for later revisions."),
+    upgrade: crdPolicy
+      .optional()
+      .describe("The policy for `crds/` in every revision after the first."),
     serverSide: optionalFlag.describe(
       "If true, a HelmRelease updates CRDs even after a client-side revision of Helm.",
     ),
@@ -161,7 +165,9 @@ export const commonMetadataConfig = section({
   labels: stringMap
     .optional()
     .describe("Labels for every object except a chart's `crds/`. Pod templates do not get them."),
-  annotations: stringMap.optional().describe("Annotations for the same objects."),
+  annotations: stringMap
+    .optional()
+    .describe("Annotations for every object except a chart's `crds/`."),
 });
 
 /**

@@ -20,7 +20,7 @@ export const onFailureConfig = section({
   after: text(checkDuration("0s", "24h"))
     .optional()
     .describe(
-      "How long an object must be stalled before either happens, 0s to 24h. 2m unless set or inherited.",
+      "How long an object must be stalled before the rollback or pull request, 0s to 24h. 2m unless set or inherited.",
     ),
   within: text(checkDuration("0s", "24h"))
     .optional()
@@ -40,8 +40,10 @@ export const windowsConfig = boundedList(
     schedule: text((written) => {
       const parsed = parseWindowSchedule(written);
       return parsed.ok ? { ok: true, value: parsed.value.text } : parsed;
-    }).describe("Its start, as five cron fields."),
-    duration: text(checkWindowDuration).describe("Its length on the local clock, 1s to 366d."),
+    }).describe("The window's start, as five cron fields."),
+    duration: text(checkWindowDuration).describe(
+      "The window's length on the local clock, 1s to 366d.",
+    ),
     timeZone: text(checkTimeZone)
       .optional()
       .describe("An IANA name, such as `Europe/Berlin`. UTC if not set."),
@@ -53,7 +55,7 @@ export const windowsConfig = boundedList(
       ),
     group: text(STRING_CHECKS.plain)
       .optional()
-      .describe("A name. Each group of allow windows must have an active one."),
+      .describe("Name of the window's group. Each group of allow windows must have an active one."),
   }),
   50,
   "at most fifty windows",

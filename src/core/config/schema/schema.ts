@@ -182,13 +182,16 @@ const ownership = section({
           .enum(["Apply", "Update"])
           .optional()
           .describe("`Apply` or `Update`. If unset, both."),
-        kinds: z.array(kindName).default([]).describe("Kinds that it may change. Empty means all."),
+        kinds: z
+          .array(kindName)
+          .default([])
+          .describe("Kinds that the manager may change. Empty means all."),
         paths: z
           .array(pathPattern)
           .default([])
-          .describe("Paths that it may change. Empty means all."),
+          .describe("Paths that the manager may change. Empty means all."),
         addsOnly: optionalFlag.describe(
-          "If `true`, it may add fields, but not change values that Git sets.",
+          "If `true`, the manager may add fields, but not change values that Git sets.",
         ),
         annotation: optionalString.describe(
           "Limits the rule to objects that have this annotation in Git.",
@@ -196,7 +199,7 @@ const ownership = section({
         marker: optionalString.describe(
           "Applies the rule only while the manager owns this live annotation.",
         ),
-        reason: optionalString.describe("Shown by `lockstep blame`."),
+        reason: optionalString.describe("Why the manager is allowed, for `lockstep blame`."),
       }),
     )
     .default([]),
@@ -279,7 +282,7 @@ const secrets = section({
     .array(
       section({
         kind: kindName.describe("Custom kind to restart. One entry per kind."),
-        path: text(checkDottedPath).describe("Field that holds its pod template."),
+        path: text(checkDottedPath).describe("Field that holds the kind's pod template."),
       }),
     )
     .default([]),
@@ -321,15 +324,15 @@ const secrets = section({
 const WAVE_CLUSTER_FORMAT = "a lower-case cluster name, or { name, keysFile, branches: […] }";
 
 const waveCluster = section({
-  name: dnsLabel.describe("Its `cluster.name`."),
+  name: dnsLabel.describe("The other cluster's `cluster.name`."),
   keysFile: text(STRING_CHECKS.plain)
     .optional()
-    .describe("SSH public keys, one of which must sign its reports."),
+    .describe("SSH public keys, one of which must sign the other cluster's reports."),
   branches: z
     .array(text(checkBranch))
     .min(1)
     .optional()
-    .describe("Its report branches. If unset, `lockstep/<name>/*`."),
+    .describe("The other cluster's report branches. If unset, `lockstep/<name>/*`."),
 });
 
 const promote = section({
@@ -348,7 +351,7 @@ const promote = section({
 });
 
 const stack = section({
-  name: stackName.describe("Up to 40 lower-case letters, digits and hyphens."),
+  name: stackName.describe("Name of the stack: up to 40 lower-case letters, digits and hyphens."),
   renamedFrom: z
     .array(stackName)
     .default([])
@@ -357,7 +360,9 @@ const stack = section({
     ),
   source: sourceConfig,
   namespace: dnsLabel.default("default").describe("Namespace for objects that specify none."),
-  createNamespace: optionalFlag.describe("If true, creates that namespace if it is missing."),
+  createNamespace: optionalFlag.describe(
+    "If true, creates the stack's `namespace` if it is missing.",
+  ),
   namespaceMetadata: namespaceMetadataConfig.optional(),
   helm: helmConfig.prefault({}),
   kustomize: kustomizeConfig.optional(),
@@ -387,12 +392,16 @@ const stack = section({
     .describe(
       "Cron schedule for polling a remote repository; six fields start with seconds. If unset, every minute, at a second that depends on `cluster.name`. Local repositories and the cluster are also watched.",
     ),
-  mode: mode.default("enforce").describe("Mode: `enforce`, `observe`, `create-only` or `off`."),
+  mode: mode
+    .default("enforce")
+    .describe(
+      "`enforce` applies, reverts and prunes. `observe` only reports. `create-only` creates what is missing. `off` does nothing.",
+    ),
   modes: z
     .array(
       section({
         kind: kindName.describe("Kind with its own mode. One entry per kind."),
-        mode: mode.describe("Mode for that kind."),
+        mode: mode.describe("Mode for the objects of `kind`."),
       }),
     )
     .default([]),

@@ -3,7 +3,7 @@ import { dnsLabel, section, text } from "./fields.ts";
 
 export const secretRefConfig = section({
   name: text(checkSecretName).describe("Name of the Secret."),
-  namespace: dnsLabel.describe("Its namespace."),
+  namespace: dnsLabel.describe("Namespace of the Secret."),
 });
 
 /** The Secrets with a server's credentials and certificates. */

@@ -24,7 +24,7 @@ const artifactConfig = section({
     .optional()
     .describe("Tag of the artifact. Without `tag`, `semver` and `digest`, `latest`."),
   semver: text(checkSemverRange).optional().describe("Sync the highest tag in this range."),
-  digest: text(checkDigest).optional().describe("Digest of its manifest."),
+  digest: text(checkDigest).optional().describe("Digest of the artifact's manifest."),
   mediaType: optionalString.describe("Type of the layer to read. If unset, the first layer."),
   insecure: optionalFlag.describe("Set to `true` for a registry on plain HTTP."),
   ...secretRefKeys,
@@ -36,13 +36,13 @@ const artifactConfig = section({
 
 const credentials = section({
   host: text(STRING_CHECKS.externalHost).describe("Allowed host that these credentials are for."),
-  username: optionalString.describe("User name for that host."),
+  username: optionalString.describe("User name for `host`."),
   tokenFile: optionalString.describe("File with the password or token."),
   tokenEnv: optionalString.describe("Environment variable with the password or token."),
   helper: text(checkHelperName)
     .optional()
     .describe("Docker credential helper to ask instead, such as `ecr-login`, `gcr` or `acr-env`."),
-  caFile: optionalString.describe("PEM file of that host's private CA."),
+  caFile: optionalString.describe("PEM file of the host's private CA."),
 })
   .refine(({ tokenFile, tokenEnv }) => tokenFile === undefined || tokenEnv === undefined, {
     message: "has both tokenFile and tokenEnv",

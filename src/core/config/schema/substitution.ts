@@ -8,8 +8,10 @@ const fromEntry = section({
   kind: z
     .enum(["ConfigMap", "Secret"])
     .describe("`ConfigMap` or `Secret` that holds variables. Later entries win."),
-  name: plainString.describe("Name of that object."),
-  namespace: dnsLabel.optional().describe("Its namespace. If unset, the stack's."),
+  name: plainString.describe("Name of the ConfigMap or Secret."),
+  namespace: dnsLabel
+    .optional()
+    .describe("Namespace of the ConfigMap or Secret. If unset, the stack's."),
   optional: z.boolean().default(false).describe("Continue if the object does not exist."),
 });
 
@@ -56,8 +58,8 @@ export const resourceSetConfig = section({
         .describe(
           "Kind of an object that a ResourceSet copies. Its `templates` and `inputs` are in `helm.values`, and no files are read.",
         ),
-      namespace: dnsLabel.describe("Its namespace."),
-      name: plainString.describe("Its name."),
+      namespace: dnsLabel.describe("Namespace of the object to copy."),
+      name: plainString.describe("Name of the object to copy."),
     }),
     FROM_ENTRIES_MAX,
     `at most ${FROM_ENTRIES_MAX} ConfigMaps and Secrets`,

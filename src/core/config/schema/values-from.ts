@@ -16,8 +16,10 @@ const entry = section({
     .describe(
       "`ConfigMap` or `Secret` that holds values. Later entries win, and `values` overrides them.",
     ),
-  name: plainString.describe("Name of that object."),
-  namespace: dnsLabel.optional().describe("Its namespace. If unset, the stack's."),
+  name: plainString.describe("Name of the ConfigMap or Secret."),
+  namespace: dnsLabel
+    .optional()
+    .describe("Namespace of the ConfigMap or Secret. If unset, the stack's."),
   valuesKey: optionalString.describe("The key that holds the values. If unset, `values.yaml`."),
   targetPath: z
     .string()

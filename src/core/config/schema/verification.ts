@@ -4,7 +4,7 @@ import { secretRefConfig } from "./secret-refs.ts";
 
 const identity = section({
   issuer: plainString.describe("Go regular expression for the certificate's OIDC issuer."),
-  subject: plainString.describe("Go regular expression for its identity."),
+  subject: plainString.describe("Go regular expression for the certificate's identity."),
 });
 
 /** `verify` of a chart or an artifact in a registry. */
@@ -14,7 +14,9 @@ export const verificationConfig = section({
   ),
   secretRef: secretRefConfig
     .optional()
-    .describe("Secret with such keys in `*.pub`, or for `identities` with `trusted_root.json`."),
+    .describe(
+      "Secret with public keys of cosign in `*.pub`, or for `identities` with `trusted_root.json`.",
+    ),
   identities: z.array(identity).min(1).max(20).optional(),
 }).refine(
   ({ keysFile, secretRef, identities }) =>

@@ -1,6 +1,6 @@
 /**
  * Lockstep's labels and annotations, and the label that makes an object a member of an ApplySet
- * (KEP-3659). docs/reference/annotations.md describes the ones that users set.
+ * (KEP-3659). `cli/explain/annotations.ts` describes them for users.
  */
 export const CONTROL_KEYS = {
   after: "lockstep.dev/after",

@@ -6,7 +6,7 @@ type Retry = "after-wait" | "after-change" | "never";
  * `invariant`, and invalid user input is returned as a value.
  */
 export abstract class AgentError extends Error {
-  /** A stable code for logs, metrics and tests. Messages may change, but codes may not. */
+  /** Messages may change, but codes may not. `cli/explain/errors.ts` says what each means. */
   abstract readonly code: string;
   abstract readonly retry: Retry;
 }
@@ -32,29 +32,19 @@ const CLUSTER_RETRY = {
   throttled: "after-wait",
   /** A connection or TLS failure, a timeout, or an unclassified 5xx. */
   unreachable: "after-wait",
-  /** The kind is not served, or not yet. */
   "unknown-kind": "after-wait",
   "missing-namespace": "after-wait",
-  /** The namespace or the object is being deleted. */
   terminating: "after-wait",
-  /** An admission webhook did not answer. */
   "webhook-failed": "after-wait",
   /** 401. It says nothing about the object, and a token may be renewed at any time. */
   unauthorized: "after-wait",
-  /** The kubeconfig, context or server is missing. */
   "no-cluster": "after-change",
-  /** Lockstep cannot work safely on this version of Kubernetes. */
   "cluster-too-old": "after-change",
-  /** A command needs a stack that was never synced to this cluster. */
   "no-such-stack": "after-change",
-  /** A name that the stack needs, such as for its state or a hook, is already in use. */
   "not-ours": "after-change",
-  /** A key of the state ConfigMap cannot be parsed, and ignoring it could do harm. */
   "damaged-state": "after-change",
   forbidden: "after-change",
-  /** Unknown field, wrong type, duplicate key, failed validation, denied by admission. */
   invalid: "after-change",
-  /** A field that cannot be changed once it is set. */
   immutable: "after-change",
   "too-large": "after-change",
   /** 403 with "exceeded quota". */
@@ -100,36 +90,20 @@ const SOURCE_RETRY = {
   "not-found": "after-change",
   "no-such-branch": "after-change",
   "no-such-tag": "after-change",
-  /** The SSH server's host key is unknown, changed or revoked. */
   "host-key-rejected": "after-wait",
-  /** `source.verify` is set, and the commit has no valid signature by a trusted key. */
   "unverified-commit": "after-change",
-  /** The signature could not be checked, so the commit is neither trusted nor rejected. */
   "cannot-verify": "after-wait",
-  /** ssh, ssh-keygen or gpgv is not installed. */
   "program-missing": "after-wait",
   unauthorized: "after-change",
   forbidden: "after-change",
-  /** A response or a file exceeds a size limit. */
   "too-large": "after-change",
-  /** The repository uses an unsupported feature, such as SHA-256 object names. */
   unsupported: "after-change",
-  /** The source does not have the commit, or no longer has it. */
   "lost-commit": "after-change",
-  /**
-   * The branch's newest commit may be older than the commit that the cluster records: a mirror lags, or the
-   * branch was force-pushed.
-   */
   "behind-cluster": "after-wait",
-  /** A child stack waits for a commit that its parent has not read, rejects or may not apply. */
   "held-by-parent": "after-change",
-  /** Every push attempt was rejected, because another client had pushed first. */
   "lost-race": "after-wait",
-  /** A hook or a protection rule refused the push. */
   "push-refused": "after-change",
-  /** The key that signs Lockstep's commits cannot be used. */
   "no-signature": "after-change",
-  /** The agent's work folder or a temporary folder cannot be written. */
   "no-work-folder": "after-change",
 } as const satisfies Record<string, Retry>;
 
@@ -161,17 +135,11 @@ const FORGE_RETRY = {
   "timed-out": "after-wait",
   /** Requests are rate limited until `retryAtMs`. */
   "rate-limited": "after-wait",
-  /** The response is too large, is not JSON, lacks fields, or redirects to another host. */
   "bad-answer": "after-wait",
-  /** The token is missing or invalid. */
   unauthorized: "after-change",
-  /** The token lacks a permission. */
   forbidden: "after-change",
-  /** No such repository, branch, commit or pull request, or the token may not see it. */
   "not-found": "after-change",
-  /** The forge rejected a valid request. */
   refused: "after-change",
-  /** The content exceeds a size limit, so the request was not sent. */
   "too-large": "after-change",
 } as const satisfies Record<string, Retry>;
 
@@ -208,9 +176,7 @@ export class ForgeError extends AgentError {
 /** The codes of errors when opening a listening socket, each with its retry policy. */
 const LISTEN_RETRY = {
   "port-in-use": "after-change",
-  /** The process may not bind a port below 1024. */
   "port-forbidden": "after-change",
-  /** The machine has no such address, or the name does not resolve. */
   "no-such-address": "after-change",
 } as const satisfies Record<string, Retry>;
 

@@ -14,9 +14,9 @@ export interface Problem {
   readonly needsCluster?: true;
 }
 
-/** The advice for a probable misspelling of `correct`. */
-export function didYouMean(correct: string): Pick<Problem, "expected" | "isSuggestion"> {
-  return { expected: `did you mean "${correct}"?`, isSuggestion: true };
+/** The advice for a probable misspelling of one of the names. */
+export function didYouMean(...names: string[]): Pick<Problem, "expected" | "isSuggestion"> {
+  return { expected: `did you mean "${names.join('" or "')}"?`, isSuggestion: true };
 }
 
 /** A problem as one sentence, without its location. */

@@ -76,7 +76,7 @@ export function describeApiError(error: ErrorStatus): string {
   if (isDeniedToServiceAccount(message)) return describeMissingPermissions([error]).join("");
   const what = withoutTrailing(message, ". \t\r\n");
   const textWithId = id === "" || mentions(what, id) ? what : `${id}: ${what}`;
-  const advice = hasAdvice(code) ? ADVICE[code] : "";
+  const advice = adviseOnError(code);
   return `${textWithId} (${code})${advice === "" ? "" : `; ${advice}`}`;
 }
 
@@ -110,6 +110,11 @@ export function explainFailedRequests(refusals: readonly ErrorStatus[]): string 
 function mentions(text: string, id: string): boolean {
   const parts = text.split(id).slice(1);
   return parts.some((after) => !/^[\w/-]|^\.\w/.test(after));
+}
+
+/** The clause that ends the message of an error with this code. It may be empty. */
+export function adviseOnError(code: string): string {
+  return hasAdvice(code) ? ADVICE[code] : "";
 }
 
 function hasAdvice(code: string): code is keyof typeof ADVICE {

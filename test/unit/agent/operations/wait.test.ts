@@ -40,6 +40,23 @@ test.each([
   },
 );
 
+test("an abbreviated id counts once it is the active revision or in its history", async () => {
+  const { source, clock, isRolledOutReports, wait } = await openSynced();
+  const first = source.tip;
+  await wait(first.slice(0, 7));
+  expect(source.requests).not.toContain("history");
+  source.commit({ "a.yaml": configMapText("a", "2") });
+  await clock.advance(5_000);
+  for (const [commit, isRolledOut] of [
+    [first.slice(0, 7), true],
+    ["fedcba9", false],
+  ] as const) {
+    void wait(commit);
+    await clock.advance(3_000);
+    expect(isRolledOutReports.at(-1)).toBe(isRolledOut);
+  }
+});
+
 test.each([
   ["enforce", true],
   ["observe", false],
@@ -73,8 +90,8 @@ test("an outage is retried, and rejected credentials are not", async () => {
   expect(isRolledOutReports).toEqual([true]);
 });
 
-test.each(["wait", "wait --commit 3f2a9c4", "wait --commit main"])(
-  "`%s` is rejected for lack of a full commit id",
+test.each(["wait", "wait --commit 3f2a9c", "wait --commit main"])(
+  "`%s` is rejected for lack of a commit id",
   (line) => {
     expect(parseArguments(line.split(" "), "0")).toMatchObject({
       problems: [{ where: "--commit" }],

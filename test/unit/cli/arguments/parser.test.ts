@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { Command } from "../../../../src/cli/arguments/command.ts";
+import { COMMANDS as DEFINITIONS } from "../../../../src/cli/arguments/definitions.ts";
 import { parseArguments } from "../../../../src/cli/arguments/parser.ts";
 import type { Parsed } from "../../../../src/core/model/base/problem.ts";
 import { describeValidationError } from "../../../../src/core/report/messages/errors.ts";
@@ -18,7 +19,7 @@ function formatParsed(parsed: Parsed<Command>): string {
 
 const DEFAULTS = "config=agent.config.yaml output=text";
 const COMMANDS =
-  "run, sync, plan, graph, status, wait, fleet, history, drift, blame, consumers, adopt, validate, suspend, resume, rollback, hotfix, restart, retry, login, logout, release, disown, cluster, demo, init, check, install, version, completion";
+  "status, plan, sync, wait, history, validate, explain, rollback, suspend, resume, hotfix, restart, retry, drift, blame, graph, consumers, fleet, adopt, release, disown, init, check, install, run, login, logout, completion, demo, cluster, version";
 
 describe("a valid command line", () => {
   test.each([
@@ -249,6 +250,10 @@ describe("the help", () => {
     expect(formatParsed(parseArguments(["help"], "0.1.0"))).toBe(`help text=${HELP}`);
   });
 
+  test("has a group for every command", () => {
+    expect(Object.keys(DEFINITIONS).filter((name) => !HELP.includes(`\n  ${name} `))).toEqual([]);
+  });
+
   test.each([[["sync", "--help"]], [["sync", "-h"]], [["help", "sync"]]])(
     "of a command: %j",
     (commandLine) => {
@@ -260,6 +265,59 @@ describe("the help", () => {
 const HELP = `Usage: lockstep [options] [command]
 
 Syncs a Kubernetes cluster with a Git repository, in dependency order.
+
+Every day:
+  status [stack]              show the state of each stack
+  plan [options] [target]     show what a sync would do, without writing anything
+  sync [options] [target]     sync once and wait until every object is ready or cannot progress
+  wait [options] [stack]      wait until a commit or a descendant of it is rolled out
+  history [options] [stack]   list the rollouts of each stack, and its last good commit
+  validate [options] [path]   check the configuration and the manifests; needs no cluster
+  explain [name...]           show what a configuration key, an annotation or a code means, and what
+                              to do
+
+During an incident:
+  rollback [options] <stack>  return a stack to its last good commit, until a commit changes it
+  suspend [options] [stack]   suspend a stack: keep watching it, but apply no changes
+  resume [options] [stack]    resume a suspended stack, or end its rollback
+  hotfix [options] <id>       let manual edits of one object stay live for a while, and propose them
+                              to Git
+  restart [options] <id>      replace the pods of a workload, without applying a held change
+  retry [options] <stack>     run a stack's failed hooks and tests again
+
+Look closer:
+  drift [stack]               explain each difference between the cluster and Git, without writing
+                              anything
+  blame <id>                  show which field manager owns each field of an object, since when, and
+                              whether it is allowed
+  graph [stack]               show the dependency graph by tier, as text, Mermaid or JSON
+  consumers <id>              show which workloads use a Secret or ConfigMap, and whether they
+                              restart when it changes
+  fleet [options] <url>       show what each cluster runs, from the reports in a repository
+
+Change what Lockstep manages:
+  adopt [options] [ids...]    copy drift from the cluster into the manifests of a Git working tree
+  release [options] <id>      stop managing an object or a stack, without deleting it
+  disown [options] <id>       remove the owner references that Wave added to a Secret or ConfigMap
+
+Set up:
+  init [options] [url]        write a configuration file for a repository, or from Flux or Argo CD
+  check [options] [stack]     test the cluster, Git, the forge token, rendering and permissions
+  install [options]           print the manifests and roles that run the agent in the cluster
+  run [options] [stack]       run the agent until it is stopped
+  login [options] [url]       log in to the page of an agent with a browser, for commands with
+                              --server
+  logout [url]                end the login to the page of an agent
+  completion <shell>          print a shell completion script
+
+Try it without a cluster:
+  demo [options]              demonstrate an upgrade, drift and a fight over a field on an embedded
+                              cluster
+  cluster                     run only the embedded cluster, for kubectl, until it is stopped
+
+About Lockstep:
+  version                     print the version
+  help [command]              print help for a command
 
 Options:
   --version                   print the version
@@ -274,45 +332,6 @@ Options:
   --server <url>              use the page of a running agent, instead of a file and a kubeconfig
   --ca-file <file>            with --server, more CA certificates to trust
   -h, --help                  print this help
-
-Commands:
-  run [options] [stack]       run the agent until it is stopped
-  sync [options] [target]     sync once and wait until every object is ready or cannot progress
-  plan [options] [target]     show what a sync would do, without writing anything
-  graph [stack]               show the dependency graph by tier, as text, Mermaid or JSON
-  status [stack]              show the state of each stack
-  wait [options] [stack]      wait until a commit or a descendant of it is rolled out
-  fleet [options] <url>       show what each cluster runs, from the reports in a repository
-  history [options] [stack]   list the rollouts of each stack, and its last good commit
-  drift [stack]               explain each difference between the cluster and Git, without writing
-                              anything
-  blame <id>                  show which field manager owns each field of an object, since when, and
-                              whether it is allowed
-  consumers <id>              show which workloads use a Secret or ConfigMap, and whether they
-                              restart when it changes
-  adopt [options] [ids...]    copy drift from the cluster into the manifests of a Git working tree
-  validate [options] [path]   check the configuration and the manifests; needs no cluster
-  suspend [options] [stack]   suspend a stack: keep watching it, but apply no changes
-  resume [options] [stack]    resume a suspended stack, or end its rollback
-  rollback [options] <stack>  return a stack to its last good commit, until a commit changes it
-  hotfix [options] <id>       let manual edits of one object stay live for a while, and propose them
-                              to Git
-  restart [options] <id>      replace the pods of a workload, without applying a held change
-  retry [options] <stack>     run a stack's failed hooks and tests again
-  login [options] [url]       log in to the page of an agent with a browser, for commands with
-                              --server
-  logout [url]                end the login to the page of an agent
-  release [options] <id>      stop managing an object or a stack, without deleting it
-  disown [options] <id>       remove the owner references that Wave added to a Secret or ConfigMap
-  cluster                     run only the embedded cluster, for kubectl, until it is stopped
-  demo [options]              demonstrate an upgrade, drift and a fight over a field on an embedded
-                              cluster
-  init [options] [url]        write a configuration file for a repository, or from Flux or Argo CD
-  check [options] [stack]     test the cluster, Git, the forge token, rendering and permissions
-  install [options]           print the manifests and roles that run the agent in the cluster
-  version                     print the version
-  completion <shell>          print a shell completion script
-  help [command]              print help for a command
 `;
 
 const SYNC_HELP = `Usage: lockstep sync [options] [target]

@@ -1,10 +1,16 @@
 import { expect, test } from "vitest";
 import { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
 import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
-import { statusBeforeFirstSync } from "../../../../src/cli/commands/status.ts";
+import { printStatuses, statusBeforeFirstSync } from "../../../../src/cli/commands/status.ts";
+import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { openSyncedStack, runFakeCommand } from "../../../support/cli/fake-command.ts";
+import {
+  blockerStatus,
+  objectStatus,
+  stackStatus,
+} from "../../../support/documents/status-builder.ts";
 
 // Only a local repository is read. A remote one is not contacted.
 test.each([
@@ -36,4 +42,20 @@ test("`status` says how to start an agent until one has stored a status", async 
   expect(before).toMatchObject({ code: 1, stdout: expect.stringContaining(hint) });
   const synced = await openSyncedStack({ "a.yaml": configMapText("a", "1") });
   expect((await runFakeCommand(synced, "status")).stdout).not.toContain(hint);
+});
+
+test.each([
+  ["ConfigMap/shop/absent", "\nwhat to do: lockstep explain TargetNotFound\n"],
+  ["Deployment.apps/shop/db", ""],
+])("`status` suggests `explain` only if waiting will not end a hold for %s", (to, hint) => {
+  const blocker = blockerStatus(to, { reason: hint === "" ? "RollingOut" : "TargetNotFound" });
+  const objects = [objectStatus("ConfigMap/shop/a", { blockers: [blocker] })];
+  let stdout = "";
+  const run = {
+    command: { output: "text" },
+    context: { palette: PLAIN, now: () => 0, stdout: (text: string) => (stdout += text) },
+  };
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- printing needs no more
+  printStatuses({ stacks: [stackStatus({ objects })], offNames: [] }, run as never);
+  expect(/\nwhat to do.*\n$/.exec(stdout)?.[0] ?? "").toBe(hint);
 });

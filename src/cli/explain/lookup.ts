@@ -1,0 +1,102 @@
+import { UNADOPTED_REASONS } from "../../core/drift/adopt/adoption.ts";
+import { suggestKey } from "../../core/model/base/spelling.ts";
+import { explainUnadopted } from "../../core/report/messages/adoption.ts";
+import { PHASE_NAMES } from "../../core/report/messages/objects.ts";
+import { REASONS } from "../../core/rollout/reasons.ts";
+import { indexAnnotations } from "./annotations.ts";
+import { listErrorTexts, toSentence } from "./errors.ts";
+import { indexKeys } from "./keys.ts";
+import { CONDITION_TEXTS, PHASE_TEXTS } from "./states.ts";
+import type { CodeText, IndexEntry, Topic } from "./topic.ts";
+
+const SUGGESTIONS_MAX = 5;
+/** Longer text is no name, and is not searched. */
+const NAME_LENGTH_MAX = 400;
+
+/** Everything that `explain` knows. */
+export function buildIndex(): readonly IndexEntry[] {
+  const shownPhases = new Map(Object.entries(PHASE_NAMES));
+  return [
+    ...indexKeys(),
+    ...indexAnnotations(),
+    ...indexCodes("reason", Object.entries(REASONS)),
+    ...indexCodes("error", listErrorTexts()),
+    ...indexCodes("condition", Object.entries(CONDITION_TEXTS)),
+    ...indexCodes("phase", Object.entries(PHASE_TEXTS)).map(({ topic }) => ({
+      topic,
+      names: [topic.name, shownPhases.get(topic.name) ?? topic.name],
+    })),
+    ...indexCodes(
+      "adoption",
+      UNADOPTED_REASONS.map((reason) => [reason, splitUnadopted(explainUnadopted(reason))]),
+    ),
+  ];
+}
+
+function indexCodes(
+  kind: Topic["kind"],
+  texts: readonly (readonly [string, CodeText])[],
+): readonly IndexEntry[] {
+  return texts.map(([name, { cause, nextStep }]) => ({
+    topic: { kind, name, meaning: cause, nextStep },
+    names: [name],
+  }));
+}
+
+/** A message gives its advice after a colon. Without one, nothing can adopt the value. */
+function splitUnadopted(message: string): CodeText {
+  const [cause = "", ...advice] = message.split(": ");
+  return {
+    cause: toSentence(cause),
+    nextStep: toSentence(advice.join(": ")) || "Nothing, or make the change by hand at its source.",
+  };
+}
+
+/**
+ * The name in pasted text such as `stacks[0].apply.manual: true`, `(VersionBehind,` or
+ * `metadata.annotations["lockstep.dev/after"]`, in lower case.
+ */
+function nameIn(text: string): string {
+  const pasted = text
+    .slice(0, NAME_LENGTH_MAX)
+    .toLowerCase()
+    .replace(/^.*metadata\.(?:annotations|labels)\W+(?=[\w.-]+\/)/, "")
+    .replaceAll(/\[[\d*]*\]|\.\d+(?=\.|$)/g, "");
+  return (/\w[\w./ -]*/.exec(pasted)?.[0] ?? "").replace(/[./ -]+$/, "");
+}
+
+/** Every meaning of a name. Those whose whole name it is come first. */
+export function findTopics(text: string, index: readonly IndexEntry[]): readonly Topic[] {
+  const name = nameIn(text);
+  function isName(each: string): boolean {
+    return each.toLowerCase() === name;
+  }
+  const named = index.filter(({ names }) => names.some(isName));
+  const found =
+    named.length > 0
+      ? named
+      : index.filter(({ prefixes }) =>
+          prefixes?.some((each) => name.startsWith(each.toLowerCase())),
+        );
+  return found
+    .toSorted((a, b) => Number(isName(b.names[0] ?? "")) - Number(isName(a.names[0] ?? "")))
+    .map(({ topic }) => topic);
+}
+
+/** The names that are spelled like the text or like an end of its path, or else those that contain it. */
+export function suggestNames(text: string, index: readonly IndexEntry[]): readonly string[] {
+  const steps = nameIn(text).split(".");
+  const allNames = [...new Set(index.flatMap(({ names }) => names))];
+  const closest = steps
+    .map((_, start) => suggestKey(steps.slice(start).join("."), allNames))
+    .find((each) => each !== undefined);
+  const word = steps.at(-1) ?? "";
+  function containsWord(name: string): boolean {
+    return word.length >= 3 && (name.split(/[./]/).at(-1) ?? "").toLowerCase().includes(word);
+  }
+  const near = [
+    ...index.filter(({ names }) => closest !== undefined && names.includes(closest)),
+    ...index.filter(({ names }) => containsWord(names[0] ?? "")),
+  ];
+  return [...new Set(near.map(({ names }) => names[0] ?? ""))].slice(0, SUGGESTIONS_MAX);
+}

@@ -1,0 +1,115 @@
+import type { ObjectStatus, Phase } from "../../core/report/documents/status-document.ts";
+import type { CodeText } from "./topic.ts";
+
+const NOTHING = "Nothing.";
+
+/** The phases of an object. */
+export const PHASE_TEXTS: Readonly<Record<Phase, CodeText>> = {
+  Pending: {
+    cause: "Not created yet, or its change is not sent because of a suspension or `observe` mode.",
+    nextStep: "Wait, resume the stack, or change the mode.",
+  },
+  DelayingChanges: {
+    cause: "Waiting for a gate.",
+    nextStep: "Look up the reason code below it in `lockstep status`.",
+  },
+  ApplyingChanges: { cause: "Applied, but not ready yet.", nextStep: "Wait." },
+  Ready: { cause: "Applied and healthy.", nextStep: NOTHING },
+  Stalled: {
+    cause: "Failed, or without progress for `gates.progressDeadline`.",
+    nextStep: "Fix the cause that `lockstep status` shows, or run `lockstep rollback`.",
+  },
+  Done: { cause: "A Job that has finished, or a hook that is not due.", nextStep: NOTHING },
+  Skipped: {
+    cause: "In `off` mode, or skipped by a label.",
+    nextStep: "To have it managed, change the mode or remove the label.",
+  },
+  Pruning: { cause: "Reserved. Orphans are listed separately.", nextStep: NOTHING },
+};
+
+type ConditionType = ObjectStatus["conditions"][number]["type"];
+
+/** The conditions of an object. */
+export const CONDITION_TEXTS: Readonly<Record<ConditionType, CodeText>> = {
+  Drifted: {
+    cause: "The object differs from its last applied state.",
+    nextStep: "Run `lockstep drift`. To keep the change, run `lockstep adopt`.",
+  },
+  Contested: {
+    cause:
+      "Another manager [keeps changing it](../concepts/drift.md#fights), or always writes first.",
+    nextStep: "Stop that manager, or add it to `ownership.allow`.",
+  },
+  HealthUnknown: {
+    cause:
+      "It has no status, or one that says nothing about its health, and its kind has no `ready` rule.",
+    nextStep: "It counts as ready. To wait for more, add a rule to `health`.",
+  },
+  Waiting: {
+    cause:
+      "Says what a rollout waits for, such as a promotion or a pod that cannot be scheduled or created.",
+    nextStep: "Wait, or provide what the message names.",
+  },
+  Unprotected: {
+    cause:
+      "It is held and its last applied state is unknown, for example after a force-push, so edits are not reverted.",
+    nextStep: "End the hold, or push the lost commit again.",
+  },
+  NothingRuns: {
+    cause: "It is scaled to zero, so gates use the version in its live spec.",
+    nextStep: "Nothing, unless its dependents need it to run.",
+  },
+  VersionOverridden: {
+    cause: "`unknownVersion: allow` opened a gate.",
+    nextStep: "To have the versions compared, give the target a version.",
+  },
+  Deadlock: {
+    cause:
+      "Held objects wait for each other, a `lockstep` target loses its version, or a webhook rejects its own repair. `plan --ref` shows it, and `sync` ends.",
+    nextStep: "Make the change that the message names; waiting will not help.",
+  },
+  ActionRequired: {
+    cause:
+      "Kubernetes waits for you to [delete a pod](../troubleshooting.md#a-pod-is-not-replaced) or change a claim.",
+    nextStep: "Run the command in the message.",
+  },
+  Skipped: {
+    cause: "Says who set the skip label, and until when.",
+    nextStep: "Remove the label to end the skip. Manual edits are then reverted.",
+  },
+  SkipIgnored: {
+    cause:
+      "A skip label, hot-fix annotation or another tool's protection is present but has no effect.",
+    nextStep: "Remove it, or change the setting that the message names.",
+  },
+  RevertRequested: {
+    cause: "A revert was requested with `lockstep.dev/revert`, and has not happened yet.",
+    nextStep: "Read the message. To withdraw the request, remove the annotation.",
+  },
+  NotUnderstood: {
+    cause: "A Lockstep label or annotation on the live object is invalid or has no effect there.",
+    nextStep: "Correct or remove it, or set it in Git.",
+  },
+  OtherAgent: {
+    cause: "Flux or Argo CD [still manages it](../migration.md), or may still run.",
+    nextStep:
+      "Suspend its application in that tool, or stop the tool. Do not delete the application.",
+  },
+  Unmarked: {
+    cause: "A webhook removes Lockstep's labels, so the object cannot be pruned.",
+    nextStep: "Let the webhook keep them, or delete the object yourself when it leaves Git.",
+  },
+  Hook: {
+    cause: "Gives the state of a [hook](../guides/hooks.md).",
+    nextStep: "If it failed, fix the cause and run `lockstep retry`.",
+  },
+  RestartDue: {
+    cause: "A Secret or ConfigMap that it uses has changed.",
+    nextStep: "Wait, or end what holds the restart.",
+  },
+  RestartsSlowed: {
+    cause:
+      "A Secret or ConfigMap that it uses [changes too often](../concepts/restarts.md#timing).",
+    nextStep: "Stop what changes it, or raise `secrets.budget`.",
+  },
+};
