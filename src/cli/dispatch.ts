@@ -31,6 +31,7 @@ import { loadToolRepository } from "./context/children/survey.ts";
 import type { CommandContext } from "./context/command-context.ts";
 import { type LoadedConfig, loadConfig, requireNamedStack } from "./context/config.ts";
 import { withFullIds } from "./context/object-ids.ts";
+import { explainName } from "./explain/command.ts";
 import { Invocation, type InvocationOf } from "./invocation/invocation.ts";
 import { showValidationErrors } from "./output/errors.ts";
 import { withTextWarnings } from "./output/warnings.ts";
@@ -94,9 +95,8 @@ async function runLocally(
   if (command.name === "demo") {
     return (await import("./commands/demo.ts")).runDemo(command, context);
   }
-  if (command.name === "explain") {
-    return (await import("./explain/command.ts")).explainName(command, context);
-  }
+  // Loading it lazily would split the modules that it shares into more files for every command.
+  if (command.name === "explain") return explainName(command, context);
   if (command.name === "init") {
     return (await import("./commands/setup/init.ts")).initConfig(command, context);
   }

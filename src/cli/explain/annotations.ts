@@ -5,7 +5,7 @@ import {
   RESTARTED_AT,
 } from "../../core/model/base/control-keys.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
-import type { IndexEntry, Topic } from "./topic.ts";
+import type { NamedTopic, Topic } from "./topic.ts";
 
 // `npm run docs` generates docs/reference/annotations.md from these tables, so links are relative to it.
 
@@ -166,8 +166,7 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
   {
     key: CONTROL_KEYS.shared,
     on: "a CRD or Namespace",
-    meaning:
-      "Keeps a CRD that [someone else installed](../guides/helm.md#crds), or a protected Namespace.",
+    meaning: "Keeps a CRD that [someone else installed](helm.md#crds), or a protected Namespace.",
   },
   {
     key: "lockstep.dev/hook-run",
@@ -318,7 +317,7 @@ function listForeignTopics(): readonly Topic[] {
 }
 
 /** Every label and annotation, with and without its prefix. */
-export function indexAnnotations(): readonly IndexEntry[] {
+export function indexAnnotations(): readonly NamedTopic[] {
   const topics = [
     ...GIT_ANNOTATIONS.map((each) =>
       topicOf(each, `Set it in Git, in \`metadata.annotations\` of ${each.on ?? "the object"}.`),

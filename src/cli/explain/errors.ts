@@ -1,9 +1,11 @@
+import { UNADOPTED_REASONS, type UnadoptedReason } from "../../core/drift/adopt/adoption.ts";
 import type {
   ClusterErrorCode,
   ForgeErrorCode,
   ListenErrorCode,
   SourceErrorCode,
 } from "../../core/model/base/errors.ts";
+import { explainUnadopted } from "../../core/report/messages/adoption.ts";
 import { adviseOnError } from "../../core/report/messages/errors.ts";
 import type { CodeText } from "./topic.ts";
 
@@ -183,8 +185,29 @@ export function listErrorTexts(): readonly (readonly [code: string, text: CodeTe
     });
 }
 
+/** The next step for the reasons whose message gives none. */
+const UNADOPTED_ADVICE: Readonly<Partial<Record<UnadoptedReason, string>>> = {
+  secret: "Change the Secret's manifest by hand, and encrypt it with sops.",
+  generated: "To keep a value, set it in the chart's values.",
+  ownership: "Nothing needs to change in Git.",
+  "control-key": "Nothing needs to change in Git.",
+  "not-in-file": "Nothing needs to change in that file.",
+  "no-manifest": "Check out the commit that the cluster runs, or edit the manifest by hand.",
+  "no-file": "Check `--folder`, or edit the manifest by hand.",
+  "git-moved": "Let the agent apply that change, then look at `lockstep drift` again.",
+};
+
+/** Every reason why drift is not adopted. A message gives its advice after a colon. */
+export function listUnadoptedTexts(): readonly (readonly [code: string, text: CodeText])[] {
+  return UNADOPTED_REASONS.map((reason) => {
+    const [cause = "", ...advice] = explainUnadopted(reason).split(": ");
+    const nextStep = UNADOPTED_ADVICE[reason] ?? toSentence(advice.join(": "));
+    return [reason, { cause: toSentence(cause), nextStep }];
+  });
+}
+
 /** Turns a clause of a message into a sentence. */
-export function toSentence(clause: string): string {
+function toSentence(clause: string): string {
   // A key keeps its case.
   const start = /^(?:\w+\.\w|kustomize )/.test(clause) ? clause[0] : clause[0]?.toUpperCase();
   return start === undefined ? "" : `${start}${clause.slice(1)}.`;

@@ -2,7 +2,7 @@ import { z } from "zod";
 import { findRefusedKeys } from "../../core/config/children/spec.ts";
 import { decodeIssueData } from "../../core/config/schema/fields.ts";
 import { configFileSchema } from "../../core/config/schema/schema.ts";
-import type { IndexEntry, Topic } from "./topic.ts";
+import type { NamedTopic, Topic } from "./topic.ts";
 
 /** A key of the configuration file, such as `stacks[].source.url`. */
 interface ConfigKey {
@@ -124,9 +124,9 @@ function childTopicOf(key: ConfigKey): Topic {
 }
 
 /** Every key and section. Each end of its path finds it, and so does its path in a child's file. */
-export function indexKeys(): readonly IndexEntry[] {
+export function indexKeys(): readonly NamedTopic[] {
   const keys = flattenKeys(readConfigKeys());
-  const entries = keys.map((key): IndexEntry => {
+  const entries = keys.map((key): NamedTopic => {
     const steps = stepsOf(key);
     const ends = steps.map((_, index) => steps.slice(index).join("."));
     const [path = "", pathInStack] = ends;

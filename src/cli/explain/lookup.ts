@@ -1,20 +1,20 @@
-import { UNADOPTED_REASONS } from "../../core/drift/adopt/adoption.ts";
 import { suggestKey } from "../../core/model/base/spelling.ts";
-import { explainUnadopted } from "../../core/report/messages/adoption.ts";
 import { PHASE_NAMES } from "../../core/report/messages/objects.ts";
 import { REASONS } from "../../core/rollout/reasons.ts";
 import { indexAnnotations } from "./annotations.ts";
-import { listErrorTexts, toSentence } from "./errors.ts";
+import { listErrorTexts, listUnadoptedTexts } from "./errors.ts";
 import { indexKeys } from "./keys.ts";
 import { CONDITION_TEXTS, PHASE_TEXTS } from "./states.ts";
-import type { CodeText, IndexEntry, Topic } from "./topic.ts";
+import type { CodeText, NamedTopic, Topic } from "./topic.ts";
 
 const SUGGESTIONS_MAX = 5;
+/** Only so many last steps of a path are compared for a suggestion. */
+const SUGGESTED_STEPS_MAX = 4;
 /** Longer text is no name, and is not searched. */
 const NAME_LENGTH_MAX = 400;
 
 /** Everything that `explain` knows. */
-export function buildIndex(): readonly IndexEntry[] {
+export function buildIndex(): readonly NamedTopic[] {
   const shownPhases = new Map(Object.entries(PHASE_NAMES));
   return [
     ...indexKeys(),
@@ -26,30 +26,18 @@ export function buildIndex(): readonly IndexEntry[] {
       topic,
       names: [topic.name, shownPhases.get(topic.name) ?? topic.name],
     })),
-    ...indexCodes(
-      "adoption",
-      UNADOPTED_REASONS.map((reason) => [reason, splitUnadopted(explainUnadopted(reason))]),
-    ),
+    ...indexCodes("adoption", listUnadoptedTexts()),
   ];
 }
 
 function indexCodes(
   kind: Topic["kind"],
   texts: readonly (readonly [string, CodeText])[],
-): readonly IndexEntry[] {
+): readonly NamedTopic[] {
   return texts.map(([name, { cause, nextStep }]) => ({
     topic: { kind, name, meaning: cause, nextStep },
     names: [name],
   }));
-}
-
-/** A message gives its advice after a colon. Without one, nothing can adopt the value. */
-function splitUnadopted(message: string): CodeText {
-  const [cause = "", ...advice] = message.split(": ");
-  return {
-    cause: toSentence(cause),
-    nextStep: toSentence(advice.join(": ")) || "Nothing, or make the change by hand at its source.",
-  };
 }
 
 /**
@@ -66,7 +54,7 @@ function nameIn(text: string): string {
 }
 
 /** Every meaning of a name. Those whose whole name it is come first. */
-export function findTopics(text: string, index: readonly IndexEntry[]): readonly Topic[] {
+export function findTopics(text: string, index: readonly NamedTopic[]): readonly Topic[] {
   const name = nameIn(text);
   function isName(each: string): boolean {
     return each.toLowerCase() === name;
@@ -84,12 +72,11 @@ export function findTopics(text: string, index: readonly IndexEntry[]): readonly
 }
 
 /** The names that are spelled like the text or like an end of its path, or else those that contain it. */
-export function suggestNames(text: string, index: readonly IndexEntry[]): readonly string[] {
-  const steps = nameIn(text).split(".");
+export function suggestNames(text: string, index: readonly NamedTopic[]): readonly string[] {
+  const steps = nameIn(text).split(".").slice(-SUGGESTED_STEPS_MAX);
   const allNames = [...new Set(index.flatMap(({ names }) => names))];
-  const closest = steps
-    .map((_, start) => suggestKey(steps.slice(start).join("."), allNames))
-    .find((each) => each !== undefined);
+  let closest: string | undefined;
+  for (const start of steps.keys()) closest ??= suggestKey(steps.slice(start).join("."), allNames);
   const word = steps.at(-1) ?? "";
   function containsWord(name: string): boolean {
     return word.length >= 3 && (name.split(/[./]/).at(-1) ?? "").toLowerCase().includes(word);

@@ -21,7 +21,7 @@ export interface Topic {
 }
 
 /** A topic, and the names that find it. The first is the one to suggest. */
-export interface IndexEntry {
+export interface NamedTopic {
   readonly topic: Topic;
   readonly names: readonly string[];
   /** Longer names that start with this find it too, such as the user's own keys in a mapping. */

@@ -9,13 +9,11 @@ import {
   LIVE_ANNOTATIONS,
   OWN_ANNOTATIONS,
 } from "../../../src/cli/explain/annotations.ts";
-import { listErrorTexts } from "../../../src/cli/explain/errors.ts";
+import { listErrorTexts, listUnadoptedTexts } from "../../../src/cli/explain/errors.ts";
 import { CONDITION_TEXTS, PHASE_TEXTS } from "../../../src/cli/explain/states.ts";
 import type { CodeText } from "../../../src/cli/explain/topic.ts";
 import { EXIT_CODES } from "../../../src/cli/output/exit-code.ts";
-import { unadoptedReason } from "../../../src/core/report/documents/schema-types.ts";
 import { stackSchema } from "../../../src/core/report/documents/status-document.ts";
-import { explainUnadopted } from "../../../src/core/report/messages/adoption.ts";
 import { PHASE_NAMES } from "../../../src/core/report/messages/objects.ts";
 import { REASONS } from "../../../src/core/rollout/reasons.ts";
 import { table, withGeneratedParts } from "./generated-parts.ts";
@@ -72,23 +70,12 @@ test("the reason codes are up to date (npm run docs)", async () => {
         return [`\`${phase}\``, PHASE_NAMES[phase], cause, nextStep];
       }),
     ),
-    unadopted: table(
-      ["Reason", "Message"],
-      unadoptedReason.options.map((reason) => [`\`${reason}\``, explainUnadopted(reason)]),
-    ),
+    unadopted: codeTable(listUnadoptedTexts()),
   });
   await expect(page).toMatchFileSnapshot(join(ROOT, REASON_CODES_PAGE));
 });
 
 test("the annotations are up to date (npm run docs)", async () => {
-  function keyCell({ key, type, on }: (typeof OWN_ANNOTATIONS)[number]): string {
-    const place = [type ?? [], on === undefined ? [] : `on ${on}`].flat().join(" ");
-    return place === "" ? `\`${key}\`` : `\`${key}\`, ${place}`;
-  }
-  function settingTable(settings: typeof GIT_ANNOTATIONS): string {
-    const rows = settings.map((each) => [keyCell(each), each.values, each.default, each.meaning]);
-    return table(["Key", "Value", "Without it", "Effect"], rows);
-  }
   const page = withGeneratedParts(ANNOTATIONS_PAGE, {
     git: settingTable(GIT_ANNOTATIONS),
     live: settingTable(LIVE_ANNOTATIONS),
@@ -120,6 +107,16 @@ test("every output schema is linked", () => {
   const schemas = listFiles("src").filter((path) => path.endsWith(".schema.json"));
   expect(new Set(linked)).toEqual(new Set(schemas));
 });
+
+function keyCell({ key, type, on }: (typeof OWN_ANNOTATIONS)[number]): string {
+  const place = [type ?? [], on === undefined ? [] : `on ${on}`].flat().join(" ");
+  return place === "" ? `\`${key}\`` : `\`${key}\`, ${place}`;
+}
+
+function settingTable(settings: typeof GIT_ANNOTATIONS): string {
+  const rows = settings.map((each) => [keyCell(each), each.values, each.default, each.meaning]);
+  return table(["Key", "Value", "Without it", "Effect"], rows);
+}
 
 function codeTable(texts: readonly (readonly [string, CodeText])[]): string {
   const rows = texts.map(([code, { cause, nextStep }]) => [`\`${code}\``, cause, nextStep]);
