@@ -190,7 +190,9 @@ export class ApiTransport {
   }
 
   #withServerUrl({ method, path, headers, body }: HttpRequest): Dispatcher.DispatchOptions {
-    return { origin: this.#origin, method, path: this.#basePath + path, headers, body };
+    const options = { origin: this.#origin, method, path: this.#basePath + path, headers, body };
+    // By default, undici closes the connection after a DELETE with a body, which holds the preconditions.
+    return method === "DELETE" ? { ...options, reset: false } : options;
   }
 }
 

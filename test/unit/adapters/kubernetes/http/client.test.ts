@@ -128,6 +128,20 @@ describe("ApiClient", () => {
     expect(api.requests).toEqual(["GET /api", "GET /api", "PATCH /api/v1/namespaces/a"]);
   });
 
+  test("a delete with preconditions keeps its connection for the next request", async () => {
+    const sockets = new Set<Socket>();
+    const api = await startScriptedApi((request, response) => {
+      sockets.add(request.socket);
+      sendJson(response, { body: {} });
+    });
+    for (const uid of ["a", "b", "c", "d"]) {
+      await api.client.send({ ...WRITE, method: "DELETE", body: { preconditions: { uid } } });
+      // undici frees a connection one turn after its response.
+      await setImmediate();
+    }
+    expect(sockets.size).toBe(1);
+  });
+
   test("a response that is not JSON keeps its text as the message", async () => {
     const api = await startScriptedApi((_, response) => {
       response.writeHead(502);
