@@ -1,7 +1,9 @@
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { deflateSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
+import { DamagedStoreError } from "../../../src/adapters/git/store/errors.ts";
 import { ObjectStore } from "../../../src/adapters/git/store/object-store.ts";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
 import { ENVIRONMENT } from "../../support/real/environment.ts";
@@ -53,4 +55,19 @@ test("a file over the limit fails alone, and the reads behind it succeed", async
     [huge, blobs[0].oid].map(async (oid) => store.find(oid)),
   );
   expect(results).toMatchObject([{ reason: { code: "too-large" } }, { value: { type: "blob" } }]);
+});
+
+test("a loose object is read, unless its file is cut off or holds another object", async () => {
+  const folder = await makeRepository(await mkdtemp(join(tmpdir(), "lockstep-loose-")));
+  onTestFinished(async () => rm(folder, { recursive: true }));
+  const store = new ObjectStore(folder, { searchPath: ENVIRONMENT.path });
+  await commitFiles(folder, { files: { a: "one" } });
+  const oid = (await git(folder, ["rev-parse", "main:a"])).trim();
+  expect(String(await store.read(oid, "blob"))).toBe("one");
+  const path = join(folder, "objects", oid.slice(0, 2), oid.slice(2));
+  for (const bytes of [(await readFile(path)).subarray(0, 8), deflateSync("blob 3\0two")]) {
+    await rm(path);
+    await writeFile(path, bytes);
+    await expect(store.find(oid)).rejects.toThrow(DamagedStoreError);
+  }
 });

@@ -8,6 +8,7 @@ import { checkFileSize } from "../../files/folder-source.ts";
 import { atomicFs } from "./atomic-fs.ts";
 import { DamagedStoreError } from "./errors.ts";
 import { findGit } from "./git-program.ts";
+import { readLoose } from "./loose-object.ts";
 import { closePacks, type GitObject, readPacked } from "./pack-reader.ts";
 
 /** isomorphic-git never evicts a pack from its cache, so that is dropped after serving this many bytes. */
@@ -85,7 +86,12 @@ export class ObjectStore {
   async #load(oid: string): Promise<GitObject | undefined> {
     const git = await this.findGit();
     const isLoose = existsSync(`${this.gitdir}/objects/${oid.slice(0, 2)}/${oid.slice(2)}`);
-    if (git === undefined || isLoose || !this.#checkForPacks()) return this.#loadWithLibrary(oid);
+    if (isLoose) {
+      // Yields to the event loop, as `#loadWithLibrary` does.
+      await setImmediate();
+      return readLoose(this.gitdir, oid) ?? this.#loadWithLibrary(oid);
+    }
+    if (git === undefined || !this.#checkForPacks()) return this.#loadWithLibrary(oid);
     return readPacked(git, this.gitdir, oid);
   }
 

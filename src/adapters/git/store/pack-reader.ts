@@ -4,10 +4,10 @@ import { checkFileSize } from "../../files/folder-source.ts";
 import { DamagedStoreError } from "./errors.ts";
 import { type GitProcess, startGit } from "./git-program.ts";
 
-const TYPES = ["blob", "commit", "tree", "tag"] as const;
+export const OBJECT_TYPES = ["blob", "commit", "tree", "tag"] as const;
 
 export interface GitObject {
-  readonly type: (typeof TYPES)[number];
+  readonly type: (typeof OBJECT_TYPES)[number];
   readonly bytes: Uint8Array;
 }
 
@@ -127,7 +127,7 @@ class PackReader {
   #endHeader(): void {
     const [, word, size] = this.#header.split(" ");
     this.#header = "";
-    const type = TYPES.find((each) => each === word);
+    const type = OBJECT_TYPES.find((each) => each === word);
     if (type === undefined) {
       this.#answer(undefined);
       return;
