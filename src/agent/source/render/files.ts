@@ -20,7 +20,6 @@ import {
   isIgnoreFile,
   isTextNeeded,
   type SelectedFile,
-  selectFiles,
 } from "../../../core/manifests/files/selection.ts";
 import {
   ancestorsOf,
@@ -100,7 +99,11 @@ async function selectIn(commit: string, options: SourceOptions): Promise<SourceS
     (filter) =>
       options.isChartOnly === true
         ? EMPTY_SELECTION
-        : selectFiles(entries, { ...options, filter, textOf: (path) => texts.get(path) }),
+        : options.cache.selection.select(entries, {
+            ...options,
+            filter,
+            textOf: (path) => texts.get(path),
+          }),
     options,
   );
   const selection = await withPublishedChart(directorySelection, options);

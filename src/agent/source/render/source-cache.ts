@@ -1,4 +1,5 @@
 import { LRUCache } from "lru-cache";
+import { SelectionCache } from "../../../core/manifests/files/selection-cache.ts";
 import { CommonMetadataCache } from "../../../core/manifests/inputs/common-metadata.ts";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
 import type { ParsedFile, ParsedManifest, SkippedInput } from "../../../core/manifests/manifest.ts";
@@ -29,6 +30,7 @@ export interface SourceCache {
     readonly textLength: number;
     readonly hasSkipMarker: boolean;
   }>;
+  readonly selection: SelectionCache;
   readonly builder: DesiredStateBuilder;
   readonly commonMetadata: CommonMetadataCache;
   readonly declarations: DeclarationCache;
@@ -52,6 +54,7 @@ export function openSourceCache(): SourceCache {
     failures: new FailureCache(),
     blobs: new VersionCache(({ textLength }) => textLength),
     namespaces: new Map(),
+    selection: new SelectionCache(),
     builder: new DesiredStateBuilder(),
     commonMetadata: new CommonMetadataCache(),
     declarations: new DeclarationCache(),

@@ -28,7 +28,7 @@ const LINKED_FOLDERS_MAX = 1_000;
 const MANIFEST_FILE = /\.(?:yaml|yml|json)$/i;
 export const KUSTOMIZATION_FILE = /(?:^|\/)(?:kustomization\.ya?ml|Kustomization)$/;
 
-interface SelectOptions {
+export interface SelectOptions {
   /** File names that assign a whole folder to a renderer, such as `Chart.yaml`. */
   readonly markers: readonly string[];
   /** The stack's folder or its only file; `.` for the repository's root. */
