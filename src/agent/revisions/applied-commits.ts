@@ -5,6 +5,13 @@ import type { ObjectPlan, Plan } from "../../core/plan/model/plan.ts";
 
 type Commits = ReadonlyMap<ObjectKey, string>;
 
+/** The content of `AppliedCommits` at one moment. */
+export interface CommitsSnapshot {
+  readonly slices: readonly Commits[];
+  /** The commit of the objects that no slice has. */
+  readonly fallback: string;
+}
+
 /**
  * The commit that wrote each object which runs its manifest as declared. Every pass updates it, so it
  * reads only the slices of a plan that have changed.
@@ -20,17 +27,34 @@ export class AppliedCommits {
     return this.#commits.get(key);
   }
 
+  snapshot(fallback: string): CommitsSnapshot {
+    return { slices: this.#slices, fallback };
+  }
+
   update({ objects, revision }: Plan): void {
     const slices = this.#findSlices(objects);
-    const indexes = findDifferingIndexes(this.#slices, slices);
-    const before = new Map(indexes.flatMap((index) => [...(this.#slices[index] ?? [])]));
-    const after = new Map(indexes.flatMap((index) => [...(slices[index] ?? [])]));
-    for (const key of new Set([...before.keys(), ...after.keys()])) {
-      if ((before.get(key) ?? revision) !== (after.get(key) ?? revision)) this.changeCount += 1;
-      setOrDelete(this.#commits, key, after.get(key));
+    for (const [key, commit] of findChangedCommits(this.#slices, slices)) {
+      if ((this.#commits.get(key) ?? revision) !== (commit ?? revision)) this.changeCount += 1;
+      setOrDelete(this.#commits, key, commit);
     }
     this.#slices = slices;
   }
+}
+
+/** The later commit of each object whose commit differs. `undefined` if it no longer has one. */
+export function findChangedCommits(
+  earlier: readonly Commits[],
+  later: readonly Commits[],
+): ReadonlyMap<ObjectKey, string | undefined> {
+  const indexes = findDifferingIndexes(earlier, later);
+  const changes = new Map<ObjectKey, string | undefined>(
+    indexes.flatMap((index) => [...(later[index] ?? [])]),
+  );
+  for (const [key, commit] of indexes.flatMap((index) => [...(earlier[index] ?? [])])) {
+    if (changes.get(key) === commit) changes.delete(key);
+    else if (!changes.has(key)) changes.set(key, undefined);
+  }
+  return changes;
 }
 
 function commitsOf(objects: readonly ObjectPlan[]): Commits {

@@ -1,5 +1,6 @@
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import type { RevisionEntry } from "../../core/revisions/entry.ts";
+import type { CommitsSnapshot } from "./applied-commits.ts";
 import { type AppliedObject, findApplied, type RevisionArchive } from "./archive.ts";
 import type { RevisionObjects } from "./object-groups.ts";
 
@@ -10,6 +11,8 @@ const HELD_REVISIONS_MAX = 20;
 export interface RevisionUse {
   /** The commit in `lockstep.dev/revision` of a live object while it runs this revision's manifest. */
   appliedAt(key: ObjectKey): string;
+  /** What `appliedAt` now answers from. With it, a save asks only about what has changed since the last. */
+  snapshotCommits?(): CommitsSnapshot;
   /** The objects that still run another manifest. */
   readonly held: readonly AppliedObject[];
   /** The encoded generated values in use, if there are any. */

@@ -90,8 +90,10 @@ async function encodeRevision(
   { use, keys }: { readonly use: RevisionUse; readonly keys: ContentDigester },
 ): Promise<EncodedRevision> {
   const { commit, checkout, inputsId, renderDigest, location, content } = revision;
-  const objects = archive.groups.encode(checkout.desired.manifests, use, keys);
-  const parts = new Map(objects.groups.map((group) => [group.id, () => encodeObjects(group)]));
+  const { objects, texts } = archive.groups.encode(checkout.desired.manifests, use, keys);
+  const parts = new Map(
+    objects.groups.map((group) => [group.id, () => texts.get(group.id) ?? encodeObjects(group)]),
+  );
   function addPart(text: string): string {
     const id = keys.digest(partObjectOf(text));
     parts.set(id, () => text);

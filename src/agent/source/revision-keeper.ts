@@ -101,6 +101,7 @@ export class RevisionKeeper {
     });
     await store.save(stored, {
       appliedAt: (each) => this.#commits.get(each) ?? commit,
+      snapshotCommits: () => this.#commits.snapshot(commit),
       held,
       targets,
       values,
