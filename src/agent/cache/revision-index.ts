@@ -3,6 +3,7 @@ import { autoscalerKindsOf } from "../../core/drift/unmanaged/autoscalers.ts";
 import { isSideHook } from "../../core/manifests/hook-annotations.ts";
 import { type Manifest, withoutSideHooks } from "../../core/manifests/manifest.ts";
 import { uniqueBy } from "../../core/model/base/collections.ts";
+import { findDifferingIndexes } from "../../core/model/base/memoize.ts";
 import {
   kindKey,
   type ObjectId,
@@ -70,8 +71,9 @@ export function indexRevision({ manifests, graph }: DesiredState, setup: Setup):
 export function haveSameIndex(a: DesiredState, b: DesiredState, setup: Setup): boolean {
   if (a === b) return true;
   if (a.manifests.length !== b.manifests.length || a.graph.edges !== b.graph.edges) return false;
-  const onlyInA = a.manifests.filter((each, position) => each !== b.manifests[position]);
-  const onlyInB = b.manifests.filter((each, position) => each !== a.manifests[position]);
+  const positions = findDifferingIndexes(a.manifests, b.manifests);
+  const onlyInA = positions.flatMap((position) => a.manifests[position] ?? []);
+  const onlyInB = positions.flatMap((position) => b.manifests[position] ?? []);
   return isDeepStrictEqual(indexManifests(onlyInA, setup), indexManifests(onlyInB, setup));
 }
 

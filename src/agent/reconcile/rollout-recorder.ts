@@ -69,7 +69,13 @@ interface Deps extends ObserverDeps {
   readonly source: SourceTracker;
   readonly state: Pick<
     InheritingStateStore,
-    "allowsWrites" | "ancestorHistories" | "current" | "rollouts" | "suspension" | "write"
+    | "allowsWrites"
+    | "ancestorHistories"
+    | "current"
+    | "expectRollouts"
+    | "rollouts"
+    | "suspension"
+    | "write"
   >;
   readonly currentStatus: () => StackStatus;
   readonly stateAge: Pick<StateAge, "lacksRollout">;
@@ -251,6 +257,7 @@ export class RolloutRecorder {
     }
     if (next === records) return;
     this.#unstored = { base, ...reparseRollouts(previous, this.#serialize(next)) };
+    state.expectRollouts(this.#unstored);
     if (!isSameForPlanAndStatus(records[0], next[0])) queue.requestPass();
   }
 

@@ -70,6 +70,7 @@ export class StateStore {
   #isReleased = false;
   #writeAheadCount = 0;
   #rollouts: ParsedRollouts = { text: "", records: [] };
+  #expectedRollouts: ParsedRollouts | undefined;
   #lastKnownRollouts = this.#rollouts.records;
   readonly #onConfigMapMissing: () => void;
 
@@ -104,8 +105,15 @@ export class StateStore {
   }
 
   protected rolloutsOf(content: StoredState | undefined): readonly RolloutRecord[] {
-    this.#rollouts = reparseRollouts(this.#rollouts, content?.rollouts ?? "");
+    const text = content?.rollouts ?? "";
+    const expected = this.#expectedRollouts;
+    this.#rollouts = expected?.text === text ? expected : reparseRollouts(this.#rollouts, text);
     return this.#rollouts.records;
+  }
+
+  /** Saves parsing a history again once it is stored. Its newest rollout may list hundreds of workloads. */
+  expectRollouts(parsed: ParsedRollouts): void {
+    this.#expectedRollouts = parsed;
   }
 
   /** The active suspension. */

@@ -82,7 +82,9 @@ export function haveSameItems(a: readonly unknown[], b: readonly unknown[]): boo
   return a === b || (a.length === b.length && a.every((each, index) => each === b[index]));
 }
 
-const SLICE_LENGTH = 256;
+/** A list of at most this length is not worth the memory of a cache. */
+const UNCACHED_LENGTH_MAX = 256;
+const SLICE_LENGTH = 32;
 
 /**
  * Memoizes a pure `scan` over a long list of immutable items that changes little between calls. It
@@ -98,22 +100,21 @@ export function memoizeScan<Item extends object, Result>(
   >();
   return memoize((items: readonly Item[]) => {
     const [first] = items;
-    if (first === undefined || items.length <= SLICE_LENGTH) return scan(items);
+    if (first === undefined || items.length <= UNCACHED_LENGTH_MAX) return scan(items);
     const cached = scansByFirstItem.get(first);
     // The list has a new first item. Its former first item may still be in the list, so drop that
     // item's cache entry, which would keep the earlier list in memory.
     if (cached === undefined) for (const item of items) scansByFirstItem.delete(item);
-    const staleSliceIndexes = new Set(
-      findDifferingIndexes(cached?.items ?? [], items).map((index) =>
-        Math.floor(index / SLICE_LENGTH),
+    const slices = cached?.slices.slice(0, Math.ceil(items.length / SLICE_LENGTH)) ?? [];
+    const staleStarts = new Set(
+      findDifferingIndexes(cached?.items ?? [], items).map(
+        (index) => index - (index % SLICE_LENGTH),
       ),
     );
-    const slices = Array.from(
-      { length: Math.ceil(items.length / SLICE_LENGTH) },
-      (_, sliceIndex) =>
-        (staleSliceIndexes.has(sliceIndex) ? undefined : cached?.slices[sliceIndex]) ??
-        scan(items.slice(sliceIndex * SLICE_LENGTH, (sliceIndex + 1) * SLICE_LENGTH)),
-    );
+    for (const start of staleStarts) {
+      if (start >= items.length) break;
+      slices[start / SLICE_LENGTH] = scan(items.slice(start, start + SLICE_LENGTH));
+    }
     scansByFirstItem.set(first, { items, slices });
     return slices.flat();
   });

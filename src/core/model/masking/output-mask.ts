@@ -71,7 +71,8 @@ export class OutputMask {
 
   #maskText(text: string): string {
     if (!/^[[{]/.test(text)) return this.#credentials.mask(text);
-    const document = this.#maskJson(text);
+    // No single JSON document has this sequence, and the first line may be long.
+    const document = text.includes("}\n{") ? undefined : this.#maskJson(text);
     if (document !== undefined) return document;
     const lines = text.split("\n").map((line) => (line === "" ? line : this.#maskJson(line)));
     return lines.includes(undefined) ? this.#credentials.mask(text) : lines.join("\n");

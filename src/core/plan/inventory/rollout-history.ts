@@ -51,8 +51,11 @@ export function serializeRollouts(records: readonly RolloutRecord[], unreportedC
   const countMax = Math.max(ROLLOUTS_MAX, Math.min(unreportedCount, UNREPORTED_MAX) + 3);
   const lastGood = listGood(records).slice(0, 2);
   const byPriority = new Set([...records.slice(0, 1), ...lastGood, ...records]);
-  const keptRecords = new Set(takeFitting([...byPriority].slice(0, countMax), BYTES_MAX));
-  return records.flatMap((each) => (keptRecords.has(each) ? JSON.stringify(each) : [])).join("\n");
+  const lines = [...byPriority]
+    .slice(0, countMax)
+    .map((each) => [each, JSON.stringify(each)] as const);
+  const keptLines = new Map(takeFitting(lines, BYTES_MAX, ([, line]) => `${line}\n`));
+  return records.flatMap((each) => keptLines.get(each) ?? []).join("\n");
 }
 
 /**

@@ -130,16 +130,16 @@ function withEndTimes(
   const { outcome, watch } = record;
   if (watch === undefined) return record;
   const workloads = watch.workloads.map((workload) => {
-    const { endedAt, ...rest } = workload;
     if (late?.ids.includes(workload.id) === true) {
+      const { endedAt: _, ...rest } = workload;
       const crashes = notable.get(workload.id)?.crashes;
       const loop = crashes?.isLoop && { lastAt: crashes.lastAt, recoveryMs: recoveryMsOf(crashes) };
       return { ...rest, ...(loop && { loop }) };
     }
     // A parent's rollout may succeed for its children while its own workloads are still unproven.
     const isProven = workload.stableForMs === undefined || workload.isStable === true;
-    return outcome === "succeeded" && isProven
-      ? { ...rest, endedAt: endedAt ?? preciseTime(nowMs) }
+    return outcome === "succeeded" && isProven && workload.endedAt === undefined
+      ? { ...workload, endedAt: preciseTime(nowMs) }
       : workload;
   });
   return { ...record, watch: { ...watch, workloads } };

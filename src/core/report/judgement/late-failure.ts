@@ -21,7 +21,8 @@ export function findLateFailure(
   { number, watch }: RolloutRecord,
   { notable, rules }: RolloutObservation,
 ): LateFailure | undefined {
-  const failures = (watch?.workloads ?? []).flatMap(({ id, rollout }) => {
+  const workloads = notable.size === 0 ? [] : (watch?.workloads ?? []);
+  const failures = workloads.flatMap(({ id, rollout }) => {
     const object = notable.get(id);
     const hasFailed =
       object?.phase === "Stalled" &&

@@ -15,6 +15,10 @@ export function advanceWorkloads(
   observation: RolloutObservation,
   unobservedSinceMs: number | undefined,
 ): readonly WatchedWorkload[] {
+  // A large rollout leaves hundreds of workloads in the list for hours, with nothing left to measure.
+  if (checks.length === 0 && !workloads.some((each) => each.loop || isUnproven(each))) {
+    return workloads;
+  }
   return workloads.flatMap((stored) => {
     const own = checks.filter(({ object }) => object === stored.id);
     // A check may have been configured after the workload was written.
@@ -81,14 +85,18 @@ function hasNoPods(id: string, { podsOf }: RolloutObservation): boolean {
 
 /** When each workload that is up will have been so for long enough. */
 export function listStableTimes({ workloads }: RolloutWatch): readonly number[] {
-  return workloads.flatMap(({ stableForMs = 0, up }) =>
-    up !== undefined && up.to === undefined ? Date.parse(up.from) + stableForMs : [],
-  );
+  return workloads
+    .filter(isProving)
+    .flatMap(({ stableForMs = 0, up }) => (up ? Date.parse(up.from) + stableForMs : []));
 }
 
 /** The ids of the workloads whose time for `stableFor` is running. */
 export function listProving(record: RolloutRecord | undefined): readonly string[] {
-  return (record?.watch?.workloads ?? []).flatMap(({ id, up }) => (up && !up.to ? id : []));
+  return (record?.watch?.workloads ?? []).filter(isProving).map(({ id }) => id);
+}
+
+function isProving({ up }: WatchedWorkload): boolean {
+  return up !== undefined && up.to === undefined;
 }
 
 /** Why workloads have not rolled out, even if they are ready, by their ids. */

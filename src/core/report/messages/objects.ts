@@ -28,7 +28,7 @@ const findKinds = memoizeScan((objects: readonly ObjectStatus[]) => {
 function findAmbiguousKinds(stack: StackStatus): ReadonlySet<string> {
   const others = [...stack.drift, ...stack.orphans, ...stack.refusals].map(({ id }) => id);
   const groups = new Map<string, Set<string>>();
-  for (const id of [...findKinds(stack.objects), ...others, ...stack.cycles.flat()]) {
+  for (const id of new Set([...findKinds(stack.objects), ...others, ...stack.cycles.flat()])) {
     const { kind, group } = partsOf(id);
     groups.set(kind, (groups.get(kind) ?? new Set()).add(group));
   }

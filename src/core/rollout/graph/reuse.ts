@@ -1,4 +1,5 @@
 import { formatLocation, type Manifest } from "../../manifests/manifest.ts";
+import { findDifferingIndexes } from "../../model/base/memoize.ts";
 import { valueAt } from "../../model/object/json.ts";
 import { podTemplateOf } from "../../model/object/live-object.ts";
 import { kindKey, objectKey } from "../../model/object/object-id.ts";
@@ -23,10 +24,9 @@ export function isGraphReusable(
   if (before.length !== input.manifests.length) return false;
   const associations = indexAssociations(input.associations);
   const warningLocations = new Set(graph.warnings.map(({ where }) => where));
-  return input.manifests.every((manifest, index) => {
-    const old = before[index];
-    if (old === manifest) return true;
-    if (old === undefined) return false;
+  return findDifferingIndexes(before, input.manifests).every((index) => {
+    const [old, manifest] = [before[index], input.manifests[index]];
+    if (old === undefined || manifest === undefined) return false;
     // Errors and warnings quote locations and values, which may have changed.
     if (graph.refused.has(objectKey(old.id))) return false;
     if (warningLocations.has(formatLocation(old.location))) return false;

@@ -47,3 +47,16 @@ test("reusing parsed rollouts gives the same history, also after lines were dama
     expect(histories).toEqual(texts.map((text) => parseRollouts(text)));
   }
 });
+
+test("a rollout's record is parsed once, before it is stored", async () => {
+  const fake = openFakeStack();
+  await rollOut(fake, "1");
+  fake.source.commit({ "a.yaml": configMapText("a", "2") });
+  await pass(fake);
+  await pass(fake);
+  const { recorder, rollouts, state } = fake.reconciler;
+  const [judged] = rollouts.records;
+  expect(state.rollouts[0]).not.toEqual(judged);
+  await recorder.flush();
+  expect(state.rollouts[0]).toBe(judged);
+});

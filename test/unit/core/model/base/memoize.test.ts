@@ -13,7 +13,7 @@ function makeItems(length: number) {
 
 test("a memoized scan equals a plain one after any replacements, insertions and removals", () => {
   // An edit is a splice: its start, and the numbers of removed and added items. `memoizeScan`
-  // caches its results in slices of 256 items.
+  // caches its results in slices of 32 items, for lists of more than 256.
   const edit = fc.tuple(fc.nat(800), fc.constantFrom(0, 1, 256, 800), fc.constantFrom(0, 1, 256));
   fc.assert(
     fc.property(fc.array(edit), (edits) => {
@@ -36,8 +36,8 @@ test("replacing one item scans only its slice again", () => {
   const items = makeItems(10_000);
   scan(items);
   scan(items.with(5_000, { value: -1 }));
-  // All 10,000 items once, then one slice of 256.
-  expect(scannedCount).toBe(10_256);
+  // All 10,000 items once, then one slice of 32.
+  expect(scannedCount).toBe(10_032);
 });
 
 function extend(subject: object, extra: number) {
