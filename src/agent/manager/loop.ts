@@ -217,7 +217,7 @@ async function runPass(stack: Reconciler, options: RunOptions): Promise<PassOutc
   const timer = new Timer(stack.setup.ports.clock);
   const statusFlushes: Promise<void>[] = [];
   // While a status is deferred, the stored one may still say "in sync".
-  let isShownInSync = stack.status.inSync || stack.recorder.isStatusDeferred;
+  let isShownInSync = stack.status.inSync || stack.recorder.isStoredStatusOutdated;
   function check(): void {
     // Keep checking until the pass ends, because it may find the stack in sync again and then hang.
     timer.set(IN_SYNC_CHECK_MS, check);

@@ -53,7 +53,7 @@ interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "elect
  */
 export class Recorder {
   /** Whether the rate limit has left the last status for the next pass to store. */
-  isStatusDeferred = false;
+  #isStatusDeferred = false;
   readonly #deps: Deps;
   readonly #timer: Timer;
   readonly #slowKindsUntilMs = new Map<string, number>();
@@ -67,6 +67,11 @@ export class Recorder {
   constructor(deps: Deps) {
     this.#deps = deps;
     this.#timer = new Timer(deps.setup.ports.clock);
+  }
+
+  /** Whether a stored status differs from the last one. A new stack has none that could mislead. */
+  get isStoredStatusOutdated(): boolean {
+    return this.#isStatusDeferred && this.#deps.state.current?.content.status !== "";
   }
 
   /** Records one pass. @param pass `undefined` if there was no revision to enforce. */
@@ -109,7 +114,7 @@ export class Recorder {
         : {},
     );
     planning.history.markStored(storedFights);
-    this.isStatusDeferred = false;
+    this.#isStatusDeferred = false;
   }
 
   restore(): void {
@@ -152,7 +157,7 @@ export class Recorder {
       const isStored =
         this.#serializedStatus?.status === status &&
         isSameStoredState({ ...content, ...fights, ...this.#deferrableFields(content) }, content);
-      this.isStatusDeferred = !isStored;
+      this.#isStatusDeferred = !isStored;
       if (!isStored) this.#timer.set(dueInMs, () => queue.requestPass());
       return;
     }
@@ -167,7 +172,7 @@ export class Recorder {
         : {},
     );
     if (fights !== undefined) history.markStored(fights);
-    this.isStatusDeferred = false;
+    this.#isStatusDeferred = false;
     if (isWritten) this.#writtenAtMs = clock.now();
   }
 

@@ -24,7 +24,7 @@ const recordSchema = z.object({
 type DigestRecord = z.output<typeof recordSchema>;
 
 interface Deps {
-  readonly state: Pick<StateStore, "read" | "write" | "rollouts">;
+  readonly state: Pick<StateStore, "addToNextWrite" | "read" | "write" | "rollouts">;
   readonly inputs: Pick<StackInputs, "readLastApplied" | "readHistory" | "idOf">;
   readonly loader: Pick<RevisionLoader, "digestContent">;
   readonly readManifests: (commit: string, inputs: InputOptions) => Promise<readonly Manifest[]>;
@@ -71,8 +71,10 @@ export class EarlierDigests {
       } else if (unchanged.content !== content) this.#record = ended;
     }
     const digests = JSON.stringify(this.#record);
-    if (digests !== stored.digests && stored.revision !== "" && isLeader()) {
-      await state.write(() => (isLeader() ? { digests } : {}));
+    if (digests !== stored.digests && isLeader()) {
+      // A new stack needs the record only once it has a revision, which is stored before its first write.
+      if (stored.revision === "") state.addToNextWrite({ digests });
+      else await state.write(() => (isLeader() ? { digests } : {}));
     }
     return this.#record.unchanged && this.#toSnapshot(this.#record.unchanged);
   }

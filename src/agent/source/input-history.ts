@@ -106,6 +106,8 @@ export class InputHistory {
   #digestKey: string | undefined;
   #secret: JsonObject | undefined;
   #accessError: ClusterError | undefined;
+  /** Whether a read since `expire` has found no Secret, and none has been created since. */
+  #isKnownAbsent = false;
   readonly #currentState: (() => StoredState | undefined) | undefined;
   readonly #mayWrite: (() => boolean) | undefined;
 
@@ -144,7 +146,21 @@ export class InputHistory {
         `${objectKey(id)} was not created by Lockstep; rename it or the stack`,
       );
     }
+    this.#isKnownAbsent = this.#secret === undefined && this.#accessError === undefined;
     return this.#entries;
+  }
+
+  /**
+   * Like `read`, but trusts a recent read that found no Secret. If another process has created it since, `add`
+   * fails with a conflict.
+   */
+  async readUnlessAbsent(): Promise<readonly Inputs[]> {
+    return this.#isKnownAbsent ? this.#entries : this.read();
+  }
+
+  /** Makes `readUnlessAbsent` read again. */
+  expire(): void {
+    this.#isKnownAbsent = false;
   }
 
   async #readSecret(id: ObjectId): Promise<Observation> {
@@ -190,7 +206,7 @@ export class InputHistory {
 
   /** An id for the settings and variables. It ignores the cluster's capabilities and the Helm revision. */
   async identify(inputs: Inputs): Promise<string> {
-    if (hasSecrets(inputs) && this.#secret === undefined) await this.read();
+    if (hasSecrets(inputs) && this.#secret === undefined) await this.readUnlessAbsent();
     return this.#idOf(inputs);
   }
 
@@ -293,6 +309,7 @@ export class InputHistory {
       },
     };
     const body = { apiVersion: "v1", kind: "Secret", metadata, type: "Opaque", data };
+    this.expire();
     try {
       if (this.#secret === undefined) this.#secret = await cluster.create({ ref, body, mayWrite });
       else {

@@ -217,6 +217,7 @@ export class StackInputs {
    * @param helm The configured settings, with the version of a published chart chosen.
    */
   async refresh(tip: string, helm: HelmSettings): Promise<boolean> {
+    this.#history.expire();
     const { variables, ...resolved } = await this.#sources.read(helm);
     const previousCapabilities = this.#capabilities;
     if (previousCapabilities !== undefined) {
@@ -312,7 +313,7 @@ export class StackInputs {
     if (active?.id === undefined || [requiredLevel, "all"].includes(active.recordedLevel)) {
       return;
     }
-    const [newest] = await this.#history.read();
+    const [newest] = await this.#history.readUnlessAbsent();
     this.#checkDigestKeyUnchanged(active);
     const usedCapabilities =
       (await this.readUsedCapabilities(active.options)) ?? newest?.capabilities;
@@ -418,7 +419,7 @@ export class StackInputs {
       digests: async (needsKey) => {
         const plain = this.#setup.ports.digest;
         if (!needsKey) return { plain, keyed: plain };
-        await this.#history.read();
+        await this.#history.readUnlessAbsent();
         const keyed = this.#history.keyedDigest();
         this.#keyFingerprint = keyed("");
         return { plain, keyed };

@@ -17,6 +17,7 @@ import { KeptValueStore } from "../revisions/kept-values.ts";
 import { RevisionStore } from "../revisions/store.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { Trigger } from "../runtime/trigger.ts";
+import type { StateStore } from "../state/store.ts";
 import { digestApprovedContent } from "./approved-content.ts";
 import { ChartTracker } from "./chart-tracker.ts";
 import type { CheckOutOptions, checkOut, readManifests } from "./checkout.ts";
@@ -46,6 +47,7 @@ export interface SourceLink
 }
 
 interface Deps extends PinDeps, TipDeps, SourceLink {
+  readonly state: PinDeps["state"] & Pick<StateStore, "addToNextWrite">;
   readonly secrets: StackSecrets;
   readonly checkOut: typeof checkOut;
   readonly readManifests: typeof readManifests;

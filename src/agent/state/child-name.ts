@@ -10,11 +10,12 @@ import { inputsSecretId } from "../../core/plan/inventory/inputs-secret.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import { readOrElse } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import { stateReadersOf } from "./state-reader.ts";
 
 interface NamedStack {
   readonly config: StackConfig;
   readonly stateId: ObjectId;
-  readonly cluster: Pick<ClusterPort, "read">;
+  readonly cluster: ClusterPort;
   readonly findStack: (name: string) => StackConfig | undefined;
 }
 
@@ -58,6 +59,8 @@ export async function findNameConflict(
 /** Reads the inputs Secret. A denied read is no conflict, because the stack cannot use that Secret either. */
 async function readInputsSecret({ cluster, stateId }: NamedStack): Promise<JsonObject | undefined> {
   const ref = { id: inputsSecretId(stateId), apiVersion: "v1" };
-  const inputs = await readOrElse(cluster, ref, { denied: () => undefined });
-  return inputs?.kind === "present" ? inputs.object : undefined;
+  return stateReadersOf(cluster).secrets.read(ref.id, async () => {
+    const inputs = await readOrElse(cluster, ref, { denied: () => undefined });
+    return inputs?.kind === "present" ? inputs.object : undefined;
+  });
 }

@@ -45,7 +45,7 @@ import { readOrElse } from "../runtime/reads.ts";
 import { hasCaughtUp, isNewer, memberLabelSelector } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { checkNameOfChild } from "./child-name.ts";
-import { stateReaderOf } from "./state-reader.ts";
+import { stateReadersOf } from "./state-reader.ts";
 
 /** What `writeAhead` stores: the revisions, the inventory (`scope`), hook outcomes and rollouts. */
 interface WriteAhead {
@@ -248,6 +248,12 @@ export class StateStore {
     this.#current = { live, content: { ...content, scope } };
   }
 
+  /** Adds fields that may be lost until another write stores them. */
+  addToNextWrite(fields: Pick<StoredState, "digests">): void {
+    if (this.#current === undefined) return;
+    this.#current = { ...this.#current, content: { ...this.#current.content, ...fields } };
+  }
+
   /**
    * Applies an update from the watch, such as a suspension. It is ignored before the first read,
    * because a watch may lag.
@@ -330,7 +336,7 @@ export class StateStore {
 
   async #fetch(): Promise<StateConfigMap> {
     const { agentCluster } = this.#setup.ports;
-    const live = await stateReaderOf(agentCluster).read(this.ref.id, async () =>
+    const live = await stateReadersOf(agentCluster).configMaps.read(this.ref.id, async () =>
       readStateObject(agentCluster, this.ref.id),
     );
     const hasVanished = this.#exists && live === undefined;

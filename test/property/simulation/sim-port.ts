@@ -118,7 +118,8 @@ export class SimPort implements ClusterPort {
         ? this.#server.apply(body, { isDryRun: true })
         : this.#hooks.write(key, body, () => this.#server.apply(body, { isDryRun: false }));
     await this.#request(isDryRun ? "dry-run" : "apply", key, send);
-    return { object: send(), isCreated: false };
+    const isCreated = this.#server.read(key) === undefined;
+    return { object: send(), isCreated };
   }
 
   /** The agent calls this only for objects that have no manifest. Only its Secrets are stored. */

@@ -226,6 +226,7 @@ export async function dryRun(
     const result = await cluster.apply({ ref, body, isDryRun: true });
     return {
       kind: "accepted",
+      isCreated: result.isCreated,
       // The adapter parses the response only if it is used.
       get object() {
         return result.object;

@@ -38,6 +38,7 @@ import type { OtherStacks } from "../../stacks/other-stacks.ts";
 import type { StateStore } from "../../state/store.ts";
 import type { QueryResult } from "./cluster-queries.ts";
 import { ExternalTargets } from "./external-targets.ts";
+import { preflightFirstCreates } from "./first-creates.ts";
 import { GeneratedValues } from "./generated-values.ts";
 import type { ObjectHistoryStore } from "./history-store.ts";
 import { PodUsers } from "./pod-users.ts";
@@ -138,6 +139,7 @@ export class PlannerState {
   /** Objects that changed since `updateHistory` last ran. */
   readonly #changedKeys = new Set<ObjectKey>();
   #needsFullPlan = true;
+  #hasPlanned = false;
   #isQuerying = false;
   #lastRevision = "";
   #lastStackSet: StackSet | undefined;
@@ -207,10 +209,9 @@ export class PlannerState {
     const { cache, otherStacks } = this.#deps;
     const { index, ...initialSnapshot } = await this.#observe(active, options);
     this.#deps.announcer.beginPass();
-    let { plan, snapshot } = await this.#planAndAnnounce(
-      { ...initialSnapshot, announcements: undefined },
-      options,
-    );
+    const first = { ...initialSnapshot, announcements: undefined };
+    if (!this.#hasPlanned) await this.#preflightFirstCreates(index, first);
+    let { plan, snapshot } = await this.#planAndAnnounce(first, options);
     try {
       this.#isQuerying = true;
       for (let round = 0; plan.queries.length > 0 && round < ROUNDS_MAX; round += 1) {
@@ -253,6 +254,19 @@ export class PlannerState {
     ];
     if (warnings.length > 0) plan = { ...plan, warnings: [...plan.warnings, ...warnings] };
     return { plan, snapshot, index };
+  }
+
+  async #preflightFirstCreates({ refs }: RevisionIndex, snapshot: Snapshot): Promise<void> {
+    this.#hasPlanned = true;
+    this.#isQuerying = true;
+    await preflightFirstCreates(refs, snapshot, {
+      queries: this.#queries,
+      addResults: (results, slowKeys) => this.#addResults(results, slowKeys),
+      planAsAbsent: async (keys) =>
+        this.#builder.whileAbsent(keys, async () => this.#planOnce(snapshot)),
+    }).finally(() => {
+      this.#isQuerying = false;
+    });
   }
 
   /** Updates the history, receipts and watches from a complete plan and its steps' outcomes. */

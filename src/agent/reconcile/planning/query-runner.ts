@@ -13,6 +13,7 @@ import type { OtherStacks } from "../../stacks/other-stacks.ts";
 import type { StateStore } from "../../state/store.ts";
 import {
   type ClusterQuery,
+  dryRun,
   type QueryOf,
   type QueryResult,
   queryCluster,
@@ -40,6 +41,12 @@ export interface QueryDeps {
   readonly cache: Pick<ClusterCache, "relatedReadsOf" | "readOwned" | "servedBy">;
 }
 
+export interface Round {
+  readonly queryResults: readonly QueryResult[];
+  /** The objects whose request is slow. */
+  readonly slowKeys: readonly ObjectKey[];
+}
+
 /** Runs the planner's queries against the cluster, Git and the other stacks. */
 export class QueryRunner {
   readonly #setup: StackSetup;
@@ -64,11 +71,8 @@ export class QueryRunner {
     return this.#lateResults.splice(0);
   }
 
-  /** Runs one round of queries. @returns the results, and the objects whose request is slow. */
-  async run(queries: readonly Query[]): Promise<{
-    readonly queryResults: readonly QueryResult[];
-    readonly slowKeys: readonly ObjectKey[];
-  }> {
+  /** Runs one round of queries. */
+  async run(queries: readonly Query[]): Promise<Round> {
     const reads = ofType(queries, "object");
     const isBatch = !this.#deps.requests.movesToBackground || reads.length > SINGLE_READS_MAX;
     const singleQueries = [
@@ -114,6 +118,30 @@ export class QueryRunner {
       queryResults: [...unreachableResults, ...results.flat()].filter((each) => each !== undefined),
       slowKeys,
     };
+  }
+
+  /**
+   * Dry-runs the creation of objects that have not been read. A response that creates its object is also a
+   * fresh read of its absence. Any other is dropped, because an existing object needs another body.
+   */
+  async dryRunIfAbsent(queries: readonly QueryOf<"dry-run">[]): Promise<Round> {
+    const { concurrency, ports } = this.#setup;
+    const slowKeys: ObjectKey[] = [];
+    const results = await mapConcurrently(queries, concurrency, async (query) =>
+      this.#runBatch([query], slowKeys, {
+        send: async () => {
+          const value = await dryRun(query, ports.cluster);
+          if (value.kind !== "accepted" || value.isCreated !== true) return [];
+          const object = objectKey(query.ref.id);
+          return [
+            { type: "object", object, value: { kind: "absent" } },
+            { type: "dry-run", object, key: query.key, value },
+          ];
+        },
+        keepsLateResult: ({ type }) => type === "dry-run",
+      }),
+    );
+    return { queryResults: results.flat(), slowKeys };
   }
 
   async #queryCluster(query: ClusterQuery, lists: OwnedLists): Promise<QueryResult | undefined> {

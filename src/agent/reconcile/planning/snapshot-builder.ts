@@ -146,6 +146,21 @@ export class SnapshotBuilder {
     this.#markOverridden(key);
   }
 
+  /** Shows unread objects as absent, but only while `plan` runs. */
+  async whileAbsent<Result>(
+    keys: readonly ObjectKey[],
+    plan: () => Promise<Result>,
+  ): Promise<Result> {
+    const show = (observation: Observation | undefined): void => {
+      for (const key of keys) {
+        setOrDelete(this.#observations, key, observation);
+        this.#changedKeys.add(key);
+      }
+    };
+    show({ kind: "absent" });
+    return plan().finally(() => show(undefined));
+  }
+
   /** Adds a query result. An expiry of 0 keeps it for this pass only. */
   add(result: QueryResult, nowMs: number): void {
     const { object } = result;

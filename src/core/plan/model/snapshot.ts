@@ -370,7 +370,7 @@ export function manifestAtKey(key: ObjectKey, commit: string, digest?: string): 
 }
 
 export type DryRunResult =
-  | { readonly kind: "accepted"; readonly object: JsonObject }
+  | { readonly kind: "accepted"; readonly object: JsonObject; readonly isCreated?: boolean }
   | { readonly kind: "refused"; readonly error: WriteError };
 
 /** The result of a dry-run create under a generated name. */

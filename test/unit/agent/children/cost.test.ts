@@ -112,3 +112,15 @@ test("a released working set costs the next pass no request", async () => {
   expect((await stack.pass()).status.inSync).toBe(true);
   expect(agent.cluster.requests).toEqual([]);
 });
+
+test("new children share the reads of their inputs Secrets, and none uses one that another stack left", async () => {
+  const agent = await runParent({});
+  const metadata = { name: "lockstep-app29-inputs", namespace: "agents" };
+  agent.cluster.put({ apiVersion: "v1", kind: "Secret", metadata });
+  const readMany = vi.spyOn(agent.cluster, "readMany");
+  await agent.push(appFilesWithValue("1"));
+  const sharedNames = readMany.mock.calls.flatMap(([refs]) => refs.map(({ id }) => id.name));
+  expect(sharedNames).toContain(metadata.name);
+  expect(agent.statusOf("app29")?.refusals).toMatchObject([{ code: "not-ours" }]);
+  expect(agent.statusOf("app28")?.inSync).toBe(true);
+});

@@ -116,7 +116,7 @@ test.each([
       "new watch": 4,
       "find kinds": 1,
       "read ConfigMap": 2,
-      "read Secret": 7,
+      "read Secret": 5,
       "list Secret": 2,
       "dry-run ConfigMap": 1,
       "dry-run Secret": 1,

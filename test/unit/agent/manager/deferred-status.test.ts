@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { requestRollback, stateText } from "../../../support/agent/pins.ts";
@@ -26,4 +27,22 @@ test("a slow pass does not keep a stored 'in sync' that the rate limit has left 
   const wasStoredInSync = isStoredInSync();
   await clock.advance(20_000);
   expect([wasStoredInSync, isStoredInSync()]).toEqual([false, true]);
+});
+
+test("a slow pass does not store the deferred status of a child that has stored none", async () => {
+  const agent = await runParent({});
+  const { clock, cluster } = agent;
+  cluster.onRequest = (line) => {
+    // Each pass begins by loading the health rules.
+    if (line === "apply ConfigMap/web/a") {
+      const { rules } = agent.stackOf("web").setup;
+      vi.spyOn(rules.health, "load").mockImplementationOnce(
+        async () => new Promise((resolve) => void clock.after(3_000, resolve)),
+      );
+    }
+  };
+  await agent.push({ "apps/web/a.yaml": configMapText("a", "1") });
+  await clock.advance(5_000);
+  const writes = cluster.requests.filter((line) => line === "apply ConfigMap/agents/lockstep-web");
+  expect([writes.length, agent.statusOf("web")?.inSync]).toEqual([2, true]);
 });

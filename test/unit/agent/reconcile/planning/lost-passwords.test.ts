@@ -7,6 +7,7 @@ import { CHART_RENDERER } from "../../../../support/agent/chart-renderer.ts";
 import { runParent } from "../../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
 import { FLUX_PARENT, FLUX_SOURCES, helmRelease } from "../../../../support/agent/flux-inputs.ts";
+import { stateText } from "../../../../support/agent/pins.ts";
 import { PLAIN_RENDERERS } from "../../../../support/agent/plain-renderers.ts";
 import { applyObject } from "../../../../support/agent/server-side-apply.ts";
 import { deployment } from "../../../../support/manifests/kube-manifests.ts";
@@ -186,4 +187,15 @@ test("a sync does not wait for the revert of a deleted Secret that is held, or o
   await agent.restart();
   expect(agent.hold()).toContain("is lost");
   expect(agent.stackOf(CHILD)?.hasFinished).toBe(true);
+});
+
+test("a new release records the version of its digests before it writes its password", async () => {
+  const agent = await install({});
+  const { cluster } = agent;
+  let recorded: string | undefined;
+  cluster.onRequest = (line) => {
+    if (line === `apply ${SECRET}`) recorded = stateText(cluster, CHILD, "digests");
+  };
+  await agent.push(release([LOGIN]));
+  expect(recorded).toBe('{"version":2}');
 });
