@@ -78,6 +78,8 @@ function suggestExplain(stacks: readonly StackStatus[], text: string): string {
 }
 
 function needsAttention(code: string): boolean {
+  // For a stall, the summary already names the next steps.
+  if (code === "Stalled") return false;
   const { endsBy, failsPreview } = reasonInfo(code);
   return endsBy === "user" || failsPreview !== "never";
 }

@@ -45,10 +45,11 @@ test("`status` says how to start an agent until one has stored a status", async 
 });
 
 test.each([
-  ["ConfigMap/shop/absent", "\nwhat to do: lockstep explain TargetNotFound\n"],
-  ["Deployment.apps/shop/db", ""],
-])("`status` suggests `explain` only if waiting will not end a hold for %s", (to, hint) => {
-  const blocker = blockerStatus(to, { reason: hint === "" ? "RollingOut" : "TargetNotFound" });
+  ["TargetNotFound", "\nwhat to do: lockstep explain TargetNotFound\n"],
+  ["RollingOut", ""],
+  ["Stalled", ""],
+])("`status` suggests `explain` only where that helps: %s", (reason, hint) => {
+  const blocker = blockerStatus("Deployment.apps/shop/db", { reason });
   const objects = [objectStatus("ConfigMap/shop/a", { blockers: [blocker] })];
   let stdout = "";
   const run = {
