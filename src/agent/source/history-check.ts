@@ -1,6 +1,6 @@
 import type { SourceConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { followsBranch } from "../../core/config/git/ref.ts";
-import { SourceError, tolerate } from "../../core/model/base/errors.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -47,7 +47,7 @@ export class HistoryCheck {
   ): Promise<SourceError | undefined> {
     if (commit !== this.#lastAcceptedCommit) {
       const epoch = this.#epoch;
-      const error = await this.#compareWithRecorded(recordedRevision, commit);
+      const error = await this.#compareWithRecorded(recordedRevision, commit, isTip);
       if (epoch !== this.#epoch) return error;
       if (error !== undefined) {
         this.#failure = { recordedRevision, commit, error };
@@ -62,6 +62,7 @@ export class HistoryCheck {
   async #compareWithRecorded(
     recordedRevision: string,
     commit: string,
+    isTip: boolean,
   ): Promise<SourceError | undefined> {
     if (recordedRevision === "" || recordedRevision === commit) return undefined;
     if (leavesHistoryToParent(this.#setup.config)) return undefined;
@@ -75,7 +76,7 @@ export class HistoryCheck {
       return lastFailure.error;
     }
     try {
-      return await this.#checkRewrite(recordedRevision, commit);
+      return await this.#checkRewrite(recordedRevision, commit, isTip);
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       // Block only if waiting may help: the error is temporary, or a mirror may be lagging. A
@@ -96,12 +97,16 @@ export class HistoryCheck {
    * Warns if history was rewritten, or returns an error if a mirror may be lagging.
    * @throws {SourceError} if the recorded revision cannot be read.
    */
-  async #checkRewrite(recordedRevision: string, commit: string): Promise<SourceError | undefined> {
+  async #checkRewrite(
+    recordedRevision: string,
+    commit: string,
+    isTip: boolean,
+  ): Promise<SourceError | undefined> {
     const { config, ports } = this.#setup;
     // Tags and pinned commits need not descend from one another.
     const isBranch = followsBranch(config.source);
     if (!isBranch && this.#hasCaughtUpWithCluster) return undefined;
-    const rewrite = await findRewrite(ports.source, recordedRevision, commit);
+    const rewrite = await findRewrite(ports.source, { recordedRevision, commit }, config.source);
     if (rewrite === undefined) return undefined;
     if (!this.#hasCaughtUpWithCluster && mayBeMirrorLag(rewrite, config.source)) {
       return new SourceError(
@@ -109,7 +114,8 @@ export class HistoryCheck {
         `nothing is applied: commit ${shortCommit(commit)} may be older than ${shortCommit(recordedRevision)}, which the cluster records. Waiting for the mirror to catch up. After a force-push or a change of source, run: lockstep sync --stack ${config.name} --confirm-reset ${shortCommit(commit)}`,
       );
     }
-    if (!isBranch) return undefined;
+    // A revision that stands in for an unusable tip may be older than the recorded one.
+    if (!isBranch || !isTip || rewrite === "unproven") return undefined;
     ports.log.warn(
       `commit ${shortCommit(commit)} is not a descendant of the previous revision ${shortCommit(recordedRevision)}: ${REWRITE_DESCRIPTIONS[rewrite]}`,
       { stack: config.name, commit, before: recordedRevision },
@@ -134,7 +140,8 @@ const REWRITE_DESCRIPTIONS = {
   lost: "the previous revision is not in the repository; the history was rewritten or this is a different repository",
 };
 
-type Rewrite = keyof typeof REWRITE_DESCRIPTIONS;
+/** `unproven` may be a rewrite, but is no reason for a warning. */
+type Rewrite = keyof typeof REWRITE_DESCRIPTIONS | "unproven";
 
 /**
  * Classifies how history was rewritten. Returns `undefined` if nothing suggests a rewrite.
@@ -142,18 +149,27 @@ type Rewrite = keyof typeof REWRITE_DESCRIPTIONS;
  */
 async function findRewrite(
   source: SourcePort,
-  recordedRevision: string,
-  commit: string,
+  { recordedRevision, commit }: { readonly recordedRevision: string; readonly commit: string },
+  { mirror }: SourceConfig,
 ): Promise<Rewrite | undefined> {
-  const relation = await source.relate(recordedRevision, commit).catch(tolerate(SourceError));
+  const relation = await source.relate(recordedRevision, commit).catch((error: unknown) => {
+    if (error instanceof SourceError) return error;
+    throw error;
+  });
   if (relation === "ancestor") return undefined;
   if (relation === "descendant") return "reset";
   try {
     // Fall back to commit dates, because the history has diverged or the clone is too shallow.
     const { committedAtMs: recordedMs = -Infinity } = await source.readCommit(recordedRevision);
     const { committedAtMs: commitMs = Infinity } = await source.readCommit(commit);
-    if (commitMs <= recordedMs) return "older";
-    return relation === "diverged" ? "replaced" : undefined;
+    if (commitMs > recordedMs) return relation === "diverged" ? "replaced" : undefined;
+    if (relation instanceof SourceError) {
+      // A mirror is then held only until its history can be read.
+      if (mirror === true) throw relation;
+      return "unproven";
+    }
+    // Dates are in seconds, so a commit may have that of its parent.
+    return relation === "unknown" && commitMs === recordedMs ? "unproven" : "older";
   } catch (error) {
     if (!(error instanceof SourceError) || error.code !== "lost-commit") throw error;
     return "lost";

@@ -60,7 +60,10 @@ export class RemoteRepository {
       throw error;
     }
     const relation = await relateLocally();
-    return relation === "unknown" && (await this.#clone.deepen()) ? relateLocally() : relation;
+    if (relation !== "unknown") return relation;
+    // Search again even if this call fetches nothing: another may have deepened the clone meanwhile.
+    await this.#clone.deepen();
+    return relateLocally();
   }
 
   /** @returns whether the clone now has more history. */
