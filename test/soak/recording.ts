@@ -54,6 +54,8 @@ export interface RunEntry {
   readonly agentUser: string;
   /** The interval of the stack's `schedule`. */
   readonly fetchIntervalMs: number;
+  /** Whether each round has rollbacks. A short run has none. */
+  readonly hasRollbacks?: boolean;
 }
 
 export type FaultKind =
@@ -64,6 +66,7 @@ export type FaultKind =
   | "git-outage"
   | "forge-outage"
   | "withdrawn-charts"
+  | "late-crash"
   | "token-expiry"
   | "full-disk";
 
@@ -76,9 +79,20 @@ export interface FaultEntry {
   readonly endMs: number;
 }
 
+/** From `atMs` on, a child must go back from a release that had rolled out, until a commit changes it. */
+export interface RollbackEntry {
+  readonly type: "rollback";
+  readonly cause: "request" | "late-crash";
+  readonly namespace: string;
+  /** The commit of the release. The child was in sync at the commit before it. */
+  readonly release: string;
+  readonly atMs: number;
+}
+
 export type JournalEntry =
   | RunEntry
   | FaultEntry
+  | RollbackEntry
   /** The branch moved to `commit` at some time between `startMs` and `endMs`. */
   | {
       readonly type: "push";

@@ -3,15 +3,17 @@ import { type ClaimSample, RECORDING_FILES, type ResourceSample } from "../recor
 import { checkClaims } from "./checks/claims.ts";
 import { checkConvergence } from "./checks/convergence.ts";
 import { checkDeletes } from "./checks/deletes.ts";
+import { checkHistory } from "./checks/history.ts";
 import { checkHooks } from "./checks/hooks.ts";
 import { checkLeases } from "./checks/leases.ts";
 import { checkPasswords } from "./checks/passwords.ts";
 import { checkResources } from "./checks/resources.ts";
+import { checkRollbacks } from "./checks/rollbacks.ts";
 import { checkSecrets } from "./checks/secrets.ts";
 import { checkSkew } from "./checks/skew.ts";
 import { readEvidence } from "./evidence/evidence.ts";
 import { collect, readJsonLines } from "./evidence/lines.ts";
-import { readOutputs } from "./evidence/outputs.ts";
+import { readLogs, readOutputs } from "./evidence/outputs.ts";
 import { formatVerdict, hasFailed } from "./verdict.ts";
 
 /**
@@ -28,6 +30,8 @@ export async function judgeRecording(folder: string): Promise<{ text: string; is
     checkDeletes(evidence),
     checkPasswords(evidence),
     checkHooks(evidence),
+    checkRollbacks(evidence),
+    await checkHistory(evidence, readLogs(folder, evidence.journal)),
     await checkSecrets(evidence, readOutputs(folder, evidence.journal)),
     await checkClaims(evidence, readJsonLines<ClaimSample>(claims)),
     checkLeases(evidence),

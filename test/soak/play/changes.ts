@@ -130,6 +130,8 @@ export class Changes {
   };
   /** The namespaces of the children that the latest random commit edited. */
   #recentNamespaces: readonly string[] = [];
+  /** The namespaces of the children that random changes leave alone. */
+  #reserved: readonly string[] = [];
   #editCount = 0;
 
   constructor(random: Random, childCount: number, deps: Deps) {
@@ -166,6 +168,28 @@ export class Changes {
       return { ...app, ...commit?.edit(app, this) };
     });
     await this.#push("Upgrade, downgrade and rename an object", apps);
+  }
+
+  /** Picks a child that no random change touches, until `endReservations`. */
+  reserve(fits: (app: App) => boolean): App {
+    const app = this.#pick((each) => each.isDeclared && fits(each));
+    this.#reserved = [...this.#reserved, app.namespace];
+    return app;
+  }
+
+  async upgradeReserved(subject: string): Promise<void> {
+    await this.#push(
+      `${subject}: ${this.#reserved.join(", ")}`,
+      this.apps.map((app) =>
+        this.#reserved.includes(app.namespace)
+          ? { ...app, ...COMMITS.upgrade.edit(app, this) }
+          : app,
+      ),
+    );
+  }
+
+  endReservations(): void {
+    this.#reserved = [];
   }
 
   async play(change: Change): Promise<void> {
@@ -208,7 +232,7 @@ export class Changes {
    * Often picks a child that the latest commit edited, so that changes hit rollouts in progress.
    */
   #pick(fits: (app: App) => boolean): App {
-    const all = this.apps.filter(fits);
+    const all = this.apps.filter((app) => fits(app) && !this.#reserved.includes(app.namespace));
     const recent = all.filter((app) => this.#recentNamespaces.includes(app.namespace));
     const [first, ...rest] = recent.length > 0 && this.random.chance(0.3) ? recent : all;
     if (first === undefined) throw new Error("no child fits the change");

@@ -18,6 +18,8 @@ export interface App {
   /** Whether it has a PersistentVolumeClaim. */
   readonly hasClaim: boolean;
   readonly hasSops: boolean;
+  /** Whether it has `onFailure.rollback`. */
+  readonly rollsBack: boolean;
   /** Whether the child is in Git. */
   readonly isDeclared: boolean;
   /** How many times the child has been renamed. */
@@ -47,12 +49,22 @@ export function firstApp(number: number): App {
     hasHooks: [1, 4].includes(variant) || variant >= 6,
     hasClaim: [2, 7].includes(variant),
     hasSops: [0, 1, 3].includes(variant),
+    rollsBack: [2, 3].includes(variant),
     isDeclared: true,
     renames: 0,
     minorVersion: 500,
     settings: 0,
     extras: [0],
   };
+}
+
+export function stackNameOf({ namespace, renderer, isFlux, renames }: App): string {
+  if (isFlux) return renderer === "helm" ? `${namespace}-helm` : namespace;
+  return renames === 0 ? namespace : `${namespace}-r${renames}`;
+}
+
+export function imageTagOf({ minorVersion }: App): string {
+  return `1.${minorVersion}.0`;
 }
 
 const INVALID_YAML = "kind: [ConfigMap\n";
@@ -82,7 +94,7 @@ function yamlOf(...objects: readonly JsonObject[]): string {
 }
 
 function declarationOf(app: App, chartsUrl: string): JsonObject {
-  const { namespace, renderer, isFlux, isPublished, hasSops, renames } = app;
+  const { namespace, renderer, isFlux, isPublished, hasSops, rollsBack } = app;
   const path = `apps/${namespace}`;
   if (!isFlux) {
     const chart = isPublished && {
@@ -90,11 +102,12 @@ function declarationOf(app: App, chartsUrl: string): JsonObject {
     };
     const helm = renderer === "helm" && { helm: { releaseName: namespace, ...chart } };
     const source = { path: isPublished ? `${path}/values.yaml` : path };
+    const onFailure = rollsBack && { onFailure: { rollback: true, after: "5s" } };
     return {
       apiVersion: "lockstep.dev/v1",
       kind: "Stack",
-      metadata: { name: renames === 0 ? namespace : `${namespace}-r${renames}` },
-      spec: { namespace, source, ...helm },
+      metadata: { name: stackNameOf(app) },
+      spec: { namespace, source, ...helm, ...onFailure },
     };
   }
   if (renderer !== "helm") {
@@ -106,7 +119,7 @@ function declarationOf(app: App, chartsUrl: string): JsonObject {
 }
 
 export function folderOf(app: App): Record<string, string> {
-  const version = `1.${app.minorVersion}.0`;
+  const version = imageTagOf(app);
   const tag = { plain: version, kustomize: "0.0.0", helm: "{{ .Values.version }}" }[app.renderer];
   const manifests = {
     "objects.yaml": yamlOf(...objectsOf(app, tag)),

@@ -14,13 +14,17 @@ import { Forge } from "./forge.ts";
 import { externalSecretOf, FETCH_INTERVAL_SECONDS, install, volumeOf } from "./installation.ts";
 import { Recorder } from "./recorder.ts";
 import { Replica } from "./replica.ts";
+import { BadReleases } from "./rollbacks.ts";
 import { sampleClaims, sampleOutput, sampleResources } from "./samples.ts";
 import { Schedule, type SoakSetup } from "./schedule.ts";
 
 /** The phases in which the stacks must get in sync, each with its time limit. */
 const INSTALLATION = { name: "the installation", limitMs: 300_000 };
 const FIRST_CHANGE = { name: "the first change", limitMs: 180_000 };
+const RELEASE = { name: "a release", limitMs: 180_000 };
 const QUIET_PERIOD = { name: "the quiet period", limitMs: 180_000 };
+/** A shorter run, such as that of CI, has no rollbacks, because they make a round half as long again. */
+const ROLLBACKS_FROM_MS = 120_000;
 /** Each sampling function, with its interval in milliseconds. */
 const SAMPLERS = [
   [sampleClaims, 2_000],
@@ -61,6 +65,7 @@ export async function play(options: PlayOptions): Promise<readonly string[]> {
     agentNamespace: AGENT.namespace,
     agentUser: `system:serviceaccount:${AGENT.namespace}:${AGENT.account}`,
     fetchIntervalMs: FETCH_INTERVAL_SECONDS * 1000,
+    hasRollbacks: options.durationMs >= ROLLBACKS_FROM_MS,
   });
   const auditPolicy = join(import.meta.dirname, "audit-policy.yaml");
   const [plane, gitea] = await Promise.all([
@@ -105,14 +110,14 @@ async function setUp(
     new Replica("b", installation, cluster, recorder),
   ] as const;
   started.push(...replicas);
-  return { ...deps, changes, replicas };
+  return { ...deps, installation, changes, replicas };
 }
 
 async function playOn(setup: SoakSetup, options: PlayOptions): Promise<readonly string[]> {
   const { replicas, recorder, forge } = setup;
   const { print, seed, durationMs } = options;
   if (!replicas[0].disk.isMounted) print("A tmpfs cannot be mounted: a file size limit stands in.");
-  const schedule = new Schedule(setup, Date.now(), durationMs);
+  const schedule = new Schedule(setup, seed, durationMs);
   for (const replica of replicas) await replica.start();
   const timers = replicas.flatMap((replica) =>
     SAMPLERS.map(([sample, ms]) => setInterval(() => void sample(replica, recorder), ms)),
@@ -129,12 +134,8 @@ async function playOn(setup: SoakSetup, options: PlayOptions): Promise<readonly 
     }
     if (problems.length === 0) {
       print("All stacks are in sync.");
-      for await (const _ of schedule.playRounds(seed)) {
-        const roundEndMs = Date.now();
-        problems.push(...(await converge(setup, QUIET_PERIOD)));
-        if (problems.length > 0) break;
-        print(`In sync ${Math.round((Date.now() - roundEndMs) / 1000)} s after a round.`);
-      }
+      do problems.push(...(await playRound(setup, schedule, options)));
+      while (problems.length === 0 && schedule.remainingMs > 0);
       print(`${forge.commits.length} commits. ${describe("changes", schedule.changeCounts)}`);
       print(describe("faults", schedule.faultCounts));
     }
@@ -147,6 +148,25 @@ async function playOn(setup: SoakSetup, options: PlayOptions): Promise<readonly 
   }
   await forge.record();
   return [...problems, ...replicas.flatMap((each) => each.crashes)];
+}
+
+/** Begins and ends with all stacks in sync, unless it returns problems. */
+async function playRound(
+  setup: SoakSetup,
+  schedule: Schedule,
+  { durationMs, print }: PlayOptions,
+): Promise<readonly string[]> {
+  const releases = durationMs >= ROLLBACKS_FROM_MS ? await BadReleases.push(setup) : undefined;
+  const releaseProblems = releases === undefined ? [] : await converge(setup, RELEASE);
+  if (releaseProblems.length > 0) return releaseProblems;
+  await schedule.playRound(releases);
+  await releases?.fixAfterRollbacks();
+  const roundEndMs = Date.now();
+  const problems = await converge(setup, QUIET_PERIOD);
+  if (problems.length === 0) {
+    print(`In sync ${Math.round((Date.now() - roundEndMs) / 1000)} s after a round.`);
+  }
+  return problems;
 }
 
 /**

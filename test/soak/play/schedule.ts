@@ -6,14 +6,17 @@ import type { ChartRepository } from "./charts.ts";
 import type { Cluster } from "./cluster.ts";
 import { REPLICA_FAULTS, SERVER_FAULTS } from "./faults.ts";
 import type { Forge } from "./forge.ts";
+import type { Installation } from "./installation.ts";
 import type { Recorder } from "./recorder.ts";
 import type { Replica } from "./replica.ts";
+import type { BadReleases } from "./rollbacks.ts";
 
 export interface SoakSetup {
   readonly charts: ChartRepository;
   readonly cluster: Cluster;
   readonly forge: Forge;
   readonly recorder: Recorder;
+  readonly installation: Installation;
   readonly changes: Changes;
   readonly replicas: readonly [Replica, Replica];
 }
@@ -29,29 +32,33 @@ export class Schedule {
   readonly #setup: SoakSetup;
   readonly #durationMs: number;
   readonly #startMs: number;
+  readonly #replicaRandom: Random;
+  readonly #serverRandom: Random;
 
-  constructor(setup: SoakSetup, startMs: number, durationMs: number) {
-    this.#startMs = startMs;
+  constructor(setup: SoakSetup, seed: number, durationMs: number) {
+    this.#startMs = Date.now();
     this.#setup = setup;
     this.#durationMs = durationMs;
-  }
-
-  /** Plays rounds until the time is up, and yields after each. */
-  async *playRounds(seed: number): AsyncGenerator<void> {
     // The changes use `seed` itself. These negative seeds differ from it and from each other.
-    const replicaRandom = seededRandom(-3 * seed - 2);
-    const serverRandom = seededRandom(-3 * seed - 3);
-    do {
-      await Promise.all([
-        this.#playChanges(),
-        this.#playReplicaFaults(replicaRandom),
-        this.#playServerFaults(serverRandom),
-      ]);
-      yield;
-    } while (this.#remainingMs > 0);
+    this.#replicaRandom = seededRandom(-3 * seed - 2);
+    this.#serverRandom = seededRandom(-3 * seed - 3);
   }
 
-  get #remainingMs(): number {
+  /** @param releases Those that must be rolled back during the round. */
+  async playRound(releases: BadReleases | undefined): Promise<void> {
+    if (releases !== undefined) {
+      await releases.requestRollback();
+      count(this.changeCounts, "rollback");
+    }
+    await Promise.all([
+      this.#playChanges(),
+      this.#playReplicaFaults(this.#replicaRandom),
+      this.#playServerFaults(this.#serverRandom),
+      releases && this.#playLateCrash(releases),
+    ]);
+  }
+
+  get remainingMs(): number {
     return this.#startMs + this.#durationMs - Date.now();
   }
 
@@ -74,7 +81,7 @@ export class Schedule {
       // A leak shows only in a long-lived process. Replica `a` is therefore killed only in the
       // first sixth of the run. Replica `b` is killed in the last third only if there has been no
       // kill yet.
-      const progress = 1 - this.#remainingMs / this.#durationMs;
+      const progress = 1 - this.remainingMs / this.#durationMs;
       const picked = random.pick(replicas);
       const replica = kind === "kill" && progress > 1 / 6 ? replicas[1] : picked;
       if (kind === "kill" && progress > 2 / 3 && this.faultCounts.has(kind)) continue;
@@ -91,6 +98,11 @@ export class Schedule {
       await delay(random.int(10_000));
       await this.#inject(kind, async () => inject(this.#setup));
     }
+  }
+
+  async #playLateCrash(releases: BadReleases): Promise<void> {
+    await delay(releases.crashDelayMs);
+    await this.#inject("late-crash", async () => releases.crash());
   }
 
   async #inject(kind: FaultKind, inject: () => Promise<void>, replica?: string): Promise<void> {

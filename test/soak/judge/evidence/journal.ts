@@ -3,6 +3,7 @@ import type {
   FaultKind,
   JournalEntry,
   ReplicaProcess,
+  RollbackEntry,
   RunEntry,
 } from "../../recording.ts";
 
@@ -10,6 +11,7 @@ export interface Journal {
   readonly run: RunEntry;
   readonly endMs: number;
   readonly faults: readonly FaultEntry[];
+  readonly rollbacks: readonly RollbackEntry[];
   readonly pushes: readonly Extract<JournalEntry, { type: "push" }>[];
   readonly starts: readonly Extract<JournalEntry, { type: "start" }>[];
   readonly secrets: readonly Extract<JournalEntry, { type: "secret" }>[];
@@ -25,6 +27,7 @@ export function parseJournal(entries: readonly JournalEntry[]): Journal {
     run,
     endMs: end.atMs,
     faults: entries.filter((each) => each.type === "fault"),
+    rollbacks: entries.filter((each) => each.type === "rollback"),
     pushes: entries.filter((each) => each.type === "push"),
     starts: entries.filter((each) => each.type === "start"),
     secrets: entries.filter((each) => each.type === "secret"),

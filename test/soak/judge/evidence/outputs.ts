@@ -36,18 +36,27 @@ const KIND_BY_FILE_NAME = [
   [/notifications/, "notifications"],
 ] as const;
 
-export async function* readOutputs(folder: string, journal: Journal): AsyncIterable<Output> {
-  const unknownOrigin = { atMs: journal.endMs, agent: undefined, auditId: undefined };
-  for (const file of readdirSync(join(folder, RECORDING_FILES.output))) {
+export function readLogs(folder: string, journal: Journal): AsyncIterable<Output> {
+  return readFiles(folder, journal, ".log");
+}
+
+async function* readFiles(folder: string, { endMs }: Journal, suffix = ""): AsyncIterable<Output> {
+  const files = readdirSync(join(folder, RECORDING_FILES.output));
+  for (const file of files.filter((each) => each.endsWith(suffix))) {
     const kind = KIND_BY_FILE_NAME.find(([pattern]) => pattern.test(file))?.[1] ?? "log lines";
     const [, replica, life] = /\b([a-z])-(\d+)\b/.exec(file) ?? [];
     const agent = replica === undefined ? undefined : { replica, life: Number(life) };
     let number = 0;
     for await (const text of readLines(join(folder, RECORDING_FILES.output, file))) {
       number += 1;
-      yield { ...unknownOrigin, kind, text, agent, object: `${file}:${number}` };
+      yield { kind, text, agent, object: `${file}:${number}`, atMs: endMs, auditId: undefined };
     }
   }
+}
+
+export async function* readOutputs(folder: string, journal: Journal): AsyncIterable<Output> {
+  const unknownOrigin = { atMs: journal.endMs, agent: undefined, auditId: undefined };
+  yield* readFiles(folder, journal);
 
   for await (const event of readJsonLines<AuditEvent>(join(folder, RECORDING_FILES.audit))) {
     const output = outputOfRequest(event, journal);
