@@ -1,8 +1,9 @@
 import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
+import { textAt } from "../../../src/core/model/object/json.ts";
 import { readStatus } from "../../../src/core/plan/inventory/stored-status.ts";
-import { realCluster } from "../cluster/real-cluster.ts";
+import { admin, realCluster } from "../cluster/real-cluster.ts";
 import { startGitServer } from "../git/git-server.ts";
 import { kubectl } from "../kubectl/kubectl.ts";
 import { freePorts } from "../real/free-ports.ts";
@@ -81,8 +82,10 @@ export async function openInstalledAgent(
     });
   }
   async function statusOf(name = "shop") {
-    const query = ["get", "configmap", `lockstep-${name}`, "-o", "jsonpath={.data.status\\.json}"];
-    return readStatus((await kubectl(["-n", agentNamespace, ...query])).stdout);
+    // Tests poll this, and starting kubectl each time would occupy half a core.
+    const address = { apiVersion: "v1", kind: "ConfigMap", namespace: agentNamespace };
+    const state = await admin().find({ ...address, name: `lockstep-${name}` });
+    return readStatus(textAt(state, "data", "status.json") ?? "");
   }
   return {
     workspace,

@@ -7,6 +7,8 @@ export const MAIN = join(import.meta.dirname, "../../../dist/main.js");
 const TIMEOUT_MS = 110_000;
 /** Turning off V8's optimizer saves a fifth of the CPU time of such a short-lived process. */
 const V8_FLAGS = ["--no-opt"];
+/** Node's arguments that run `MAIN` with a bytecode cache. */
+const CACHED_MAIN = ["--experimental-vm-modules", join(import.meta.dirname, "cached-start.js")];
 
 export interface LockstepOptions {
   /** The working directory, where `agent.config.yaml` is looked for. */
@@ -58,7 +60,8 @@ export function spawnLockstep(
   args: readonly string[],
   { folder, env = {}, main = MAIN, timeoutMs = TIMEOUT_MS }: LockstepOptions,
 ): RunningLockstep {
-  const child = spawn(process.execPath, [...V8_FLAGS, main, ...args], {
+  const program = main === MAIN ? CACHED_MAIN : [main];
+  const child = spawn(process.execPath, [...V8_FLAGS, ...program, ...args], {
     cwd: folder,
     env: { PATH: "/usr/local/bin:/usr/bin:/bin", ...env },
     stdio: ["ignore", "pipe", "pipe"],
