@@ -19,6 +19,7 @@ import {
 } from "./parent-record.ts";
 import type { RunningStack } from "./running-stack.ts";
 import { findWindowOverrides } from "./window-overrides.ts";
+import { WokenChildren } from "./woken-children.ts";
 
 /** How long a child waits for its parent's fetch before it reports `held-by-parent`. */
 const FETCH_WAIT_MS = 120_000;
@@ -35,6 +36,7 @@ const DELAY_MS = 2_000;
  */
 export class ParentFeed {
   readonly announcedRollouts = new AnnouncedRollouts();
+  readonly woken = new WokenChildren();
   readonly #name: string;
   readonly #family: Family;
   readonly #onDeclarationsChanged: (previous: ParentRecord) => void;
@@ -277,7 +279,10 @@ export class ParentFeed {
     const commit = commitFor(this.#record, name, source.tip);
     if (commit === undefined) return;
     // A child without a tip takes only the answer to its own request.
-    if (!["", commit].includes(source.tip)) source.observeTip(commit);
+    if (!["", commit].includes(source.tip)) {
+      source.observeTip(commit);
+      this.woken.add(name);
+    }
     if (this.#heldChildren.has(name) && this.isAtTip) {
       this.#heldChildren.delete(name);
       source.fetchTrigger.fire();

@@ -25,6 +25,8 @@ export interface RunOptions {
   readonly slots?: Slots | undefined;
   /** Replaces `source.fetch` for a parent, whose fetches also answer its children. */
   readonly fetch?: (() => Promise<void>) | undefined;
+  /** Runs before each pass, outside its slot. */
+  readonly beforePass?: (() => Promise<void>) | undefined;
   /** Called if the first fetch is slow, and there is no stored revision to go on with. */
   readonly onSlowStart?: () => void;
   /** Keeps the Lease when the run ends. The caller must release it after its own last write. */
@@ -117,6 +119,7 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
     stopWatching?.();
     stopSchedule?.();
     await requests.disableBackgroundAndDrain();
+    await stack.recorder.deferredWrite;
     await stack.readers.notifier?.settle();
     if (elector.isLeader) await flushStatus(stack);
     if (lease !== undefined && options.keepsLease !== true) await elector.release(lease);
@@ -249,8 +252,10 @@ async function runPass(stack: Reconciler, options: RunOptions): Promise<PassOutc
 /** Runs a pass, in a slot if `slots` is set. @returns `undefined` if the run was stopped first. */
 async function passWithSlot(
   stack: Reconciler,
-  { signal, slots }: RunOptions,
+  { beforePass, signal, slots }: RunOptions,
 ): Promise<PassOutcome | undefined> {
+  await stack.recorder.deferredWrite;
+  await beforePass?.();
   await stack.setup.ports.clock.takeTurn?.();
   // Run no pass after a stop: a parent would record its stopping children as not in sync.
   if (signal.aborted) return undefined;

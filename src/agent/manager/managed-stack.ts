@@ -8,12 +8,14 @@ import { healthOfStatus } from "../../core/report/status/health.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
+import type { ParentFeed } from "../children/parent-feed.ts";
 import type { PreviewPublisher } from "../previews/publisher.ts";
 import type { PassOutcome } from "../reconcile/pass.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { pause } from "../runtime/timers.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
+import { letChildrenGoFirst } from "./children-first.ts";
 import { yieldToEarlierLease } from "./earlier-lease.ts";
 import type { KeptWatches } from "./kept-watches.ts";
 import type { LeaseClaim, LeaseGroups } from "./lease-group.ts";
@@ -144,6 +146,8 @@ export class ManagedStack {
     const firstLeaseAttempt = signal.aborted ? undefined : this.#leaseClaim.join(stack);
     const stopPreviews = previews?.start(schedule);
     const asParent = declaresChildren(this.config) ? this.#serveChildren(stack) : undefined;
+    const { name, parent } = this.config;
+    const slots = parent && registry.children.sharedPassSlots(clock);
     const removeRoute = stack.followsParent
       ? undefined
       : webhooks.add(stack, () => previews?.refresh());
@@ -155,17 +159,22 @@ export class ManagedStack {
         signal,
         schedule,
         fetch: asParent?.fetch,
+        beforePass:
+          asParent && (async () => letChildrenGoFirst(stack, asParent.woken, { signal, slots })),
         onSlowStart: () => {
           if (!signal.aborted) registry.children.onSlowStart(stack.setup);
         },
         lease: undefined,
-        slots: this.config.parent && registry.children.sharedPassSlots(clock),
+        slots,
         onStatus: (status, outcome) => {
           onStatus(stack, status, outcome);
           this.#followLeader(stack);
           if (stack.cache.version > 0) keptWatches.release(status.name);
           // Tell the parent mid-pass, so that it is not shown as in sync while this child is not.
           if (outcome === undefined) registry.children.onStatus(stack.setup.config);
+          if (parent && outcome?.needsRequeue === false) {
+            registry.children.feedOf(parent.name).woken.delete(name);
+          }
           previews?.onPassEnded();
         },
       });
@@ -193,7 +202,9 @@ export class ManagedStack {
   }
 
   /** Starts what a parent does for its children besides its passes. */
-  #serveChildren(stack: Reconciler): Record<"fetch" | "stop", () => Promise<void>> {
+  #serveChildren(
+    stack: Reconciler,
+  ): Record<"fetch" | "stop", () => Promise<void>> & Pick<ParentFeed, "woken"> {
     const { clock, registry, schedule } = this.#deps;
     const { name, parent } = this.config;
     const feed = registry.children.feedOf(name);
@@ -207,6 +218,7 @@ export class ManagedStack {
     );
     return {
       fetch: feed.serve(stack, clock, this.#abortController.signal),
+      woken: feed.woken,
       async stop() {
         stopRequeuing?.();
         await stopStoring();

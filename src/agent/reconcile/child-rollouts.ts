@@ -1,4 +1,5 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { declaresChildren } from "../../core/config/children/tree.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { ChildRollout } from "../../core/report/history/children.ts";
 import { summarizeChildren, withChildren } from "../../core/report/status/children.ts";
@@ -22,7 +23,8 @@ export function listChildRollouts(
     const hasOwnSource = config.parent?.sharesCommit !== true;
     if (hasOwnSource && child === undefined && !registry.isInTransition(name)) return [];
     const records = child?.rollouts.records ?? [];
-    const children = hasOwnSource ? [] : listChildRollouts(config, records, registry);
+    const listsChildren = !hasOwnSource && declaresChildren(config);
+    const children = listsChildren ? listChildRollouts(config, records, registry) : [];
     const status = child && statusOf(child, children.length > 0);
     return {
       name,

@@ -16,6 +16,7 @@ import type { PublisherContext } from "../publish/context.ts";
 import { recordEvents } from "../publish/events.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { Timer } from "../runtime/timers.ts";
+import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
 import type { PlannerState } from "./planning/planner-state.ts";
@@ -35,7 +36,8 @@ const SLOW_KIND_RETRY_MS = 600_000;
 /** The maximum number of fields in a fight that get their own gauge. */
 const CONTESTED_MAX = 20;
 
-interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "queue"> {
+interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "elector"> {
+  readonly queue: Pick<WorkQueue, "isIdle" | "requestPass">;
   readonly state: StateStore;
   readonly source: Pick<SourceTracker, "pins">;
   readonly cache: Pick<ClusterCache, "remainingMembers" | "watches">;
@@ -54,6 +56,8 @@ interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "elect
 export class Recorder {
   /** Whether the rate limit has left the last status for the next pass to store. */
   #isStatusDeferred = false;
+  /** The write of a deferred status between two passes. It never rejects. */
+  deferredWrite: Promise<void> | undefined;
   readonly #deps: Deps;
   readonly #timer: Timer;
   readonly #slowKindsUntilMs = new Map<string, number>();
@@ -125,13 +129,20 @@ export class Recorder {
     this.#timer.stop();
   }
 
+  /** The last pass's status needs no new plan, unless something has changed since. A pass reports errors. */
+  #storeDeferred(): void {
+    const { queue, setup, state } = this.#deps;
+    if (!queue.isIdle || state.current === undefined) return queue.requestPass();
+    const write = async (): Promise<void> => {
+      await this.flush();
+      this.#writtenAtMs = setup.ports.clock.now();
+    };
+    this.deferredWrite = write().catch(() => queue.requestPass());
+  }
+
   async #store(pass: AppliedPass | undefined, isLeader: () => boolean): Promise<void> {
-    const {
-      planning: { history },
-      queue,
-      setup,
-      state,
-    } = this.#deps;
+    const { planning, setup, state } = this.#deps;
+    const { history } = planning;
     const status = this.#deps.currentStatus();
     const { clock } = setup.ports;
     const { content, live } = await state.read();
@@ -158,7 +169,7 @@ export class Recorder {
         this.#serializedStatus?.status === status &&
         isSameStoredState({ ...content, ...fights, ...this.#deferrableFields(content) }, content);
       this.#isStatusDeferred = !isStored;
-      if (!isStored) this.#timer.set(dueInMs, () => queue.requestPass());
+      if (!isStored) this.#timer.set(dueInMs, () => this.#storeDeferred());
       return;
     }
     const isWritten = await state.write((newest) =>

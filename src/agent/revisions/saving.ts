@@ -1,3 +1,4 @@
+import type { Declarations } from "../../core/config/children/declarations.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { encodeDeclarations, encodeDetails, encodeObjects } from "../../core/revisions/codec.ts";
 import { partIdsOf, type RevisionEntry } from "../../core/revisions/entry.ts";
@@ -22,6 +23,11 @@ interface EncodedRevision {
   readonly objects: RevisionObjects;
   /** For each part, by id, a function that returns its text. */
   readonly parts: ReadonlyMap<string, () => string>;
+}
+
+/** Worth a memo: a parent may declare thousands of children, and most commits change no declaration. */
+function identifyDeclarations(declarations: Declarations, keys: ContentDigester): string {
+  return keys.digest(partObjectOf(encodeDeclarations(declarations)));
 }
 
 /** Makes a revision the newest one in the archive, and drops what is no longer needed. @throws {ClusterError} */
@@ -99,6 +105,12 @@ async function encodeRevision(
     parts.set(id, () => text);
     return id;
   }
+  function addDeclarations(declarations: Declarations | undefined): string {
+    if (declarations === undefined) return addPart(encodeDeclarations(undefined));
+    const id = setup.workingSet.call(identifyDeclarations, declarations, keys);
+    parts.set(id, () => encodeDeclarations(declarations));
+    return id;
+  }
   const signedCommit =
     archive.entries.find((each) => each.commit === commit)?.signedCommit ??
     (await readSignedCommit(setup, commit));
@@ -116,7 +128,7 @@ async function encodeRevision(
     parts: {
       objects: objects.groups.map(({ id }) => id),
       details: addPart(encodeDetails(checkout)),
-      declarations: addPart(encodeDeclarations(checkout.declarations)),
+      declarations: addDeclarations(checkout.declarations),
       inputs: addPart(encodeInputs(revision)),
       ...(use.values !== undefined && { values: addPart(use.values) }),
     },

@@ -9,6 +9,12 @@ export class WorkQueue {
   readonly #trigger = new Trigger();
   #keys = new Set<ObjectKey>();
   #isPassRequested = false;
+  #isWaiting = false;
+
+  /** Whether the loop waits, and has no change to look at. */
+  get isIdle(): boolean {
+    return this.#isWaiting && !this.#isPassRequested && this.#keys.size === 0;
+  }
 
   get size(): number {
     return this.#keys.size;
@@ -32,16 +38,23 @@ export class WorkQueue {
     this.#trigger.fire();
   }
 
+  /** Call it just before a pass that was delayed, and so answers the requests made meanwhile. */
+  clearRequest(): void {
+    this.#isPassRequested = false;
+  }
+
   /**
    * Resolves once a pass has been requested.
    * @param onStatusWrites Called when only statuses have changed. It requests a pass if they need one.
    */
   async wait(onStatusWrites = (): void => this.requestPass()): Promise<void> {
+    this.#isWaiting = true;
     await this.#trigger.wait();
     while (!this.#isPassRequested) {
       onStatusWrites();
       await this.#trigger.wait();
     }
+    this.#isWaiting = false;
     this.#isPassRequested = false;
   }
 

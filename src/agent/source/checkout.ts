@@ -127,7 +127,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const unknownKinds = unknownObjects.map(({ id }) => parseKind(kindKey(id)));
   const unreadable = findUnreadableInputs(skippedInputs, unknownObjects, options);
   const { unparsed } = content.children;
-  const declarations = {
+  const declarations = options.cache.declarations.reuse({
     ...options.cache.declarations.read(content.children, options, secretValues),
     ...options.cache.declarations.readDataObjects(content.objects, options),
     ...secretValues.maskMessages({ automation: content.automation }),
@@ -140,7 +140,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     ...(unreadable.length === unparsed.length && !options.stack?.applicationSet && { unparsed }),
     unreadable: secretValues.maskMessages(unreadable),
     problems: secretValues.maskMessages(content.children.problems),
-  };
+  });
   const messages = secretValues.maskMessages({ warnings, skippedInputs });
   const { footprint } = content;
   return { ok: true, value: { ...messages, unknownKinds, desired, declarations, footprint } };

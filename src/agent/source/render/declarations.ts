@@ -42,6 +42,7 @@ import type { Problem } from "../../../core/model/base/problem.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import { kindKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
+import { reuseIfEqual } from "../../runtime/reuse.ts";
 import { FieldLocations } from "./field-locations.ts";
 
 export interface ChildOptions extends Partial<Pick<StackConfig, "children" | "allow">> {
@@ -211,7 +212,14 @@ export function findProjectViolations(
 export class DeclarationCache {
   readonly #byDocument = new WeakMap<ParsedManifest, Declaration>();
   #byFolder = new Map<string, Declaration>();
+  #last: Declarations | undefined;
   readonly #withDefaults = memoize(withFolderDefaults);
+
+  /** The previous commit's declarations if these are equal, so that they are digested and encoded once. */
+  reuse(declarations: Declarations): Declarations {
+    this.#last = reuseIfEqual(this.#last, declarations);
+    return this.#last;
+  }
 
   /** Separates a file's declarations from its objects. An unchanged file gives the same arrays. */
   readonly split = memoize(

@@ -132,6 +132,7 @@ export function findLateChildChanges(
 }
 
 export function listDescendants(children: readonly ChildRollout[]): readonly ChildRollout[] {
+  if (children.every((each) => each.children.length === 0)) return children;
   return children.flatMap((each) => [each, ...listDescendants(each.children)]);
 }
 

@@ -60,6 +60,40 @@ test("a new child writes its state ConfigMap twice, and records no Event", async
   expect(agent.cluster.events).toEqual([]);
 });
 
+test("a commit for one child costs its parent one revision, two states and two passes", async () => {
+  const agent = await runParent(appFilesWithValue("1", ["app6", "app7"]));
+  const declarations = agent.stackOf("prod")?.source.active?.declarations;
+  const commit = await agent.push(appFilesWithValue("2", ["app7"]));
+  expect(agent.cluster.requests.filter((line) => line.includes("lockstep-prod"))).toEqual([
+    "apply ConfigMap/agents/lockstep-prod",
+    "patch Secret/agents/lockstep-prod.revisions",
+    "apply ConfigMap/agents/lockstep-prod",
+  ]);
+  expect(agent.passes).toEqual(["app7", "app7", "prod", "prod", "app7"]);
+  expect(agent.stackOf("prod")?.source.active?.declarations).toBe(declarations);
+  expect(agent.stackOf("prod")?.state.rollouts[0]).toMatchObject({ commit, outcome: "succeeded" });
+  expect(agent.stackOf("app7")?.state.rollouts[0]).toMatchObject({ commit, outcome: "succeeded" });
+});
+
+test.each([
+  { name: "for half a second at most", own: {}, waitMs: 500 },
+  {
+    name: "only if its own objects are unchanged",
+    own: { "clusters/prod/own.yaml": configMapText("own", "1") },
+    waitMs: 0,
+  },
+])("a parent waits for a slow child $name", async ({ own, waitMs }) => {
+  const agent = await runParent(appFilesWithValue("1", ["slow"]));
+  agent.cluster.onRequest = async (line) => {
+    if (line.endsWith("/slow/x")) await new Promise<void>((end) => agent.clock.after(2_000, end));
+  };
+  const commit = agent.commit({ ...appFilesWithValue("2", ["slow"]), ...own });
+  await agent.clock.advance(waitMs + 100);
+  expect(agent.statusOf("prod")).toMatchObject({ revision: commit, inSync: false });
+  await agent.clock.advance(10_000);
+  expect(agent.statusOf("prod")?.inSync).toBe(true);
+});
+
 test("eight children at a time begin to apply a new commit, and slow ones do not hold the others", async () => {
   const names = NAMES.slice(0, 10);
   const agent = await runParent(appFilesWithValue("1", names));

@@ -1,4 +1,5 @@
 import { expect, test, vi } from "vitest";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
@@ -45,4 +46,20 @@ test("a slow pass does not store the deferred status of a child that has stored 
   await clock.advance(5_000);
   const writes = cluster.requests.filter((line) => line === "apply ConfigMap/agents/lockstep-web");
   expect([writes.length, agent.statusOf("web")?.inSync]).toEqual([2, true]);
+});
+
+test("a deferred status is stored although its first write fails", async () => {
+  const agent = runFakeManager();
+  const { clock, cluster, repository } = agent;
+  repository("shop").commit({ "a.yaml": configMapText("a", "1") });
+  await agent.install({ shop: {} });
+  repository("shop").commit({ "a.yaml": configMapText("a", "2") });
+  await clock.advance(500);
+  expect(stateText(cluster, "shop", "status.json")).toContain('"inSync":false');
+  cluster.onRequest = () => {
+    cluster.onRequest = () => undefined;
+    throw new ClusterError("unreachable", "down");
+  };
+  await clock.advance(2_000);
+  expect(stateText(cluster, "shop", "status.json")).toContain('"inSync":true');
 });
