@@ -19,15 +19,23 @@ const MEMORY_FLAGS = [
 const CPU_FLAGS = [
   // The young generation is so small that collecting it in parallel costs more than it saves.
   "--no-parallel-scavenge",
-  // CPU time is spread over thousands of functions, so deep inlining costs more than it saves.
-  "--max-inlined-bytecode-size-cumulative=100",
+  // CPU time is spread over thousands of functions, so inlining costs more than it saves.
+  "--no-turbo-inlining",
+  // Baseline code is cheap to compile, and runs until a function is optimized.
+  "--always-sparkplug",
 ];
+
+/** Optimizes a function only after about ten times the usual work. Node 21 replaced the flag. */
+function flagForLateOptimization(major: number): string {
+  return major < 21 ? "--interrupt-budget=1000000" : "--invocation-count-for-turbofan=30000";
+}
 
 /**
  * Lowers V8's use of memory and CPU. Call it after the imports: once a flag changes, Node can no longer use the
  * precompiled code of its own modules.
  */
 export function tuneV8(nodeVersion: string): void {
-  if (Number.parseInt(nodeVersion, 10) > NEWEST_TESTED_NODE) return;
-  setFlagsFromString([...MEMORY_FLAGS, ...CPU_FLAGS].join(" "));
+  const major = Number.parseInt(nodeVersion, 10);
+  if (major > NEWEST_TESTED_NODE) return;
+  setFlagsFromString([...MEMORY_FLAGS, ...CPU_FLAGS, flagForLateOptimization(major)].join(" "));
 }
