@@ -103,7 +103,8 @@ export class Outbox {
     const { currentStatus, elector, setup } = this.#deps;
     const { term } = elector;
     const { approval, stack } = notification;
-    const pageUrl = setup.linkTo(approval === undefined ? stack : `${approval}/sync`);
+    const stackUrl = setup.linkTo(approval ?? stack);
+    const pageUrl = stackUrl && (approval === undefined ? stackUrl : `${stackUrl}/sync`);
     const commitPage = setup.publicUrl && commitPageUrl(setup.publicUrl, notification.commit);
     let wasLeftToNextLeader = false;
     function isLeftToNextLeader(): boolean {

@@ -161,7 +161,9 @@ test.each([
     const other = await prod.push(release("mail", "2"));
     const commit = await prod.push({ "units/api/x.yaml": configMapText("x", "2") });
     const state = prod.statusOf("api")?.revision === commit ? "success" : "failure";
-    expect([other, commit].map(prod.finalStatesOf)).toEqual([["success"], [state]]);
+    // A failure is posted again when its description names one more stack.
+    const states = [other, commit].map((each) => [...new Set(prod.finalStatesOf(each))]);
+    expect(states).toEqual([["success"], [state]]);
   },
 );
 
