@@ -1,10 +1,9 @@
 import { suggestKey } from "../../core/model/base/spelling.ts";
 import { PHASE_NAMES } from "../../core/report/messages/objects.ts";
-import { REASONS } from "../../core/rollout/reasons.ts";
 import { indexAnnotations } from "./annotations.ts";
 import { listErrorTexts, listUnadoptedTexts } from "./errors.ts";
 import { indexKeys } from "./keys.ts";
-import { CONDITION_TEXTS, PHASE_TEXTS } from "./states.ts";
+import { CONDITION_TEXTS, listReasonTexts, PHASE_TEXTS } from "./states.ts";
 import type { CodeText, NamedTopic, Topic } from "./topic.ts";
 
 const SUGGESTIONS_MAX = 5;
@@ -19,7 +18,7 @@ export function buildIndex(): readonly NamedTopic[] {
   return [
     ...indexKeys(),
     ...indexAnnotations(),
-    ...indexCodes("reason", Object.entries(REASONS)),
+    ...indexCodes("reason", listReasonTexts()),
     ...indexCodes("error", listErrorTexts()),
     ...indexCodes("condition", Object.entries(CONDITION_TEXTS)),
     ...indexCodes("phase", Object.entries(PHASE_TEXTS)).map(({ topic }) => ({

@@ -1,7 +1,18 @@
 import type { ObjectStatus, Phase } from "../../core/report/documents/status-document.ts";
+import { REASONS } from "../../core/rollout/reasons.ts";
+import { CHECK_FAILED } from "../../core/rollout/verdict.ts";
 import type { CodeText } from "./topic.ts";
 
 const NOTHING = "Nothing.";
+
+/** The reasons for a hold, and Lockstep's own reason for a stall. The others come from Kubernetes. */
+export function listReasonTexts(): readonly (readonly [string, CodeText])[] {
+  const checkFailed = {
+    cause: "The workload is stalled, because a check of `gates.analysis` failed.",
+    nextStep: "Push a fix of the release or of the check. `lockstep check` runs each check once.",
+  };
+  return [...Object.entries(REASONS), [CHECK_FAILED, checkFailed]];
+}
 
 /** The phases of an object. */
 export const PHASE_TEXTS: Readonly<Record<Phase, CodeText>> = {

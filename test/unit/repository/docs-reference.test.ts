@@ -10,12 +10,11 @@ import {
   OWN_ANNOTATIONS,
 } from "../../../src/cli/explain/annotations.ts";
 import { listErrorTexts, listUnadoptedTexts } from "../../../src/cli/explain/errors.ts";
-import { CONDITION_TEXTS, PHASE_TEXTS } from "../../../src/cli/explain/states.ts";
+import { CONDITION_TEXTS, listReasonTexts, PHASE_TEXTS } from "../../../src/cli/explain/states.ts";
 import type { CodeText } from "../../../src/cli/explain/topic.ts";
 import { EXIT_CODES } from "../../../src/cli/output/exit-code.ts";
 import { stackSchema } from "../../../src/core/report/documents/status-document.ts";
 import { PHASE_NAMES } from "../../../src/core/report/messages/objects.ts";
-import { REASONS } from "../../../src/core/rollout/reasons.ts";
 import { table, withGeneratedParts } from "./generated-parts.ts";
 import { captures, listFiles, ROOT, read, tableRows } from "./manual.ts";
 
@@ -60,7 +59,7 @@ test("the metrics reference is up to date (npm run docs)", async () => {
 
 test("the reason codes are up to date (npm run docs)", async () => {
   const page = withGeneratedParts(REASON_CODES_PAGE, {
-    reasons: codeTable(Object.entries(REASONS)),
+    reasons: codeTable(listReasonTexts()),
     errors: codeTable(listErrorTexts()),
     conditions: codeTable(Object.entries(CONDITION_TEXTS)),
     phases: table(

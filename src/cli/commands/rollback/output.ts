@@ -222,10 +222,11 @@ function adviseOnDependents(stacks: readonly StackStatus[]): readonly Line[] {
     : [[`  ${dependent.to} depends on the newer version; roll back its stack too`]];
 }
 
+/** A range, because commits that were fetched together roll out under the newest, which may be for another stack. */
 function describeCause({ from, to }: RollbackDocument["rollback"]): string {
   return from === to
     ? "the chart, base or other input that changed"
-    : `${shortCommit(from)} in Git`;
+    : `the stack's changes in ${shortCommit(to)}..${shortCommit(from)}`;
 }
 
 function explainOutcome(document: RollbackDocument): string {

@@ -63,6 +63,10 @@ describe("nothing is left out:", () => {
     expect(new Set(unexplained)).toEqual(new Set(["custom", "validation", "missing-permission"]));
   });
 
+  test("the reason of a stall by a check is explained", () => {
+    expect(namesFoundBy("CheckFailed")).toEqual(["CheckFailed"]);
+  });
+
   test("every topic is found by its name, and has a meaning and a next step", () => {
     const incomplete = INDEX.map(({ topic }) => topic).filter(
       (topic) =>

@@ -225,6 +225,15 @@ test.each([
   expect(text.includes(`${to} depends on the newer version; roll back its stack`)).toBe(isAdvised);
 });
 
+test("a completed rollback names a range, because its newest commit may be for another stack", () => {
+  const rollback = { from: "ff58cd7", to: "8859991" };
+  const stacks = [stackStatus()];
+  const document = { name: "shop", outcome: "rolled-back", rollback, undone: [], stacks };
+  expect(renderOutcome(document, { nowMs: 0, palette: PLAIN })).toContain(
+    "revert the stack's changes in 8859991..ff58cd7",
+  );
+});
+
 test("`history` shows who asked for a rollback, and why", async () => {
   const { fake, run } = await openAfterTwoCommits();
   await run("rollback shop --reason INC-1");
