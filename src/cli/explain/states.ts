@@ -5,13 +5,21 @@ import type { CodeText } from "./topic.ts";
 
 const NOTHING = "Nothing.";
 
-/** The reasons for a hold, and Lockstep's own reason for a stall. The others come from Kubernetes. */
-export function listReasonTexts(): readonly (readonly [string, CodeText])[] {
-  const checkFailed = {
+/** Lockstep's own reasons for a stall. The others come from Kubernetes. */
+const STALL_TEXTS: Readonly<Record<string, CodeText>> = {
+  [CHECK_FAILED]: {
     cause: "The workload is stalled, because a check of `gates.analysis` failed.",
     nextStep: "Push a fix of the release or of the check. `lockstep check` runs each check once.",
-  };
-  return [...Object.entries(REASONS), [CHECK_FAILED, checkFailed]];
+  },
+  CrashLoop: {
+    cause: "The workload is stalled, because its containers keep crashing after they were ready.",
+    nextStep: "Read the log of the pod that `lockstep status` names, and push a fix.",
+  },
+};
+
+/** The reasons for a hold or a stall. */
+export function listReasonTexts(): readonly (readonly [string, CodeText])[] {
+  return [...Object.entries(REASONS), ...Object.entries(STALL_TEXTS)];
 }
 
 /** The phases of an object. */

@@ -63,8 +63,8 @@ describe("nothing is left out:", () => {
     expect(new Set(unexplained)).toEqual(new Set(["custom", "validation", "missing-permission"]));
   });
 
-  test("the reason of a stall by a check is explained", () => {
-    expect(namesFoundBy("CheckFailed")).toEqual(["CheckFailed"]);
+  test.each(["CheckFailed", "CrashLoop"])("the stall %s is explained", (reason) => {
+    expect(namesFoundBy(reason)).toEqual([reason]);
   });
 
   test("every topic is found by its name, and has a meaning and a next step", () => {
