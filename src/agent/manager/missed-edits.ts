@@ -11,8 +11,8 @@ const LIST_WAIT_MS = 3_000;
 
 /**
  * Takes a slot ahead of the other stacks if objects seem to have been edited or deleted since the
- * stack last stored its state. This only orders the first passes after a restart, each of which
- * compares every object anyway.
+ * stack last stored its state. Otherwise it waits for the stacks that did so. This only orders the
+ * first passes after a restart, each of which compares every object anyway.
  * @returns the function that releases the slot, if it took one.
  */
 export async function acquireSlotIfEdited(
@@ -22,14 +22,23 @@ export async function acquireSlotIfEdited(
   if (slots === undefined) return undefined;
   // The first pass reports API errors.
   const isEdited = await findMissedEdits(stack).catch(tolerate(ClusterError));
-  return isEdited === true ? slots.acquire("urgent") : undefined;
+  if (isEdited === undefined) return undefined;
+  if (isEdited) return slots.acquire("urgent");
+  // Stacks that share their lists get here together, and the edited one may be the last. Parsing
+  // the stored statuses of the others would use up the time for which it holds them back.
+  await stack.setup.ports.clock.takeTurn?.();
+  await slots.yieldToUrgent();
+  return undefined;
 }
 
-/** Starts the watches of the recorded kinds, which the first pass takes over. @throws {ClusterError} */
-async function findMissedEdits({ cache, setup, state }: Reconciler): Promise<boolean> {
+/**
+ * Starts the watches of the recorded kinds, which the first pass takes over.
+ * @returns `undefined` for a new stack. @throws {ClusterError}
+ */
+async function findMissedEdits({ cache, setup, state }: Reconciler): Promise<boolean | undefined> {
   const { content, live } = await state.read();
   const storedAtMs = live && findWriteTime(live);
-  if (storedAtMs === undefined) return false;
+  if (storedAtMs === undefined) return undefined;
   await setup.ports.clock.takeTurn?.();
   setup.ports.cluster.setRecordedNamespaces(content.scope.namespaces);
   cache.watches.set(await cache.kinds.select({ kinds: [], testKinds: new Set() }, []));

@@ -58,6 +58,11 @@ export class Slots {
     }
   }
 
+  /** Waits while an urgent task holds back the others, without keeping a slot. */
+  async yieldToUrgent(): Promise<void> {
+    if (this.#urgentTasks.size > 0) (await this.acquire())();
+  }
+
   /** Waits for a slot. @returns a function that releases it. Further calls do nothing. */
   async acquire(priority: SlotPriority = "normal"): Promise<() => void> {
     const endUrgency = priority === "urgent" ? this.#holdBackOthers() : undefined;

@@ -11,7 +11,8 @@ const LAST = "ConfigMap/app9/x";
 
 /**
  * Changes an object of the last of ten children while the agent is down. Returns the names of the
- * children in the order in which they load their revisions after the restart.
+ * children in the order in which they load their revisions after the restart, and those that had
+ * restored their status when the first one did.
  * @param change Returns `undefined` to delete the object.
  */
 async function restartAfter(change: (live: JsonObject) => JsonObject | undefined) {
@@ -25,22 +26,32 @@ async function restartAfter(change: (live: JsonObject) => JsonObject | undefined
   Object.assign(agent.clock, { takeTurn: async () => pause(agent.clock, 1) });
   // The children share their lists, which therefore end together.
   agent.cluster.isListing = true;
+  let restored: string[] | undefined;
+  agent.cluster.onRequest = (line) => {
+    if (!/app\d\.revisions/.test(line)) return;
+    restored ??= NAMES.filter((name) => agent.statusOf(name)?.revision !== "");
+  };
   agent.declare({ prod: agent.prod });
   await agent.clock.advance(100);
   agent.cluster.catchUp();
   await agent.clock.advance(3_000);
   expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 10 } });
   expect(agent.cluster.objects.get(keyFrom(LAST))).toMatchObject({ data: { x: "1" } });
-  return agent.cluster.requests.flatMap((line) => /(app\d)\.revisions/.exec(line)?.[1] ?? []);
+  const order = agent.cluster.requests.flatMap(
+    (line) => /(app\d)\.revisions/.exec(line)?.[1] ?? [],
+  );
+  return { order, restored };
 }
 
 test.each([
   ["edited", (live: JsonObject) => editObject(live, "kubectl-edit", { data: { x: "2" } })],
   ["deleted", () => undefined],
 ])("after a restart, a child goes first if one of its objects was %s", async (_, change) => {
-  expect((await restartAfter(change))[0]).toBe("app9");
+  const { order, restored } = await restartAfter(change);
+  expect(order[0]).toBe("app9");
+  expect(restored).toEqual(["app9"]);
 });
 
 test("a status write while the agent was down moves no child ahead", async () => {
-  expect((await restartAfter((live) => withStatus(live, { seen: true })))[0]).toBe("app0");
+  expect((await restartAfter((live) => withStatus(live, { seen: true }))).order[0]).toBe("app0");
 });
