@@ -4,6 +4,19 @@ import { ON_CALL_COMMANDS } from "./command.ts";
 import type { CommandLine } from "./command-line.ts";
 import { findPlatformProblems } from "./platform-options.ts";
 
+const COMMIT = {
+  noun: "commit SHA",
+  test: (value: string): boolean => /^[0-9a-f]{7,40}$/i.test(value),
+  expected: "7 to 40 hex digits, as printed by git rev-parse HEAD",
+};
+
+/** For a commit that is looked up on the Git server, which cannot find an abbreviated one. */
+const FULL_COMMIT = {
+  ...COMMIT,
+  test: (value: string): boolean => /^[0-9a-f]{40}$/i.test(value),
+  expected: "40 hex digits, as printed by git rev-parse HEAD",
+};
+
 /** Finds invalid values, and options and arguments that conflict, are missing or would be ignored. */
 export function findProblems(line: CommandLine, stack: string | undefined): readonly Problem[] {
   const namesTwoStacks = stack !== undefined && stack !== (line.text("stack") ?? stack);
@@ -84,23 +97,8 @@ function validateConfirmation(line: CommandLine, key: string, purpose: string): 
 }
 
 function validateAwaitedCommit(line: CommandLine): readonly Problem[] {
-  const expected = "7 to 40 hex digits, as printed by git rev-parse HEAD";
-  if (!line.has("commit")) return [{ where: "--commit", what: "is missing", expected }];
-  return line.check("commit", {
-    noun: "commit SHA",
-    test: (value) => /^[0-9a-f]{7,40}$/i.test(value),
-    expected,
-  });
-}
-
-/** Requires a full SHA, because a Git server cannot look up an abbreviated one. */
-function validateFullCommit(line: CommandLine, key: string): readonly Problem[] {
-  const expected = "40 hex digits, as printed by git rev-parse HEAD";
-  return line.check(key, {
-    noun: "commit SHA",
-    test: (value) => /^[0-9a-f]{40}$/i.test(value),
-    expected,
-  });
+  if (line.has("commit")) return line.check("commit", COMMIT);
+  return [{ where: "--commit", what: "is missing", expected: COMMIT.expected }];
 }
 
 /** Whether the text is a positive duration or a time. */
@@ -181,7 +179,7 @@ function findFleetConflicts(line: CommandLine): readonly Problem[] {
     ),
     ...line.excludeWith("serve", ["wait", "output"]),
     ...(line.has("wait")
-      ? validateFullCommit(line, "wait")
+      ? line.check("wait", FULL_COMMIT)
       : line.reject(["timeout"], "needs --wait", "--wait <commit>")),
     ...(line.has("serve") ? [] : line.reject(["port"], "needs --serve", "--serve")),
     ...line.check("port", {

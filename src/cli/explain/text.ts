@@ -16,7 +16,7 @@ const KIND_NAMES: Readonly<Record<Topic["kind"], string>> = {
   section: "configuration section",
   annotation: "annotation",
   label: "label",
-  reason: "reason code of a held object",
+  reason: "reason code",
   error: "error code",
   condition: "condition of an object",
   phase: "phase of an object",
