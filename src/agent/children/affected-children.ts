@@ -58,10 +58,10 @@ export function findUntouched(
   family: Family,
 ): ReadonlyMap<string, string> {
   const untouched = new Map<string, string>();
+  const record = family.recordOf(parent);
   for (const { name, children } of listFollowers(parent, family)) {
     const child = family.running(name);
     if (child === undefined || changes === undefined || needsCommit(child, changes)) continue;
-    const record = family.recordOf(parent);
     // The changes are those since the parent's commit, which a released child has left.
     const commit = record.released.has(name)
       ? undefined
@@ -71,7 +71,8 @@ export function findUntouched(
     if (child.source.active?.desired.revision !== commit || mayTouch(child, changes)) continue;
     // With `children.folders`, a new folder declares a new descendant.
     if ((children?.folders.length ?? 0) > 0) continue;
-    if (findUntouched(name, changes, family).size < listFollowers(name, family).length) continue;
+    const followerCount = listFollowers(name, family).length;
+    if (followerCount > 0 && findUntouched(name, changes, family).size < followerCount) continue;
     untouched.set(name, commit);
   }
   return untouched;

@@ -95,7 +95,8 @@ export class TreeReader {
           `the tree has more than ${FOLDERS_MAX} folders or is deeper than ${DEPTH_MAX}, at ${folder.prefix.slice(0, 200)}`,
         );
       }
-      const entries = await this.#readFolder(folder);
+      // Most folders are unchanged, and awaiting each of them would cost more than listing it.
+      const entries = this.#entriesByTreeId.get(folder.oid) ?? (await this.#readFolder(folder));
       for (const { kind, name, oid } of entries) {
         const path = `${folder.prefix}${name}`;
         if (kind === "folder") {

@@ -19,25 +19,39 @@ export class TreeChanges {
   #touchesEveryFootprint = false;
 
   constructor(before: readonly TreeEntry[], after: readonly TreeEntry[]) {
-    const unmatchedEarlierEntries = new Map(before.map((entry) => [entry.path, entry]));
-    for (const entry of after) {
-      const earlier = unmatchedEarlierEntries.get(entry.path);
-      unmatchedEarlierEntries.delete(entry.path);
-      if (earlier?.oid === entry.oid && earlier.kind === entry.kind) continue;
-      this.#add(entry);
-      if (earlier !== undefined) this.#add(earlier);
-    }
-    for (const entry of unmatchedEarlierEntries.values()) this.#add(entry);
+    // Both lists have the same order, so only the part between their equal ends needs an index.
+    const count = Math.min(before.length, after.length);
+    let head = 0;
+    while (head < count && isSameEntry(before[head], after[head])) head += 1;
+    let tail = 0;
+    while (head + tail < count && isSameEntry(before.at(-1 - tail), after.at(-1 - tail))) tail += 1;
+    this.#compare(before.slice(head, before.length - tail), after.slice(head, after.length - tail));
   }
 
   touches(footprint: Footprint): boolean {
     return this.#touchesEveryFootprint || footprint.some((path) => this.#paths.has(path));
   }
 
+  #compare(before: readonly TreeEntry[], after: readonly TreeEntry[]): void {
+    const unmatchedEarlierEntries = new Map(before.map((entry) => [entry.path, entry]));
+    for (const entry of after) {
+      const earlier = unmatchedEarlierEntries.get(entry.path);
+      unmatchedEarlierEntries.delete(entry.path);
+      if (isSameEntry(earlier, entry)) continue;
+      this.#add(entry);
+      if (earlier !== undefined) this.#add(earlier);
+    }
+    for (const entry of unmatchedEarlierEntries.values()) this.#add(entry);
+  }
+
   #add(entry: TreeEntry): void {
     for (const each of [entry.path, ...ancestorsOf(entry.path)]) this.#paths.add(each);
     if (mayAffectAnyPath(entry)) this.#touchesEveryFootprint = true;
   }
+}
+
+function isSameEntry(a: TreeEntry | undefined, b: TreeEntry | undefined): boolean {
+  return a?.oid === b?.oid && a?.kind === b?.kind && a?.path === b?.path;
 }
 
 /** The entries of a commit that a render with this footprint depends on. */
