@@ -25,9 +25,12 @@ const CPU_FLAGS = [
   "--always-sparkplug",
 ];
 
-/** Optimizes a function only after about ten times the usual work. Node 21 replaced the flag. */
+/**
+ * Optimizes a function only after about twice the usual work. Any later, and the first plan of a
+ * large stack is slower. Node 21 replaced the flag.
+ */
 function flagForLateOptimization(major: number): string {
-  return major < 21 ? "--interrupt-budget=1000000" : "--invocation-count-for-turbofan=30000";
+  return major < 21 ? "--interrupt-budget=250000" : "--invocation-count-for-turbofan=6000";
 }
 
 /**
