@@ -39,6 +39,15 @@ test("a secret value that is listed in the run's journal is found, although no S
   ]);
 });
 
+test("the name of a Secret's own namespace is no secret, but its other values are", async () => {
+  const namespace = "lockstep-system";
+  const token = { ...LOGIN, data: { namespace: btoa(namespace), token: btoa(PASSWORD) } };
+  const recording = new RecordingBuilder().write(1, token, { namespace });
+  expect(messagesOf(await judgeLog(`${namespace} ${PASSWORD}`, recording))).toEqual([
+    "log: contains token of Secret lockstep-system/login as text",
+  ]);
+});
+
 test("a similar text is not a leak, but the check still fails if only logs were searched", async () => {
   const verdict = await judgeLog(`Y${PASSWORD.slice(1)}`);
   expect([verdict.violations, hasFailed(verdict)]).toEqual([[], true]);

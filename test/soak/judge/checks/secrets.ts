@@ -50,7 +50,9 @@ function findSecrets({ cluster, journal }: Omit<Evidence, "repository">): Map<st
           name: `${field} of Secret ${namespace}/${metadata.name}`,
           value: atob(encoded),
         })),
-      ),
+      )
+      // Kubernetes writes the name of the namespace into the Secret of a ServiceAccount's token.
+      .filter(({ value }) => value !== namespace),
   );
   const secrets = [...stored, ...journal.secrets].filter(({ value }) => value.length >= LENGTH_MIN);
   return new Map(secrets.map(({ name, value }) => [value, name]));
