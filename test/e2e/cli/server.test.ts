@@ -5,6 +5,7 @@ import { stackDocument } from "../../support/agent/child-stacks.ts";
 import { openInstalledAgent } from "../../support/cli/installed-agent.ts";
 import { type LockstepResult, lockstep } from "../../support/cli/run-lockstep.ts";
 import { describeReal, freshNamespace, realCluster } from "../../support/cluster/real-cluster.ts";
+import { hasFeature } from "../../support/cluster/server-features.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { configMapManifest, deployment } from "../../support/manifests/kube-manifests.ts";
 
@@ -20,7 +21,11 @@ function release(tag: string): Record<string, string> {
 
 /** Without what differs between two runs: the twin, times, and the user, whom only the page records. */
 function comparable({ code, stdout }: LockstepResult) {
-  const text = stdout
+  // An older cluster does not tell a local command who its user is.
+  const withKnownUser = hasFeature("SelfSubjectReview")
+    ? stdout
+    : stdout.replaceAll(/,\n *"requestedBy": "[^"]*"/g, "");
+  const text = withKnownUser
     .replaceAll("bravo", "alpha")
     .replaceAll(/\d{4}-\d\d-\d\d[T ][\d:.]+Z?/g, "TIME")
     .replaceAll(/\b(?:\d+(?:\.\d+)?(?:m?s|m|h))+\b */g, "AGE ")

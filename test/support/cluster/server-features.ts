@@ -7,6 +7,8 @@ const FIRST_MINOR = {
   EphemeralContainers: 23,
   StatefulSetAutoDeletePVC: 27,
   StatefulSetStartOrdinal: 27,
+  SelfSubjectReview: 28,
+  SidecarContainers: 29,
   "apidiscovery.k8s.io/v2": 30,
   ValidatingAdmissionPolicy: 30,
   InPlacePodVerticalScaling: 33,

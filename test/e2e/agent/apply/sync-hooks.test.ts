@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { conditionStatus } from "../../../../src/core/rollout/status-fields.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { requireFeature } from "../../../support/cluster/server-features.ts";
 import {
   argoHook,
   helmHook,
@@ -228,6 +229,7 @@ describeReal("hook failures", () => {
       (fault) => "tag" in fault && "pod" in fault,
     ),
   )("a commit replaces an install hook whose pod cannot start: %j", async (fault, context) => {
+    if (fault.pod === WITH_SIDECAR) requireFeature("SidecarContainers", context.skip);
     const stack = await HookStack.open(context);
     await stack.commit(hookJob("migrate", helmHook("pre-install"), fault), app(1));
     await stack.agent.pass();
@@ -241,6 +243,7 @@ describeReal("hook failures", () => {
   });
 
   test.concurrent("a failed hook names its pod and the exit of its main container", async (context) => {
+    requireFeature("SidecarContainers", context.skip);
     const stack = await HookStack.open(context);
     await stack.commit(hookJob("migrate", PRE_SYNC, { tag: "fail-1", pod: WITH_SIDECAR }), app(1));
     const { objects } = await passUntil(stack.agent, "the hook has failed", (status) =>
