@@ -26,8 +26,8 @@ const CPU_FLAGS = [
 ];
 
 /**
- * Optimizes a function only after about twice the usual work. Any later, and the first plan of a
- * large stack is slower. Node 21 replaced the flag.
+ * Optimizes a function only after about twice the usual work. Waiting much longer slows the first
+ * plan of a large stack. Node 21 replaced the flag.
  */
 function flagForLateOptimization(major: number): string {
   return major < 21 ? "--interrupt-budget=250000" : "--invocation-count-for-turbofan=6000";

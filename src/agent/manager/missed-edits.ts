@@ -24,8 +24,8 @@ export async function acquireSlotIfEdited(
   const isEdited = await findMissedEdits(stack).catch(tolerate(ClusterError));
   if (isEdited === undefined) return undefined;
   if (isEdited) return slots.acquire("urgent");
-  // Stacks that share their lists get here together, and the edited one may be the last. Parsing
-  // the stored statuses of the others would use up the time for which it holds them back.
+  // Stacks that share their lists get here together, and an edited one may be the last. Let it ask
+  // for its slot, and wait for it: it has priority only briefly, and parsing a stored status is slow.
   await stack.setup.ports.clock.takeTurn?.();
   await slots.yieldToUrgent();
   return undefined;

@@ -22,10 +22,10 @@ function release(tag: string): Record<string, string> {
 /** Without what differs between two runs: the twin, times, and the user, whom only the page records. */
 function comparable({ code, stdout }: LockstepResult) {
   // An older cluster does not tell a local command who its user is.
-  const withKnownUser = hasFeature("SelfSubjectReview")
+  const output = hasFeature("SelfSubjectReview")
     ? stdout
     : stdout.replaceAll(/,\n *"requestedBy": "[^"]*"/g, "");
-  const text = withKnownUser
+  const text = output
     .replaceAll("bravo", "alpha")
     .replaceAll(/\d{4}-\d\d-\d\d[T ][\d:.]+Z?/g, "TIME")
     .replaceAll(/\b(?:\d+(?:\.\d+)?(?:m?s|m|h))+\b */g, "AGE ")
