@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { mkdir, readdir, stat, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
 import { CloneCache } from "../../../src/adapters/git/clones/cache.ts";
 import { SourcePool } from "../../../src/adapters/git/source-pool.ts";
 import { renderPktLine } from "../../../src/adapters/git/transport/pkt-line.ts";
@@ -266,6 +266,20 @@ describe("the limit on all clones", () => {
     });
     expect(await readTip(source)).toBe("2");
   });
+
+  test.each([1_000, 450_000])(
+    "asks for a new clone if a pack arrives in parts of %i bytes",
+    (bytes) => {
+      const clones = new CloneCache({ diskMib: "0.5" });
+      const folder = clones.folderAt("/missing/clone");
+      folder.users.add({});
+      vi.spyOn(folder, "bytes", "get").mockReturnValue(300_000);
+      const download = clones.startDownload(folder, "url");
+      expect(() => {
+        for (let sum = 0; sum < 450_000; sum += bytes) download.add(bytes);
+      }).toThrow(expect.objectContaining({ mayFitAfterClearing: true }));
+    },
+  );
 
   test("does not let a branch that no longer fits evict the one that does", async () => {
     const { folder, commit, open } = await setUp([], fixture, { diskMib: "0.5" });

@@ -103,6 +103,8 @@ export class CloneCache {
   }
 
   #limitError(url: string, folder: CloneFolder, downloadBytes: number): CloneLimitError {
+    // Not `downloadBytes`, which exceeds this by a chunk of any size.
+    const freeBytes = this.#bytesMax - this.#storedBytes();
     const [own, others, limit] = [
       folder.bytes + downloadBytes,
       this.#storedBytes() - folder.bytes,
@@ -111,7 +113,7 @@ export class CloneCache {
     const share = others === 0 ? "" : `, of which others use ${others} MiB`;
     return new CloneLimitError(
       `${url}: the clone needs more than ${own} MiB, and all clones may use ${limit} MiB${share}; raise ${DISK_VARIABLE} and the size of the work volume, or allow partial clones on the server`,
-      folder.bytes > downloadBytes,
+      folder.bytes > freeBytes,
     );
   }
 }

@@ -2,7 +2,7 @@ import { SourceError } from "../../../core/model/base/errors.ts";
 
 /** A clone does not fit the disk or the memory. Fetching the same again would not help. */
 export class CloneLimitError extends SourceError {
-  /** Whether the clone holds more than the download that failed, perhaps of commits that are long gone. */
+  /** Whether the clone takes more space than was free for the download, perhaps for commits that are long gone. */
   readonly mayFitAfterClearing: boolean;
 
   constructor(message: string, mayFitAfterClearing = false) {
