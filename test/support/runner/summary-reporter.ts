@@ -1,7 +1,15 @@
 import { writeFileSync } from "node:fs";
+import { stripVTControlCharacters } from "node:util";
+import type { TestError } from "vitest";
 import type { Reporter, SerializedError, TestModule } from "vitest/node";
 
 const LINE_LENGTH_MAX = 600;
+
+/** With the lines that differ, because a message abbreviates the values. */
+function describeError({ message, diff = "" }: TestError): string {
+  const lines = stripVTControlCharacters(diff).split("\n");
+  return [message, ...lines.filter((line) => /^[+-] (?!Expected$|Received$)/.test(line))].join(" ");
+}
 
 /**
  * Writes the numbers of passed and failed tests, and then a line for each failure, to the file that
@@ -19,8 +27,8 @@ export class SummaryReporter implements Reporter {
       if (error !== undefined) failures.push(`${module.relativeModuleId}: ${error.message}`);
       passedCount += [...module.children.allTests("passed")].length;
       for (const test of module.children.allTests("failed")) {
-        const message = test.result().errors?.[0]?.message;
-        failures.push(`${module.relativeModuleId} > ${test.fullName}: ${message}`);
+        const errors = (test.result().errors ?? []).map(describeError);
+        failures.push(`${module.relativeModuleId} > ${test.fullName}: ${errors.join("; ")}`);
       }
     }
     const lines = failures.map((each) => each.replaceAll(/\s+/g, " ").slice(0, LINE_LENGTH_MAX));
