@@ -22,6 +22,8 @@ export interface StackQuery {
   readonly parameters: Readonly<Record<string, string>>;
   /** The names of the stacks that the user may see. */
   readonly visible: ReadonlySet<string>;
+  /** Finds them again, among the stacks that the replica has now. @throws {ClusterError} */
+  readonly reviewAgain: () => Promise<ReadonlySet<string>>;
 }
 
 /**

@@ -40,7 +40,6 @@ const LIMITS = {
   timeoutMs: 30_000,
   /** How long after its start a replica may still be looking for its child stacks. */
   startMs: 120_000,
-  reviewMs: 3_000,
   ancestries: 2_000,
   /** A mirror that lags may not have known the commit. */
   ancestryMs: 60_000,
@@ -116,7 +115,6 @@ export async function openStackQueries(
     max: LIMITS.ancestries,
     ttl: LIMITS.ancestryMs,
   });
-  let lackedAtMs = -Infinity;
   let startEndsAtMs = clock.now() + LIMITS.startMs;
 
   /** A replica that lacks some children would leave them out of a selection, and would not conceal them. */
@@ -124,28 +122,33 @@ export async function openStackQueries(
     const { all } = stacks.current;
     if (clock.now() >= startEndsAtMs || !all.some(declaresChildren)) return;
     const states = await listChildStates(config, context);
-    const isLacking = findChildrenFromState(all, states, agentNamespace).length > 0;
-    // If they have only just been found, the user's rights were reviewed without them.
-    const mustRetry = isLacking || clock.now() - lackedAtMs < LIMITS.reviewMs;
-    if (isLacking) lackedAtMs = clock.now();
-    if (mustRetry) throw startingError();
+    if (findChildrenFromState(all, states, agentNamespace).length > 0) throw startingError();
     startEndsAtMs = 0;
   }
 
-  async function answer({ name, stack, parameters: texts, visible }: StackQuery) {
+  async function findVisible(query: StackQuery, setup: StackSetup): Promise<ReadonlySet<string>> {
+    const { stack = "", visible } = query;
+    const named = visible.has(stack) ? setup.stacks.current.get(stack) : undefined;
+    if (named !== undefined && !declaresChildren(named)) return visible;
+    await requireAllChildren(setup);
+    // Children may have been found since the review of the user's rights began.
+    return query.reviewAgain();
+  }
+
+  async function answer(query: StackQuery) {
+    const { name, stack, parameters: texts } = query;
     const { data: parameters, error } = parametersSchema.safeParse(texts);
     if (parameters === undefined) {
       return invalid(error.issues[0]?.path.join("") ?? "", "is invalid", "");
     }
     const { setup } =
-      [...visible, ...config.stacks.map((each) => each.name)]
+      [...query.visible, ...config.stacks.map((each) => each.name)]
         .map((each) => running.get(each))
         .find((each) => each !== undefined) ?? {};
     if (setup === undefined) throw startingError();
+    const visible = await findVisible(query, setup);
     const { all } = setup.stacks.current;
     const shown = all.filter((each) => visible.has(each.name));
-    const named = shown.find((each) => each.name === stack);
-    if (named === undefined || declaresChildren(named)) await requireAllChildren(setup);
     if (shown.length === 0) {
       const expected = "a role with the verb get on stacks.lockstep.dev";
       return invalid("", "you may see no stack on this server", expected);

@@ -34,6 +34,7 @@ function anonymous(
     conceal: (text) => text,
     concealData: (data) => data,
     may: async (right) => may(right),
+    refresh: async () => undefined,
   };
 }
 

@@ -77,7 +77,6 @@ export class UserView implements Visitor {
     return this.#concealment.document(data, stacks);
   }
 
-  /** Finds out which stacks the user may see. @throws {ClusterError} */
   async refresh(): Promise<void> {
     const { stacks } = this.#deps.view.read();
     const denied = new Set(await this.#rights.findDenied(stacks, "get"));

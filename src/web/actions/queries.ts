@@ -30,13 +30,20 @@ async function answer(
   name: StackQueryName,
   ask: StackQueries,
 ): Promise<WebResponse> {
-  const visible = new Set(visitor.read().stacks.map(({ status }) => status.name));
+  function readVisible(): ReadonlySet<string> {
+    return new Set(visitor.read().stacks.map(({ status }) => status.name));
+  }
+  async function reviewAgain(): Promise<ReadonlySet<string>> {
+    await visitor.refresh();
+    return readVisible();
+  }
+  const parameters = Object.fromEntries(query);
   const protocol = COMMAND_PROTOCOL;
   try {
-    const result = await ask({ name, stack, parameters: Object.fromEntries(query), visible });
+    const result = await ask({ name, stack, parameters, visible: readVisible(), reviewAgain });
     if (!result.ok) {
       // Concealing the name that the visitor has typed would tell them that it exists.
-      const isUnknown = stack !== undefined && !visible.has(stack);
+      const isUnknown = stack !== undefined && !readVisible().has(stack);
       return jsonResponse(isUnknown ? 404 : 400, { protocol, ...result });
     }
     return jsonResponse(200, { protocol, ok: true, value: visitor.concealData(result.value) });

@@ -82,6 +82,7 @@ class Lookup {
       conceal: (text) => visitor.conceal(text),
       concealData: (data) => visitor.concealData(data),
       may: async (right) => visitor.may(right),
+      refresh: async () => visitor.refresh(),
       read: () => {
         // An error is reported to the next request, which waits for its own result.
         if (this.#isStale) this.refresh().catch(() => undefined);

@@ -28,6 +28,8 @@ export interface Visitor extends Pick<LiveView, "read" | "watch"> {
   concealData(data: unknown): unknown;
   /** @throws {ClusterError} if the review cannot be made. */
   may(right: Right): Promise<boolean>;
+  /** Finds out which of the present stacks they may see. @throws {ClusterError} */
+  refresh(): Promise<void>;
 }
 
 /** The parts of a request that say what it is about. */

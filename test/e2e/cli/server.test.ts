@@ -1,6 +1,6 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { stackDocument } from "../../support/agent/child-stacks.ts";
 import { openInstalledAgent } from "../../support/cli/installed-agent.ts";
 import { type LockstepResult, lockstep } from "../../support/cli/run-lockstep.ts";
@@ -11,6 +11,7 @@ import { configMapManifest, deployment } from "../../support/manifests/kube-mani
 
 /** Two equal stacks of one team, so that a command can change one locally and the other through the page. */
 const TWINS = ["alpha", "bravo"];
+const READ_AGAIN = { timeout: 30_000, interval: 1_000 };
 
 function release(tag: string): Record<string, string> {
   const pod = { containers: [{ name: "web", image: `web:${tag}` }] };
@@ -48,7 +49,7 @@ describeReal("commands with --server, on two replicas under the generated roles"
   }
 
   /** Runs a command on `alpha` locally, and on `bravo` as the team. */
-  async function expectSame(commandLine: string, code: number): Promise<void> {
+  async function runOnTwins(commandLine: string) {
     const [local, other] = await Promise.all([
       agent.run(commandLine),
       remote(commandLine.replace("alpha", "bravo")),
@@ -56,10 +57,22 @@ describeReal("commands with --server, on two replicas under the generated roles"
     expect(other.stdout + other.stderr).not.toMatch(/payroll|ledger|platform/);
     // The team may not see the parent.
     const stdout = local.stdout.replaceAll(/,\n *"parent": "platform"/g, "");
-    expect
-      .soft({ commandLine, ...comparable(other) })
-      .toEqual({ commandLine, ...comparable({ ...local, stdout }) });
-    expect.soft(other.code).toBe(code);
+    return [other, { ...local, stdout }].map((each) => ({ commandLine, ...comparable(each) }));
+  }
+
+  async function expectSame(commandLine: string, code: number): Promise<void> {
+    const [other, local] = await runOnTwins(commandLine);
+    expect.soft(other).toEqual(local);
+    expect.soft(other).toMatchObject({ commandLine, code });
+  }
+
+  /** For a command that only reads. The agent may store a status between its two reads. */
+  async function expectSameRead(commandLine: string, code: number): Promise<void> {
+    await vi.waitFor(async () => {
+      const [other, local] = await runOnTwins(commandLine);
+      expect(other).toEqual(local);
+      expect(other).toMatchObject({ commandLine, code });
+    }, READ_AGAIN);
   }
 
   async function run(commandLine: string): Promise<string> {
@@ -112,16 +125,18 @@ describeReal("commands with --server, on two replicas under the generated roles"
   });
 
   test("a parent's status is the same both ways", async () => {
-    const both = await Promise.all([agent.run("status"), remote("status", realCluster().token)]);
-    expect(comparable(both[1])).toEqual(comparable(both[0]));
-    expect(both[1].stdout).toContain("payroll");
+    await vi.waitFor(async () => {
+      const both = await Promise.all([agent.run("status"), remote("status", realCluster().token)]);
+      expect(comparable(both[1])).toEqual(comparable(both[0]));
+      expect(both[1].stdout).toContain("payroll");
+    }, READ_AGAIN);
   });
 
   test("sync, wait and history print and exit the same both ways", async () => {
     second = await agent.workspace.commit(release("2.0.0"));
     await expectSame("sync alpha --timeout 60s", 0);
-    await expectSame(`wait alpha --commit ${first} -o json`, 0);
-    await expectSame("history alpha -o json", 0);
+    await expectSameRead(`wait alpha --commit ${first} -o json`, 0);
+    await expectSameRead("history alpha -o json", 0);
     expect(await run("get deployments -o jsonpath={..image}")).toBe("web:2.0.0 web:2.0.0");
   });
 
@@ -137,8 +152,8 @@ describeReal("commands with --server, on two replicas under the generated roles"
   test("and so do the commands that change a stack", async () => {
     await expectSame("rollback alpha --to 0000000 -o json", 2);
     await expectSame("rollback alpha --reason slow", 0);
-    await expectSame(`wait alpha --commit ${second}`, 1);
-    await expectSame("status alpha -o json", 1);
+    await expectSameRead(`wait alpha --commit ${second}`, 1);
+    await expectSameRead("status alpha -o json", 1);
     await expectSame("suspend alpha --reason audit --until 2h -o json", 0);
     await expectSame("resume alpha", 0);
     await expectSame("resume alpha -o json", 0);
@@ -167,8 +182,11 @@ describeReal("commands with --server, on two replicas under the generated roles"
     const commit = await agent.workspace.commit(release("3.0.0"));
     const waiting = remote(`wait --commit ${commit} --timeout 90s`);
     await agent.restart();
-    const { code, stdout } = await waiting;
+    const { code, stdout, stderr } = await waiting;
+    expect({ code, stdout, ...(code !== 0 && { stderr }) }).toEqual({
+      code: 0,
+      stdout: expect.stringMatching(/^(?:.* is rolled out .*\n){3}$/),
+    });
     expect(await run("get deployments -o jsonpath={..image}")).toBe("web:3.0.0 web:3.0.0");
-    expect({ code, lines: stdout.trim().split("\n").length }).toEqual({ code: 0, lines: 3 });
   });
 });

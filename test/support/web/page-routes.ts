@@ -10,11 +10,13 @@ import { openPageActions } from "../cli/page-actions.ts";
 
 /**
  * The handlers of actions, queries and objects on the stacks of `runParent`, for a user with every verb on `stacks`.
+ * @param onReviewed Called between the review of the user's rights and the handler.
  * @returns a function that takes a line such as `GET /api/status`. Only paths below `/api` with a JSON body, or none, give JSON.
  */
 export async function openPageRoutes(
   agent: Awaited<ReturnType<typeof runParent>>,
   stacks: readonly string[],
+  onReviewed = async (): Promise<unknown> => undefined,
 ) {
   const { clock, cluster, manager, registry, stackOf } = agent;
   const { config, mask } = stackOf("prod").setup;
@@ -38,6 +40,7 @@ export async function openPageRoutes(
     const params = matchPath(route.path, pathname);
     await visitor.refresh();
     await visitor.refreshVerbs(params.stack);
+    await onReviewed();
     const isJson = pathname.startsWith("/api") && body.startsWith("{");
     const request = { method, body, headers: { accept: isJson ? "" : "text/html" } };
     const reply = route.handle({ request, params, query, visitor, nowMs: clock.now() });
