@@ -44,7 +44,8 @@ describeReal("commands with --server, on two replicas under the generated roles"
   async function remote(commandLine: string, token = teamToken): Promise<LockstepResult> {
     const env = { LOCKSTEP_SERVER: agent.workspace.pageUrl, LOCKSTEP_TOKEN: token };
     const result = await lockstep(commandLine.split(" "), { folder, env });
-    expect(result.stdout + result.stderr).not.toContain(token);
+    // Checks for leaks are soft, so that they fail the test even if a repeated read passes.
+    expect.soft(result.stdout + result.stderr).not.toContain(token);
     return result;
   }
 
@@ -54,7 +55,7 @@ describeReal("commands with --server, on two replicas under the generated roles"
       agent.run(commandLine),
       remote(commandLine.replace("alpha", "bravo")),
     ]);
-    expect(other.stdout + other.stderr).not.toMatch(/payroll|ledger|platform/);
+    expect.soft(other.stdout + other.stderr).not.toMatch(/payroll|ledger|platform/);
     // The team may not see the parent.
     const stdout = local.stdout.replaceAll(/,\n *"parent": "platform"/g, "");
     return [other, { ...local, stdout }].map((each) => ({ commandLine, ...comparable(each) }));

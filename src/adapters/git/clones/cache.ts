@@ -103,7 +103,7 @@ export class CloneCache {
   }
 
   #limitError(url: string, folder: CloneFolder, downloadBytes: number): CloneLimitError {
-    // Not `downloadBytes`, which exceeds this by a chunk of any size.
+    // Unlike `downloadBytes`, this does not depend on the size of the pack's last chunk.
     const freeBytes = this.#bytesMax - this.#storedBytes();
     const [own, others, limit] = [
       folder.bytes + downloadBytes,
