@@ -19,7 +19,12 @@ import {
 } from "./input-history.ts";
 import { InputSources, resolveOffline } from "./input-sources.ts";
 import { LookupReader } from "./release/lookup-reader.ts";
-import { type ReleaseRevision, releaseIdOf, toStoredRelease } from "./release/release.ts";
+import {
+  isSameRelease,
+  type ReleaseRevision,
+  releaseIdOf,
+  toStoredRelease,
+} from "./release/release.ts";
 import { HelmRevisions } from "./release/revisions.ts";
 
 /** How many earlier secret values stay masked when new ones are found. The newest are kept. */
@@ -476,11 +481,6 @@ function hasSettings({ helm, kustomize, commonMetadata, variables }: InputOption
 
 function valueOf(variables: Parsed<Variables | undefined> | undefined): Variables | undefined {
   return variables?.ok === true ? variables.value : undefined;
-}
-
-function isSameRelease(stored: Inputs["release"], release: ReleaseRevision): boolean {
-  const fields = ["revision", "key", "outputDigest"] as const;
-  return fields.every((field) => stored?.[field] === release[field]);
 }
 
 function isSame(a: unknown, b: unknown): boolean {

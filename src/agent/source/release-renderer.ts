@@ -6,12 +6,14 @@ import { withLiveEdits } from "../../core/plan/desired/live-release.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import { findLive, type Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import type { StateStore } from "../state/store.ts";
 import type { CheckOutResult, Checkout } from "./checkout.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 import { readHelmRecord, warnOfDroppedObjects } from "./release/helm-records.ts";
 import type { Lookups } from "./release/lookups.ts";
 import {
   digestOutput,
+  isSameRelease,
   type ReleaseRevision,
   releaseIdOf,
   type StoredRelease,
@@ -27,6 +29,8 @@ import {
 interface Deps {
   readonly inputs: Pick<StackInputs, "readLastApplied" | "isHistoryAccessible" | "revisions">;
   readonly readState: () => Promise<Pick<StoredState, "revision" | "release">>;
+  /** The watched state of a running stack. */
+  readonly state?: Pick<StateStore, "current">;
   readonly checkOut: (commit: string, inputs: InputOptions) => Promise<CheckOutResult>;
   readonly readManifests: (commit: string, inputs: InputOptions) => Promise<readonly Manifest[]>;
 }
@@ -53,8 +57,8 @@ export class ReleaseRenderer {
   #newestRevision: ReleaseRevision | undefined;
   /** The id of the last edited lookups that had no effect. `findLiveEdits` skips them. */
   #ineffectiveLookupsId = "";
-  /** The Helm revision in the state ConfigMap at the last call of `followLeader`. */
-  #recordedRevision: number | undefined;
+  /** `#recordedRevision` before the first checkout, or at the last call of `isBehindLeader`. */
+  #followedRevision: string | undefined;
 
   constructor(setup: Pick<StackSetup, "config" | "ports">, deps: Deps) {
     this.#setup = setup;
@@ -190,20 +194,32 @@ export class ReleaseRenderer {
   }
 
   /**
-   * For a standby, which may have missed commits that cancel each other out.
-   * @returns `renumbered` if the leader has recorded another Helm revision since the last call.
+   * For a standby, which may have missed commits, or made its lookups at another time than the leader. Each
+   * new Helm revision of the leader costs one read.
+   * @returns whether the leader has just applied another release, so that the commit must be checked out again.
    */
-  followLeader(release: ReleaseRevision, state: StoredState | undefined): "same" | "renumbered" {
-    const previous = this.#recordedRevision ?? this.#baseline.revision;
-    this.#recordedRevision = Number(state?.release) || previous;
-    if ([previous, release.revision].includes(this.#recordedRevision)) return "same";
-    this.reset();
-    return "renumbered";
+  async isBehindLeader(release: ReleaseRevision, inputs: InputOptions): Promise<boolean> {
+    const recorded = this.#recordedRevision;
+    if (recorded === "" || recorded === this.#followedRevision) return false;
+    const baseline = await this.#readBaseline(release.key, inputs);
+    this.#followedRevision = recorded;
+    const isSame =
+      baseline.kind === "applied"
+        ? isSameRelease(baseline, release)
+        : baseline.revision === release.revision;
+    if (!isSame) this.reset();
+    return !isSame;
+  }
+
+  /** The Helm revision in the state ConfigMap. Empty if it has none, or has not been read. */
+  get #recordedRevision(): string {
+    return this.#deps.state?.current?.content.release ?? "";
   }
 
   /** The release's lookups with the edits of values that the chart preserves. `undefined` if there are none. */
   findLiveEdits({ lookups }: ReleaseRevision, snapshot: Snapshot): Lookups | undefined {
-    const edited = lookups?.with(lookups.responses.map((each) => withLiveEdits(each, snapshot)));
+    const responses = (lookups?.responses ?? []).map((each) => withLiveEdits(each, snapshot));
+    const edited = lookups?.with(responses, { hasEdits: true });
     return edited === lookups || edited?.id === this.#ineffectiveLookupsId ? undefined : edited;
   }
 
@@ -311,6 +327,7 @@ export class ReleaseRenderer {
 
   async #readBaseline(key: string, inputs: InputOptions): Promise<ReleaseBaseline> {
     const { config } = this.#setup;
+    this.#followedRevision ??= this.#recordedRevision;
     const { release, options = inputs } = (await this.#deps.inputs.readLastApplied()) ?? {};
     if (release) {
       const id = releaseIdOf(config.namespace, inputs.helm);

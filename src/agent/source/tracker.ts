@@ -109,6 +109,7 @@ export class SourceTracker {
     };
     const renderer = new ReleaseRenderer(setup, {
       ...base,
+      state,
       readState: async () => (await state.read()).content,
       // Ignore an invalid declaration here, so that the recorded revision is still enforced. Only the
       // tip is rejected for it.
@@ -331,10 +332,9 @@ export class SourceTracker {
     const active = activeOf(this.#facts);
     if (release === undefined || active === undefined) return true;
     if (snapshot.desired !== active.checkout.desired) return false;
-    const { isLeader, state } = this.#deps;
-    const isBehindLeader =
-      !isLeader() && this.#renderer.followLeader(release, state.current?.content) === "renumbered";
     const verdict = this.#renderer.review(release, storedRelease, snapshot);
+    const isBehindLeader =
+      !this.#deps.isLeader() && (await this.#renderer.isBehindLeader(release, active.inputs));
     if (isBehindLeader || verdict === "wrong-revision") {
       this.#deactivate();
       return false;
