@@ -57,7 +57,7 @@ export class ReleaseRenderer {
   #newestRevision: ReleaseRevision | undefined;
   /** The id of the last edited lookups that had no effect. `findLiveEdits` skips them. */
   #ineffectiveLookupsId = "";
-  /** `#recordedRevision` before the first checkout, or at the last call of `isBehindLeader`. */
+  /** `#recordedRevision` before the first checkout, or at the last call of `followLeader`. */
   #followedRevision: string | undefined;
 
   constructor(setup: Pick<StackSetup, "config" | "ports">, deps: Deps) {
@@ -196,19 +196,20 @@ export class ReleaseRenderer {
   /**
    * For a standby, which may have missed commits, or made its lookups at another time than the leader. Each
    * new Helm revision of the leader costs one read.
-   * @returns whether the leader has just applied another release, so that the commit must be checked out again.
+   * @returns `outdated` if that revision differs from `release`. The cached revisions are then forgotten.
    */
-  async isBehindLeader(release: ReleaseRevision, inputs: InputOptions): Promise<boolean> {
+  async followLeader(release: ReleaseRevision, inputs: InputOptions): Promise<"same" | "outdated"> {
     const recorded = this.#recordedRevision;
-    if (recorded === "" || recorded === this.#followedRevision) return false;
+    if (recorded === "" || recorded === this.#followedRevision) return "same";
     const baseline = await this.#readBaseline(release.key, inputs);
     this.#followedRevision = recorded;
     const isSame =
       baseline.kind === "applied"
         ? isSameRelease(baseline, release)
         : baseline.revision === release.revision;
-    if (!isSame) this.reset();
-    return !isSame;
+    if (isSame) return "same";
+    this.reset();
+    return "outdated";
   }
 
   /** The Helm revision in the state ConfigMap. Empty if it has none, or has not been read. */

@@ -334,7 +334,8 @@ export class SourceTracker {
     if (snapshot.desired !== active.checkout.desired) return false;
     const verdict = this.#renderer.review(release, storedRelease, snapshot);
     const isBehindLeader =
-      !this.#deps.isLeader() && (await this.#renderer.isBehindLeader(release, active.inputs));
+      !this.#deps.isLeader() &&
+      (await this.#renderer.followLeader(release, active.inputs)) === "outdated";
     if (isBehindLeader || verdict === "wrong-revision") {
       this.#deactivate();
       return false;

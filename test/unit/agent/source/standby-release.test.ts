@@ -30,18 +30,21 @@ async function settle({ reconciler, clock }) {
   return reconciler.status;
 }
 
+async function fetchAndSettle(stack) {
+  await stack.reconciler.source.fetch();
+  return settle(stack);
+}
+
 test("a standby that misses an upgrade and its revert follows the leader's Helm revision", async () => {
   const leader = openFakeStack({ renderers });
   async function release(version) {
     leader.source.commit({ "Chart.yaml": `version: ${version}` });
-    await leader.reconciler.source.fetch();
-    return settle(leader);
+    return fetchAndSettle(leader);
   }
   await release(1);
   const standby = openFakeStack({ renderers, reuseFrom: leader });
   setLeader(standby.reconciler, false);
-  await standby.reconciler.source.fetch();
-  expect(await settle(standby)).toMatchObject({ inSync: true, helmRevision: 1 });
+  expect(await fetchAndSettle(standby)).toMatchObject({ inSync: true, helmRevision: 1 });
 
   await release(2);
   expect(await release(1)).toMatchObject({ inSync: true, helmRevision: 3 });
@@ -71,11 +74,6 @@ function lookupChart(beforeLookup = async () => undefined) {
     return { key: oid, chartKey: oid, run };
   }
   return [{ markers: ["Chart.yaml"], prepare }];
-}
-
-async function fetchAndSettle(stack) {
-  await stack.reconciler.source.fetch();
-  return settle(stack);
 }
 
 /** A standby whose render of a commit begins before the leader's, and makes its `lookup` after the rollout. */
