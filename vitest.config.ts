@@ -1,5 +1,6 @@
 import { availableParallelism } from "node:os";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
+import { CostReporter } from "./test/support/runner/cost-reporter.ts";
 import { nativeModules } from "./test/support/runner/native-modules.ts";
 import { SummaryReporter } from "./test/support/runner/summary-reporter.ts";
 
@@ -13,6 +14,8 @@ const V8_FLAGS = [
   ...(process.versions.node.startsWith("20.") ? ["--interrupt-budget=1000000"] : []),
 ];
 
+const SETUP_FILES = ["test/support/runner/file-cost.ts", "test/support/runner/property-seed.ts"];
+
 type TestOptions = NonNullable<TestProjectInlineConfiguration["test"]>;
 
 /** Vitest runs one `group` at a time. All projects of a group need the same number of workers. */
@@ -23,7 +26,7 @@ function project(group: number, options: TestOptions): TestProjectInlineConfigur
       sequence: { groupOrder: group },
       maxWorkers: availableParallelism(),
       execArgv: V8_FLAGS,
-      setupFiles: ["test/support/runner/property-seed.ts"],
+      setupFiles: SETUP_FILES,
       testTimeout: 180_000,
       hookTimeout: 120_000,
       // The default of one second is too short for a busy machine.
@@ -37,28 +40,57 @@ function project(group: number, options: TestOptions): TestProjectInlineConfigur
   };
 }
 
+/** Only `npm run test:full` runs files with this name, wherever they are. */
+const FULL = "**/*.full.test.ts";
+
+/** These tests often wait, so it takes three workers to keep two cores busy. */
+const WAITING: TestOptions = { maxWorkers: 3 };
+
+const WITH_CONTROL_PLANE: TestOptions = {
+  // Each worker starts its own control plane, which takes 1 GiB.
+  maxWorkers: 3,
+  // The Go servers share busy cores, where spare threads only add scheduling work.
+  env: { GOMAXPROCS: "1" },
+  setupFiles: ["test/support/real/worker-setup.ts", ...SETUP_FILES],
+};
+
 export default defineConfig({
   test: {
-    reporters: ["default", new SummaryReporter()],
+    reporters: ["default", new CostReporter(), new SummaryReporter()],
     projects: [
-      project(1, { name: "unit", include: ["{,simulator/}test/unit/**/*.test.ts"] }),
-      project(1, { name: "property", include: ["test/property/**/*.test.ts"] }),
-      project(2, {
+      // `npm test`
+      project(1, {
+        name: "unit",
+        include: ["test/unit/**/*.test.ts"],
+        exclude: [FULL, "test/unit/agent/**"],
+      }),
+      project(1, { name: "property", include: ["test/property/**/*.test.ts"], exclude: [FULL] }),
+      project(1, { name: "smoke", include: ["test/smoke/**/*.test.ts"], exclude: [FULL] }),
+
+      // `.ci/run` adds these, with `npm run test:agent` and `npm run test:real`.
+      project(2, { name: "agent", include: ["test/unit/agent/**/*.test.ts"], exclude: [FULL] }),
+      project(3, {
         name: "integration",
         include: ["{,simulator/}test/integration/**/*.test.ts"],
-        // These tests often wait, so it takes three workers to keep two cores busy.
-        maxWorkers: 3,
-      }),
-      project(3, {
-        name: "e2e",
-        include: ["test/e2e/**/*.test.ts"],
-        // Each worker starts its own control plane, which takes 1 GiB.
-        maxWorkers: 3,
-        // The Go servers share busy cores, where spare threads only add scheduling work.
-        env: { GOMAXPROCS: "1" },
-        setupFiles: ["test/support/runner/property-seed.ts", "test/support/real/worker-setup.ts"],
+        exclude: [FULL],
+        ...WAITING,
       }),
       project(4, {
+        name: "e2e",
+        include: ["test/e2e/**/*.test.ts"],
+        exclude: [FULL],
+        ...WITH_CONTROL_PLANE,
+      }),
+
+      // `npm run test:full` adds these.
+      project(5, {
+        name: "full",
+        include: [`{,simulator/}test/${FULL}`, "simulator/test/unit/**/*.test.ts"],
+        exclude: ["test/e2e/**"],
+        ...WAITING,
+      }),
+      project(6, { name: "e2e-full", include: [`test/e2e/${FULL}`], ...WITH_CONTROL_PLANE }),
+      project(7, {
         name: "soak",
         include: ["simulator/test/soak/**/*.test.ts"],
         globalSetup: ["simulator/test/soak/global-setup.ts"],

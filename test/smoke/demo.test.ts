@@ -2,8 +2,8 @@ import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, type TestContext, test } from "vitest";
-import { lockstep, spawnLockstep } from "../../support/cli/run-lockstep.ts";
-import { eventually } from "../../support/runner/eventually.ts";
+import { lockstep, spawnLockstep } from "../support/cli/run-lockstep.ts";
+import { eventually } from "../support/runner/eventually.ts";
 
 /** Creates an empty working directory, and a folder for the program's temporary files. */
 async function makeFolders({

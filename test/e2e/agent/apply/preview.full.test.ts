@@ -20,7 +20,7 @@ describeReal("Preview", () => {
     }
   });
 
-  // `PREVIEW_SEED=17 npx vitest run test/e2e/agent/apply/preview.test.ts` runs one state.
+  // `PREVIEW_SEED=17 npx vitest run test/e2e/agent/apply/preview` runs one state.
   test.each(stateRanges().map((range) => [range.seeds, range] as const))(
     "the plan of a random state lists exactly the writes of the next pass (seeds %s)",
     { timeout: 300_000 },
