@@ -123,14 +123,14 @@ test("while replicas are killed and children are added and removed, only a stack
       async () => Object.values(await replicas.values()).includes(String(step - 1)),
       LONG_WAIT,
     );
-    // Pauses the replica before killing it, so that the server can answer its requests in flight.
+    // Pauses the replica until it is replaced, so that the server can answer its requests in flight.
     // Otherwise a write could be stored without a successful audit entry.
     older.signal("SIGSTOP");
     await replicas.commit(filesAt(step));
-    await delay(3_000);
-    older.signal("SIGKILL");
-    [older, newer] = [newer, await start()];
+    const replacement = await start();
     await untilClusterIsAt(step);
+    older.signal("SIGKILL");
+    [older, newer] = [newer, replacement];
     const deleted = (await writesSince(mark))
       .filter(({ verb, resource }) => verb === "delete" && resource === "configmaps")
       .map(({ name }) => name.replace("lockstep-", ""));

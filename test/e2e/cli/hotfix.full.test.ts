@@ -6,7 +6,9 @@ import type { GiteaFixture } from "../../support/forge/forge-fixture.ts";
 import { useGitea } from "../../support/forge/use-gitea.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { resumeShortlyBefore } from "../../support/stack/deadline.ts";
 import { openGiteaStack } from "../../support/stack/gitea-stack.ts";
+import { movableClock } from "../../support/time/movable-clock.ts";
 
 const HOTFIX_ANNOTATION = "lockstep.dev/hotfix";
 /**
@@ -46,7 +48,9 @@ function kubectlIn(namespace: string) {
  */
 async function openShop(forge: GiteaFixture) {
   const messages: string[] = [];
+  const clock = movableClock();
   const shop = await openGiteaStack(forge, {
+    clock,
     receivers: [
       { send: async ({ event }) => messages.push(event) > 0, close: async () => undefined },
     ],
@@ -75,6 +79,7 @@ async function openShop(forge: GiteaFixture) {
   });
   return {
     ...shop,
+    clock,
     messages,
     run,
     workspace,
@@ -156,7 +161,13 @@ describeReal("hot-fixes with Gitea and kubectl", () => {
     const expiredPullNumber = await shop.untilPullRequestNumber();
     expect(await running("worker")).toBe("worker:3#3");
     await eventually("the hot-fix is announced", async () => messages.includes("hotfix"));
-    expect((await hotfix("deploy/worker --for 2s")).stdout).toContain("extended");
+    const extended = JSON.parse((await hotfix("deploy/worker --for 5m -o json")).stdout);
+    expect(extended).toMatchObject({ result: "extended" });
+    await eventually(
+      "the new expiry is announced",
+      () => messages.filter((event) => event === "hotfix").length === 2,
+    );
+    await resumeShortlyBefore(stack, shop.clock, extended.hotfix.until);
     await shop.untilHotfixEnded("expired");
     expect(await running("worker")).toBe("worker:2#4");
     await stack.reconciler.hotfixes.pullRequests.settle();

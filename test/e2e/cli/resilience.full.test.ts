@@ -107,11 +107,9 @@ test(
     );
     killed.signal("SIGSTOP");
     paused.signal("SIGSTOP");
-    // Gives the server time to respond before the kill. A write whose client dies can be stored
-    // without a successful audit entry.
-    await delay(3_000);
-    killed.signal("SIGKILL");
     await untilEqual(replicas.leaseCounts, [STACK_COUNT]);
+    // Only now, because a write whose client dies can be stored without a successful audit entry.
+    killed.signal("SIGKILL");
     await untilEqual(replicas.values, second);
     await untilEqual(replicas.values, await commit("3", ["x", "z"]));
     paused.signal("SIGCONT");

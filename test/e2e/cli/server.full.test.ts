@@ -1,17 +1,23 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { textAt } from "../../../src/core/model/object/json.ts";
 import { stackDocument } from "../../support/agent/child-stacks.ts";
 import { openInstalledAgent } from "../../support/cli/installed-agent.ts";
 import { type LockstepResult, lockstep } from "../../support/cli/run-lockstep.ts";
-import { describeReal, freshNamespace, realCluster } from "../../support/cluster/real-cluster.ts";
+import {
+  admin,
+  describeReal,
+  freshNamespace,
+  realCluster,
+} from "../../support/cluster/real-cluster.ts";
 import { hasFeature } from "../../support/cluster/server-features.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { configMapManifest, deployment } from "../../support/manifests/kube-manifests.ts";
 
 /** Two equal stacks of one team, so that a command can change one locally and the other through the page. */
 const TWINS = ["alpha", "bravo"];
-const READ_AGAIN = { timeout: 30_000, interval: 1_000 };
+const LEASE = { apiVersion: "coordination.k8s.io/v1", kind: "Lease" };
 
 function release(tag: string): Record<string, string> {
   const pod = { containers: [{ name: "web", image: `web:${tag}` }] };
@@ -44,36 +50,35 @@ describeReal("commands with --server, on two replicas under the generated roles"
   async function remote(commandLine: string, token = teamToken): Promise<LockstepResult> {
     const env = { LOCKSTEP_SERVER: agent.workspace.pageUrl, LOCKSTEP_TOKEN: token };
     const result = await lockstep(commandLine.split(" "), { folder, env });
-    // Checks for leaks are soft, so that they fail the test even if a repeated read passes.
-    expect.soft(result.stdout + result.stderr).not.toContain(token);
+    expect(result.stdout + result.stderr).not.toContain(token);
     return result;
   }
 
   /** Runs a command on `alpha` locally, and on `bravo` as the team. */
-  async function runOnTwins(commandLine: string) {
+  async function expectSame(commandLine: string, code: number): Promise<void> {
     const [local, other] = await Promise.all([
       agent.run(commandLine),
       remote(commandLine.replace("alpha", "bravo")),
     ]);
-    expect.soft(other.stdout + other.stderr).not.toMatch(/payroll|ledger|platform/);
+    expect(other.stdout + other.stderr).not.toMatch(/payroll|ledger|platform/);
     // The team may not see the parent.
     const stdout = local.stdout.replaceAll(/,\n *"parent": "platform"/g, "");
-    return [other, { ...local, stdout }].map((each) => ({ commandLine, ...comparable(each) }));
+    expect
+      .soft({ commandLine, ...comparable(other) })
+      .toEqual({ commandLine, ...comparable({ ...local, stdout }) });
+    expect.soft({ commandLine, code: other.code }).toEqual({ commandLine, code });
   }
 
-  async function expectSame(commandLine: string, code: number): Promise<void> {
-    const [other, local] = await runOnTwins(commandLine);
-    expect.soft(other).toEqual(local);
-    expect.soft(other).toMatchObject({ commandLine, code });
-  }
-
-  /** For a command that only reads. The agent may store a status between its two reads. */
-  async function expectSameRead(commandLine: string, code: number): Promise<void> {
-    await vi.waitFor(async () => {
-      const [other, local] = await runOnTwins(commandLine);
-      expect(other).toEqual(local);
-      expect(other).toMatchObject({ commandLine, code });
-    }, READ_AGAIN);
+  /**
+   * Some seconds after they start, the replicas divide the three Leases, and the first by name gets two.
+   * During a handover, a stack reads as unwatched, so two reads of it, or of its twin, may differ.
+   */
+  async function areLeasesDivided(): Promise<boolean> {
+    const namespace = agent.workspace.agentNamespace;
+    const leases = await admin().list({ ...LEASE, namespace });
+    const holders = leases.flatMap((each) => textAt(each, "spec", "holderIdentity") || []);
+    const [a, b, c] = holders.toSorted();
+    return holders.length === 3 && a === b && b !== c;
   }
 
   async function run(commandLine: string): Promise<string> {
@@ -106,15 +111,18 @@ describeReal("commands with --server, on two replicas under the generated roles"
     await run(`create rolebinding objects --role=objects --serviceaccount=${cart}:ci`);
     await run(`create rolebinding ci --clusterrole=lockstep-operator --serviceaccount=${cart}:ci`);
     teamToken = await run("create token ci");
+    await agent.until("the replicas have divided the Leases", areLeasesDivided);
+    for (const name of ["platform", ...Object.keys(namespaces)]) {
+      await agent.until(
+        `${name} is in sync`,
+        async () => (await agent.statusOf(name))?.inSync === true,
+      );
+    }
   });
 
   afterAll(async () => agent?.close());
 
   test("a team waits for its stacks, and sees no other", async () => {
-    await agent.until(
-      "all are in sync",
-      async () => (await agent.statusOf("platform"))?.inSync === true,
-    );
     const all = await remote(`wait --commit ${first} --timeout 40s`);
     expect(all.stdout).toMatch(/^alpha: \w+ is rolled out.*\nbravo: \w+ is rolled out.*\n$/);
     const [hidden, missing] = await Promise.all([
@@ -126,18 +134,16 @@ describeReal("commands with --server, on two replicas under the generated roles"
   });
 
   test("a parent's status is the same both ways", async () => {
-    await vi.waitFor(async () => {
-      const both = await Promise.all([agent.run("status"), remote("status", realCluster().token)]);
-      expect(comparable(both[1])).toEqual(comparable(both[0]));
-      expect(both[1].stdout).toContain("payroll");
-    }, READ_AGAIN);
+    const both = await Promise.all([agent.run("status"), remote("status", realCluster().token)]);
+    expect(comparable(both[1])).toEqual(comparable(both[0]));
+    expect(both[1].stdout).toContain("payroll");
   });
 
   test("sync, wait and history print and exit the same both ways", async () => {
     second = await agent.workspace.commit(release("2.0.0"));
     await expectSame("sync alpha --timeout 60s", 0);
-    await expectSameRead(`wait alpha --commit ${first} -o json`, 0);
-    await expectSameRead("history alpha -o json", 0);
+    await expectSame(`wait alpha --commit ${first} -o json`, 0);
+    await expectSame("history alpha -o json", 0);
     expect(await run("get deployments -o jsonpath={..image}")).toBe("web:2.0.0 web:2.0.0");
   });
 
@@ -153,8 +159,8 @@ describeReal("commands with --server, on two replicas under the generated roles"
   test("and so do the commands that change a stack", async () => {
     await expectSame("rollback alpha --to 0000000 -o json", 2);
     await expectSame("rollback alpha --reason slow", 0);
-    await expectSameRead(`wait alpha --commit ${second}`, 1);
-    await expectSameRead("status alpha -o json", 1);
+    await expectSame(`wait alpha --commit ${second}`, 1);
+    await expectSame("status alpha -o json", 1);
     await expectSame("suspend alpha --reason audit --until 2h -o json", 0);
     await expectSame("resume alpha", 0);
     await expectSame("resume alpha -o json", 0);

@@ -41,6 +41,9 @@ describeReal("Skip", () => {
     const restarted = await openTestStack({ reuseFrom: stack });
     await runPasses(restarted, 3);
     await readReportBranch(restarted);
+    // The state is stored at most once a second, so a later pass could store what is still pending.
+    await restarted.pass();
+    await restarted.reconciler.recorder.flush();
 
     // Later passes send no requests for the skipped object.
     const quietMark = await auditMark();
