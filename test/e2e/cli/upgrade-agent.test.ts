@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { stringify } from "yaml";
 import { isJsonList, numberAt, textAt } from "../../../src/core/model/object/json.ts";
 import { openInstalledAgent } from "../../support/cli/installed-agent.ts";
-import { RELEASES, useReleases } from "../../support/cli/releases.ts";
+import { useReleases } from "../../support/cli/releases.ts";
 import { lockstep, MAIN, spawnLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/audit-log.ts";
@@ -13,6 +13,7 @@ import type { GiteaFixture } from "../../support/forge/forge-fixture.ts";
 import { useGitea } from "../../support/forge/use-gitea.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { pathWith } from "../../support/real/programs.ts";
+import { RELEASES } from "../../support/real/release-builds.ts";
 import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { IS_SOAK } from "../../support/runner/soak.ts";
@@ -322,9 +323,10 @@ describeReal("an upgrade in the middle of a failed rollout", () => {
 
       const mark = await auditMark();
       await agent.restart();
+      const storesRevisions = RELEASES.indexOf(release) >= RELEASES.indexOf("87d3b7f");
       await agent.until(
         "the missing roles are named",
-        async () => release === "87d3b7f" || agent.output().includes("are not stored"),
+        async () => storesRevisions || agent.output().includes("are not stored"),
       );
       await agent.install();
       await agent.restart();

@@ -7,7 +7,7 @@ import {
   runWithHelm,
   secretTemplate,
 } from "../../support/cli/generated-chart.ts";
-import { RELEASES, useReleases } from "../../support/cli/releases.ts";
+import { useReleases } from "../../support/cli/releases.ts";
 import { lockstep, MAIN, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/audit-log.ts";
@@ -25,6 +25,7 @@ import {
 import { workload } from "../../support/manifests/workload-manifests.ts";
 import { fromSecret, podWithEnv, secret } from "../../support/plan/restart-fixture.ts";
 import { pathWith } from "../../support/real/programs.ts";
+import { RELEASES } from "../../support/real/release-builds.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 
@@ -237,6 +238,34 @@ describeReal("an upgrade from a release", () => {
     await workspace.commit({ "values.yaml": "host: next.example" });
     await run(MAIN, workspace, "sync");
     expect(await readSecretText(workspace)).toBe(stale.replace("old.example", "next.example"));
+  });
+
+  test("what only a newer Helm renders is held until the stack changes", async ({
+    onTestFinished,
+  }) => {
+    const workspace = await openWorkspace();
+    onTestFinished(async () => workspace.close());
+    const { folder, namespace, user } = workspace;
+    await workspace.configure();
+    await workspace.commit({
+      ...GENERATED_CHART,
+      "templates/helm.yaml": secretTemplate("helm", ["{{ .Capabilities.HelmVersion.Version }}"]),
+    });
+    const earlier = { folder, main: mainOf("5f90722"), env: { PATH: pathWith("helm3") } };
+    expect(await lockstep(["sync"], earlier)).toMatchObject({ code: 0 });
+    const generated = await readSecretText(workspace);
+    const mark = await auditMark();
+
+    expect((await runWithHelm(workspace, "sync")).output).toContain(
+      "the upgraded agent would apply",
+    );
+    const writes = await auditSince(mark, { user: user.name, namespace, isWrite: true });
+    expect(writes.filter(({ resource }) => resource !== "events").map(summarizeEntry)).toEqual([]);
+
+    await workspace.commit({ "templates/extra.yaml": JSON.stringify(SETTINGS) });
+    await run(MAIN, workspace, "sync");
+    expect(await readSecretText(workspace, "helm")).toContain("v4.");
+    expect(await readSecretText(workspace)).toBe(generated);
   });
 
   test("a chart is not upgraded until it changes, and a denied lookup gives a warning", async ({

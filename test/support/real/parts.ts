@@ -1,5 +1,6 @@
 import { installGitHubDescription } from "../forge/github/download.ts";
 import { installPrograms } from "./programs.ts";
+import { RELEASES, releaseArchivePath } from "./release-builds.ts";
 
 // `npm run test:setup`: fills the cache folder with what `npm run test:real` needs, and lists everything
 // that is still missing.
@@ -8,6 +9,11 @@ try {
   installGitHubDescription();
 } catch (error) {
   missing.push(`GitHub's API description could not be installed: ${String(error)}`);
+}
+try {
+  for (const release of RELEASES) releaseArchivePath(release);
+} catch (error) {
+  missing.push(`an earlier release could not be built, which needs a full clone: ${String(error)}`);
 }
 if (missing.length > 0) {
   process.stderr.write(`The real test suites cannot run:\n- ${missing.join("\n- ")}\n`);
