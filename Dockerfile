@@ -1,11 +1,11 @@
 # syntax=docker/dockerfile:1
 
 # Go verifies each pinned module against its checksum database, and cross-compiles for the image's architecture.
-FROM --platform=$BUILDPLATFORM golang:1.26-bookworm AS tools
-ARG HELM_VERSION=v4.2.0
-ARG KUSTOMIZE_VERSION=v5.8.1
-ARG SOPS_VERSION=v3.13.1
-ARG COSIGN_VERSION=v3.0.6
+FROM --platform=$BUILDPLATFORM golang:1.27-bookworm AS tools
+ARG HELM_VERSION=v4.3.3
+ARG KUSTOMIZE_VERSION=v5.8.3
+ARG SOPS_VERSION=v3.13.3
+ARG COSIGN_VERSION=v3.1.6
 ARG ECR_HELPER_VERSION=v0.13.0
 ARG GCR_HELPER_VERSION=v2.2.2
 ARG ACR_HELPER_VERSION=v0.0.0-20230304212654-82a0ddb27589
@@ -24,7 +24,7 @@ RUN go install -ldflags "-s -w" "github.com/chrismellard/docker-credential-acr-e
 RUN mkdir /tools && find "$(go env GOPATH)/bin" -type f -exec mv {} /tools/ \;
 
 # The program and its runtime dependencies are JavaScript, so one build serves every architecture.
-FROM --platform=$BUILDPLATFORM node:22-bookworm-slim AS build
+FROM --platform=$BUILDPLATFORM node:24-bookworm-slim AS build
 WORKDIR /app
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts
@@ -41,9 +41,9 @@ RUN npm pack --pack-destination /tmp && tar -xzf /tmp/lockstep-*.tgz -C /tmp \
     && chmod -R u=rwX,go=rX /tmp/package node_modules
 
 # Runs under any user id. The root file system may be read-only: /work and /dev/shm are enough.
-FROM node:22-bookworm-slim
+FROM node:24-bookworm-slim
 ENV NODE_ENV=production
-# By default, Node limits its heap to half of the container's memory. The option needs Node 22.21.
+# By default, Node limits its heap to half of the container's memory.
 ENV NODE_OPTIONS=--max-old-space-size-percentage=80
 # Otherwise the helper for ECR would keep its token on disk, and repeat one that the registry has refused.
 ENV AWS_ECR_DISABLE_CACHE=true

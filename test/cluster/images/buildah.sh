@@ -6,7 +6,8 @@
 # The caller provides a mount namespace, so that an interrupted build leaves no mount.
 set -euo pipefail
 storage=$1 context=$2 tag=$3 archive=$4
-NODE_IMAGE=docker.io/library/node:22-bookworm-slim
+# The Dockerfile of an earlier release names an earlier Node.js, and gets the same stand-in.
+NODE_IMAGE=docker.io/library/$(grep -o -m 1 'node:[0-9]*-bookworm-slim' "$context/Dockerfile")
 
 # buildah writes a cache there, whatever its storage.
 mount -t tmpfs tmpfs /var/lib
@@ -18,14 +19,14 @@ buildah() { command buildah --root "$storage/images" --runroot /var/lib/run --st
 
 has_image() { buildah inspect --type image "$1" >/dev/null 2>&1; }
 
-if ! has_image $NODE_IMAGE; then
+if ! has_image "$NODE_IMAGE"; then
   container=$(buildah from scratch)
   buildah add --quiet "$container" "$BASE" /
   for part in bin lib; do buildah copy --quiet "$container" "$NODE/$part" "/opt/node/$part"; done
   buildah config --env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$container"
   # This Node.js looks for openssl.cnf where it was installed, and fails if it may not look into /root.
   buildah run "$container" sh -c 'chmod -R a+rX /root /opt/node && ln -s /opt/node/bin/node /opt/node/bin/npm /usr/local/bin/'
-  buildah commit --quiet --rm "$container" $NODE_IMAGE
+  buildah commit --quiet --rm "$container" "$NODE_IMAGE"
 fi
 
 # Each path has its program's version.

@@ -60,13 +60,13 @@ async function saveWithDocker(tag: string, archive: string): Promise<void> {
 }
 
 async function buildWithStandIns(context: string, tag: string, archive: string): Promise<void> {
-  const missing = installPrograms([...TOOLS, "node-22"]);
+  const missing = installPrograms([...TOOLS, "node-24"]);
   if (missing.length > 0) throw new Error(`Cannot build the image:\n- ${missing.join("\n- ")}`);
   const bootstrap = `${CONTAINED} mmdebstrap --variant=minbase --format=tar bookworm`;
   const base = await cached("debian", [bootstrap], async (path) =>
     run([...bootstrap.split(" "), path], { timeoutMs: BUILD_TIMEOUT_MS }),
   );
-  const node = [`BASE=${base}`, `NODE=${dirname(dirname(programPath("node-22")))}`];
+  const node = [`BASE=${base}`, `NODE=${dirname(dirname(programPath("node-24")))}`];
   const standIns = [...node, `TOOLS=${TOOLS.map((name) => programPath(name)).join("\n")}`];
   const storage = await cached("buildah", [...node, ...engineInputs()], async (path) =>
     mkdir(path),

@@ -99,12 +99,13 @@ test("the SBOM lists every bundled library, and no development tool", async () =
   expect(listed.filter((each) => each.startsWith("vitest@"))).toEqual([]);
 });
 
-type NodeVersion = "current" | "node-20" | "node-24" | "node-26";
+type NodeVersion = "current" | "node-20" | "node-22" | "node-24" | "node-26";
 
 /** `test:full` adds the oldest supported Node and the newer ones. */
 const OTHER_NODES: readonly (readonly [install: string, node: NodeVersion])[] = IS_SOAK
   ? [
       ["tarball", "node-20"],
+      ["tarball", "node-22"],
       ["git", "node-24"],
       ["tarball", "node-26"],
     ]

@@ -4,6 +4,7 @@ import { delimiter, dirname, join } from "node:path";
 import { IS_SOAK } from "../runner/soak.ts";
 import { ENVIRONMENT } from "./environment.ts";
 import { type GoProgramName, goProgramPath } from "./go-programs.ts";
+import { imageToolPath } from "./image-tools.ts";
 import { BUILT_RELEASE, KUBERNETES_RELEASE } from "./kubernetes-version.ts";
 
 interface Program {
@@ -13,6 +14,8 @@ interface Program {
   readonly conda?: string;
   /** The recipe, for a program that is built with Go. */
   readonly go?: GoProgramName;
+  /** Whether `npm run test:full` uses the image's version, which may be newer than conda-forge's. */
+  readonly isInImage?: boolean;
   /** The Debian package that provides the program. */
   readonly debian?: string;
   /** What `<file> version` must print for a program on the PATH to be accepted. */
@@ -28,11 +31,11 @@ function kubernetes(name: GoProgramName): Program {
 }
 
 const PROGRAMS = {
-  helm: { conda: "kubernetes-helm=4.2.0", version: /Version:"v?4\./ },
+  helm: { conda: "kubernetes-helm=4.2.0", version: /Version:"v?4\./, isInImage: true },
   helm3: { file: "helm", conda: "kubernetes-helm=3.19.0", version: /Version:"v?3\./ },
-  kustomize: { conda: "kustomize=5.8.1" },
-  sops: { conda: "go-sops=3.13.1" },
-  cosign: { conda: "cosign=3.0.4" },
+  kustomize: { conda: "kustomize=5.8.1", isInImage: true },
+  sops: { conda: "go-sops=3.13.1", isInImage: true },
+  cosign: { conda: "cosign=3.0.4", isInImage: true },
   // The recorded kubectl sessions hold the output of this minor version.
   kubectl: { conda: "kubernetes-client=1.33.4" },
   "kube-apiserver": kubernetes("kube-apiserver"),
@@ -45,11 +48,11 @@ const PROGRAMS = {
   shellcheck: { conda: "shellcheck=0.11.0" },
   jq: { conda: "jq=1.8.2" },
   "node-20": { file: "node", conda: "nodejs=20.19.6", isSoakOnly: true },
+  "node-22": { file: "node", conda: "nodejs=22.22.3", isSoakOnly: true },
+  // It stands in for the image's Node.js, so `npm run test:cluster` installs it when it needs it.
   "node-24": { file: "node", conda: "nodejs=24.16.0", isSoakOnly: true },
   "node-26": { file: "node", conda: "nodejs=26.10.0", isSoakOnly: true },
-  // It stands in for the image's Node.js, so `npm run test:cluster` installs it when it needs it.
-  "node-22": { file: "node", conda: "nodejs=22.22.3", isSoakOnly: true },
-  // For an image of `npm run test:cluster`. Debian's Prometheus cannot discover pods.
+  // For an image of `npm run test:cluster`. Debian's Prometheus cannot discover pods, and this one has no Arm build.
   "static-prometheus": { file: "prometheus", conda: "prometheus=2.34.0", isSoakOnly: true },
   "age-keygen": { debian: "age" },
   chromium: { debian: "chromium" },
@@ -122,8 +125,9 @@ function installPackage(micromamba: string, conda: string): void {
 
 /** @throws {Error} if a Go build fails. */
 function findProgram(name: string, program: Program): string | undefined {
-  const { file = name, conda, go, version } = program;
+  const { file = name, conda, go, isInImage = false, version } = program;
   if (go !== undefined) return goProgramPath(go);
+  if (isInImage && IS_SOAK) return imageToolPath(name);
   if (conda !== undefined && isInstalled(conda)) return join(prefixOf(conda), "bin", file);
   return onPath(file).find(
     (path) => version?.test(spawnSync(path, ["version"], { encoding: "utf8" }).stdout) ?? true,

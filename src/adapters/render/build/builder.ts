@@ -398,8 +398,8 @@ function describeSecrets(
 /** How Helm reports a template's `fail` or `required`, whose message says what the chart needs. */
 const TEMPLATE_FAILURE = /^execution error at \(/;
 
-/** How Helm reports a schema that it could not load, as happens with `UNREACHABLE_PROXY`. */
-const REMOTE_SCHEMA = /specifications of the schema.*\bGet "https?:\/\//s;
+/** How Helm reports a schema that it did not load. 4.3.3 refuses every URL, and earlier ones meet `UNREACHABLE_PROXY`. */
+const REMOTE_SCHEMA = /specifications of the schema.*\b(?:Get|failing loading) "https?:\/\//s;
 
 /** Thrown when a chart's values schema refers to a URL, which Helm cannot reach during a build. */
 export class RemoteSchemaError extends RenderError {}

@@ -12,6 +12,17 @@ import type { CommitFileSystem } from "../build/tree.ts";
 import { stringsAt, valuesAt, withField } from "./references.ts";
 
 /**
+ * `includeTemplates` covers this field in kustomize 5.8.1, but not in 5.8.3. The field is immutable, so
+ * it must not depend on the version.
+ */
+const CLAIM_LABELS = {
+  group: "apps",
+  kind: "StatefulSet",
+  path: "spec/volumeClaimTemplates[]/metadata/labels",
+  create: true,
+};
+
+/**
  * Generates a kustomization for a folder that has none. Folders in `kustomize.components` are left
  * out of `resources`.
  *
@@ -96,7 +107,9 @@ export function withStackOverlay(
   const selectorLabels = labels.filter((each) => each.includeSelectors).map(({ pairs }) => pairs);
   const otherLabels = labels
     .filter((each) => !each.includeSelectors)
-    .map((each) => withoutUndefined({ ...each }));
+    .map((each) =>
+      withoutUndefined({ ...each, fields: each.includeTemplates ? [CLAIM_LABELS] : undefined }),
+    );
   const fields = withoutUndefined({
     namespace,
     namePrefix,

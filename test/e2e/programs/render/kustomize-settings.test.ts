@@ -117,6 +117,19 @@ commonAnnotations: { owner: old, kept: annotation }`,
   expect(objects[0]).not.toHaveProperty("spec.template.metadata.labels.team");
 });
 
+test("labels for templates reach a StatefulSet's claim templates with every kustomize", async () => {
+  const spec = { volumeClaimTemplates: [{ metadata: { name: "data" } }] };
+  const set = { apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name: "db" }, spec };
+  const labels = [{ pairs: { team: "shop" }, includeTemplates: true }, { pairs: { tier: "10" } }];
+  const { objects } = await renderOnce(
+    { "app/db.yaml": JSON.stringify(set) },
+    { config: { kustomize: { labels } } },
+  );
+  expect(objects[0]).toHaveProperty("spec.volumeClaimTemplates.0.metadata.labels", {
+    team: "shop",
+  });
+});
+
 test("with Argo CD's conventions, an image setting replaces the kustomization's whole entry for that image", async () => {
   const { objects } = await renderOnce(
     {
