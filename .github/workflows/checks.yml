@@ -14,20 +14,15 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  tests:
-    name: ${{ matrix.kubernetes && format('Kubernetes {0}', matrix.kubernetes) || format('All checks on Node {0}', matrix.node) }}
+  gate:
+    name: Merge gate on Node ${{ matrix.node }}
     strategy:
       fail-fast: false
       matrix:
-        # The default version runs every check, and the others only the real-server suites.
-        kubernetes: ["", "1.22", "1.37"]
-        node: [20]
-        include:
-          # The Node version of the image.
-          - kubernetes: ""
-            node: 22
+        # The Node version of the image, and the oldest that works.
+        node: ["24", "20.19"]
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 60
     # .ci/run expects Debian and root. The tests kill processes, which --init reaps.
     container:
       image: node:${{ matrix.node }}-bookworm
@@ -47,18 +42,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
           init-shell: none
-      - if: matrix.kubernetes == ''
-        run: .ci/run
-      - if: matrix.kubernetes != ''
-        name: Real-server suites
-        run: |
-          apt-get update
-          apt-get install -y --no-install-recommends age chromium docker-registry git gnupg openssh-client openssh-server prometheus
-          npm ci
-          npm run test:real
-        env:
-          DEBIAN_FRONTEND: noninteractive
-          LOCKSTEP_TEST_KUBERNETES: ${{ matrix.kubernetes }}
+      - run: .ci/run
 
   image:
     name: Image

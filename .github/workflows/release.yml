@@ -3,6 +3,8 @@ name: Release
 on:
   push:
     tags: ["v[0-9]*"]
+  # A trial run. It builds and tests everything, but tags and publishes nothing.
+  workflow_dispatch:
 
 permissions: {}
 
@@ -24,9 +26,10 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 22
+          node-version: 24
           package-manager-cache: false
-      - run: .ci/release check-tag "$GITHUB_REF_NAME"
+      - if: github.event_name == 'push'
+        run: .ci/release check-tag "$GITHUB_REF_NAME"
       - run: npm ci
       - run: .ci/release files "$RUNNER_TEMP/files"
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
@@ -41,6 +44,13 @@ jobs:
     permissions:
       contents: read
     uses: ./.github/workflows/checks.yml
+
+  full:
+    name: Full tests
+    needs: files
+    permissions:
+      contents: read
+    uses: ./.github/workflows/full.yml
 
   # Pushes the image without a tag, so that it is not pulled before its tests have passed.
   image:
@@ -63,7 +73,7 @@ jobs:
         name: Name the image after the repository, in lower case
         run: |
           echo "name=ghcr.io/${GITHUB_REPOSITORY,,}" >>"$GITHUB_OUTPUT"
-          echo "version=${GITHUB_REF_NAME#v}" >>"$GITHUB_OUTPUT"
+          echo "version=$(jq --raw-output .version package.json)" >>"$GITHUB_OUTPUT"
       # Only the last stage, which installs Debian packages, is emulated.
       - uses: docker/setup-qemu-action@96fe6ef7f33517b61c61be40b68a1882f3264fb8 # v4.2.0
         with:
@@ -93,7 +103,10 @@ jobs:
     needs: image
     strategy:
       matrix:
-        platform: [linux/amd64, linux/arm64]
+        include:
+          - { platform: linux/amd64, script: "test:cluster" }
+          # The other cluster tests need a Prometheus that conda-forge has not built for Arm.
+          - { platform: linux/arm64, script: "test:image" }
     permissions:
       contents: read
       packages: read
@@ -101,11 +114,12 @@ jobs:
     with:
       image: ${{ needs.image.outputs.name }}@${{ needs.image.outputs.digest }}
       platform: ${{ matrix.platform }}
-      script: test:cluster
+      script: ${{ matrix.script }}
 
   image-tag:
     name: Tag the image
-    needs: [image, image-tests]
+    if: github.event_name == 'push'
+    needs: [full, image, image-tests]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:

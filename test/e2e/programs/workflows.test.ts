@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { parse } from "yaml";
 import { readLockstepVersion } from "../../../src/adapters/files/version.ts";
 import { programPath } from "../../support/real/programs.ts";
 
@@ -28,18 +29,28 @@ test("ShellCheck accepts the scripts of the cluster tests", () => {
   expect(run(programPath("shellcheck"), ...scripts)).toEqual({ status: 0, output: "" });
 });
 
-test.for(WORKFLOWS)("%s pins each action to a commit", (path) => {
-  const actions = readFileSync(join(ROOT, path), "utf8").match(/(?<=uses: )[^.]\S+/g) ?? [];
+test("the workflows pin each action to a commit", () => {
+  const text = WORKFLOWS.map((path) => readFileSync(join(ROOT, path), "utf8")).join("");
+  const actions = text.match(/(?<=uses: )[^.]\S+/g) ?? [];
   expect(actions).not.toEqual([]);
   expect(actions.filter((action) => !/@[0-9a-f]{40}$/.test(action))).toEqual([]);
 });
 
-test("the other Kubernetes versions are tested with the Debian packages of .ci/run", () => {
+test("the full tests run with the Debian packages of .ci/run", () => {
   const script = readFileSync(join(ROOT, ".ci/run"), "utf8");
   const packages = /for package in (.+); do/.exec(script)?.[1];
-  expect(readFileSync(join(ROOT, ".github/workflows/checks.yml"), "utf8")).toContain(
+  expect(readFileSync(join(ROOT, ".github/workflows/full.yml"), "utf8")).toContain(
     `--no-install-recommends ${packages}\n`,
   );
+});
+
+test("an image is tagged and released only for a pushed tag, after the full tests", () => {
+  const { jobs } = parse(readFileSync(join(ROOT, ".github/workflows/release.yml"), "utf8"));
+  expect(jobs).toMatchObject({
+    full: { uses: "./.github/workflows/full.yml" },
+    "image-tag": { if: "github.event_name == 'push'", needs: expect.arrayContaining(["full"]) },
+    publish: { needs: expect.arrayContaining(["image-tag"]) },
+  });
 });
 
 test("only the tag of the package's version is released", () => {
