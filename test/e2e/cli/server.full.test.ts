@@ -14,16 +14,23 @@ import {
 import { hasFeature } from "../../support/cluster/server-features.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { configMapManifest, deployment } from "../../support/manifests/kube-manifests.ts";
+import { eventually } from "../../support/runner/eventually.ts";
 
 /** Two equal stacks of one team, so that a command can change one locally and the other through the page. */
 const TWINS = ["alpha", "bravo"];
 const LEASE = { apiVersion: "coordination.k8s.io/v1", kind: "Lease" };
+/** If one replica starts slowly, the other takes its Leases, and hands none over for five minutes. */
+const DIVISION_MS = 360_000;
 
 function release(tag: string): Record<string, string> {
   const pod = { containers: [{ name: "web", image: `web:${tag}` }] };
   return Object.fromEntries(
     TWINS.map((name) => [`${name}/web.json`, JSON.stringify(deployment(name, { pod }))]),
   );
+}
+
+function ledger(value: string): Record<string, string> {
+  return { "payroll/ledger.json": JSON.stringify(configMapManifest("ledger", { value })) };
 }
 
 /** Without what differs between two runs: the twin, times, and the user, whom only the page records. */
@@ -71,7 +78,7 @@ describeReal("commands with --server, on two replicas under the generated roles"
 
   /**
    * Some seconds after they start, the replicas divide the three Leases, and the first by name gets two.
-   * During a handover, a stack reads as unwatched, so two reads of it, or of its twin, may differ.
+   * In a handover, a stack reads as unwatched, and then lacks its tip, so two reads of it may differ.
    */
   async function areLeasesDivided(): Promise<boolean> {
     const namespace = agent.workspace.agentNamespace;
@@ -99,10 +106,10 @@ describeReal("commands with --server, on two replicas under the generated roles"
       `cluster/${name}.yaml`,
       stackDocument(name, { namespace, source: { path: name } }),
     ]);
-    first = await agent.workspace.commit({
+    await agent.workspace.commit({
       ...Object.fromEntries(documents),
-      ...release("1.0.0"),
-      "payroll/ledger.json": JSON.stringify(configMapManifest("ledger", { value: "1" })),
+      ...release("0.9.0"),
+      ...ledger("0"),
     });
     await agent.install();
     await agent.restart();
@@ -111,14 +118,16 @@ describeReal("commands with --server, on two replicas under the generated roles"
     await run(`create rolebinding objects --role=objects --serviceaccount=${cart}:ci`);
     await run(`create rolebinding ci --clusterrole=lockstep-operator --serviceaccount=${cart}:ci`);
     teamToken = await run("create token ci");
-    await agent.until("the replicas have divided the Leases", areLeasesDivided);
+    await eventually("the Leases are divided", areLeasesDivided, { timeoutMs: DIVISION_MS });
+    // Only the final leaders can report this commit, so their start is over once they have.
+    first = await agent.workspace.commit({ ...release("1.0.0"), ...ledger("1") });
     for (const name of ["platform", ...Object.keys(namespaces)]) {
-      await agent.until(
-        `${name} is in sync`,
-        async () => (await agent.statusOf(name))?.inSync === true,
-      );
+      await agent.until(`${name} is in sync`, async () => {
+        const status = await agent.statusOf(name);
+        return status?.inSync === true && status.tip === first;
+      });
     }
-  });
+  }, DIVISION_MS + 120_000);
 
   afterAll(async () => agent?.close());
 
