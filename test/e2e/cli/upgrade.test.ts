@@ -32,6 +32,9 @@ import { suiteSize } from "../../support/runner/soak.ts";
 /** Returns the entry point of an earlier release. `MAIN` is that of the current code. */
 const mainOf = useReleases();
 
+/** `upgrade-agent.test.ts` covers every release in the merge gate. */
+const SAMPLED_RELEASES = suiteSize({ sample: RELEASES.slice(-1), soak: RELEASES });
+
 function job(name: string, annotations: JsonObject = {}): JsonObject {
   const spec = { restartPolicy: "Never", containers: [{ name, image: "job:1.0.0" }] };
   return {
@@ -153,7 +156,7 @@ async function createStateWithRelease(main: string, workspace: Workspace): Promi
 }
 
 describeReal("an upgrade from a release", () => {
-  test.concurrent.for(RELEASES)(
+  test.concurrent.for(SAMPLED_RELEASES)(
     "%s: restarts no pod, reruns no Job and keeps the stack's state",
     {
       timeout: 240_000,
@@ -322,7 +325,7 @@ describeReal("an upgrade from a release", () => {
   });
 });
 
-test.for(suiteSize({ sample: RELEASES.slice(-1), soak: RELEASES }))(
+test.for(SAMPLED_RELEASES)(
   "the embedded cluster keeps the objects that %s stored",
   async (release) => {
     const { folder, kubeconfig } = await openEmbeddedWorkspace();
