@@ -1,36 +1,22 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { textAt } from "../../../src/core/model/object/json.ts";
 import { stackDocument } from "../../support/agent/child-stacks.ts";
 import { openInstalledAgent } from "../../support/cli/installed-agent.ts";
-import { type LockstepResult, lockstep } from "../../support/cli/run-lockstep.ts";
-import {
-  admin,
-  describeReal,
-  freshNamespace,
-  realCluster,
-} from "../../support/cluster/real-cluster.ts";
+import { type LockstepResult, lockstep, MAIN } from "../../support/cli/run-lockstep.ts";
+import { describeReal, freshNamespace, realCluster } from "../../support/cluster/real-cluster.ts";
 import { hasFeature } from "../../support/cluster/server-features.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { configMapManifest, deployment } from "../../support/manifests/kube-manifests.ts";
-import { eventually } from "../../support/runner/eventually.ts";
 
 /** Two equal stacks of one team, so that a command can change one locally and the other through the page. */
 const TWINS = ["alpha", "bravo"];
-const LEASE = { apiVersion: "coordination.k8s.io/v1", kind: "Lease" };
-/** If one replica starts slowly, the other takes its Leases, and hands none over for five minutes. */
-const DIVISION_MS = 360_000;
 
 function release(tag: string): Record<string, string> {
   const pod = { containers: [{ name: "web", image: `web:${tag}` }] };
   return Object.fromEntries(
     TWINS.map((name) => [`${name}/web.json`, JSON.stringify(deployment(name, { pod }))]),
   );
-}
-
-function ledger(value: string): Record<string, string> {
-  return { "payroll/ledger.json": JSON.stringify(configMapManifest("ledger", { value })) };
 }
 
 /** Without what differs between two runs: the twin, times, and the user, whom only the page records. */
@@ -50,12 +36,12 @@ function comparable({ code, stdout }: LockstepResult) {
   return { code, text: text.replaceAll(/\n+/g, "\n") };
 }
 
-describeReal("commands with --server, on two replicas under the generated roles", () => {
+describeReal("commands with --server, under the generated roles", () => {
   let agent: Awaited<ReturnType<typeof openInstalledAgent>>;
-  let [cart, teamToken, folder, first, second] = ["", "", "", "", ""];
+  let [cart, teamToken, folder, server, first, second] = ["", "", "", "", "", ""];
 
   async function remote(commandLine: string, token = teamToken): Promise<LockstepResult> {
-    const env = { LOCKSTEP_SERVER: agent.workspace.pageUrl, LOCKSTEP_TOKEN: token };
+    const env = { LOCKSTEP_SERVER: server, LOCKSTEP_TOKEN: token };
     const result = await lockstep(commandLine.split(" "), { folder, env });
     expect(result.stdout + result.stderr).not.toContain(token);
     return result;
@@ -76,18 +62,6 @@ describeReal("commands with --server, on two replicas under the generated roles"
     expect.soft({ commandLine, code: other.code }).toEqual({ commandLine, code });
   }
 
-  /**
-   * Some seconds after they start, the replicas divide the three Leases, and the first by name gets two.
-   * In a handover, a stack reads as unwatched, and then lacks its tip, so two reads of it may differ.
-   */
-  async function areLeasesDivided(): Promise<boolean> {
-    const namespace = agent.workspace.agentNamespace;
-    const leases = await admin().list({ ...LEASE, namespace });
-    const holders = leases.flatMap((each) => textAt(each, "spec", "holderIdentity") || []);
-    const [a, b, c] = holders.toSorted();
-    return holders.length === 3 && a === b && b !== c;
-  }
-
   async function run(commandLine: string): Promise<string> {
     const result = await kubectl(["-n", cart, ...commandLine.split(" ")]);
     expect(result).toMatchObject({ code: 0 });
@@ -106,28 +80,28 @@ describeReal("commands with --server, on two replicas under the generated roles"
       `cluster/${name}.yaml`,
       stackDocument(name, { namespace, source: { path: name } }),
     ]);
-    await agent.workspace.commit({
+    first = await agent.workspace.commit({
       ...Object.fromEntries(documents),
-      ...release("0.9.0"),
-      ...ledger("0"),
+      ...release("1.0.0"),
+      "payroll/ledger.json": JSON.stringify(configMapManifest("ledger", { value: "1" })),
     });
     await agent.install();
-    await agent.restart();
+    // Outputs are compared with one replica. Two hand over Leases some seconds after they start, and a
+    // stack then reads as unwatched, and for a moment lacks its tip.
+    await agent.restart(MAIN, 1);
+    server = agent.replicaUrls[0];
     await run("create serviceaccount ci");
     await run("create role objects --verb=get --resource=deployments.apps");
     await run(`create rolebinding objects --role=objects --serviceaccount=${cart}:ci`);
     await run(`create rolebinding ci --clusterrole=lockstep-operator --serviceaccount=${cart}:ci`);
     teamToken = await run("create token ci");
-    await eventually("the Leases are divided", areLeasesDivided, { timeoutMs: DIVISION_MS });
-    // Only the final leaders can report this commit, so their start is over once they have.
-    first = await agent.workspace.commit({ ...release("1.0.0"), ...ledger("1") });
     for (const name of ["platform", ...Object.keys(namespaces)]) {
-      await agent.until(`${name} is in sync`, async () => {
-        const status = await agent.statusOf(name);
-        return status?.inSync === true && status.tip === first;
-      });
+      await agent.until(
+        `${name} is in sync`,
+        async () => (await agent.statusOf(name))?.inSync === true,
+      );
     }
-  }, DIVISION_MS + 120_000);
+  });
 
   afterAll(async () => agent?.close());
 
@@ -177,6 +151,16 @@ describeReal("commands with --server, on two replicas under the generated roles"
     await expectSame(`hotfix deploy/alpha -n ${cart} --end -o json`, 0);
     expect((await remote("suspend --all")).stdout).toBe("alpha: suspended\nbravo: suspended\n");
     expect((await remote("resume --all")).stdout).toMatch(/^alpha: resumed.*\nbravo: resumed/);
+  });
+
+  test("a command's polls may reach two replicas in turn, from their start on", async () => {
+    await agent.restart();
+    server = agent.workspace.pageUrl;
+    const all = await remote(`wait --commit ${second} --timeout 90s`);
+    expect(all.stdout).toMatch(/^alpha: \w+ is rolled out.*\nbravo: \w+ is rolled out.*\n$/);
+    for (const line of ["rollback bravo", "resume bravo", "sync bravo --timeout 60s"]) {
+      expect({ line, ...(await remote(line)) }).toMatchObject({ line, code: 0 });
+    }
   });
 
   test("wait covers a stack that its commit adds", async () => {

@@ -111,12 +111,14 @@ export async function openInstalledAgent(
       await writeKubeconfig(kubeconfig, { ...realCluster(), token });
       return token;
     },
-    async restart(main = MAIN): Promise<void> {
+    async restart(main = MAIN, replicaCount = files.length): Promise<void> {
       await stop();
       await rm(workDir, { recursive: true, force: true });
-      agents = files.map((file) =>
-        spawnLockstep(["run", "--config", file], { folder, env, main, timeoutMs: 0 }),
-      );
+      agents = files
+        .slice(0, replicaCount)
+        .map((file) =>
+          spawnLockstep(["run", "--config", file], { folder, env, main, timeoutMs: 0 }),
+        );
     },
     setGitDown(isDown: boolean): void {
       server.intercept = (_, response) => isDown && Boolean(response.writeHead(503).end());
