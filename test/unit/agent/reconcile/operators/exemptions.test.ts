@@ -5,6 +5,7 @@ import {
   generationOf,
   labelOf,
 } from "../../../../../src/core/model/object/live-object.ts";
+import { restore } from "../../../../support/agent/backups.ts";
 import { stopEarlierVersion } from "../../../../support/agent/upgrades.ts";
 import { OperatedStack, resource } from "../../../../support/drift/operated-stack.ts";
 import {
@@ -79,6 +80,16 @@ test.each<[string, JsonObject, string, JsonObject, JsonObject]>([
   expect(JSON.stringify(stack.live(id))).toContain("by-operator");
   await stack.commit(OTHER, target);
   expect(JSON.stringify(stack.live(id))).not.toContain("by-operator");
+});
+
+test("a restored copy of a Canary counts, although it has the stack's marks", async () => {
+  const stack = new OperatedStack();
+  await stack.commit(WEB, CANARY);
+  await scaleToZero(stack, "flagger");
+  restore(stack.cluster, [stack.live(CANARY_ID)], { name: "restored" });
+  await stack.commit(WEB);
+  expect(stack.deletes.map(({ ref }) => ref.id.name)).toEqual(["web"]);
+  expect(replicasOf(stack)).toBe(0);
 });
 
 test("a Canary outside Git counts until it names another target, also across a restart", async () => {
