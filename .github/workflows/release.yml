@@ -3,7 +3,7 @@ name: Release
 on:
   push:
     tags: ["v[0-9]*"]
-  # A trial run. It builds and tests everything, but tags and publishes nothing.
+  # A trial run. It pushes and tests the image, but does not tag it, and creates no release.
   workflow_dispatch:
 
 permissions: {}
