@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readChildPids, readProcessFile } from "../support/runner/processes.ts";
 
 const INTERVAL_MS = 50;
 
@@ -16,7 +16,7 @@ export class MemorySampler {
   }
 
   get hasChildren(): boolean {
-    const children = readProcessFile(`${this.#pid}/task/${this.#pid}/children`).match(/\d+/g) ?? [];
+    const children = readChildPids(this.#pid);
     // The reader of packs waits for further requests.
     return children.some((child) => !readProcessFile(`${child}/cmdline`).includes("cat-file"));
   }
@@ -26,24 +26,13 @@ export class MemorySampler {
   }
 }
 
-function readTreeKiB(pid: number | string, parentName?: string): number {
+function readTreeKiB(pid: number, parentName?: string): number {
   const status = readProcessFile(`${pid}/status`);
   const name = /^Name:\s*(.*)/.exec(status)?.[1];
   // Between fork and exec, a child shows the pages of its parent.
   if (name === parentName) return 0;
-  // Node starts programs from its main thread.
-  const children = readProcessFile(`${pid}/task/${pid}/children`).match(/\d+/g) ?? [];
-  return [...children].reduce(
+  return readChildPids(pid).reduce(
     (sum, child) => sum + readTreeKiB(child, name),
     Number(/^RssAnon:\s*(\d+)/m.exec(status)?.[1] ?? 0),
   );
-}
-
-/** Empty if the process has exited. */
-function readProcessFile(path: string): string {
-  try {
-    return readFileSync(`/proc/${path}`, "utf8");
-  } catch {
-    return "";
-  }
 }

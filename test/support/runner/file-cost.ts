@@ -1,5 +1,5 @@
-import { readFileSync } from "node:fs";
 import { afterAll } from "vitest";
+import { readChildPids, readProcessFile } from "./processes.ts";
 
 // Runs before every test file, and leaves its wall and CPU time for `CostReporter`.
 
@@ -12,22 +12,12 @@ declare module "vitest" {
 /** `/proc` counts in ticks of `USER_HZ`, which is 100 on x86 and Arm. */
 const TICK_MS = 10;
 
-/** Empty if the process has exited, or the system has no `/proc`. */
-function readProcessFile(path: string): string {
-  try {
-    return readFileSync(`/proc/${path}`, "utf8");
-  } catch {
-    return "";
-  }
-}
-
 /** The CPU time of a process and its descendants, both running and ended. */
 function readTreeCpuMs(pid: number): number {
   // After the program's name come the fields from 3 on. 14 to 17 are its own times and those of its ended children.
   const fields = readProcessFile(`${pid}/stat`).split(") ").at(-1)?.split(" ") ?? [];
   const ticks = fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0);
-  const children = readProcessFile(`${pid}/task/${pid}/children`).match(/\d+/g) ?? [];
-  return [...children].reduce((sum, child) => sum + readTreeCpuMs(Number(child)), ticks * TICK_MS);
+  return readChildPids(pid).reduce((sum, child) => sum + readTreeCpuMs(child), ticks * TICK_MS);
 }
 
 /** On Linux, this includes the worker's control plane and the programs that its tests start. */
