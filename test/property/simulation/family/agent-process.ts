@@ -32,6 +32,7 @@ export interface FamilySettings {
   readonly hasRemovals: boolean;
   readonly hasRestores: boolean;
   readonly hasSlowWrites: boolean;
+  readonly hasFreezes: boolean;
 }
 
 export function familyStackOf({ hasWindows, revisions }: FamilySettings): JsonObject {
@@ -65,6 +66,8 @@ export interface AgentProcess {
   names(): readonly string[];
   /** Fetches Git, as the schedule does. */
   poll(): void;
+  /** Resolves when the process would exit, after its signal has aborted. */
+  readonly exited: Promise<void>;
 }
 
 interface ProcessOptions {
@@ -126,9 +129,10 @@ export function startProcess(options: ProcessOptions): AgentProcess {
     onStartError: (_, error) => options.onCrash(error),
     onStopped: () => undefined,
   });
-  manager.run().catch(options.onCrash);
+  const exited = manager.run().catch(options.onCrash);
   manager.setStacks(config.stacks);
   return {
+    exited,
     statuses: () => manager.view.read().stacks.map(({ status }) => status),
     names: () => registry.children.tree.stacks.map(({ name }) => name),
     poll() {

@@ -24,6 +24,11 @@ const STATE_PREFIX = stateKeyOf("");
 
 /** The Secret with the chart's generated password. */
 export const LOGIN_KEY = keyFrom("Secret/web/login");
+/** The ConfigMap that shows what the chart's `lookup` has found. */
+export const LINEAGE_KEY = keyFrom("ConfigMap/web/lineage");
+export const HOOK_KEY = keyFrom("Job.batch/web/migrate");
+/** What the chart adds to the files of `web`. */
+export const CHART_KEYS: ReadonlySet<ObjectKey> = new Set([LOGIN_KEY, LINEAGE_KEY, HOOK_KEY]);
 
 /** What the API server stores. */
 export class FamilyCluster {
@@ -115,6 +120,10 @@ export function isRolledOut(live: JsonObject): boolean {
     (valueAt(live, "status", "observedGeneration") === generationOf(live) &&
       textAt(live, "status", "phase") === "Ready")
   );
+}
+
+export function completeJob(live: JsonObject): JsonObject {
+  return withStatus(live, { conditions: [{ type: "Complete", status: "True" }] });
 }
 
 /** A Server after its operator has finished. A broken one keeps running the previous version. */

@@ -109,6 +109,12 @@ export function drawNextCommit(
   };
 }
 
+/** The commit with a new release of `web`. */
+export function withChartUpgrade(commit: FamilyCommit): FamilyCommit {
+  const web = { ...commit.releases.web, number: commit.index };
+  return { ...commit, releases: { ...commit.releases, web } };
+}
+
 function drawQuality(random: Random, member: Member): Release["quality"] {
   const roll = random.int(100);
   if (roll < 10) return "invalid";

@@ -8,8 +8,11 @@ const LEASE_MS = { write: 8_000, expiry: 13_000 } as const;
 
 /** The Leases that the replicas share. */
 export class SimLeases {
+  /** Called when a replica has acquired any Lease. */
+  onAcquired: (replicaId: string) => void = () => undefined;
   readonly #clock: ClockPort;
   readonly #leases = new Map<string, { readonly holder: string; readonly expiresAtMs: number }>();
+  readonly #lastHolders = new Map<string, string>();
   readonly #heartbeats = new Map<string, Heartbeat>();
 
   constructor(clock: ClockPort) {
@@ -17,8 +20,12 @@ export class SimLeases {
   }
 
   holderOf(stack: string): string | undefined {
-    const root = stack === "prod" ? undefined : "prod";
-    return this.#leases.get(recordedLeaseNameOf(stack, root))?.holder;
+    return this.#leases.get(leaseNameOf(stack))?.holder;
+  }
+
+  /** The replica that last acquired a stack's Lease, even if it has released it since. */
+  lastHolderOf(stack: string): string | undefined {
+    return this.#lastHolders.get(leaseNameOf(stack));
   }
 
   /** Lets a dead replica's Leases and heartbeat expire at once. */
@@ -47,10 +54,16 @@ export class SimLeases {
     if (isAcquired && nowMs < expiresAtMs) return { kind: "not-held", holder, expiresAtMs };
     if (isAcquired && !mayAcquire()) return { kind: "not-held", holder: "", expiresAtMs };
     this.#leases.set(name, { holder: replicaId, expiresAtMs: nowMs + LEASE_MS.expiry });
+    this.#lastHolders.set(name, replicaId);
+    if (isAcquired) this.onAcquired(replicaId);
     return { kind: "held", renewBeforeMs: nowMs + LEASE_MS.write, isAcquired };
   }
 
   #release(name: string, replicaId: string): void {
     if (this.#leases.get(name)?.holder === replicaId) this.#leases.delete(name);
   }
+}
+
+function leaseNameOf(stack: string): string {
+  return recordedLeaseNameOf(stack, stack === "prod" ? undefined : "prod");
 }

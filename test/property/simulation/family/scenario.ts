@@ -10,10 +10,14 @@ import {
   isWorkload,
   MEMBERS,
   namesOf,
+  withChartUpgrade,
 } from "./history.ts";
+import { HookLaws } from "./hook-laws.ts";
 import { FamilyOnCall } from "./on-call.ts";
 import { isStoredInSync, StateLaws } from "./state-laws.ts";
 import { StoreLaws } from "./store-laws.ts";
+import { Takeovers } from "./takeovers.ts";
+import { TermLaws } from "./term-laws.ts";
 import { FamilyWorld } from "./world.ts";
 import { WriteLaws } from "./write-laws.ts";
 
@@ -22,7 +26,7 @@ const CONVERGENCE_MS = 180_000;
 
 /**
  * One random history of a parent with three children. The seed determines commits, renames, removals,
- * rollbacks, suspensions, edits, restores, Git outages and restarts, and the time between them.
+ * rollbacks, suspensions, edits, restores, Git outages, restarts and takeovers, and the time between them.
  */
 export class FamilyScenario {
   readonly #world: FamilyWorld;
@@ -30,6 +34,7 @@ export class FamilyScenario {
   readonly #stateLaws: StateLaws;
   readonly #storeLaws: StoreLaws;
   readonly #backups: Backups;
+  readonly #takeovers: Takeovers;
 
   constructor(seed: number) {
     this.#world = new FamilyWorld(seed);
@@ -37,12 +42,16 @@ export class FamilyScenario {
     const writeLaws = new WriteLaws(this.#world, this.#onCall);
     this.#stateLaws = new StateLaws(this.#world, this.#onCall, writeLaws);
     this.#storeLaws = new StoreLaws(this.#world, writeLaws.applied);
+    this.#takeovers = new Takeovers(this.#world, this.#onCall, seed);
     this.#world.observers.push(
       this.#onCall,
       this.#storeLaws,
       writeLaws,
       this.#stateLaws,
       new DataLaws(this.#world),
+      new HookLaws(this.#world, this.#onCall),
+      new TermLaws(this.#world),
+      this.#takeovers,
     );
     this.#backups = new Backups(this.#world);
   }
@@ -55,10 +64,12 @@ export class FamilyScenario {
     this.#onCall.isOnDuty = true;
     if (world.settings.hasRestores) this.#backups.take();
     // A second commit gives the rollbacks somewhere to go.
-    this.#push(drawNextCommit(random, git.tip, { isFaultFree: true, hasRemovals: false }));
+    const second = drawNextCommit(random, git.tip, { isFaultFree: true, hasRemovals: false });
+    this.#push(world.settings.hasChart ? withChartUpgrade(second) : second);
     await world.wait(random.int(20_000));
     for (let steps = 6 + random.int(8); steps > 0; steps -= 1) {
       this.#takeStep();
+      this.#takeovers.afterStep();
       // A short wait ends in the middle of the agent's reaction.
       await world.wait(random.int(random.pick([400, 5_000, 20_000, 40_000])));
       if (random.chance(0.5)) await world.wait(16_000, () => !this.#stateLaws.isSuspicious);
@@ -114,7 +125,6 @@ export class FamilyScenario {
     const keepsWorkDirectory = random.chance(0.25);
     this.#world.note(`restart with ${keepsWorkDirectory ? "the same" : "an empty"} work directory`);
     this.#world.restart({ keepsWorkDirectory });
-    this.#stateLaws.forgetFaults();
     if (random.chance(0.5)) this.#editByHand();
   }
 
@@ -148,7 +158,8 @@ export class FamilyScenario {
   }
 
   #findUnfinished(): string | undefined {
-    const { cluster, git } = this.#world;
+    const { cluster, git, serving, settings } = this.#world;
+    if (serving.length < settings.replicas) return "a replica is not serving";
     for (const member of MEMBERS) {
       const difference = this.#stateLaws.findDifference(member, git.tip);
       if (difference !== undefined) return difference;
@@ -158,6 +169,8 @@ export class FamilyScenario {
     const former = [...states.keys()].find((name) => !names.includes(name));
     if (former !== undefined) return `the state of ${former} remains`;
     const unsynced = names.find((name) => !isStoredInSync(states.get(name) ?? {}));
-    return unsynced && `${unsynced} is not shown in sync`;
+    if (unsynced !== undefined) return `${unsynced} is not shown in sync`;
+    const behind = serving.find((each) => each.statuses().some(({ inSync }) => !inSync));
+    return behind && `the page of ${behind.id} shows a stack out of sync`;
   }
 }

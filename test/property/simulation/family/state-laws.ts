@@ -48,6 +48,10 @@ export class StateLaws implements WorldObserver {
     return this.#faults.size > 0;
   }
 
+  onReplicaEnded(): void {
+    this.forgetFaults();
+  }
+
   /** Gives the agent the full time again, as a restart requires. */
   forgetFaults(): void {
     this.#faults.clear();
@@ -64,9 +68,11 @@ export class StateLaws implements WorldObserver {
   }
 
   sample(): void {
-    const { cluster, replicas } = this.#world;
+    const { cluster, serving } = this.#world;
     [this.#earlierFaults, this.#faults] = [this.#faults, new Map()];
-    for (const replica of replicas.values()) this.#checkPage(replica);
+    // Nothing can be asked of an agent whose only replica is frozen.
+    if (serving.length === 0) return;
+    for (const replica of serving) this.#checkPage(replica);
     const states = cluster.states();
     for (const [name, state] of states) {
       const leader = this.#world.leaderOf(name);
@@ -74,7 +80,7 @@ export class StateLaws implements WorldObserver {
         this.#checkInSync(name, "the stored status", leader);
       }
     }
-    const names = [...replicas.values()].flatMap((each) => each.names());
+    const names = serving.flatMap((each) => each.names());
     const leaderless = names.find((name) => this.#world.leaderOf(name) === undefined);
     if (leaderless !== undefined) {
       return this.#suspect("Leader", `${leaderless} has none`, LIMIT_MS.leader);
@@ -156,11 +162,12 @@ export class StateLaws implements WorldObserver {
 
   /** Until the parent has rendered and compared a commit, a child cannot know that it is changed. */
   #awaitsParentRender(member: Member, name: string): boolean {
-    const { git, isWindowOpen, slowFile } = this.#world;
+    const { git, isSlowRenderHeld, isWindowOpen, slowFile } = this.#world;
     if (slowFile === undefined) return false;
     return !(
       slowFile.startsWith(`${member}/`) &&
       isWindowOpen &&
+      !isSlowRenderHeld &&
       name === git.fetched?.names[member]
     );
   }
@@ -317,7 +324,7 @@ export class StateLaws implements WorldObserver {
   }
 
   #statusesOf(member: Member): readonly StackStatus[] {
-    return [...this.#world.replicas.values()]
+    return this.#world.serving
       .flatMap((each) => each.statuses())
       .filter(({ name }) => memberOf(name) === member);
   }

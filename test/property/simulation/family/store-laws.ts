@@ -3,7 +3,7 @@ import { idOf, labelOf } from "../../../../src/core/model/object/live-object.ts"
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
 import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { isGoodRollout } from "../../../../src/core/report/documents/rollout-record.ts";
-import { LOGIN_KEY, releaseNumberOf, stateKeyOf } from "./cluster.ts";
+import { CHART_KEYS, releaseNumberOf, stateKeyOf } from "./cluster.ts";
 import { MEMBERS, memberOf, namesOf } from "./history.ts";
 import type { FamilyWorld, WorldObserver } from "./world.ts";
 
@@ -31,7 +31,7 @@ export class StoreLaws implements WorldObserver {
           (each.outcome !== "in-progress" && !isGoodRollout(each)),
       );
     }
-    if (key === LOGIN_KEY) return;
+    if (CHART_KEYS.has(key)) return;
     const member = after && memberOf(idOf(after).namespace);
     const number = releaseNumberOf(after);
     if (after === undefined || member === undefined || number === this.#applied.get(key)) return;

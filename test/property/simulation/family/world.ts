@@ -1,8 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { generationOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
-import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
-import type { Renderer } from "../../../../src/ports/renderer.ts";
+import type { ObjectId, ObjectKey } from "../../../../src/core/model/object/object-id.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { type Random, seededRandom } from "../random.ts";
 import { SimClock } from "../sim-clock.ts";
@@ -12,21 +11,31 @@ import {
   familyStackOf,
   startProcess,
 } from "./agent-process.ts";
-import { openChartRenderer } from "./chart.ts";
-import { FamilyCluster, rollOutServer, withTimes } from "./cluster.ts";
-import { ClusterConnection } from "./connection.ts";
+import { SimChart } from "./chart.ts";
+import { completeJob, FamilyCluster, HOOK_KEY, rollOutServer, withTimes } from "./cluster.ts";
 import { SimClone, SimGitServer } from "./git-server.ts";
 import { drawFirstCommit, type Member } from "./history.ts";
 import { SimLeases } from "./leases.ts";
+import { Lifecycle } from "./lifecycle.ts";
+import { HELD_REQUEST, ProcessConnection } from "./process-connection.ts";
+import { CHART_PATH, SlowRenders } from "./slow-renders.ts";
 
 /** The longest time that a request takes, and that an operator needs for a rollout. */
 const DELAY_MS_MAX = { request: 20, rollout: 6_000 } as const;
+
+/** How long a hook runs. After a short one, a whole rollout fits into the time that a pass waits for a render. */
+const HOOK_DURATIONS_MS = [200, 200, 1_000, 3_000] as const;
 
 /** Something that checks laws. */
 export interface WorldObserver {
   /** Called before a write of the agent takes effect. `after` is `undefined` for a delete. */
   onAgentWrite?(key: ObjectKey, before?: JsonObject, after?: JsonObject, replica?: string): void;
+  /** Called when a write leaves a replica. A patch or delete has no `body`. */
+  onWriteSent?(replica: string, id: ObjectId, body?: JsonObject): void;
   onFetched?(): void;
+  onSlowRender?(replica: string, path: string): void;
+  /** Called when a replica has been killed or has exited. */
+  onReplicaEnded?(): void;
   /** Called when the agent sends a write that will take long. */
   onSlowWrite?(key: string): void;
   onObjectsRestored?(member: Member): void;
@@ -35,19 +44,20 @@ export interface WorldObserver {
   sample?(): void;
 }
 
-/** A few renders take this long, which is more than a pass waits. They are this far apart. */
-const SLOW_RENDER = { probability: 0.03, durationMs: 7_000, intervalMs: 30_000 } as const;
-
 /** Some writes of a Server take this long, as behind a slow webhook. A pass waits for 3 seconds. */
 const SLOW_WRITE = { probability: 0.3, durationsMs: [100, 2_000, 4_000] } as const;
 
 const SAMPLE_MS = 250;
 
+/** How long a pod takes to start after a takeover, and its default `terminationGracePeriodSeconds`. */
+const POD_MS = { start: 8_000, grace: 30_000 } as const;
+
 /** A running process of the agent. */
 export interface SimReplica extends AgentProcess {
   readonly id: string;
   readonly startMs: number;
-  readonly connection: ClusterConnection;
+  readonly lifecycle: Lifecycle;
+  readonly connection: ProcessConnection;
   readonly workDirectory: Set<string>;
   readonly hasReadGit: () => boolean;
 }
@@ -67,18 +77,20 @@ export class FamilyWorld {
   readonly replicas = new Map<string, SimReplica>();
   /** When each slow write that is on its way was sent, by object key. */
   readonly slowWrites = new Map<string, number>();
-  /** When a replica was last killed. */
+  /** When a replica was last killed or frozen, either of which can leave a write announced. */
   killedAtMs = -Infinity;
   readonly #leases = new SimLeases(this.clock);
-  readonly #renderers: readonly Renderer[];
+  readonly #chart = new SimChart();
   readonly #delays: Random;
   readonly #end = new AbortController();
-  #slowRender = { path: "", startMs: this.clock.now() + 1_000 - SLOW_RENDER.intervalMs };
+  readonly #slowRenders: SlowRenders;
   #startCount = 0;
 
   constructor(seed: number) {
     this.random = seededRandom(seed);
     this.#delays = seededRandom(-seed - 2);
+    this.#slowRenders = new SlowRenders(this.clock, this.#delays);
+    this.#leases.onAcquired = (id) => this.#finishRenderOnTakeover(id);
     const first = drawFirstCommit(this.random);
     // The divisors have no common factor, so all combinations occur.
     this.settings = {
@@ -89,28 +101,38 @@ export class FamilyWorld {
       hasRemovals: seed % 7 > 3,
       hasRestores: seed % 11 > 4,
       hasSlowWrites: seed % 13 < 6,
+      hasFreezes: seed % 17 < 8,
     };
     this.git = new SimGitServer(first, this.settings.hasChart);
-    this.#renderers = [...PLAIN_RENDERERS, openChartRenderer()];
     this.#startMissing();
   }
 
+  /** The replicas that are neither frozen nor stopping. */
+  get serving(): readonly SimReplica[] {
+    return [...this.replicas.values()].filter(({ lifecycle }) => lifecycle.isServing);
+  }
+
   get isWindowOpen(): boolean {
-    return !this.settings.hasWindows || Math.floor(this.clock.now() / 60_000) % 2 === 0;
+    return this.#isWindowOpenAt(this.clock.now());
+  }
+
+  /** Whether the slow render began in a closed window, in which the parent renders its children to compare them. */
+  get isSlowRenderHeld(): boolean {
+    const render = this.#slowRenders.current;
+    return render !== undefined && !this.#isWindowOpenAt(render.startMs);
   }
 
   /** Whether a slow render delays the first passes of a process. */
   get isStartDelayed(): boolean {
-    return [...this.replicas.values()].some(({ startMs }) => {
-      const delayMs = this.#slowRender.startMs - startMs;
-      return this.slowFile !== undefined && delayMs >= 0 && delayMs < 1_000;
-    });
+    const render = this.#slowRenders.current;
+    return [...this.replicas.values()].some(
+      ({ startMs }) => render && render.startMs >= startMs && render.startMs < startMs + 1_000,
+    );
   }
 
   /** The file whose slow render is in progress. */
   get slowFile(): string | undefined {
-    const { path, startMs } = this.#slowRender;
-    return this.clock.now() < startMs + SLOW_RENDER.durationMs ? path : undefined;
+    return this.#slowRenders.current?.path;
   }
 
   note(text: string): void {
@@ -136,30 +158,58 @@ export class FamilyWorld {
     }
   }
 
-  /** The running replica that holds a stack's Lease. */
+  /** The serving replica that holds a stack's Lease. */
   leaderOf(stack: string): SimReplica | undefined {
-    return this.replicas.get(this.#leases.holderOf(stack) ?? "");
+    const holder = this.replicas.get(this.#leases.holderOf(stack) ?? "");
+    return holder?.lifecycle.isServing === true ? holder : undefined;
+  }
+
+  lastHolderOf(stack: string): string | undefined {
+    return this.#leases.lastHolderOf(stack);
   }
 
   poll(): void {
-    for (const replica of this.replicas.values()) replica.poll();
+    for (const replica of this.replicas.values()) replica.lifecycle.run(() => replica.poll());
   }
 
   /** Kills the oldest replica, whatever it is doing, and starts another. */
   restart({ keepsWorkDirectory }: { readonly keepsWorkDirectory: boolean }): void {
     const [oldest] = this.replicas.values();
     if (oldest === undefined) return;
-    this.replicas.delete(oldest.id);
-    this.killedAtMs = this.clock.now();
     // Without a peer, nothing would happen until the Leases expire.
-    if (this.replicas.size === 0 || this.random.chance(0.5)) this.#leases.expire(oldest.id);
+    this.#kill(oldest, this.replicas.size === 1 || this.random.chance(0.5));
     this.#start(keepsWorkDirectory ? oldest.workDirectory : new Set());
+  }
+
+  /** Kills a replica. Its successor takes a while to start, so the other replica takes over. */
+  kill(replica: SimReplica, { expiresLeases }: { readonly expiresLeases: boolean }): void {
+    this.#kill(replica, expiresLeases);
+    this.clock.after(POD_MS.start, () => this.#startMissing());
+  }
+
+  /** Asks a replica to stop, and kills it after its grace period. */
+  stop(replica: SimReplica): void {
+    const { id, lifecycle, exited } = replica;
+    lifecycle.stop();
+    lifecycle.after(POD_MS.grace, () => this.kill(replica, { expiresLeases: false }));
+    void exited.finally(() => {
+      if (lifecycle.hasEnded) return;
+      this.note(`  ${id} exits`);
+      this.#remove(replica);
+      this.clock.after(POD_MS.start, () => this.#startMissing());
+    });
+  }
+
+  freeze({ id, lifecycle }: SimReplica, forMs: number): void {
+    this.killedAtMs = this.clock.now();
+    lifecycle.freeze(forMs);
+    lifecycle.after(forMs, () => this.note(`  ${id} goes on`));
   }
 
   /** Kills all replicas, and starts new ones after `meanwhile`. */
   reinstall(meanwhile: () => void): void {
     for (const id of this.replicas.keys()) this.#leases.expire(id);
-    this.replicas.clear();
+    this.#endAll();
     this.killedAtMs = this.clock.now();
     meanwhile();
     this.#startMissing();
@@ -167,7 +217,7 @@ export class FamilyWorld {
 
   /** Frees the agents. Node.js keeps whatever listens to a combined signal until that aborts. */
   close(): void {
-    this.replicas.clear();
+    this.#endAll();
     this.#end.abort();
   }
 
@@ -177,19 +227,38 @@ export class FamilyWorld {
     this.#store(key, after && withTimes(after, this.clock.now(), lastApplied));
   }
 
+  #isWindowOpenAt(atMs: number): boolean {
+    return !this.settings.hasWindows || Math.floor(atMs / 60_000) % 2 === 0;
+  }
+
   #store(key: ObjectKey, after: JsonObject | undefined): void {
     this.#runOperator(key, after);
+    if (key === HOOK_KEY && after && !this.cluster.objects.has(key)) this.#runHook(after);
     this.cluster.store(key, after);
     for (const { connection } of this.replicas.values()) connection.deliver(key);
   }
 
-  #connect(id: string): ClusterConnection {
-    const connection = new ClusterConnection(this.cluster, (key, after) => {
-      const before = this.cluster.objects.get(key);
-      for (const observer of this.observers) observer.onAgentWrite?.(key, before, after, id);
-      this.#store(key, after && withTimes(after, this.clock.now()));
+  #connect(id: string, lifecycle: Lifecycle): ProcessConnection {
+    const connection = new ProcessConnection(this.cluster, lifecycle, {
+      onSent: (objectId, body) => {
+        for (const observer of this.observers) observer.onWriteSent?.(id, objectId, body);
+      },
+      write: (key, after) => {
+        const before = this.cluster.objects.get(key);
+        for (const observer of this.observers) observer.onAgentWrite?.(key, before, after, id);
+        this.#store(key, after && withTimes(after, this.clock.now()));
+      },
     });
-    connection.onRequest = async (line) => this.#travel(id, this.#drawWriteDelayMs(line));
+    connection.onRequest = async (line) => {
+      if (!HELD_REQUEST.test(line)) return this.#travel(lifecycle);
+      // This one arrives even if the process freezes meanwhile.
+      const delayMs = this.#drawWriteDelayMs(line) + this.#delays.int(DELAY_MS_MAX.request);
+      return new Promise<void>((resolve) => {
+        this.clock.after(delayMs, () => {
+          if (!lifecycle.hasEnded) resolve();
+        });
+      });
+    };
     return connection;
   }
 
@@ -205,6 +274,23 @@ export class FamilyWorld {
     return delayMs;
   }
 
+  #endAll(): void {
+    for (const { lifecycle } of this.replicas.values()) lifecycle.end();
+    this.replicas.clear();
+  }
+
+  #kill(replica: SimReplica, expiresLeases: boolean): void {
+    this.killedAtMs = this.clock.now();
+    if (expiresLeases) this.#leases.expire(replica.id);
+    this.#remove(replica);
+  }
+
+  #remove({ id, lifecycle }: SimReplica): void {
+    lifecycle.end();
+    this.replicas.delete(id);
+    for (const observer of this.observers) observer.onReplicaEnded?.();
+  }
+
   #startMissing(): void {
     while (this.replicas.size < this.settings.replicas) this.#start(new Set());
   }
@@ -213,17 +299,23 @@ export class FamilyWorld {
     this.#startCount += 1;
     const id = `p${this.#startCount}`;
     const now = (): number => this.clock.now();
-    const connection = this.#connect(id);
+    const lifecycle = new Lifecycle(this.clock);
+    const connection = this.#connect(id, lifecycle);
+    const chart = this.#chart.openRenderer(async (release) => {
+      // A render of an earlier release is usually for a comparison, and is never applied.
+      const isNewest = release === String(this.git.tip.releases.web.number);
+      if (isNewest) await this.#delayRender(id, lifecycle, CHART_PATH);
+    });
     let hasReadGit = false;
     const agent = startProcess({
       stack: familyStackOf(this.settings),
       cluster: connection,
       lease: this.#leases.portOf(id),
-      renderers: this.#renderers,
+      renderers: [...PLAIN_RENDERERS, chart],
       source: new SimClone(this.git, {
         workDirectory,
-        travel: async () => this.#travel(id),
-        readFile: async (path) => this.#readFile(id, path),
+        travel: async () => this.#travel(lifecycle),
+        readFile: async (path) => this.#delayRender(id, lifecycle, path),
         now,
         onFetched: () => {
           hasReadGit = true;
@@ -233,35 +325,48 @@ export class FamilyWorld {
       clock: {
         now,
         random: () => 0.5,
-        after: (delayMs, callback) => this.#setTimer(id, delayMs, callback),
+        after: (delayMs, callback) => lifecycle.after(delayMs, callback),
       },
-      signal: this.#end.signal,
+      signal: AbortSignal.any([this.#end.signal, lifecycle.signal]),
       onCrash: (error) => this.report("Crash", String(error instanceof Error && error.stack)),
     });
     const facts = { id, startMs: now(), connection, workDirectory, hasReadGit: () => hasReadGit };
-    this.replicas.set(id, { ...agent, ...facts });
-  }
-
-  #setTimer(id: string, delayMs: number, callback: () => void): () => void {
-    return this.clock.after(delayMs, () => {
-      if (this.replicas.has(id)) callback();
-    });
+    this.replicas.set(id, { ...agent, ...facts, lifecycle });
   }
 
   /** Delays a request, which interleaves the stacks. That of a killed process never arrives. */
-  async #travel(id: string, extraMs = 0): Promise<void> {
+  async #travel(lifecycle: Lifecycle): Promise<void> {
     await new Promise<void>((resolve) => {
-      this.#setTimer(id, extraMs + this.#delays.int(DELAY_MS_MAX.request), resolve);
+      lifecycle.after(this.#delays.int(DELAY_MS_MAX.request), resolve);
     });
   }
 
-  async #readFile(id: string, path: string): Promise<void> {
-    const startMs = this.clock.now();
-    const isTooSoon = startMs < this.#slowRender.startMs + SLOW_RENDER.intervalMs;
-    if (isTooSoon || !this.#delays.chance(SLOW_RENDER.probability)) return;
-    this.#slowRender = { path, startMs };
+  async #delayRender(id: string, lifecycle: Lifecycle, path: string): Promise<void> {
+    const isStandby = (this.leaderOf(this.git.tip.names.web)?.id ?? id) !== id;
+    const delay = this.#slowRenders.draw(id, lifecycle, path, isStandby);
+    if (delay === undefined) return;
     this.note(`  the render of ${path} is slow on ${id}`);
-    await this.#travel(id, SLOW_RENDER.durationMs);
+    for (const observer of this.observers) observer.onSlowRender?.(id, path);
+    await delay;
+  }
+
+  /** The worst moment for a render to end is when its replica has just taken the stack over. */
+  #finishRenderOnTakeover(id: string): void {
+    const render = this.#slowRenders.current;
+    if (render?.path !== CHART_PATH || render.replica !== id) return;
+    if (this.#leases.holderOf(this.git.tip.names.web) !== id) return;
+    this.note(`  ${id} takes over, and its render goes on`);
+    render.finish();
+  }
+
+  /** Completes a new Job after a while. */
+  #runHook(job: JsonObject): void {
+    this.clock.after(this.#delays.pick<number>(HOOK_DURATIONS_MS), () => {
+      const live = this.cluster.objects.get(HOOK_KEY);
+      if (live === undefined || uidOf(live) !== uidOf(job)) return;
+      this.note(`  ${HOOK_KEY} completes`);
+      this.#store(HOOK_KEY, completeJob(live));
+    });
   }
 
   /** Starts the rollout of a Server whose spec is about to change. */

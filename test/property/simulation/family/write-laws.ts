@@ -3,8 +3,9 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
 import {
+  CHART_KEYS,
+  HOOK_KEY,
   keyOfObject,
-  LOGIN_KEY,
   majorVersionOf,
   ownerOf,
   releaseNumberOf,
@@ -90,7 +91,7 @@ export class WriteLaws implements WorldObserver {
     this.sample();
     const member = memberOf(idOf(after ?? before ?? {}).namespace);
     if (member === undefined) return after ? undefined : this.#forgetRemoved(key);
-    const content = key === LOGIN_KEY ? "" : ` r${releaseNumberOf(after)} to`;
+    const content = CHART_KEYS.has(key) ? "" : ` r${releaseNumberOf(after)} to`;
     const action = after ? `writes${content}` : "deletes";
     this.#world.note(`  ${ownerOf(after ?? before)} on ${replica} ${action} ${key}`);
     this.#delayMs = clock.now() - (slowWrites.get(key) ?? clock.now());
@@ -113,8 +114,10 @@ export class WriteLaws implements WorldObserver {
     if (this.#onCall.suspensionsOf(member).some((each) => this.#isKnown(each))) {
       this.#world.report("Suspension", `${key} is written while suspended`);
     }
+    // The Job of the last run is deleted before the next, which is no prune.
+    if (key === HOOK_KEY) return;
     if (after === undefined || number === undefined) this.#checkDelete(member, key);
-    else if (key !== LOGIN_KEY && number !== this.applied.get(key)) {
+    else if (!CHART_KEYS.has(key) && number !== this.applied.get(key)) {
       this.#checkChange(member, key, number);
       if (after["kind"] === "Server") this.#checkGate(member, before, after);
     }
