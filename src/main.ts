@@ -82,6 +82,7 @@ import { AgentError, stackTraceOf } from "./core/model/base/errors.ts";
 import type { Problem } from "./core/model/base/problem.ts";
 import { KnownCredentials } from "./core/model/masking/known-credentials.ts";
 import { OutputMask } from "./core/model/masking/output-mask.ts";
+import type { WriteGuard } from "./ports/cluster-port.ts";
 import type { LeasePort } from "./ports/lease-port.ts";
 import type { ProposalPorts } from "./ports/proposal-ports.ts";
 import type { PullRequestPorts } from "./ports/pull-request-ports.ts";
@@ -119,7 +120,9 @@ const OFFLINE_COMMANDS: ReadonlySet<string> = new Set(["fleet", "graph", "init",
 /** Commands that print the user's own configuration as a file, which masking would damage. */
 const FILE_COMMANDS: ReadonlySet<string> = new Set(["init", "install"]);
 
+/** The stacks of a command. An agent has a registry for each term. */
 const registry = new StackRegistry();
+let runningStacks = registry;
 
 /** The cluster connection that all stacks share. It is opened on first use. */
 let connection:
@@ -128,7 +131,8 @@ let connection:
 /** Remembers the cluster's address, so that a changed kubeconfig cannot switch to another cluster. */
 const pinnedContexts = new ContextPins();
 const sources = openSourcePool();
-const outputPool = new OutputPool(clock, mask);
+/** Stacks without a term only read, and share nothing with those that write. */
+const outputPools = { writing: new OutputPool(clock, mask), reading: new OutputPool(clock, mask) };
 const pullRequestPool = new PullRequestPool();
 const previewSourcePool = openSourcePool();
 const previewRepositories = new PreviewRepositories();
@@ -227,8 +231,8 @@ function createCommandContext(): CommandContext {
       const { lease } = await connectOnce(config);
       return { clock, digest: digests.digest, lease, log, mask, registry, schedule: cronSchedule };
     },
-    async openStack(config, stack, preview, stacks) {
-      const request = { config, stack, preview, stacks };
+    async openStack(config, stack, preview, place) {
+      const request = { config, stack, preview, ...place };
       return config.installed === undefined ? openStack(request) : openInstalledStack(request);
     },
     openSource: (config, stack, preview = {}) =>
@@ -367,19 +371,22 @@ async function openInstalledStack(request: OpenStackOptions): Promise<OpenedStac
 }
 
 async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
-  const { config, stack, preview } = request;
+  const { config, stack, preview, term, registry: others = registry } = request;
   const { cluster, clusterAs, openLeasePort, findServer } = await connectOnce(config);
-  const options = sourceOptionsOf(config, stack);
+  const options = writerOptionsOf(request, stack);
+  if (term !== undefined) runningStacks = others;
   if (options.readSecret !== undefined) credentials.addSecrets(stack, options.readSecret);
   const setup = createSetup(config, stack, {
     ports: {
       cluster,
-      // Only a top-level stack has a drift pull request of its own. A child reaches the forge
-      // through its top-level stack.
-      proposals: stack.parent === undefined ? openProposals(config, stack) : undefined,
-      pullRequests: openPullRequests(request),
+      ...(term && {
+        // Only a top-level stack has a drift pull request of its own. A child reaches the forge
+        // through its top-level stack.
+        proposals: stack.parent === undefined ? openProposals(request) : undefined,
+        pullRequests: openPullRequests(request),
+        promotion: stack.promote && openPromotion(stack.source, options),
+      }),
       openForge: environmentForgesOf(stack, options, tokenOf),
-      promotion: stack.promote && openPromotion(stack.source, options),
       ...openStackReaders(stack, options),
       external: createExternalClient({ findServer, recordCredentials }),
       clock,
@@ -392,9 +399,10 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
       source: sourceOf(stack, options, preview),
     },
     stacks: request.stacks,
+    term,
     version: invocation.version,
     sha256: sha256Base64Url,
-    memos: registry.memos,
+    memos: others.memos,
     credentials,
     clusterAs,
     // An idle child opens its renderers again, and must not register its credentials each time.
@@ -403,7 +411,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
     openOtherSource: (other) =>
       sourceOf(other, sourceOptionsOf(config, other), previewOfOtherStack(other, request)),
   });
-  const reconciler = new Reconciler(setup, registry);
+  const reconciler = new Reconciler(setup, others);
   const { previews } = stack;
   return {
     stack: reconciler,
@@ -417,10 +425,8 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
  * Opens the ports for pull request previews. Previews have their own clones and downloads, so that
  * passes neither wait for a preview nor read what it fetched.
  */
-function openPreviewPorts(
-  { config, stack, stacks }: OpenStackOptions,
-  forge: PullRequestConfig,
-): PublisherPorts {
+function openPreviewPorts(request: OpenStackOptions, forge: PullRequestConfig): PublisherPorts {
+  const { config, stack, stacks } = request;
   const { workDir } = sourceOptionsOf(config, stack);
   function isolatedOptions(each: StackConfig): SourceOptions {
     const { readSecret, ...options } = sourceOptionsOf(config, each);
@@ -434,9 +440,9 @@ function openPreviewPorts(
   }
   return {
     repositories: previewRepositories,
-    localStacks: registry,
+    localStacks: request.registry ?? registry,
     key: previewSharingKey(stack.source, forge),
-    openForge: () => openForgeOf(forge, forgeSectionOf(stack)),
+    openForge: () => openForgeOf(forge, forgeSectionOf(stack), guardOf(request)),
     // Signatures are not verified: often only the merge commit is signed, and a pull request is
     // untrusted even if it is signed.
     openSource: (each) =>
@@ -446,18 +452,38 @@ function openPreviewPorts(
   };
 }
 
-function openForgeOf(forge: PullRequestConfig, section: string): ReturnType<typeof openForge> {
+function openForgeOf(
+  forge: PullRequestConfig,
+  section: string,
+  guard?: WriteGuard,
+): ReturnType<typeof openForge> {
   const { configFolder } = invocation;
-  return openForge(forge, { ...environment, configFolder, section, token: tokenOf(forge) });
+  return openForge(forge, {
+    ...environment,
+    ...guard,
+    configFolder,
+    section,
+    token: tokenOf(forge),
+  });
 }
 
 function authorshipOf(config: AgentConfig, stack: StackConfig): Authorship {
   return chooseAuthorship(config, stack, invocation.configFolder, recordCredentials);
 }
 
-function openProposals(config: AgentConfig, stack: StackConfig): ProposalPorts | undefined {
+function guardOf({ term }: OpenStackOptions): WriteGuard {
+  return { mayWrite: () => term?.isValid === true };
+}
+
+/** With these, a push or a write to a forge is sent only while the request's term is valid. */
+function writerOptionsOf(request: OpenStackOptions, stack: StackConfig): SourceOptions {
+  return { ...sourceOptionsOf(request.config, stack), ...guardOf(request) };
+}
+
+function openProposals(request: OpenStackOptions): ProposalPorts | undefined {
+  const { config, stack } = request;
   const options = {
-    ...sourceOptionsOf(config, stack),
+    ...writerOptionsOf(request, stack),
     forgeToken: tokenOf(stack.reports.pullRequest),
   };
   return openProposalPorts(stack, authorshipOf(config, stack), options);
@@ -469,7 +495,7 @@ function openPullRequests(request: OpenStackOptions): PullRequestPorts | undefin
   if (preview.adHoc !== undefined || root.parent !== undefined) return undefined;
   return pullRequestPool.openSharedPorts(root, () => ({
     authorship: authorshipOf(config, root),
-    options: { ...sourceOptionsOf(config, root), forgeToken: tokenOf(forgeOf(root)) },
+    options: { ...writerOptionsOf(request, root), forgeToken: tokenOf(forgeOf(root)) },
   }));
 }
 
@@ -483,11 +509,11 @@ function openOutputs(request: OpenStackOptions): ReportOutputs {
     return { reportBranch: NO_REPORT_BRANCH, receivers: openReceivers(request) };
   }
   const root = topLevelStackOf(request);
-  return outputPool.join(stack, root, () => ({
+  return outputPools[request.term ? "writing" : "reading"].join(stack, root, () => ({
     reportBranch: openReportBranch(
       root.source,
       { branch: root.reports.branch, ...authorshipOf(config, root) },
-      sourceOptionsOf(config, root),
+      writerOptionsOf(request, root),
     ),
     receivers: openReceivers({ ...request, stack: root }),
   }));
@@ -529,7 +555,7 @@ async function connectOnce(config: AgentConfig): Promise<NonNullable<typeof conn
     userAgent: `lockstep/${version}`,
     concurrency,
     countNamespaces: () =>
-      new Set(registry.children.tree.stacks.map((each) => each.namespace)).size,
+      new Set(runningStacks.children.tree.stacks.map((each) => each.namespace)).size,
     log,
     clock,
   });

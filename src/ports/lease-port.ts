@@ -1,7 +1,5 @@
-/** Leader election, with a Lease per stack or group of children. Methods throw `ClusterError`. */
+/** Leader election, with a Lease for the agent, and one per stack or group of children. Methods throw `ClusterError`. */
 export interface LeasePort {
-  /** Identifies this process among the agent's replicas. */
-  readonly replicaId: string;
   /**
    * Renews our Lease, acquires a free or expired one, or reports its holder.
    *
@@ -9,10 +7,8 @@ export interface LeasePort {
    * `not-held` with an empty holder.
    */
   hold(name: string, mayAcquire?: () => boolean): Promise<LeaseState>;
-  /** Sets or removes heartbeats by replica id, and returns those of all replicas. */
-  writeHeartbeats(
-    changes: ReadonlyMap<string, Heartbeat | undefined>,
-  ): Promise<ReadonlyMap<string, Heartbeat>>;
+  /** Stores signals on a Lease that exists, whoever holds it. The others keep their values. */
+  signal(name: string, signals: LeaseSignals): Promise<void>;
   /**
    * Releases the Lease if we hold it.
    * @param isFinal Whether no successor is expected, as after a one-off command.
@@ -22,25 +18,14 @@ export interface LeasePort {
   remove(name: string): Promise<void>;
 }
 
-/** What a replica of the agent regularly writes to tell the others that it is alive. */
-export interface Heartbeat {
-  /**
-   * Identifies the set of stacks that the replica is configured with. Stacks are distributed only
-   * among replicas with the same group.
-   */
-  readonly group: string;
-  /** Changes with each heartbeat, which shows that the replica is alive. */
-  readonly sequence: number;
-  /**
-   * The number of stacks whose source the replica can read. A replica hands no stacks over while a
-   * peer's number is lower than its own.
-   */
-  readonly readable: number;
-  /**
-   * The number of webhooks that the replica has accepted. A change tells the other replicas that a
-   * webhook arrived.
-   */
-  readonly webhooks: number;
+/** What the replicas of an agent tell each other through the leader's Lease. */
+export interface LeaseSignals {
+  /** From a standby. It changes when a webhook has arrived there. */
+  readonly webhook?: string;
+  /** From the leader: the number of top-level stacks that cannot start or fetch. */
+  readonly failing?: string;
+  /** From a standby with fewer such stacks: their number, then a value that changes with each request. */
+  readonly takeover?: string;
 }
 
 export type LeaseState = LeaseHolder & {
@@ -49,6 +34,7 @@ export type LeaseState = LeaseHolder & {
    * rebuilt or restored.
    */
   readonly wasReset?: boolean;
+  readonly signals?: LeaseSignals;
 };
 
 type LeaseHolder =

@@ -75,7 +75,7 @@ export interface NotificationMetrics {
 
 /** The state of a stack at the time of a scrape. */
 export interface StackHealth extends StatusHealth {
-  readonly isLeader: boolean;
+  readonly holdsLease: boolean;
   readonly isCommitRejected: boolean;
   readonly isFetchFailing: boolean;
   /** Epoch milliseconds. `undefined` before the first fetch. */

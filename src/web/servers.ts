@@ -52,7 +52,7 @@ export async function serveAgent(
 interface Probes {
   /** Names the loops that have stopped making progress. */
   readonly findStuck: () => readonly string[];
-  /** See `StackManager.isReady`. */
+  /** See `Replica.isReady`. */
   readonly isReady: () => boolean;
   readonly metrics: { readonly text: () => Promise<string>; readonly contentType: string };
 }

@@ -1,4 +1,4 @@
-import { StackManager } from "../../../src/agent/manager/manager.ts";
+import { Replica } from "../../../src/agent/manager/replica.ts";
 import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import type { CommandContext } from "../../../src/cli/context/command-context.ts";
 import type { AgentConfig } from "../../../src/core/config/agent-config.ts";
@@ -28,12 +28,12 @@ export async function openDemoAgent(
   const stopController = new AbortController();
   const reconcilersByStack = new Map<string, Reconciler>();
   const ports = await context.openManagerPorts(config);
-  const manager: StackManager = new StackManager({
+  const manager: Replica = new Replica({
     ...ports,
     clusterName: config.cluster.name,
     agentNamespace: config.agent.namespace,
     signal: stopController.signal,
-    open: async (stack, stacks) => context.openStack(config, stack, {}, stacks),
+    open: async (stack, place) => context.openStack(config, stack, {}, place),
     refresh: async () => undefined,
     onStatus(stack) {
       reconcilersByStack.set(stack.setup.config.name, stack);

@@ -38,6 +38,8 @@ export interface ForgeAccess extends NetworkSettings {
   readonly limits: Readonly<typeof DEFAULT_FORGE_LIMITS>;
   /** Returns the time in epoch milliseconds. */
   readonly now: () => number;
+  /** Checked just before any request but a GET is sent. */
+  readonly mayWrite?: (() => boolean) | undefined;
 }
 
 export interface ForgeRequest {
@@ -144,6 +146,9 @@ export class ForgeClient {
     const etag = cachedResponse?.headers["etag"];
     try {
       const token = await this.#readToken();
+      if (method !== "GET" && this.access.mayWrite?.() === false) {
+        throw new ForgeError("unreachable", "this process does not hold the stack's Lease");
+      }
       const response = await this.#client.send({
         url: parseUrl(`${api}${path}`, this.access.section),
         method,

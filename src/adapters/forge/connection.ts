@@ -34,6 +34,7 @@ export interface ForgeConnectionOptions extends NetworkSettings, RecordingOption
   readonly limits?: Partial<ForgeAccess["limits"]>;
   /** Returns the time in epoch milliseconds. */
   readonly now?: () => number;
+  readonly mayWrite?: ForgeAccess["mayWrite"];
 }
 
 const DEFAULT_SECTION = "reports.pullRequest";
@@ -51,7 +52,8 @@ export function openForge(
 ): ForgePort & { readonly previews: PreviewForge & Pick<EnvironmentForge, "listAll"> } {
   const { dialectOf, headersOf } = FORGES[config.forge];
   const readToken = tokenReader(config, options);
-  const http = new ForgeClient({ ...accessOf(config, options), readToken, headersOf });
+  const { mayWrite } = options;
+  const http = new ForgeClient({ ...accessOf(config, options), readToken, headersOf, mayWrite });
   const dialect = dialectOf(http);
   const forge = createForge(http, dialect);
   return { ...forge, previews: new PreviewApi(http, config, { ...dialect, ...forge }) };

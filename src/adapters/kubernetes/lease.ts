@@ -2,8 +2,7 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import { type JsonObject, numberAt, objectAt, textAt } from "../../core/model/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
-import type { Heartbeat, LeasePort, LeaseState } from "../../ports/lease-port.ts";
-import { sha256Hex } from "../digest/digests.ts";
+import type { LeasePort, LeaseSignals, LeaseState } from "../../ports/lease-port.ts";
 import { throwOnError } from "./http/api-errors.ts";
 import type { ApiClient, ApiRequest, ApiResponse } from "./http/client.ts";
 
@@ -31,14 +30,8 @@ const TRIES_MAX = 3;
 /** The time limit in `#send`. It leaves time for another renewal before the Lease expires. */
 const TIMEOUT_MS = 7_000;
 
-/**
- * The Lease that holds the heartbeats of all replicas, one annotation each. A single shared Lease
- * needs no list or delete permission. The dot keeps its name apart from every stack's Lease.
- */
-const REPLICAS_LEASE = "lockstep.replicas";
-const HEARTBEAT_PREFIX = "lockstep.dev/replica-";
-/** A `Heartbeat` as the value of an annotation. */
-const HEARTBEAT = /^group=(\S+) sequence=(\d+) readable=(\d+) webhooks=(\d+)/;
+/** Each signal is an annotation with this prefix. It is no part of the spec, so it renews nothing. */
+const SIGNAL_PREFIX = "lockstep.dev/signal-";
 
 export interface KubernetesLeaseOptions {
   readonly client: ApiClient;
@@ -68,7 +61,6 @@ interface ObservedLease {
  * @see https://kubernetes.io/docs/concepts/architecture/leases/
  */
 export class KubernetesLease implements LeasePort {
-  readonly replicaId: string;
   readonly #options: KubernetesLeaseOptions;
   readonly #observedLeases = new Map<string, ObservedLease>();
   /** Each Lease as it was last read or written. */
@@ -87,7 +79,6 @@ export class KubernetesLease implements LeasePort {
 
   constructor(options: KubernetesLeaseOptions) {
     this.#options = options;
-    this.replicaId = sha256Hex(options.holder).slice(0, 16);
   }
 
   async hold(name: string, mayAcquire?: () => boolean): Promise<LeaseState> {
@@ -98,7 +89,12 @@ export class KubernetesLease implements LeasePort {
         tries === 1 && holderOf(lastLease) === this.#options.holder ? lastLease : undefined;
       const state = await this.#tryHold(name, ownLease, mayAcquire);
       if (state !== undefined) {
-        return this.#unreportedResets.delete(name) ? { ...state, wasReset: true } : state;
+        const signals = readSignals(this.#lastLeases.get(name));
+        return {
+          ...state,
+          ...signals,
+          ...(this.#unreportedResets.delete(name) && { wasReset: true }),
+        };
       }
       if (tries === TRIES_MAX) {
         throw new ClusterError("conflict", `${this.#describe(name)}: too many update conflicts`);
@@ -106,26 +102,11 @@ export class KubernetesLease implements LeasePort {
     }
   }
 
-  async writeHeartbeats(
-    changes: ReadonlyMap<string, Heartbeat | undefined>,
-  ): Promise<ReadonlyMap<string, Heartbeat>> {
+  async signal(name: string, signals: LeaseSignals): Promise<void> {
     const annotations = Object.fromEntries(
-      [...changes].map(([id, heartbeat]) => [
-        HEARTBEAT_PREFIX + id,
-        heartbeat === undefined ? null : formatHeartbeat(heartbeat),
-      ]),
+      Object.entries(signals).map(([key, value]) => [SIGNAL_PREFIX + key, String(value)]),
     );
-    for (let tries = 1; ; tries += 1) {
-      const response = await this.#mergePatch(REPLICAS_LEASE, { metadata: { annotations } });
-      if (response.status !== 404 || tries === TRIES_MAX) {
-        this.#throwOnError(response, REPLICAS_LEASE);
-        return readHeartbeats(response.body);
-      }
-      const createResponse = await this.#create(REPLICAS_LEASE, {});
-      if (isMissingNamespace(createResponse)) {
-        await this.#createNamespace(createResponse, REPLICAS_LEASE);
-      } else if (createResponse.status !== 409) this.#throwOnError(createResponse, REPLICAS_LEASE);
-    }
+    this.#throwOnError(await this.#mergePatch(name, { metadata: { annotations } }), name);
   }
 
   async release(name: string, isFinal = false): Promise<void> {
@@ -256,11 +237,7 @@ export class KubernetesLease implements LeasePort {
       body: {
         apiVersion: "coordination.k8s.io/v1",
         kind: "Lease",
-        metadata: {
-          name,
-          namespace,
-          ...("holderIdentity" in spec && { annotations: this.#deadlineAnnotation() }),
-        },
+        metadata: { name, namespace, annotations: this.#deadlineAnnotation() },
         spec,
       },
     });
@@ -336,21 +313,12 @@ function isSameOrLaterVersion(lease: JsonObject, previousLease: JsonObject): boo
   );
 }
 
-function formatHeartbeat({ group, sequence, readable, webhooks }: Heartbeat): string {
-  return `group=${group} sequence=${sequence} readable=${readable} webhooks=${webhooks}`;
-}
-
-function readHeartbeats(lease: JsonObject): ReadonlyMap<string, Heartbeat> {
-  const heartbeats = new Map<string, Heartbeat>();
-  for (const [key, text] of Object.entries(objectAt(lease, "metadata", "annotations") ?? {})) {
-    if (!key.startsWith(HEARTBEAT_PREFIX) || typeof text !== "string") continue;
-    const [, group, ...counts] = HEARTBEAT.exec(text) ?? [];
-    const [sequence = 0, readable = 0, webhooks = 0] = counts.map(Number);
-    if (group !== undefined) {
-      heartbeats.set(key.slice(HEARTBEAT_PREFIX.length), { group, sequence, readable, webhooks });
-    }
-  }
-  return heartbeats;
+function readSignals(lease: JsonObject | undefined): Pick<LeaseState, "signals"> {
+  const signals = Object.entries(objectAt(lease, "metadata", "annotations") ?? {}).flatMap(
+    ([key, value]) =>
+      key.startsWith(SIGNAL_PREFIX) ? [[key.slice(SIGNAL_PREFIX.length), value]] : [],
+  );
+  return signals.length === 0 ? {} : { signals: Object.fromEntries(signals) };
 }
 
 function holderOf(lease: JsonObject | undefined): string {

@@ -213,7 +213,7 @@ const GAUGES: readonly (readonly [name: string, help: string, read: GaugeReader]
   ["on_hold", "1 if the stack is out of sync only on purpose", (stack) => stack.isOnHold],
   ["rolled_back", "1 if the stack is rolled back", (stack) => stack.isRolledBack],
   ["hotfixes", "Objects with a live hot-fix", (stack) => stack.hotfixCount],
-  ["lease_held", "1 if this replica holds the stack's Lease", (stack) => stack.isLeader],
+  ["lease_held", "1 if this replica holds the stack's Lease", (stack) => stack.holdsLease],
   ["commit_rejected", "1 if the newest commit is invalid", (stack) => stack.isCommitRejected],
   ["fetch_failing", "1 if the last fetch from Git failed", (stack) => stack.isFetchFailing],
   [

@@ -11,7 +11,6 @@ import {
 } from "../../core/plan/model/announcement.ts";
 import type { Plan, WriteStep } from "../../core/plan/model/plan.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import type { LeaderElector } from "../state/leader-elector.ts";
 import type { StateStore } from "../state/store.ts";
 import { ANNOUNCEMENT_TTL_MS, AnnouncementReader } from "./announcement-reader.ts";
 import { type Outcome, SKIPPED } from "./steps.ts";
@@ -27,7 +26,6 @@ const STORED_LENGTH_MAX = 64_000;
 
 interface Deps {
   readonly state: Pick<StateStore, "current" | "write">;
-  readonly elector: Pick<LeaderElector, "isLeader">;
 }
 
 /** A stored announcement of this stack. */
@@ -166,7 +164,7 @@ export class Announcer {
   }
 
   async #announce(announcements: readonly Announcement[]): Promise<void> {
-    const { elector, state } = this.#deps;
+    const { state } = this.#deps;
     this.#followStoredState();
     const nowMs = this.#setup.ports.clock.now();
     this.#announcedAtMs = Math.max(nowMs, this.#announcedAtMs + 1);
@@ -176,7 +174,7 @@ export class Announcer {
     let announced = "";
     const isStored = await state.write((newest) => {
       announced = appendLines(this.textToStore(newest) ?? "", added.keys());
-      return elector.isLeader ? { announced } : {};
+      return { announced };
     });
     const storedLines = new Set(isStored ? announced.split("\n") : []);
     for (const [line, announcement] of added) {

@@ -136,17 +136,16 @@ export class FamilyMember {
   async onRecorded(
     { plan, snapshot }: { readonly plan: Plan; readonly snapshot: Snapshot },
     stacks: StackSet,
-    isLeader: () => boolean,
   ): Promise<void> {
     const { setup } = this.#deps;
-    await this.#recordPruneSetting(plan, isLeader);
-    const pass = { plan, snapshot, mayWrite: () => isLeader() && setup.stacks.current === stacks };
+    await this.#recordPruneSetting(plan);
+    const pass = { plan, snapshot, mayWrite: () => setup.stacks.current === stacks };
     const awaitsHooks = await this.deleteHooks.advance(pass);
     await continueRemoval(this.#deps, { ...pass, awaitsHooks });
   }
 
   /** Records that pruning is off, so that a move cannot turn it on unnoticed. */
-  async #recordPruneSetting({ orphans, revision }: Plan, isLeader: () => boolean): Promise<void> {
+  async #recordPruneSetting({ orphans, revision }: Plan): Promise<void> {
     const { parent, prune } = this.#deps.setup.config;
     const { state, source } = this.#deps.stack;
     if (parent === undefined || (parent.isRemoved ?? parent.invalid) !== undefined) return;
@@ -156,7 +155,7 @@ export class FamilyMember {
     }
     const pruneOffUnder = prune.isEnabled ? undefined : parent.name;
     if (state.current?.content.pruneOffUnder === pruneOffUnder) return;
-    await state.write(() => (isLeader() ? { pruneOffUnder } : {}));
+    await state.write(() => ({ pruneOffUnder }));
   }
 
   get #movedFrom(): string | undefined {

@@ -77,21 +77,8 @@ export function findRemovalHold(child: StackConfig, lookup: StackLookup): string
   const dependent = findDependent(child, lookup);
   return (
     explainUndecidedRemoval(child, lookup) ??
-    explainUnrecordedRemoval(child, lookup) ??
     (dependent && `waits for stack ${dependent}, which still depends on it`)
   );
-}
-
-/**
- * A closing window keeps a parent at its last rollout, which can bring the child back. So if another
- * replica leads the parent, that one must record the removal first.
- */
-function explainUnrecordedRemoval(child: StackConfig, lookup: StackLookup): string | undefined {
-  const { name = "", windows = [] } = ancestorsOf(child, lookup.tree())[0] ?? {};
-  const stack = lookup.running(name);
-  if (stack === undefined || stack.elector.isLeader || windows.length === 0) return undefined;
-  if (stack.state.current?.content.revision === stack.source.desired?.revision) return undefined;
-  return `waits for the leader of stack ${name} to record the commit`;
 }
 
 /** Why the child may yet stay, or be removed at another commit than the one that it has. */

@@ -12,7 +12,6 @@ import type { InheritingStateStore } from "../state/inheriting-store.ts";
 /** What a running parent and its running children see of each other. */
 export interface RunningStack {
   readonly source: SourceTracker;
-  readonly elector: { readonly isLeader: boolean };
   readonly errors: Pick<StackErrors, "has" | "get">;
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly state: InheritingStateStore;

@@ -33,7 +33,6 @@ interface Listing {
 export interface StatusDeps {
   readonly setup: StackSetup;
   readonly registry: Pick<StackRegistry, "children" | "get" | "isInTransition">;
-  readonly elector: { readonly isLeader: boolean };
 }
 
 interface Posted {
@@ -69,12 +68,9 @@ export class EnvironmentStatuses {
 
   /** Call it after each pass of the set. A change of a child's state causes one. */
   update(): void {
-    if (!this.#deps.elector.isLeader) this.#posted.clear();
-    else if (this.#delivery === undefined) {
-      this.#delivery = this.#deliver().finally(() => {
-        this.#delivery = undefined;
-      });
-    }
+    this.#delivery ??= this.#deliver().finally(() => {
+      this.#delivery = undefined;
+    });
   }
 
   async settle(): Promise<void> {
@@ -129,10 +125,10 @@ export class EnvironmentStatuses {
   }
 
   #findNext(): { pull: ListedPullRequest; status: EnvironmentState } | undefined {
-    const { elector, registry, setup } = this.#deps;
+    const { registry, setup } = this.#deps;
     const { name } = setup.config;
     const isRunning = registry.get(name)?.setup === setup && !registry.isInTransition(name);
-    if (!elector.isLeader || !isRunning || this.#set.error !== undefined) return undefined;
+    if (!isRunning || this.#set.error !== undefined) return undefined;
     if (this.#failedInListing === this.#listing) return undefined;
     for (const { pull, isSkipped } of this.#set.pulls) {
       const status = this.#describe(pull, isSkipped);

@@ -24,14 +24,12 @@ import { Timer } from "../runtime/timers.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
-import type { LeaderElector } from "../state/leader-elector.ts";
 import { LinkedRollbacks } from "./linked-rollbacks.ts";
 import { findRevertObstacle, type RevertDeps, RevertPublisher } from "./revert-publisher.ts";
 
 interface Deps extends RevertDeps {
   readonly source: SourceTracker;
   readonly registry: StackRegistry;
-  readonly elector: Pick<LeaderElector, "isLeader">;
   readonly state: InheritingStateStore;
   readonly rollouts: {
     /** Newest first. */
@@ -46,7 +44,6 @@ interface Pass {
   readonly snapshot: Snapshot;
   /** Without the stack's children. */
   readonly status: StackStatus;
-  readonly isLeader: () => boolean;
 }
 
 /**
@@ -114,19 +111,17 @@ export class FailureResponder {
   }
 
   /**
-   * Acts on a failed rollout if leading. Every replica calls it after a pass with a complete plan.
+   * Acts on a failed rollout. Call it after a pass with a complete plan.
    * @throws {ClusterError}
    */
-  async onPass({ isLeader, snapshot, status }: Pass): Promise<void> {
+  async onPass({ snapshot, status }: Pass): Promise<void> {
     const { queue, setup, state } = this.#deps;
     if (setup.config.onFailure === undefined && !state.current?.content.failure) return;
     this.#actsAtMs = undefined;
     this.#linked.update(status, parseRollback(state.current?.content.rollback)?.follows);
-    if (isLeader()) {
-      if (this.#linked.hasFollowedEnded) await this.#endFollowingRollback(isLeader);
-      await this.#updateFailureAndRollback(snapshot, status, isLeader);
-      await this.#revertPublisher?.update(isLeader);
-    }
+    if (this.#linked.hasFollowedEnded) await this.#endFollowingRollback();
+    await this.#updateFailureAndRollback(snapshot, status);
+    await this.#revertPublisher?.update();
     this.#knownObstacle = this.#actsAtMs === undefined ? undefined : this.explainNoRollback(status);
     const { onFailure, revertPullRequest } = this.status;
     if (!dequal([onFailure, revertPullRequest], [status.onFailure, status.revertPullRequest])) {
@@ -160,21 +155,17 @@ export class FailureResponder {
   }
 
   /** The stack's own change was not at fault, so it may be rolled back again. Its gates hold it meanwhile. */
-  async #endFollowingRollback(isLeader: () => boolean): Promise<void> {
+  async #endFollowingRollback(): Promise<void> {
     const { queue, state } = this.#deps;
     const isWritten = await state.write(({ failure, rollback }) =>
-      isLeader() && parseRollback(rollback)?.follows !== undefined
+      parseRollback(rollback)?.follows !== undefined
         ? { rollback: "", failure: updateFailure(failure, NO_FAILURE) }
         : {},
     );
     if (isWritten) queue.requestPass();
   }
 
-  async #updateFailureAndRollback(
-    snapshot: Snapshot,
-    status: StackStatus,
-    isLeader: () => boolean,
-  ): Promise<void> {
+  async #updateFailureAndRollback(snapshot: Snapshot, status: StackStatus): Promise<void> {
     const { queue, rollouts, setup, source, state } = this.#deps;
     const { name, onFailure: { pullRequest, rollback } = {}, parent } = setup.config;
     const isEnabled = (pullRequest === true || rollback === true) && parent?.isRemoved !== true;
@@ -184,15 +175,12 @@ export class FailureResponder {
         : blameForTarget(rollouts.records, this.#linked.awaited, snapshot.desired.graph);
     if (!isEnabled || (blamed === undefined && this.#hasRecovered(snapshot, status))) {
       if (this.#storedFailure.failure === undefined) return;
-      await state.write(({ failure }) =>
-        isLeader() ? { failure: updateFailure(failure, NO_FAILURE) } : {},
-      );
+      await state.write(({ failure }) => ({ failure: updateFailure(failure, NO_FAILURE) }));
       return;
     }
     const failedRollout = this.#findFailedRollout(snapshot) ?? blamed;
     if (failedRollout === undefined || !source.isCurrent(status.revision)) return;
     const isWritten = await state.write((newest) => {
-      if (!isLeader()) return {};
       const isRolledBack = snapshot.isRollback === true || parseRollback(newest.rollback);
       // During a rollback, this obstacle is stored in advance. The status shows it only after the
       // rollback has ended.

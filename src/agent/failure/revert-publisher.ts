@@ -32,7 +32,7 @@ const STACKS_MAX = 20;
 const STORED_MAX = 100;
 
 export interface RevertDeps
-  extends Pick<PublisherContext, "setup" | "elector" | "errors" | "queue" | "source"> {
+  extends Pick<PublisherContext, "setup" | "errors" | "queue" | "source"> {
   readonly state: Pick<StateStore, "current" | "write">;
   readonly registry: LocalStacks;
 }
@@ -69,7 +69,7 @@ export class RevertPublisher {
   }
 
   /** @throws {ClusterError} */
-  async update(isLeader: () => boolean): Promise<void> {
+  async update(): Promise<void> {
     const { setup, source, state } = this.#deps;
     const { revert: stored } = parseFailure(state.current?.content.failure);
     const isEnabled = setup.config.onFailure?.pullRequest === true;
@@ -78,12 +78,12 @@ export class RevertPublisher {
     const nextRecord = isEnabled ? this.#nextRecord(stored, failedStacks) : undefined;
     if (!dequal(nextRecord, stored)) {
       // Store the branch name before the push, so that a later leader can close the pull request.
-      await state.write(({ failure }) =>
-        isLeader() ? { failure: updateFailure(failure, { revert: nextRecord }) } : {},
-      );
+      await state.write(({ failure }) => ({
+        failure: updateFailure(failure, { revert: nextRecord }),
+      }));
     }
     const pullRequest = this.#switchToPullRequest(nextRecord);
-    if (nextRecord === undefined || pullRequest === undefined || !isLeader()) return;
+    if (nextRecord === undefined || pullRequest === undefined) return;
     // `settled` holds the failed commits of earlier pull requests, which were merged or closed.
     const failuresToRevert = failedStacks.filter(
       ({ commit }) => !nextRecord.settled.includes(commit),

@@ -75,7 +75,6 @@ interface Pass {
   /** The stack's own status. */
   readonly status: StackStatus;
   readonly results: Execution["results"];
-  readonly isLeader: () => boolean;
 }
 
 /** Keeps Helm's records of a stack's release equal to what runs. A failure is only a warning. */
@@ -112,10 +111,6 @@ export class HelmRecorder {
     return retryAtMs > this.#deps.setup.ports.clock.now() ? retryAtMs : undefined;
   }
 
-  restore(): void {
-    this.reset();
-  }
-
   /** Makes the next pass read the records again, because another process may have written them. */
   reset(): void {
     this.#checked = undefined;
@@ -138,7 +133,7 @@ export class HelmRecorder {
   async onPass(pass: Pass): Promise<void> {
     const { setup, source, state } = this.#deps;
     function mayWrite(): boolean {
-      return pass.isLeader() && state.allowsWrites && source.isCurrent(pass.plan.revision);
+      return state.allowsWrites && source.isCurrent(pass.plan.revision);
     }
     if (["observe", "off"].includes(pass.snapshot.rules.mode) || !mayWrite()) return;
     // Whatever deleted an object may have deleted the records too, which no watch shows.

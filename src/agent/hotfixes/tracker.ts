@@ -38,10 +38,7 @@ type Deps = HotfixContext & {
 
 type PathsById = ReadonlyMap<string, readonly string[] | undefined>;
 
-/**
- * How long a standby replica keeps a hot-fix request from its watch, in case the leader stops before
- * storing it.
- */
+/** How long a hot-fix request from the watch is kept if it cannot be stored. */
 const PENDING_MS_MAX = 60_000;
 
 /** The delay before the next pass while a pull request waits for a Secret to be read. */
@@ -125,8 +122,8 @@ export class HotfixTracker {
   }
 
   /**
-   * Updates the stored hot-fixes and their pull requests if this replica leads, and schedules a
-   * pass for the next expiry.
+   * Updates the stored hot-fixes and their pull requests, and schedules a pass for the next expiry.
+   * @param mayWrite False for a preview.
    * @param plan `undefined` if no revision is active.
    * @param withheldEdits Edits that may contain a secret. A hot-fix with such an edit proposes
    * nothing new until a later pass has checked it.
@@ -134,32 +131,32 @@ export class HotfixTracker {
    */
   async update(
     plan: Plan | undefined,
-    isLeader: () => boolean,
+    mayWrite: boolean,
     withheldEdits?: ReadonlySet<PlannedDrift>,
   ): Promise<void> {
     const { queue, state } = this.#deps;
     const clock = this.#hotfixClock();
-    this.#leadingSinceMs = isLeader() ? clock.leadingSinceMs : undefined;
+    this.#leadingSinceMs = clock.leadingSinceMs;
     for (const { hotfixRequest } of plan?.active ?? []) {
       if (hotfixRequest !== undefined) this.#tryAddPending(hotfixRequest);
     }
     if (this.#currentHotfixes().records.length + this.#pendingRequests.size === 0) {
       return this.stop();
     }
-    if (isLeader()) {
+    if (mayWrite) {
       const committedPaths = await this.#findCommittedPaths(plan);
       const isWritten = await state.write(({ hotfixes = "" }) => {
         const next = serializeHotfixes(
           this.#advance(parseHotfixes(hotfixes), plan, committedPaths),
         );
-        return isLeader() && next !== hotfixes ? { hotfixes: next } : {};
+        return next !== hotfixes ? { hotfixes: next } : {};
       });
       if (isWritten) queue.requestPass();
     }
     const { records, requests } = this.#currentHotfixes();
     const nowMs = this.#now();
     let retryAtMs = Infinity;
-    this.pullRequests.publish(isLeader() ? records : [], (record) => {
+    this.pullRequests.publish(mayWrite ? records : [], (record) => {
       const edits = findEdits(record, plan)?.filter(
         ({ drift }) => record.committed?.paths.includes(drift.path) !== true,
       );

@@ -4,7 +4,7 @@ import { assessAgentLiveness } from "../../core/plan/inventory/agent-liveness.ts
 import { leaseRef } from "../../core/plan/inventory/state-config-map.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { pause } from "../runtime/timers.ts";
-import type { LeaseGroups } from "./lease-group.ts";
+import type { StackLeases } from "../state/stack-leases.ts";
 
 /** The longest wait for the earlier Lease, which other children may go on using indefinitely. */
 const WAIT_MS_MAX = 120_000;
@@ -13,16 +13,17 @@ const FREE_MS = 15_000;
 const POLL_MS = 2_000;
 
 /**
- * Keeps a stack on standby while another replica holds its earlier Lease. A stack's Lease changes
+ * Waits while another replica holds a stack's earlier Lease. A stack's Lease changes
  * when it becomes a child, stops being one, or moves to another family, and replicas learn of that
- * at different times. Resolves once the stack may start.
- * @returns `standbyEnded` if the stack must wait. It resolves when the wait ends or is aborted.
+ * at different times.
+ * @param onWait Called if the stack cannot start at once.
  */
 export async function yieldToEarlierLease(
   stack: Reconciler,
-  leases: Pick<LeaseGroups, "holds">,
+  leases: Pick<StackLeases, "holds">,
   signal: AbortSignal,
-): Promise<{ readonly standbyEnded?: Promise<void> }> {
+  onWait: () => void,
+): Promise<void> {
   const { config, ports } = stack.setup;
   const { clock, log } = ports;
   let lastHeldAtMs = -Infinity;
@@ -40,19 +41,17 @@ export async function yieldToEarlierLease(
     }
     return clock.now() < lastHeldAtMs + FREE_MS;
   }
-  async function resumeWhenFree(resume: () => void): Promise<void> {
-    const deadlineMs = clock.now() + WAIT_MS_MAX;
-    do {
-      await pause(clock, POLL_MS, signal);
-      if (signal.aborted) return;
-    } while (clock.now() < deadlineMs && (await mustWait()));
-    resume();
-  }
-  if (!(await mustWait())) return {};
+  if (!(await mustWait())) return;
+  onWait();
   log.info("waiting for another replica, which may run the stack under its earlier Lease", {
     stack: config.name,
   });
-  return { standbyEnded: resumeWhenFree(stack.elector.suspend()) };
+  const deadlineMs = clock.now() + WAIT_MS_MAX;
+  do {
+    await pause(clock, POLL_MS, signal);
+    // The other replica may still write it.
+    stack.state.invalidate();
+  } while (!signal.aborted && clock.now() < deadlineMs && (await mustWait()));
 }
 
 /**
@@ -62,7 +61,7 @@ export async function yieldToEarlierLease(
  */
 async function isHeldByOther(
   { setup, state }: Reconciler,
-  leases: Pick<LeaseGroups, "holds">,
+  leases: Pick<StackLeases, "holds">,
 ): Promise<boolean> {
   const { config, ports, rules, stateId } = setup;
   const { content, live } = await state.read();

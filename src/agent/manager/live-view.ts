@@ -3,8 +3,8 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import type { AgentError } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
-import { memoize } from "../../core/model/base/memoize.ts";
-import type { OutputMask } from "../../core/model/masking/output-mask.ts";
+import { memoize, once } from "../../core/model/base/memoize.ts";
+import type { Masked, OutputMask } from "../../core/model/masking/output-mask.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { linksOf } from "../../core/report/messages/forge-urls.ts";
@@ -15,6 +15,7 @@ import type {
   PassStepRecord,
 } from "../../core/report/page-document.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
+import { withVerdict } from "../../core/report/verdict/assessment.ts";
 import { describeGraph } from "../../core/rollout/graph/document.ts";
 import type { Graph } from "../../core/rollout/graph/model/edge.ts";
 import type { PassStep } from "../apply/executor.ts";
@@ -23,7 +24,6 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
 import { ObjectInspector } from "./inspection.ts";
 import { PromotionView } from "./promotion-view.ts";
 import { RepositoryView } from "./repository-view.ts";
-import { type ShownStatus, showStatus } from "./shown-status.ts";
 
 /** The stacks as of their last passes, for the status page. It is kept in memory only. */
 export interface LiveView {
@@ -32,21 +32,30 @@ export interface LiveView {
   watch(onChange: () => void): () => void;
 }
 
-/** A stack with the status of this process. Its edges and the status to show are made only when the page is read. */
-type StackView = Omit<PageStack, "edges"> & {
+/** A stack on the page. Its edges and its status are made only when the page is read. */
+type StackView = Omit<PageStack, "edges" | "status"> & {
+  readonly readStatus: () => Masked<StackStatus>;
   readonly graph?: Graph | undefined;
-  readonly shown?: ShownStatus | undefined;
+  readonly stack?: Reconciler | undefined;
 };
 
 /** The live view, and the methods that update it. */
 export interface LiveViewStore {
   readonly view: LiveView;
   get(name: string): StackView | undefined;
-  /** Sets the stacks to show. A stack whose settings changed keeps only its history of passes. */
+  statusOf(name: string): StackStatus | undefined;
+  /** Sets the stacks to show. A stack whose settings changed keeps only its passes, and a stored status. */
   setStacks(stacks: readonly StackConfig[]): void;
   showStartError(name: string, error: AgentError): void;
   /** Records the stack's current status, and the outcome of a pass if there is one. */
   update(stack: Reconciler, outcome: PassOutcome | undefined): void;
+  /** Shows a stack that this process does not run. */
+  showStored(
+    name: string,
+    stored: Pick<StackView, "load" | "readStatus" | "rollouts" | "stack">,
+  ): void;
+  /** Lets go of these stacks, or all. Their last statuses stay, but no longer say "in sync". */
+  withdraw(names?: readonly string[]): void;
 }
 
 export function openLiveViewStore(
@@ -57,8 +66,8 @@ export function openLiveViewStore(
   let views = new Map<string, StackView>();
   let configs: ReadonlyMap<string, StackConfig> = new Map();
   const inspector = new ObjectInspector();
-  const repositories = new RepositoryView();
-  const promotions = new PromotionView((name) => views.get(name)?.shown?.read());
+  const repositories = new RepositoryView((name) => views.get(name)?.stack);
+  const promotions = new PromotionView((name) => views.get(name)?.readStatus());
   const listeners = new Set<() => void>();
   const toPage = openPageMemo();
   function notify(): void {
@@ -71,7 +80,18 @@ export function openLiveViewStore(
       ...initialView(config, root, mask, agentNamespace),
       ...repositories.open(config, root),
       passes: previous?.passes ?? [],
+      ...(previous?.isStandby === true && { isStandby: true, readStatus: previous.readStatus }),
     };
+  }
+  function change(name: string, changeOf: (previous: StackView) => Partial<StackView>): void {
+    const previous = views.get(name);
+    if (previous === undefined) return;
+    views.set(name, { ...previous, ...changeOf(previous) });
+    notify();
+  }
+  function detailsOf(stack: Reconciler | undefined): Partial<StackView> {
+    const inspect = stack && ((id: string) => inspector.inspect(stack, id));
+    return { stack, inspect, graph: stack?.source.desired?.graph, load: undefined };
   }
   return {
     view: {
@@ -87,61 +107,84 @@ export function openLiveViewStore(
       },
     },
     get: (name) => views.get(name),
+    statusOf: (name) => views.get(name)?.readStatus(),
     setStacks(stacks) {
       const next = new Map(stacks.map((each) => [each.name, each]));
       views = new Map(
         stacks.map((each) => [each.name, viewOf(each, next.get(rootNameOf(each)) ?? each)]),
       );
       configs = next;
-      for (const each of [repositories, promotions]) each.setStacks(next);
+      promotions.setStacks(next);
       notify();
     },
     showStartError(name, { code, message }) {
-      const previous = views.get(name);
-      if (previous === undefined) return;
       const refusals = [{ id: "", code, message: `the stack cannot start: ${message}` }];
-      views.set(name, {
-        ...previous,
-        status: mask.apply({ ...initialStatus(configs.get(name) ?? { name }), refusals }),
-        shown: undefined,
-      });
-      notify();
+      const status = mask.apply({ ...initialStatus(configs.get(name) ?? { name }), refusals });
+      change(name, () => ({ readStatus: () => status, isStandby: false }));
     },
     update(stack, outcome) {
-      const { config } = stack.setup;
-      const previous = views.get(config.name) ?? initialView(config, config, mask, agentNamespace);
-      repositories.update(stack);
-      views.set(config.name, {
-        ...previous,
-        status: stack.status,
-        shown: showStatus(stack),
-        inspect: (id) => inspector.inspect(stack, id),
+      const status = shownStatusOf(stack);
+      change(status.name, ({ passes }) => ({
+        ...detailsOf(stack),
+        readStatus: () => status,
+        isStandby: false,
         ...(stack.state.current && {
           rollouts: stack.rollouts.historyToStore(stack.state.current.content),
         }),
-        graph: stack.source.desired?.graph,
         ...(outcome && {
           lastPassAt: new Date(outcome.startedAtMs + outcome.durationMs).toISOString(),
-          passes: recordHistory(previous.passes, outcome),
+          passes: recordHistory(passes, outcome),
         }),
-      });
-      notify();
+      }));
+    },
+    showStored(name, stored) {
+      change(name, () => ({ ...detailsOf(stored.stack), ...stored, isStandby: true }));
+    },
+    withdraw(names = [...views.keys()]) {
+      for (const name of names) {
+        change(name, ({ readStatus }) => ({
+          ...detailsOf(undefined),
+          readStatus: once(() => mask.apply(asUnconfirmed(readStatus()))),
+          isStandby: true,
+        }));
+      }
     },
   };
+}
+
+/** A status that no leader keeps current at present. */
+export function asUnconfirmed(status: StackStatus): StackStatus {
+  return status.inSync ? withVerdict({ ...status, reconciling: true }, false) : status;
+}
+
+/** After a restart, a child is at its parent's tip, but keeps its stored commit if nothing else differs. */
+function shownStatusOf({ setup, state, status }: Reconciler): Masked<StackStatus> {
+  const revision = state.current?.content.revision ?? "";
+  const isKept =
+    setup.config.parent?.sharesCommit === true &&
+    status.inSync &&
+    ![status.revision, ""].includes(revision);
+  return isKept ? setup.mask.apply(setup.workingSet.call(atCommit, status, revision)) : status;
+}
+
+function atCommit(status: StackStatus, revision: string): StackStatus {
+  return { ...status, revision, tip: revision };
 }
 
 /** Returns a function that keeps the page of a stack the same object until the stack changes. */
 function openPageMemo(): (view: StackView, promotion: PageStack["promotion"]) => PageStack {
   const edgesOf = memoize((graph: Graph) => describeGraph(graph).edges);
-  return memoize(({ graph, shown, ...view }: StackView, promotion: PageStack["promotion"]) => ({
-    ...view,
-    ...(shown && { status: shown.read(), isStandby: shown.isStandby }),
-    ...(promotion && { promotion }),
-    edges: graph === undefined ? [] : edgesOf(graph),
-  }));
+  return memoize(
+    ({ graph, readStatus, stack: _, ...view }: StackView, promotion: PageStack["promotion"]) => ({
+      ...view,
+      status: readStatus(),
+      ...(promotion && { promotion }),
+      edges: graph === undefined ? [] : edgesOf(graph),
+    }),
+  );
 }
 
-function initialStatus({ name, parent }: Pick<StackConfig, "name" | "parent">): StackStatus {
+export function initialStatus({ name, parent }: Pick<StackConfig, "name" | "parent">): StackStatus {
   return { ...emptyStatus(name), ...(parent && { parent: parent.name }) };
 }
 
@@ -153,7 +196,7 @@ function initialView(
 ): StackView {
   const { mode, source } = config;
   return {
-    status: mask.apply(initialStatus(config)),
+    readStatus: once(() => mask.apply(initialStatus(config))),
     namespace: accessNamespaceOf(config, agentNamespace),
     forge: linksOf(config, root).forge,
     ...(config.apply.manual === true && { isManual: true }),

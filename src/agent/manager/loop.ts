@@ -2,7 +2,6 @@ import { pollScheduleOf } from "../../core/config/values/schedule.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import type { Slots } from "../../core/model/base/slots.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import type { LeasePort } from "../../ports/lease-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import type { PassOutcome } from "../reconcile/pass.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
@@ -19,8 +18,6 @@ const FIRST_FETCH_MS = 10_000;
 export interface RunOptions {
   readonly signal: AbortSignal;
   readonly schedule: SchedulePort;
-  /** `undefined` if a `LeaseGroup` renews the stack's Lease, or this process is the only writer. */
-  readonly lease: LeasePort | undefined;
   /** Limits how many stacks render and plan a new commit at once. */
   readonly slots?: Slots | undefined;
   /** Replaces `source.fetch` for a parent, whose fetches also answer its children. */
@@ -29,8 +26,6 @@ export interface RunOptions {
   readonly beforePass?: (() => Promise<void>) | undefined;
   /** Called if the first fetch is slow, and there is no stored revision to go on with. */
   readonly onSlowStart?: () => void;
-  /** Keeps the Lease when the run ends. The caller must release it after its own last write. */
-  readonly keepsLease?: boolean;
   /**
    * Called after each pass with its outcome, and without one when the status changes during a pass.
    */
@@ -45,8 +40,7 @@ export interface RunOptions {
  */
 export async function runStack(stack: Reconciler, options: RunOptions): Promise<void> {
   if (options.signal.aborted) return;
-  const { elector, queue, requests, setup, source } = stack;
-  const { lease } = options;
+  const { queue, requests, setup, source } = stack;
   const abortController = new AbortController();
   const { signal } = abortController;
   function wake(): void {
@@ -87,13 +81,9 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
     startScheduleIfNeeded();
     options.onStatus(status, outcome);
   }
-  async function renewLease(): Promise<void> {
-    if (lease !== undefined) await stack.watchdog.guard("lease", async () => elector.renew(lease));
-  }
   startScheduleIfNeeded();
   requests.enableBackground();
   try {
-    if (lease !== undefined) await renewLease();
     // Fetch before the first pass, so that an older revision is not applied.
     source.fetchTrigger.fire();
     const firstFetch = source.fetchTrigger.wait().then(fetch);
@@ -111,7 +101,6 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
       // that a promotion needs.
       options.isDone === undefined ? stack.readers.promoter?.run(signal) : undefined,
       stack.planning.external.poll(signal, () => queue.requestPass()),
-      lease && elector.runRenewLoop(renewLease, signal),
     ]);
   } finally {
     stopRun();
@@ -121,8 +110,7 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
     await requests.disableBackgroundAndDrain();
     await stack.recorder.deferredWrite;
     await stack.readers.notifier?.settle();
-    if (elector.isLeader) await flushStatus(stack);
-    if (lease !== undefined && options.keepsLease !== true) await elector.release(lease);
+    if (setup.term?.isValid === true) await flushStatus(stack);
   }
 }
 
@@ -153,7 +141,7 @@ async function awaitFirstFetch(
   let hasStoredRevision = false;
   await warnOnApiError(ports.log, config.name, async () => {
     hasStoredRevision = isDone === undefined && (await stack.source.loader.hasLastGood());
-    if (hasStoredRevision || !stack.elector.isLeader) return;
+    if (hasStoredRevision) return;
     if (!(await stack.markStoredStatusOutdated())) return;
     onStatus(stack.status);
     await stack.recorder.flush();

@@ -3,10 +3,8 @@ import { declaresChildren } from "../../core/config/children/tree.ts";
 import { pollScheduleOf } from "../../core/config/values/schedule.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { emptyStatus } from "../../core/report/status/empty-status.ts";
-import { healthOfStatus } from "../../core/report/status/health.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
-import type { StackHealth } from "../../ports/metrics-port.ts";
+import type { LogPort } from "../../ports/log-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import type { ParentFeed } from "../children/parent-feed.ts";
 import type { PreviewPublisher } from "../previews/publisher.ts";
@@ -14,11 +12,12 @@ import type { PassOutcome } from "../reconcile/pass.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { pause } from "../runtime/timers.ts";
+import { Trigger } from "../runtime/trigger.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
+import type { LeaseClaim, StackLeases } from "../state/stack-leases.ts";
 import { letChildrenGoFirst } from "./children-first.ts";
 import { yieldToEarlierLease } from "./earlier-lease.ts";
 import type { KeptWatches } from "./kept-watches.ts";
-import type { LeaseClaim, LeaseGroups } from "./lease-group.ts";
 import { runStack } from "./loop.ts";
 import type { WebhookRouter } from "./webhooks.ts";
 
@@ -33,12 +32,15 @@ export interface RunnableStack {
 
 export interface ManagedStackDeps {
   readonly clock: ClockPort;
-  readonly leases: LeaseGroups;
+  readonly log: LogPort;
+  readonly leases: StackLeases;
   readonly keptWatches: KeptWatches;
   readonly schedule: SchedulePort;
   readonly registry: StackRegistry;
-  readonly webhooks: WebhookRouter;
-  /** @throws {AgentError} */
+  readonly webhooks?: WebhookRouter;
+  /** Shows a top-level stack that waits for its Leases, until the signal aborts. @throws {AgentError} */
+  readonly standBy?: (config: StackConfig, claim: LeaseClaim, signal: AbortSignal) => Promise<void>;
+  /** Opens a stack for the term of `leases`. @throws {AgentError} */
   readonly open: (config: StackConfig) => Promise<RunnableStack>;
   /** Called after each pass with its outcome, and without one when the status changes during a pass. */
   readonly onStatus: (stack: Reconciler, status: StackStatus, outcome?: PassOutcome) => void;
@@ -55,6 +57,7 @@ export class ManagedStack {
   readonly config: StackConfig;
   readonly #deps: ManagedStackDeps;
   readonly #abortController = new AbortController();
+  readonly #passesEnded = new Trigger();
   #reconciler: Reconciler | undefined;
   #isRestarting = false;
   /**
@@ -62,32 +65,16 @@ export class ManagedStack {
    * settings stops. Otherwise a replica with the old settings could take it in between.
    */
   #leaseClaim: LeaseClaim | undefined;
-  /** The last commit of another leader that caused a fetch. */
-  #followedCommit = "";
 
   constructor(config: StackConfig, deps: ManagedStackDeps) {
     this.config = config;
     this.#deps = deps;
-    this.#leaseClaim = deps.leases.claim(config);
+    this.#leaseClaim = deps.leases.claimFor(config);
   }
 
   /** `undefined` until the stack has started. */
   get reconciler(): Reconciler | undefined {
     return this.#reconciler;
-  }
-
-  get health(): StackHealth {
-    return (
-      (this.#reconciler &&
-        this.#deps.registry.children.healthOf(this.config, this.#reconciler)) ?? {
-        ...healthOfStatus(emptyStatus(this.config.name)),
-        isLeader: false,
-        isCommitRejected: false,
-        isFetchFailing: false,
-        fetchedAtMs: undefined,
-        passEndedAtMs: undefined,
-      }
-    );
   }
 
   /** Waits for `mayStart`, then runs the stack until `stop`. Resolves after its last write. */
@@ -97,8 +84,14 @@ export class ManagedStack {
       const opened = await this.#open();
       if (opened !== undefined) await this.#run(opened);
     } finally {
-      await this.#leaveLease();
+      this.#passesEnded.fire();
+      this.#leaveLease();
     }
+  }
+
+  /** Resolves once the stack has stopped, and only its publishers may still write. */
+  async waitForLastPass(): Promise<void> {
+    await this.#passesEnded.wait();
   }
 
   /** Ends the run after the current pass. */
@@ -113,21 +106,23 @@ export class ManagedStack {
     const { signal } = this.#abortController;
     for (let count = 1; !signal.aborted; count += 1) {
       const result = await this.#tryOpen();
-      if (!signal.aborted) registry.setInTransition(this.config.name, false);
+      this.#setInTransition(false);
       if (!(result instanceof AgentError)) return result;
       if (!signal.aborted) {
         onStartError(this.config, result);
         registry.children.onStatus(this.config);
       }
-      await this.#leaveLease();
+      this.#leaveLease();
       await pause(clock, nextAttemptAtMs(START_BACKOFF, { atMs: 0, count }), signal);
     }
     return undefined;
   }
 
-  async #tryOpen(): Promise<OpenStack | AgentError> {
+  async #tryOpen(): Promise<OpenStack | AgentError | undefined> {
     let opened: RunnableStack | undefined;
     try {
+      await this.#waitForLeases();
+      if (this.#abortController.signal.aborted || this.#deps.leases.hasEnded) return undefined;
       opened = await this.#deps.open(this.config);
       return { stack: opened.stack, previews: opened.openPreviews?.() };
     } catch (error) {
@@ -137,25 +132,46 @@ export class ManagedStack {
     }
   }
 
+  async #waitForLeases(): Promise<void> {
+    const { leases, log, standBy } = this.#deps;
+    const { signal } = this.#abortController;
+    const claim = (this.#leaseClaim ??= leases.claimFor(this.config));
+    await leases.waitUntil(() => claim.isGranted || claim.leases.every(isPolled), signal);
+    if (claim.isGranted || signal.aborted || leases.hasEnded) return;
+    // Meanwhile the other stacks read this one from Git and its state, like that of another agent.
+    this.#setInTransition(false);
+    const granted = new AbortController();
+    const wait = leases.waitUntil(() => claim.isGranted, signal).finally(() => granted.abort());
+    if (this.config.parent === undefined) await standBy?.(this.config, claim, granted.signal);
+    await wait;
+    if (!claim.isGranted) return;
+    this.#setInTransition(true);
+    log.info("acquired the stack's Lease; this agent is now the leader", {
+      stack: this.config.name,
+    });
+  }
+
+  #setInTransition(isInTransition: boolean): void {
+    if (this.#abortController.signal.aborted) return;
+    this.#deps.registry.setInTransition(this.config.name, isInTransition);
+  }
+
   async #run({ stack, previews }: OpenStack): Promise<void> {
     const { clock, keptWatches, leases, onStatus, registry, schedule, webhooks } = this.#deps;
     this.#reconciler = stack;
-    this.#leaseClaim ??= leases.claim(this.config);
+    if (this.#leaseClaim) this.#leaseClaim.isUnneeded = () => stack.state.isReleased;
     const { signal } = this.#abortController;
-    if (signal.aborted) stack.elector.stepDown();
-    const firstLeaseAttempt = signal.aborted ? undefined : this.#leaseClaim.join(stack);
     const stopPreviews = previews?.start(schedule);
     const asParent = declaresChildren(this.config) ? this.#serveChildren(stack) : undefined;
     const { name, parent } = this.config;
     const slots = parent && registry.children.sharedPassSlots(clock);
     const removeRoute = stack.followsParent
       ? undefined
-      : webhooks.add(stack, () => previews?.refresh());
+      : webhooks?.add(stack, () => previews?.refresh());
     try {
-      await firstLeaseAttempt;
-      // If the stack's Lease has changed, stay on standby while another replica holds the old one.
-      const { standbyEnded } = await yieldToEarlierLease(stack, leases, signal);
-      const run = runStack(stack, {
+      await yieldToEarlierLease(stack, leases, signal, () => this.#setInTransition(true));
+      this.#setInTransition(false);
+      await runStack(stack, {
         signal,
         schedule,
         fetch: asParent?.fetch,
@@ -164,11 +180,9 @@ export class ManagedStack {
         onSlowStart: () => {
           if (!signal.aborted) registry.children.onSlowStart(stack.setup);
         },
-        lease: undefined,
         slots,
         onStatus: (status, outcome) => {
           onStatus(stack, status, outcome);
-          this.#followLeader(stack);
           if (stack.cache.version > 0) keptWatches.release(status.name);
           // Tell the parent mid-pass, so that it is not shown as in sync while this child is not.
           if (outcome === undefined) registry.children.onStatus(stack.setup.config);
@@ -178,11 +192,10 @@ export class ManagedStack {
           previews?.onPassEnded();
         },
       });
-      await Promise.all([run, standbyEnded]);
     } finally {
       removeRoute?.();
-      // Leave the Lease first: stopping the publishers may outlast the pod's grace period.
-      await this.#leaveLease();
+      this.#passesEnded.fire();
+      if (leases.lost.aborted) stack.readers.notifier?.endUnstoredOutage();
       await asParent?.stop();
       await stopPreviews?.();
       if (this.#isRestarting && stack.ownStatus.inSync) {
@@ -190,15 +203,6 @@ export class ManagedStack {
       }
       await stack.close();
     }
-  }
-
-  /** A standby fetches as soon as the leader records a new commit, so that both show the same manifests and edges. */
-  #followLeader({ elector, followsParent, source, state, status }: Reconciler): void {
-    const commit = state.current?.content.revision ?? "";
-    const isKnown = ["", source.tip, status.revision, this.#followedCommit].includes(commit);
-    if (isKnown || followsParent || elector.otherHolder === undefined) return;
-    this.#followedCommit = commit;
-    source.fetchTrigger.fire();
   }
 
   /** Starts what a parent does for its children besides its passes. */
@@ -226,9 +230,12 @@ export class ManagedStack {
     };
   }
 
-  async #leaveLease(): Promise<void> {
-    const claim = this.#leaseClaim;
+  #leaveLease(): void {
+    if (this.#leaseClaim !== undefined) this.#deps.leases.leave(this.#leaseClaim);
     this.#leaseClaim = undefined;
-    await claim?.leave();
   }
+}
+
+function isPolled({ error, isHeld, otherHolder }: LeaseClaim["leases"][number]): boolean {
+  return isHeld || (error ?? otherHolder) !== undefined;
 }

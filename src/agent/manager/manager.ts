@@ -2,40 +2,48 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
 import type { OutputMask } from "../../core/model/masking/output-mask.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
-import type { LogPort } from "../../ports/log-port.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
-import type { Reconciler } from "../reconcile/reconciler.ts";
+import type { Reconciler, StackPlace } from "../reconcile/reconciler.ts";
 import { ConfiguredStacks } from "../runtime/configured-stacks.ts";
-import { untilAborted } from "../runtime/timers.ts";
+import { untilAborted, withDeadline } from "../runtime/timers.ts";
 import { KeptWatches } from "./kept-watches.ts";
-import { LeaseGroups } from "./lease-group.ts";
-import { type LiveView, type LiveViewStore, openLiveViewStore } from "./live-view.ts";
+import type { LiveViewStore } from "./live-view.ts";
 import { ManagedStack, type ManagedStackDeps, type RunnableStack } from "./managed-stack.ts";
-import { assessStart } from "./readiness.ts";
-import { Replica } from "./replica.ts";
-import { WebhookRouter } from "./webhooks.ts";
 
 /** What all stacks of a process share. */
-export interface ManagerPorts extends Pick<ManagedStackDeps, "clock" | "registry" | "schedule"> {
+export interface ManagerPorts
+  extends Pick<ManagedStackDeps, "clock" | "log" | "registry" | "schedule"> {
   readonly lease: LeasePort;
-  readonly log: LogPort;
   readonly digest: Digest;
   readonly mask: OutputMask;
 }
 
-interface ManagerOptions extends ManagerPorts, Pick<ManagedStackDeps, "onStartError" | "onStatus"> {
-  readonly clusterName: string;
-  readonly agentNamespace: string;
+export interface ManagerCallbacks extends Pick<ManagedStackDeps, "onStartError" | "onStatus"> {
   /** Called at each update of the stacks, before any starts or stops. `changes` may be empty. */
   readonly onChanges?: (changes: StackChanges) => void;
-  /** Stops all stacks. */
-  readonly signal: AbortSignal;
-  /** Opens a stack, which looks up the other stacks in `stacks`. @throws {AgentError} */
-  readonly open: (config: StackConfig, stacks: ConfiguredStacks) => Promise<RunnableStack>;
+  /** @throws {AgentError} */
+  readonly open: (config: StackConfig, place: StackPlace) => Promise<RunnableStack>;
   /** Calls `setStacks` if the configuration has changed. See `ConfiguredStacks.refresh`. */
   readonly refresh: () => Promise<void>;
   /** Called when a changed or removed stack has made its last write. */
   readonly onStopped: (name: string) => void;
+}
+
+interface ManagerOptions
+  extends ManagerPorts,
+    ManagerCallbacks,
+    Pick<ManagedStackDeps, "leases" | "standBy" | "webhooks"> {
+  readonly agentNamespace: string;
+  /** Stops all stacks. */
+  readonly signal: AbortSignal;
+  readonly view?: Pick<LiveViewStore, "setStacks" | "showStartError" | "update">;
+}
+
+/** For an agent, whose successor waits for the Leases. */
+interface Handover {
+  /** How long the publishers may keep the Leases after the last pass. */
+  readonly publishMs: number;
+  readonly onReleased: () => Promise<void>;
 }
 
 interface StackChanges {
@@ -44,15 +52,12 @@ interface StackChanges {
   readonly removed: readonly StackConfig[];
 }
 
-/** Starts, restarts and stops stacks, without interrupting the other stacks or what they share. */
+/** Starts, restarts and stops the stacks of one term, without interrupting the other stacks or what they share. */
 export class StackManager {
-  readonly webhooks = new WebhookRouter();
   readonly #options: ManagerOptions;
   readonly #deps: ManagedStackDeps;
   /** The configured stacks and their children, including those that this process does not run. */
   readonly #allStacks: ConfiguredStacks;
-  readonly #replica: Replica;
-  readonly #liveView: LiveViewStore;
   readonly #stacks = new Map<string, ManagedStack>();
   /** The runs that have not ended, including those of changed and removed stacks. */
   readonly #runs = new Map<ManagedStack, Promise<void>>();
@@ -60,9 +65,7 @@ export class StackManager {
   readonly #writesEndedByName = new Map<string, Promise<unknown>>();
   readonly #internalError = new AbortController();
   readonly #signal: AbortSignal;
-  /** The stacks that read a repository themselves. The others get their commits from a parent. */
-  #fetchingStackNames: readonly string[] = [];
-  #wasReady = false;
+  #selectedStacks: readonly StackConfig[] = [];
   /** The arguments of the last `setStacks`. */
   #configuration: {
     readonly configs: readonly StackConfig[];
@@ -74,81 +77,61 @@ export class StackManager {
 
   constructor(options: ManagerOptions) {
     this.#options = options;
-    this.#signal = AbortSignal.any([options.signal, this.#internalError.signal]);
+    this.#signal = AbortSignal.any([
+      options.signal,
+      options.leases.lost,
+      this.#internalError.signal,
+    ]);
     this.#allStacks = new ConfiguredStacks([], options.refresh);
-    this.#liveView = openLiveViewStore(options.clusterName, options.mask, options.agentNamespace);
-    this.#replica = new Replica({
-      ...options,
-      countReadableSources: () =>
-        this.#fetchingStackNames
-          .flatMap((name) => this.#stacks.get(name)?.reconciler ?? [])
-          .filter(({ errors, source }) => source.desired !== undefined && !errors.has("source"))
-          .length,
-      onPeerWebhook: () => {
-        for (const { source, followsParent } of this.#reconcilers) {
-          if (!followsParent) source.fetchTrigger.fire();
-        }
-        this.webhooks.refreshPreviews();
-      },
-      onInternalError: (error) => this.#internalError.abort(error),
-    });
-    options.registry.children.onChange = () => this.#update();
-    this.webhooks.onAccepted = () => this.#replica.relayWebhook();
-    options.registry.relayFetch = this.webhooks.onAccepted;
+    const { leases, registry, view } = options;
+    const place = { stacks: this.#allStacks, registry, term: leases };
+    registry.children.onChange = () => this.#update();
+    leases.onValidityChanged = () => {
+      for (const { queue } of this.#reconcilers) queue.requestPass();
+    };
     this.#deps = {
       ...options,
-      leases: new LeaseGroups({
-        ...options,
-        balancerOf: (name) => this.#replica.balancerOf(name),
-        onInternalError: (error) => this.#internalError.abort(error),
-      }),
       keptWatches: new KeptWatches(options.clock),
-      webhooks: this.webhooks,
-      open: async (config) => options.open(config, this.#allStacks),
+      open: async (config) => options.open(config, place),
       onStatus: (stack, status, outcome) => {
-        const isCurrent = this.#stacks.get(status.name)?.reconciler === stack;
+        const isCurrent = this.get(status.name) === stack;
         if (isCurrent && !stack.status.inSync) this.#clearAncestorsInSync(stack.setup.config);
-        if (isCurrent) this.#liveView.update(stack, outcome);
-        this.#wasReady = this.isReady;
+        if (isCurrent) view?.update(stack, outcome);
         options.onStatus(stack, status, outcome);
       },
       onStartError: (config, error) => {
-        this.#liveView.showStartError(config.name, error);
-        this.#wasReady = this.isReady;
+        view?.showStartError(config.name, error);
         options.onStartError(config, error);
       },
     };
   }
 
-  get view(): LiveView {
-    return this.#liveView.view;
+  get allStacks(): readonly StackConfig[] {
+    return this.#allStacks.current.all;
   }
 
-  get health(): readonly StackHealth[] {
-    return [...this.#stacks.values()].map(({ health }) => health);
+  /** Those that this process runs once it holds their Leases. */
+  get selectedStacks(): readonly StackConfig[] {
+    return this.#selectedStacks;
+  }
+
+  /** `undefined` until the stack has started. */
+  get(name: string): Reconciler | undefined {
+    return this.#stacks.get(name)?.reconciler;
+  }
+
+  healthOf(name: string): StackHealth | undefined {
+    const stack = this.get(name);
+    return stack && this.#options.registry.children.healthOf(stack.setup.config, stack);
   }
 
   /** Names the loops that have stopped making progress. */
   get stuckLoops(): readonly string[] {
-    const loops = [...this.#runs.keys()].flatMap(({ config, reconciler }) =>
+    return [...this.#runs.keys()].flatMap(({ config, reconciler }) =>
       (reconciler?.watchdog.stuckLoops ?? []).map(
         (loop) => `the ${loop} loop of stack ${config.name}`,
       ),
     );
-    return [...loops, ...this.#deps.leases.stuckLoops];
-  }
-
-  /**
-   * Whether each selected stack has had its first try, and one of them works. An unready pod gets
-   * no webhooks and serves no page, so a failing stack must not count against the others, and a
-   * ready agent stays ready.
-   */
-  get isReady(): boolean {
-    if (this.#wasReady) return true;
-    const states = [...this.#configuration.selected].map((name) =>
-      assessStart(this.#liveView.get(name)?.status, this.#stacks.get(name)?.reconciler),
-    );
-    return states.includes("working") && !states.includes("starting");
   }
 
   /**
@@ -160,7 +143,6 @@ export class StackManager {
    * still count for dependencies and prunes.
    */
   setStacks(configs: readonly StackConfig[], selected = configs): void {
-    this.#wasReady = this.isReady;
     this.#configuration = { configs, selected: new Set(selected.map(({ name }) => name)) };
     this.#update();
   }
@@ -192,11 +174,8 @@ export class StackManager {
       const wasStackRemoved = previous.all.some(({ name }) => current.get(name) === undefined);
       for (const stack of this.#reconcilers) stack.onStacksChanged(wasStackRemoved);
     }
-    this.#fetchingStackNames = stacksToRun
-      .filter(({ parent }) => parent?.sharesCommit !== true)
-      .map(({ name }) => name);
-    this.#replica.setStacks(stacksToRun);
-    this.#liveView.setStacks(stacksToRun);
+    this.#selectedStacks = stacksToRun;
+    this.#options.view?.setStacks(stacksToRun);
     const starting = [...changes.changed, ...changes.added];
     for (const config of starting) this.#start(config);
     for (const config of starting) this.#clearAncestorsInSync(config);
@@ -208,24 +187,36 @@ export class StackManager {
    */
   #clearAncestorsInSync({ parent }: StackConfig): void {
     for (const name of parent?.lineage.toReversed() ?? []) {
-      const ancestor = this.#stacks.get(name)?.reconciler;
-      if (ancestor?.clearInSyncForChildren() === true) this.#liveView.update(ancestor, undefined);
+      const ancestor = this.get(name);
+      if (ancestor?.clearInSyncForChildren() === true)
+        this.#options.view?.update(ancestor, undefined);
     }
   }
 
-  /** Waits for the signal, and then stops all stacks. An internal error stops them too, and is thrown. */
-  async run(): Promise<void> {
-    const { registry } = this.#options;
+  /**
+   * Renews the Leases until the signal aborts or one is lost, and then stops all stacks. An internal error stops
+   * them too, and is thrown.
+   */
+  async run(handover?: Handover): Promise<void> {
+    const { clock, leases, registry } = this.#options;
+    const stopRenewing = new AbortController();
+    const renewals = leases
+      .run(stopRenewing.signal)
+      .catch((error: unknown) => this.#internalError.abort(error));
     await untilAborted(new Promise(() => undefined), this.#signal);
     for (const [name, stack] of this.#stacks) {
       registry.setInTransition(name, true);
       stack.stop();
     }
-    await Promise.all([
-      ...this.#runs.values(),
-      ...this.#writesEndedByName.values(),
-      this.#replica.leave(),
-    ]);
+    const closed = Promise.all([...this.#runs.values(), ...this.#writesEndedByName.values()]);
+    await Promise.all([...this.#runs.keys()].map(async (each) => each.waitForLastPass()));
+    const limit = handover && { timeoutMs: handover.publishMs, signal: leases.lost };
+    await (limit ? withDeadline(clock, limit, async () => closed) : closed);
+    stopRenewing.abort();
+    await renewals;
+    await leases.release();
+    await handover?.onReleased();
+    await closed;
     for (const name of this.#stacks.keys()) registry.setInTransition(name, false);
     registry.children.close();
     this.#deps.keptWatches.releaseAll();
@@ -255,7 +246,7 @@ export class StackManager {
     this.#options.registry.setInTransition(config.name, true);
     this.#stacks.set(config.name, stack);
     const run = stack
-      .run(Promise.all([...earlierWritesEnded, this.#replica.joined]))
+      .run(Promise.all(earlierWritesEnded))
       .catch((error: unknown) => this.#internalError.abort(error))
       .finally(() => this.#runs.delete(stack));
     this.#runs.set(stack, run);

@@ -15,7 +15,6 @@ export class PromotionView {
   >();
   #promoters: ReadonlyMap<string, string> = new Map();
 
-  /** @param statusOf The status that the page shows, which on a standby is the leader's. */
   constructor(statusOf: (name: string) => StackStatus | undefined) {
     this.#statusOf = statusOf;
   }

@@ -1,94 +1,272 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import {
-  groupLeaseNamesOf,
-  isGroupLeaseName,
-  leaseNameOf,
-} from "../../core/config/children/lease-name.ts";
-import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
-import type { Digest } from "../../core/model/base/digest.ts";
-import { StackBalancer } from "./balancer.ts";
-import { Membership, type MembershipOptions } from "./membership.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { explainStandby } from "../../core/report/messages/stack-state.ts";
+import { healthOfStatus } from "../../core/report/status/health.ts";
+import type { StackHealth } from "../../ports/metrics-port.ts";
+import type { Reconciler } from "../reconcile/reconciler.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import { StackRegistry } from "../stacks/registry.ts";
+import { StackLeases } from "../state/stack-leases.ts";
+import { Election } from "./election.ts";
+import { type LiveView, type LiveViewStore, openLiveViewStore } from "./live-view.ts";
+import { type ManagerCallbacks, type ManagerPorts, StackManager } from "./manager.ts";
+import { hasReadSource, Standby } from "./standby/standby.ts";
+import { WebhookRouter } from "./webhooks.ts";
 
-interface ReplicaOptions extends Omit<MembershipOptions, "findGroup"> {
-  readonly digest: Digest;
-  readonly onInternalError: (error: unknown) => void;
+/** How long a leader that stops waits for its reports to be pushed. The next one finds the rest in the state. */
+const PUBLISH_MS = 3_000;
+
+interface ReplicaOptions extends Omit<ManagerPorts, "registry">, ManagerCallbacks {
+  readonly clusterName: string;
+  readonly agentNamespace: string;
+  readonly signal: AbortSignal;
+  /** Called when another process turns out to lead a top-level stack. */
+  readonly onStandby?: (status: StackStatus, holder: string) => void;
+}
+
+/** What a replica builds for one term, and drops when that ends. */
+interface Run {
+  readonly manager: StackManager;
+  readonly leases: StackLeases;
+  readonly registry: StackRegistry;
+  readonly deposed: AbortController;
 }
 
 /**
- * Represents this process among the replicas that run the same stacks. It sends heartbeats only
- * while there are several Leases, because a single one needs no balancing.
+ * One process of an agent. It runs all stacks if it is elected and holds their Leases, and otherwise shows what
+ * the leader stores.
  */
 export class Replica {
-  readonly #stackBalancer: StackBalancer;
-  /**
-   * Balances the Leases that groups of child stacks share. They have their own balancer, because
-   * otherwise one replica could lead only a parent while another leads all its children.
-   */
-  readonly #childGroupBalancer: StackBalancer;
+  readonly webhooks: WebhookRouter;
   readonly #options: ReplicaOptions;
-  readonly #membership: Membership;
-  #stackSetDigest = "";
-  /** Set while heartbeats are sent. */
-  #heartbeatAbortController: AbortController | undefined;
-  #joined = Promise.resolve();
-  #heartbeatsEnded = Promise.resolve();
+  readonly #view: LiveViewStore;
+  readonly #election: Election;
+  readonly #standby: Standby;
+  readonly #internalError = new AbortController();
+  #run: Run;
+  #configs: readonly StackConfig[] = [];
+  #selected: readonly StackConfig[] = [];
+  #isConfigRejected = false;
+  #wasReady = false;
 
   constructor(options: ReplicaOptions) {
+    const { agentNamespace, clusterName, clock, log, mask } = options;
     this.#options = options;
-    this.#membership = new Membership({ ...options, findGroup: () => this.#stackSetDigest });
-    this.#stackBalancer = new StackBalancer(this.#membership, options.clock);
-    this.#childGroupBalancer = new StackBalancer(this.#membership, options.clock);
+    this.#view = openLiveViewStore(clusterName, mask, agentNamespace);
+    this.#election = new Election(options, {
+      isReady: () => this.isReady,
+      countFailing: () => this.#selected.filter(({ name }) => this.#isFailing(name)).length,
+      countUnreadable: async () => this.#countUnreadable(),
+      onElected: () => this.#run.leases.pollNow(),
+      onDeposed: () => this.#run.deposed.abort(),
+      onRelayedWebhook: () => this.webhooks.triggerAll(),
+    });
+    this.#standby = new Standby({
+      clock,
+      view: this.#view,
+      election: this.#election,
+      open: async (config, stacks) =>
+        (await options.open(config, { stacks, registry: new StackRegistry() })).stack,
+      onChildrenChanged: () => this.#listStacks(),
+      onHolder: ({ name }, holder) => {
+        log.info(explainStandby(), { stack: name, holder });
+        const status = this.statusOf(name);
+        if (status !== undefined) options.onStandby?.(status, holder);
+      },
+      onInternalError: (error) => this.#internalError.abort(error),
+    });
+    this.webhooks = new WebhookRouter({
+      listOthers: () => this.#standby.fetchingStacks,
+      relay: () => this.relayFetch(),
+    });
+    this.#run = this.#prepareRun();
+  }
+
+  get view(): LiveView {
+    return this.#view.view;
+  }
+
+  /** The stacks that this replica runs. A standby has none. */
+  get running(): StackRegistry {
+    return this.#run.registry;
+  }
+
+  /** The configured stacks and their descendants, wherever they run. */
+  get stacks(): readonly StackConfig[] {
+    return this.#withStoredChildren(this.#run.manager.allStacks);
+  }
+
+  get health(): readonly StackHealth[] {
+    const { manager } = this.#run;
+    return this.#withStoredChildren(manager.selectedStacks).flatMap(({ name }) => {
+      const health = manager.healthOf(name);
+      const status = health ? undefined : this.statusOf(name);
+      return health ?? (status ? { ...healthOfStatus(status), ...NOT_RUNNING } : []);
+    });
+  }
+
+  /** Names the loops that have stopped making progress. */
+  get stuckLoops(): readonly string[] {
+    const { leases, manager } = this.#run;
+    return [...manager.stuckLoops, ...leases.watchdog.stuckLoops.map(() => "the lease loop")];
   }
 
   /**
-   * Resolves after the first attempt at a heartbeat, which discovers the other replicas. Stacks
-   * wait for it, so that this replica takes no more than its share of Leases.
+   * Whether each selected stack has had its first try, and one of them works. An unready pod gets
+   * no webhooks and serves no page, so a failing stack must not count against the others, and a
+   * ready agent stays ready.
    */
-  get joined(): Promise<void> {
-    return this.#joined;
+  get isReady(): boolean {
+    if (this.#wasReady) return true;
+    const states = this.#selected.map(({ name }) => this.#assessStart(name));
+    this.#wasReady = states.includes("working") && !states.includes("starting");
+    return this.#wasReady;
   }
 
-  balancerOf(leaseName: string): StackBalancer {
-    return isGroupLeaseName(leaseName) ? this.#childGroupBalancer : this.#stackBalancer;
+  /** The status that the page shows. */
+  statusOf(name: string): StackStatus | undefined {
+    return this.#view.statusOf(name);
   }
 
-  /**
-   * Sets the stacks to balance. Replicas are peers if they run the same top-level stacks. Children
-   * are not compared, because replicas discover them at different times.
-   */
-  setStacks(stacks: readonly StackConfig[]): void {
-    const configured = stacks.filter(({ parent }) => parent === undefined);
-    const names = configured.map(({ name }) => name);
-    const rootsWithChildren = new Set(
-      stacks.filter((each) => each.parent !== undefined || declaresChildren(each)).map(rootNameOf),
+  /** For opening a stack as a command does. `undefined` while it starts. */
+  setupOf(name: string): StackSetup | undefined {
+    return this.running.get(name)?.setup ?? this.#standby.setupOf(name);
+  }
+
+  /** The revision that a stack runs. A standby reads the stored one. */
+  async readDesired(name: string): Promise<Reconciler["source"]["desired"]> {
+    return (this.running.get(name) ?? (await this.#standby.load(name, "revision")))?.source.desired;
+  }
+
+  /** Makes the leader fetch, if that is another replica. */
+  relayFetch(): void {
+    this.#election.relayWebhook();
+  }
+
+  /** See `StackManager.setStacks`. */
+  setStacks(configs: readonly StackConfig[], selected = configs): void {
+    this.#wasReady = this.isReady;
+    [this.#configs, this.#selected] = [configs, selected];
+    this.#election.setStacks(selected.map(({ name }) => name));
+    this.#run.manager.setStacks(configs, selected);
+  }
+
+  setConfigRejected(isRejected: boolean): void {
+    this.#isConfigRejected = isRejected;
+    this.#run.manager.setConfigRejected(isRejected);
+  }
+
+  /** Runs until the signal aborts. An internal error stops all stacks too, and is thrown. */
+  async run(): Promise<void> {
+    const { log, signal } = this.#options;
+    for (;;) {
+      await this.#runTerm(this.#run);
+      this.#internalError.signal.throwIfAborted();
+      if (signal.aborted) return;
+      log.info("this agent is no longer the leader, and has stopped its stacks");
+      this.#run = this.#prepareRun();
+      this.setStacks(this.#configs, this.#selected);
+      this.setConfigRejected(this.#isConfigRejected);
+    }
+  }
+
+  async #runTerm({ manager }: Run): Promise<void> {
+    const stop = new AbortController();
+    const election = this.#election
+      .run(stop.signal)
+      .catch((error: unknown) => this.#internalError.abort(error));
+    await manager.run({
+      publishMs: PUBLISH_MS,
+      onReleased: async () => {
+        stop.abort();
+        await election;
+        await this.#election.resign();
+      },
+    });
+  }
+
+  #prepareRun(): Run {
+    const options = this.#options;
+    const [registry, deposed] = [new StackRegistry(), new AbortController()];
+    const leases = new StackLeases({ ...options, election: this.#election });
+    const end = AbortSignal.any([deposed.signal, leases.lost]);
+    end.addEventListener("abort", () => this.#view.withdraw(), { once: true });
+    const manager = new StackManager({
+      ...options,
+      registry,
+      leases,
+      webhooks: this.webhooks,
+      signal: AbortSignal.any([options.signal, end, this.#internalError.signal]),
+      standBy: async (...wait) => this.#standby.show(...wait),
+      view: {
+        setStacks: () => this.#listStacks(),
+        update: (stack, outcome) => {
+          if (end.aborted) return;
+          this.#view.update(stack, outcome);
+          if (outcome && this.#standby.forgetChildren(stack.setup.config.name)) this.#listStacks();
+          this.#wasReady = this.isReady;
+        },
+        showStartError: (name, error) => this.#view.showStartError(name, error),
+      },
+    });
+    return { manager, leases, registry, deposed };
+  }
+
+  #listStacks(): void {
+    this.#standby.setStacks(this.stacks);
+    this.#view.setStacks(this.#withStoredChildren(this.#run.manager.selectedStacks));
+  }
+
+  #withStoredChildren(stacks: readonly StackConfig[]): readonly StackConfig[] {
+    const { children } = this.#standby;
+    if (children.length === 0) return stacks;
+    const names = new Set(stacks.map(({ name }) => name));
+    const others = children.filter(
+      ({ name, parent }) => !names.has(name) && names.has(parent?.lineage[0] ?? ""),
     );
-    this.#stackSetDigest = this.#options.digest(names.toSorted().join(" ")).slice(0, 16);
-    this.#stackBalancer.setLeases(configured.map(leaseNameOf));
-    this.#childGroupBalancer.setLeases([...rootsWithChildren].flatMap(groupLeaseNamesOf));
-    if (names.length > 1 || rootsWithChildren.size > 0) {
-      this.#heartbeatAbortController ??= this.#join();
-    } else void this.leave();
+    return [...stacks, ...others];
   }
 
-  relayWebhook(): void {
-    this.#membership.relayWebhook();
+  #assessStart(name: string): "starting" | "failing" | "working" {
+    // A standby's source may hang, which must not count against its other stacks.
+    const isWorking = this.#standby.isWorking(name);
+    if (isWorking !== undefined) return isWorking ? "working" : "failing";
+    const status = this.#view.get(name)?.isStandby === true ? undefined : this.statusOf(name);
+    if (status === undefined) return "starting";
+    if (status.tip === "" && status.revision === "") {
+      return status.refusals.length > 0 ? "failing" : "starting";
+    }
+    const stack = this.#run.manager.get(name);
+    if (stack === undefined || stack.errors.has("cluster")) return "failing";
+    // Only the leader can work with a stored revision.
+    return hasReadSource(stack) || stack.source.active !== undefined ? "working" : "failing";
   }
 
-  async leave(): Promise<void> {
-    this.#heartbeatAbortController?.abort();
-    this.#heartbeatAbortController = undefined;
-    await this.#heartbeatsEnded;
+  #isFailing(name: string): boolean {
+    return (
+      this.#run.manager.get(name)?.errors.has("source") ?? this.#assessStart(name) === "failing"
+    );
   }
 
-  #join(): AbortController {
-    const { onInternalError } = this.#options;
-    const abortController = new AbortController();
-    this.#joined = this.#heartbeatsEnded
-      .then(async () => this.#membership.sendHeartbeat())
-      .catch(onInternalError);
-    this.#heartbeatsEnded = this.#joined
-      .then(async () => this.#membership.run(abortController.signal))
-      .catch(onInternalError);
-    return abortController;
+  async #countUnreadable(): Promise<number> {
+    const results = await Promise.all(
+      this.#selected.map(async ({ name }) => {
+        const stack = this.#run.manager.get(name) ?? this.#standby.rootOf(name);
+        return stack?.setup.ports.source.findTip().catch((error: unknown) => {
+          if (!(error instanceof SourceError)) this.#internalError.abort(error);
+          return undefined;
+        });
+      }),
+    );
+    return results.filter((tip) => tip === undefined).length;
   }
 }
+
+const NOT_RUNNING = {
+  holdsLease: false,
+  isCommitRejected: false,
+  isFetchFailing: false,
+  fetchedAtMs: undefined,
+  passEndedAtMs: undefined,
+} as const;

@@ -39,7 +39,7 @@ interface Read<Value> {
  * and all visitors share the results. No input of a visitor reaches Git.
  */
 export class RepositoryView {
-  readonly #stacks = new Map<string, Reconciler>();
+  readonly #stacks: { get(name: string): Reconciler | undefined };
   readonly #memos = new Memos();
   /** By repository and tip. */
   readonly #histories = new LRUCache<string, Read<RecentCommits | undefined>>({
@@ -54,14 +54,8 @@ export class RepositoryView {
   /** One comparison at a time, so that the passes keep their share of the clone. */
   readonly #comparisons = pLimit(1);
 
-  setStacks(configs: ReadonlyMap<string, StackConfig>): void {
-    for (const [name, { setup }] of this.#stacks) {
-      if (configs.get(name) !== setup.config) this.#stacks.delete(name);
-    }
-  }
-
-  update(stack: Reconciler): void {
-    this.#stacks.set(stack.setup.config.name, stack);
+  constructor(stackOf: (name: string) => Reconciler | undefined) {
+    this.#stacks = { get: stackOf };
   }
 
   /** @param root The top-level stack. */

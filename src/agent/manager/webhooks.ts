@@ -13,19 +13,27 @@ const FETCH_INTERVAL_MS = 250;
  */
 const FORGE_INTERVAL_MS = 10_000;
 
+/** The stacks that another replica runs, and the way to wake it. */
+interface OtherLeader {
+  readonly listOthers: () => readonly StackConfig[];
+  readonly relay: () => void;
+}
+
 /**
  * Routes webhooks to stacks. A payload is not trusted: it only causes a throttled fetch and a
  * refresh of pull requests and previews, so a replay does no harm.
  */
 export class WebhookRouter {
-  /** Called for each webhook that concerns a stack. */
-  onAccepted: (() => void) | undefined;
+  readonly #leader: OtherLeader;
   readonly #routes = new Set<{
     readonly repository: string | undefined;
     readonly config: StackConfig;
-    readonly refreshPreviews: () => void;
     readonly triggers: readonly (() => void)[];
   }>();
+
+  constructor(leader: OtherLeader = { listOthers: () => [], relay: () => undefined }) {
+    this.#leader = leader;
+  }
 
   /** Routes webhooks to a stack. @returns a function that removes the route. */
   add(
@@ -41,7 +49,6 @@ export class WebhookRouter {
     const route = {
       repository: repositoryKey(setup.config.source.url),
       config: setup.config,
-      refreshPreviews,
       triggers: [
         refreshPreviews,
         throttle(timers[0], FETCH_INTERVAL_MS, () => source.fetchTrigger.fire()),
@@ -58,9 +65,9 @@ export class WebhookRouter {
     };
   }
 
-  /** Refreshes the previews of all stacks, after another replica received a webhook. */
-  refreshPreviews(): void {
-    for (const route of this.#routes) route.refreshPreviews();
+  /** Triggers the stacks that run here, after another replica has received a webhook. */
+  triggerAll(): void {
+    for (const { triggers } of this.#routes) for (const trigger of triggers) trigger();
   }
 
   /**
@@ -71,13 +78,17 @@ export class WebhookRouter {
   trigger(repositories: readonly string[], ref = ""): number {
     const repositoryKeys = new Set(repositories.map(repositoryKey));
     repositoryKeys.delete(undefined);
-    const routes = [...this.#routes].filter(
+    const others = this.#leader.listOthers().map((config) => ({
+      repository: repositoryKey(config.source.url),
+      config,
+      triggers: [this.#leader.relay],
+    }));
+    const routes = [...this.#routes, ...others].filter(
       ({ repository }) => repositoryKeys.size === 0 || repositoryKeys.has(repository),
     );
     const configs = routes.map(({ config }) => config);
     if (isReportRef(ref, configs)) return routes.length;
     for (const trigger of routes.flatMap(({ triggers }) => triggers)) trigger();
-    if (routes.length > 0) this.onAccepted?.();
     return routes.length;
   }
 }

@@ -32,7 +32,7 @@ export async function suspendStack(
 ): Promise<void> {
   const since = new Date(stack.setup.ports.clock.now()).toISOString();
   stack.state.invalidate();
-  await stack.state.write(() => ({
+  await stack.state.request(() => ({
     suspension: suspension === undefined ? undefined : { ...suspension, since },
   }));
 }
@@ -42,11 +42,11 @@ export async function recordAction(
   { setup, state }: Reconciler,
   action: StackAction,
 ): Promise<void> {
-  await state.write(({ actions }) => ({
+  await state.request(({ actions }) => ({
     actions: JSON.stringify([action, ...(parseActions(actions) ?? [])].slice(0, ACTIONS_MAX)),
   }));
   const { live = {} } = await state.read();
-  await setup.ports.agentCluster.recordEvent({
+  await setup.userPortsFor(setup.config).agentCluster.recordEvent({
     regarding: { ...state.ref, uid: uidOf(live) },
     type: "Normal",
     reason: "ActionRequested",
@@ -71,7 +71,7 @@ export async function confirmPrune(stack: Reconciler, revision: string): Promise
   ];
   const confirmedPrune = confirmableCommits.find((each) => each?.startsWith(revision));
   if (confirmedPrune === undefined) return false;
-  await stack.state.write(() => ({ confirmedPrune }));
+  await stack.state.request(() => ({ confirmedPrune }));
   return true;
 }
 
@@ -93,7 +93,7 @@ export async function requestSync(
   await state.read();
   if (source.tip === "" || state.suspension !== undefined) return undefined;
   const requestedSync = plannedTip ?? source.tip;
-  await state.write(() => ({
+  await state.request(() => ({
     requestedSync,
     approvedContent: contents?.slice(0, APPROVED_STACKS_MAX),
   }));
@@ -134,6 +134,6 @@ export async function confirmReset(
   if (tip === "" || !tip.startsWith(revision)) return false;
   await source.activate();
   // An invalid tip must not replace the last good revision. `lockstep sync` reports its errors.
-  if (source.desired?.revision === tip) await state.write((newest) => withRevision(newest, tip));
+  if (source.desired?.revision === tip) await state.request((newest) => withRevision(newest, tip));
   return true;
 }

@@ -26,7 +26,7 @@ export async function requestHotfix(
 ): Promise<HotfixChange> {
   let change: HotfixChange = { kind: "none" };
   state.invalidate();
-  await state.write(({ hotfixes }) => {
+  await state.request(({ hotfixes }) => {
     const stored = parseHotfixes(hotfixes);
     const next = applyHotfixRequest(stored, request, setup.ports.clock.now());
     if ("refusal" in next) {

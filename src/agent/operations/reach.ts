@@ -1,22 +1,39 @@
 import { dequal } from "dequal";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Declarations } from "../../core/config/children/declarations.ts";
-import { declaresChildren } from "../../core/config/children/tree.ts";
+import { declaresChildren, type StackTree } from "../../core/config/children/tree.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import { findRolloutBefore } from "../../core/target/inheritance.ts";
 import { readChanges } from "../children/affected-children.ts";
-import { resolveTree } from "../children/tree-walk.ts";
+import { resolveTree, type TreeWalk } from "../children/tree-walk.ts";
 import { Reconciler } from "../reconcile/reconciler.ts";
 import { StackRegistry } from "../stacks/registry.ts";
 import { NO_CHECKOUT_REASONS, StackCheckout } from "../stacks/stack-checkout.ts";
 
 const CONCURRENT_RENDERS_MAX = 4;
 
+export type Family = Pick<TreeWalk, "states" | "liveArgoOf" | "declarationsOf"> & {
+  readonly previous: StackTree;
+};
+
+/** The family as the running parents declare it. */
+export function familyOf({ children }: StackRegistry): Family {
+  return {
+    previous: children.tree,
+    states: children.nameOwners,
+    liveArgoOf: (namespace) => children.argo.knownContentOf(namespace),
+    declarationsOf: ({ name }) => children.feedOf(name).record.declarations,
+  };
+}
+
 export interface Move {
   /** Opened apart from the running stack. For a rollback, it has planned the target. */
   readonly stack: Reconciler;
-  readonly running: StackRegistry;
+  /** A standby has none. */
+  readonly running: Pick<StackRegistry, "get">;
+  /** The present tree of stacks, and what it was built from. */
+  readonly family: Family;
   /** Empty if the tip is wanted, and cannot be read. */
   readonly commit: string;
   readonly signal: AbortSignal;
@@ -36,17 +53,13 @@ interface Declared {
  */
 export async function readReach(move: Move): Promise<readonly StackConfig[] | undefined> {
   const { agentNamespace, config: top } = move.stack.setup;
-  const { children } = move.running;
-  const previous = children.tree;
+  const { previous } = move.family;
   const results = new Map<string, Declared | undefined>();
   const tree = await resolveTree(
     {
       configured: previous.stacks.filter(({ parent }) => parent === undefined),
       agentNamespace,
-      previous,
-      states: children.nameOwners,
-      liveArgoOf: (namespace) => children.argo.knownContentOf(namespace),
-      declarationsOf: ({ name }) => children.feedOf(name).record.declarations,
+      ...move.family,
       concurrency: CONCURRENT_RENDERS_MAX,
       isWanted: (each) =>
         descendsFrom(each, top.name)

@@ -24,7 +24,7 @@ export async function retryHooks(stack: Reconciler): Promise<ActionOutcome> {
 }
 
 async function requestRetry({
-  setup: { config, ports },
+  setup: { config, ports, userPortsFor },
   state,
 }: Reconciler): Promise<ActionOutcome> {
   const status = await state.readStatus();
@@ -39,7 +39,7 @@ async function requestRetry({
     return { outcome: "refused", message: "the stack is suspended; resume it first" };
   }
   const path = `/metadata/annotations/${escapePathComponent(RETRY_HOOKS_ANNOTATION)}`;
-  await ports.agentCluster.patchMetadata({
+  await userPortsFor(config).agentCluster.patchMetadata({
     ref: state.ref,
     patch: [
       { op: "add", path, value: ports.digest(content.hooks).slice(-16) },

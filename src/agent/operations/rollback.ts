@@ -29,7 +29,7 @@ export async function requestRollback(
 ): Promise<void> {
   const text = JSON.stringify(rollback);
   state.invalidate();
-  await state.write((newest) => {
+  await state.request((newest) => {
     const records = parseRollouts(newest.rollouts);
     const choice = chooseRollback({ ...request, records, current: parseRollback(newest.rollback) });
     if (choice.kind !== "chosen" || JSON.stringify(choice.rollback) !== text) {
@@ -42,7 +42,7 @@ export async function requestRollback(
 
 /** @throws {ClusterError} */
 export async function endRollback({ state }: Reconciler): Promise<void> {
-  await state.write(() => ({ rollback: "" }));
+  await state.request(() => ({ rollback: "" }));
 }
 
 type RollbackOutcome = Exclude<RollbackDocument["outcome"], "planned">;

@@ -56,7 +56,7 @@ async function readLease({ ports, stateId }: StackSetup, name: string): Promise<
  * Marks an "in sync" status as reconciling if a newer rollout has begun. The new revision is stored
  * before the rollout's first write, but the status is updated only afterwards.
  */
-function withBegunRollout(status: StackStatus, { revision }: StoredState): StackStatus {
+export function withBegunRollout(status: StackStatus, { revision }: StoredState): StackStatus {
   const hasBegun = status.inSync && ![status.revision, ""].includes(revision);
   return hasBegun ? withVerdict({ ...status, reconciling: true, tip: revision }, false) : status;
 }

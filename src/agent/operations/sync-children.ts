@@ -1,13 +1,13 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
-import type { LeasePort } from "../../ports/lease-port.ts";
 import type { RunnableStack } from "../manager/managed-stack.ts";
 import { type ManagerPorts, StackManager } from "../manager/manager.ts";
 import type { PassOutcome } from "../reconcile/pass.ts";
-import type { Reconciler } from "../reconcile/reconciler.ts";
-import type { ConfiguredStacks } from "../runtime/configured-stacks.ts";
+import type { Reconciler, StackPlace } from "../reconcile/reconciler.ts";
 import { pause } from "../runtime/timers.ts";
+import { StackLeases } from "../state/stack-leases.ts";
 
 const POLL_MS = 50;
 
@@ -19,7 +19,7 @@ interface Options extends ManagerPorts {
   /** Whether to end once each stack has had a pass at its tip, without waiting for rollouts. */
   readonly isOnePass: boolean;
   readonly deadlineMs: number;
-  readonly open: (config: StackConfig, stacks: ConfiguredStacks) => Promise<RunnableStack>;
+  readonly open: (config: StackConfig, place: StackPlace) => Promise<RunnableStack>;
   readonly onStatus: (stack: Reconciler, status: StackStatus, outcome?: PassOutcome) => void;
   readonly onStopped: (name: string) => void;
 }
@@ -37,6 +37,7 @@ interface Progress {
 export class SyncWithChildren {
   readonly #options: Options;
   readonly #manager: StackManager;
+  readonly #leases: StackLeases;
   readonly #abortController = new AbortController();
   readonly #startedStacks: StackConfig[] = [];
   readonly #progress = new Map<string, Progress>();
@@ -44,14 +45,14 @@ export class SyncWithChildren {
 
   constructor(options: Options) {
     this.#options = options;
+    this.#leases = new StackLeases(options);
     this.#manager = new StackManager({
       ...options,
-      clusterName: "",
-      lease: withoutHeartbeats(options.lease),
+      leases: this.#leases,
       signal: AbortSignal.any([options.signal, this.#abortController.signal]),
       // Previews and promotion need a long-running agent.
-      open: async (config, stacks) => ({
-        stack: (await options.open({ ...config, promote: undefined }, stacks)).stack,
+      open: async (config, place) => ({
+        stack: (await options.open({ ...config, promote: undefined }, place)).stack,
       }),
       refresh: async () => undefined,
       onChanges: ({ added, changed, removed }) => {
@@ -90,7 +91,7 @@ export class SyncWithChildren {
     this.#manager.setStacks(stacks, this.#startedStacks);
   }
 
-  /** Waits for the stacks, and stops them. @returns their statuses, each after its parent's. */
+  /** Waits for the stacks, and stops them. @returns their statuses, each after its parent's. @throws {ClusterError} */
   async finish(): Promise<readonly StackStatus[]> {
     const { clock, deadlineMs } = this.#options;
     const signal = AbortSignal.any([this.#options.signal, this.#abortController.signal]);
@@ -109,7 +110,8 @@ export class SyncWithChildren {
       return isUnfinished ? { ...status, timedOut: true } : status;
     });
     await this.close();
-    return statuses;
+    if (!this.#leases.lost.aborted) return statuses;
+    throw new ClusterError("conflict", "lost a stack's Lease and stopped writing; run sync again");
   }
 
   async close(): Promise<void> {
@@ -120,27 +122,13 @@ export class SyncWithChildren {
   #hasFinished({ config, stack, needsRequeue, startErrorStatus }: Progress): boolean {
     if (stack === undefined) return startErrorStatus !== undefined;
     const { isOnePass, registry } = this.#options;
-    const { elector, errors, status } = stack;
+    const { errors, status } = stack;
     if (!stack.isIdle) return false;
     // A child that waits for its parent is not finished if the parent has reached its tip, because
     // the parent is then about to requeue it.
     const awaitsParent = errors.get("source")?.code === "held-by-parent";
     if (awaitsParent && registry.children.feedOf(config.parent?.name ?? "").isAtTip) return false;
-    if (isOnePass) {
-      const hasReconciledTip = status.reconciling !== true && status.tip === stack.source.tip;
-      return hasReconciledTip && (elector.otherHolder === undefined || stack.hasFinished);
-    }
+    if (isOnePass) return status.reconciling !== true && status.tip === stack.source.tip;
     return needsRequeue !== true && stack.hasFinished && !stack.isWaitingForOtherStack;
   }
-}
-
-/** A one-off sync does not register as a replica, so that no agent hands stacks over to it. It has no successor. */
-function withoutHeartbeats(lease: LeasePort): LeasePort {
-  return {
-    replicaId: lease.replicaId,
-    hold: async (name, mayAcquire) => lease.hold(name, mayAcquire),
-    release: async (name) => lease.release(name, true),
-    remove: async (name) => lease.remove(name),
-    writeHeartbeats: async () => new Map(),
-  };
 }

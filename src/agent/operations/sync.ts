@@ -1,3 +1,4 @@
+import { leaseNameOf } from "../../core/config/children/lease-name.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isTipRejected, withoutReady } from "../../core/report/documents/status-predicates.ts";
@@ -11,6 +12,8 @@ import type { PassOutcome } from "../reconcile/pass.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { pause } from "../runtime/timers.ts";
 import { isStatusOfTip } from "../state/child-progress.ts";
+import { whileHolding } from "../state/stack-leases.ts";
+import type { Term } from "../state/term.ts";
 import { asksForConfirmation, ConfirmationWait } from "./confirmation-wait.ts";
 
 /** How often the status is read while another agent holds the Lease. */
@@ -39,22 +42,31 @@ export interface SyncOptions {
  * @throws {ClusterError} for an API error that affects the whole stack.
  */
 export async function syncStack(
-  stack: Reconciler,
-  callerOptions: SyncOptions,
+  waiting: Reconciler,
+  callerOptions: SyncOptions & {
+    /** Replaces the stack with one for the term. The caller closes both. */
+    readonly lead: (term: Term) => Promise<Reconciler>;
+  },
 ): Promise<StackStatus> {
-  const options = hideStaleConfirmationPrompts(stack, callerOptions);
-  const holderStatus = await waitForHolder(stack, options);
+  const holderStatus = await acquireLeaseOrWaitForAgent(waiting, callerOptions);
   if (holderStatus !== undefined) return holderStatus;
-  const finalStatus = options.isOnePass ? undefined : await syncUntilSettled(stack, options);
-  const result = await stack.elector.whileLeading(options.lease, async () => {
-    const status = finalStatus ?? (await syncOnce(stack, options));
+  const { config, ports } = waiting.setup;
+  const { lead, lease } = callerOptions;
+  const [name, deps] = [leaseNameOf(config), { ...ports, lease }];
+  const [status, isReleased] = await whileHolding(name, deps, async (term) => {
+    const stack = await lead(term);
+    const signal = AbortSignal.any([callerOptions.signal, term.lost]);
+    const options = { ...hideStaleConfirmationPrompts(stack, callerOptions), signal };
+    const result = await (options.isOnePass ? syncOnce : syncUntilSettled)(stack, options);
+    if (!result.inSync && (term.hasEnded || (options.isOnePass && !term.isValid))) {
+      const message = `stack ${config.name}: lost its Lease during the pass and stopped writing; run sync again`;
+      throw new ClusterError("conflict", message);
+    }
     await stack.flush();
-    return withLocalErrors(stack, status);
+    return [withLocalErrors(stack, result), stack.state.isReleased] as const;
   });
-  if (stack.state.isReleased) {
-    await options.lease.remove(stack.setup.stateId.name).catch(tolerate(ClusterError, "forbidden"));
-  }
-  return result;
+  if (isReleased) await lease.remove(name).catch(tolerate(ClusterError, "forbidden"));
+  return status;
 }
 
 /**
@@ -88,11 +100,7 @@ async function syncOnce(stack: Reconciler, options: SyncOptions): Promise<StackS
   const outcome = await stack.pass({ isSinglePass: true });
   const { status } = outcome;
   options.onStatus(status, outcome);
-  if (stack.elector.isLeader || status.inSync) return status;
-  throw new ClusterError(
-    "conflict",
-    `stack ${stack.setup.config.name}: lost its Lease during the pass and stopped writing; run sync again`,
-  );
+  return status;
 }
 
 async function syncUntilSettled(stack: Reconciler, options: SyncOptions): Promise<StackStatus> {
@@ -104,8 +112,6 @@ async function syncUntilSettled(stack: Reconciler, options: SyncOptions): Promis
   await runStack(stack, {
     signal,
     schedule: options.schedule,
-    lease: options.lease,
-    keepsLease: true,
     onStatus: options.onStatus,
     isDone: ({ needsRequeue }) =>
       !needsRequeue && stack.hasFinished && !stack.isWaitingForOtherStack,
@@ -132,7 +138,7 @@ async function waitForHolder(
   let holder = "";
   let firstExpiryMs = 0;
   while (holder === "" || (clock.now() < deadlineMs && !options.signal.aborted)) {
-    const request = stack.elector.acquire(options.lease);
+    const request = options.lease.hold(leaseNameOf(stack.setup.config));
     const leaseState = await withTimeout(request, deadlineMs - clock.now(), stack.setup);
     // `held` means that this process holds the Lease.
     if (leaseState.kind === "held") return undefined;
@@ -265,6 +271,7 @@ async function readNewStatus({
 
 async function startWaiting(stack: Reconciler, holder: string): Promise<void> {
   const name = stack.setup.config.name;
+  stack.unregister();
   stack.setup.ports.log.info("a running agent holds the stack's Lease; waiting for it to sync", {
     stack: name,
     holder,

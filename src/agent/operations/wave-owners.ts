@@ -36,7 +36,7 @@ async function removeOnce(
   id: ObjectId,
   isDryRun: boolean,
 ): Promise<StackDisown> {
-  const { cluster } = setup.ports;
+  const { cluster } = setup.userPortsFor(setup.config);
   const ref = { id, apiVersion: "v1" };
   const baseResult = { name: setup.config.name, id: objectKey(id), dryRun: isDryRun };
   const secretOrConfigMap = await readLive(cluster, ref);

@@ -53,7 +53,7 @@ export interface PublisherPorts extends FamilyPorts, Pick<RepositoryAccess, "key
   readonly repositories: PreviewRepositories;
 }
 
-type Stack = PreviewedStack & Pick<Reconciler, "elector" | "errors" | "hasFinished" | "isIdle">;
+type Stack = PreviewedStack & Pick<Reconciler, "errors" | "hasFinished" | "isIdle">;
 
 /** The last preview of a pull request. */
 interface PreviewRecord extends Marker {
@@ -81,7 +81,6 @@ export class PreviewPublisher {
   #stateAfterLastPass = "";
   #isRoundRequested = false;
   #isRepostDue = false;
-  #wasLeader = false;
 
   constructor(stack: Stack, ports: PublisherPorts) {
     const { clusterName, config } = stack.setup;
@@ -118,11 +117,11 @@ export class PreviewPublisher {
   };
 
   /**
-   * Requests a round if the leader, tip, revision or chart version changed, or the stack settled.
+   * Requests a round if the tip, revision or chart version changed, or the stack settled.
    */
   onPassEnded(): void {
-    const { elector, source, hasFinished } = this.#stack;
-    const state = `${elector.isLeader} ${source.tip} ${source.desired?.revision} ${this.#stack.status.chart?.version}`;
+    const { source, hasFinished } = this.#stack;
+    const state = `${source.tip} ${source.desired?.revision} ${this.#stack.status.chart?.version}`;
     // Once the stack has settled at a commit (`hasFinished` was true), later changes of health are
     // ignored, because pods are replaced all the time.
     if (
@@ -132,8 +131,6 @@ export class PreviewPublisher {
       return;
     }
     this.#stateAfterLastPass = `${state} ${hasFinished}`;
-    // Record the lost Lease now, because it may be acquired again before the next round.
-    if (!elector.isLeader) this.#wasLeader = false;
     this.#requestRound();
   }
 
@@ -174,15 +171,9 @@ export class PreviewPublisher {
 
   /** Updates the previews of the open pull requests, starting with those that have a new commit. */
   async publish(signal: AbortSignal): Promise<void> {
-    const { elector, errors, source } = this.#stack;
+    const { errors, source } = this.#stack;
     this.#isRoundRequested = false;
-    if (elector.isLeader && !this.#wasLeader) {
-      // Another leader may have written this stack's comments meanwhile.
-      this.#lastPreviews.clear();
-      this.#repository.comments.clear();
-    }
-    this.#wasLeader = elector.isLeader;
-    if (signal.aborted || !elector.isLeader || errors.has("cluster") || !this.#hasSeenTip) return;
+    if (signal.aborted || errors.has("cluster") || !this.#hasSeenTip) return;
     if (this.#hasDescendantBehindTip) return this.#requestRound();
     const { tip } = source;
     const pulls = await this.#repository.pulls.read(tip);
@@ -199,7 +190,7 @@ export class PreviewPublisher {
   async #repostStatuses(pulls: readonly OpenPullRequest[], signal: AbortSignal): Promise<void> {
     this.#isRepostDue = false;
     for (const pull of pulls) {
-      if (signal.aborted || !this.#stack.elector.isLeader) return;
+      if (signal.aborted) return;
       const record = this.#lastPreviews.get(pull.number);
       if (record?.head !== pull.headCommit || record.watchedStatus === undefined) continue;
       try {
@@ -233,7 +224,7 @@ export class PreviewPublisher {
   }
 
   async #updateAll(pulls: readonly OpenPullRequest[], signal: AbortSignal): Promise<void> {
-    const { elector, errors, source, status, hasFinished } = this.#stack;
+    const { errors, source, status, hasFinished } = this.#stack;
     const { tip } = source;
     const hasHeldObjects = status.objects.some(({ action }) => action === "hold");
     const stackState = `${hasHeldObjects} ${status.suspended !== undefined} ${status.chart?.version}${this.#windowNote}`;
@@ -246,7 +237,7 @@ export class PreviewPublisher {
     const family = new RunningFamily(this.#stack, this.#ports, this.#source);
     for (const pull of duePulls) {
       await this.#waitForIdleStack(signal);
-      if (signal.aborted || !elector.isLeader || source.tip !== tip) return;
+      if (signal.aborted || source.tip !== tip) return;
       if (this.#hasDescendantBehindTip) return this.#requestRound();
       const hasSameHead = this.#lastPreviews.get(pull.number)?.head === pull.headCommit;
       await this.#updateAndRecord(pull, { family, tip, stackState, signal });
@@ -338,7 +329,7 @@ export class PreviewPublisher {
       inputKey === undefined
         ? { review: undefined }
         : await new FamilyPreview(family, merge, impact).run(signal);
-    if (signal.aborted || !this.#stack.elector.isLeader) return {};
+    if (signal.aborted) return {};
     const result =
       preview.isTransient === true
         ? {}

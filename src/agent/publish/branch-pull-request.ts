@@ -38,7 +38,7 @@ type Goal =
       readonly build: () => Promise<Proposal | undefined>;
     };
 
-type Deps = Pick<PublisherContext, "setup" | "elector" | "errors" | "queue">;
+type Deps = Pick<PublisherContext, "setup" | "errors" | "queue">;
 
 /** Whether the stack has a forge, and its files are on the branch that pull requests target. */
 export function mayOpenPullRequests(setup: Pick<StackSetup, "config" | "ports">): boolean {
@@ -142,7 +142,6 @@ export class BranchPullRequest {
     const ports = this.#deps.setup.ports.pullRequests;
     if (goal === undefined || ports === undefined || this.#isStopped) return;
     if (!this.#isDue || this.#delivery !== undefined) return;
-    if (!this.#deps.elector.isLeader) return this.#clearError();
     this.#isDue = false;
     this.#timer.stop();
     this.#delivery = this.#deliver(ports, goal)
@@ -243,7 +242,7 @@ export class BranchPullRequest {
   }
 
   #assertMayWrite(): void {
-    if (!this.#deps.elector.isLeader || this.#isStopped) throw new AbandonedAttempt();
+    if (this.#isStopped) throw new AbandonedAttempt();
   }
 
   #handleError(error: unknown): void {
@@ -279,7 +278,7 @@ export class BranchPullRequest {
   }
 }
 
-/** Ends an attempt after the Lease was lost, or the publisher was stopped. */
+/** Ends an attempt after the publisher was stopped. */
 class AbandonedAttempt extends Error {}
 
 function isSameGoal(goal: Goal, other: Goal | undefined): boolean {

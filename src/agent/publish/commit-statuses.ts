@@ -44,7 +44,7 @@ const ROLLOUTS_MAX = 10;
 
 type Rollouts = Pick<ChildRollout, "children" | "records">;
 
-interface Context extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "errors"> {
+interface Context extends Pick<PublisherContext, "setup" | "currentStatus" | "errors"> {
   readonly rollouts: Rollouts;
 }
 
@@ -88,16 +88,11 @@ export class CommitStatusPublisher {
 
   /** Posts the next status that differs from the one on the forge. */
   onPass(): void {
-    const { elector, errors, setup } = this.#context;
+    const { errors, setup } = this.#context;
     // The forge client is in `proposals`, the ports for the drift pull request.
     const { clock, proposals } = setup.ports;
     // Post nothing during a cluster error, because the stack's status is then out of date.
-    if (
-      proposals === undefined ||
-      this.#delivery !== undefined ||
-      errors.has("cluster") ||
-      !elector.isLeader
-    ) {
+    if (proposals === undefined || this.#delivery !== undefined || errors.has("cluster")) {
       return;
     }
     this.#timer.stop();
@@ -120,7 +115,6 @@ export class CommitStatusPublisher {
    * The newest rollout's commit may also have been left as failed.
    */
   restore(stored: StackStatus | undefined, { content }: StateConfigMap): void {
-    for (const trackedCommit of this.#commits.values()) trackedCommit.postedStatus = "unknown";
     const records = stored?.children === undefined ? [] : this.#context.rollouts.records;
     const commits = [
       ...records

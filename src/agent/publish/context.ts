@@ -4,7 +4,6 @@ import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { SourceTracker } from "../source/tracker.ts";
-import type { LeaderElector } from "../state/leader-elector.ts";
 import type { StateStore } from "../state/store.ts";
 
 /**
@@ -18,7 +17,6 @@ export interface PublisherContext {
     SourceTracker,
     "tip" | "tipRevision" | "desired" | "target" | "inputs" | "privateValues"
   >;
-  readonly elector: Pick<LeaderElector, "isLeader">;
   readonly state: Pick<StateStore, "write">;
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly errors: StackErrors;

@@ -34,7 +34,6 @@ export async function recordEvents(
   setup: StackSetup,
   status: StackStatus,
   pass: Pick<PassSummary, "positions" | "drift"> & Pick<PassSummaryInput, "plan" | "previous">,
-  mayWrite: () => boolean,
 ): Promise<void> {
   const { plan, previous, drift, positions } = pass;
   if (status === previous && drift.length === 0) return;
@@ -86,7 +85,7 @@ export async function recordEvents(
       const event = { ...fields, note: setup.mask.apply(note) };
       const objectPlan = plan.objects[positions.get(id) ?? -1];
       if (objectPlan !== undefined) {
-        await recordEvent(setup, { regarding: regardingOf(objectPlan), ...event, mayWrite });
+        await recordEvent(setup, { regarding: regardingOf(objectPlan), ...event });
       }
     }),
   );

@@ -59,15 +59,11 @@ export class HistoryPublisher {
 
   /** Starts a commit if one is due, or else schedules it. */
   publish(): void {
-    const { errors, setup } = this.#context;
+    const { setup } = this.#context;
     this.#hasRecordedPass = true;
     if (this.isDelivering) return;
     const count = this.#unreportedCount;
-    if (count === 0) {
-      // Clear an earlier error, because another leader may have committed the rollouts.
-      if (this.#context.state.current !== undefined) errors.clear("history");
-      return;
-    }
+    if (count === 0) return;
     const batchAtMs = count < BATCH_MAX ? this.#committedAtMs + setup.config.reports.everyMs : 0;
     const delayMs = Math.max(batchAtMs, this.#retryAtMs) - setup.ports.clock.now();
     if (delayMs > 0) this.#timer.set(delayMs, () => this.#context.queue.requestPass());
@@ -87,8 +83,8 @@ export class HistoryPublisher {
   }
 
   get #unreportedCount(): number {
-    const { elector, rollouts, setup, state } = this.#context;
-    if (setup.config.reports.history !== true || !elector.isLeader) return 0;
+    const { rollouts, setup, state } = this.#context;
+    if (setup.config.reports.history !== true) return 0;
     return countUnreported(rollouts.records, state.current?.content.reportedRollouts);
   }
 
@@ -102,7 +98,7 @@ export class HistoryPublisher {
   }
 
   async #deliver(): Promise<void> {
-    const { elector, errors, rollouts, setup, state } = this.#context;
+    const { errors, rollouts, setup, state } = this.#context;
     const { config, ports, stacks } = setup;
     const { records } = rollouts;
     try {
@@ -114,7 +110,7 @@ export class HistoryPublisher {
         ports.log.debug("rollout history committed", { stack: config.name, commit });
       }
       const reportedRollouts = reportedRolloutsMarkerOf(records);
-      await state.write(() => (elector.isLeader ? { reportedRollouts } : {}));
+      await state.write(() => ({ reportedRollouts }));
       errors.clear("history");
     } catch (error) {
       if (!(error instanceof SourceError || error instanceof ClusterError)) throw error;

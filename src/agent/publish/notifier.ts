@@ -20,7 +20,6 @@ import { type StackView, StateChanges } from "../../core/report/notifications/st
 import { Timer } from "../runtime/timers.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
-import type { LeaderElector } from "../state/leader-elector.ts";
 import type { StateStore } from "../state/store.ts";
 import type { PublisherContext } from "./context.ts";
 import { Outbox } from "./outbox.ts";
@@ -38,7 +37,6 @@ const EVENTS_WITH_SUBJECT: readonly Notification["event"][] = [
 ];
 
 interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "queue"> {
-  readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder" | "term">;
   readonly state: Pick<StateStore, "current" | "read" | "write">;
   readonly source: Pick<SourceTracker, "inputs">;
   readonly registry: Pick<StackRegistry, "get">;
@@ -60,8 +58,7 @@ export class Notifier {
   readonly #outbox: Outbox;
   readonly #deadlineTimer: Timer;
   #notificationCount = 0;
-  /** The leadership term in which `notified` was read. */
-  #restoredTerm: number | undefined;
+  #isRestored = false;
   /**
    * Whether `onPassEnded` has reported an outage since the last `onPass`. Storing that report
    * needs the Lease and the API server, so other replicas may not know of it.
@@ -88,27 +85,17 @@ export class Notifier {
     });
   }
 
-  /**
-   * The state keys to write together with the status. Empty until `notified` has been read in this
-   * leadership term, so that the previous leader's value is not overwritten.
-   */
+  /** The state keys to write together with the status. Empty until `notified` has been read. */
   get fieldsToStore(): Pick<StoredState, "notified"> {
-    if (this.#restoredTerm !== this.#deps.elector.term) return {};
+    if (!this.#isRestored) return {};
     const { notified } = this.#stateChanges;
     const count = this.#notificationCount === 0 ? undefined : this.#notificationCount;
     return { notified: serializeNotified({ ...notified, count, outbox: this.#outbox.pending }) };
   }
 
   restore(status: StackStatus | undefined, { content }: StateConfigMap): void {
-    const { elector } = this.#deps;
-    if (!elector.isLeader) return;
     const stored = parseNotified(content.notified);
-    // After a lost connection, this process may have sent notifications that it could not store.
-    // Keep the state in memory, unless another leader has sent more.
-    const isMemoryUpToDate =
-      this.#restoredTerm !== undefined && this.#notificationCount >= (stored?.count ?? 0);
-    this.#restoredTerm = elector.term;
-    if (isMemoryUpToDate) return;
+    this.#isRestored = true;
     const { outage } = this.#stateChanges.notified;
     this.#stateChanges.restore(stored, status && this.#view(status));
     if (this.#mayHaveUnstoredOutage) {
@@ -124,9 +111,8 @@ export class Notifier {
     await this.#readRejectedTip();
     // A write conflict clears the cached state. Read it again, or a suspended stack would be reported as
     // resumed.
-    const { elector, state } = this.#deps;
+    const { state } = this.#deps;
     while (state.current === undefined) await state.read();
-    if (!elector.isLeader) return;
     this.#hasPublishedPass = true;
     this.#mayHaveUnstoredOutage = false;
     const view = this.#view();
@@ -138,27 +124,32 @@ export class Notifier {
     );
   }
 
-  /** Reports a pass that `onPass` was not called for: it threw, was incomplete, or had no Lease. */
+  /** Reports a pass that `onPass` was not called for: it threw, or was incomplete. */
   onPassEnded(): void {
-    const { currentStatus, elector, setup } = this.#deps;
+    const { currentStatus, setup } = this.#deps;
     const wasPublished = this.#hasPublishedPass;
     this.#hasPublishedPass = false;
     if (wasPublished) return;
-    if (elector.otherHolder !== undefined) return this.#yieldToOtherLeader();
     // No replica can hold the Lease while the API server is down, so a top-level stack reports the outage
     // without the Lease. A child does not.
-    if (!elector.isLeader && setup.config.parent !== undefined) return this.#deadlineTimer.stop();
+    const isChild = setup.config.parent !== undefined;
+    if (isChild && setup.term?.isValid !== true) return this.#deadlineTimer.stop();
     const status = currentStatus();
     // `refusals` are the errors in the status.
     const hasClusterError = status.refusals.some(({ service }) => service === "cluster");
-    const noLease = { id: "", code: "no-lease", message: "cannot acquire the stack's Lease" };
-    const view = this.#view(
-      elector.isLeader || hasClusterError ? status : { ...status, refusals: [noLease] },
-    );
-    const changes = this.#stateChanges.trackOutage(view);
+    const changes = this.#stateChanges.trackOutage(this.#view(status));
     this.#mayHaveUnstoredOutage ||= changes.length > 0;
     this.#send(changes);
     if (hasClusterError) this.#storeInBackground();
+  }
+
+  /** Ends an outage that was reported without the Lease, because whoever leads next does not know of it. */
+  endUnstoredOutage(): void {
+    const summary = "recovered: the cluster is reachable";
+    if (this.#mayHaveUnstoredOutage) this.#send([{ event: "recovered", summary, details: [] }]);
+    this.#mayHaveUnstoredOutage = false;
+    this.#stateChanges.restore(undefined);
+    this.#deadlineTimer.stop();
   }
 
   /** Reports an action of the leader, which no later status shows. */
@@ -176,15 +167,6 @@ export class Notifier {
   stop(): void {
     this.#deadlineTimer.stop();
     this.#outbox.stop();
-  }
-
-  #yieldToOtherLeader(): void {
-    const summary = "recovered: the cluster is reachable, and another replica leads";
-    if (this.#mayHaveUnstoredOutage) this.#send([{ event: "recovered", summary, details: [] }]);
-    this.#mayHaveUnstoredOutage = false;
-    this.#restoredTerm = undefined;
-    this.#stateChanges.restore(undefined);
-    this.#deadlineTimer.stop();
   }
 
   #view(status: StackStatus = this.#deps.currentStatus()): StackView {
@@ -259,12 +241,10 @@ export class Notifier {
   }
 
   async #write(): Promise<void> {
-    const { elector, state } = this.#deps;
+    const { state } = this.#deps;
     const { notified = this.#lastAttemptedWrite } = this.fieldsToStore;
-    if (!elector.isLeader || notified === this.#lastAttemptedWrite) return;
+    if (notified === this.#lastAttemptedWrite) return;
     this.#lastAttemptedWrite = notified;
-    await state
-      .write(() => (elector.isLeader ? this.fieldsToStore : {}))
-      .catch(tolerate(ClusterError));
+    await state.write(() => this.fieldsToStore).catch(tolerate(ClusterError));
   }
 }

@@ -5,7 +5,6 @@ import { type Notification, selectsStack } from "../../core/report/documents/not
 import { commitPageUrl } from "../../core/report/messages/forge-urls.ts";
 import type { NotificationPort } from "../../ports/notification-port.ts";
 import { pause, Timer } from "../runtime/timers.ts";
-import type { LeaderElector } from "../state/leader-elector.ts";
 import type { PublisherContext } from "./context.ts";
 
 /** How long a notification waits for a pull request to be opened, so that it can link to it. */
@@ -17,7 +16,6 @@ const PENDING_MAX = 100;
 const FAILURE_EVENTS: ReadonlySet<string> = new Set(["stalled", "blocked", "rollback"]);
 
 interface Deps extends Pick<PublisherContext, "setup" | "currentStatus"> {
-  readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder" | "term">;
   readonly pullRequests: { readonly hasProposals: boolean };
 }
 
@@ -42,8 +40,7 @@ export class Outbox {
 
   /** Takes over the notifications that an earlier leader did not deliver. The next `add` sends them. */
   replace(notifications: readonly Notification[]): void {
-    const keysBeingSent = new Set([...this.#deliveries.keys()].map(keyOf));
-    this.#unsent = notifications.filter((each) => !keysBeingSent.has(keyOf(each)));
+    this.#unsent = notifications;
   }
 
   add(notifications: readonly Notification[]): void {
@@ -64,7 +61,7 @@ export class Outbox {
 
   async settle(): Promise<void> {
     const { clock, receivers = [] } = this.#deps.setup.ports;
-    if (this.#deps.elector.isLeader) this.#sendDue(0);
+    this.#sendDue(0);
     if (this.#deliveries.size === 0) return;
     for (const each of receivers) each.flushBatch?.();
     const abortController = new AbortController();
@@ -84,15 +81,13 @@ export class Outbox {
 
   /** @param linkWaitMs How long a notification may wait for the link to its pull request. */
   #sendDue(linkWaitMs: number): void {
-    const { elector, setup } = this.#deps;
+    const { setup } = this.#deps;
     this.#timer.stop();
     for (const notification of this.#unsent) {
       const link = this.#findPullRequestLink(notification);
       const ageMs = setup.ports.clock.now() - Date.parse(notification.time ?? "");
       if (link.isExpected && link.url === undefined && ageMs >= 0 && ageMs < linkWaitMs) {
-        return this.#timer.set(linkWaitMs - ageMs, () => {
-          if (elector.isLeader) this.#sendDue(linkWaitMs);
-        });
+        return this.#timer.set(linkWaitMs - ageMs, () => this.#sendDue(linkWaitMs));
       }
       this.#unsent = this.#unsent.slice(1);
       this.#deliveries.set(notification, this.#deliver(notification, link.url));
@@ -100,16 +95,14 @@ export class Outbox {
   }
 
   async #deliver(notification: Notification, url: string | undefined): Promise<void> {
-    const { currentStatus, elector, setup } = this.#deps;
-    const { term } = elector;
+    const { currentStatus, setup } = this.#deps;
     const { approval, stack } = notification;
     const stackUrl = setup.linkTo(approval ?? stack);
     const pageUrl = stackUrl && (approval === undefined ? stackUrl : `${stackUrl}/sync`);
     const commitPage = setup.publicUrl && commitPageUrl(setup.publicUrl, notification.commit);
-    let wasLeftToNextLeader = false;
+    // The next leader finds it in the stored outbox. It does not know of an outage that ends.
     function isLeftToNextLeader(): boolean {
-      wasLeftToNextLeader = !elector.isLeader && elector.term !== term;
-      return wasLeftToNextLeader;
+      return setup.term?.hasEnded === true && notification.event !== "recovered";
     }
     // A rollback may have begun while a `stalled` notification waited for its link.
     const hasOutdatedAdvice =
@@ -121,11 +114,10 @@ export class Outbox {
       ...(commitPage && { commitPageUrl: commitPage }),
       ...(hasOutdatedAdvice && { next: `lockstep status ${setup.config.name}` }),
     };
+    if (isLeftToNextLeader()) return;
     await sendToAll(setup.ports.receivers ?? [], setup.mask.apply(message), isLeftToNextLeader);
     this.#deliveries.delete(notification);
-    // Keep the skipped notification, because this process may become the leader again.
-    if (wasLeftToNextLeader) this.#unsent = [...this.#unsent, notification];
-    else if (!this.#isStopped) this.#onDeliveryEnded();
+    if (!this.#isStopped) this.#onDeliveryEnded();
   }
 
   get #hasForge(): boolean {
@@ -162,10 +154,6 @@ function isSameHotfixMessage(a: Notification): (b: Notification) => boolean {
   return (b) =>
     a.event === "hotfix" &&
     dequal([a.event, a.object, a.summary, a.details], [b.event, b.object, b.summary, b.details]);
-}
-
-function keyOf({ time, event, summary, object }: Notification): string {
-  return JSON.stringify([time, event, summary, object]);
 }
 
 /** Sends a notification to every receiver that selects its stack. */

@@ -117,8 +117,6 @@ export class ReportPublisher {
     this.#mustMaskRestoredQueue = true;
     this.#branchMayReportDrift = !this.#isChild || text !== "";
     this.#hasUnsentEntries = this.#queue !== EMPTY_QUEUE;
-    this.#branchContent = undefined;
-    this.#retryAtMs = 0;
   }
 
   publish(drifts: readonly DriftStatus[]): void {
@@ -150,7 +148,7 @@ export class ReportPublisher {
     await this.#history.flush();
     await this.settle();
     this.stop();
-    if (!this.#context.elector.isLeader) return;
+    if (this.#context.setup.term?.isValid !== true) return;
     const decision = this.#planReport();
     if (decision.kind !== "wait" || !decision.hasChanges) return;
     this.#isFlushing = true;
@@ -302,7 +300,7 @@ export class ReportPublisher {
   }
 
   #planReport(drifts?: readonly DriftStatus[], isUrgent = this.#isFlushing): ReportDecision {
-    const { elector, setup, source } = this.#context;
+    const { setup, source } = this.#context;
     const status = this.#context.currentStatus();
     return planReport({
       location: this.#location,
@@ -311,9 +309,7 @@ export class ReportPublisher {
       queue: this.#queue,
       nowMs: setup.ports.clock.now(),
       lastCommitAtMs: this.#lastCommitAtMs,
-      // After losing the Lease, commit at once: the new leader has no record of what this pass
-      // reverted.
-      everyMs: isUrgent || !elector.isLeader ? 0 : setup.config.reports.everyMs,
+      everyMs: isUrgent ? 0 : setup.config.reports.everyMs,
       status: setup.config.reports.values
         ? source.privateValues.hideInBlockers(status)
         : this.#hideBlockerDetails(status),
@@ -331,9 +327,7 @@ export class ReportPublisher {
     this.#timer.set(delayMs, () => {
       // Clear the backoff, because a timer can fire slightly before the clock reaches its time.
       this.#retryAtMs = 0;
-      // Only the leader commits. Another leader reads the queue from the state ConfigMap.
-      if (this.#context.elector.isLeader) this.#startIfDue();
-      else this.#schedule(BACKOFF.firstMs);
+      this.#startIfDue();
     });
   }
 }

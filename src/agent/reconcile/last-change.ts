@@ -51,8 +51,8 @@ export class LastChange {
   }
 
   restore(status: StackStatus | undefined): void {
-    [this.#status, this.#checked] = [status?.lastChange, undefined];
-    [this.#own, this.#ownChecked] = [status?.lastOwnChange, undefined];
+    this.#status = status?.lastChange;
+    this.#own = status?.lastOwnChange;
   }
 
   /** Call it after each activation. */

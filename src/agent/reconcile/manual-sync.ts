@@ -23,7 +23,6 @@ interface Progress {
   readonly status: StackStatus;
   /** Whether the stack and its children will make no more progress by themselves. */
   readonly isSettled: () => boolean;
-  readonly isLeader: () => boolean;
 }
 
 /** Tracks the request that `lockstep sync` stores for a stack with `apply.manual`, and removes it when done. */
@@ -51,12 +50,12 @@ export class ManualSync {
    * @returns whether the status is outdated, as after the request was removed.
    * @throws {ClusterError}
    */
-  async onPassEnded({ status, isSettled, isLeader }: Progress): Promise<boolean> {
+  async onPassEnded({ status, isSettled }: Progress): Promise<boolean> {
     const { recorder, registry, setup, state } = this.#deps;
     if (this.isRunning) registry.children.requeueAwaitingSync(setup.config.name);
-    if (!this.isRunning || !isSettled() || !isLeader()) {
+    if (!this.isRunning || !isSettled()) {
       this.#quietEndsAtMs = undefined;
-      return isLeader() && this.#reviewContent(isLeader);
+      return this.#reviewContent();
     }
     const nowMs = setup.ports.clock.now();
     this.#quietEndsAtMs ??= nowMs + QUIET_MS;
@@ -66,9 +65,7 @@ export class ManualSync {
     // Store the status first, because `lockstep sync` prints it as soon as the request is removed.
     await recorder.flush();
     return state.write(({ requestedSync }) =>
-      isLeader() && requestedSync === commit
-        ? { requestedSync: undefined, approvedContent: undefined }
-        : {},
+      requestedSync === commit ? { requestedSync: undefined, approvedContent: undefined } : {},
     );
   }
 
@@ -77,7 +74,7 @@ export class ManualSync {
    * a commit that restores it would be applied without an approval.
    * @returns whether another pass is needed.
    */
-  async #reviewContent(isLeader: () => boolean): Promise<boolean> {
+  async #reviewContent(): Promise<boolean> {
     const { source, state } = this.#deps;
     const { approvedContent, requestedSync: commit } = state.current?.content ?? {};
     const { isRunning } = this;
@@ -85,12 +82,10 @@ export class ManualSync {
     // Read it last, because it digests every manifest of the stack.
     const { contentKey } = source;
     if (contentKey === undefined) return false;
-    // Another replica may have fetched the approved commit first.
+    // A command may have fetched the approved commit first.
     if (!isRunning && (await source.fetch())) return true;
     await state.write(({ requestedSync }) =>
-      isLeader() && requestedSync === commit
-        ? { approvedContent: isRunning ? [contentKey] : undefined }
-        : {},
+      requestedSync === commit ? { approvedContent: isRunning ? [contentKey] : undefined } : {},
     );
     return false;
   }

@@ -30,9 +30,7 @@ export interface PassOptions {
 
 /** What the steps of one pass share. */
 export interface PassRun extends Required<PassOptions> {
-  /** Whether the leadership term in which the pass began still lasts. */
-  readonly isLeader: () => boolean;
-  /** Whether it lasted until the plan was complete. */
+  /** False for a preview, and for a stack without a term or a state. */
   readonly mayWrite: boolean;
   /** The configured stacks when the pass began. */
   readonly stacks: StackSet;

@@ -21,12 +21,11 @@ export interface AppliedPass extends PlannedPass, Omit<PassSummary, "status"> {
   readonly previous: StackStatus;
   /** The present status, without the stack's children. */
   readonly status: StackStatus;
-  readonly isLeader: () => boolean;
 }
 
 /** A part that acts on what became of a stack's rollouts. It implements only what it needs. */
 interface RolloutReader<Pass = AppliedPass> {
-  /** Continues from what an earlier run or another leader stored, once per leadership term. */
+  /** Continues from what the last leader stored. It is called once, before the first pass. */
   restore?(status: StackStatus | undefined, state: StateConfigMap): void;
   /** @throws {ClusterError} */
   onPass?(pass: Pass): void | Promise<void>;
@@ -69,8 +68,7 @@ export class RolloutReaders {
     this.reports = reports;
     this.pullRequests = pullRequests;
     this.#driftReports = {
-      restore: (_, { content }) =>
-        deps.elector.isLeader ? reports.restore(content.queue) : undefined,
+      restore: (_, { content }) => reports.restore(content.queue),
       settle: async () => reports.flush(),
       stop: () => reports.stop(),
     };
@@ -97,14 +95,14 @@ export class RolloutReaders {
     for (const reader of this.#all) reader.restore?.(status, state);
   }
 
-  /** For the leader, before other readers see the status: Helm's records may reveal orphans that it lacks. */
+  /** Call it before other readers see the status: Helm's records may reveal orphans that it lacks. */
   async onApplied(pass: AppliedPass): Promise<void> {
     this.#addNeeded();
     await show(pass, [this.helmRecords]);
   }
 
   /**
-   * For the leader, before the status is stored together with what these readers have queued.
+   * Call it before the status is stored together with what these readers have queued.
    * @param pass `undefined` if there was no revision to enforce.
    */
   async onJudged(pass: AppliedPass | undefined): Promise<void> {
@@ -112,7 +110,7 @@ export class RolloutReaders {
     await show(pass, [this.#driftPullRequest, this.notifier, this.commitStatuses]);
   }
 
-  /** For every replica, after the leader has stored the pass. */
+  /** Call it after the pass is stored. */
   async onStored(pass: AppliedPass): Promise<void> {
     this.#addNeeded();
     await show(pass, [this.failures]);

@@ -26,7 +26,6 @@ import { OtherAgent } from "../stacks/other-agent.ts";
 import { OtherStacks } from "../stacks/other-stacks.ts";
 import { StackRegistry, type StackWaits } from "../stacks/registry.ts";
 import { InheritingStateStore } from "../state/inheriting-store.ts";
-import { LeaderElector } from "../state/leader-elector.ts";
 import { HealthChecks } from "./health-checks.ts";
 import { ManualSync } from "./manual-sync.ts";
 import type { PassOptions, PassOutcome, PassRun } from "./pass.ts";
@@ -44,6 +43,13 @@ const RETRY_MS = 5_000;
 /** The maximum number of times that one pass activates and plans a revision. */
 const PLANS_MAX = 4;
 
+/** Where a stack is opened. The default is the stacks of the command, and no term. */
+export interface StackPlace {
+  readonly stacks?: StackSetup["stacks"] | undefined;
+  readonly registry?: StackRegistry | undefined;
+  readonly term?: StackSetup["term"];
+}
+
 /** Components that pull request previews, tests and the simulation may replace. */
 interface Overrides {
   readonly checkOut?: typeof checkOut;
@@ -56,14 +62,16 @@ type PassResult = Omit<PassOutcome, "status" | "startedAtMs" | "durationMs"> & {
   readonly waits?: StackWaits;
 };
 
-/** Reconciles one stack: wires up the components, which own their state, and runs the passes. */
+/**
+ * Reconciles one stack: wires up the components, which own their state, and runs the passes. It lives for one
+ * term at most. Without a term, its ports cannot write, and its passes only plan.
+ */
 export class Reconciler {
   readonly setup: StackSetup;
   readonly queue = new WorkQueue();
   readonly errors: StackErrors;
   readonly watchdog: Watchdog;
   readonly requests: SlowRequests;
-  readonly elector: LeaderElector;
   readonly state: InheritingStateStore;
   readonly source: SourceTracker;
   readonly cache: ClusterCache;
@@ -81,8 +89,8 @@ export class Reconciler {
   readonly #healthChecks: HealthChecks;
   readonly #manualSync: ManualSync;
   readonly #secretCollector: PassSecretCollector;
-  /** The leadership term for which the stored state has been restored. */
-  #restoredTerm: number | undefined;
+  #isRestored = false;
+  #closing: Promise<void> | undefined;
   /** The commit at which the restored status was in sync, until this process has a result of its own. */
   #restoredInSyncAt: string | undefined;
   #passEndedAtMs: number | undefined;
@@ -100,7 +108,6 @@ export class Reconciler {
       state: this.state,
       errors: this.errors,
       queue,
-      isLeader: () => this.elector.isLeader && !this.state.isReleased,
       calendar: registry.calendar,
       secrets: registry.secrets.sharedWith(setup),
       checkOut: overrides.checkOut ?? checkOut,
@@ -111,10 +118,9 @@ export class Reconciler {
     this.otherStacks = new OtherStacks(setup, registry, async (other) =>
       planReadOnly(other, ({ status }) => status),
     );
-    this.elector = this.#createElector();
-    const { cache, elector, errors, otherStacks, requests, source, state } = this;
+    const { cache, errors, otherStacks, requests, source, state } = this;
     const currentStatus = (): StatusTracker["current"] => this.#status.current;
-    const base = { setup, registry, queue, requests, errors, elector, currentStatus };
+    const base = { setup, registry, queue, requests, errors, currentStatus };
     const announcer = new Announcer(setup, this);
     const deps = { ...base, announcer, cache, otherStacks, source, state };
     this.#dependencies = new StackDependencies(deps);
@@ -154,26 +160,6 @@ export class Reconciler {
     registry.add(setup.config.name, this);
   }
 
-  #createElector(): LeaderElector {
-    const { queue, setup, source, state } = this;
-    return new LeaderElector({
-      ...setup.ports,
-      stack: setup.config,
-      onHolderChanged: () => queue.requestPass(),
-      onReset: () => {
-        state.invalidate();
-        this.relist();
-        queue.requestPass();
-      },
-      onChange: (change) => {
-        // Another leader may have applied a newer commit and changed the stored state.
-        if (change !== "resumed") state.invalidate();
-        if (change === "acquired") source.reset(this.ownStatus);
-        queue.requestPass();
-      },
-    });
-  }
-
   get status(): StatusTracker["current"] {
     return this.#status.current;
   }
@@ -207,8 +193,7 @@ export class Reconciler {
   get health(): StackHealth {
     return {
       ...healthOfStatus(this.status),
-      // A released stack needs no Lease, and must not raise the alert for a missing leader.
-      isLeader: this.elector.isLeader || this.state.isReleased,
+      holdsLease: this.setup.term?.isValid === true,
       isCommitRejected: this.source.problems.length > 0,
       isFetchFailing: this.errors.has("source"),
       fetchedAtMs: this.source.fetchedAtMs,
@@ -231,18 +216,15 @@ export class Reconciler {
     metrics.passStarted(stack);
     this.#isInPass = true;
     this.#registry.workingSets.delete(stack);
-    if (this.elector.otherHolder !== undefined) this.errors.clearLeaderErrors();
     const { waits, ...result } = await this.watchdog
       .guard("reconcile", async () => this.#pass(options))
       .catch((error: unknown) => {
         if (!(error instanceof ClusterError)) throw error;
-        this.errors.set("cluster", error);
-        // API errors are called `refusals` in the status, and `refusal` in the metrics.
-        const details = { refusals: this.errors.list() };
-        // Throttling or a conflict only delays the pass.
-        if (["throttled", "conflict"].includes(error.code)) this.#status.markUnknown(details);
-        else this.#status.markNotEnforcing(details);
-        return this.#idleResult();
+        // A renewal was overdue. The next pass waits for it, and reports why if it fails.
+        const isLate = error.code === "no-lease" && this.setup.term?.hasEnded === false;
+        if (isLate) this.#status.markUnknown({ reconciling: true });
+        else this.#showClusterError(error);
+        return { ...this.#idleResult(), needsRequeue: isLate };
       });
     this.#isInPass = false;
     this.#restoredInSyncAt = undefined;
@@ -260,6 +242,23 @@ export class Reconciler {
     this.#registry.onPassEnded(stack, waits);
     this.#registry.children.onStatus(this.setup.config);
     return { ...result, status, startedAtMs, durationMs };
+  }
+
+  #showClusterError(error: ClusterError): void {
+    this.errors.set("cluster", error);
+    // API errors are called `refusals` in the status, and `refusal` in the metrics.
+    const details = { refusals: this.errors.list() };
+    // Throttling or a conflict only delays the pass.
+    if (["throttled", "conflict"].includes(error.code)) this.#status.markUnknown(details);
+    else this.#status.markNotEnforcing(details);
+  }
+
+  /** For a stack without a term: notifies that its Lease cannot be read or acquired, or that this is over. */
+  reportOutage(error: ClusterError | undefined): void {
+    if (error !== undefined) {
+      this.#showClusterError(error);
+      this.readers.notifier?.onPassEnded();
+    } else if (this.errors.clear("cluster")) this.readers.notifier?.endUnstoredOutage();
   }
 
   /** Reads the cluster again, because it may have been restored from a backup. */
@@ -344,19 +343,15 @@ export class Reconciler {
   }
 
   /**
-   * Restores the state that an earlier run or another leader stored, once per leadership term.
+   * Gives the parts what the last leader stored. Only the first call does so, before they have done anything.
    * @throws {ClusterError}
    */
   async restore(): Promise<void> {
-    const { term } = this.elector;
-    if (this.#restoredTerm === term) return;
+    if (this.#isRestored) return;
     const status = await this.state.readStatus();
     const stored = await this.state.read();
     const { content, live } = stored;
-    if (status !== undefined) {
-      this.#status.restore(status);
-      this.recorder.restore();
-    }
+    if (status !== undefined) this.#status.restore(status);
     this.#restoredInSyncAt = status?.inSync === true ? status.revision : undefined;
     this.planning.restore(status, content, live && findWriteTime(live));
     this.rollouts.restore(status);
@@ -366,7 +361,12 @@ export class Reconciler {
     this.#secretCollector.restore(
       (status?.drift.length ?? 0) + proposals.length > 0 || content.queue !== "",
     );
-    this.#restoredTerm = term;
+    this.#isRestored = true;
+  }
+
+  /** Makes the other stacks of the process read this one from its stored state, because another process leads it. */
+  unregister(): void {
+    this.#registry.delete(this.setup.config.name);
   }
 
   /** Waits for the publishers. */
@@ -376,11 +376,15 @@ export class Reconciler {
   }
 
   async close(): Promise<void> {
-    const { config, ports } = this.setup;
+    await (this.#closing ??= this.#close());
+  }
+
+  async #close(): Promise<void> {
+    const { ports } = this.setup;
     this.cache.close();
     this.planning.otherAgent.close();
     this.source.inputs.close();
-    this.#registry.delete(config.name);
+    this.unregister();
     this.readers.stop();
     await this.flush();
     // A delivery that ended meanwhile may have set a timer.
@@ -391,37 +395,35 @@ export class Reconciler {
   }
 
   async #pass({ isPreview = false, isSinglePass = false }: PassOptions): Promise<PassResult> {
-    const { elector, source, state } = this;
-    const { term } = elector;
+    const { source, state } = this;
     const stacks = this.setup.stacks.current;
-    function isLeader(): boolean {
-      return !isPreview && elector.isLeader && elector.term === term;
-    }
-    await this.#readState(isLeader);
+    await this.#readState(isPreview);
+    const mayWrite = !isPreview && state.isWritable;
+    const run = { isPreview, isSinglePass, mayWrite, stacks };
 
     source.pins.beginPass(isPreview);
-    const planned = await this.#activateAndPlan(isLeader, isSinglePass || isPreview);
-    if (planned === undefined) return this.#passWithoutRevision(isLeader);
+    const planned = await this.#activateAndPlan(mayWrite, isSinglePass || isPreview);
+    if (planned === undefined) return this.#passWithoutRevision(mayWrite);
     if (!planned.isComplete) return this.#passWithoutPlan(planned);
 
     const recordedRevision = (await state.read()).content.revision;
-    const mayWrite = isLeader();
     if (mayWrite && !(await source.checkHistory(recordedRevision))) {
-      return this.#passWithoutRevision(isLeader);
+      return this.#passWithoutRevision(mayWrite);
     }
-    const run = { isLeader, isPreview, isSinglePass, mayWrite, stacks };
     const execution = await this.#apply(planned, run);
     const { applied, drifts } = await this.#judge(planned, execution, run);
-    await this.#publish(planned, applied, run);
+    if (mayWrite) await this.#publish(planned, applied, run);
 
     const { plan } = execution;
     const needsRequeue =
       execution.needsRequeue || plan.active.some(({ isDriftUnknown }) => isDriftUnknown);
-    const hasManualSyncEnded = await this.#manualSync.onPassEnded({
-      status: this.status,
-      isSettled: () => !needsRequeue && this.#hasStoppedProgressing && !this.isWaitingForOtherStack,
-      isLeader,
-    });
+    const hasManualSyncEnded =
+      mayWrite &&
+      (await this.#manualSync.onPassEnded({
+        status: this.status,
+        isSettled: () =>
+          !needsRequeue && this.#hasStoppedProgressing && !this.isWaitingForOtherStack,
+      }));
     return {
       steps: execution.steps,
       planned: isPreview ? planned : undefined,
@@ -432,12 +434,13 @@ export class Reconciler {
     };
   }
 
-  async #readState(isLeader: () => boolean): Promise<void> {
+  async #readState(isPreview: boolean): Promise<void> {
     this.requests.throwInternalError();
+    await this.setup.term?.confirm();
     await this.setup.rules.health.load();
     await this.restore();
     this.planning.history.mergeFights((await this.state.read()).content);
-    await this.state.followFormerRollback(isLeader);
+    if (!isPreview) await this.state.followFormerRollback();
   }
 
   /**
@@ -445,17 +448,17 @@ export class Reconciler {
    * because a rollback has begun or ended, or the Helm release needs another revision.
    */
   async #activateAndPlan(
-    isLeader: () => boolean,
+    mayWrite: boolean,
     isSinglePass: boolean,
   ): Promise<(PlannedPass & { readonly isComplete: boolean }) | undefined> {
     const { executor, planning, source, state } = this;
     for (let attempt = 1; ; attempt += 1) {
       await source.activate();
-      if (isLeader() && (await source.reviewRollback(isLeader))) await source.activate();
+      if (mayWrite && (await source.reviewRollback())) await source.activate();
       await this.rollouts.lastChange.update();
       if (source.active === undefined) return undefined;
       const planned = await planning.plan(source.active, {
-        mayWrite: isLeader() && state.allowsWrites,
+        mayWrite: mayWrite && state.allowsWrites,
         isSinglePass,
         slowWriteKeys: executor.slowKeys,
       });
@@ -468,14 +471,14 @@ export class Reconciler {
   }
 
   async #apply(planned: PlannedPass, run: PassRun): Promise<Execution> {
-    const { isLeader, isPreview, mayWrite, stacks } = run;
+    const { isPreview, mayWrite, stacks } = run;
     const { errors, executor, hotfixes, planning } = this;
     const rawExecution = await executor.execute(
       planned.plan,
       { scope: planned.index.scope, stacks, rollouts: async () => this.rollouts.prepare(planned) },
       () =>
         mayWrite &&
-        isLeader() &&
+        this.setup.term?.isValid === true &&
         !planning.otherAgent.hasStartedSincePlan &&
         !hotfixes.hasNewRequest,
     );
@@ -489,17 +492,17 @@ export class Reconciler {
   async #judge(
     planned: PlannedPass,
     execution: Execution,
-    { isLeader, isPreview, isSinglePass, mayWrite }: PassRun,
+    { isPreview, isSinglePass, mayWrite }: PassRun,
   ): Promise<Pick<PassResult, "drifts"> & { readonly applied: AppliedPass }> {
     const { plan, results } = execution;
     const executionToReport = await this.#secretCollector.collect(execution, planned);
     this.#dependencies.cleared.update(planned.plan, planned.snapshot);
     await this.#healthChecks.update(planned, isSinglePass || isPreview);
-    await this.hotfixes.update(plan, () => mayWrite && isLeader(), executionToReport.withheldEdits);
+    await this.hotfixes.update(plan, mayWrite, executionToReport.withheldEdits);
     const previous = this.status;
     const summary = this.#status.summarize(planned.snapshot, executionToReport, isPreview);
     const manifests = this.planning.plannedManifests;
-    const applied = { ...summary, ...planned, plan, results, manifests, previous, isLeader };
+    const applied = { ...summary, ...planned, plan, results, manifests, previous };
     if (mayWrite) {
       await this.rollouts.judge(planned, execution, this.ownStatus);
       await this.readers.onApplied({ ...applied, status: this.ownStatus });
@@ -510,15 +513,12 @@ export class Reconciler {
     };
   }
 
-  async #publish(planned: PlannedPass, applied: AppliedPass, run: PassRun): Promise<void> {
-    const { isLeader, isPreview, mayWrite, stacks } = run;
-    if (mayWrite) {
-      await this.recorder.record(applied, isLeader);
-      await this.source.storeRevision(planned.plan);
-      await this.planning.family.onRecorded(planned, stacks, isLeader);
-    }
+  async #publish(planned: PlannedPass, applied: AppliedPass, { stacks }: PassRun): Promise<void> {
+    await this.recorder.record(applied);
+    await this.source.storeRevision(planned.plan);
+    await this.planning.family.onRecorded(planned, stacks);
     // A change that arrived meanwhile may have cleared the status's verdict.
-    if (!isPreview) await this.readers.onStored({ ...applied, status: this.ownStatus });
+    await this.readers.onStored({ ...applied, status: this.ownStatus });
   }
 
   /** Ends a pass whose plan has unanswered queries, or is for the wrong revision. */
@@ -530,7 +530,7 @@ export class Reconciler {
   }
 
   /** Ends a pass if no revision is active, or the active revision failed the history check. */
-  async #passWithoutRevision(isLeader: () => boolean): Promise<PassResult> {
+  async #passWithoutRevision(mayWrite: boolean): Promise<PassResult> {
     const { tip, problems, warnings: lints } = this.source;
     // No watch runs before the first plan, so read the state again to detect a new suspension.
     const isStoppedBySourceError =
@@ -540,9 +540,9 @@ export class Reconciler {
       await this.state.read();
     }
     this.errors.clear("cluster");
-    await this.hotfixes.update(undefined, isLeader);
+    await this.hotfixes.update(undefined, mayWrite);
     this.#status.markNotEnforcing({ tip, problems, lints, refusals: this.errors.list() });
-    if (isLeader()) await this.recorder.record(undefined, isLeader);
+    if (mayWrite) await this.recorder.record(undefined);
     return { ...this.#idleResult(), needsRequeue: hasRollbackChanged(this.source.target) };
   }
 

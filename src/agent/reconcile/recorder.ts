@@ -36,7 +36,7 @@ const SLOW_KIND_RETRY_MS = 600_000;
 /** The maximum number of fields in a fight that get their own gauge. */
 const CONTESTED_MAX = 20;
 
-interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "elector"> {
+interface Deps extends Pick<PublisherContext, "setup" | "currentStatus"> {
   readonly queue: Pick<WorkQueue, "isIdle" | "requestPass">;
   readonly state: StateStore;
   readonly source: Pick<SourceTracker, "pins">;
@@ -63,7 +63,7 @@ export class Recorder {
   readonly #slowKindsUntilMs = new Map<string, number>();
   #writtenAtMs = 0;
   #lastWriteAheadCount = 0;
-  /** The first revision at which a child was in sync since it started or became the leader. */
+  /** The first revision at which a child was in sync since it started. */
   #firstInSyncRevision: string | undefined;
   #lastMeasuredStatus: StackStatus | undefined;
   #serializedStatus: { readonly status: StackStatus; readonly text: string } | undefined;
@@ -79,22 +79,20 @@ export class Recorder {
   }
 
   /** Records one pass. @param pass `undefined` if there was no revision to enforce. */
-  async record(pass: AppliedPass | undefined, isLeader: () => boolean): Promise<void> {
+  async record(pass: AppliedPass | undefined): Promise<void> {
     const { cache, readers, requests, setup, state } = this.#deps;
     const status = this.#deps.currentStatus();
     this.#recordMetrics(pass?.drift ?? []);
-    // Report the drift even after losing the Lease, because this pass may have reverted it.
     if (pass !== undefined) readers.reports.publish([...pass.drift, ...pass.stillContested]);
-    if (!isLeader()) return;
     this.#deps.announcer.endPass(pass?.plan);
     await readers.onJudged(pass);
     if (pass !== undefined) {
       await requests.run({
         keys: [],
-        send: async () => recordEvents(setup, status, pass, isLeader),
+        send: async () => recordEvents(setup, status, pass),
       });
     }
-    if (isLeader()) await this.#store(pass, isLeader);
+    await this.#store(pass);
     await this.#deps.source.pins.upgradeHold.onStatus(status);
     const isRenamed = state.applySetIds.length > 1;
     if (
@@ -103,26 +101,20 @@ export class Recorder {
       state.allowsWrites &&
       !cache.remainingMembers.mayHaveEarlierName()
     ) {
-      await state.deleteEarlierStates(isLeader);
+      await state.deleteEarlierStates();
     }
   }
 
   /** Writes pending changes to the state ConfigMap at once, regardless of the rate limit. */
   async flush(): Promise<void> {
-    const { elector, planning, state } = this.#deps;
+    const { planning, state } = this.#deps;
     if (state.current === undefined) return;
     const storedFights = planning.history.fightsToStore;
     await state.write((newest) =>
-      elector.isLeader
-        ? this.#keepStoredCommit(newest, { ...storedFights, ...this.#deferrableFields(newest) })
-        : {},
+      this.#keepStoredCommit(newest, { ...storedFights, ...this.#deferrableFields(newest) }),
     );
     planning.history.markStored(storedFights);
     this.#isStatusDeferred = false;
-  }
-
-  restore(): void {
-    this.#firstInSyncRevision = undefined;
   }
 
   stop(): void {
@@ -140,7 +132,7 @@ export class Recorder {
     this.deferredWrite = write().catch(() => queue.requestPass());
   }
 
-  async #store(pass: AppliedPass | undefined, isLeader: () => boolean): Promise<void> {
+  async #store(pass: AppliedPass | undefined): Promise<void> {
     const { planning, setup, state } = this.#deps;
     const { history } = planning;
     const status = this.#deps.currentStatus();
@@ -173,14 +165,12 @@ export class Recorder {
       return;
     }
     const isWritten = await state.write((newest) =>
-      isLeader()
-        ? this.#keepStoredCommit(newest, {
-            ...urgentFields,
-            ...fights,
-            ...this.#deferrableFields(newest),
-            ...(pass && withRevision(newest, revision)),
-          })
-        : {},
+      this.#keepStoredCommit(newest, {
+        ...urgentFields,
+        ...fights,
+        ...this.#deferrableFields(newest),
+        ...(pass && withRevision(newest, revision)),
+      }),
     );
     if (fights !== undefined) history.markStored(fights);
     this.#isStatusDeferred = false;

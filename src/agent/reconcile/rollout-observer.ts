@@ -33,7 +33,6 @@ export interface ObserverDeps {
   readonly setup: StackSetup;
   readonly registry: StackRegistry;
   readonly queue: Pick<WorkQueue, "requestPass">;
-  readonly elector: { readonly isLeader: boolean };
 }
 
 /** Gathers what `advanceRollout` judges by, and runs the checks that the newest rollout still has. */
@@ -137,8 +136,7 @@ export class RolloutObserver {
 
   /** A result that only confirms the record needs no pass. */
   #onResult(name: string, result: CheckResult): void {
-    const { elector, queue, setup } = this.#deps;
-    if (!elector.isLeader) return this.stop();
+    const { queue, setup } = this.#deps;
     const record = this.#newest();
     const check = record?.watch?.checks?.find((each) => each.name === name);
     const started = this.#started.get(name);

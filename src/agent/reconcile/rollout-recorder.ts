@@ -73,6 +73,7 @@ interface Deps extends ObserverDeps {
     | "ancestorHistories"
     | "current"
     | "expectRollouts"
+    | "isWritable"
     | "rollouts"
     | "suspension"
     | "write"
@@ -128,8 +129,6 @@ export class RolloutRecorder {
   }
 
   restore(status: StackStatus | undefined): void {
-    this.#unstored = undefined;
-    this.stop();
     this.lastChange.restore(status);
     this.#rolledOutCommit = status && rolloutOf(status) === "complete" ? status.revision : "";
   }
@@ -188,15 +187,14 @@ export class RolloutRecorder {
 
   /**
    * Stores this stack's rollout before a child begins its own, because the child's pass may run
-   * first. If another replica leads this stack, that replica stores the rollout once it sees the
-   * child's record. Calls must not overlap.
+   * first. Calls must not overlap.
    * @throws {ClusterError}
    */
   async recordForChildren(childRollouts: readonly RolloutStart[]): Promise<void> {
-    const { elector, source, state } = this.#deps;
+    const { source, state } = this.#deps;
     const { desired, target } = source;
     function mayWrite(): boolean {
-      return elector.isLeader && state.allowsWrites && source.isCurrent(desired?.revision ?? "");
+      return state.isWritable && state.allowsWrites && source.isCurrent(desired?.revision ?? "");
     }
     if (desired === undefined || !mayWrite()) return;
     const { records } = this;

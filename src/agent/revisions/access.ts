@@ -3,7 +3,6 @@ import { isJsonEqual, type JsonObject } from "../../core/model/object/json.ts";
 import { type ObjectRef, objectKey } from "../../core/model/object/object-id.ts";
 import type { ContentDigester } from "../../core/rollout/restart/source-view.ts";
 import type { CreateRequest } from "../../ports/cluster-port.ts";
-import type { ConfiguredStacks } from "../runtime/configured-stacks.ts";
 import { readLive } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { createDigestKeys, digestKeysRef } from "../state/digest-key-secret.ts";
@@ -124,11 +123,12 @@ class StoreAccess {
   }
 }
 
-const accessByAgent = new WeakMap<ConfiguredStacks, StoreAccess>();
+const accessByAgent = new WeakMap<object, StoreAccess>();
 
-/** The access that all stacks of an agent share. */
+/** The access that all stacks of a term, or of a command, share. */
 export function storeAccessOf(setup: StackSetup): StoreAccess {
-  const access = accessByAgent.get(setup.stacks) ?? new StoreAccess(setup);
-  accessByAgent.set(setup.stacks, access);
+  const key = setup.term ?? setup.stacks;
+  const access = accessByAgent.get(key) ?? new StoreAccess(setup);
+  accessByAgent.set(key, access);
   return access;
 }

@@ -37,11 +37,6 @@ export class KeptValueStore {
     this.#savedText = text;
   }
 
-  /** Makes the next `load` read again, because another process may have saved newer values. */
-  reset(): void {
-    this.#isLoaded = false;
-  }
-
   /** @throws {ClusterError} */
   async load(): Promise<void> {
     if (this.#isLoaded) return;

@@ -52,7 +52,9 @@ export class RevisionStore<Inputs> {
   constructor(setup: StackSetup, { mayWrite }: { readonly mayWrite: () => boolean }) {
     this.#setup = setup;
     this.#mayWrite = mayWrite;
-    this.reset();
+    // Only the roles of a parent allow the list.
+    if (setup.config.parent === undefined || !this.#isConfigured) return;
+    storeAccessOf(setup).indexes.announce(indexRefOf(setup.config.name, setup.agentNamespace));
   }
 
   /** Whether `save` is worth preparing for. It is not while the agent is known to lack the rights. */
@@ -68,16 +70,6 @@ export class RevisionStore<Inputs> {
   get warnings(): readonly Warning[] {
     const refusals = this.#saveRefusal === undefined ? [] : [explain(this.#saveRefusal.error)];
     return [...refusals, ...this.#faults].map((what) => ({ where: "history.revisions", what }));
-  }
-
-  /** Makes the next call read the index again, because another process may have written it. */
-  reset(): void {
-    this.#archive = undefined;
-    this.#readRefusal = undefined;
-    const { config, agentNamespace } = this.#setup;
-    // Only the roles of a parent allow the list.
-    if (config.parent === undefined || !this.#isConfigured) return;
-    storeAccessOf(this.#setup).indexes.announce(indexRefOf(config.name, agentNamespace));
   }
 
   /** The stored revisions, newest first. */

@@ -63,13 +63,6 @@ export class StackErrors {
     return this.#errors.delete(origin);
   }
 
-  /** Forgets the errors of work that only the leader retries. A former leader would show them for ever. */
-  clearLeaderErrors(): void {
-    for (const [origin, { service }] of this.#errors) {
-      if (service === "reports" || service === "forge") this.#errors.delete(origin);
-    }
-  }
-
   get(origin: ErrorOrigin): ErrorStatus | undefined {
     return this.#errors.get(origin);
   }

@@ -41,6 +41,7 @@ import type { Renderer } from "../../ports/renderer.ts";
 import type { ReportBranchPort } from "../../ports/report-branch-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StatusReaderPort } from "../../ports/status-reader-port.ts";
+import { fenceCluster, type Term } from "../state/term.ts";
 import { ScopedCluster } from "./access/scoped-cluster.ts";
 import { ConfiguredStacks } from "./configured-stacks.ts";
 import { LazyHealthRules } from "./health-rules.ts";
@@ -103,6 +104,8 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   readonly policy: AccessPolicy;
   /** Returns the cluster with the identity and access policy of the given stack. */
   readonly clusterFor: (stack: StackConfig) => ScopedCluster;
+  /** For what a user asks for, such as a suspension. Unlike `ports`, these write without a term. */
+  readonly userPortsFor: (stack: StackConfig) => Pick<StackPorts, "cluster" | "agentCluster">;
   readonly config: StackConfig;
   readonly rules: StackRules & { readonly health: LazyHealthRules };
   readonly clusterName: string;
@@ -159,6 +162,8 @@ interface SetupOptions {
   };
   readonly clusterAs: (account: NonNullable<StackConfig["serviceAccount"]>) => ClusterPort;
   readonly version: string;
+  /** Without it, the stack's `ports` cannot write to the cluster. */
+  readonly term?: Term | undefined;
   /** The default is a fixed set of the stacks in the configuration. */
   readonly stacks?: ConfiguredStacks | undefined;
   /** By default, no credential is known. */
@@ -214,11 +219,11 @@ export function createSetup(
     return options.memos.call(computeIds, each, config.agent.namespace, options.sha256);
   }
   const { stateId, earlierStateIds, ...ids } = idsOf(stack);
-  function clusterFor(each: StackConfig): ScopedCluster {
-    const cluster =
-      each.serviceAccount === undefined
-        ? options.ports.cluster
-        : options.clusterAs(each.serviceAccount);
+  const { term } = options;
+  function scopedClusterOf(each: StackConfig, isFenced: boolean): ScopedCluster {
+    const { serviceAccount: account } = each;
+    const unfenced = account === undefined ? options.ports.cluster : options.clusterAs(account);
+    const cluster = isFenced ? fenceCluster(unfenced, term) : unfenced;
     // Members may also be in the agent's namespace. The inventory does not say so, because an
     // ApplySet leaves out the namespace of its parent object, the state ConfigMap.
     return new ScopedCluster(cluster, new AccessPolicy(latestConfig, each), [
@@ -232,7 +237,12 @@ export function createSetup(
     credentials,
     mask: new OutputMask(credentials.known),
     policy: new AccessPolicy(latestConfig, stack),
-    clusterFor,
+    term,
+    clusterFor: (each) => scopedClusterOf(each, true),
+    userPortsFor: (each) => ({
+      cluster: scopedClusterOf(each, false),
+      agentCluster: options.ports.cluster,
+    }),
     rules: compileRules(stack, config.agent, ids),
     idsOf,
     overlappingStacks: () =>
@@ -266,7 +276,11 @@ export function createSetup(
     earlierStateIds,
     applySetIdOf: (name) =>
       applySetId(stateConfigMapId(name, config.agent.namespace), options.sha256),
-    ports: { ...options.ports, cluster: clusterFor(stack), agentCluster: options.ports.cluster },
+    ports: {
+      ...options.ports,
+      cluster: scopedClusterOf(stack, true),
+      agentCluster: fenceCluster(options.ports.cluster, term),
+    },
     workingSet: new Memos(),
     renderSet,
     get renderers() {
@@ -328,7 +342,11 @@ function createReadOnlySetup(
   options: SetupOptions,
 ): StackSetup {
   const ports = readOnlyPorts(options.ports, options.openOtherSource(stack));
-  return createSetup(config, { ...stack, dependsOn: undefined }, { ...options, ports });
+  return createSetup(
+    config,
+    { ...stack, dependsOn: undefined },
+    { ...options, ports, term: undefined },
+  );
 }
 
 /**

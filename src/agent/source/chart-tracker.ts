@@ -97,10 +97,6 @@ export class ChartTracker {
     });
   }
 
-  reset(): void {
-    for (const check of this.#checks) check.reset();
-  }
-
   /**
    * The stack's Helm settings with exact versions: the newest match of each range, but never lower than an
    * applied version that is still in the range. The chart's range is kept if neither is known. The same

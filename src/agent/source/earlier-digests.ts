@@ -28,7 +28,6 @@ interface Deps {
   readonly inputs: Pick<StackInputs, "readLastApplied" | "readHistory" | "idOf">;
   readonly loader: Pick<RevisionLoader, "digestContent">;
   readonly readManifests: (commit: string, inputs: InputOptions) => Promise<readonly Manifest[]>;
-  readonly isLeader: () => boolean;
 }
 
 /**
@@ -52,7 +51,7 @@ export class EarlierDigests {
   }
 
   async review(active: LoadedRevision): Promise<Snapshot["earlierDigests"]> {
-    const { isLeader, loader, state } = this.#deps;
+    const { loader, state } = this.#deps;
     const { content: stored } = await state.read();
     if (stored.digests !== this.#storedText) {
       this.#record = recordSchema.safeParse(parseJson(stored.digests ?? "")).data;
@@ -71,10 +70,10 @@ export class EarlierDigests {
       } else if (unchanged.content !== content) this.#record = ended;
     }
     const digests = JSON.stringify(this.#record);
-    if (digests !== stored.digests && isLeader()) {
+    if (digests !== stored.digests) {
       // A new stack needs the record only once it has a revision, which is stored before its first write.
       if (stored.revision === "") state.addToNextWrite({ digests });
-      else await state.write(() => (isLeader() ? { digests } : {}));
+      else await state.write(() => ({ digests }));
     }
     return this.#record.unchanged && this.#toSnapshot(this.#record.unchanged);
   }

@@ -15,7 +15,6 @@ interface Deps {
   readonly store: Pick<RevisionStore<unknown>, "findManifests">;
   readonly inputs: Pick<StackInputs, "activeOptions" | "readHistory">;
   readonly earlierDigests: Pick<EarlierDigests, "findInputs">;
-  readonly isLeader: () => boolean;
   readonly readManifests: (commit: string, inputs: InputOptions) => Promise<readonly Manifest[]>;
 }
 
@@ -54,7 +53,7 @@ export class EarlierManifests {
     for (const key of missing.keys()) {
       results.set(key, typeof rendered === "string" ? rendered : (rendered.get(key) ?? "lost"));
     }
-    if (typeof rendered !== "string" && this.#deps.isLeader()) {
+    if (typeof rendered !== "string") {
       this.#rendered.set(commit, new Map([...(this.#rendered.get(commit) ?? []), ...rendered]));
     }
     return results;

@@ -17,8 +17,6 @@ export class HistoryCheck {
   #failure:
     | { readonly recordedRevision: string; readonly commit: string; readonly error: SourceError }
     | undefined;
-  /** Counts resets, so that a result from before a reset is not stored. */
-  #epoch = 0;
 
   constructor(setup: Pick<StackSetup, "config" | "ports">) {
     this.#setup = setup;
@@ -27,12 +25,6 @@ export class HistoryCheck {
   /** The commit that last failed this check. */
   get failedCommit(): string | undefined {
     return this.#failure?.commit;
-  }
-
-  reset(): void {
-    this.#epoch += 1;
-    this.#lastAcceptedCommit = "";
-    this.#hasCaughtUpWithCluster = false;
   }
 
   clearFailure(): void {
@@ -46,9 +38,7 @@ export class HistoryCheck {
     isTip: boolean,
   ): Promise<SourceError | undefined> {
     if (commit !== this.#lastAcceptedCommit) {
-      const epoch = this.#epoch;
       const error = await this.#compareWithRecorded(recordedRevision, commit, isTip);
-      if (epoch !== this.#epoch) return error;
       if (error !== undefined) {
         this.#failure = { recordedRevision, commit, error };
         return error;

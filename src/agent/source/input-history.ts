@@ -109,14 +109,8 @@ export class InputHistory {
   /** Whether a read since `expire` has found no Secret, and none has been created since. */
   #isKnownAbsent = false;
   readonly #currentState: (() => StoredState | undefined) | undefined;
-  readonly #mayWrite: (() => boolean) | undefined;
 
-  constructor(
-    setup: InputsSetup,
-    currentState?: () => StoredState | undefined,
-    mayWrite?: () => boolean,
-  ) {
-    this.#mayWrite = mayWrite;
+  constructor(setup: InputsSetup, currentState?: () => StoredState | undefined) {
     this.#setup = setup;
     this.#currentState = currentState;
   }
@@ -298,7 +292,7 @@ export class InputHistory {
 
   async #write(data: JsonObject): Promise<void> {
     const { config, stateId, ports } = this.#setup;
-    const [cluster, mayWrite] = [ports.agentCluster, this.#mayWrite];
+    const cluster = ports.agentCluster;
     const ref = { id: inputsSecretId(stateId), apiVersion: "v1" };
     const metadata = {
       name: ref.id.name,
@@ -311,19 +305,18 @@ export class InputHistory {
     const body = { apiVersion: "v1", kind: "Secret", metadata, type: "Opaque", data };
     this.expire();
     try {
-      if (this.#secret === undefined) this.#secret = await cluster.create({ ref, body, mayWrite });
+      if (this.#secret === undefined) this.#secret = await cluster.create({ ref, body });
       else {
         await cluster.apply({
           ref,
           body: withPreconditions(body, this.#secret),
           isDryRun: false,
-          mayWrite,
         });
       }
     } catch (error) {
       if (!(error instanceof ClusterError) || error.code !== "missing-namespace") throw error;
       await createAgentNamespace(cluster, ref.id.namespace);
-      await cluster.create({ ref, body, mayWrite });
+      await cluster.create({ ref, body });
     }
   }
 

@@ -9,7 +9,6 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import { memoizeScan } from "../../core/model/base/memoize.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
-import type { WriteGuard } from "../../ports/cluster-port.ts";
 import type { CheckOutOptions, Checkout } from "./checkout.ts";
 import {
   InputHistory,
@@ -19,12 +18,7 @@ import {
 } from "./input-history.ts";
 import { InputSources, resolveOffline } from "./input-sources.ts";
 import { LookupReader } from "./release/lookup-reader.ts";
-import {
-  isSameRelease,
-  type ReleaseRevision,
-  releaseIdOf,
-  toStoredRelease,
-} from "./release/release.ts";
+import { type ReleaseRevision, releaseIdOf, toStoredRelease } from "./release/release.ts";
 import { HelmRevisions } from "./release/revisions.ts";
 
 /** How many earlier secret values stay masked when new ones are found. The newest are kept. */
@@ -74,7 +68,7 @@ interface ActiveInputs {
   recordedLevel: "nothing" | "settings" | "all";
 }
 
-interface Deps extends WriteGuard {
+interface Deps {
   readonly onChange?: () => void;
   readonly sharedSecrets?: StackSecrets;
   readonly currentState?: () => StoredState | undefined;
@@ -101,12 +95,12 @@ export class StackInputs {
     manifests.flatMap(({ digest }) => digest ?? []),
   );
 
-  constructor(setup: InputsSetup, { onChange, sharedSecrets, currentState, mayWrite }: Deps = {}) {
+  constructor(setup: InputsSetup, { onChange, sharedSecrets, currentState }: Deps = {}) {
     this.#sharedSecrets = sharedSecrets;
     this.#secretValues = new SecretValues([], sharedSecrets);
     this.#setup = setup;
     this.#sources = new InputSources(setup.config, setup.ports.cluster, onChange);
-    this.#history = new InputHistory(setup, currentState, mayWrite);
+    this.#history = new InputHistory(setup, currentState);
     const reader = new LookupReader(setup.config, setup.ports.cluster);
     this.revisions = new HelmRevisions(setup.config, reader);
     const { helm, kustomize, commonMetadata } = setup.config;
@@ -481,6 +475,11 @@ function hasSettings({ helm, kustomize, commonMetadata, variables }: InputOption
 
 function valueOf(variables: Parsed<Variables | undefined> | undefined): Variables | undefined {
   return variables?.ok === true ? variables.value : undefined;
+}
+
+function isSameRelease(stored: Inputs["release"], release: ReleaseRevision): boolean {
+  const fields = ["revision", "key", "outputDigest"] as const;
+  return fields.every((field) => stored?.[field] === release[field]);
 }
 
 function isSame(a: unknown, b: unknown): boolean {

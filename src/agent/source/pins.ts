@@ -29,6 +29,7 @@ export interface PinDeps extends UpgradeHoldDeps {
     | "allowsWrites"
     | "ancestorHistories"
     | "current"
+    | "isWritable"
     | "read"
     | "readStatus"
     | "rollouts"
@@ -176,7 +177,6 @@ export class Pins {
   async endRollbackIfSuperseded(
     tip: string,
     rendered: LoadedRevision | undefined,
-    isLeader: () => boolean,
   ): Promise<boolean> {
     const rollback = this.requestedRollback;
     if (rollback === undefined) return false;
@@ -190,7 +190,7 @@ export class Pins {
     );
     if (updatedRollback === adjusted) return false;
     const isWritten = await this.#deps.state.write((latestState) =>
-      isLeader() && isSameRollback(parseRollback(latestState.rollback), rollback)
+      isSameRollback(parseRollback(latestState.rollback), rollback)
         ? { rollback: updatedRollback === undefined ? "" : JSON.stringify(updatedRollback) }
         : {},
     );

@@ -6,14 +6,12 @@ import { withLiveEdits } from "../../core/plan/desired/live-release.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import { findLive, type Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import type { StateStore } from "../state/store.ts";
 import type { CheckOutResult, Checkout } from "./checkout.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 import { readHelmRecord, warnOfDroppedObjects } from "./release/helm-records.ts";
 import type { Lookups } from "./release/lookups.ts";
 import {
   digestOutput,
-  isSameRelease,
   type ReleaseRevision,
   releaseIdOf,
   type StoredRelease,
@@ -29,8 +27,6 @@ import {
 interface Deps {
   readonly inputs: Pick<StackInputs, "readLastApplied" | "isHistoryAccessible" | "revisions">;
   readonly readState: () => Promise<Pick<StoredState, "revision" | "release">>;
-  /** The watched state of a running stack. */
-  readonly state?: Pick<StateStore, "current">;
   readonly checkOut: (commit: string, inputs: InputOptions) => Promise<CheckOutResult>;
   readonly readManifests: (commit: string, inputs: InputOptions) => Promise<readonly Manifest[]>;
 }
@@ -57,8 +53,6 @@ export class ReleaseRenderer {
   #newestRevision: ReleaseRevision | undefined;
   /** The id of the last edited lookups that had no effect. `findLiveEdits` skips them. */
   #ineffectiveLookupsId = "";
-  /** `#recordedRevision` before the first checkout, or at the last call of `followLeader`. */
-  #followedRevision: string | undefined;
 
   constructor(setup: Pick<StackSetup, "config" | "ports">, deps: Deps) {
     this.#setup = setup;
@@ -193,34 +187,9 @@ export class ReleaseRenderer {
     return this.#revisions.isMissing && !wasMissing ? "release-missing" : "confirmed";
   }
 
-  /**
-   * For a standby, which may have missed commits, or made its lookups at another time than the leader. Each
-   * new Helm revision of the leader costs one read.
-   * @returns `outdated` if that revision differs from `release`. The cached revisions are then forgotten.
-   */
-  async followLeader(release: ReleaseRevision, inputs: InputOptions): Promise<"same" | "outdated"> {
-    const recorded = this.#recordedRevision;
-    if (recorded === "" || recorded === this.#followedRevision) return "same";
-    const baseline = await this.#readBaseline(release.key, inputs);
-    this.#followedRevision = recorded;
-    const isSame =
-      baseline.kind === "applied"
-        ? isSameRelease(baseline, release)
-        : baseline.revision === release.revision;
-    if (isSame) return "same";
-    this.reset();
-    return "outdated";
-  }
-
-  /** The Helm revision in the state ConfigMap. Empty if it has none, or has not been read. */
-  get #recordedRevision(): string {
-    return this.#deps.state?.current?.content.release ?? "";
-  }
-
   /** The release's lookups with the edits of values that the chart preserves. `undefined` if there are none. */
   findLiveEdits({ lookups }: ReleaseRevision, snapshot: Snapshot): Lookups | undefined {
-    const responses = (lookups?.responses ?? []).map((each) => withLiveEdits(each, snapshot));
-    const edited = lookups?.with(responses, { hasEdits: true });
+    const edited = lookups?.with(lookups.responses.map((each) => withLiveEdits(each, snapshot)));
     return edited === lookups || edited?.id === this.#ineffectiveLookupsId ? undefined : edited;
   }
 
@@ -328,7 +297,6 @@ export class ReleaseRenderer {
 
   async #readBaseline(key: string, inputs: InputOptions): Promise<ReleaseBaseline> {
     const { config } = this.#setup;
-    this.#followedRevision ??= this.#recordedRevision;
     const { release, options = inputs } = (await this.#deps.inputs.readLastApplied()) ?? {};
     if (release) {
       const id = releaseIdOf(config.namespace, inputs.helm);

@@ -60,12 +60,6 @@ export class RevisionKeeper {
     return this.#deps.store.warnings;
   }
 
-  /** Makes the next `keep` save again, because another process may have written the store. */
-  reset(): void {
-    this.#savedKey = [];
-    this.#deps.store.reset();
-  }
-
   /**
    * Call it before the plan's first write, and after its outcome is recorded.
    * @param isUrgent Whether writes are waiting.

@@ -55,8 +55,6 @@ interface TipRender {
 export class TipTracker {
   /** Empty until the first successful fetch. */
   commit = "";
-  /** Like `commit`, but `reset` keeps it unless the stack was in sync at that commit. */
-  lastSeen: string | undefined;
   fetchedAtMs: number | undefined;
   /** The tip, or else the last good revision. */
   newest: LoadedRevision | undefined;
@@ -119,14 +117,6 @@ export class TipTracker {
     return isRendered ? newest : undefined;
   }
 
-  /** @param wasInSyncAt The commit at which the stack was in sync, if it was. */
-  reset(wasInSyncAt: string | undefined): void {
-    this.epoch += 1;
-    if (wasInSyncAt === this.commit) this.lastSeen = "";
-    this.commit = "";
-    this.#historyCheck.reset();
-  }
-
   forgetRevisions(): void {
     this.newest = undefined;
     this.#rejected = undefined;
@@ -170,7 +160,6 @@ export class TipTracker {
     const level = config.parent !== undefined && this.commit === "" ? "debug" : "info";
     ports.log[level]("the source points to a new commit", { stack: config.name, commit });
     this.commit = commit;
-    this.lastSeen = commit;
     this.#deps.onTipMoved();
     this.#deps.queue.requestPass();
     return true;
@@ -212,7 +201,7 @@ export class TipTracker {
    * Compares a commit with the one that the cluster records, and warns if history was rewritten.
    * @param commit `undefined` for a pinned revision, which is older on purpose.
    * @returns false if nothing may be applied: a new leader's commit may be older than the recorded
-   * one, or `reset` was called meanwhile.
+   * one, or the revisions were dropped meanwhile.
    */
   async checkHistory(recordedCommit: string, commit: string | undefined): Promise<boolean> {
     const { epoch } = this;

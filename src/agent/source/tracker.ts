@@ -94,10 +94,9 @@ export class SourceTracker {
   constructor(setup: StackSetup, deps: Deps) {
     const { state } = deps;
     const options = (): CheckOutOptions => this.renderOptions;
-    const store = new RevisionStore<Inputs>(setup, { mayWrite: deps.isLeader });
+    const store = new RevisionStore<Inputs>(setup, { mayWrite: () => state.isWritable });
     const inputs = new StackInputs(setup, {
       onChange: () => deps.queue.requestPass(),
-      mayWrite: deps.isLeader,
       sharedSecrets: deps.secrets,
       currentState: () => state.current?.content,
     });
@@ -109,7 +108,6 @@ export class SourceTracker {
     };
     const renderer = new ReleaseRenderer(setup, {
       ...base,
-      state,
       readState: async () => (await state.read()).content,
       // Ignore an invalid declaration here, so that the recorded revision is still enforced. Only the
       // tip is rejected for it.
@@ -131,7 +129,6 @@ export class SourceTracker {
     this.earlierManifests = new EarlierManifests(setup, {
       ...base,
       earlierDigests,
-      isLeader: deps.isLeader,
     });
     this.chart = new ChartTracker(setup, deps);
     this.pins = new Pins(setup, deps, { inputs, renderer, loader });
@@ -247,24 +244,16 @@ export class SourceTracker {
   }
 
   /**
-   * Forgets the tip and the active revision, and triggers a fetch. For example, a new leader must
-   * do so, because its tip may be older than the commit that the previous leader applied.
-   */
-  reset(lastStatus?: { readonly inSync: boolean; readonly revision: string }): void {
-    this.#tip.reset(lastStatus?.inSync === true ? lastStatus.revision : undefined);
-    this.#deactivate();
-    for (const part of [this.#renderer, this.chart, this.#keeper, this.keptValues]) part.reset();
-    this.fetchTrigger.fire();
-  }
-
-  /**
    * Validates the commits again after the configured stacks have changed. Manifests must not use the names
    * of any stack's state objects, so an added stack can make the active revision invalid, and a removed
    * stack can make a rejected tip valid.
    */
   recheckReservedNames(wasStackRemoved: boolean): void {
-    if (this.#setup.policy.checkManifests(this.desired?.manifests ?? []).length > 0) this.reset();
-    else if (wasStackRemoved && this.#tip.retryRejected()) this.#deps.queue.requestPass();
+    if (this.#setup.policy.checkManifests(this.desired?.manifests ?? []).length > 0) {
+      this.#tip.epoch += 1;
+      this.#deactivate();
+      this.#deps.queue.requestPass();
+    } else if (wasStackRemoved && this.#tip.retryRejected()) this.#deps.queue.requestPass();
   }
 
   /** Fetches the tip. An error leaves the active revision in place. @returns whether the tip moved. */
@@ -304,22 +293,22 @@ export class SourceTracker {
     const isOff = this.#setup.config.mode === "off";
     if (isOff && plan.objects.every(({ mode }) => mode.mode === "off")) return;
     const active = activeOf(this.#facts);
-    if (active?.commit === plan.revision && this.#deps.isLeader()) {
+    if (active?.commit === plan.revision && this.#deps.state.isWritable) {
       await this.#keeper.keep(active, plan, isUrgent);
     }
   }
 
   /**
-   * Ends a rollback if the tip has changed the stack since the rollback began. Only the leader calls it.
+   * Ends a rollback if the tip has changed the stack since the rollback began.
    * @returns whether `activate` must be called again, because the rollback has ended or its end waits for a
    * window.
    * @throws {ClusterError}
    */
-  async reviewRollback(isLeader: () => boolean): Promise<boolean> {
+  async reviewRollback(): Promise<boolean> {
     if (this.pins.hasRollbackChanged(this.#facts)) return false;
     const isTipReliable = this.#isChartFinal && !this.#deps.errors.has("source");
     const rendered = isTipReliable ? this.#tip.rendered : undefined;
-    return this.pins.endRollbackIfSuperseded(this.tip, rendered, isLeader);
+    return this.pins.endRollbackIfSuperseded(this.tip, rendered);
   }
 
   /**
@@ -333,10 +322,7 @@ export class SourceTracker {
     if (release === undefined || active === undefined) return true;
     if (snapshot.desired !== active.checkout.desired) return false;
     const verdict = this.#renderer.review(release, storedRelease, snapshot);
-    const isBehindLeader =
-      !this.#deps.isLeader() &&
-      (await this.#renderer.followLeader(release, active.inputs)) === "outdated";
-    if (isBehindLeader || verdict === "wrong-revision") {
+    if (verdict === "wrong-revision") {
       this.#deactivate();
       return false;
     }
@@ -448,10 +434,9 @@ export class SourceTracker {
   }
 
   #readLatestFacts(facts: Facts): LatestFacts {
-    const { commit, state, lastSeen } = this.#tip;
+    const { commit, state } = this.#tip;
     return {
       tip: { commit, state },
-      lastSeenTip: lastSeen,
       hasRollbackChanged: this.pins.hasRollbackChanged(facts),
       awaitsParentCommit: this.#deps.awaitsParentCommit(),
       isChartProvisional: this.chart.isProvisional,

@@ -30,8 +30,7 @@ import { findChildrenWithChangedDeclaration, haveSameContent } from "./revision-
 import type { RevisionLoader } from "./revision-loader.ts";
 
 export interface UpgradeHoldDeps {
-  readonly state: Pick<StateStore, "current" | "write">;
-  readonly isLeader: () => boolean;
+  readonly state: Pick<StateStore, "current" | "isWritable" | "write">;
   /** Whether Git has changed the declaration of the stack, or of an ancestor, since the upgrade. */
   readonly compareDeclarations: () => Comparison;
   /** Whether the parent's hold covers this child's install or removal. `undefined` until it is known. */
@@ -200,11 +199,11 @@ export class UpgradeHold {
   }
 
   async #store(): Promise<void> {
-    const { isLeader, state } = this.#deps;
+    const { state } = this.#deps;
     const { text, record } = this.#stored;
-    if (dequal(record, this.#record) || !isLeader()) return;
+    if (dequal(record, this.#record) || !state.isWritable) return;
     const upgrade = JSON.stringify(this.#record);
-    await state.write((newest) => (isLeader() && newest.upgrade === text ? { upgrade } : {}));
+    await state.write((newest) => (newest.upgrade === text ? { upgrade } : {}));
     this.#readStored();
   }
 

@@ -72,13 +72,6 @@ export class VersionCheck {
     await this.#runningCheck;
   }
 
-  /** Forgets the last check, because another leader may have seen a newer version since. */
-  reset(): void {
-    this.#newestMatch = undefined;
-    this.#failure = undefined;
-    this.#hasAwaitedFirstCheck = false;
-  }
-
   /**
    * Starts the first check, or a retry. Only the first check is awaited. A running agent waits for
    * it briefly, and a one-off pass waits until it ends.

@@ -202,6 +202,11 @@ export class OtherStacks {
         (each) => this.#reader.localOf(each)?.cache.rollouts === undefined,
       );
     }
+    await this.collectSecrets();
+  }
+
+  /** Like `readSecrets`, but reads no other stack. */
+  async collectSecrets(): Promise<void> {
     await this.#setup.credentials.refresh();
     this.#registry.collectSecrets();
   }
@@ -237,14 +242,8 @@ export class OtherStacks {
       return { status: emptyStatus(stack.name), hasAgent: true };
     }
     const localStack = this.#registry.get(stack.name);
-    // Prefer the local status of our ancestors and of any child stack. Replicas may have a child at
-    // different commits, so the stored commit cannot be compared with ours.
-    const isAncestor = descendsFrom(this.#setup.config, stack.name);
-    const prefersLocal = isAncestor || stack.parent !== undefined;
-    if (
-      localStack !== undefined &&
-      (prefersLocal || localStack.elector.otherHolder === undefined)
-    ) {
+    if (localStack !== undefined) {
+      const isAncestor = descendsFrom(this.#setup.config, stack.name);
       const status = isAncestor ? localStack.ownStatus : localStack.status;
       return { status, hasAgent: !localStack.requests.hasLoopStopped };
     }
@@ -257,7 +256,7 @@ export class OtherStacks {
     const needsWrites = status.objects.some(({ writes }) => writes !== undefined);
     return {
       status,
-      hasAgent: localStack !== undefined || !(needsWrites || assess(status).isQuiescent),
+      hasAgent: !(needsWrites || assess(status).isQuiescent),
     };
   }
 
@@ -391,13 +390,11 @@ export class OtherStacks {
     };
   }
 
-  #describeLive(name: string, { cache, elector, state }: RegisteredStack): LiveState {
+  #describeLive(name: string, { cache, state }: RegisteredStack): LiveState {
     return {
-      // `undefined` makes the planner wait, so it is used only if this process leads the stack.
-      rollouts: cache.rollouts ?? (elector.isLeader ? undefined : EMPTY_MAP),
+      rollouts: cache.rollouts,
       referring: cache.crossStackReferrerKeys,
-      // A stack that may not write prunes nothing, so it has no blockers. For any other stack, the
-      // plan in this process has the same blockers as its leader's, even on another replica.
+      // A stack that may not write prunes nothing, so it has no blockers.
       pruneBlockersByOrphan: state.allowsWrites
         ? (this.#registry.waitsOf(name)?.orphans ?? EMPTY_MAP)
         : EMPTY_MAP,

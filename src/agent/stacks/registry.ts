@@ -20,7 +20,6 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { pause } from "../runtime/timers.ts";
 import type { SourceTracker } from "../source/tracker.ts";
-import type { LeaderElector } from "../state/leader-elector.ts";
 import type { AgentActivity } from "./agent-activity.ts";
 import { ObjectIndex } from "./object-index.ts";
 import { PossibleScopeReader } from "./possible-scope-reader.ts";
@@ -34,7 +33,6 @@ export interface RegisteredStack extends RunningStack {
     Pick<SourceTracker, "problems" | "inputs" | "loader" | "chart" | "desired" | "privateValues">;
   readonly cache: RunningStack["cache"] &
     Pick<ClusterCache, "crossStackReferrerKeys" | "version" | "watches">;
-  readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder">;
   readonly requests: Pick<SlowRequests, "hasLoopStopped">;
   readonly readers: RunningStack["readers"] & {
     readonly pullRequests: { readonly exchange: { onPassEnded(): void } };
@@ -91,8 +89,6 @@ export class StackRegistry {
   readonly calendar = new WindowCalendar();
   /** Whether the configuration file is invalid, so that the stacks run with an earlier version of it. */
   isConfigRejected = false;
-  /** Makes the other replicas fetch. Only the stack manager sets it. */
-  relayFetch: (() => void) | undefined;
   readonly possibleScopes = new PossibleScopeReader();
   readonly objects = new ObjectIndex(
     (name) => {
@@ -276,11 +272,11 @@ export class StackRegistry {
     setOrDelete(this.#waits, name, waits);
   }
 
-  /** Whether a stack waits for an unfinished stack that this process leads. */
+  /** Whether a stack waits for an unfinished stack that runs in this process. */
   isWaitingForProgress(name: string): boolean {
     return [...(this.#waits.get(name)?.stacks ?? [])].some((awaitedName) => {
       const awaited = this.#stacks.get(awaitedName);
-      return awaited !== undefined && awaited.elector.isLeader && !awaited.hasFinished;
+      return awaited !== undefined && !awaited.hasFinished;
     });
   }
 
@@ -305,7 +301,6 @@ export class StackRegistry {
       if (stack === undefined || stack !== this.get(name) || stack.cache.rollouts !== undefined) {
         return;
       }
-      if (!stack.elector.isLeader && stack.isIdle) return;
       await pause(clock, POLL_MS);
     }
   }

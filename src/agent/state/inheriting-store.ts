@@ -18,9 +18,10 @@ import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import { inheritSuspension, suspensionAfterMove } from "../../core/report/status/suspension.ts";
 import type { Target } from "../../core/target/target.ts";
+import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
-import { readIntactState, readStateObject, StateStore } from "./store.ts";
+import { readIntactState, readStateObject, type StateChange, StateStore } from "./store.ts";
 
 /** How long to cache the state of an ancestor that does not run in this process. */
 const REUSE_MS = 2_000;
@@ -147,11 +148,11 @@ export class InheritingStateStore extends StateStore {
     );
   }
 
-  override async write(change: (newest: StoredState) => Partial<StoredState>): Promise<boolean> {
-    const isWritten = await super.write((newest) => {
+  protected override async update(change: StateChange, cluster: ClusterPort): Promise<boolean> {
+    const isWritten = await super.update((newest) => {
       const changes = change(newest);
       return Object.keys(changes).length === 0 ? changes : { ...this.#movableState(), ...changes };
-    });
+    }, cluster);
     if (this.current !== undefined) this.#onStateSeen(this.current.content);
     return isWritten;
   }
@@ -180,11 +181,11 @@ export class InheritingStateStore extends StateStore {
    * Copies the rollback of a renamed child's former name again if it has begun or ended since the last
    * copy, because a user may not know of the rename yet. @throws {ClusterError}
    */
-  async followFormerRollback(isLeader: () => boolean): Promise<void> {
+  async followFormerRollback(): Promise<void> {
     const { agentNamespace, config, ports } = this.#setup;
     const name = config.parent?.formerName;
     const copied = this.current?.content.copiedRollback;
-    if (name === undefined || copied?.startsWith(`${name} `) !== true || !isLeader()) return;
+    if (name === undefined || copied?.startsWith(`${name} `) !== true) return;
     if (markRollback(name, this.#contentOf(name)?.rollback) === copied) return;
     // The cache may be older than the copy.
     const live = await readStateObject(ports.agentCluster, stateConfigMapId(name, agentNamespace));
@@ -192,7 +193,7 @@ export class InheritingStateStore extends StateStore {
     const { rollback = "" } = readIntactState(live);
     const copiedRollback = markRollback(name, rollback);
     await this.write((newest) =>
-      isLeader() && newest.copiedRollback !== copiedRollback ? { rollback, copiedRollback } : {},
+      newest.copiedRollback !== copiedRollback ? { rollback, copiedRollback } : {},
     );
   }
 

@@ -23,13 +23,12 @@ export function shareLeases(lease: LeasePort, clock: ClockPort): () => LeasePort
   return () => {
     const user = Symbol();
     return {
-      replicaId: lease.replicaId,
       hold: async (name, mayAcquire) =>
         isGroupLeaseName(name) ? groupOf(name).hold(user) : lease.hold(name, mayAcquire),
       release: async (name, isFinal) =>
         isGroupLeaseName(name) ? groupOf(name).release(user) : lease.release(name, isFinal),
       remove: async (name) => lease.remove(name),
-      writeHeartbeats: async (changes) => lease.writeHeartbeats(changes),
+      signal: async (name, signals) => lease.signal(name, signals),
     };
   };
 }

@@ -56,6 +56,8 @@ interface WriteAhead {
   readonly rollouts?: string | undefined;
 }
 
+export type StateChange = (newest: StoredState) => Partial<StoredState>;
+
 /** Reads, caches and writes a stack's state ConfigMap. Async methods throw `ClusterError`. */
 export class StateStore {
   readonly ref: ObjectRef;
@@ -159,12 +161,26 @@ export class StateStore {
     return storedStatus?.name === this.#setup.config.name ? storedStatus : undefined;
   }
 
+  /** Whether the stack was opened for a term, and has a state to write. */
+  get isWritable(): boolean {
+    return this.#setup.term !== undefined && !this.isReleased;
+  }
+
   /**
-   * Applies a change to the newest content. While the request is queued, the Lease may be lost or
-   * the status may change, so `change` is called again just before the request is sent.
-   * @returns false if nothing had to be written.
+   * Applies a change to the newest content. The status may change while the request is queued, so `change` is
+   * called again just before it is sent.
+   * @returns false if nothing had to be written, or the store has no term.
    */
-  async write(change: (newest: StoredState) => Partial<StoredState>): Promise<boolean> {
+  async write(change: StateChange): Promise<boolean> {
+    return this.isWritable && this.update(change, this.#setup.ports.agentCluster);
+  }
+
+  /** Like `write`, for what a user asks of the leader. It needs no term. */
+  async request(change: StateChange): Promise<boolean> {
+    return this.update(change, this.#setup.userPortsFor(this.#setup.config).agentCluster);
+  }
+
+  protected async update(change: StateChange, cluster: ClusterPort): Promise<boolean> {
     for (let attempt = 0; attempt < CONFLICTS_MAX; attempt += 1) {
       const current = await this.read();
       if (current.live === undefined && !this.#mayCreate(() => change(current.content))) {
@@ -179,11 +195,11 @@ export class StateStore {
       const firstPath = current.content.firstPath ?? describeSourcePath(this.#setup.config);
       const content = { ...current.content, ...changes, child, target: appliedSettings, firstPath };
       if (current.live !== undefined && isSameStoredState(content, current.content)) return false;
-      // Callers return no changes once they have lost the Lease.
       if (Object.keys(changes).length === 0) return false;
       const epoch = this.#epoch;
       const upgrade = findUnmigratedUpgrade(current.live, changes) ?? content.upgrade;
       const live = await this.#tryApply(
+        cluster,
         { live: current.live, content: { ...content, upgrade } },
         () => {
           const latest = change(current.content);
@@ -287,14 +303,13 @@ export class StateStore {
    * Deletes the ConfigMaps of earlier names. Call it once no member is labelled with an earlier
    * name.
    */
-  async deleteEarlierStates(mayWrite: () => boolean): Promise<void> {
+  async deleteEarlierStates(): Promise<void> {
     for (const live of await this.#readEarlierStates()) {
-      if (!this.allowsWrites || !mayWrite()) return;
+      if (!this.allowsWrites) return;
       await this.#setup.ports.agentCluster.delete({
         ref: { id: idOf(live), apiVersion: "v1" },
         uid: uidOf(live),
         resourceVersion: resourceVersionOf(live),
-        mayWrite,
       });
     }
     this.#hasEarlierNames = false;
@@ -309,10 +324,11 @@ export class StateStore {
 
   /** Writes the ConfigMap. Returns `undefined` if the caller must read it again and retry. */
   async #tryApply(
+    cluster: ClusterPort,
     { live, content }: StateConfigMap,
     mayWrite: () => boolean,
   ): Promise<JsonObject | undefined> {
-    const { config, stateId, mask, ports, rules, version } = this.#setup;
+    const { config, stateId, mask, rules, version } = this.#setup;
     const body = renderStateConfigMap(maskStoredState(content, mask), {
       id: stateId,
       stack: config.name,
@@ -322,14 +338,14 @@ export class StateStore {
     try {
       const guardedBody = live === undefined ? body : withPreconditions(body, live);
       const request = { ref: this.ref, body: guardedBody, isDryRun: false, mayWrite };
-      const { object } = await ports.agentCluster.apply(request);
+      const { object } = await cluster.apply(request);
       // The watches hold the same text.
       intern(textAt(object, "data", "status.json") ?? "");
       return object;
     } catch (error) {
       if (error instanceof ClusterError && error.code === "conflict") return undefined;
       if (!(error instanceof ClusterError) || error.code !== "missing-namespace") throw error;
-      await createAgentNamespace(ports.agentCluster, stateId.namespace);
+      await createAgentNamespace(cluster, stateId.namespace);
       return undefined;
     }
   }

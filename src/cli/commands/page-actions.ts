@@ -1,4 +1,5 @@
 import pLimit from "p-limit";
+import type { Replica } from "../../agent/manager/replica.ts";
 import {
   confirmPrune,
   confirmReset,
@@ -12,9 +13,8 @@ import { readReach } from "../../agent/operations/reach.ts";
 import { restartWorkload } from "../../agent/operations/restart.ts";
 import { retryHooks } from "../../agent/operations/retry.ts";
 import { requestRollback } from "../../agent/operations/rollback.ts";
-import { Reconciler } from "../../agent/reconcile/reconciler.ts";
+import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import { withDeadline } from "../../agent/runtime/timers.ts";
-import { StackRegistry } from "../../agent/stacks/registry.ts";
 import { accessNamespaceOf } from "../../core/config/access/stack-namespace.ts";
 import type { Action } from "../../core/config/access/verbs.ts";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
@@ -41,39 +41,37 @@ import { Invocation } from "../invocation/invocation.ts";
 import { renderPlan } from "../status/plan.ts";
 import { PLAIN } from "../terminal/palette.ts";
 import { actAsCommand } from "./page-commands.ts";
+import { type ActionStacks, findActionStacks } from "./page-stacks.ts";
 import { prepareRollback } from "./rollback/command.ts";
 import { renderPreview } from "./rollback/output.ts";
 import { renderSuspension, resume, suspensionOf } from "./suspend.ts";
 
-const LIMITS = { concurrency: 2, queued: 20, timeoutMs: 45_000 } as const;
+const LIMITS = { concurrency: 2, queued: 20, timeoutMs: 45_000, plannedChildren: 20 } as const;
 
 interface ActionRun {
   /** Opened like a command's, so that the running stack sees only writes to its state. */
   readonly stack: Reconciler;
   readonly request: ActionRequest;
   readonly mayReach: ReachCheck;
-  /** The stacks that the agent runs. */
-  readonly running: StackRegistry;
+  readonly replica: Replica;
+  readonly stacks: ActionStacks;
   readonly config: AgentConfig;
   readonly context: CommandContext;
 }
 
 /** Runs the page's actions with the code of the commands. It does not wait for a rollout. */
 export async function openStackActions(
+  replica: Replica,
   config: AgentConfig,
   context: CommandContext,
 ): Promise<StackActions> {
-  const { mask, registry: running } = await context.openManagerPorts(config);
+  const { mask } = await context.openManagerPorts(config);
   const queue = pLimit(LIMITS.concurrency);
   async function act(request: ActionRequest, mayReach: ReachCheck): Promise<ActionResult> {
-    const { setup } = running.get(request.stack) ?? {};
-    if (setup === undefined) {
-      throw new ClusterError("no-such-stack", `stack ${request.stack} is not running`);
-    }
-    const ownSetup = { ...setup.readOnlySetupOf(setup.config), config: setup.config };
-    const stack = new Reconciler(ownSetup, new StackRegistry());
+    const stacks = await findActionStacks(replica, request, { config, context });
+    const stack = stacks.open(request.stack);
     try {
-      const run = { stack, request, mayReach, running, config, context };
+      const run = { stack, request, mayReach, replica, stacks, config, context };
       const { command: options } = request;
       const asCommand = options && {
         ...run,
@@ -246,11 +244,11 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
   },
 
   async fetch(run) {
-    const { stack, running, context } = run;
+    const { stack, replica, context } = run;
     const { config, ports } = stack.setup;
     // A child may stay at the last commit that touched it.
     const known = [...(config.parent?.lineage ?? []), config.name].map(
-      (name) => running.get(name)?.source.tip,
+      (name) => (replica.running.get(name)?.source ?? replica.statusOf(name))?.tip,
     );
     fetchEverywhere(run);
     const limit = { timeoutMs: LIMITS.timeoutMs, signal: context.signal };
@@ -265,7 +263,11 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
   },
 
   restart: async ({ stack, request }) =>
-    restartWorkload(stack, request.object ?? "", stack.setup.ports.cluster),
+    restartWorkload(
+      stack,
+      request.object ?? "",
+      stack.setup.userPortsFor(stack.setup.config).cluster,
+    ),
 
   retry: async ({ stack }) => retryHooks(stack),
 };
@@ -295,7 +297,7 @@ function refuse(message: string): ActionResult {
  * @returns `undefined` if the action may go on.
  */
 async function checkReach(
-  { stack, request, mayReach, running, context }: ActionRun,
+  { stack, request, mayReach, replica, stacks, context }: ActionRun,
   target: string,
 ): Promise<ActionResult | undefined> {
   const { agentNamespace, config, ports } = stack.setup;
@@ -306,7 +308,7 @@ async function checkReach(
   const reach = await withDeadline(ports.clock, limit, async (signal) => {
     if (target === "tip") await stack.source.fetch();
     const commit = target === "tip" ? stack.source.tip : target;
-    return readReach({ stack, running, commit, signal });
+    return readReach({ stack, running: replica.running, family: stacks.family, commit, signal });
   });
   if (reach === undefined) {
     return refuse(
@@ -321,19 +323,19 @@ async function checkReach(
 }
 
 /** The leader may be another replica, and a child may get its commits from an ancestor. */
-function fetchEverywhere({ stack, running }: ActionRun): void {
+function fetchEverywhere({ stack, replica }: ActionRun): void {
   const { name: own, parent } = stack.setup.config;
   for (const name of [...(parent?.lineage ?? []), own]) {
-    running.get(name)?.source.fetchTrigger.fire();
+    replica.running.get(name)?.source.fetchTrigger.fire();
   }
-  running.relayFetch?.();
+  replica.relayFetch();
 }
 
 /** Plans the newest commit. There may be thousands of descendants, so their plans are the agent's. */
 async function readPlans(
   run: ActionRun,
 ): Promise<ActionResult | { readonly plans: readonly [StackStatus, ...StackStatus[]] }> {
-  const { stack, running, context } = run;
+  const { stack, replica, context } = run;
   const { config, ports, stacks } = stack.setup;
   fetchEverywhere(run);
   const limit = { timeoutMs: LIMITS.timeoutMs, signal: context.signal };
@@ -345,15 +347,39 @@ async function readPlans(
   if (denial !== undefined) return denial;
   const descendants = stacks.current.all
     .filter(({ parent }) => parent?.lineage.includes(config.name))
-    .map(({ name }) => running.get(name)?.status);
+    .map(({ name }) => replica.statusOf(name));
   const isBehind =
     descendants.length > 0 &&
-    (running.get(config.name)?.status.tip !== plan.tip ||
-      descendants.some((each) => each?.reconciling ?? !each));
+    (replica.statusOf(config.name)?.tip !== plan.tip ||
+      descendants.some((each) => each?.reconciling ?? (!each || isStarting(each))));
   if (isBehind) {
     return refuse(`the agent is still planning ${shortCommit(plan.tip)}; try again in a moment`);
   }
-  return { plans: [plan, ...descendants.flatMap((each) => (each?.inSync === false ? each : []))] };
+  const pending = descendants.flatMap((each) => (each?.inSync === false ? each : []));
+  const withDiffs = await withDeadline(ports.clock, limit, async () => addDiffs(pending, run));
+  return { plans: [plan, ...(withDiffs ?? pending)] };
+}
+
+function isStarting({ problems, refusals, tip }: StackStatus): boolean {
+  return tip === "" && problems.length + refusals.length === 0;
+}
+
+/** A stored status has no diffs, so a standby plans the first descendants to show them. */
+async function addDiffs(
+  statuses: readonly StackStatus[],
+  { replica, stacks }: ActionRun,
+): Promise<readonly StackStatus[]> {
+  return pLimit(LIMITS.concurrency).map(statuses, async (status, index) => {
+    if (replica.running.get(status.name) || index >= LIMITS.plannedChildren) return status;
+    const stack = stacks.open(status.name);
+    const plan = await previewStack(stack, { hasDiffs: true }).finally(async () => stack.close());
+    const diffs = new Map(plan.objects.map(({ id, diff }) => [id, diff]));
+    const objects = status.objects.map((each) => {
+      const diff = diffs.get(each.id);
+      return diff === undefined ? each : { ...each, diff };
+    });
+    return { ...status, objects };
+  });
 }
 
 async function withPlan(
@@ -361,20 +387,29 @@ async function withPlan(
   act: (plan: StackStatus, contents: readonly string[]) => Promise<ActionResult>,
   heading = "",
 ): Promise<ActionResult> {
-  const { stack, running, context } = run;
+  const { stack, replica, context } = run;
   const { config } = stack.setup;
   const result = await readPlans(run);
   if (!("plans" in result)) return result;
   const { plans } = result;
-  const [plan] = plans;
+  const [plan, ...descendants] = plans;
   const text = heading + renderPlan({ stacks: plans }, { nowMs: context.now(), palette: PLAIN });
   if (plan.revision === "" || plan.problems.length > 0) return refuse(text);
   const contents = plans.flatMap(
-    (each) => (each === plan ? stack : running.get(each.name))?.source.contentKey ?? [],
+    (each) =>
+      (each === plan ? stack : replica.running.get(each.name))?.source.contentKey ??
+      each.approval?.content ??
+      [],
   );
+  // Only what is stored may count for a descendant, because the next request may reach another replica.
+  const changes = descendants.map(({ approval, name, orphans }) => [
+    name,
+    approval?.content,
+    orphans.map(({ id }) => id),
+  ]);
   // An automatic stack may apply the commit between the two requests.
   const isAutomatic = run.request.verb === "sync" && config.apply.manual !== true;
-  const content = isAutomatic ? contents[0] : [heading, contents, plans.map(changesOf)];
+  const content = isAutomatic ? contents[0] : [heading, contents[0], changesOf(plan), changes];
   return ifPlanIsSeen(run, { text, content }, async () => act(plan, contents));
 }
 

@@ -1,3 +1,4 @@
+import type { Replica } from "../../agent/manager/replica.ts";
 import {
   confirmPrune,
   confirmReset,
@@ -7,7 +8,6 @@ import {
 } from "../../agent/operations/controls.ts";
 import { requestRollback } from "../../agent/operations/rollback.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
-import type { StackRegistry } from "../../agent/stacks/registry.ts";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
 import { parseDuration } from "../../core/config/values/duration.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
@@ -53,7 +53,7 @@ interface CommandAction {
   readonly stack: Reconciler;
   readonly request: ActionRequest;
   readonly options: CommandRequest;
-  readonly running: StackRegistry;
+  readonly replica: Replica;
   readonly config: AgentConfig;
   readonly context: CommandContext;
   /** Checks the user's right on the stacks of a commit. @returns `undefined` if the action may go on. */
@@ -146,7 +146,7 @@ const ACTIONS: Record<keyof CommandResults, (action: CommandAction) => Promise<A
     return answer({ planned, preview: planned });
   },
 
-  async sync({ stack, options, running, checkReach, readPlans }) {
+  async sync({ stack, options, replica, checkReach, readPlans }) {
     if (options.isDryRun === true) {
       const result = await readPlans();
       return "plans" in result ? answer(result.plans, false) : result;
@@ -163,8 +163,7 @@ const ACTIONS: Record<keyof CommandResults, (action: CommandAction) => Promise<A
     }
     // Only a stack that the user has named is approved.
     const approved = options.isForAll === true ? undefined : await requestSync(stack, tip);
-    fetchIfBehind(running, stack.setup.config, tip);
-    running.relayFetch?.();
+    fetchIfBehind(replica, stack.setup.config, tip);
     return { ...answer(null), approved };
   },
 

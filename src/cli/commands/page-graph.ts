@@ -1,6 +1,7 @@
-import type { StackRegistry } from "../../agent/stacks/registry.ts";
+import type { Replica } from "../../agent/manager/replica.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
+import type { DesiredState } from "../../core/plan/model/snapshot.ts";
 import { describeGraph, type GraphDocument } from "../../core/rollout/graph/document.ts";
 import type { Cycle } from "../../core/rollout/graph/model/edge.ts";
 import { modeInStack } from "../context/checkouts.ts";
@@ -17,15 +18,26 @@ export interface RunningGraphs {
   readonly unrendered: readonly string[];
 }
 
-/** The graphs that the running stacks have rendered. They name only the stacks in `visible`. */
-export function describeRunningGraphs(
+/** The graphs of the revisions that the stacks run. They name only the stacks in `visible`. */
+export async function describeRunningGraphs(
   selected: readonly StackConfig[],
-  running: StackRegistry,
+  replica: Pick<Replica, "readDesired">,
   visible: ReadonlySet<string>,
-): RunningGraphs {
-  function desiredOf(name: string) {
-    return running.get(name)?.source.desired;
+): Promise<RunningGraphs> {
+  const revisions = new Map<string, DesiredState | undefined>();
+  async function read(names: readonly string[]): Promise<void> {
+    await Promise.all(
+      names.map(async (name) => revisions.set(name, await replica.readDesired(name))),
+    );
   }
+  function desiredOf(name: string): DesiredState | undefined {
+    return revisions.get(name);
+  }
+  await read(selected.map(({ name }) => name));
+  const hasOutsideEdges = [...revisions.values()].some((each) =>
+    each?.graph.edges.some(({ target }) => !each.graph.tiers.has(objectKey(target))),
+  );
+  if (hasOutsideEdges) await read([...visible]);
   const owners = new Map(
     [...visible].flatMap((name) =>
       [...(desiredOf(name)?.graph.tiers.keys() ?? [])].map((id) => [id, name] as const),

@@ -1,6 +1,7 @@
 import { LRUCache } from "lru-cache";
 import pLimit from "p-limit";
 import { z } from "zod";
+import type { Replica } from "../../agent/manager/replica.ts";
 import { asksForConfirmation, ConfirmationWait } from "../../agent/operations/confirmation-wait.ts";
 import { readHistory } from "../../agent/operations/history.ts";
 import { checkRollback, type RollbackProgress } from "../../agent/operations/rollback.ts";
@@ -12,8 +13,8 @@ import type { StackSetup } from "../../agent/runtime/setup.ts";
 import { withDeadline } from "../../agent/runtime/timers.ts";
 import { NO_SOURCE } from "../../agent/source/no-source.ts";
 import { StackRegistry } from "../../agent/stacks/registry.ts";
-import { readStoredStatus } from "../../agent/state/stored-status.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
+import { findChildrenFromState } from "../../core/config/children/recorded.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
@@ -23,7 +24,7 @@ import type { HistoryDocument } from "../../core/report/documents/history-docume
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { StackQueries, StackQuery, StackQueryName } from "../../ports/stack-queries.ts";
 import { invalid } from "../arguments/problems.ts";
-import { findChildrenFromState, listChildStates } from "../context/children/recorded.ts";
+import { listChildStates } from "../context/children/recorded.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import { requireNamedStack, selectStacks } from "../context/config.ts";
 import { resolveId } from "../context/object-ids.ts";
@@ -95,9 +96,9 @@ interface QueryRun {
   /** On the selected stacks that the user may see. It opens them without Git. */
   readonly invocation: Invocation;
   readonly parameters: QueryParameters;
-  readonly running: StackRegistry;
+  readonly replica: Replica;
   readonly visible: StackQuery["visible"];
-  /** The running setup of the named stack. @throws {ClusterError} */
+  /** The setup of the named stack. @throws {ClusterError} */
   readonly setupOf: () => StackSetup;
   /** Whether a revision includes a commit. */
   readonly ancestries: LRUCache<string, boolean>;
@@ -105,10 +106,11 @@ interface QueryRun {
 
 /** Answers the commands with `--server`. Like them it reads the stored state, so every replica says the same. */
 export async function openStackQueries(
+  replica: Replica,
   config: AgentConfig,
   context: CommandContext,
 ): Promise<StackQueries> {
-  const { clock, lease, mask, registry: running } = await context.openManagerPorts(config);
+  const { clock, lease, mask } = await context.openManagerPorts(config);
   // A Git server that hangs must not hold the queries that do not need it.
   const [clusterQueue, gitQueue] = [pLimit(LIMITS.concurrency), pLimit(LIMITS.concurrency)];
   const ancestries = new LRUCache<string, boolean>({
@@ -118,21 +120,32 @@ export async function openStackQueries(
   let startEndsAtMs = clock.now() + LIMITS.startMs;
 
   /** A replica that lacks some children would leave them out of a selection, and would not conceal them. */
-  async function requireAllChildren({ agentNamespace, stacks }: StackSetup): Promise<void> {
-    const { all } = stacks.current;
+  async function requireAllChildren(): Promise<void> {
+    const all = replica.stacks;
     if (clock.now() >= startEndsAtMs || !all.some(declaresChildren)) return;
     const states = await listChildStates(config, context);
-    if (findChildrenFromState(all, states, agentNamespace).length > 0) throw startingError();
+    if (findChildrenFromState(all, states, config.agent.namespace).length > 0)
+      throw startingError();
     startEndsAtMs = 0;
   }
 
-  async function findVisible(query: StackQuery, setup: StackSetup): Promise<ReadonlySet<string>> {
+  async function findVisible(query: StackQuery): Promise<ReadonlySet<string>> {
     const { stack = "", visible } = query;
-    const named = visible.has(stack) ? setup.stacks.current.get(stack) : undefined;
+    const named = visible.has(stack)
+      ? replica.stacks.find(({ name }) => name === stack)
+      : undefined;
     if (named !== undefined && !declaresChildren(named)) return visible;
-    await requireAllChildren(setup);
+    await requireAllChildren();
     // Children may have been found since the review of the user's rights began.
     return query.reviewAgain();
+  }
+
+  function findSetup(names: readonly string[]): StackSetup {
+    for (const name of names) {
+      const setup = replica.setupOf(name);
+      if (setup !== undefined) return setup;
+    }
+    throw startingError();
   }
 
   async function answer(query: StackQuery) {
@@ -141,13 +154,9 @@ export async function openStackQueries(
     if (parameters === undefined) {
       return invalid(error.issues[0]?.path.join("") ?? "", "is invalid", "");
     }
-    const { setup } =
-      [...query.visible, ...config.stacks.map((each) => each.name)]
-        .map((each) => running.get(each))
-        .find((each) => each !== undefined) ?? {};
-    if (setup === undefined) throw startingError();
-    const visible = await findVisible(query, setup);
-    const { all } = setup.stacks.current;
+    const setup = findSetup([...query.visible, ...config.stacks.map((each) => each.name)]);
+    const visible = await findVisible(query);
+    const all = replica.stacks;
     const shown = all.filter((each) => visible.has(each.name));
     if (shown.length === 0) {
       const expected = "a role with the verb get on stacks.lockstep.dev";
@@ -162,12 +171,8 @@ export async function openStackQueries(
       { config: { ...config, stacks: all }, stacks: selected.value },
       { ...context, openStack: async (_, each) => ({ stack: openBeside(setup, each), lease }) },
     );
-    function setupOf(): StackSetup {
-      const found = running.get(stack ?? "")?.setup;
-      if (found === undefined) throw startingError();
-      return found;
-    }
-    return QUERIES[name]({ invocation, parameters, running, visible, setupOf, ancestries });
+    const setupOf = (): StackSetup => findSetup([stack ?? ""]);
+    return QUERIES[name]({ invocation, parameters, replica, visible, setupOf, ancestries });
   }
 
   return async (query) => {
@@ -212,12 +217,14 @@ async function withStack<Result>(
   }
 }
 
-/** Lets this replica fetch, unless it has the tip. A child may get its commits from an ancestor. */
-export function fetchIfBehind(running: StackRegistry, config: StackConfig, tip: string): void {
-  const parent = config.parent?.sharesCommit === true && running.get(config.parent.name);
-  if (parent) return fetchIfBehind(running, parent.setup.config, tip);
-  const { source } = running.get(config.name) ?? {};
-  if (source?.tip !== tip) source?.fetchTrigger.fire();
+/** Lets the leader fetch, unless it has the tip. A child may get its commits from an ancestor. */
+export function fetchIfBehind(replica: Replica, config: StackConfig, tip: string): void {
+  const parent = config.parent?.sharesCommit === true && replica.setupOf(config.parent.name);
+  if (parent) return fetchIfBehind(replica, parent.config, tip);
+  const { source } = replica.running.get(config.name) ?? {};
+  if ((source ?? replica.statusOf(config.name))?.tip === tip) return;
+  source?.fetchTrigger.fire();
+  replica.relayFetch();
 }
 
 const QUERIES: {
@@ -235,19 +242,19 @@ const QUERIES: {
     return { ok: true, value: await readStatusReport(withStates) };
   },
 
-  async history({ invocation, parameters: { limit }, running }) {
+  async history({ invocation, parameters: { limit }, replica }) {
     const stacks = await invocation.topmost.withEachStack(async ({ stack: { setup, state } }) =>
-      // Only the running stack has the report branch.
+      // A stack that is opened beside the agent has no report branch.
       readHistory(
-        { setup: running.get(setup.config.name)?.setup ?? setup, state },
+        { setup: replica.setupOf(setup.config.name) ?? setup, state },
         { limit, mayReadGit: true },
       ),
     );
     return { ok: true, value: { stacks } };
   },
 
-  async graph({ invocation: { loaded }, running, visible }) {
-    return { ok: true, value: describeRunningGraphs(loaded.stacks, running, visible) };
+  async graph({ invocation: { loaded }, replica, visible }) {
+    return { ok: true, value: await describeRunningGraphs(loaded.stacks, replica, visible) };
   },
 
   async selection({ invocation: { command, loaded, topmost }, parameters }) {
@@ -258,20 +265,20 @@ const QUERIES: {
     return named.ok ? { ok: true, value: stacks.map(({ name }) => name) } : named;
   },
 
-  async awaited({ invocation, running }) {
+  async awaited({ invocation, replica }) {
     const { stacks } = invocation.topmost.loaded;
     const problems = findRefProblems(stacks);
     if (problems.length > 0) return { ok: false, problems };
-    const isSettled = await knowsAllChildren(invocation, running);
+    const isSettled = await knowsAllChildren(invocation, replica);
     return { ok: true, value: { names: stacks.map(({ name }) => name), isSettled } };
   },
 
-  async owner({ invocation: { context, loaded }, parameters, running }) {
+  async owner({ invocation: { context, loaded }, parameters, replica }) {
     const full = await resolveId(parameters.id, parameters.namespace, loaded.config, context);
     if (!full.ok) return full;
     const wanted = parseObjectId(full.value);
     const matches = loaded.stacks.flatMap((stack) =>
-      (running.get(stack.name)?.status.objects ?? []).flatMap(({ id }) => {
+      (replica.statusOf(stack.name)?.objects ?? []).flatMap(({ id }) => {
         const withoutNamespace = parseObjectId(id);
         const ids = [id, withoutNamespace && objectKey({ ...withoutNamespace, namespace: "" })];
         return wanted && ids.includes(objectKey(wanted)) ? { id, stack } : [];
@@ -328,10 +335,10 @@ const QUERIES: {
   },
 };
 
-/** Whether the parents on the selection's ref have rendered their leader's tip, and no child with a state is unknown. */
+/** Whether the parents on the selection's ref have rendered their tip, and no child with a state is unknown. */
 async function knowsAllChildren(
   { context, loaded: { config, stacks } }: Invocation,
-  running: StackRegistry,
+  replica: Replica,
 ): Promise<boolean> {
   const [first] = stacks;
   const parents = config.stacks.filter(
@@ -339,10 +346,15 @@ async function knowsAllChildren(
   );
   if (parents.length === 0) return true;
   for (const { name } of parents) {
-    const parent = running.get(name);
-    if (parent === undefined || parent.source.target.freshness === "deciding") return false;
-    const { status } = await readStoredStatus(parent.setup, name);
-    if (status.tip !== parent.source.tip) return false;
+    const parent = replica.running.get(name);
+    const { children, reconciling, tip } = replica.statusOf(name) ?? {};
+    // A standby knows only the children that have stored a state.
+    const knownCount = config.stacks.filter((each) => each.parent?.name === name).length;
+    const isSettled =
+      parent === undefined
+        ? reconciling !== true && knownCount >= (children?.total ?? Infinity)
+        : parent.source.target.freshness !== "deciding" && tip === parent.source.tip;
+    if (!isSettled) return false;
   }
   const states = await listChildStates(config, context);
   return findChildrenFromState(config.stacks, states, config.agent.namespace).length === 0;
@@ -362,14 +374,14 @@ async function findTip(
 /** One round of the wait that a local `sync` has while an agent holds the Lease. */
 async function checkSync(
   stack: Reconciler,
-  { invocation, parameters, running }: QueryRun,
+  { invocation, parameters, replica }: QueryRun,
 ): Promise<SyncProgress> {
   const { watch = { state: "unwatched", asOf: "", holder: "" } } =
     (await readStatusWithLiveness(stack)) ?? {};
   const status = (await stack.state.readStatus()) ?? stack.status;
   const tip = await findTip(stack, status, parameters);
   const hasFailed = stack.errors.has("source");
-  if (!hasFailed) fetchIfBehind(running, stack.setup.config, tip);
+  if (!hasFailed) fetchIfBehind(replica, stack.setup.config, tip);
   const confirmation = parameters.hasConfirmedPrune
     ? new ConfirmationWait(stack, parameters.laggingSinceMs)
     : undefined;

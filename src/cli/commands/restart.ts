@@ -25,7 +25,8 @@ export async function runRestart(invocation: InvocationOf<"restart">): Promise<n
   const [exitCode] = await invocation
     .select([owner.value.stack])
     .withEachStack(async ({ stack }) => {
-      const result = await restartWorkload(stack, id, stack.setup.ports.agentCluster);
+      const { agentCluster } = stack.setup.userPortsFor(stack.setup.config);
+      const result = await restartWorkload(stack, id, agentCluster);
       return finish(invocation, stack, { ...result, id });
     });
   return exitCode ?? EXIT_CODES.internalError;

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { StackManager } from "../../agent/manager/manager.ts";
+import { Replica } from "../../agent/manager/replica.ts";
 import type { PassOutcome } from "../../agent/reconcile/pass.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
@@ -65,25 +65,25 @@ async function runAgent(
   const { config } = watcher.current;
   const restart = new AbortController();
   const signal = AbortSignal.any([context.signal, restart.signal]);
-  const manager = await openManager(watcher, { ...context, signal }, options);
+  const replica = await openReplica(watcher, { ...context, signal }, options);
   const stopServers = await context.serve(config, {
-    view: manager.view,
+    view: replica.view,
     actions:
       config.agent.auth &&
-      (await (await import("./page-actions.ts")).openStackActions(config, context)),
-    queries: await openStackQueries(config, context),
-    findStuck: () => manager.stuckLoops,
-    readHealth: () => manager.health,
-    isReady: () => manager.isReady,
-    triggerFetch: (repositories, ref) => manager.webhooks.trigger(repositories, ref),
+      (await (await import("./page-actions.ts")).openStackActions(replica, config, context)),
+    queries: await openStackQueries(replica, config, context),
+    findStuck: () => replica.stuckLoops,
+    readHealth: () => replica.health,
+    isReady: () => replica.isReady,
+    triggerFetch: (repositories, ref) => replica.webhooks.trigger(repositories, ref),
   });
   function applyConfig(): void {
     const { config: newConfig, stacks } = watcher.current;
     if (!isDeepStrictEqual({ ...newConfig, stacks: [] }, { ...config, stacks: [] })) {
       restart.abort();
     }
-    manager.setStacks(newConfig.stacks, stacks);
-    manager.setConfigRejected(watcher.isRejected);
+    replica.setStacks(newConfig.stacks, stacks);
+    replica.setConfigRejected(watcher.isRejected);
   }
   try {
     if (options.exitsIfNoStackStarts) {
@@ -92,18 +92,18 @@ async function runAgent(
     watcher.onChange = applyConfig;
     applyConfig();
     logAddresses(config, context);
-    await manager.run();
+    await replica.run();
   } finally {
     watcher.onChange = undefined;
     await stopServers();
   }
 }
 
-async function openManager(
+async function openReplica(
   watcher: ConfigWatcher,
   context: CommandContext,
   { progress, exitsIfNoStackStarts }: AgentOptions,
-): Promise<StackManager> {
+): Promise<Replica> {
   const initial = watcher.current;
   const { config } = initial;
   const embedded = await startEmbedded(initial, context);
@@ -118,22 +118,21 @@ async function openManager(
 
   function onStatus(stack: Reconciler, next: StackStatus, outcome?: PassOutcome): void {
     failedStacks.delete(next.name);
-    const { otherHolder } = stack.elector;
-    progress.show(next, otherHolder, outcome?.steps);
+    progress.show(next, undefined, outcome?.steps);
     // Also log a rejected commit, because plain progress lines have no log level that a collector
     // could alert on.
     if (!context.stderr.isTerminal && context.stderr.log === undefined) {
       logRejection(context.log, { previous: lastStatuses.get(stack), next });
     }
     lastStatuses.set(stack, next);
-    // The hint's commands would have no effect on a standby, or on a stack that is off.
-    if (!next.inSync || otherHolder !== undefined || isStackOff(next)) return;
+    // The hint's commands would have no effect on a stack that is off.
+    if (!next.inSync || isStackOff(next)) return;
     if (exampleHint === undefined || exampleHint === "") return;
     progress.print(exampleHint);
     exampleHint = "";
   }
 
-  return new StackManager({
+  return new Replica({
     ...(await context.openManagerPorts(config)),
     clusterName: config.cluster.name,
     agentNamespace: config.agent.namespace,
@@ -144,7 +143,7 @@ async function openManager(
       }
       for (const stack of [...changed, ...added]) logSource(stack, context);
     },
-    async open(stack, stacks) {
+    async open(stack, place) {
       // Only `run` creates the example repository. If a read-only command recreated it, a running
       // agent would see a rewritten history.
       const repository = await context.seedExample(config, stack);
@@ -156,10 +155,14 @@ async function openManager(
           context,
         );
       }
-      return context.openStack(config, stack, {}, stacks);
+      return context.openStack(config, stack, {}, place);
     },
     refresh: async () => void (await watcher.reload()),
     onStatus,
+    onStandby(status, holder) {
+      failedStacks.delete(status.name);
+      progress.show(status, holder);
+    },
     onStartError({ name }, error) {
       failedStacks.add(name);
       const haveAllStacksFailed = initial.stacks.every((each) => failedStacks.has(each.name));

@@ -136,7 +136,8 @@ export async function checkOutForCluster(
   if (problems !== undefined) return { ok: false, problems };
   const inspector = await context.inspect(config);
   const resources = new Map((await inspector.listResources()).map((each) => [kindKey(each), each]));
-  const inputs = await new InputSources(stack, inspector.clusterAs(stack.serviceAccount)).read();
+  const asStack = inspector.clusterAs(stack.serviceAccount);
+  const inputs = await new InputSources(stack, asStack).read();
   const renderable: RenderableStack = {
     ...openRenderable(stack, config, context, preview),
     cluster: {
@@ -145,7 +146,7 @@ export async function checkOutForCluster(
     },
   };
   const renderer = new StackRenderer(renderable, { kind: "live", inputs });
-  const cluster = new ScopedCluster(inspector.cluster, new AccessPolicy(config, stack), []);
+  const cluster = new ScopedCluster(asStack, new AccessPolicy(config, stack), []);
   return withTip(renderable.source, async (tip) =>
     checkOutAsInstallAndUpgrade(stack, cluster, async (release) =>
       withSourceErrorsAsProblems(stack, async () => renderer.render(tip, { release })),

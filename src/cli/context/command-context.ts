@@ -1,7 +1,7 @@
 import type { LiveView } from "../../agent/manager/live-view.ts";
 import type { RunnableStack } from "../../agent/manager/managed-stack.ts";
 import type { ManagerPorts } from "../../agent/manager/manager.ts";
-import type { ConfiguredStacks } from "../../agent/runtime/configured-stacks.ts";
+import type { StackPlace } from "../../agent/reconcile/reconciler.ts";
 import type { RenderCache } from "../../agent/source/render/source-cache.ts";
 import type {
   AgentConfig,
@@ -32,11 +32,10 @@ export interface OpenedStack extends RunnableStack {
   readonly lease: LeasePort;
 }
 
-export interface OpenStackOptions {
+export interface OpenStackOptions extends StackPlace {
   readonly config: AgentConfig;
   readonly stack: StackConfig;
   readonly preview: PreviewSource;
-  readonly stacks?: ConfiguredStacks | undefined;
 }
 
 /**
@@ -72,14 +71,14 @@ export interface CommandContext {
    */
   readonly openManagerPorts: (config: AgentConfig) => Promise<ManagerPorts>;
   /**
-   * Connects to the cluster and the repository. If given, `stacks` is used instead of `config.stacks`.
+   * Connects to the cluster and the repository. If given, `place.stacks` is used instead of `config.stacks`.
    * @throws {ClusterError} @throws {SourceError}
    */
   readonly openStack: (
     config: AgentConfig,
     stack: StackConfig,
     preview: PreviewSource,
-    stacks?: ConfiguredStacks,
+    place?: StackPlace,
   ) => Promise<OpenedStack>;
   /** Opens only the repository. @throws {SourceError} */
   readonly openSource: (

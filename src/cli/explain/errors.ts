@@ -26,6 +26,10 @@ const AGENT_ERRORS: Readonly<Record<AgentErrorCode, ErrorText>> = {
   "too-large": ["An object, file, response or clone is over its limit."],
   conflict: ["Another client wrote the object first."],
   throttled: ["The API server asks for fewer requests, or the agent is busy."],
+  "no-lease": [
+    "The agent does not hold the stack's Lease, and so does not write.",
+    "Check the API server, and run `lockstep check`.",
+  ],
   "unknown-kind": ["The cluster does not serve the kind, or not yet."],
   "missing-namespace": ["The object's namespace does not exist."],
   terminating: ["The object or its namespace is being deleted."],
@@ -125,10 +129,6 @@ const OTHER_ERRORS: Readonly<Record<string, ErrorText>> = {
     "Read `lockstep plan`, then run `lockstep sync --confirm-prune <commit>`.",
   ],
   suspended: ["The stack is suspended.", "Run `lockstep resume <stack>`."],
-  "no-lease": [
-    "The agent cannot acquire the stack's Lease.",
-    "Check the API server, and run `lockstep check`.",
-  ],
   timeout: [
     "A hot-fix is stored, but no agent has confirmed it, so an edit may still be reverted.",
     "Check that the agent runs, then repeat the command.",

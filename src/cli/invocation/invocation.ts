@@ -61,7 +61,9 @@ export class Invocation<Options extends CommandOptions = CommandOptions> {
     const allStacks = new ConfiguredStacks(config.stacks);
     allStacks.pinnedChildren = children;
     const opened = await Promise.all(
-      stacks.map(async (stack) => this.context.openStack(config, stack, preview, allStacks)),
+      stacks.map(async (stack) =>
+        this.context.openStack(config, stack, preview, { stacks: allStacks }),
+      ),
     );
     try {
       return await use(opened);

@@ -32,6 +32,9 @@ export interface PageLookup {
   readonly fleet?: { readonly document: FleetDocument; readonly errors: readonly string[] };
 }
 
+/** What a page needs of a stack beyond its status: the revision's manifests and graph, and also Git's log or the live objects. */
+export type StackDetail = "revision" | "commits" | "objects";
+
 export interface PageStack extends FollowingStack {
   readonly status: Masked<StackStatus>;
   /** Where RBAC grants rights on the stack. */
@@ -44,8 +47,10 @@ export interface PageStack extends FollowingStack {
   readonly source: SourceRef & { readonly url: string; readonly path: string };
   /** The configured forge, for links. Without it, the forge is inferred from `source.url`. */
   readonly forge?: ForgeAddress | undefined;
-  /** Whether another replica leads the stack. `lastPassAt`, `passes` and `status.writes` are always this process's. */
+  /** Whether the status is the stored one, because this process does not run the stack. */
   readonly isStandby?: boolean | undefined;
+  /** On a standby, `edges`, `inspect`, `images` and `repository` are empty until this has resolved. */
+  readonly load?: ((detail: StackDetail) => Promise<void>) | undefined;
   /** RFC 3339, when the last pass ended; empty before the first. */
   readonly lastPassAt: string;
   /** The stacks that roll out first, with those that it inherits. */
@@ -57,7 +62,7 @@ export interface PageStack extends FollowingStack {
    */
   readonly rollouts?: string | undefined;
   /** Looks at one of the stack's objects now. Absent before the first pass. */
-  readonly inspect?: (id: string) => Inspection | undefined;
+  readonly inspect?: ((id: string) => Inspection | undefined) | undefined;
   /**
    * With `reports.status`: what all clusters report to the repository, including other teams' stacks.
    * @throws {SourceError}

@@ -108,8 +108,6 @@ export interface ActivationFacts<Revision> {
 /** What may change at any time, also while a pass writes. */
 export interface LatestFacts {
   readonly tip: Tip;
-  /** The last fetched commit, which outlives a change of leader. `undefined` before any fetch. */
-  readonly lastSeenTip: string | undefined;
   /** Whether a rollback was requested or has ended since the activation. */
   readonly hasRollbackChanged: boolean;
   /** Whether an ancestor has fetched a commit that may change this stack, but has not passed it on. */

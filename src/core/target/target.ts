@@ -78,7 +78,7 @@ export function chooseTarget<Revision extends { readonly commit: string }>(
   const ownPin = findPin(facts);
   const need = findNeed(facts, ownPin);
   const choice = choose(facts, ownPin);
-  const isSourceUnread = facts.lastSeenTip === undefined || facts.parent?.isSourceUnread;
+  const isSourceUnread = facts.tip.commit === "" || facts.parent?.isSourceUnread;
   const pin = {
     ...findPinForChildren(facts, choice.revision?.commit, facts.isNewestTip && !ownPin),
     ...(isSourceUnread && { isSourceUnread }),
@@ -93,7 +93,7 @@ export function chooseTarget<Revision extends { readonly commit: string }>(
     state: stateOf(choice, tip),
     isCurrent: writes === "all",
     writes: facts.isSuspended ? "none" : writes,
-    mayPrune: choice.kind !== "last-good" || facts.lastSeenTip !== undefined,
+    mayPrune: choice.kind !== "last-good" || facts.tip.commit !== "",
     freshness: isDeciding(facts, ownPin) ? "deciding" : findFreshness(choice, facts, status),
     pin,
     isRollback: pin.rolledBackAt !== undefined,
@@ -173,8 +173,8 @@ function stateOf({ kind, revision }: TargetChoice<unknown>, tip: Tip): Target<un
 }
 
 /** Whether a slow render, or the first fetch of this process, is still running. */
-function isTipOnItsWay({ tip, lastSeenTip }: LatestFacts): boolean {
-  return tip.state === "rendering" || (tip.state === "not-fetched" && lastSeenTip === undefined);
+function isTipOnItsWay({ tip }: LatestFacts): boolean {
+  return tip.state === "rendering" || tip.state === "not-fetched";
 }
 
 function isDeciding(facts: SourceFacts<unknown>, pin: Pin | undefined): boolean {
@@ -197,10 +197,7 @@ function findFreshness(
   pinStatus: Target<unknown>["status"],
 ): "newest" | "behind" {
   if (Object.keys(pinStatus ?? {}).length > 0 || facts.parent?.isSourceUnread) return "behind";
-  if (choice.kind !== "last-good") return choice.kind === "tip" ? "newest" : "behind";
-  const knewNothingNewer = facts.lastSeenTip === "" || facts.lastSeenTip === choice.revision.commit;
-  const isNewLeader = facts.tip.state === "not-fetched";
-  return isNewLeader && knewNothingNewer && !areWindowsClosed(facts) ? "newest" : "behind";
+  return choice.kind === "tip" ? "newest" : "behind";
 }
 
 function describePin(

@@ -19,7 +19,7 @@ const LOOKUPS_MAX = 50;
 
 type Load = (visitor: Visitor, memos: Memos) => Promise<PageLookup>;
 
-/** Adds to a visitor's document what a page needs from Git, so that the page renders and updates like any other. */
+/** Adds to a visitor's document what a page needs from Git or from stored revisions, so that the page renders and updates like any other. */
 export class PageLookups {
   readonly #open = new LRUCache<string, Lookup>({ max: LOOKUPS_MAX });
   readonly #now: () => number;
@@ -29,14 +29,30 @@ export class PageLookups {
   }
 
   async extend(visitor: Visitor, route: Route): Promise<Visitor> {
-    const load = loaderOf(route, this.#now);
-    if (load === undefined) return visitor;
+    const fromGit = loaderOf(route, this.#now);
+    if (fromGit === undefined && listDetails(visitor, route).length === 0) return visitor;
+    const load: Load = async (reader, memos) => {
+      await Promise.all(listDetails(reader, route).map(async (each) => each()));
+      return (await fromGit?.(reader, memos)) ?? {};
+    };
     const key = JSON.stringify([route, visitor.key]);
     const lookup = this.#open.get(key) ?? new Lookup(visitor, load);
     this.#open.set(key, lookup);
     await Promise.race([lookup.refresh(), delay(WAIT_MS, undefined, { ref: false })]);
     return lookup.visitor;
   }
+}
+
+/** What a standby must load for a page. An object's dependents, and a commit, may be in any stack. */
+function listDetails(visitor: Visitor, route: Route): readonly (() => Promise<void>)[] {
+  const needsCommits = route.kind === "commit" || (route.kind === "search" && route.query !== "");
+  if (!needsCommits && route.kind !== "stack") return [];
+  return visitor.read().stacks.flatMap(({ load, status }) => {
+    if (load === undefined) return [];
+    if (route.kind !== "stack") return async () => load("commits");
+    if (status.name === route.name) return async () => load("objects");
+    return route.tab === "graph" ? async () => load("revision") : [];
+  });
 }
 
 function loaderOf(route: Route, now: () => number): Load | undefined {

@@ -25,8 +25,16 @@ export interface FoundObject {
 }
 
 /** The object `id` of the stack in the path, if the visitor sees both. */
-export function findObject({ visitor, params, query }: Visit): FoundObject | undefined {
-  const stack = visitor.read().stacks.find(({ status }) => status.name === params["stack"]);
+export async function findObject({
+  visitor,
+  params,
+  query,
+}: Visit): Promise<FoundObject | undefined> {
+  function findStack(): PageStack | undefined {
+    return visitor.read().stacks.find(({ status }) => status.name === params["stack"]);
+  }
+  await findStack()?.load?.("objects");
+  const stack = findStack();
   const object = stack?.status.objects.find(({ id }) => id === query.get("id"));
   if (stack === undefined || object === undefined) return undefined;
   const inspection = stack.inspect?.(object.id);

@@ -21,7 +21,7 @@ export type OpenLogs = Map<Writable, number>;
 
 /** Streams a page whose log grows while it loads, so that following needs no script. Or streams a file. */
 export async function showLog(visit: Visit, openLogs: OpenLogs): Promise<Reply> {
-  const found = findObject(visit);
+  const found = await findObject(visit);
   if (found?.inspection === undefined) return notFound(visit);
   const { inspection, pods } = found;
   const choice = logChoiceOf(visit.query);

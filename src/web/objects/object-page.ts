@@ -26,7 +26,7 @@ const DIFF_LINES_MAX = 1_999;
 
 /** Shows one object: its state, pods and Events, or its manifests. */
 export async function showObject(visit: Visit): Promise<Reply> {
-  const found = findObject(visit);
+  const found = await findObject(visit);
   if (found === undefined) return notFound(visit);
   return visit.query.get("tab") === "manifest"
     ? showTab(visit, found, "Manifest", await renderManifests(visit, found))

@@ -22,11 +22,11 @@ export function renderDiagnostics(context: StackContext): ElementContent {
   const note =
     isStandby === true &&
     html.p(
-      "Another replica leads this stack, and makes its writes. These figures and passes are those of the standby that served this page.",
+      "Another replica leads this stack. This page shows the status that it stored; its passes are in its log.",
     );
   return [
     renderWarnings(context),
-    html.section({ id: "process", class: "findings" }, html.h3("This replica"), note, figures),
-    renderPasses(context),
+    html.section({ id: "process", class: "findings" }, html.h3("This replica"), note || figures),
+    isStandby !== true && renderPasses(context),
   ];
 }

@@ -14,6 +14,7 @@ import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import type { SourcePort } from "../../../src/ports/source-port.ts";
 import { FakeReportBranch } from "../../support/agent/fake-report-branch.ts";
 import { FakeSource } from "../../support/agent/fake-source.ts";
+import { FakeTerm } from "../../support/agent/leadership.ts";
 import { PLAIN_RENDERERS } from "../../support/agent/plain-renderers.ts";
 import { digest } from "../../support/plan/snapshot-builder.ts";
 import { CheckedPlanner } from "./checked-planner.ts";
@@ -95,6 +96,7 @@ export function startAgent(
   const source = new SimSource();
   const setup = createSetup(config, stackConfig, {
     ports: portsOf({ port: agentFields.port, source }, clock),
+    term: new FakeTerm(),
     openRenderers: () => PLAIN_RENDERERS,
     version: "0.0.0-test",
     memos: new Memos(),

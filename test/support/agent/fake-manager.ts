@@ -1,17 +1,16 @@
 import { onTestFinished } from "vitest";
-import { StackManager } from "../../../src/agent/manager/manager.ts";
+import { Replica } from "../../../src/agent/manager/replica.ts";
 import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import type { StackPorts } from "../../../src/agent/runtime/setup.ts";
-import { StackRegistry } from "../../../src/agent/stacks/registry.ts";
 import type { StackConfig } from "../../../src/core/config/agent-config.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { KnownCredentials } from "../../../src/core/model/masking/known-credentials.ts";
 import { OutputMask } from "../../../src/core/model/masking/output-mask.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
-import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import type { PromotionPort } from "../../../src/ports/promotion-port.ts";
 import type { Renderer } from "../../../src/ports/renderer.ts";
 import { digest } from "../plan/snapshot-builder.ts";
+import { FakeLeases } from "./fake-leases.ts";
 import { FakeSource } from "./fake-source.ts";
 import { openFakeStack } from "./fake-stack.ts";
 
@@ -43,7 +42,7 @@ export function runFakeManager(
 ) {
   const { ports, repositories } = world;
   const { clock, cluster } = ports;
-  const registry = new StackRegistry();
+  const leases = (world.leases ??= new FakeLeases(clock));
   const abortController = new AbortController();
   /**
    * The starts, stops and failed starts of stacks, and the releases and removals of Leases, in
@@ -53,16 +52,8 @@ export function runFakeManager(
   /** The stack's name for each finished pass, in order. */
   const passes: string[] = [];
   const reconcilers = new Map<string, Reconciler>();
-  const heldLeases = new Set<string>();
-  /** The Leases that another replica holds. */
-  const foreignLeases = new Set<string>();
   /** The callbacks of the active cron schedules. */
   const schedules = new Set<() => void>();
-  /**
-   * The `group` of each heartbeat, which identifies the replica's set of stacks. `undefined` when the
-   * replica removes its heartbeat.
-   */
-  const heartbeatGroups: (string | undefined)[] = [];
   /** Callbacks and ports that a test can set before the stacks start. */
   const hooks: {
     onOpen?: (name: string) => void | Promise<void>;
@@ -81,37 +72,13 @@ export function runFakeManager(
     return source;
   }
 
-  const lease: LeasePort = {
-    // The id of this replica, which sees no other replica's heartbeat.
-    replicaId: "only",
-    async hold(name, mayAcquire) {
-      if (foreignLeases.has(name)) {
-        heldLeases.delete(name);
-        return { kind: "not-held", holder: "other", expiresAtMs: clock.now() + 13_000 };
-      }
-      const isAcquired = !heldLeases.has(name);
-      if (isAcquired && mayAcquire?.() === false) {
-        return { kind: "not-held", holder: "", expiresAtMs: 0 };
-      }
-      heldLeases.add(name);
-      return { kind: "held", renewBeforeMs: clock.now() + 8_000, isAcquired };
-    },
-    async release(name) {
-      if (heldLeases.delete(name)) events.push(`release ${name}`);
-    },
-    remove: async (name) => void events.push(`remove ${name}`),
-    async writeHeartbeats(changes) {
-      heartbeatGroups.push(changes.get("only")?.group);
-      return new Map();
-    },
-  };
+  const { lease, heldLeases, foreignLeases } = leases.join((event) => events.push(event));
 
-  const manager = new StackManager({
+  const manager = new Replica({
     mask: new OutputMask(new KnownCredentials()),
     clock,
     digest,
     lease,
-    registry,
     log: ports.reconciler.setup.ports.log,
     schedule: {
       repeat(_, callback) {
@@ -122,11 +89,12 @@ export function runFakeManager(
     clusterName: "demo",
     agentNamespace: "agents",
     signal: abortController.signal,
-    async open(config, stacks) {
+    async open(config, { registry, stacks, term }) {
       await hooks.onOpen?.(config.name);
       const { reconciler } = openFakeStack({
         reuseFrom: ports,
         registry,
+        term,
         ...(hooks.promotion && { promotion: hooks.promotion }),
         ...(hooks.renderers && { renderers: hooks.renderers }),
         pageUrl: hooks.pageUrl,
@@ -137,8 +105,8 @@ export function runFakeManager(
           sourceOf: ({ source }) => repository(source.url.replace(/.*\//, "")),
         },
       });
-      reconcilers.set(config.name, reconciler);
-      events.push(`start ${config.name}`);
+      if (term !== undefined) reconcilers.set(config.name, reconciler);
+      events.push(`${term === undefined ? "read" : "start"} ${config.name}`);
       return { stack: reconciler };
     },
     refresh: async () => hooks.onRefresh?.(),
@@ -175,15 +143,14 @@ export function runFakeManager(
     heldLeases,
     foreignLeases,
     schedules,
-    heartbeatGroups,
     hooks,
     run,
     repository,
     stop,
     declare,
-    configOf: (name: string) => registry.children.tree.byName.get(name),
+    configOf: (name: string) => manager.running.children.tree.byName.get(name),
     world,
-    registry,
+    registry: manager.running,
     stackOf: (name: string) => reconcilers.get(name),
     statusOf: (name: string) => reconcilers.get(name)?.status,
     /**

@@ -5,6 +5,7 @@ import { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import type { ConfiguredStacks } from "../../../src/agent/runtime/configured-stacks.ts";
 import { createSetup, type StackPorts } from "../../../src/agent/runtime/setup.ts";
 import { StackRegistry } from "../../../src/agent/stacks/registry.ts";
+import type { Term } from "../../../src/agent/state/term.ts";
 import type { StackConfig } from "../../../src/core/config/agent-config.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { Memos } from "../../../src/core/model/base/memoize.ts";
@@ -19,6 +20,7 @@ import { FakeExternal } from "./fake-external.ts";
 import { FakeForge } from "./fake-forge.ts";
 import { FakeReportBranch } from "./fake-report-branch.ts";
 import { FakeSource } from "./fake-source.ts";
+import { FakeTerm } from "./leadership.ts";
 import { PLAIN_RENDERERS } from "./plain-renderers.ts";
 
 /** The real reconciler for the stack `shop`, with in-memory ports. */
@@ -56,6 +58,8 @@ export function openFakeStack(
     readonly sibling?: { readonly name: string; readonly source: FakeSource };
     /** The registry that the stacks of one agent share. */
     readonly registry?: StackRegistry;
+    /** The default never ends. With `undefined`, the stack can only read. */
+    readonly term?: Term | undefined;
     /**
      * For a stack that a stack manager runs: its configuration, which replaces `config`, and the
      * repository of each stack.
@@ -79,6 +83,7 @@ export function openFakeStack(
   const agent = { ...config.agent, pageUrl: options.pageUrl };
   const setup = createSetup({ ...config, agent }, managed?.config ?? stackConfig, {
     stacks: managed?.stacks,
+    term: "term" in options ? options.term : new FakeTerm(),
     ports: {
       cluster,
       source: managed?.sourceOf(managed.config) ?? source,

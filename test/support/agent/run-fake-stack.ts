@@ -1,7 +1,6 @@
 import { onTestFinished } from "vitest";
 import { runStack } from "../../../src/agent/manager/loop.ts";
 import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
-import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import type { FakeStack } from "./fake-stack.ts";
 
 export interface RunningStack {
@@ -9,20 +8,15 @@ export interface RunningStack {
   passCount(): number;
   /** The status after each pass. */
   readonly statuses: StackStatus[];
-  /**
-   * The other agent that holds the Lease, recorded at each change. `none` means that no other agent does.
-   */
-  readonly holders: string[];
   /** Fires the cron schedule. */
   fireSchedule(): void;
   stop(): Promise<void>;
 }
 
 /** Runs the stack until the test ends. */
-export function runFakeStack({ reconciler, clock }: FakeStack, lease?: LeasePort): RunningStack {
+export function runFakeStack({ reconciler, clock }: FakeStack): RunningStack {
   const abortController = new AbortController();
   const statuses: StackStatus[] = [];
-  const holders: string[] = [];
   const scheduleCallbacks: (() => void)[] = [];
   const loop = runStack(reconciler, {
     signal: abortController.signal,
@@ -34,12 +28,7 @@ export function runFakeStack({ reconciler, clock }: FakeStack, lease?: LeasePort
         };
       },
     },
-    lease,
-    onStatus: (status) => {
-      statuses.push(status);
-      const holder = reconciler.elector.otherHolder ?? "none";
-      if (holder !== (holders.at(-1) ?? "none")) holders.push(holder);
-    },
+    onStatus: (status) => void statuses.push(status),
   });
   async function stop(): Promise<void> {
     abortController.abort();
@@ -50,5 +39,5 @@ export function runFakeStack({ reconciler, clock }: FakeStack, lease?: LeasePort
   function fireSchedule(): void {
     for (const callback of scheduleCallbacks) callback();
   }
-  return { passCount: () => statuses.length, statuses, holders, fireSchedule, stop };
+  return { passCount: () => statuses.length, statuses, fireSchedule, stop };
 }

@@ -202,6 +202,7 @@ async function runOnePass({ stack, lease }: Agent): Promise<void> {
     signal: new AbortController().signal,
     schedule: cronSchedule,
     lease,
+    lead: async () => stack,
     isOnePass: true,
     hasConfirmedPrune: false,
     timeoutMs: SYNC_TIMEOUT_MS,

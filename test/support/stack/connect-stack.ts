@@ -21,6 +21,7 @@ import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import type { LogPort } from "../../../src/ports/log-port.ts";
+import { FakeTerm } from "../agent/leadership.ts";
 import { pathWith } from "../real/programs.ts";
 import type { Installation } from "./installation.ts";
 
@@ -114,6 +115,7 @@ export function connectStack(settings: ConnectStackOptions): {
   const { branch } = stackConfig.reports;
   const stack = new Reconciler(
     createSetup(config, stackConfig, {
+      term: new FakeTerm(),
       ports: {
         cluster: settings.wrapCluster(cluster),
         source: openSource(stackConfig.source, environment),

@@ -17,7 +17,6 @@ import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import type { LogPort } from "../../../src/ports/log-port.ts";
-import { setLeader } from "../agent/leadership.ts";
 import { freshNamespace, reserveUser, type TestUser } from "../cluster/real-cluster.ts";
 import { commitFiles, type Files, makeRepository } from "../git/git-repository.ts";
 import { eventually } from "../runner/eventually.ts";
@@ -170,26 +169,22 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
     async sync(timeoutMs = 30_000) {
       // Fetches first, as a new process would, so that no pass uses an earlier tip.
       await reconciler.source.fetch();
-      const status = await syncStack(reconciler, {
+      return syncStack(reconciler, {
         signal: new AbortController().signal,
         schedule: cronSchedule,
         lease,
+        lead: async () => reconciler,
         isOnePass: false,
         hasConfirmedPrune: false,
         timeoutMs,
         onStatus: () => undefined,
       });
-      // `sync` releases the Lease. Restore leadership without an expiry, so that a later `pass` can
-      // write.
-      if (reconciler.elector.isLeader) setLeader(reconciler, true);
-      return status;
     },
     start() {
       const abortController = new AbortController();
       const loop = runStack(reconciler, {
         signal: abortController.signal,
         schedule: cronSchedule,
-        lease,
         onStatus: () => undefined,
       });
       runningLoop = { abortController, loop };

@@ -47,7 +47,7 @@ test("a stack that no longer runs leaves no series", async () => {
     metrics.contested(stack, [{ object: "a", path: "/x", manager: "b", count: 1 }]);
     metrics.notified({ stack, outcome: "sent" });
   }
-  const shop = { name: "shop", isInSync: true, isSuspended: false, isLeader: true };
+  const shop = { name: "shop", isInSync: true, isSuspended: false, holdsLease: true };
   metrics.observeStacks(() => [shop]);
   const text = await metrics.text();
   expect(text).not.toContain('stack="gone"');

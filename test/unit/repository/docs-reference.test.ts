@@ -155,7 +155,7 @@ async function scrapeAllMetrics(): Promise<string> {
       isOnHold: false,
       isRolledBack: false,
       hotfixCount: 0,
-      isLeader: true,
+      holdsLease: true,
       isCommitRejected: false,
       isFetchFailing: false,
       fetchedAtMs: 1,

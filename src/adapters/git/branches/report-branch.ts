@@ -13,6 +13,7 @@ import { damagedRepositoryError } from "../local/repository.ts";
 import type { RemoteClone } from "../remote/clone.ts";
 import { openRemoteClone, type RepositoryOptions } from "../remote/clone-settings.ts";
 import { parseRepositoryUrl } from "../remote/location.ts";
+import { requireLease } from "../remote/push.ts";
 import { isOwnSignature } from "../signing/own-signature.ts";
 import {
   type Authorship,
@@ -161,7 +162,7 @@ function openRemoteBranch(clone: RemoteClone, where: string): Branch {
 function openLocalBranch(
   folder: string,
   branch: string,
-  { searchPath }: RepositoryOptions,
+  { mayWrite, searchPath }: RepositoryOptions,
 ): Branch {
   const ref = `refs/heads/${branch}`;
   return {
@@ -183,6 +184,7 @@ function openLocalBranch(
           `${folder}: branch ${branch} is checked out, so Lockstep cannot commit to it; check out another branch`,
         );
       }
+      requireLease(mayWrite);
       return updateRef({ gitdir, ref, expected, value: commit });
     },
     raceMessage: `${folder}: ${ref} is locked or keeps moving; if no git process is running there, remove ${ref}.lock`,

@@ -41,6 +41,8 @@ export interface RepositoryOptions extends NetworkSettings, SecretOptions {
   /** Throws `SourceError` for a host whose addresses must not be contacted. */
   readonly checkAddresses?: AddressCheck;
   readonly limits?: Partial<GitLimits>;
+  /** Checked just before a branch is moved, because the Lease may be lost while a commit is prepared. */
+  readonly mayWrite?: (() => boolean) | undefined;
 }
 
 /** Opens a clone of one branch, tag or commit. Sends no request. */
@@ -52,9 +54,9 @@ export function openRemoteClone(
   const { url, ref } = target;
   const limits = { ...DEFAULT_GIT_LIMITS, ...options.limits };
   const transport = openTransport({ ...source, url }, options, limits, source.url);
-  const { clones: cache = new CloneCache(), searchPath } = options;
+  const { clones: cache = new CloneCache(), mayWrite, searchPath } = options;
   const gitdir = locateClone(source, options);
-  return new RemoteClone({ url, ref, gitdir, cache, searchPath, transport, limits });
+  return new RemoteClone({ url, ref, gitdir, cache, searchPath, transport, limits, mayWrite });
 }
 
 /**

@@ -51,6 +51,7 @@ interface CloneOptions {
   readonly searchPath: string;
   readonly transport: GitTransport;
   readonly limits: GitLimits;
+  readonly mayWrite?: (() => boolean) | undefined;
 }
 
 /** What is known about one generation of the clone. */
@@ -235,10 +236,10 @@ export class RemoteClone {
     readonly expected: string | undefined;
     readonly branch?: string;
   }): Promise<boolean> {
-    const { ref, gitdir } = this.#options;
+    const { ref, gitdir, mayWrite } = this.#options;
     return await this.#exclusively(async () => {
       this.#mayHaveNewLooseObjects = true;
-      return await pushCommit({ ...this.#remote, branch: ref.branch, ...push, gitdir });
+      return await pushCommit({ ...this.#remote, branch: ref.branch, ...push, gitdir, mayWrite });
     });
   }
 

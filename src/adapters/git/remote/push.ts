@@ -15,6 +15,13 @@ interface PushRequest extends Remote {
   readonly commit: WrittenCommit;
   /** The expected tip, or `undefined` if the branch must not exist. */
   readonly expected: string | undefined;
+  readonly mayWrite?: (() => boolean) | undefined;
+}
+
+/** @throws {SourceError} if the process has lost the stack's Lease. */
+export function requireLease(mayWrite: PushRequest["mayWrite"]): void {
+  if (mayWrite?.() !== false) return;
+  throw new SourceError("lost-race", "this process does not hold the stack's Lease");
 }
 
 /**
@@ -34,6 +41,7 @@ export async function pushCommit(request: PushRequest): Promise<boolean> {
   // All of these objects are loose, so no pack is loaded.
   const { packfile } = await packObjects({ fs: atomicFs, gitdir, oids: [...newObjectIds] });
   if (packfile === undefined) throw new Error("the library made no pack");
+  requireLease(request.mayWrite);
   const rejection = await updateRemoteRef(request, ref, packfile);
   if (rejection === undefined) return true;
   const tip = await findRemoteTip(request, branch);

@@ -1,9 +1,10 @@
+import { leaseNameOf } from "../../../core/config/children/lease-name.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import type { LogPort } from "../../../ports/log-port.ts";
 import { pause } from "../../runtime/timers.ts";
-import { LeaderElector } from "../../state/leader-elector.ts";
+import { whileHolding } from "../../state/stack-leases.ts";
 import { readStatusJson, type StackToRelease } from "./state.ts";
 
 const POLL_MS = 500;
@@ -28,21 +29,21 @@ export async function withExclusiveAccess<Result>(
   work: (assertLeader: () => void) => Promise<Result>,
 ): Promise<Result> {
   const { clock, lease } = stack.ports;
-  const elector = new LeaderElector({ stack, clock, log: options.log, onChange: () => undefined });
-  function assertLeader(): void {
-    if (elector.isLeader) return;
-    const holder = elector.otherHolder ?? "a time-out";
-    throw new ClusterError("conflict", `stack ${stack.name}: lost the Lease to ${holder}`);
-  }
+  const name = leaseNameOf(stack);
   async function workUnlessAborted(assert: () => void): Promise<Result> {
     if (!options.signal.aborted) return work(assert);
     throw new ClusterError("conflict", `stack ${stack.name}: interrupted, so nothing was released`);
   }
   const deadlineMs = clock.now() + options.timeoutMs;
   for (;;) {
-    const leaseState = await elector.acquire(lease);
+    const leaseState = await lease.hold(name);
     if (leaseState.kind === "held") {
-      return elector.whileLeading(lease, async () => workUnlessAborted(assertLeader));
+      return whileHolding(name, { clock, lease, log: options.log }, async (term) =>
+        workUnlessAborted(() => {
+          if (!term.isValid)
+            throw new ClusterError("conflict", `stack ${stack.name}: lost the Lease`);
+        }),
+      );
     }
     const status = readStatus(await readStatusJson(stack));
     if (status !== undefined && options.isIgnoredByAgent(status)) {

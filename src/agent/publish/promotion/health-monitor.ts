@@ -25,7 +25,6 @@ import type { Checkout } from "../../source/checkout.ts";
 import { digestDeclarations } from "../../source/revision-content.ts";
 import type { OtherStacks } from "../../stacks/other-stacks.ts";
 import type { StackRegistry } from "../../stacks/registry.ts";
-import type { LeaderElector } from "../../state/leader-elector.ts";
 import type { PublisherContext } from "../context.ts";
 
 export const SAMPLE_INTERVAL_MS = 1_000;
@@ -33,7 +32,6 @@ export const SAMPLE_INTERVAL_MS = 1_000;
 const READ_INTERVAL_MS = 5_000;
 
 export interface MonitorDeps extends Pick<PublisherContext, "queue" | "setup"> {
-  readonly elector: Pick<LeaderElector, "isLeader" | "term">;
   readonly registry: Pick<StackRegistry, "children" | "get" | "isInTransition" | "passListeners">;
   readonly otherStacks: Pick<OtherStacks, "readStatus">;
 }
@@ -61,8 +59,7 @@ export class HealthMonitor {
     return values;
   });
   log = new CandidateLog();
-  /** The leadership term that the log was restored for. */
-  #term: number | undefined;
+  #isRestored = false;
   #announced: StoredCandidates = {};
   #names: ReadonlySet<string> = new Set();
   #sampledTip = "";
@@ -73,16 +70,15 @@ export class HealthMonitor {
     this.#listGroups = listGroups;
   }
 
-  /** Whether this process leads the stack, and has what earlier leaders knew. */
+  /** Whether this process has what earlier leaders knew, and has no overdue Lease. */
   get isCurrent(): boolean {
-    const { isLeader, term } = this.#deps.elector;
-    return isLeader && term === this.#term;
+    return this.#isRestored && this.#deps.setup.term?.isValid === true;
   }
 
   restore(stored: StoredCandidates): void {
     this.log = new CandidateLog(stored);
     this.#announced = this.log.stored;
-    this.#term = this.#deps.elector.term;
+    this.#isRestored = true;
   }
 
   /** Samples until aborted. It waits for no push, so that it sees every tip during an outage of Git. */
@@ -107,9 +103,9 @@ export class HealthMonitor {
     }
   }
 
-  /** Takes a fresh sample, and describes one of the groups. @returns `undefined` on a standby. */
+  /** Takes a fresh sample, and describes one of the groups. @returns `undefined` if it is empty. */
   observe(stacks: Stacks): FamilyHealth | undefined {
-    if (!this.#deps.elector.isLeader || stacks.length === 0) return undefined;
+    if (stacks.length === 0) return undefined;
     this.#sample();
     const scope = this.#scopeOf(stacks);
     const candidates = this.isCurrent ? this.log.listCandidates(scope) : [];
@@ -230,8 +226,8 @@ export class HealthMonitor {
   }
 
   async #readOtherStacks(): Promise<void> {
-    const { elector, otherStacks, registry } = this.#deps;
-    const others = [...new Set(elector.isLeader ? this.#listGroups().flat() : [])].filter(
+    const { otherStacks, registry } = this.#deps;
+    const others = [...new Set(this.#listGroups().flat())].filter(
       ({ name }) => registry.get(name) === undefined && !registry.isInTransition(name),
     );
     const read = await Promise.all(

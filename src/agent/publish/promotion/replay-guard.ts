@@ -53,14 +53,12 @@ export class ReplayGuard {
   }
 
   /** Stores what has changed. If that fails, the next call tries again. */
-  async store(isLeader: () => boolean): Promise<void> {
+  async store(): Promise<void> {
     const entries = [...this.#newest]
       .slice(-STORED_MAX)
       .map(([key, { epoch, count }]) => `${key} ${epoch} ${count}`);
     if (entries.join() === (this.#state.current?.content.waveReports ?? []).join()) return;
     const waveReports = entries.length === 0 ? undefined : entries;
-    await this.#state
-      .write(() => (isLeader() ? { waveReports } : {}))
-      .catch(tolerate(ClusterError));
+    await this.#state.write(() => ({ waveReports })).catch(tolerate(ClusterError));
   }
 }

@@ -67,7 +67,7 @@ export class StatusPublisher {
   });
   #written: { key: string; atMs: number; intervalMs: number } | undefined;
   #startedAtMs = 0;
-  #last: { readonly term: number; readonly sequence: ReportSequence } | undefined;
+  #lastSequence: ReportSequence | undefined;
 
   constructor(deps: Deps, monitor: HealthMonitor) {
     this.#deps = deps;
@@ -99,10 +99,10 @@ export class StatusPublisher {
   }
 
   async #publishIfDue(): Promise<void> {
-    const { elector, errors, queue, setup } = this.#deps;
+    const { errors, queue, setup } = this.#deps;
     const { everyMs } = setup.config.reports;
     const nowMs = setup.ports.clock.now();
-    if (!elector.isLeader) [this.#written, this.#startedAtMs] = [undefined, nowMs];
+    if (setup.term?.isValid !== true) return;
     const written = this.#written;
     // The clock may have been set back.
     const sinceMs = Math.abs(nowMs - (written?.atMs ?? -Infinity));
@@ -147,17 +147,16 @@ export class StatusPublisher {
   /** A sequence is used only once, because a push that seems to fail may have arrived. */
   async #takeSequence(): Promise<ReportSequence> {
     const { clusterName: cluster, config, ports } = this.#deps.setup;
-    const { term } = this.#deps.elector;
     const location = { cluster, stack: config.name };
     const path = statusFilePath(location);
     const text = (await ports.reportBranch.readFiles([path])).get(path) ?? "";
     const found = parseStatusFile(new TextEncoder().encode(text), location);
     const sequence = nextSequence(
-      this.#last?.term === term ? this.#last.sequence : undefined,
+      this.#lastSequence,
       found.kind === "valid" ? sequenceOf(found.file) : undefined,
       ports.clock.now(),
     );
-    this.#last = { term, sequence };
+    this.#lastSequence = sequence;
     return sequence;
   }
 

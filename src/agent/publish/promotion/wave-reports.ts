@@ -18,7 +18,7 @@ const VANISHED = {
   message: "has vanished; if its stack was removed, list the other branches in promote.clusters",
 } as const;
 
-export interface WaveDeps extends Pick<MonitorDeps, "elector" | "setup"> {
+export interface WaveDeps extends Pick<MonitorDeps, "setup"> {
   readonly state: SequenceStore;
 }
 
@@ -27,7 +27,6 @@ export class WaveReports {
   readonly #clusters: readonly WaveCluster[];
   readonly #ports: StackPorts;
   readonly #replays: ReplayGuard;
-  readonly #isLeader: () => boolean;
   #reports: readonly WaveReport[] = [];
   /** The last reports that Git gave, by cluster, stack and branch. */
   #previous = new Map<string, Parameters<typeof estimateWriteTime>[2]>();
@@ -36,11 +35,10 @@ export class WaveReports {
   /** The branches `lockstep/<name>/*` that have had a report. The stack's status stores them. */
   knownBranches: readonly string[] = [];
 
-  constructor(clusters: readonly WaveCluster[], { elector, setup, state }: WaveDeps) {
+  constructor(clusters: readonly WaveCluster[], { setup, state }: WaveDeps) {
     this.#clusters = clusters;
     this.#ports = setup.ports;
     this.#replays = new ReplayGuard(clusters, state);
-    this.#isLeader = () => elector.isLeader;
   }
 
   /**
@@ -70,7 +68,7 @@ export class WaveReports {
       const content = { kind: "unreadable", message: `cannot be read: ${error.message}` } as const;
       this.#reports = clusters.map((each) => ({ ...locate(each), content }));
     }
-    await this.#replays.store(this.#isLeader);
+    await this.#replays.store();
     this.#readAtMs = clock.now();
     return this.#reports;
   }

@@ -23,7 +23,6 @@ import {
 import { dropProposals } from "../../../core/drift/proposals/tracking.ts";
 import { WITHHELD } from "../../../core/model/base/credential-names.ts";
 import { takeFitting } from "../../../core/model/base/encoding.ts";
-import { SourceError } from "../../../core/model/base/errors.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import { once } from "../../../core/model/base/memoize.ts";
 import { compareText } from "../../../core/model/base/text.ts";
@@ -66,15 +65,14 @@ interface RenderedEdits {
   readonly revision: string;
 }
 
-export interface PullRequestContext
-  extends Pick<PublisherContext, "setup" | "source" | "elector" | "state"> {
+export interface PullRequestContext extends Pick<PublisherContext, "setup" | "source" | "state"> {
   readonly reports: Pick<ReportPublisher, "files" | "readCurrentFiles">;
   readonly pullRequestState: PullRequestState;
   readonly exchange: Pick<ProposalExchange, "findEditableChildren" | "rootTip">;
 }
 
 /** The context for planning one stack's edits, with its own settings, renderers and secrets. */
-interface EditContext extends Pick<PullRequestContext, "setup" | "source" | "elector"> {
+interface EditContext extends Pick<PullRequestContext, "setup" | "source"> {
   readonly pullRequestState: Pick<PullRequestState, "proposals" | "renderedEditsCache">;
   readonly desired: DesiredState;
   /** The commit to edit. A child's own revision may be older, but has the same files. */
@@ -139,7 +137,7 @@ function findTip({ exchange, setup, source }: PullRequestContext): string | unde
 
 /** Plans edits of the stack's own objects at its active revision. @throws {AgentError} */
 export async function planOwnEdits(
-  context: Pick<EditContext, "setup" | "source" | "elector">,
+  context: Pick<EditContext, "setup" | "source">,
   desired: DesiredState,
   drifts: readonly ProposedDrift[],
 ): Promise<Adoption<ProposedDrift>> {
@@ -264,7 +262,7 @@ export function findWithholdReason(
 
 /** Plans edits of overlays and values files, for drift in kustomize or Helm output. */
 async function planRenderedEdits(
-  { pullRequestState, setup, source, elector, desired, revision }: EditContext,
+  { pullRequestState, setup, source, desired, revision }: EditContext,
   newestFirst: readonly LocatedDrift<ProposedDrift>[],
 ): Promise<Adoption<ProposedDrift>> {
   const drifts = newestFirst
@@ -293,9 +291,8 @@ async function planRenderedEdits(
     inputs: source.inputs.activeOptions,
     source: setup.ports.source,
     revision,
-    isCancelled: () => !elector.isLeader,
+    isCancelled: () => setup.term?.hasEnded === true,
   });
-  if (drifts.length > 0) assertLeader(elector);
   if (!adoption.hadTransientError) {
     pullRequestState.renderedEditsCache.set(desired, { drifts, adoption, revision });
   }
@@ -361,9 +358,4 @@ function proposalsKey(proposals: ProposalList, resolvedIds: ReadonlySet<string>)
     .filter(({ drift }) => !resolvedIds.has(driftIdentity(drift)))
     .map(({ drift, state }) => `${state} ${driftIdentity(drift)}`)
     .join("\n");
-}
-
-/** @throws {SourceError} */
-export function assertLeader({ isLeader }: PullRequestContext["elector"]): void {
-  if (!isLeader) throw new SourceError("lost-race", "another process now holds the stack's Lease");
 }

@@ -60,13 +60,12 @@ export class PullRequestPublisher {
   #timerAtMs = Infinity;
 
   constructor(context: Context, reports: PullRequestContext["reports"]) {
-    const { elector, setup, source, state } = context;
+    const { setup, source, state } = context;
     this.#context = context;
     this.#timer = new Timer(setup.ports.clock);
     this.exchange = new ProposalExchange(setup, context.registry);
     this.#updateContext = {
       exchange: this.exchange,
-      elector,
       setup,
       source,
       state,
@@ -91,7 +90,6 @@ export class PullRequestPublisher {
 
   /** Continues from the stored proposals, if there is a state ConfigMap. */
   restore(text: string | undefined): void {
-    this.#pullRequestState.publishedInputs = undefined;
     if (text === undefined) return;
     const { proposals, notes } = parseProposals(text);
     this.#pullRequestState.proposals = proposals;
@@ -173,17 +171,6 @@ export class PullRequestPublisher {
   }
 
   /**
-   * Forgets the open pull request. Only the leader reads the forge, so a former leader would
-   * otherwise show it as open for ever.
-   */
-  #forgetPullRequest(): void {
-    if (this.#pullRequestState.pullRequest === undefined) return;
-    this.#pullRequestState.pullRequest = undefined;
-    this.#pullRequestState.lastSeenKey = "";
-    this.#context.queue.requestPass();
-  }
-
-  /**
    * Withholds private values in the restored proposals. An earlier version, or a run with other
    * settings, may have stored them.
    */
@@ -199,10 +186,6 @@ export class PullRequestPublisher {
 
   #startIfDue(): void {
     if (this.#delivery !== undefined) return;
-    if (!this.#context.elector.isLeader) {
-      this.#forgetPullRequest();
-      return this.#retry(BACKOFF.firstMs);
-    }
     const dueInMs =
       Math.max(this.#needsForgeRead ? 0 : this.#pullRequestState.dueAtMs, this.#retryAtMs) -
       this.#now();

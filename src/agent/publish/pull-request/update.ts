@@ -29,7 +29,6 @@ import { reuseIfEqual } from "../../runtime/reuse.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import { pageLink, takenBranchError, updateTitleAndBody } from "../pull-request-content.ts";
 import {
-  assertLeader,
   currentInputs,
   type PlannedEdits,
   type PullRequestContext,
@@ -171,12 +170,11 @@ class PullRequestUpdate {
 
   /** The texts of the pull request, and the files of its commit. */
   async #render(edits: PlannedEdits): Promise<RenderedPullRequest & Pick<ProposalChange, "files">> {
-    const { elector, reports, setup } = this.#context;
+    const { reports, setup } = this.#context;
     const { clusterName: cluster, config, linkTo, mask } = setup;
     const { path, branch } = config.reports;
     const { adoption, deferredCount } = edits;
     const reportFiles = await reports.readCurrentFiles();
-    assertLeader(elector);
     const proposals = matchProposals(this.#state, adoption);
     const [stack = config.name, ...otherStacks] = new Set(
       [...proposals.values()].map((each) => each.stack ?? config.name),
@@ -253,9 +251,8 @@ class PullRequestUpdate {
    * crash or a lost response, this distinguishes our own close from a user's.
    */
   async #storeProposals(): Promise<void> {
-    const { elector, state } = this.#context;
-    await state.write(() => (elector.isLeader ? { offers: serializeProposals(this.#state) } : {}));
-    assertLeader(elector);
+    const { state } = this.#context;
+    await state.write(() => ({ offers: serializeProposals(this.#state) }));
   }
 }
 

@@ -93,7 +93,6 @@ export class ObjectHistoryStore {
     const { endedJobs, rollouts } = stored;
     if (status !== undefined) {
       const proving = listProving(parseRollouts(rollouts)[0]);
-      for (const key of this.#entries.keys()) this.set(key, undefined);
       for (const object of status.objects) {
         this.#update(object.id, () => ({
           appliedRevision: object.appliedRevision,

@@ -70,10 +70,8 @@ export class StateAge {
 
   restore({ newerCommit, restoredAt, revision, rollouts }: StoredState): void {
     this.newerCommit = newerCommit;
-    this.remains = undefined;
     // A renamed child begins with the rollouts of its former name, which may be stale.
     this.#stage = revision === "" && !rollouts ? "current" : "unchecked";
-    this.#waitsUntilMs = undefined;
     const { live = {} } = this.#deps.state.current ?? {};
     const writtenAt = ownEntryOf(live, this.#setup.rules.manager)?.time ?? "";
     this.#isRestored = writtenAt < createdAt(live) && restoredAt !== createdAt(live);

@@ -27,8 +27,6 @@ export interface LookupOptions {
   readonly toleratesDenials: boolean;
   /** Whether to leave out the release's own objects, to reproduce its install. */
   readonly hidesOwnObjects?: boolean;
-  /** Whether the responses include a user's edits of values that the chart preserves. */
-  readonly hasEdits?: boolean;
 }
 
 /**
@@ -52,10 +50,6 @@ export class Lookups implements LookupPort {
 
   get responses(): readonly Lookup[] {
     return [...this.#responses.values()];
-  }
-
-  get hasEdits(): boolean {
-    return this.#options.hasEdits === true;
   }
 
   /** Whether any request may return an object that the release does not own. */
@@ -115,9 +109,9 @@ export class Lookups implements LookupPort {
   }
 
   /** A copy with the given responses, or this object if they are unchanged. */
-  with(responses: readonly Lookup[], options?: Pick<LookupOptions, "hasEdits">): Lookups {
+  with(responses: readonly Lookup[]): Lookups {
     if (isDeepStrictEqual(responses, this.responses)) return this;
-    return new Lookups({ ...this.#options, ...options }, responses);
+    return new Lookups(this.#options, responses);
   }
 
   /** A copy for renders that are never applied. A denied request finds nothing in it. */

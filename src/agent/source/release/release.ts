@@ -54,14 +54,6 @@ export interface ReleaseRevision extends Omit<StoredRelease, "lookups"> {
   readonly lookups?: Lookups | undefined;
 }
 
-export function isSameRelease(
-  stored: StoredRelease | null | undefined,
-  release: ReleaseRevision,
-): boolean {
-  const fields = ["revision", "key", "outputDigest"] as const;
-  return fields.every((field) => stored?.[field] === release[field]);
-}
-
 /** As in Helm, a release with another name or namespace is another release. */
 export function releaseIdOf(namespace: string, { releaseName }: HelmSettings): string {
   return `${namespace}/${releaseName}`;

@@ -10,7 +10,7 @@ import type { Snapshot } from "../../../core/plan/model/snapshot.ts";
 import type { HelmRecord } from "./helm-records.ts";
 import type { LookupReader } from "./lookup-reader.ts";
 import { type LookupOptions, Lookups } from "./lookups.ts";
-import { isSameRelease, type ReleaseRevision, type StoredRelease } from "./release.ts";
+import type { ReleaseRevision, StoredRelease } from "./release.ts";
 
 /** Enough revisions for the applied one, the next one, and a few that failed to render. */
 const CACHED_REVISIONS_MAX = 4;
@@ -61,19 +61,13 @@ export class HelmRevisions {
     return this.#isMissing ? 1 : Math.max(baseline.revision, 1) + 1;
   }
 
-  /**
-   * Returns the cached revision with the lookups that it has made so far, or else restores or creates it.
-   * The applied revision replaces a cached one with other output, because a standby's lookups may have found
-   * what the leader created. A user's edits stay: a suspended stack does not store them.
-   */
+  /** Returns the cached revision with the lookups that it has made so far, or else restores or creates it. */
   open(baseline: ReleaseBaseline, key: string, revision: number): ReleaseRevision {
     const cached = this.#cache.get(`${key} ${revision}`);
-    if (baseline.kind === "applied" && isBaseline(baseline, { key, revision })) {
-      const mayReuse =
-        cached && (cached.lookups?.hasEdits === true || isSameRelease(baseline, cached));
-      return mayReuse ? cached : this.remember(this.restore(baseline));
-    }
     if (cached !== undefined) return cached;
+    if (baseline.kind === "applied" && isBaseline(baseline, { key, revision })) {
+      return this.remember(this.restore(baseline));
+    }
     this.#createdCount += 1;
     const options = {
       ...this.#lookupOptions,

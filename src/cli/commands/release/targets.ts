@@ -132,12 +132,12 @@ function clusterClientOf(
   name: string | undefined,
   { loaded, opened }: LookupContext,
 ): StackToRelease["ports"]["cluster"] {
-  const { config, clusterFor } = opened.stack.setup;
+  const { config, userPortsFor } = opened.stack.setup;
   const stack = loaded.config.stacks.find((each) => each.name === name) ?? {
     ...config,
     serviceAccount: undefined,
   };
-  return clusterFor({ ...stack, allow: undefined });
+  return userPortsFor({ ...stack, allow: undefined }).cluster;
 }
 
 /**
@@ -158,7 +158,8 @@ async function readAsAnyStack(ref: ObjectRef, lookup: LookupContext): Promise<Ob
 function stackToRelease(name: string, lookup: LookupContext): StackToRelease {
   const { loaded, opened } = lookup;
   const { agent, stacks } = loaded.config;
-  const { ports, applySetIdOf } = opened.stack.setup;
+  const { setup } = opened.stack;
+  const { ports, applySetIdOf } = setup;
   const config = stacks.find((each) => each.name === name);
   const previousNames = config?.renamedFrom ?? [];
   return {
@@ -172,7 +173,7 @@ function stackToRelease(name: string, lookup: LookupContext): StackToRelease {
     renamedFrom: agent.renamedFrom,
     ports: {
       cluster: clusterClientOf(name, lookup),
-      agentCluster: ports.agentCluster,
+      agentCluster: setup.userPortsFor(setup.config).agentCluster,
       lease: opened.lease,
       clock: ports.clock,
     },

@@ -2,6 +2,7 @@ import type { StackSetup } from "../../../agent/runtime/setup.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { Declarations } from "../../../core/config/children/declarations.ts";
 import { sharesCommitOf } from "../../../core/config/children/record.ts";
+import { findChildrenFromState } from "../../../core/config/children/recorded.ts";
 import { buildStackTree, declaresChildren } from "../../../core/config/children/tree.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import { Memos } from "../../../core/model/base/memoize.ts";
@@ -13,11 +14,7 @@ import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
-import {
-  type ChildStateConfigMap,
-  findChildrenFromState,
-  listChildStates,
-} from "../../context/children/recorded.ts";
+import { type ChildStateConfigMap, listChildStates } from "../../context/children/recorded.ts";
 import type { Invocation } from "../../invocation/invocation.ts";
 import { describeActiveHooks } from "./output.ts";
 

@@ -31,7 +31,7 @@ export async function runAnalysisOnce(
     .filter(({ gates, parent }) => gates.analysis?.length && parent?.invalid === undefined);
   const limiter = new CheckLimiter();
   const findings = await pLimit(OPEN_STACKS_MAX).map(stacks, async (stack) => {
-    const opened = await context.openStack(config, stack, {}, stacksAtTip);
+    const opened = await context.openStack(config, stack, {}, { stacks: stacksAtTip });
     const options = { setup: opened.stack.setup, limiter, signal: context.signal };
     try {
       return await Promise.all(

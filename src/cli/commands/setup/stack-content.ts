@@ -6,6 +6,7 @@ import type {
 import { readLive, readOrUnreadable } from "../../../agent/runtime/reads.ts";
 import { findNameConflict } from "../../../agent/state/child-name.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import { findChildrenFromState } from "../../../core/config/children/recorded.ts";
 import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
 import { listHealthCheckRefs } from "../../../core/config/health-checks.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
@@ -26,7 +27,7 @@ import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import { isGoodRollout } from "../../../core/report/documents/rollout-record.ts";
 import { checkOutForCluster } from "../../context/checkouts.ts";
 import type { ChildRef } from "../../context/children/declared.ts";
-import { findChildrenFromState, listChildStates } from "../../context/children/recorded.ts";
+import { listChildStates } from "../../context/children/recorded.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import type { StacksByRef } from "./commits.ts";
 

@@ -2,12 +2,13 @@ import { SyncWithChildren } from "../../../agent/operations/sync-children.ts";
 import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
 import { pause } from "../../../agent/runtime/timers.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { findChildrenFromState } from "../../../core/config/children/recorded.ts";
 import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import { readStoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
-import { findChildrenFromState, listChildStates } from "../../context/children/recorded.ts";
+import { listChildStates } from "../../context/children/recorded.ts";
 import { type LoadedConfig } from "../../context/config.ts";
 import { type Invocation, type InvocationOf } from "../../invocation/invocation.ts";
 import type { ProgressDisplay } from "../../progress/display.ts";
@@ -53,9 +54,8 @@ export async function openManagedSync(
     signal: context.signal,
     isOnePass: command.isOnePass,
     deadlineMs: context.now() + command.timeoutMs,
-    open: async (stack, stacks) => context.openStack(config, stack, preview, stacks),
-    onStatus: ({ elector }, status, outcome) =>
-      progress.show(status, elector.otherHolder, outcome?.steps),
+    open: async (stack, place) => context.openStack(config, stack, preview, place),
+    onStatus: (_, status, outcome) => progress.show(status, undefined, outcome?.steps),
     onStopped: (name) => progress.remove(name),
   });
 }

@@ -16,7 +16,10 @@ import {
 } from "../../../agent/operations/sync.ts";
 import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
 import { readOrUnreadable } from "../../../agent/runtime/reads.ts";
+import type { Term } from "../../../agent/state/term.ts";
+import { leaseNameOf } from "../../../core/config/children/lease-name.ts";
 import { declaresChildren } from "../../../core/config/children/tree.ts";
+import { ClusterError, tolerate } from "../../../core/model/base/errors.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { durationText } from "../../../core/model/base/text.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
@@ -57,13 +60,7 @@ export async function syncStacks(selection: InvocationOf<"sync">): Promise<numbe
       if (loaded.config.stacks.some(declaresChildren)) {
         return syncWithChildren(opened, invocation, progress);
       }
-      return Promise.all(
-        opened.map(
-          async (each) =>
-            (await recordRequests(each.stack, command)) ??
-            syncStack(each.stack, syncOptionsOf(each, invocation, progress)),
-        ),
-      );
+      return syncEach(opened, invocation, progress);
     })
     .finally(() => progress.end());
   return printSyncResult(stacks, invocation);
@@ -84,6 +81,42 @@ export function printSyncResult(
     return render(document, view) + timeouts.join("");
   });
   return chooseExitCode({ stacks });
+}
+
+/** Syncs stacks that have no children. Each is opened again once its Lease is acquired. */
+async function syncEach(
+  opened: readonly OpenedStack[],
+  invocation: InvocationOf<"sync">,
+  progress: ProgressDisplay,
+): Promise<readonly StackStatus[]> {
+  const { command, context, loaded } = invocation;
+  const { registry } = await context.openManagerPorts(loaded.config);
+  const leading: Reconciler[] = [];
+  async function lead(waiting: Reconciler, term: Term): Promise<Reconciler> {
+    const { config, stacks } = waiting.setup;
+    registry.setInTransition(config.name, true);
+    try {
+      await waiting.close();
+      const place = { stacks, term };
+      const { stack } = await context.openStack(loaded.config, config, loaded.preview ?? {}, place);
+      leading.push(stack);
+      return stack;
+    } finally {
+      registry.setInTransition(config.name, false);
+    }
+  }
+  async function sync(each: OpenedStack): Promise<StackStatus> {
+    const options = {
+      ...syncOptionsOf(each, invocation, progress),
+      lead: lead.bind(undefined, each.stack),
+    };
+    return (await recordRequests(each.stack, command)) ?? syncStack(each.stack, options);
+  }
+  try {
+    return await Promise.all(opened.map(sync));
+  } finally {
+    await Promise.all(leading.map(async (each) => each.close()));
+  }
 }
 
 /** Runs the stacks as an agent does, because only a running parent starts and removes children. */
@@ -107,7 +140,7 @@ async function syncWithChildren(
       return [status, ...(await readFinalDescendantStatuses(stack, status, invocation))];
     }
     await requireNoNewerRevision(stack, invocation).catch(async (error: unknown) => {
-      await stack.elector.release(lease, true);
+      await lease.release(leaseNameOf(stack.setup.config), true).catch(tolerate(ClusterError));
       throw error;
     });
     await sync.start(stack);

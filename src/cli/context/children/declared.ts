@@ -1,9 +1,11 @@
 import { listArgoNamespace } from "../../../agent/children/argo-watch.ts";
 import { resolveTree } from "../../../agent/children/tree-walk.ts";
+import type { Family } from "../../../agent/operations/reach.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import type { Declarations } from "../../../core/config/children/declarations.ts";
 import type { ChildConfig } from "../../../core/config/children/inheritance.ts";
 import { recordedDeclarationOf } from "../../../core/config/children/record.ts";
+import { findChildrenFromState } from "../../../core/config/children/recorded.ts";
 import type { StackTree } from "../../../core/config/children/tree.ts";
 import type { LiveArgo } from "../../../core/config/surroundings/objects.ts";
 import { findNamespaceToRead } from "../../../core/config/tools/argocd/surroundings.ts";
@@ -14,7 +16,6 @@ import type { SourcePort } from "../../../ports/source-port.ts";
 import type { PreviewSource } from "../../arguments/command.ts";
 import { checkOutForCluster, checkOutOffline } from "../checkouts.ts";
 import type { CommandContext } from "../command-context.ts";
-import { findChildrenFromState } from "./recorded.ts";
 
 /**
  * The stacks that Git declares, with each parent pinned to the commit that declares its children.
@@ -29,6 +30,7 @@ export interface DeclaredStacks {
   readonly failures: ReadonlyMap<string, SourceError | readonly Problem[]>;
   /** What each parent that rendered declares. */
   readonly declarations: readonly Declarations[];
+  readonly family: Family;
   /** Closes the parents' clones. Until then, their children reuse them. */
   readonly close: () => Promise<void>;
 }
@@ -103,14 +105,12 @@ export async function findDeclaredStacks(
     liveArgo.set(namespace, isOffline === true ? { ...live, unreadable: {} } : live);
   }
   const agentNamespace = config.agent.namespace;
+  const inputs: Omit<Family, "previous"> = {
+    states: ofOwnFamilies(states, config),
+    liveArgoOf: (namespace) => liveArgo.get(namespace),
+  };
   const tree = await resolveTree(
-    {
-      configured: config.stacks,
-      agentNamespace,
-      states: ofOwnFamilies(states, config),
-      liveArgoOf: (namespace) => liveArgo.get(namespace),
-      concurrency: CONCURRENT_PARENTS_MAX,
-    },
+    { ...inputs, configured: config.stacks, agentNamespace, concurrency: CONCURRENT_PARENTS_MAX },
     async (parent) => {
       try {
         const result = await render(parent);
@@ -142,7 +142,12 @@ export async function findDeclaredStacks(
     }
   }
   const declarations = tree.stacks.flatMap(({ name }) => declared.get(name) ?? []);
-  return { tree, stacks, declarations, previews, failures, close };
+  const family: Family = {
+    ...inputs,
+    previous: tree,
+    declarationsOf: ({ name }) => declared.get(name),
+  };
+  return { tree, stacks, family, declarations, previews, failures, close };
 }
 
 /** Leaves out the children of other configurations. A stack that has the name of one reports that itself. */
@@ -152,7 +157,7 @@ function ofOwnFamilies(states: ChildRecords, { stacks }: AgentConfig): ChildReco
 }
 
 /** Marks a child as invalid, because its state ConfigMap lacks the settings needed to render it. */
-function asUnread({ parent, ...stack }: ChildConfig): StackConfig {
+export function asUnread({ parent, ...stack }: ChildConfig): StackConfig {
   const problem = {
     where: parent.file,
     what: `the declaration of stack ${stack.name} cannot be read`,

@@ -1,4 +1,5 @@
 import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { findChildrenFromState } from "../../../core/config/children/recorded.ts";
 import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
@@ -8,7 +9,7 @@ import type { CommandContext } from "../command-context.ts";
 import { type LoadedConfig, loadConfig, selectStacks } from "../config.ts";
 import { previewOfOtherStack } from "../stacks.ts";
 import { type DeclaredStacks, findDeclaredStacks, type GitSearch } from "./declared.ts";
-import { findChildrenFromState, listChildStates } from "./recorded.ts";
+import { listChildStates } from "./recorded.ts";
 
 /** Where a command looks for child stacks. */
 export interface ChildSearch {

@@ -16,7 +16,7 @@ export abstract class AgentError extends Error {
  * @param codes If there are any, only these are tolerated.
  */
 export function tolerate<Failure extends AgentError>(
-  type: new (...parameters: never[]) => Failure,
+  type: abstract new (...parameters: never[]) => Failure,
   ...codes: readonly Failure["code"][]
 ): (error: unknown) => undefined {
   return (error) => {
@@ -38,6 +38,8 @@ const CLUSTER_RETRY = {
   "webhook-failed": "after-wait",
   /** 401. It says nothing about the object, and a token may be renewed at any time. */
   unauthorized: "after-wait",
+  /** The write was not sent, because this process does not hold the stack's Lease. */
+  "no-lease": "after-wait",
   "no-cluster": "after-change",
   "cluster-too-old": "after-change",
   "no-such-stack": "after-change",

@@ -32,6 +32,7 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
   terminating: "will retry when the deletion completes",
   "webhook-failed": "check the webhook's Service; will retry",
   unauthorized: "configure valid credentials, or renew expired ones",
+  "no-lease": "will retry",
   "no-cluster": "",
   "cluster-too-old": "upgrade the cluster, or select another one",
   "no-such-stack":
