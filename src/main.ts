@@ -55,7 +55,6 @@ import { openArgoCertificates } from "./agent/source/argo-certificates.ts";
 import { NO_EXTERNAL, NO_SOURCE, noCredentialsError } from "./agent/source/no-source.ts";
 import { limitToMergedUses, openSecretReader } from "./agent/source/secret-reader.ts";
 import { StackRegistry } from "./agent/stacks/registry.ts";
-import { shareLeases } from "./agent/state/shared-leases.ts";
 import type { Command, PreviewSource } from "./cli/arguments/command.ts";
 import type {
   CommandContext,
@@ -83,7 +82,6 @@ import type { Problem } from "./core/model/base/problem.ts";
 import { KnownCredentials } from "./core/model/masking/known-credentials.ts";
 import { OutputMask } from "./core/model/masking/output-mask.ts";
 import type { WriteGuard } from "./ports/cluster-port.ts";
-import type { LeasePort } from "./ports/lease-port.ts";
 import type { ProposalPorts } from "./ports/proposal-ports.ts";
 import type { PullRequestPorts } from "./ports/pull-request-ports.ts";
 import type { SourcePort } from "./ports/source-port.ts";
@@ -125,9 +123,7 @@ const registry = new StackRegistry();
 let runningStacks = registry;
 
 /** The cluster connection that all stacks share. It is opened on first use. */
-let connection:
-  | (ReturnType<typeof connectKubernetes> & { readonly openLeasePort: () => LeasePort })
-  | undefined;
+let connection: ReturnType<typeof connectKubernetes> | undefined;
 /** Remembers the cluster's address, so that a changed kubeconfig cannot switch to another cluster. */
 const pinnedContexts = new ContextPins();
 const sources = openSourcePool();
@@ -355,7 +351,7 @@ function sourceOf(stack: StackConfig, options: SourceOptions, preview: PreviewSo
  * no access to Git or the agent's credentials, and uses the cluster without impersonation.
  */
 async function openInstalledStack(request: OpenStackOptions): Promise<OpenedStack> {
-  const { cluster, openLeasePort } = await connectOnce(request.config);
+  const { cluster, lease } = await connectOnce(request.config);
   const ports = { cluster, clock, log, metrics, ...digests, cryptography: createCryptography() };
   const setup = createSetup(request.config, request.stack, {
     ports: { ...ports, source: NO_SOURCE, reportBranch: NO_REPORT_BRANCH, external: NO_EXTERNAL },
@@ -367,12 +363,12 @@ async function openInstalledStack(request: OpenStackOptions): Promise<OpenedStac
     openRenderers: () => [],
     openOtherSource: () => NO_SOURCE,
   });
-  return { stack: new Reconciler(setup, registry), lease: openLeasePort() };
+  return { stack: new Reconciler(setup, registry), lease };
 }
 
 async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
   const { config, stack, preview, term, registry: others = registry } = request;
-  const { cluster, clusterAs, openLeasePort, findServer } = await connectOnce(config);
+  const { cluster, clusterAs, lease, findServer } = await connectOnce(config);
   const options = writerOptionsOf(request, stack);
   if (term !== undefined) runningStacks = others;
   if (options.readSecret !== undefined) credentials.addSecrets(stack, options.readSecret);
@@ -415,7 +411,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
   const { previews } = stack;
   return {
     stack: reconciler,
-    lease: openLeasePort(),
+    lease,
     openPreviews:
       previews && (() => new PreviewPublisher(reconciler, openPreviewPorts(request, previews))),
   };
@@ -537,7 +533,7 @@ async function connectOnce(config: AgentConfig): Promise<NonNullable<typeof conn
   if (connection !== undefined) return connection;
   const { configFolder, version } = invocation;
   const { concurrency, name: manager, namespace } = config.agent;
-  const ports = connectKubernetes({
+  connection = connectKubernetes({
     host: process,
     recordCredentials,
     credentials: chooseCredentials(config.cluster, {
@@ -559,7 +555,6 @@ async function connectOnce(config: AgentConfig): Promise<NonNullable<typeof conn
     log,
     clock,
   });
-  connection = { ...ports, openLeasePort: shareLeases(ports.lease, clock) };
   return connection;
 }
 

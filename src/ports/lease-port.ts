@@ -28,14 +28,7 @@ export interface LeaseSignals {
   readonly takeover?: string;
 }
 
-export type LeaseState = LeaseHolder & {
-  /**
-   * Whether the Lease was deleted or replaced by an older state, which suggests that the cluster was
-   * rebuilt or restored.
-   */
-  readonly wasReset?: boolean;
-  readonly signals?: LeaseSignals;
-};
+export type LeaseState = LeaseHolder & { readonly signals?: LeaseSignals };
 
 type LeaseHolder =
   | {
@@ -45,10 +38,7 @@ type LeaseHolder =
        * Lease.
        */
       readonly renewBeforeMs: number;
-      /**
-       * Whether this call acquired the Lease. If so, another process may have written the stack
-       * before.
-       */
+      /** Whether the Lease was acquired, or set back by a restore. Others may have written the stack before. */
       readonly isAcquired?: boolean;
     }
   | { readonly kind: "not-held"; readonly holder: string; readonly expiresAtMs: number };

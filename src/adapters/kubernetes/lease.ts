@@ -71,11 +71,6 @@ export class KubernetesLease implements LeasePort {
    * would then report only a renewal.
    */
   readonly #unreportedAcquisitions = new Set<string>();
-  /**
-   * The names of Leases that were deleted, recreated or set back to an older version, as after a
-   * cluster restore. The next result of `hold` reports this as `wasReset`.
-   */
-  readonly #unreportedResets = new Set<string>();
 
   constructor(options: KubernetesLeaseOptions) {
     this.#options = options;
@@ -88,14 +83,7 @@ export class KubernetesLease implements LeasePort {
       const ownLease =
         tries === 1 && holderOf(lastLease) === this.#options.holder ? lastLease : undefined;
       const state = await this.#tryHold(name, ownLease, mayAcquire);
-      if (state !== undefined) {
-        const signals = readSignals(this.#lastLeases.get(name));
-        return {
-          ...state,
-          ...signals,
-          ...(this.#unreportedResets.delete(name) && { wasReset: true }),
-        };
-      }
+      if (state !== undefined) return { ...state, ...readSignals(this.#lastLeases.get(name)) };
       if (tries === TRIES_MAX) {
         throw new ClusterError("conflict", `${this.#describe(name)}: too many update conflicts`);
       }
@@ -218,12 +206,13 @@ export class KubernetesLease implements LeasePort {
     const lastLease = this.#lastLeases.get(name);
     const response = await this.#send({ method: "GET", path: this.#path(name) });
     if (response.status === 404) {
-      if (this.#lastLeases.delete(name)) this.#unreportedResets.add(name);
+      this.#lastLeases.delete(name);
       return undefined;
     }
     this.#throwOnError(response, name);
+    // After a restore of the cluster, nothing that was read before can be trusted.
     if (lastLease !== undefined && !isSameOrLaterVersion(response.body, lastLease)) {
-      this.#unreportedResets.add(name);
+      this.#unreportedAcquisitions.add(name);
     }
     this.#lastLeases.set(name, response.body);
     return response.body;

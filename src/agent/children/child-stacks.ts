@@ -328,7 +328,9 @@ export class ChildStacks {
 
   async #watchStates(setup: Pick<StackSetup, "agentNamespace" | "ports">): Promise<void> {
     if (!this.runsChildren) return;
-    this.#stateWatch ??= new StateWatch(setup, (name) => this.#onOwnerChanged(name));
+    this.#stateWatch ??= new StateWatch(setup, (name, hasNewOwner) => {
+      if (hasNewOwner) this.#onOwnerChanged(name);
+    });
     await this.#stateWatch.initialList;
   }
 

@@ -183,7 +183,7 @@ function withReleases(
 
 /**
  * The commit that a child should be at, or was last given if the record has a `hold`.
- * @param tip The child's tip. It is empty after a start or a change of leader, when it may have missed commits.
+ * @param tip The child's tip. It is empty after a start, when it may have missed commits.
  */
 export function commitFor(record: ParentRecord, child: string, tip: string): string | undefined {
   if (record.released.has(child)) return record.released.get(child)?.commit;

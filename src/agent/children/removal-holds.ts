@@ -95,7 +95,7 @@ export function explainUndecidedRemoval(
   );
 }
 
-/** An environment goes only if its set has just listed the pull requests. */
+/** An environment goes only if its set has listed the pull requests. */
 function explainUnconfirmedClosing(
   child: StackConfig,
   ancestors: readonly StackConfig[],
@@ -104,8 +104,7 @@ function explainUnconfirmedClosing(
   const index = ancestors.findIndex((each) => isForeignEnvironment(child, each));
   const [set, first] = [ancestors[index], ancestors[index - 1] ?? child];
   if (set === undefined || first.parent?.isRemoved !== true) return undefined;
-  const { environments } = lookup.running(set.name) ?? {};
-  if (environments?.confirmRemoval(first.name) !== false) return undefined;
+  if (lookup.running(set.name)?.environments?.isListed !== false) return undefined;
   return `waits for stack ${set.name} to list its pull requests`;
 }
 

@@ -37,9 +37,9 @@ export interface RunningStack {
     | {
         readonly current: SetEnvironments | undefined;
         readonly error: string | undefined;
+        readonly isListed: boolean;
         follow(commit: string): Promise<void>;
         publish(earlier: Declarations | undefined): SetEnvironments;
-        confirmRemoval(child: string): boolean;
       }
     | undefined;
   readonly status: StackStatus;

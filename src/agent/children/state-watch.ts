@@ -25,28 +25,28 @@ const FIRST_LIST_MS = 10_000;
  */
 export class StateWatch {
   readonly endedJobs: EndedJobs;
+  readonly watch: ResourceWatch;
   /** By stack name. `foreign` means that the ConfigMap exists, but is not the state of a child. */
   readonly #owners = new Map<string, RecordedChild | "foreign">();
   readonly #suspendedNames = new Set<string>();
   readonly #namesAwaitingUpgrade = new Set<string>();
   readonly #namespace: string;
-  readonly #watch: ResourceWatch;
   readonly #initialListWait = new AbortController();
   /** Resolves when the first list has ended, or takes too long. */
   readonly initialList: Promise<void>;
 
-  /** @param onChange Gets the name whose owner has changed, or `undefined` if any may have. */
+  /** @param onChange Gets the name whose state has changed, or `undefined` if any state or owner may have. */
   constructor(
     { agentNamespace, ports }: Pick<StackSetup, "agentNamespace" | "ports">,
-    onChange: (name: string | undefined) => void,
+    onChange: (name: string | undefined, hasNewOwner: boolean) => void,
   ) {
     this.endedJobs = new EndedJobs(ports.clock);
     this.#namespace = agentNamespace;
-    this.#watch = ports.agentCluster.watch(selectAll("v1", "ConfigMap", agentNamespace), (key) => {
+    this.watch = ports.agentCluster.watch(selectAll("v1", "ConfigMap", agentNamespace), (key) => {
       const name = key === undefined ? undefined : stackNameOf(key);
       if (key === undefined) this.#updateAllOwners();
-      else if (name === undefined || !this.#updateOwner(name)) return;
-      onChange(name);
+      else if (name === undefined) return;
+      onChange(name, name === undefined || this.#updateOwner(name));
     });
     this.#updateAllOwners();
     this.initialList = pause(ports.clock, FIRST_LIST_MS, this.#initialListWait.signal);
@@ -68,7 +68,7 @@ export class StateWatch {
 
   /** Why `owners` may lack a removed child; `undefined` if it is complete. */
   get problem(): Problem | undefined {
-    const { kind, reason, version } = this.#watch.state();
+    const { kind, reason, version } = this.watch.state();
     if (kind === "synced" || (kind === "syncing" && version > 0)) return undefined;
     return {
       where: `namespace ${this.#namespace}`,
@@ -78,16 +78,16 @@ export class StateWatch {
   }
 
   stateConfigMapOf(name: string): JsonObject | undefined {
-    return this.#watch.state().objects.get(objectKey(stateConfigMapId(name, this.#namespace)));
+    return this.watch.state().objects.get(objectKey(stateConfigMapId(name, this.#namespace)));
   }
 
   stop(): void {
-    this.#watch.stop();
+    this.watch.stop();
     this.#initialListWait.abort();
   }
 
   #updateAllOwners(): void {
-    const { kind, objects } = this.#watch.state();
+    const { kind, objects } = this.watch.state();
     const names = [...objects.keys()].flatMap((key) => stackNameOf(key) ?? []);
     for (const name of new Set([...this.#owners.keys(), ...names])) this.#updateOwner(name);
     if (kind !== "syncing") this.#initialListWait.abort();

@@ -29,7 +29,7 @@ import { EnvironmentStatuses, type StatusDeps } from "./statuses.ts";
 /** How long a set's first pass waits for the forge. Without the wait, each environment would start twice. */
 const FIRST_LIST_MS = 10_000;
 
-/** The shortest time between two listings, if a commit or a removal asks for one. */
+/** The shortest time between two listings, if a commit asks for one. */
 const INTERVAL_MS_MIN = 2_000;
 
 /** The most pull requests of one set whose templates are filled in. The oldest come first. */
@@ -53,9 +53,6 @@ export function hasEnvironments({
   return listAt(applicationSet?.spec, "generators").some(listsPullRequests);
 }
 
-/** By child: when its state ConfigMap was created. */
-type ChildStates = ReadonlyMap<string, string>;
-
 interface Deps extends StatusDeps {
   readonly queue: Pick<WorkQueue, "requestPass">;
 }
@@ -71,7 +68,7 @@ interface Result {
   readonly isTransient?: true;
 }
 
-/** Lists a set's pull requests beside its passes, and turns them into declarations. Each replica does. */
+/** Lists a set's pull requests beside its passes, and turns them into declarations. */
 export class EnvironmentSet {
   /** From the last listing that succeeded. `undefined` until one has. */
   current: SetEnvironments | undefined;
@@ -85,27 +82,16 @@ export class EnvironmentSet {
   readonly #forges = new Map<string, EnvironmentForge>();
   readonly #stopped = new AbortController();
   readonly #listedOnce = new AbortController();
-  readonly #readStates: () => ChildStates;
   /** By commit and pull request, so that an unchanged one is not rendered again, and keeps its objects. */
   #results = new Map<string, Result>();
-  #statesWhenListed: ChildStates | undefined;
-  #statesWhenPublished: ChildStates | undefined;
-  #isListingAwaited = false;
+  #isListingPublished = false;
   #wake = new AbortController();
   #loop: Promise<void> | undefined;
   #commit = "";
 
   constructor(deps: Deps) {
-    const { setup, queue, registry } = deps;
+    const { setup, queue } = deps;
     this.statuses = new EnvironmentStatuses(deps, this);
-    this.#readStates = () =>
-      new Map(
-        [...(registry.children.nameOwners ?? [])].flatMap(([name, state]) =>
-          state !== "foreign" && state.parent === setup.config.name
-            ? [[name, state.createdAt ?? ""]]
-            : [],
-        ),
-      );
     this.#setup = setup;
     this.#queue = queue;
   }
@@ -122,21 +108,13 @@ export class EnvironmentSet {
 
   /** What the set's record should have. @param earlier What it has, from before the set restarted. */
   publish(earlier: Declarations | undefined): SetEnvironments {
-    this.#statesWhenPublished = this.#statesWhenListed;
+    this.#isListingPublished = this.current !== undefined;
     return this.current ?? earlier?.environments ?? NOT_LISTED;
   }
 
-  /**
-   * Whether the published listing is newer than the child, which another replica can have started since. If
-   * it is not, this asks for one.
-   */
-  confirmRemoval(child: string): boolean {
-    if (this.error !== undefined) return false;
-    const createdAt = this.#readStates().get(child);
-    if (createdAt === this.#statesWhenPublished?.get(child) && this.current) return true;
-    this.#isListingAwaited = true;
-    this.#wake.abort();
-    return false;
+  /** Whether the record has a listing from this process, and the last one has not failed. */
+  get isListed(): boolean {
+    return this.#isListingPublished && this.error === undefined;
   }
 
   forgeOf(repository: string): EnvironmentForge {
@@ -192,7 +170,7 @@ export class EnvironmentSet {
   }
 
   async #refresh(options: RenderOptions): Promise<void> {
-    const [states, commit] = [this.#readStates(), this.#commit];
+    const commit = this.#commit;
     const candidates = await this.#findCandidates(commit, options);
     const results = new Map<string, Result>();
     const children: Declaration[] = [];
@@ -214,16 +192,14 @@ export class EnvironmentSet {
     }
     this.#results = results;
     this.pulls = pulls;
-    this.#onListed({ children, refused }, states);
+    this.#onListed({ children, refused });
   }
 
-  #onListed(environments: SetEnvironments, states: ChildStates): void {
+  #onListed(environments: SetEnvironments): void {
     const hasChanged = !dequal(this.current, environments);
-    const isNews = hasChanged || this.error !== undefined || this.#isListingAwaited;
+    const isNews = hasChanged || this.error !== undefined;
     if (hasChanged) this.current = environments;
     this.error = undefined;
-    this.#statesWhenListed = states;
-    this.#isListingAwaited = false;
     if (isNews) this.#queue.requestPass();
     this.statuses.onListed();
   }

@@ -45,7 +45,7 @@ interface Posted {
   readonly count: number;
 }
 
-/** Shows each environment's state on its pull request. The set's leader posts one status for each. */
+/** Shows each environment's state on its pull request. */
 export class EnvironmentStatuses {
   readonly #deps: StatusDeps;
   readonly #set: Listing;

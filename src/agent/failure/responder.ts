@@ -249,7 +249,7 @@ export class FailureResponder {
     return (status.hotfixes?.length ?? 0) > 0 ? "a hot-fix is active" : undefined;
   }
 
-  /** Requeues the stacks that read this stack's stored failure, whichever replica changed it. */
+  /** Requeues the stacks that read this stack's stored failure. */
   #requeueReadersOfFailure(): void {
     const { registry, setup, state } = this.#deps;
     const { failure = "", rollback = "" } = state.current?.content ?? {};

@@ -54,10 +54,7 @@ export function findRevertObstacle(
   return failure.isInputsOnly && "only inputs have changed, and no commit";
 }
 
-/**
- * Maintains one revert pull request for a configured stack and its descendants. Failures are read
- * from the stored states, so it does not matter which replica leads which stack.
- */
+/** Maintains one revert pull request for a configured stack and its descendants, from their stored failures. */
 export class RevertPublisher {
   readonly #deps: RevertDeps;
   #pullRequest: BranchPullRequest | undefined;

@@ -111,7 +111,7 @@ export class HelmRecorder {
     return retryAtMs > this.#deps.setup.ports.clock.now() ? retryAtMs : undefined;
   }
 
-  /** Makes the next pass read the records again, because another process may have written them. */
+  /** Makes the next pass read the records again. */
   reset(): void {
     this.#checked = undefined;
   }

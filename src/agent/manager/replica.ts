@@ -1,7 +1,6 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { explainStandby } from "../../core/report/messages/stack-state.ts";
 import { healthOfStatus } from "../../core/report/status/health.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
@@ -21,8 +20,6 @@ interface ReplicaOptions extends Omit<ManagerPorts, "registry">, ManagerCallback
   readonly clusterName: string;
   readonly agentNamespace: string;
   readonly signal: AbortSignal;
-  /** Called when another process turns out to lead a top-level stack. */
-  readonly onStandby?: (status: StackStatus, holder: string) => void;
 }
 
 /** What a replica builds for one term, and drops when that ends. */
@@ -64,16 +61,12 @@ export class Replica {
     });
     this.#standby = new Standby({
       clock,
+      log,
       view: this.#view,
       election: this.#election,
       open: async (config, stacks) =>
         (await options.open(config, { stacks, registry: new StackRegistry() })).stack,
       onChildrenChanged: () => this.#listStacks(),
-      onHolder: ({ name }, holder) => {
-        log.info(explainStandby(), { stack: name, holder });
-        const status = this.statusOf(name);
-        if (status !== undefined) options.onStandby?.(status, holder);
-      },
       onInternalError: (error) => this.#internalError.abort(error),
     });
     this.webhooks = new WebhookRouter({

@@ -69,17 +69,6 @@ export async function syncStack(
   return status;
 }
 
-/**
- * Like `syncStack`, but only waits for a running agent.
- * @returns `undefined` if this process has acquired the Lease. The caller must then release it.
- */
-export async function acquireLeaseOrWaitForAgent(
-  stack: Reconciler,
-  options: SyncOptions,
-): Promise<StackStatus | undefined> {
-  return waitForHolder(stack, hideStaleConfirmationPrompts(stack, options));
-}
-
 function hideStaleConfirmationPrompts(stack: Reconciler, callerOptions: SyncOptions): SyncOptions {
   return {
     ...callerOptions,
@@ -124,14 +113,15 @@ async function syncUntilSettled(stack: Reconciler, options: SyncOptions): Promis
 
 /**
  * Waits for the Lease holder's final status. Returns `undefined` as soon as this process acquires
- * the Lease. At the time-out, a status that shows the tip in progress is returned with `timedOut`.
+ * the Lease, which the caller must release. At the time-out, a status that shows the tip in progress is returned with `timedOut`.
  *
  * @throws {ClusterError} `conflict` for any other time-out, or if the wait is aborted.
  */
-async function waitForHolder(
+export async function acquireLeaseOrWaitForAgent(
   stack: Reconciler,
-  options: SyncOptions,
+  callerOptions: SyncOptions,
 ): Promise<StackStatus | undefined> {
+  const options = hideStaleConfirmationPrompts(stack, callerOptions);
   const { clock } = stack.setup.ports;
   const deadlineMs = clock.now() + options.timeoutMs;
   const confirmation = options.hasConfirmedPrune ? new ConfirmationWait(stack) : undefined;

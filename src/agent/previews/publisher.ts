@@ -349,7 +349,7 @@ export class PreviewPublisher {
 
   /**
    * This stack's newest comment. Unless `isFresh` is set, it may come from a cache that the stacks
-   * of the branch share. The cache is valid until a comment is written or a leader changes.
+   * of the branch share. The cache is valid until a comment is written.
    */
   async #findComment(
     number: number,

@@ -110,9 +110,8 @@ export class CommitStatusPublisher {
   }
 
   /**
-   * Forgets what was posted, because another leader may have changed it. Also tracks the commits that it
-   * may have left as "pending": the recorded one, one that a window holds, and a parent's overtaken ones.
-   * The newest rollout's commit may also have been left as failed.
+   * Tracks the commits that the last leader may have left as "pending": the recorded one, one that a window
+   * holds, and a parent's overtaken ones. The newest rollout's commit may also have been left as failed.
    */
   restore(stored: StackStatus | undefined, { content }: StateConfigMap): void {
     const records = stored?.children === undefined ? [] : this.#context.rollouts.records;

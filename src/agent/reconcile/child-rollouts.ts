@@ -8,10 +8,7 @@ import type { RegisteredStack, StackRegistry } from "../stacks/registry.ts";
 
 export type RolloutRegistry = Pick<StackRegistry, "children" | "get" | "isInTransition">;
 
-/**
- * The children that are included in a parent's rollouts. For a child that another replica leads,
- * `records` are those that the other replica stored.
- */
+/** The children that are included in a parent's rollouts. */
 export function listChildRollouts(
   parent: StackConfig,
   parentRecords: ChildRollout["records"],

@@ -337,7 +337,6 @@ export class Reconciler {
    */
   async markStoredStatusOutdated(): Promise<boolean> {
     await this.restore();
-    this.planning.history.mergeFights((await this.state.read()).content);
     this.#status.markNotEnforcing();
     return this.status.notEnforcing !== undefined;
   }
@@ -439,7 +438,7 @@ export class Reconciler {
     await this.setup.term?.confirm();
     await this.setup.rules.health.load();
     await this.restore();
-    this.planning.history.mergeFights((await this.state.read()).content);
+    await this.state.read();
     if (!isPreview) await this.state.followFormerRollback();
   }
 

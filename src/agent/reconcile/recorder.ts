@@ -113,7 +113,6 @@ export class Recorder {
     await state.write((newest) =>
       this.#keepStoredCommit(newest, { ...storedFights, ...this.#deferrableFields(newest) }),
     );
-    planning.history.markStored(storedFights);
     this.#isStatusDeferred = false;
   }
 
@@ -172,7 +171,6 @@ export class Recorder {
         ...(pass && withRevision(newest, revision)),
       }),
     );
-    if (fights !== undefined) history.markStored(fights);
     this.#isStatusDeferred = false;
     if (isWritten) this.#writtenAtMs = clock.now();
   }

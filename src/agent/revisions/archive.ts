@@ -25,7 +25,6 @@ export interface AppliedObject {
 
 interface Deps {
   readonly setup: StackSetup;
-  readonly mayWrite: () => boolean;
   readonly warn: (message: string) => void;
 }
 
@@ -38,7 +37,7 @@ export class RevisionArchive {
   readonly #damagedIds = new Set<string>();
 
   constructor(own: StoreIndex, inherited: StoreIndex | undefined, deps: Deps) {
-    this.writer = new IndexWriter(own, deps.setup, deps.mayWrite);
+    this.writer = new IndexWriter(own, deps.setup);
     this.#inherited = inherited;
     this.#deps = deps;
   }

@@ -62,17 +62,15 @@ export type NewParts = ReadonlyMap<string, () => string>;
  */
 export class IndexWriter {
   readonly #setup: StackSetup;
-  readonly #mayWrite: () => boolean;
   /** The suffixes in the inventory whose Secrets are gone. The next write drops them. */
   readonly #deleted = new Set<string>();
   /** The suffixes in the inventory that this process has not used yet. */
   #spare: readonly string[] = [];
   #index: StoreIndex;
 
-  constructor(index: StoreIndex, setup: StackSetup, mayWrite: () => boolean) {
+  constructor(index: StoreIndex, setup: StackSetup) {
     this.#index = index;
     this.#setup = setup;
-    this.#mayWrite = mayWrite;
   }
 
   /** The index after the writes that have succeeded. */
@@ -117,10 +115,9 @@ export class IndexWriter {
   async deleteUnusedParts(): Promise<void> {
     const { ref, slices } = this.#index;
     const used = new Set([...Object.values(slices).flat(), ...this.#spare]);
-    const guard = { mayWrite: this.#mayWrite };
     const unused = this.#inventory().filter((each) => !used.has(each));
     await mapLimited(unused, async (suffix) => {
-      await deleteRevisionSecret(this.#setup.ports.agentCluster, partRefOf(ref, suffix), guard);
+      await deleteRevisionSecret(this.#setup.ports.agentCluster, partRefOf(ref, suffix));
       this.#deleted.add(suffix);
     });
   }
@@ -192,7 +189,6 @@ export class IndexWriter {
               { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(live) },
               { op: "add", path: "/data", value: data },
             ],
-            mayWrite: this.#mayWrite,
           });
     this.#index = { ...this.#index, live: written };
     this.#deleted.clear();
@@ -203,7 +199,7 @@ export class IndexWriter {
     const { name, namespace } = ref.id;
     const metadata = { name, namespace, ...otherMetadata };
     const body = { apiVersion: "v1", kind: "Secret", metadata, type: REVISIONS_TYPE, data };
-    return storeAccessOf(this.#setup).create({ ref, body, mayWrite: this.#mayWrite });
+    return storeAccessOf(this.#setup).create({ ref, body });
   }
 }
 

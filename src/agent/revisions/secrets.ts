@@ -49,7 +49,7 @@ export function inventoryOf(index: JsonObject | undefined): readonly string[] {
 export async function deleteRevisionSecret(
   cluster: Cluster,
   ref: ObjectRef,
-  { mayWrite }: WriteGuard,
+  { mayWrite }: WriteGuard = {},
 ): Promise<void> {
   await retryConflicts(async () => {
     const live = await readLive(cluster, ref);

@@ -39,7 +39,6 @@ interface Refusal {
  */
 export class RevisionStore<Inputs> {
   readonly #setup: StackSetup;
-  readonly #mayWrite: () => boolean;
   /** Runs one operation at a time, so that none reads a part that another is deleting. */
   readonly #inTurn = pLimit(1);
   #archive: RevisionArchive | undefined;
@@ -49,9 +48,8 @@ export class RevisionStore<Inputs> {
   /** Whether the revisions that the stack must not have are known to be deleted. */
   #isCleanedUp = false;
 
-  constructor(setup: StackSetup, { mayWrite }: { readonly mayWrite: () => boolean }) {
+  constructor(setup: StackSetup) {
     this.#setup = setup;
-    this.#mayWrite = mayWrite;
     // Only the roles of a parent allow the list.
     if (setup.config.parent === undefined || !this.#isConfigured) return;
     storeAccessOf(setup).indexes.announce(indexRefOf(setup.config.name, setup.agentNamespace));
@@ -149,7 +147,7 @@ export class RevisionStore<Inputs> {
   /** Stores a revision as the newest, and drops those that `use` does not need. */
   async save(revision: StoredRevision<Inputs>, use: RevisionUse): Promise<void> {
     // A removed child applies nothing new, and its removal deletes the index.
-    if (this.#setup.config.parent?.isRemoved === true || !this.#mayWrite()) return;
+    if (this.#setup.config.parent?.isRemoved === true) return;
     await this.#inTurn(async () => {
       if (this.#isWaiting(this.#saveRefusal)) return;
       try {
@@ -194,8 +192,7 @@ export class RevisionStore<Inputs> {
     const { config, ports, agentNamespace } = this.#setup;
     const ownName = config.history.revisions === 0 ? [config.name] : [];
     for (const name of [...config.renamedFrom, ...ownName]) {
-      const guard = { mayWrite: this.#mayWrite };
-      await deleteRevisions(ports.agentCluster, indexRefOf(name, agentNamespace), guard);
+      await deleteRevisions(ports.agentCluster, indexRefOf(name, agentNamespace));
     }
     this.#isCleanedUp = true;
   }
@@ -216,8 +213,7 @@ export class RevisionStore<Inputs> {
   }
 
   async #readArchive(isFresh: boolean): Promise<RevisionArchive> {
-    const deps = { setup: this.#setup, mayWrite: this.#mayWrite, warn: this.#warn };
-    this.#archive = await RevisionArchive.read(deps, isFresh);
+    this.#archive = await RevisionArchive.read({ setup: this.#setup, warn: this.#warn }, isFresh);
     return this.#archive;
   }
 

@@ -189,15 +189,6 @@ export class InputHistory {
     return this.#openKeyedDigest();
   }
 
-  /**
-   * Like `keyedDigest`, but reads the Secret if none has been found yet, and does not throw if it is
-   * inaccessible.
-   */
-  async cachedKeyedDigest(): Promise<Digest> {
-    if (this.#secret === undefined) await this.read();
-    return this.#openKeyedDigest();
-  }
-
   /** An id for the settings and variables. It ignores the cluster's capabilities and the Helm revision. */
   async identify(inputs: Inputs): Promise<string> {
     if (hasSecrets(inputs) && this.#secret === undefined) await this.readUnlessAbsent();

@@ -296,7 +296,7 @@ export class StackInputs {
     };
   }
 
-  /** Forgets the active inputs, because another process may have applied different ones. */
+  /** Forgets the active inputs. */
   deactivate(): void {
     this.#active = undefined;
     this.#storedRelease = undefined;
@@ -378,17 +378,6 @@ export class StackInputs {
    */
   get receiptSecret(): string | undefined {
     return this.#active?.keyFingerprint;
-  }
-
-  /**
-   * Whether another process has stored a different digest key since the active revision was
-   * rendered. `storeActive` checks this too, but runs only on the leader.
-   */
-  async isDigestKeyOutdated(): Promise<boolean> {
-    const fingerprint = this.#active?.keyFingerprint;
-    return (
-      fingerprint !== undefined && (await this.#history.cachedKeyedDigest())("") !== fingerprint
-    );
   }
 
   /** Call it just after a read of the history. */

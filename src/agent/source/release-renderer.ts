@@ -65,12 +65,6 @@ export class ReleaseRenderer {
     return this.#newestRevision?.lookups?.readsForeignObjects === true;
   }
 
-  /** Forgets the cached revisions, because another process may have applied a new one. */
-  reset(): void {
-    this.#untrackedInstall = undefined;
-    this.#revisions.reset();
-  }
-
   /** Checks out the tip or a rollback's target, with refreshed `lookup` responses. */
   async checkOutTip(commit: string, inputs: InputOptions): Promise<RenderedCheckout> {
     const rendered = await this.#checkOut(commit, inputs, async (key) => {

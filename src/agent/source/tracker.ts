@@ -94,7 +94,7 @@ export class SourceTracker {
   constructor(setup: StackSetup, deps: Deps) {
     const { state } = deps;
     const options = (): CheckOutOptions => this.renderOptions;
-    const store = new RevisionStore<Inputs>(setup, { mayWrite: () => state.isWritable });
+    const store = new RevisionStore<Inputs>(setup);
     const inputs = new StackInputs(setup, {
       onChange: () => deps.queue.requestPass(),
       sharedSecrets: deps.secrets,
@@ -348,7 +348,6 @@ export class SourceTracker {
   async #activate(): Promise<void> {
     const { inputs, loader } = this;
     const tip = this.#tip;
-    if (await inputs.isDigestKeyOutdated()) this.#deactivate();
     await this.#refreshInputs();
     const { epoch } = tip;
     // Read the state first, so that a stored rollback is known before the parent passes a commit on to its

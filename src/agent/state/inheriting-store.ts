@@ -56,8 +56,8 @@ interface RunningStack {
 
 /**
  * A state store that also reports a stack as suspended when one of its ancestors is. The suspension
- * is not copied to the child's ConfigMap, so it also applies to children that are added later, and
- * on every replica. A child that was moved or renamed also stays suspended with the stacks that it
+ * is not copied to the child's ConfigMap, so it also applies to children that are added later.
+ * A child that was moved or renamed also stays suspended with the stacks that it
  * came from.
  */
 export class InheritingStateStore extends StateStore {

@@ -87,8 +87,7 @@ export class Lease {
       const expiryMs = state.expiresAtMs > nowMs ? state.expiresAtMs + 10 : Infinity;
       this.dueAtMs = Math.min(expiryMs, nowMs + (isRenewed ? RENEW_MS - POLL_MS : POLL_MS));
     }
-    // After a restore of the cluster, nothing that was read before can be trusted.
-    const isKept = state.kind === "held" && state.isAcquired !== true && state.wasReset !== true;
+    const isKept = state.kind === "held" && state.isAcquired !== true;
     return previous?.kind === "held" && !isKept ? "lost" : undefined;
   }
 

@@ -107,7 +107,7 @@ async function openReplica(
   const initial = watcher.current;
   const { config } = initial;
   const embedded = await startEmbedded(initial, context);
-  /** The stacks, including children, that have reported no status since they failed to start. */
+  /** The stacks, including children, whose last start has failed. */
   const failedStacks = new Set<string>();
   const lastStatuses = new WeakMap<Reconciler, StackStatus>();
   /**
@@ -117,8 +117,7 @@ async function openReplica(
   let exampleHint: string | undefined;
 
   function onStatus(stack: Reconciler, next: StackStatus, outcome?: PassOutcome): void {
-    failedStacks.delete(next.name);
-    progress.show(next, undefined, outcome?.steps);
+    progress.show(next, outcome?.steps);
     // Also log a rejected commit, because plain progress lines have no log level that a collector
     // could alert on.
     if (!context.stderr.isTerminal && context.stderr.log === undefined) {
@@ -155,14 +154,12 @@ async function openReplica(
           context,
         );
       }
-      return context.openStack(config, stack, {}, place);
+      const opened = await context.openStack(config, stack, {}, place);
+      failedStacks.delete(stack.name);
+      return opened;
     },
     refresh: async () => void (await watcher.reload()),
     onStatus,
-    onStandby(status, holder) {
-      failedStacks.delete(status.name);
-      progress.show(status, holder);
-    },
     onStartError({ name }, error) {
       failedStacks.add(name);
       const haveAllStacksFailed = initial.stacks.every((each) => failedStacks.has(each.name));

@@ -1,12 +1,10 @@
 import type { PassStep } from "../../agent/apply/executor.ts";
 import { setOrDelete } from "../../core/model/base/collections.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { explainStandby } from "../../core/report/messages/stack-state.ts";
 import type { CommandContext, Screen } from "../context/command-context.ts";
 import { wrapText } from "../terminal/fit.ts";
 import { openTerminalFrame } from "../terminal/frame.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
-import { PLAIN } from "../terminal/palette.ts";
 import { progressFrame } from "./frame.ts";
 import { describeNewDrift, progressLines } from "./lines.ts";
 import { logPass } from "./log-entries.ts";
@@ -16,12 +14,7 @@ import { logPass } from "./log-entries.ts";
  * a pipe gets a line for each change.
  */
 export interface ProgressDisplay {
-  /**
-   * Displays a stack's new status.
-   * @param otherLeader The other agent that holds the stack's Lease, if any. Its writes are not shown as
-   * ours.
-   */
-  show(status: StackStatus, otherLeader?: string, steps?: readonly PassStep[]): void;
+  show(status: StackStatus, steps?: readonly PassStep[]): void;
   /** Stops showing a stack, and forgets its last status. */
   remove(stack: string): void;
   /** Prints a log line above the frame. */
@@ -46,7 +39,6 @@ export function startProgress(context: CommandContext): ProgressDisplay {
 interface ProgressOutput extends Pick<ProgressDisplay, "print"> {
   /** Shows what this process changed since the stack's previous status. */
   showPass(pass: Parameters<typeof logPass>[1]): void;
-  showStandby?(status: StackStatus, otherLeader: string): void;
   remove?(stack: string): void;
   end?(): void;
 }
@@ -55,29 +47,18 @@ export function openProgress(screen: Screen, now: () => number): ProgressDisplay
   const output = openOutput(screen, now);
   const openedAtMs = now();
   const resetAtMsByStack = new Map<string, number>();
-  // The last status that was printed for each stack. It is reset while another agent leads the stack,
-  // so that this process does not print that agent's work as its own.
   const lastPrinted = new Map<string, StackStatus>();
 
-  function reset(stack: string): void {
-    lastPrinted.delete(stack);
-    resetAtMsByStack.set(stack, now());
-  }
-
   return {
-    show(next, otherLeader, steps = []) {
-      if (otherLeader !== undefined) {
-        reset(next.name);
-        output.showStandby?.(next, otherLeader);
-        return;
-      }
+    show(next, steps = []) {
       const previous = lastPrinted.get(next.name);
       lastPrinted.set(next.name, next);
       const times = { nowMs: now(), startedAtMs: resetAtMsByStack.get(next.name) ?? openedAtMs };
       output.showPass({ previous, next, times, steps });
     },
     remove(stack) {
-      reset(stack);
+      lastPrinted.delete(stack);
+      resetAtMsByStack.set(stack, now());
       output.remove?.(stack);
     },
     print: (text) => output.print(text),
@@ -92,33 +73,23 @@ function openOutput(screen: Screen, now: () => number): ProgressOutput {
 }
 
 function openPipe(screen: Screen): ProgressOutput {
-  const printedLeaders = new Map<string, string>();
   return {
     showPass({ previous, next, times, steps }) {
-      printedLeaders.delete(next.name);
       for (const line of progressLines(previous, next, times, steps)) screen.write(`${line}\n`);
     },
-    showStandby({ name }, otherLeader) {
-      if (printedLeaders.get(name) === otherLeader) return;
-      printedLeaders.set(name, otherLeader);
-      screen.write(paintLines([[`${name}: ${explainStandby(otherLeader)}`]], PLAIN));
-    },
-    remove: (stack) => printedLeaders.delete(stack),
     print: (text) => screen.write(text),
   };
 }
 
 function openTerminal(screen: Screen, now: () => number): ProgressOutput {
   const statuses = new Map<string, StackStatus>();
-  const holders = new Map<string, string>();
   const frame = openTerminalFrame(screen);
 
-  function draw(stack: string, status?: StackStatus, holder?: string): void {
+  function draw(stack: string, status?: StackStatus): void {
     setOrDelete(statuses, stack, status);
-    setOrDelete(holders, stack, holder);
     const { palette } = screen;
     const size = { columns: screen.columns(), rows: screen.rows() };
-    frame.draw(progressFrame([...statuses.values()], { nowMs: now(), palette, holders, ...size }));
+    frame.draw(progressFrame([...statuses.values()], { nowMs: now(), palette, ...size }));
   }
 
   return {
@@ -130,7 +101,6 @@ function openTerminal(screen: Screen, now: () => number): ProgressOutput {
       if (lines.length > 0) frame.print(paintLines(lines, screen.palette));
       draw(next.name, next);
     },
-    showStandby: (status, otherLeader) => draw(status.name, status, otherLeader),
     remove: (stack) => draw(stack),
     print: frame.print,
     end: frame.end,

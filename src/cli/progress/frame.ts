@@ -7,11 +7,9 @@ import {
   groupByTier,
   type ObjectNamer,
 } from "../../core/report/messages/objects.ts";
-import { explainStandby } from "../../core/report/messages/stack-state.ts";
 import { describeBlocker } from "../status/descriptions.ts";
 import {
   findDeniedObjects,
-  findingLine,
   listErrorsAndCycles,
   summarizeStack,
   withoutRepeatedErrors,
@@ -27,8 +25,6 @@ const BAR_COLUMNS = 20;
 interface FrameView extends View {
   readonly columns: number;
   readonly rows: number;
-  /** The Lease holder of each stack that another agent leads, by stack name. */
-  readonly holders?: ReadonlyMap<string, string>;
 }
 
 /**
@@ -70,10 +66,7 @@ function truncateRows(lines: readonly Line[], rows: number): readonly Line[] {
  */
 function stackLinesOf(stack: StackStatus, view: FrameView): readonly Line[] {
   const name = createObjectNamer(stack);
-  const holder = view.holders?.get(stack.name);
-  const standbyLines =
-    holder === undefined ? [] : [findingLine("watching", explainStandby(holder), "wait")];
-  const head = [summarizeStack(stack), ...standbyLines, ...listErrorsAndCycles(stack)];
+  const head = [summarizeStack(stack), ...listErrorsAndCycles(stack)];
   if (isStackOff(stack) || stack.notEnforcing !== undefined) return head;
   const deniedIds = findDeniedObjects(stack);
   const tiers = groupByTier(stack.objects).map(([tier, objects]) => {

@@ -72,7 +72,7 @@ export interface PinForChildren {
 
 /** The newest fetched commit, and what has come of it. */
 export interface Tip {
-  /** Empty until a fetch succeeds, at a start and after a change of leader. */
+  /** Empty until a fetch succeeds. */
   readonly commit: string;
   /**
    * `rendering`: a slow render continues in the background. `unreadable`: Git or a registry fails,

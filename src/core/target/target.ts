@@ -187,10 +187,6 @@ function isDeciding(facts: SourceFacts<unknown>, pin: Pin | undefined): boolean 
   );
 }
 
-/**
- * Whether the revision is the newest that is known. A new leader has not fetched yet, and keeps
- * that result if it knew of nothing newer and no closed window may be holding a commit.
- */
 function findFreshness(
   choice: TargetChoice<{ readonly commit: string }>,
   facts: SourceFacts<unknown>,

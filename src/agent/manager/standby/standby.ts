@@ -11,6 +11,7 @@ import type { StackStatus } from "../../../core/report/documents/status-document
 import type { StackDetail } from "../../../core/report/page-document.ts";
 import { withVerdict } from "../../../core/report/verdict/assessment.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
+import type { LogPort } from "../../../ports/log-port.ts";
 import { withBegunRollout } from "../../operations/status.ts";
 import type { Reconciler } from "../../reconcile/reconciler.ts";
 import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
@@ -27,15 +28,18 @@ import { VisitedStacks } from "./visited-stacks.ts";
 /** The delay before a source that could not be read is tried again. */
 const FETCH_BACKOFF: Backoff = { firstMs: 5_000, maxMs: 60_000 };
 
+const ON_STANDBY =
+  "another agent holds the stack's Lease: this agent is on standby and takes over when the leader stops";
+
 interface Deps {
   readonly clock: ClockPort;
+  readonly log: LogPort;
   readonly view: LiveViewStore;
   readonly election: { readonly error: ClusterError | undefined };
   /** Opens a stack without a term, apart from those that run. @throws {AgentError} */
   readonly open: (config: StackConfig, stacks: ConfiguredStacks) => Promise<Reconciler>;
   /** It must call `setStacks` before it returns. */
   readonly onChildrenChanged: () => void;
-  readonly onHolder: (config: StackConfig, holder: string) => void;
   readonly onInternalError: (error: unknown) => void;
 }
 
@@ -154,7 +158,8 @@ export class Standby {
       const error = this.#errorOf(family);
       root.reportOutage(error);
       const holder = claim.leases.find(({ otherHolder }) => otherHolder)?.otherHolder ?? lastHolder;
-      if (holder !== lastHolder) this.#deps.onHolder(root.setup.config, holder);
+      if (holder !== lastHolder)
+        this.#deps.log.info(ON_STANDBY, { stack: root.setup.config.name, holder });
       const facts = [error?.message, ...claim.leases.map((each) => each.isRenewedByOther)].join();
       if (facts !== shown) this.#showAll(family);
       [shown, lastHolder] = [facts, holder];

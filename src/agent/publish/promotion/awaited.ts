@@ -21,10 +21,7 @@ function readPromoted({ status }: StoredState): PromotionLog["promoted"] {
   return readStatus(status)?.promotionLog?.promoted;
 }
 
-/**
- * Whether the stack counts towards a `promote` whose branch is not known to have the record's change.
- * It reads the promoting stack's stored status, which a standby has too.
- */
+/** Whether the stack counts towards a `promote` whose branch is not known to have the record's change. */
 export function isAwaitingPromotion(
   config: StackConfig,
   record: RolloutRecord,

@@ -14,8 +14,7 @@ import { findTipState, type LocalStacks } from "../../stacks/tip-state.ts";
 
 /**
  * Passes proposals (drift to offer in the pull request) between a top-level stack and its
- * descendants, through their state ConfigMaps. Every replica watches all these ConfigMaps, so it
- * does not matter which replica leads which stack.
+ * descendants, through their state ConfigMaps.
  */
 export class ProposalExchange {
   readonly #setup: StackSetup;

@@ -2,18 +2,13 @@ import type { ObjectFights } from "../../../core/drift/fights/fight.ts";
 import { setOrDelete } from "../../../core/model/base/collections.ts";
 import type { ObjectKey } from "../../../core/model/object/object-id.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
-import {
-  EMPTY_STORED_STATE,
-  type StoredState,
-} from "../../../core/plan/inventory/state-config-map.ts";
+import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import { readFights, renderFights } from "../../../core/plan/inventory/stored-fights.ts";
 import { NO_HISTORY, type ObjectHistory } from "../../../core/plan/model/snapshot.ts";
 import { restoreProgress } from "../../../core/plan/result/standstill.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { listProving } from "../../../core/report/judgement/workloads.ts";
 import { restoreCrashLog } from "../../../core/rollout/crashes/streak.ts";
-
-export type StoredFights = Pick<StoredState, "fights" | "restarts">;
 
 /** The planner's history of each object, and the part of it that the state ConfigMap stores. */
 export class ObjectHistoryStore {
@@ -24,7 +19,6 @@ export class ObjectHistoryStore {
    * `fights.whole` and `restarts.whole` are the counters for the object as a whole.
    */
   readonly #nonTrivialEntries = new Map<ObjectKey, ObjectHistory>();
-  #lastStored: StoredFights = EMPTY_STORED_STATE;
   #plannedAtMs = 0;
 
   constructor(onChange: (key: ObjectKey) => void) {
@@ -48,7 +42,7 @@ export class ObjectHistoryStore {
   }
 
   /** The fights and restarts to store. A workload that restarted only once is left out. */
-  get fightsToStore(): StoredFights {
+  get fightsToStore(): Pick<StoredState, "fights" | "restarts"> {
     const repeatedRestarts = this.#collect(({ restarts }) =>
       (restarts.whole?.count ?? 0) > 1 ? restarts : undefined,
     );
@@ -94,52 +88,36 @@ export class ObjectHistoryStore {
     if (status !== undefined) {
       const proving = listProving(parseRollouts(rollouts)[0]);
       for (const object of status.objects) {
-        this.#update(object.id, () => ({
+        this.#update(object.id, {
           appliedRevision: object.appliedRevision,
           appliedDigest: object.appliedDigest,
           ownMode: ownModeOf(object),
           unappliedMark: object.unappliedMark,
           crashes: crashLogOf(object, storedAtMs, proving.includes(object.id)),
           progress: restoreProgress(object.standstill),
-        }));
+        });
       }
       for (const { id, mode, unappliedMark, unproven } of status.orphans) {
-        if (unproven !== true) this.#update(id, () => ({ ownMode: mode, unappliedMark }));
+        if (unproven !== true) this.#update(id, { ownMode: mode, unappliedMark });
       }
-      this.#lastStored = EMPTY_STORED_STATE;
     }
-    for (const [id, ended] of endedJobs) this.#update(id, () => ({ ended }));
+    for (const [id, ended] of endedJobs) this.#update(id, { ended });
+    for (const part of ["fights", "restarts"] as const) {
+      for (const [id, each] of readFights(stored[part])) this.#update(id, { [part]: each });
+    }
   }
 
   /** Adds the Job outcomes that other stacks recorded, unless this stack has its own outcome for the Job. */
   mergeEndedJobs(endedJobs: StoredState["endedJobs"]): void {
     if (endedJobs.size === 0) return;
     const ownJobs = this.endedJobs;
-    for (const [id, ended] of endedJobs) if (!ownJobs.has(id)) this.#update(id, () => ({ ended }));
+    for (const [id, ended] of endedJobs) if (!ownJobs.has(id)) this.#update(id, { ended });
   }
 
-  /** Merges fights and restarts that another process stored. For each object the newer record wins. */
-  mergeFights(serialized: StoredFights): void {
-    for (const part of ["fights", "restarts"] as const) {
-      if (serialized[part] === this.#lastStored[part]) continue;
-      for (const [id, stored] of readFights(serialized[part])) {
-        this.#update(id, (current) =>
-          lastOccurrenceMs(stored) > lastOccurrenceMs(current[part]) ? { [part]: stored } : {},
-        );
-      }
-    }
-    this.markStored(serialized);
-  }
-
-  markStored({ fights, restarts }: StoredFights): void {
-    this.#lastStored = { fights, restarts };
-  }
-
-  #update(id: string, change: (current: ObjectHistory) => Partial<ObjectHistory>): void {
+  #update(id: string, change: Partial<ObjectHistory>): void {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a stored key; an invalid one is never looked up
     const key = id as ObjectKey;
-    const current = this.#entries.get(key) ?? NO_HISTORY;
-    this.set(key, { ...current, ...change(current) });
+    this.set(key, { ...(this.#entries.get(key) ?? NO_HISTORY), ...change });
   }
 
   #collect<Value>(
@@ -160,10 +138,6 @@ function crashLogOf(
   const restarts = disruptions?.restarts ?? (isProving ? undefined : 0);
   const wasReady = (phase === "Ready" || isProving) && atMs !== undefined;
   return restoreCrashLog(crashes, wasReady ? { atMs, restarts } : undefined);
-}
-
-function lastOccurrenceMs({ whole }: ObjectFights): number {
-  return whole?.lastMs ?? -1;
 }
 
 /**

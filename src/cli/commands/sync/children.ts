@@ -55,7 +55,7 @@ export async function openManagedSync(
     isOnePass: command.isOnePass,
     deadlineMs: context.now() + command.timeoutMs,
     open: async (stack, place) => context.openStack(config, stack, preview, place),
-    onStatus: (_, status, outcome) => progress.show(status, undefined, outcome?.steps),
+    onStatus: (_, status, outcome) => progress.show(status, outcome?.steps),
     onStopped: (name) => progress.remove(name),
   });
 }

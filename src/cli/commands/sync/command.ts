@@ -197,9 +197,7 @@ function syncOptionsOf(
     isOnePass: command.isOnePass,
     timeoutMs: command.timeoutMs,
     hasConfirmedPrune: command.confirmedPrune !== undefined,
-    onStatus: (next, outcome) => {
-      progress.show(next, undefined, outcome?.steps);
-    },
+    onStatus: (next, outcome) => progress.show(next, outcome?.steps),
   };
 }
 

@@ -13,7 +13,7 @@ const GROUP_COUNT = 2;
 const GROUP_PREFIX = "lockstep.children.";
 
 /**
- * The Lease that decides which replica writes a stack. A top-level stack has its own. A child shares one
+ * The Lease that decides which process writes a stack. A top-level stack has its own. A child shares one
  * with a group of children, which is chosen by a checksum of its name.
  */
 export function leaseNameOf(stack: Pick<StackConfig, "name" | "parent">): string {

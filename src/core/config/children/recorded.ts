@@ -2,6 +2,7 @@ import { groupBy } from "../../model/base/group-by.ts";
 import type { RecordedChild } from "../../plan/inventory/child-record.ts";
 import type { StackConfig } from "../agent-config.ts";
 import type { ChildConfig } from "./inheritance.ts";
+import type { StateOwners } from "./names.ts";
 import { childConfigFromRecord } from "./tree.ts";
 
 /**
@@ -11,12 +12,14 @@ import { childConfigFromRecord } from "./tree.ts";
  */
 export function findChildrenFromState(
   knownStacks: readonly StackConfig[],
-  states: ReadonlyMap<string, RecordedChild>,
+  states: StateOwners,
   agentNamespace: string,
   configure = configureFromState,
 ): readonly ChildConfig[] {
   const names = new Set(knownStacks.map(({ name }) => name));
-  const unknownStates = [...states.values()].filter(({ name }) => !names.has(name));
+  const unknownStates = [...states.values()].flatMap((each) =>
+    each === "foreign" || names.has(each.name) ? [] : each,
+  );
   const byParent = groupBy(unknownStates, ({ parent }) => parent);
   const stacks = [...knownStacks];
   const children: ChildConfig[] = [];

@@ -282,16 +282,6 @@ function skippedText(objects: readonly ObjectStatus[]): string {
   return `${skippedCount === 0 ? "" : `, ${skippedCount} skipped`}${offCount === 0 ? "" : `, ${offCount} off`}`;
 }
 
-/**
- * Explains why a standby agent writes nothing.
- *
- * @param holder Omit it if the holder is shown next to the sentence.
- */
-export function explainStandby(holder?: string): string {
-  const other = holder === undefined ? "another agent" : `another agent (${holder})`;
-  return `${other} holds the stack's Lease: this agent is on standby and takes over when the leader stops`;
-}
-
 const MODE_TEXTS = {
   enforce: "it is kept in sync with Git",
   observe: "drift is reported, but no changes are applied",
