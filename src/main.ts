@@ -82,7 +82,6 @@ import type { Problem } from "./core/model/base/problem.ts";
 import { KnownCredentials } from "./core/model/masking/known-credentials.ts";
 import { OutputMask } from "./core/model/masking/output-mask.ts";
 import type { WriteGuard } from "./ports/cluster-port.ts";
-import type { ProposalPorts } from "./ports/proposal-ports.ts";
 import type { PullRequestPorts } from "./ports/pull-request-ports.ts";
 import type { SourcePort } from "./ports/source-port.ts";
 import { serveAgent } from "./web/servers.ts";
@@ -312,14 +311,8 @@ async function serve(...[config, liveState]: Parameters<CommandContext["serve"]>
     log,
   };
   metrics.observeStacks(liveState.readHealth);
-  return serveAgent(agent, {
-    ...liveState,
-    metrics,
-    log,
-    now: () => clock.now(),
-    readSecret,
-    login,
-  });
+  const now = clock.now.bind(clock);
+  return serveAgent(agent, { ...liveState, metrics, log, now, readSecret, login });
 }
 
 async function createExample(config: AgentConfig, stack: StackConfig): Promise<string | undefined> {
@@ -369,19 +362,13 @@ async function openInstalledStack(request: OpenStackOptions): Promise<OpenedStac
 async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
   const { config, stack, preview, term, registry: others = registry } = request;
   const { cluster, clusterAs, lease, findServer } = await connectOnce(config);
-  const options = writerOptionsOf(request, stack);
+  const options = { ...sourceOptionsOf(config, stack), ...guardOf(request) };
   if (term !== undefined) runningStacks = others;
   if (options.readSecret !== undefined) credentials.addSecrets(stack, options.readSecret);
   const setup = createSetup(config, stack, {
     ports: {
       cluster,
-      ...(term && {
-        // Only a top-level stack has a drift pull request of its own. A child reaches the forge
-        // through its top-level stack.
-        proposals: stack.parent === undefined ? openProposals(request) : undefined,
-        pullRequests: openPullRequests(request),
-        promotion: stack.promote && openPromotion(stack.source, options),
-      }),
+      ...(term && openPublishers(request, options)),
       openForge: environmentForgesOf(stack, options, tokenOf),
       ...openStackReaders(stack, options),
       external: createExternalClient({ findServer, recordCredentials }),
@@ -448,41 +435,31 @@ function openPreviewPorts(request: OpenStackOptions, forge: PullRequestConfig): 
   };
 }
 
-function openForgeOf(
-  forge: PullRequestConfig,
-  section: string,
-  guard?: WriteGuard,
-): ReturnType<typeof openForge> {
-  const { configFolder } = invocation;
-  return openForge(forge, {
-    ...environment,
-    ...guard,
-    configFolder,
-    section,
-    token: tokenOf(forge),
-  });
+function openForgeOf(forge: PullRequestConfig, section: string, guard?: WriteGuard) {
+  const [{ configFolder }, token] = [invocation, tokenOf(forge)];
+  return openForge(forge, { ...environment, ...guard, configFolder, section, token });
 }
 
 function authorshipOf(config: AgentConfig, stack: StackConfig): Authorship {
   return chooseAuthorship(config, stack, invocation.configFolder, recordCredentials);
 }
 
+/** With this, a push or a write to a forge is sent only while the request's term is valid. */
 function guardOf({ term }: OpenStackOptions): WriteGuard {
   return { mayWrite: () => term?.isValid === true };
 }
 
-/** With these, a push or a write to a forge is sent only while the request's term is valid. */
-function writerOptionsOf(request: OpenStackOptions, stack: StackConfig): SourceOptions {
-  return { ...sourceOptionsOf(request.config, stack), ...guardOf(request) };
-}
-
-function openProposals(request: OpenStackOptions): ProposalPorts | undefined {
+function openPublishers(request: OpenStackOptions, options: SourceOptions) {
   const { config, stack } = request;
-  const options = {
-    ...writerOptionsOf(request, stack),
-    forgeToken: tokenOf(stack.reports.pullRequest),
+  const open = { ...options, forgeToken: tokenOf(stack.reports.pullRequest) };
+  return {
+    // A child has no drift pull request of its own, and reaches the forge through its top-level stack.
+    proposals: stack.parent
+      ? undefined
+      : openProposalPorts(stack, authorshipOf(config, stack), open),
+    pullRequests: openPullRequests(request),
+    promotion: stack.promote && openPromotion(stack.source, options),
   };
-  return openProposalPorts(stack, authorshipOf(config, stack), options);
 }
 
 function openPullRequests(request: OpenStackOptions): PullRequestPorts | undefined {
@@ -491,7 +468,11 @@ function openPullRequests(request: OpenStackOptions): PullRequestPorts | undefin
   if (preview.adHoc !== undefined || root.parent !== undefined) return undefined;
   return pullRequestPool.openSharedPorts(root, () => ({
     authorship: authorshipOf(config, root),
-    options: { ...writerOptionsOf(request, root), forgeToken: tokenOf(forgeOf(root)) },
+    options: {
+      ...sourceOptionsOf(config, root),
+      ...guardOf(request),
+      forgeToken: tokenOf(forgeOf(root)),
+    },
   }));
 }
 
@@ -509,7 +490,7 @@ function openOutputs(request: OpenStackOptions): ReportOutputs {
     reportBranch: openReportBranch(
       root.source,
       { branch: root.reports.branch, ...authorshipOf(config, root) },
-      writerOptionsOf(request, root),
+      { ...sourceOptionsOf(config, root), ...guardOf(request) },
     ),
     receivers: openReceivers({ ...request, stack: root }),
   }));

@@ -21,11 +21,11 @@ export interface LeasePort {
 /** What the replicas of an agent tell each other through the leader's Lease. */
 export interface LeaseSignals {
   /** From a standby. It changes when a webhook has arrived there. */
-  readonly webhook?: string;
+  readonly webhook?: string | undefined;
   /** From the leader: the number of top-level stacks that cannot start or fetch. */
-  readonly failing?: string;
+  readonly failing?: string | undefined;
   /** From a standby with fewer such stacks: their number, then a value that changes with each request. */
-  readonly takeover?: string;
+  readonly takeover?: string | undefined;
 }
 
 export type LeaseState = LeaseHolder & { readonly signals?: LeaseSignals };

@@ -146,9 +146,7 @@ export class ForgeClient {
     const etag = cachedResponse?.headers["etag"];
     try {
       const token = await this.#readToken();
-      if (method !== "GET" && this.access.mayWrite?.() === false) {
-        throw new ForgeError("unreachable", "this process does not hold the stack's Lease");
-      }
+      this.#requireLease(method);
       const response = await this.#client.send({
         url: parseUrl(`${api}${path}`, this.access.section),
         method,
@@ -190,6 +188,11 @@ export class ForgeClient {
 
   async close(): Promise<void> {
     await this.#client.close();
+  }
+
+  #requireLease(method: ForgeRequest["method"]): void {
+    if (method === "GET" || this.access.mayWrite?.() !== false) return;
+    throw new ForgeError("unreachable", "this process does not hold the stack's Lease");
   }
 
   async #readToken(): Promise<string> {

@@ -83,7 +83,8 @@ export class KubernetesLease implements LeasePort {
       const ownLease =
         tries === 1 && holderOf(lastLease) === this.#options.holder ? lastLease : undefined;
       const state = await this.#tryHold(name, ownLease, mayAcquire);
-      if (state !== undefined) return { ...state, ...readSignals(this.#lastLeases.get(name)) };
+      const signals = readSignals(this.#lastLeases.get(name));
+      if (state !== undefined) return { ...state, signals };
       if (tries === TRIES_MAX) {
         throw new ClusterError("conflict", `${this.#describe(name)}: too many update conflicts`);
       }
@@ -302,12 +303,11 @@ function isSameOrLaterVersion(lease: JsonObject, previousLease: JsonObject): boo
   );
 }
 
-function readSignals(lease: JsonObject | undefined): Pick<LeaseState, "signals"> {
-  const signals = Object.entries(objectAt(lease, "metadata", "annotations") ?? {}).flatMap(
-    ([key, value]) =>
-      key.startsWith(SIGNAL_PREFIX) ? [[key.slice(SIGNAL_PREFIX.length), value]] : [],
+function readSignals(lease: JsonObject | undefined): LeaseSignals {
+  const [webhook, failing, takeover] = ["webhook", "failing", "takeover"].map((name) =>
+    textAt(lease, "metadata", "annotations", SIGNAL_PREFIX + name),
   );
-  return signals.length === 0 ? {} : { signals: Object.fromEntries(signals) };
+  return { webhook, failing, takeover };
 }
 
 function holderOf(lease: JsonObject | undefined): string {

@@ -38,9 +38,6 @@ type Deps = HotfixContext & {
 
 type PathsById = ReadonlyMap<string, readonly string[] | undefined>;
 
-/** How long a hot-fix request from the watch is kept if it cannot be stored. */
-const PENDING_MS_MAX = 60_000;
-
 /** The delay before the next pass while a pull request waits for a Secret to be read. */
 const WITHHELD_RETRY_MS = 5_000;
 
@@ -49,18 +46,19 @@ export class HotfixTracker {
   readonly pullRequests: HotfixPullRequests;
   readonly #deps: Deps;
   readonly #timer: Timer;
+  readonly #leadingSinceMs: number;
   readonly #heldCommit: HeldCommit;
   /** The requests from hot-fix annotations that are not stored yet, by object id. */
-  readonly #pendingRequests = new Map<string, { request: AnnotatedRequest; seenAtMs: number }>();
+  readonly #pendingRequests = new Map<string, AnnotatedRequest>();
   readonly #parse = memoize((state: { readonly hotfixes?: string | undefined }) =>
     parseHotfixes(state.hotfixes),
   );
   #lastKnownHotfixes = parseHotfixes();
   #hasNewRequest = false;
-  #leadingSinceMs: number | undefined;
 
   constructor(deps: Deps) {
     this.#deps = deps;
+    this.#leadingSinceMs = this.#now();
     this.pullRequests = new HotfixPullRequests(deps);
     this.#heldCommit = new HeldCommit(deps.source);
     this.#timer = new Timer(deps.setup.ports.clock);
@@ -136,7 +134,6 @@ export class HotfixTracker {
   ): Promise<void> {
     const { queue, state } = this.#deps;
     const clock = this.#hotfixClock();
-    this.#leadingSinceMs = clock.leadingSinceMs;
     for (const { hotfixRequest } of plan?.active ?? []) {
       if (hotfixRequest !== undefined) this.#tryAddPending(hotfixRequest);
     }
@@ -164,9 +161,8 @@ export class HotfixTracker {
       retryAtMs = nowMs + WITHHELD_RETRY_MS;
       return undefined;
     });
-    for (const [id, { request, seenAtMs }] of this.#pendingRequests) {
-      const isExpired = nowMs - seenAtMs > PENDING_MS_MAX;
-      if (isExpired || !isNewRequest(request, requests)) this.#pendingRequests.delete(id);
+    for (const [id, request] of this.#pendingRequests) {
+      if (!isNewRequest(request, requests)) this.#pendingRequests.delete(id);
     }
     const atMs = Math.min(retryAtMs, ...records.map((each) => nextChangeAtMs(each, clock)));
     if (atMs < Infinity) this.#timer.set(Math.max(atMs - nowMs, 0), () => queue.requestPass());
@@ -206,13 +202,13 @@ export class HotfixTracker {
     const { allowSkip } = this.#deps.setup.rules;
     const records = stored.records.map((each) => withExpiry(each, clock, allowSkip));
     return [...this.#pendingRequests.values()].reduce<StoredHotfixes>(
-      (before, { request }) => applyHotfixAnnotation(before, request, clock.nowMs),
+      (before, request) => applyHotfixAnnotation(before, request, clock.nowMs),
       { ...stored, records },
     );
   }
 
   #isPending({ id, fingerprint, at }: AnnotatedRequest): boolean {
-    const pendingRequest = this.#pendingRequests.get(id)?.request;
+    const pendingRequest = this.#pendingRequests.get(id);
     return pendingRequest?.fingerprint === fingerprint && pendingRequest.at === at;
   }
 
@@ -220,7 +216,7 @@ export class HotfixTracker {
     if (this.#pendingRequests.size >= HOTFIXES_MAX && !this.#pendingRequests.has(request.id)) {
       return false;
     }
-    this.#pendingRequests.set(request.id, { request, seenAtMs: this.#now() });
+    this.#pendingRequests.set(request.id, request);
     return true;
   }
 
@@ -232,7 +228,7 @@ export class HotfixTracker {
   }
 
   #hotfixClock(): HotfixClock {
-    return { nowMs: this.#now(), leadingSinceMs: this.#leadingSinceMs ?? this.#now() };
+    return { nowMs: this.#now(), leadingSinceMs: this.#leadingSinceMs };
   }
 
   #now(): number {

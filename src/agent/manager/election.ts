@@ -1,5 +1,5 @@
 import type { Digest } from "../../core/model/base/digest.ts";
-import { pause, untilAborted } from "../runtime/timers.ts";
+import { pause } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
 import { Lease, type LeaseDeps, POLL_MS, RENEW_MS } from "../state/lease.ts";
 
@@ -32,8 +32,6 @@ export interface Candidate {
 export class Election {
   readonly #polled = new Trigger();
   readonly firstResult = this.#polled.wait();
-  readonly #stacksSet = new Trigger();
-  readonly #configured = this.#stacksSet.wait();
   readonly #deps: LeaseDeps & { readonly digest: Digest };
   readonly #candidate: Candidate;
   #lease: Lease | undefined;
@@ -64,7 +62,6 @@ export class Election {
     const digest = this.#deps.digest(names.toSorted().join(" ")).slice(-16);
     const name = `lockstep.leader.${digest}`;
     if (name !== this.#wanted.name) this.#wanted = { name, sinceMs: this.#deps.clock.now() };
-    this.#stacksSet.fire();
   }
 
   relayWebhook(): void {
@@ -72,7 +69,6 @@ export class Election {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    await untilAborted(this.#configured, signal);
     while (!signal.aborted) {
       await this.#poll();
       this.#polled.fire();
@@ -152,7 +148,8 @@ export class Election {
   /** It runs in the background, because a repository may hang. */
   #compare(decide: (unreadable: number) => Promise<void>): void {
     this.#comparedAtMs = this.#deps.clock.now();
-    this.#comparison ??= this.#candidate
+    if (this.#comparison !== undefined) return;
+    this.#comparison = this.#candidate
       .countUnreadable()
       .then(decide)
       .finally(() => (this.#comparison = undefined));

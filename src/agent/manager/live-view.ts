@@ -32,6 +32,12 @@ export interface LiveView {
   watch(onChange: () => void): () => void;
 }
 
+interface Agent {
+  readonly clusterName: string;
+  readonly agentNamespace: string;
+  readonly mask: OutputMask;
+}
+
 /** A stack on the page. Its edges and its status are made only when the page is read. */
 type StackView = Omit<PageStack, "edges" | "status"> & {
   readonly readStatus: () => Masked<StackStatus>;
@@ -40,116 +46,115 @@ type StackView = Omit<PageStack, "edges" | "status"> & {
 };
 
 /** The live view, and the methods that update it. */
-export interface LiveViewStore {
-  readonly view: LiveView;
-  get(name: string): StackView | undefined;
-  statusOf(name: string): StackStatus | undefined;
-  /** Sets the stacks to show. A stack whose settings changed keeps only its passes, and a stored status. */
-  setStacks(stacks: readonly StackConfig[]): void;
-  showStartError(name: string, error: AgentError): void;
-  /** Records the stack's current status, and the outcome of a pass if there is one. */
-  update(stack: Reconciler, outcome: PassOutcome | undefined): void;
-  /** Shows a stack that this process does not run. */
-  showStored(
-    name: string,
-    stored: Pick<StackView, "load" | "readStatus" | "rollouts" | "stack">,
-  ): void;
-  /** Lets go of these stacks, or all. Their last statuses stay, but no longer say "in sync". */
-  withdraw(names?: readonly string[]): void;
-}
+export class LiveViewStore implements LiveView {
+  readonly #agent: Agent;
+  readonly #inspector = new ObjectInspector();
+  readonly #repositories = new RepositoryView((name) => this.#views.get(name)?.stack);
+  readonly #promotions = new PromotionView((name) => this.statusOf(name));
+  readonly #listeners = new Set<() => void>();
+  readonly #toPage = openPageMemo();
+  #views = new Map<string, StackView>();
+  #configs: ReadonlyMap<string, StackConfig> = new Map();
 
-export function openLiveViewStore(
-  cluster: string,
-  mask: OutputMask,
-  agentNamespace: string,
-): LiveViewStore {
-  let views = new Map<string, StackView>();
-  let configs: ReadonlyMap<string, StackConfig> = new Map();
-  const inspector = new ObjectInspector();
-  const repositories = new RepositoryView((name) => views.get(name)?.stack);
-  const promotions = new PromotionView((name) => views.get(name)?.readStatus());
-  const listeners = new Set<() => void>();
-  const toPage = openPageMemo();
-  function notify(): void {
-    for (const onChange of listeners) onChange();
+  constructor(agent: Agent) {
+    this.#agent = agent;
   }
-  function viewOf(config: StackConfig, root: StackConfig): StackView {
-    const previous = views.get(config.name);
-    if (previous !== undefined && configs.get(config.name) === config) return previous;
+
+  read(): PageDocument {
+    const stacks = [...this.#views].map(([name, each]) =>
+      this.#toPage(each, this.#promotions.of(name)),
+    );
+    return { cluster: this.#agent.clusterName, stacks };
+  }
+
+  watch(onChange: () => void): () => void {
+    this.#listeners.add(onChange);
+    return () => void this.#listeners.delete(onChange);
+  }
+
+  get(name: string): StackView | undefined {
+    return this.#views.get(name);
+  }
+
+  statusOf(name: string): Masked<StackStatus> | undefined {
+    return this.#views.get(name)?.readStatus();
+  }
+
+  /** Sets the stacks to show. A stack whose settings changed keeps only its passes, and a stored status. */
+  setStacks(stacks: readonly StackConfig[]): void {
+    const next = new Map(stacks.map((each) => [each.name, each]));
+    this.#views = new Map(
+      stacks.map((each) => [each.name, this.#viewOf(each, next.get(rootNameOf(each)) ?? each)]),
+    );
+    this.#configs = next;
+    this.#promotions.setStacks(next);
+    for (const onChange of this.#listeners) onChange();
+  }
+
+  showStartError(name: string, { code, message }: AgentError): void {
+    const refusals = [{ id: "", code, message: `the stack cannot start: ${message}` }];
+    const status = { ...initialStatus(this.#configs.get(name) ?? { name }), refusals };
+    this.#change(name, {
+      readStatus: once(() => this.#agent.mask.apply(status)),
+      isStandby: false,
+    });
+  }
+
+  /** Records the stack's current status, and the outcome of a pass if there is one. */
+  update(stack: Reconciler, outcome: PassOutcome | undefined): void {
+    const status = shownStatusOf(stack);
+    this.#change(status.name, {
+      ...this.#detailsOf(stack),
+      readStatus: () => status,
+      isStandby: false,
+      ...(stack.state.current && {
+        rollouts: stack.rollouts.historyToStore(stack.state.current.content),
+      }),
+      ...(outcome && {
+        lastPassAt: new Date(outcome.startedAtMs + outcome.durationMs).toISOString(),
+        passes: recordHistory(this.get(status.name)?.passes ?? [], outcome),
+      }),
+    });
+  }
+
+  /** Shows a stack that this process does not run. */
+  showStored(name: string, stored: Partial<StackView>): void {
+    this.#change(name, { ...this.#detailsOf(stored.stack), ...stored, isStandby: true });
+  }
+
+  /** Lets go of these stacks, or all. Their last statuses stay, but no longer say "in sync". */
+  withdraw(names: Iterable<string> = this.#views.keys()): void {
+    for (const name of names) {
+      const { readStatus } = this.get(name) ?? {};
+      if (readStatus === undefined) continue;
+      this.showStored(name, {
+        readStatus: once(() => this.#agent.mask.apply(asUnconfirmed(readStatus()))),
+      });
+    }
+  }
+
+  #viewOf(config: StackConfig, root: StackConfig): StackView {
+    const previous = this.get(config.name);
+    if (previous !== undefined && this.#configs.get(config.name) === config) return previous;
     return {
-      ...initialView(config, root, mask, agentNamespace),
-      ...repositories.open(config, root),
+      ...initialView(config, root, this.#agent),
+      ...this.#repositories.open(config, root),
       passes: previous?.passes ?? [],
       ...(previous?.isStandby === true && { isStandby: true, readStatus: previous.readStatus }),
     };
   }
-  function change(name: string, changeOf: (previous: StackView) => Partial<StackView>): void {
-    const previous = views.get(name);
+
+  #change(name: string, changes: Partial<StackView>): void {
+    const previous = this.get(name);
     if (previous === undefined) return;
-    views.set(name, { ...previous, ...changeOf(previous) });
-    notify();
+    this.#views.set(name, { ...previous, ...changes });
+    for (const onChange of this.#listeners) onChange();
   }
-  function detailsOf(stack: Reconciler | undefined): Partial<StackView> {
-    const inspect = stack && ((id: string) => inspector.inspect(stack, id));
+
+  #detailsOf(stack: Reconciler | undefined): Partial<StackView> {
+    const inspect = stack && ((id: string) => this.#inspector.inspect(stack, id));
     return { stack, inspect, graph: stack?.source.desired?.graph, load: undefined };
   }
-  return {
-    view: {
-      read: () => ({
-        cluster,
-        stacks: [...views].map(([name, each]) => toPage(each, promotions.of(name))),
-      }),
-      watch(onChange) {
-        listeners.add(onChange);
-        return () => {
-          listeners.delete(onChange);
-        };
-      },
-    },
-    get: (name) => views.get(name),
-    statusOf: (name) => views.get(name)?.readStatus(),
-    setStacks(stacks) {
-      const next = new Map(stacks.map((each) => [each.name, each]));
-      views = new Map(
-        stacks.map((each) => [each.name, viewOf(each, next.get(rootNameOf(each)) ?? each)]),
-      );
-      configs = next;
-      promotions.setStacks(next);
-      notify();
-    },
-    showStartError(name, { code, message }) {
-      const refusals = [{ id: "", code, message: `the stack cannot start: ${message}` }];
-      const status = mask.apply({ ...initialStatus(configs.get(name) ?? { name }), refusals });
-      change(name, () => ({ readStatus: () => status, isStandby: false }));
-    },
-    update(stack, outcome) {
-      const status = shownStatusOf(stack);
-      change(status.name, ({ passes }) => ({
-        ...detailsOf(stack),
-        readStatus: () => status,
-        isStandby: false,
-        ...(stack.state.current && {
-          rollouts: stack.rollouts.historyToStore(stack.state.current.content),
-        }),
-        ...(outcome && {
-          lastPassAt: new Date(outcome.startedAtMs + outcome.durationMs).toISOString(),
-          passes: recordHistory(passes, outcome),
-        }),
-      }));
-    },
-    showStored(name, stored) {
-      change(name, () => ({ ...detailsOf(stored.stack), ...stored, isStandby: true }));
-    },
-    withdraw(names = [...views.keys()]) {
-      for (const name of names) {
-        change(name, ({ readStatus }) => ({
-          ...detailsOf(undefined),
-          readStatus: once(() => mask.apply(asUnconfirmed(readStatus()))),
-          isStandby: true,
-        }));
-      }
-    },
-  };
 }
 
 /** A status that no leader keeps current at present. */
@@ -174,14 +179,11 @@ function atCommit(status: StackStatus, revision: string): StackStatus {
 /** Returns a function that keeps the page of a stack the same object until the stack changes. */
 function openPageMemo(): (view: StackView, promotion: PageStack["promotion"]) => PageStack {
   const edgesOf = memoize((graph: Graph) => describeGraph(graph).edges);
-  return memoize(
-    ({ graph, readStatus, stack: _, ...view }: StackView, promotion: PageStack["promotion"]) => ({
-      ...view,
-      status: readStatus(),
-      ...(promotion && { promotion }),
-      edges: graph === undefined ? [] : edgesOf(graph),
-    }),
-  );
+  return memoize((all: StackView, promotion: PageStack["promotion"]) => {
+    const { graph, readStatus, stack: _, ...view } = all;
+    const edges = graph === undefined ? [] : edgesOf(graph);
+    return { ...view, status: readStatus(), ...(promotion && { promotion }), edges };
+  });
 }
 
 export function initialStatus({ name, parent }: Pick<StackConfig, "name" | "parent">): StackStatus {
@@ -191,8 +193,7 @@ export function initialStatus({ name, parent }: Pick<StackConfig, "name" | "pare
 function initialView(
   config: StackConfig,
   root: StackConfig,
-  mask: OutputMask,
-  agentNamespace: string,
+  { agentNamespace, mask }: Agent,
 ): StackView {
   const { mode, source } = config;
   return {

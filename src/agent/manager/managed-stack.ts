@@ -136,6 +136,7 @@ export class ManagedStack {
     const { leases, log, standBy } = this.#deps;
     const { signal } = this.#abortController;
     const claim = (this.#leaseClaim ??= leases.claimFor(this.config));
+    claim.isUnneeded = () => this.#reconciler?.state.isReleased === true;
     await leases.waitUntil(() => claim.isGranted || claim.leases.every(isPolled), signal);
     if (claim.isGranted || signal.aborted || leases.hasEnded) return;
     // Meanwhile the other stacks read this one from Git and its state, like that of another agent.
@@ -159,7 +160,6 @@ export class ManagedStack {
   async #run({ stack, previews }: OpenStack): Promise<void> {
     const { clock, keptWatches, leases, onStatus, registry, schedule, webhooks } = this.#deps;
     this.#reconciler = stack;
-    if (this.#leaseClaim) this.#leaseClaim.isUnneeded = () => stack.state.isReleased;
     const { signal } = this.#abortController;
     const stopPreviews = previews?.start(schedule);
     const asParent = declaresChildren(this.config) ? this.#serveChildren(stack) : undefined;

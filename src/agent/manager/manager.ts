@@ -188,8 +188,7 @@ export class StackManager {
   #clearAncestorsInSync({ parent }: StackConfig): void {
     for (const name of parent?.lineage.toReversed() ?? []) {
       const ancestor = this.get(name);
-      if (ancestor?.clearInSyncForChildren() === true)
-        this.#options.view?.update(ancestor, undefined);
+      if (ancestor?.clearInSyncForChildren()) this.#options.view?.update(ancestor, undefined);
     }
   }
 

@@ -8,7 +8,7 @@ import type { StackSetup } from "../runtime/setup.ts";
 import { StackRegistry } from "../stacks/registry.ts";
 import { StackLeases } from "../state/stack-leases.ts";
 import { Election } from "./election.ts";
-import { type LiveView, type LiveViewStore, openLiveViewStore } from "./live-view.ts";
+import { LiveViewStore } from "./live-view.ts";
 import { type ManagerCallbacks, type ManagerPorts, StackManager } from "./manager.ts";
 import { hasReadSource, Standby } from "./standby/standby.ts";
 import { WebhookRouter } from "./webhooks.ts";
@@ -35,22 +35,21 @@ interface Run {
  * the leader stores.
  */
 export class Replica {
+  readonly view: LiveViewStore;
   readonly webhooks: WebhookRouter;
   readonly #options: ReplicaOptions;
-  readonly #view: LiveViewStore;
   readonly #election: Election;
   readonly #standby: Standby;
   readonly #internalError = new AbortController();
   #run: Run;
   #configs: readonly StackConfig[] = [];
   #selected: readonly StackConfig[] = [];
-  #isConfigRejected = false;
   #wasReady = false;
 
   constructor(options: ReplicaOptions) {
-    const { agentNamespace, clusterName, clock, log, mask } = options;
+    const { clock, log } = options;
     this.#options = options;
-    this.#view = openLiveViewStore(clusterName, mask, agentNamespace);
+    this.view = new LiveViewStore(options);
     this.#election = new Election(options, {
       isReady: () => this.isReady,
       countFailing: () => this.#selected.filter(({ name }) => this.#isFailing(name)).length,
@@ -62,7 +61,7 @@ export class Replica {
     this.#standby = new Standby({
       clock,
       log,
-      view: this.#view,
+      view: this.view,
       election: this.#election,
       open: async (config, stacks) =>
         (await options.open(config, { stacks, registry: new StackRegistry() })).stack,
@@ -71,13 +70,9 @@ export class Replica {
     });
     this.webhooks = new WebhookRouter({
       listOthers: () => this.#standby.fetchingStacks,
-      relay: () => this.relayFetch(),
+      relay: () => this.#election.relayWebhook(),
     });
     this.#run = this.#prepareRun();
-  }
-
-  get view(): LiveView {
-    return this.#view.view;
   }
 
   /** The stacks that this replica runs. A standby has none. */
@@ -119,7 +114,7 @@ export class Replica {
 
   /** The status that the page shows. */
   statusOf(name: string): StackStatus | undefined {
-    return this.#view.statusOf(name);
+    return this.view.statusOf(name);
   }
 
   /** For opening a stack as a command does. `undefined` while it starts. */
@@ -132,8 +127,13 @@ export class Replica {
     return (this.running.get(name) ?? (await this.#standby.load(name, "revision")))?.source.desired;
   }
 
-  /** Makes the leader fetch, if that is another replica. */
-  relayFetch(): void {
+  /** Makes the leader fetch, unless it has this tip. A child may get its commits from an ancestor. */
+  requestFetch({ name, parent }: StackConfig, tip?: string): void {
+    const from = parent?.sharesCommit === true && this.setupOf(parent.name)?.config;
+    if (from) return this.requestFetch(from, tip);
+    const { source } = this.running.get(name) ?? {};
+    if (tip !== undefined && (source ?? this.statusOf(name))?.tip === tip) return;
+    source?.fetchTrigger.fire();
     this.#election.relayWebhook();
   }
 
@@ -146,11 +146,10 @@ export class Replica {
   }
 
   setConfigRejected(isRejected: boolean): void {
-    this.#isConfigRejected = isRejected;
     this.#run.manager.setConfigRejected(isRejected);
   }
 
-  /** Runs until the signal aborts. An internal error stops all stacks too, and is thrown. */
+  /** Call it after `setStacks`. It runs until the signal aborts. An internal error stops all stacks, and is thrown. */
   async run(): Promise<void> {
     const { log, signal } = this.#options;
     for (;;) {
@@ -158,9 +157,10 @@ export class Replica {
       this.#internalError.signal.throwIfAborted();
       if (signal.aborted) return;
       log.info("this agent is no longer the leader, and has stopped its stacks");
+      const { isConfigRejected } = this.running;
       this.#run = this.#prepareRun();
       this.setStacks(this.#configs, this.#selected);
-      this.setConfigRejected(this.#isConfigRejected);
+      this.setConfigRejected(isConfigRejected);
     }
   }
 
@@ -184,7 +184,7 @@ export class Replica {
     const [registry, deposed] = [new StackRegistry(), new AbortController()];
     const leases = new StackLeases({ ...options, election: this.#election });
     const end = AbortSignal.any([deposed.signal, leases.lost]);
-    end.addEventListener("abort", () => this.#view.withdraw(), { once: true });
+    end.addEventListener("abort", () => this.view.withdraw(), { once: true });
     const manager = new StackManager({
       ...options,
       registry,
@@ -196,11 +196,11 @@ export class Replica {
         setStacks: () => this.#listStacks(),
         update: (stack, outcome) => {
           if (end.aborted) return;
-          this.#view.update(stack, outcome);
+          this.view.update(stack, outcome);
           if (outcome && this.#standby.forgetChildren(stack.setup.config.name)) this.#listStacks();
           this.#wasReady = this.isReady;
         },
-        showStartError: (name, error) => this.#view.showStartError(name, error),
+        showStartError: (name, error) => this.view.showStartError(name, error),
       },
     });
     return { manager, leases, registry, deposed };
@@ -208,7 +208,7 @@ export class Replica {
 
   #listStacks(): void {
     this.#standby.setStacks(this.stacks);
-    this.#view.setStacks(this.#withStoredChildren(this.#run.manager.selectedStacks));
+    this.view.setStacks(this.#withStoredChildren(this.#run.manager.selectedStacks));
   }
 
   #withStoredChildren(stacks: readonly StackConfig[]): readonly StackConfig[] {
@@ -225,7 +225,7 @@ export class Replica {
     // A standby's source may hang, which must not count against its other stacks.
     const isWorking = this.#standby.isWorking(name);
     if (isWorking !== undefined) return isWorking ? "working" : "failing";
-    const status = this.#view.get(name)?.isStandby === true ? undefined : this.statusOf(name);
+    const status = this.view.get(name)?.isStandby === true ? undefined : this.statusOf(name);
     if (status === undefined) return "starting";
     if (status.tip === "" && status.revision === "") {
       return status.refusals.length > 0 ? "failing" : "starting";

@@ -220,7 +220,7 @@ export function createSetup(
   }
   const { stateId, earlierStateIds, ...ids } = idsOf(stack);
   const { term } = options;
-  function scopedClusterOf(each: StackConfig, isFenced: boolean): ScopedCluster {
+  function scopedClusterOf(each: StackConfig, isFenced = true): ScopedCluster {
     const { serviceAccount: account } = each;
     const unfenced = account === undefined ? options.ports.cluster : options.clusterAs(account);
     const cluster = isFenced ? fenceCluster(unfenced, term) : unfenced;
@@ -238,7 +238,7 @@ export function createSetup(
     mask: new OutputMask(credentials.known),
     policy: new AccessPolicy(latestConfig, stack),
     term,
-    clusterFor: (each) => scopedClusterOf(each, true),
+    clusterFor: (each) => scopedClusterOf(each),
     userPortsFor: (each) => ({
       cluster: scopedClusterOf(each, false),
       agentCluster: options.ports.cluster,
@@ -252,13 +252,7 @@ export function createSetup(
       createReadOnlySetup(config, other, { ...options, ...overrides }),
     openOtherSource: options.openOtherSource,
     openRenderers: options.openRenderers,
-    otherStacksOnBranch: () =>
-      stacks.current.all.filter(
-        ({ name, source }) =>
-          name !== stack.name &&
-          source.url === stack.source.url &&
-          source.branch === stack.source.branch,
-      ),
+    otherStacksOnBranch: () => stacks.current.all.filter((each) => sharesBranch(each, stack)),
     proposalRules: {
       people: stack.reports.people.map(compileManagerPattern),
       proposalMs: stack.reports.proposalMs,
@@ -278,7 +272,7 @@ export function createSetup(
       applySetId(stateConfigMapId(name, config.agent.namespace), options.sha256),
     ports: {
       ...options.ports,
-      cluster: scopedClusterOf(stack, true),
+      cluster: scopedClusterOf(stack),
       agentCluster: fenceCluster(options.ports.cluster, term),
     },
     workingSet: new Memos(),
@@ -287,6 +281,10 @@ export function createSetup(
       return renderSet.call(options.openRenderers, stack);
     },
   };
+}
+
+function sharesBranch({ name, source: { branch, url } }: StackConfig, other: StackConfig): boolean {
+  return name !== other.name && url === other.source.url && branch === other.source.branch;
 }
 
 function compileRules(

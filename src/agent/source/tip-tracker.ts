@@ -47,7 +47,6 @@ interface TipRender {
   readonly commit: string;
   readonly inputs: InputOptions;
   readonly rendered: Promise<LoadResult>;
-  readonly epoch: number;
   readonly isSettled: boolean;
 }
 
@@ -58,8 +57,6 @@ export class TipTracker {
   fetchedAtMs: number | undefined;
   /** The tip, or else the last good revision. */
   newest: LoadedRevision | undefined;
-  /** Counts resets, so that a result from before a reset can be dropped. */
-  epoch = 0;
   readonly #setup: StackSetup;
   readonly #deps: TipDeps & Parts;
   readonly #historyCheck: HistoryCheck;
@@ -136,11 +133,10 @@ export class TipTracker {
 
   /** An error leaves the newest revision in place. @returns whether the tip moved. */
   async fetch(): Promise<boolean> {
-    const { epoch } = this;
     try {
       const commit = await this.#deps.findTip();
       await this.#recheckDefaultBranch();
-      return epoch === this.epoch && this.observe(commit);
+      return this.observe(commit);
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       this.#deps.errors.set("source", error);
@@ -200,16 +196,13 @@ export class TipTracker {
   /**
    * Compares a commit with the one that the cluster records, and warns if history was rewritten.
    * @param commit `undefined` for a pinned revision, which is older on purpose.
-   * @returns false if nothing may be applied: a new leader's commit may be older than the recorded
-   * one, or the revisions were dropped meanwhile.
+   * @returns false if nothing may be applied: a new leader's commit may be older than the recorded one.
    */
   async checkHistory(recordedCommit: string, commit: string | undefined): Promise<boolean> {
-    const { epoch } = this;
     const error =
       commit === undefined
         ? undefined
         : await this.#historyCheck.check(recordedCommit, commit, commit === this.commit);
-    if (epoch !== this.epoch) return false;
     if (error !== undefined) {
       this.#deps.errors.set("source", error);
       return false;
@@ -235,7 +228,7 @@ export class TipTracker {
 
   async #render(isIdle: boolean): Promise<void> {
     const { loader, requests } = this.#deps;
-    const { commit, epoch } = this;
+    const { commit } = this;
     const inputs = this.#deps.inputs.current;
     const previous = this.#backgroundRender;
     if (previous?.commit === commit && previous.inputs === inputs) {
@@ -247,7 +240,7 @@ export class TipTracker {
     if (this.#isRejected && !isRetryDue && !this.#mustRenderAgain) return;
     this.#mustRenderAgain = false;
     const rendered = loader.loadTip(commit, inputs, this.newest);
-    const render = { commit, inputs, rendered, epoch, isSettled: false };
+    const render = { commit, inputs, rendered, isSettled: false };
     await requests.run({
       keys: [],
       waitMs: isIdle ? FIRST_RENDER_MS : undefined,
@@ -257,12 +250,12 @@ export class TipTracker {
       },
     });
     if (render.isSettled) await this.#finishRender(render);
-    else if (epoch === this.epoch) this.#backgroundRender = render;
+    else this.#backgroundRender = render;
   }
 
-  async #finishRender({ commit, rendered, epoch }: TipRender): Promise<void> {
+  async #finishRender({ commit, rendered }: TipRender): Promise<void> {
     try {
-      if (epoch === this.epoch) await this.#accept(rendered, commit);
+      await this.#accept(rendered, commit);
     } catch (error) {
       // A cluster read failed. Retry, because this render may have been due to a stale `lookup`.
       this.#mustRenderAgain = true;
@@ -277,10 +270,9 @@ export class TipTracker {
    * @param tip Set if the revision is the tip's. Validation errors are reported for the tip only.
    */
   async #accept(loading: Promise<LoadResult | undefined>, tip?: string): Promise<void> {
-    const { epoch } = this;
     try {
       const result = await loading;
-      if (result === undefined || epoch !== this.epoch) return;
+      if (result === undefined) return;
       if (result.ok) this.newest = result.value;
       if (tip === undefined) return;
       this.#rejected = result.ok

@@ -250,8 +250,9 @@ export class SourceTracker {
    */
   recheckReservedNames(wasStackRemoved: boolean): void {
     if (this.#setup.policy.checkManifests(this.desired?.manifests ?? []).length > 0) {
-      this.#tip.epoch += 1;
       this.#deactivate();
+      // An activation that is under way may bring the revision back.
+      this.#activation = this.#activation.catch(() => undefined).then(() => this.#deactivate());
       this.#deps.queue.requestPass();
     } else if (wasStackRemoved && this.#tip.retryRejected()) this.#deps.queue.requestPass();
   }
@@ -349,7 +350,6 @@ export class SourceTracker {
     const { inputs, loader } = this;
     const tip = this.#tip;
     await this.#refreshInputs();
-    const { epoch } = tip;
     // Read the state first, so that a stored rollback is known before the parent passes a commit on to its
     // children.
     if (declaresChildren(this.#setup.config)) await this.#deps.state.read();
@@ -365,10 +365,9 @@ export class SourceTracker {
       await tip.load({ isForced: false, isIdle: false });
     }
     let facts = await this.#gatherFacts(!mustRecheckScopes);
-    if (wasPinned && findPin(facts) === undefined && epoch === tip.epoch) {
+    if (wasPinned && findPin(facts) === undefined) {
       facts = await this.#leavePin(facts, !mustRecheckScopes);
     }
-    if (epoch !== tip.epoch) return;
     const { newest, isNewestTip } = tip;
     facts = { ...facts, newest, isNewestTip, parent: this.#deps.parentPin() };
     this.#setFacts(this.pins.onChosen(facts, activeOf(facts)));

@@ -250,7 +250,7 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
     const known = [...(config.parent?.lineage ?? []), config.name].map(
       (name) => (replica.running.get(name)?.source ?? replica.statusOf(name))?.tip,
     );
-    fetchEverywhere(run);
+    run.replica.requestFetch(run.stack.setup.config);
     const limit = { timeoutMs: LIMITS.timeoutMs, signal: context.signal };
     await withDeadline(ports.clock, limit, async () => stack.source.fetch());
     const { tip: commit } = stack.source;
@@ -322,22 +322,13 @@ async function checkReach(
   return (await mayReach(scopes)) ? undefined : { outcome: "denied", message: "" };
 }
 
-/** The leader may be another replica, and a child may get its commits from an ancestor. */
-function fetchEverywhere({ stack, replica }: ActionRun): void {
-  const { name: own, parent } = stack.setup.config;
-  for (const name of [...(parent?.lineage ?? []), own]) {
-    replica.running.get(name)?.source.fetchTrigger.fire();
-  }
-  replica.relayFetch();
-}
-
 /** Plans the newest commit. There may be thousands of descendants, so their plans are the agent's. */
 async function readPlans(
   run: ActionRun,
 ): Promise<ActionResult | { readonly plans: readonly [StackStatus, ...StackStatus[]] }> {
   const { stack, replica, context } = run;
   const { config, ports, stacks } = stack.setup;
-  fetchEverywhere(run);
+  run.replica.requestFetch(run.stack.setup.config);
   const limit = { timeoutMs: LIMITS.timeoutMs, signal: context.signal };
   const plan = await withDeadline(ports.clock, limit, async () =>
     previewStack(stack, { hasDiffs: true }),
@@ -372,7 +363,7 @@ async function addDiffs(
   return pLimit(LIMITS.concurrency).map(statuses, async (status, index) => {
     if (replica.running.get(status.name) || index >= LIMITS.plannedChildren) return status;
     const stack = stacks.open(status.name);
-    const plan = await previewStack(stack, { hasDiffs: true }).finally(async () => stack.close());
+    const plan = await previewStack(stack, { hasDiffs: true }).finally(() => void stack.close());
     const diffs = new Map(plan.objects.map(({ id, diff }) => [id, diff]));
     const objects = status.objects.map((each) => {
       const diff = diffs.get(each.id);

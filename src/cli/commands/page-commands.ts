@@ -23,7 +23,6 @@ import { isEndTime } from "../arguments/validation.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import { Invocation } from "../invocation/invocation.ts";
 import { changeHotfix, type HotfixOutcome } from "./hotfix.ts";
-import { fetchIfBehind } from "./page-queries.ts";
 import { readDescendantStates } from "./rollback/children.ts";
 import { chooseRollbackOf, prepareRollback, type RollbackDocuments } from "./rollback/command.ts";
 import { describeChoice } from "./rollback/output.ts";
@@ -163,7 +162,7 @@ const ACTIONS: Record<keyof CommandResults, (action: CommandAction) => Promise<A
     }
     // Only a stack that the user has named is approved.
     const approved = options.isForAll === true ? undefined : await requestSync(stack, tip);
-    fetchIfBehind(replica, stack.setup.config, tip);
+    replica.requestFetch(stack.setup.config, tip);
     return { ...answer(null), approved };
   },
 

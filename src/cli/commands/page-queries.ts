@@ -124,16 +124,14 @@ export async function openStackQueries(
     const all = replica.stacks;
     if (clock.now() >= startEndsAtMs || !all.some(declaresChildren)) return;
     const states = await listChildStates(config, context);
-    if (findChildrenFromState(all, states, config.agent.namespace).length > 0)
-      throw startingError();
+    const [unknown] = findChildrenFromState(all, states, config.agent.namespace);
+    if (unknown !== undefined) throw startingError();
     startEndsAtMs = 0;
   }
 
   async function findVisible(query: StackQuery): Promise<ReadonlySet<string>> {
     const { stack = "", visible } = query;
-    const named = visible.has(stack)
-      ? replica.stacks.find(({ name }) => name === stack)
-      : undefined;
+    const named = replica.stacks.find(({ name }) => name === stack && visible.has(name));
     if (named !== undefined && !declaresChildren(named)) return visible;
     await requireAllChildren();
     // Children may have been found since the review of the user's rights began.
@@ -171,7 +169,7 @@ export async function openStackQueries(
       { config: { ...config, stacks: all }, stacks: selected.value },
       { ...context, openStack: async (_, each) => ({ stack: openBeside(setup, each), lease }) },
     );
-    const setupOf = (): StackSetup => findSetup([stack ?? ""]);
+    const setupOf = findSetup.bind(undefined, [stack ?? ""]);
     return QUERIES[name]({ invocation, parameters, replica, visible, setupOf, ancestries });
   }
 
@@ -215,16 +213,6 @@ async function withStack<Result>(
   } finally {
     await stack.close();
   }
-}
-
-/** Lets the leader fetch, unless it has the tip. A child may get its commits from an ancestor. */
-export function fetchIfBehind(replica: Replica, config: StackConfig, tip: string): void {
-  const parent = config.parent?.sharesCommit === true && replica.setupOf(config.parent.name);
-  if (parent) return fetchIfBehind(replica, parent.config, tip);
-  const { source } = replica.running.get(config.name) ?? {};
-  if ((source ?? replica.statusOf(config.name))?.tip === tip) return;
-  source?.fetchTrigger.fire();
-  replica.relayFetch();
 }
 
 const QUERIES: {
@@ -381,7 +369,7 @@ async function checkSync(
   const status = (await stack.state.readStatus()) ?? stack.status;
   const tip = await findTip(stack, status, parameters);
   const hasFailed = stack.errors.has("source");
-  if (!hasFailed) fetchIfBehind(replica, stack.setup.config, tip);
+  if (!hasFailed) replica.requestFetch(stack.setup.config, tip);
   const confirmation = parameters.hasConfirmedPrune
     ? new ConfirmationWait(stack, parameters.laggingSinceMs)
     : undefined;

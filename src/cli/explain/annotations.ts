@@ -234,10 +234,10 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
   {
     key: "lockstep.dev/renew-deadline",
     on: "a Lease",
-    meaning:
-      "How long the [leader](../guides/replicas.md#when-stacks-move) writes without renewing.",
+    meaning: "How long the [leader](../guides/replicas.md#takeovers) writes without renewing.",
   },
-  { key: "lockstep.dev/replica-…", on: "a Lease", meaning: "The heartbeat of one replica." },
+  { key: "lockstep.dev/replica-…", on: "a Lease", meaning: "A replica's heartbeat, up to 0.4.0." },
+  { key: "lockstep.dev/signal-…", on: "a Lease", meaning: "What the replicas tell each other." },
 ];
 
 const ORDER = "../concepts/ordering.md#where-dependencies-come-from";

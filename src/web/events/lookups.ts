@@ -31,10 +31,10 @@ export class PageLookups {
   async extend(visitor: Visitor, route: Route): Promise<Visitor> {
     const fromGit = loaderOf(route, this.#now);
     if (fromGit === undefined && listDetails(visitor, route).length === 0) return visitor;
-    const load: Load = async (reader, memos) => {
+    async function load(reader: Visitor, memos: Memos): Promise<PageLookup> {
       await Promise.all(listDetails(reader, route).map(async (each) => each()));
       return (await fromGit?.(reader, memos)) ?? {};
-    };
+    }
     const key = JSON.stringify([route, visitor.key]);
     const lookup = this.#open.get(key) ?? new Lookup(visitor, load);
     this.#open.set(key, lookup);

@@ -152,18 +152,17 @@ export class Standby {
   }
 
   async #followLeases(family: Family, signal: AbortSignal): Promise<void> {
-    const { claim, root } = family;
+    const [{ claim, root }, { clock, log }] = [family, this.#deps];
     let [shown, lastHolder] = ["", ""];
     while (!signal.aborted) {
       const error = this.#errorOf(family);
       root.reportOutage(error);
       const holder = claim.leases.find(({ otherHolder }) => otherHolder)?.otherHolder ?? lastHolder;
-      if (holder !== lastHolder)
-        this.#deps.log.info(ON_STANDBY, { stack: root.setup.config.name, holder });
+      if (holder !== lastHolder) log.info(ON_STANDBY, { stack: root.setup.config.name, holder });
       const facts = [error?.message, ...claim.leases.map((each) => each.isRenewedByOther)].join();
       if (facts !== shown) this.#showAll(family);
       [shown, lastHolder] = [facts, holder];
-      await pause(this.#deps.clock, POLL_MS, signal);
+      await pause(clock, POLL_MS, signal);
     }
   }
 

@@ -77,14 +77,14 @@ export class VisitedStacks {
   #begin(config: StackConfig, version: string): void {
     const { clock, onChange, open } = this.#deps;
     this.close(config.name);
-    const load = async (): Promise<void> => {
+    async function load(): Promise<void> {
       if (visit.end.signal.aborted) return;
       visit.stack = await open(config);
       // No tip has been fetched, so this is the revision that the cluster records.
       await visit.stack.state.read();
       await visit.stack.source.activate();
       onChange(config.name);
-    };
+    }
     const visit: Visit = {
       version,
       idleTimer: new Timer(clock),

@@ -40,8 +40,8 @@ export async function withExclusiveAccess<Result>(
     if (leaseState.kind === "held") {
       return whileHolding(name, { clock, lease, log: options.log }, async (term) =>
         workUnlessAborted(() => {
-          if (!term.isValid)
-            throw new ClusterError("conflict", `stack ${stack.name}: lost the Lease`);
+          if (term.isValid) return;
+          throw new ClusterError("conflict", `stack ${stack.name}: lost the Lease`);
         }),
       );
     }

@@ -102,7 +102,7 @@ export class StatusPublisher {
     const { errors, queue, setup } = this.#deps;
     const { everyMs } = setup.config.reports;
     const nowMs = setup.ports.clock.now();
-    if (setup.term?.isValid !== true) return;
+    if (!this.#monitor.isCurrent) return;
     const written = this.#written;
     // The clock may have been set back.
     const sinceMs = Math.abs(nowMs - (written?.atMs ?? -Infinity));

@@ -70,9 +70,8 @@ export async function findDeclaredStacks(
 ): Promise<DeclaredStacks> {
   const { isOffline, apiVersions, previewOf, childRef } = search;
   // Git does not say which environments there are, so they would look removed.
-  const states = new Map(
-    [...(search.states ?? [])].filter(([, each]) => !recordedDeclarationOf(each).environment),
-  );
+  const allStates = [...(search.states ?? [])];
+  const states = new Map(allStates.filter(([, each]) => !recordedDeclarationOf(each).environment));
   const previews = new Map<string, PreviewSource>();
   const failures = new Map<string, SourceError | readonly Problem[]>();
   const sources: SourcePort[] = [];
@@ -136,10 +135,8 @@ export async function findDeclaredStacks(
   });
   const recorded = findChildrenFromState(tree.stacks, states, agentNamespace);
   const stacks = [...tree.stacks, ...recorded.map(asUnread)];
-  for (const stack of stacks) {
-    if (stack.parent !== undefined && !previews.has(stack.name)) {
-      previews.set(stack.name, initialPreviewOf(stack));
-    }
+  for (const each of stacks) {
+    if (each.parent && !previews.has(each.name)) previews.set(each.name, initialPreviewOf(each));
   }
   const declarations = tree.stacks.flatMap(({ name }) => declared.get(name) ?? []);
   const family: Family = {
