@@ -181,8 +181,16 @@ function openPageMemo(): (view: StackView, promotion: PageStack["promotion"]) =>
   const edgesOf = memoize((graph: Graph) => describeGraph(graph).edges);
   return memoize((all: StackView, promotion: PageStack["promotion"]) => {
     const { graph, readStatus, stack: _, ...view } = all;
-    const edges = graph === undefined ? [] : edgesOf(graph);
-    return { ...view, status: readStatus(), ...(promotion && { promotion }), edges };
+    const [edges, status] = [graph === undefined ? [] : edgesOf(graph), readStatus()];
+    // A standby does not know that setting of a child.
+    const isManual = view.isManual ?? status.suspended?.manual;
+    return {
+      ...view,
+      status,
+      edges,
+      ...(promotion && { promotion }),
+      ...(isManual && { isManual }),
+    };
   });
 }
 

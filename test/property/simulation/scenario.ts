@@ -1,6 +1,6 @@
 import { formatTime } from "../../../src/core/model/base/time.ts";
 import { objectKey } from "../../../src/core/model/object/object-id.ts";
-import { setLeader } from "../../support/agent/leadership.ts";
+import { loseLease } from "../../support/agent/leadership.ts";
 import { type Commit, drawIdentities } from "./commit.ts";
 import { objectIdOf, readSpec } from "./desired-spec.ts";
 import {
@@ -83,8 +83,7 @@ export class Scenario {
   readonly #trace: string[] = [];
   readonly #environment: SimEnvironment;
   readonly #faultInjector: FaultInjector;
-  /** The current holder of the Lease, then the previous one. */
-  #agents: readonly SimAgent[] = [];
+  #leader: SimAgent;
   #agentCount = 0;
   #passes = 0;
   readonly #clock = new SimClock();
@@ -126,7 +125,7 @@ export class Scenario {
     }
     const isHealthy = policy !== undefined || this.#random.chance(0.7);
     addCommit(this.#environment, { isSatisfiable: true, isHealthy });
-    this.#agents = [this.#startAgent()];
+    this.#leader = this.#startAgent();
   }
 
   async run(): Promise<ScenarioResult> {
@@ -163,7 +162,7 @@ export class Scenario {
   #injectFault(): void {
     const roll = this.#random.int(100);
     if (roll < 45) editExternally(this.#environment);
-    else if (roll < 60) toggleWatchLag(this.#environment, this.#leader().port.watches);
+    else if (roll < 60) toggleWatchLag(this.#environment, this.#leader.port.watches);
     else if (roll < 72) disruptOperator(this.#environment);
     else if (roll < 80) {
       this.#faultInjector.toggleRejection(
@@ -179,7 +178,7 @@ export class Scenario {
   }
 
   #hasUnseenCommit(): boolean {
-    return this.#leader().tip !== this.#commits.at(-1);
+    return this.#leader.tip !== this.#commits.at(-1);
   }
 
   /**
@@ -188,7 +187,7 @@ export class Scenario {
    */
   async #passIfTriggered(): Promise<void> {
     this.#clock.fireDueTimers();
-    const agent = this.#leader();
+    const agent = this.#leader;
     if (this.#hasUnseenCommit() || isTriggered(agent, this.#clock.now())) await this.#pass(agent);
   }
 
@@ -212,9 +211,7 @@ export class Scenario {
     }
     if (outcome !== undefined) return;
     this.#environment.trace(() => `${agent.name} is killed`);
-    const survivingAgents = this.#agents.filter((each) => each !== agent);
-    this.#agents = survivingAgents.length > 0 ? survivingAgents : [this.#startAgent()];
-    this.#takeLease(this.#leader());
+    if (agent === this.#leader) this.#startLeader();
   }
 
   /**
@@ -223,7 +220,7 @@ export class Scenario {
    */
   #checkInSync({ port, stack }: SimAgent): void {
     const isLagging = [...port.watches].some((each) => each.isLagging && !each.isStopped);
-    if (this.#mayHaveUnseenChange || isLagging || !stack.elector.isLeader) return;
+    if (this.#mayHaveUnseenChange || isLagging || !stack.setup.term.isValid) return;
     const specs = this.#commits.at(-1)?.specs ?? [];
     const differingObjects = this.#server.objects.filter(
       (each) => specs[each.identity.index] !== undefined && !isWritten(this.#environment, each),
@@ -233,16 +230,9 @@ export class Scenario {
     this.#monitor.violations.push(...causes.map((cause) => `in sync although ${cause}`));
   }
 
-  #takeLease(next: SimAgent): void {
-    setLeader(next.stack, true);
-    next.stack.state.invalidate();
-    next.isPassRequested = true;
-  }
-
-  #leader(): SimAgent {
-    const [holder] = this.#agents;
-    if (holder === undefined) throw new Error("a scenario without an agent");
-    return holder;
+  #startLeader(): void {
+    this.#leader = this.#startAgent();
+    this.#leader.isPassRequested = true;
   }
 
   #startAgent(): SimAgent {
@@ -300,7 +290,7 @@ export class Scenario {
       stack.source.tip === tip?.revision ||
       agent.commit !== tip ||
       incidentChecker?.isRollback(key, agent) === true;
-    if (hasStarted || (stack.elector.isLeader && isCurrent)) return;
+    if (hasStarted || (stack.setup.term.isValid && isCurrent)) return;
     this.#monitor.violations.push(
       `o${object.identity.index}: a write begins after it was superseded`,
     );
@@ -349,13 +339,9 @@ export class Scenario {
   }
 
   #moveLease(): void {
-    const [previousLeader, standby] = this.#agents;
-    if (previousLeader === undefined) return;
-    const next = standby ?? this.#startAgent();
-    setLeader(previousLeader.stack, false);
-    this.#takeLease(next);
-    this.#agents = [next, previousLeader];
-    this.#environment.trace(() => `the Lease moves to ${next.name}`);
+    loseLease(this.#leader.stack);
+    this.#startLeader();
+    this.#environment.trace(() => `the Lease moves to ${this.#leader.name}`);
   }
 
   /** Stops all commits, edits and faults. The stack must then get in sync. */
@@ -402,7 +388,7 @@ export class Scenario {
     );
     const names = unsyncedObjects.map(({ identity }) => `o${identity.index}`).join(" ");
     this.#monitor.violations.push(`not in sync after ${ROUNDS_MAX} rounds: ${names}`);
-    for (const each of this.#leader().stack.status.objects) {
+    for (const each of this.#leader.stack.status.objects) {
       this.#environment.trace(() => `${each.id} ${each.phase} ${JSON.stringify(each.blockers)}`);
     }
   }
@@ -415,14 +401,14 @@ export class Scenario {
       object.isHanging = false;
       object.isSilent = false;
     }
-    for (const watch of this.#leader().port.watches) watch.isLagging = false;
+    for (const watch of this.#leader.port.watches) watch.isLagging = false;
   }
 
   #isInSync(): boolean {
     const { objects } = this.#server;
     return (
-      isSyncedAndIdle(this.#leader()) &&
-      this.#leader().stack.status.inSync &&
+      isSyncedAndIdle(this.#leader) &&
+      this.#leader.stack.status.inSync &&
       objects.every((each) => matchesGit(this.#environment, each))
     );
   }

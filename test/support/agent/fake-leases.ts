@@ -9,6 +9,7 @@ export class FakeLeases {
   readonly #clock: ClockPort;
   readonly #leases = new Map<string, { holder: string; expiresAtMs: number }>();
   readonly #signals = new Map<string, LeaseSignals>();
+  readonly #lastHolders = new Map<string, string>();
   #count = 0;
 
   constructor(clock: ClockPort) {
@@ -17,6 +18,11 @@ export class FakeLeases {
 
   holderOf(name: string): string | undefined {
     return this.#leases.get(name)?.holder;
+  }
+
+  /** The process that last acquired a Lease, even if it has released it since. */
+  lastHolderOf(name: string): string | undefined {
+    return this.#lastHolders.get(name);
   }
 
   /** Lets a dead process's Leases expire at once. */
@@ -74,6 +80,7 @@ export class FakeLeases {
     if (isAcquired && nowMs < expiresAtMs) return { kind: "not-held", holder: other, expiresAtMs };
     if (isAcquired && !mayAcquire()) return { kind: "not-held", holder: "", expiresAtMs };
     this.#leases.set(name, { holder, expiresAtMs: nowMs + LEASE_MS.expiry });
+    this.#lastHolders.set(name, holder);
     return { kind: "held", renewBeforeMs: nowMs + LEASE_MS.write, isAcquired };
   }
 

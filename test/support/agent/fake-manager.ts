@@ -2,6 +2,7 @@ import { onTestFinished } from "vitest";
 import { Replica } from "../../../src/agent/manager/replica.ts";
 import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import type { StackPorts } from "../../../src/agent/runtime/setup.ts";
+import { Trigger } from "../../../src/agent/runtime/trigger.ts";
 import type { StackConfig } from "../../../src/core/config/agent-config.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { KnownCredentials } from "../../../src/core/model/masking/known-credentials.ts";
@@ -114,11 +115,13 @@ export function runFakeManager(
     onStartError: ({ name }) => void events.push(`fail ${name}`),
     onStopped: (name) => void events.push(`stopped ${name}`),
   });
-  const run = manager.run();
+  const declared = new Trigger();
+  const run = declared.wait().then(async () => manager.run());
   const runEnded = Promise.allSettled([run]);
 
   async function stop(): Promise<void> {
     abortController.abort();
+    declared.fire();
     await clock.advance(100);
     await runEnded;
   }
@@ -131,6 +134,7 @@ export function runFakeManager(
       configs,
       configs.filter(({ name }) => selected?.includes(name) ?? true),
     );
+    declared.fire();
   }
 
   return {

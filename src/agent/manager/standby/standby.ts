@@ -212,7 +212,7 @@ export class Standby {
     };
     this.#deps.view.showStored(name, {
       readStatus: once(() => root.setup.mask.apply(readShown())),
-      rollouts: live && readStoredState(live).rollouts,
+      rollouts: readStoredState(live ?? {}).rollouts ?? "",
       stack: this.#visited.get(name) ?? (config.parent === undefined ? root : undefined),
       load: async (detail) => void (await this.load(name, detail)),
     });

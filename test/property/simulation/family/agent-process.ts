@@ -1,12 +1,10 @@
 import { hash } from "node:crypto";
 import { contentKeys } from "../../../../src/adapters/digest/digests.ts";
-import { StackManager } from "../../../../src/agent/manager/manager.ts";
+import { Replica } from "../../../../src/agent/manager/replica.ts";
 import { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
 import { createSetup, type StackPorts } from "../../../../src/agent/runtime/setup.ts";
-import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import type { AgentConfig } from "../../../../src/core/config/agent-config.ts";
 import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
-import { Memos } from "../../../../src/core/model/base/memoize.ts";
 import { KnownCredentials } from "../../../../src/core/model/masking/known-credentials.ts";
 import { OutputMask } from "../../../../src/core/model/masking/output-mask.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
@@ -58,7 +56,7 @@ function parseParentConfig(settings: JsonObject): AgentConfig {
   return parsed.value.config;
 }
 
-/** The real stack manager with its reconcilers, as `lockstep run` starts them. */
+/** The real replica with its stacks, as `lockstep run` starts them. */
 export interface AgentProcess {
   /** The statuses on the page. */
   statuses(): readonly StackStatus[];
@@ -94,14 +92,11 @@ export function startProcess(options: ProcessOptions): AgentProcess {
     ...options.ports,
     contentKeys: { ...contentKeys, generate: () => FIXED_KEYS },
   };
-  const registry = new StackRegistry();
-  const memos = new Memos();
   const schedules = new Set<() => void>();
-  const manager = new StackManager({
+  const manager = new Replica({
     ...ports,
     mask: new OutputMask(new KnownCredentials()),
     lease: options.lease,
-    registry,
     schedule: {
       repeat(_, callback) {
         schedules.add(callback);
@@ -111,11 +106,12 @@ export function startProcess(options: ProcessOptions): AgentProcess {
     clusterName: config.cluster.name,
     agentNamespace: AGENT_NAMESPACE,
     signal: options.signal,
-    async open(stack, stacks) {
+    async open(stack, { registry, stacks, term }) {
       const setup = createSetup(config, stack, {
         stacks,
         ports,
-        memos,
+        term,
+        memos: registry.memos,
         version: "0.0.0-test",
         sha256,
         clusterAs: () => cluster,
@@ -129,12 +125,12 @@ export function startProcess(options: ProcessOptions): AgentProcess {
     onStartError: (_, error) => options.onCrash(error),
     onStopped: () => undefined,
   });
-  const exited = manager.run().catch(options.onCrash);
   manager.setStacks(config.stacks);
+  const exited = manager.run().catch(options.onCrash);
   return {
     exited,
     statuses: () => manager.view.read().stacks.map(({ status }) => status),
-    names: () => registry.children.tree.stacks.map(({ name }) => name),
+    names: () => manager.stacks.map(({ name }) => name),
     poll() {
       for (const callback of schedules) callback();
     },

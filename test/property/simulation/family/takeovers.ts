@@ -2,7 +2,7 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
 import { type Random, seededRandom } from "../random.ts";
-import { HOOK_KEY, LINEAGE_KEY } from "./cluster.ts";
+import { HOOK_KEY } from "./cluster.ts";
 import { memberOf } from "./history.ts";
 import type { FamilyOnCall } from "./on-call.ts";
 import type { FamilyWorld, SimReplica, WorldObserver } from "./world.ts";
@@ -18,8 +18,6 @@ const MOMENTS = {
   "mid-render": { probability: 0.5, delayMsMax: 6_000, ways: ANY_WAY },
   "mid-hook": { probability: 0.4, delayMsMax: 200, ways: ANY_WAY },
   "mid-rollback": { probability: 0.4, delayMsMax: 30, ways: ANY_WAY },
-  // The render would be over before a Lease expires.
-  "mid-render of a standby": { probability: 0.7, delayMsMax: 50, ways: ["kill", "stop"] },
 } as const;
 
 /** Leaves the agent time to recover, so that the laws about progress still apply. */
@@ -32,8 +30,6 @@ export class Takeovers implements WorldObserver {
   /** Apart from the world's, so that the agent's requests do not change the scenario's steps. */
   readonly #random: Random;
   #lastAtMs = -Infinity;
-  /** The replica that began the last slow render. */
-  #slowReplica = "";
 
   constructor(world: FamilyWorld, onCall: FamilyOnCall, seed: number) {
     this.#world = world;
@@ -53,7 +49,6 @@ export class Takeovers implements WorldObserver {
 
   onSlowRender(replica: string, path: string): void {
     const { git } = this.#world;
-    this.#slowReplica = replica;
     const stack = git.tip.names[memberOf(path.split("/")[0] ?? "") ?? "prod"];
     if (this.#world.leaderOf(stack)?.id === replica) this.#aim("mid-render", replica);
   }
@@ -61,14 +56,8 @@ export class Takeovers implements WorldObserver {
   onAgentWrite(key: ObjectKey, before?: JsonObject, after?: JsonObject, replica = ""): void {
     const member = memberOf(idOf(after ?? before ?? {}).namespace);
     if (member === undefined) return;
-    const isOtherRendering =
-      this.#world.slowFile?.startsWith("web/") === true && this.#slowReplica !== replica;
-    // The other replica's `lookup` will find what this write stores.
-    if (key === LINEAGE_KEY && isOtherRendering) this.#aim("mid-render of a standby", replica);
-    else if (this.#onCall.rollbacksOf(member).length > 0) this.#aim("mid-rollback", replica);
-    else if (key === HOOK_KEY && before === undefined && !isOtherRendering) {
-      this.#aim("mid-hook", replica);
-    }
+    if (this.#onCall.rollbacksOf(member).length > 0) this.#aim("mid-rollback", replica);
+    else if (key === HOOK_KEY && before === undefined) this.#aim("mid-hook", replica);
   }
 
   /** Whether faults are on, and all replicas serve. */

@@ -1,7 +1,9 @@
 import { setImmediate } from "node:timers/promises";
+import { recordedLeaseNameOf } from "../../../../src/core/config/children/lease-name.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { generationOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectId, ObjectKey } from "../../../../src/core/model/object/object-id.ts";
+import { FakeLeases } from "../../../support/agent/fake-leases.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { type Random, seededRandom } from "../random.ts";
 import { SimClock } from "../sim-clock.ts";
@@ -15,7 +17,6 @@ import { SimChart } from "./chart.ts";
 import { completeJob, FamilyCluster, HOOK_KEY, rollOutServer, withTimes } from "./cluster.ts";
 import { SimClone, SimGitServer } from "./git-server.ts";
 import { drawFirstCommit, type Member } from "./history.ts";
-import { SimLeases } from "./leases.ts";
 import { Lifecycle } from "./lifecycle.ts";
 import { HELD_REQUEST, ProcessConnection } from "./process-connection.ts";
 import { CHART_PATH, SlowRenders } from "./slow-renders.ts";
@@ -79,7 +80,7 @@ export class FamilyWorld {
   readonly slowWrites = new Map<string, number>();
   /** When a replica was last killed or frozen, either of which can leave a write announced. */
   killedAtMs = -Infinity;
-  readonly #leases = new SimLeases(this.clock);
+  readonly #leases = new FakeLeases(this.clock);
   readonly #chart = new SimChart();
   readonly #delays: Random;
   readonly #end = new AbortController();
@@ -90,7 +91,6 @@ export class FamilyWorld {
     this.random = seededRandom(seed);
     this.#delays = seededRandom(-seed - 2);
     this.#slowRenders = new SlowRenders(this.clock, this.#delays);
-    this.#leases.onAcquired = (id) => this.#finishRenderOnTakeover(id);
     const first = drawFirstCommit(this.random);
     // The divisors have no common factor, so all combinations occur.
     this.settings = {
@@ -160,12 +160,12 @@ export class FamilyWorld {
 
   /** The serving replica that holds a stack's Lease. */
   leaderOf(stack: string): SimReplica | undefined {
-    const holder = this.replicas.get(this.#leases.holderOf(stack) ?? "");
+    const holder = this.replicas.get(this.#leases.holderOf(leaseNameOf(stack)) ?? "");
     return holder?.lifecycle.isServing === true ? holder : undefined;
   }
 
   lastHolderOf(stack: string): string | undefined {
-    return this.#leases.lastHolderOf(stack);
+    return this.#leases.lastHolderOf(leaseNameOf(stack));
   }
 
   poll(): void {
@@ -342,21 +342,11 @@ export class FamilyWorld {
   }
 
   async #delayRender(id: string, lifecycle: Lifecycle, path: string): Promise<void> {
-    const isStandby = (this.leaderOf(this.git.tip.names.web)?.id ?? id) !== id;
-    const delay = this.#slowRenders.draw(id, lifecycle, path, isStandby);
+    const delay = this.#slowRenders.draw(lifecycle, path);
     if (delay === undefined) return;
     this.note(`  the render of ${path} is slow on ${id}`);
     for (const observer of this.observers) observer.onSlowRender?.(id, path);
     await delay;
-  }
-
-  /** The worst moment for a render to end is when its replica has just taken the stack over. */
-  #finishRenderOnTakeover(id: string): void {
-    const render = this.#slowRenders.current;
-    if (render?.path !== CHART_PATH || render.replica !== id) return;
-    if (this.#leases.holderOf(this.git.tip.names.web) !== id) return;
-    this.note(`  ${id} takes over, and its render goes on`);
-    render.finish();
   }
 
   /** Completes a new Job after a while. */
@@ -380,6 +370,10 @@ export class FamilyWorld {
       this.#store(key, rollOutServer(live));
     });
   }
+}
+
+function leaseNameOf(stack: string): string {
+  return recordedLeaseNameOf(stack, stack === "prod" ? undefined : "prod");
 }
 
 function isSameSpec(a: JsonObject | undefined, b: JsonObject): boolean {

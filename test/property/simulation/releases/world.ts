@@ -3,13 +3,13 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
 import type { CheckResponse } from "../../../../src/core/report/checks/response.ts";
 import { FakeExternal, series } from "../../../support/agent/fake-external.ts";
+import { FakeLeases } from "../../../support/agent/fake-leases.ts";
 import type { FakeSource } from "../../../support/agent/fake-source.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 import { type AgentProcess, startProcess } from "../family/agent-process.ts";
 import { FamilyCluster, stateKeyOf, withTimes } from "../family/cluster.ts";
 import { ClusterConnection } from "../family/connection.ts";
-import { SimLeases } from "../family/leases.ts";
 import { type Random, seededRandom } from "../random.ts";
 import { SimClock } from "../sim-clock.ts";
 import { SimDeployment } from "./deployment.ts";
@@ -65,7 +65,7 @@ export class ReleaseWorld {
   /** Called after each change in the cluster. */
   onChange: () => void = () => undefined;
   readonly #cluster = new FamilyCluster();
-  readonly #leases = new SimLeases(this.clock);
+  readonly #leases = new FakeLeases(this.clock);
   readonly #replicas = new Map<string, Replica>();
   readonly #undelivered = new Set<ObjectKey>();
   readonly #delays: Random;

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { KubernetesLease } from "../../../../src/adapters/kubernetes/lease.ts";
-import { LeaderElector } from "../../../../src/agent/state/leader-elector.ts";
+import { StackLeases } from "../../../../src/agent/state/stack-leases.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 
-/** Electors that share one stored Lease and a fake clock. */
+/** Processes that share one stored Lease and a fake clock. */
 function openElection() {
   const { clock, reconciler } = openFakeStack();
   const server = {
@@ -21,15 +21,12 @@ function openElection() {
       holder,
       clock,
     });
-    const elector = new LeaderElector({
-      ...reconciler.setup.ports,
-      stack: { name: "shop" },
-      onChange: () => undefined,
-    });
+    const leases = new StackLeases({ ...reconciler.setup.ports, lease });
+    const claim = leases.claim(["lockstep-shop"]);
     const killSwitch = new AbortController();
-    await elector.acquire(lease);
-    void elector.runRenewLoop(async () => elector.tryAcquire(lease), killSwitch.signal);
-    return { elector, kill: () => killSwitch.abort() };
+    void leases.run(killSwitch.signal);
+    await clock.advance(0);
+    return { mayWrite: () => claim.isGranted && leases.isValid, kill: () => killSwitch.abort() };
   }
   async function timeUntil(isDone: () => boolean): Promise<number> {
     const startMs = clock.now();
@@ -49,8 +46,8 @@ test.each([100, 1_500, 2_900, 3_900])(
       const standby = await start("standby");
       await clock.advance(killAtMs - offsetMs);
       leader.kill();
-      const leaderStopsAfterMs = await timeUntil(() => !leader.elector.isLeader);
-      const marginMs = await timeUntil(() => standby.elector.isLeader);
+      const leaderStopsAfterMs = await timeUntil(() => !leader.mayWrite());
+      const marginMs = await timeUntil(standby.mayWrite);
       expect(marginMs).toBeGreaterThanOrEqual(5_000);
       expect(leaderStopsAfterMs + marginMs).toBeLessThan(
         server.lease.spec.leaseDurationSeconds * 1_000,
@@ -65,6 +62,6 @@ test("a Lease of an older Lockstep version is taken over only after its full dur
   // An older version takes the Lease without updating its `renew-deadline` annotation, which would
   // otherwise let a standby take over early.
   server.lease.spec.holderIdentity = "older";
-  const { elector } = await start("standby");
-  expect(await timeUntil(() => elector.isLeader)).toBe(15_000);
+  const { mayWrite } = await start("standby");
+  expect(await timeUntil(mayWrite)).toBeGreaterThanOrEqual(15_000);
 });

@@ -1,6 +1,5 @@
 import { describe, expect, test } from "vitest";
 import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
-import { shareLeases } from "../../../../src/agent/state/shared-leases.ts";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
@@ -40,13 +39,6 @@ describe("children", () => {
     expect(await countTimers(12)).toBe(await countTimers(4));
   });
 
-  test("do not change the replica's heartbeat group", async () => {
-    const agent = await runParent({});
-    await agent.push(appFiles(4));
-    expect(agent.statusOf("prod")?.children).toMatchObject({ total: 4, inSync: 4 });
-    expect([...new Set(agent.heartbeatGroups)]).toEqual([expect.any(String)]);
-  });
-
   test("keep their Leases when a configuration change restarts them, and release them when the agent stops", async () => {
     const agent = await runParent(appFiles(4));
     agent.declare({ prod: { ...agent.prod, mode: "observe" } });
@@ -57,22 +49,18 @@ describe("children", () => {
     expect([...agent.heldLeases]).toEqual([]);
   });
 
-  test("write nothing while another replica holds the Lease of their group, and catch up when it is free", async () => {
+  test("stop with their parent when one of their Leases is lost, and leave all Leases to its holder", async () => {
     const agent = await runParent(appFiles(6));
     agent.foreignLeases.add(CHILD_LEASE_NAMES[0]);
     await agent.clock.advance(5_000);
-    const standbys = agent.manager.health.filter(({ isLeader }) => !isLeader);
-    expect(standbys.length).toBeGreaterThan(0);
+    agent.cluster.requests.length = 0;
     await agent.push(
       Object.fromEntries(Object.keys(appFiles(6)).map((path) => [path, configMapText("a", "2")])),
     );
-    const outOfSync = agent.manager.health.filter(({ isInSync }) => !isInSync);
-    expect(outOfSync.map(({ name }) => name)).toEqual([
-      "prod",
-      ...standbys.map(({ name }) => name),
-    ]);
+    expect([agent.cluster.writes(), [...agent.heldLeases]]).toEqual([[], []]);
+    expect(agent.manager.health.filter(({ holdsLease }) => holdsLease)).toEqual([]);
     agent.foreignLeases.clear();
-    await agent.clock.advance(10_000);
+    await agent.clock.advance(15_000);
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { inSync: 6 } });
   });
 
@@ -139,20 +127,4 @@ describe("a configured stack that becomes a child", () => {
     await agent.clock.advance(10_000);
     expect(agent.cluster.writes()).toContain("apply ConfigMap/app-0/a");
   });
-});
-
-test("the children of a one-off command release their shared Lease when the last of them has finished", async () => {
-  const { clock, heldLeases, lease } = runFakeManager();
-  const openLease = shareLeases(lease, clock);
-  const [first, second] = [openLease(), openLease()];
-  const [name] = CHILD_LEASE_NAMES;
-  expect(await Promise.all([first.hold(name), second.hold(name)])).toMatchObject([
-    { kind: "held", isAcquired: true },
-    { kind: "held", isAcquired: true },
-  ]);
-  await first.release(name);
-  await clock.advance(4_000);
-  expect(await second.hold(name)).toMatchObject({ kind: "held", isAcquired: false });
-  await second.release(name);
-  expect([...heldLeases]).toEqual([]);
 });

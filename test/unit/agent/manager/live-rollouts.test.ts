@@ -15,7 +15,6 @@ function newestRollouts({ manager }: FakeManager): readonly string[] {
 test("the status pages of the leader and of a standby follow the rollouts of a parent and its child", async () => {
   const leader = await runParent({ "apps/db/a.yaml": configMapText("a", "1") });
   const standby = runFakeManager(leader.world);
-  for (const name of leader.heldLeases) standby.foreignLeases.add(name);
   await standby.install({ prod: leader.prod });
 
   leader.commit({ "apps/db/a.yaml": configMapText("a", "2") }, "Change a");

@@ -2,8 +2,6 @@ import { describe, expect, test } from "vitest";
 import { pause } from "../../../../src/agent/runtime/timers.ts";
 import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
 import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
-import type { LeaseState } from "../../../../src/ports/lease-port.ts";
-import { fakeLease } from "../../../support/agent/fake-lease.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack as run } from "../../../support/agent/run-fake-stack.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
@@ -244,55 +242,6 @@ describe("runStack", () => {
     await fake.clock.advance(60_000);
     expect(fake.cluster.requests.length).toBe(before);
   });
-});
-
-describe("runStack and the Lease", () => {
-  const HELD_BY_OTHER: LeaseState = { kind: "not-held", holder: "other", expiresAtMs: 0 };
-
-  test("writes nothing while another agent holds the Lease, and starts once it is free", async () => {
-    const fake = openFakeStack();
-    fake.source.commit(twoConfigMaps("1"));
-    const leaseState: { now: LeaseState | undefined } = { now: HELD_BY_OTHER };
-    run(fake, fakeLease(leaseState));
-    await fake.clock.advance(10_000);
-    expect(fake.cluster.writes()).toEqual([]);
-    leaseState.now = { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER };
-    await fake.clock.advance(10_000);
-    expect(valueOf(fake)).toEqual({ x: "1" });
-  });
-
-  test("a Lease that cannot be renewed allows writes until it expires, and no longer", async () => {
-    const fake = openFakeStack();
-    fake.source.commit(twoConfigMaps("1"));
-    const leaseState: { now: LeaseState | undefined } = {
-      now: { kind: "held", renewBeforeMs: fake.clock.now() + 15_000 },
-    };
-    run(fake, fakeLease(leaseState));
-    await fake.clock.advance(1_000);
-    // The API server becomes unreachable.
-    leaseState.now = undefined;
-    fake.source.commit(twoConfigMaps("2"));
-    await fake.clock.advance(9_000);
-    expect(valueOf(fake)).toEqual({ x: "2" });
-    await fake.clock.advance(10_000);
-    fake.source.commit(twoConfigMaps("3"));
-    await fake.clock.advance(10_000);
-    expect(valueOf(fake)).toEqual({ x: "2" });
-  });
-
-  test("a new leader reads the state ConfigMap again", async () => {
-    const fake = openFakeStack();
-    fake.source.commit(twoConfigMaps("1"));
-    const leaseState: { now: LeaseState | undefined } = { now: HELD_BY_OTHER };
-    run(fake, fakeLease(leaseState));
-    await fake.clock.advance(10_000);
-    leaseState.now = { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER };
-    await fake.clock.advance(10_000);
-    const reads = fake.cluster.requests.filter(
-      (line) => line === "read ConfigMap/agents/lockstep-shop",
-    );
-    expect(reads).toHaveLength(2);
-  });
 
   test("after a restart, no older revision is applied while the tip is being fetched", async () => {
     const previousAgent = openFakeStack();
@@ -312,7 +261,7 @@ describe("runStack and the Lease", () => {
     // "tip" is the request for the newest commit of the branch.
     previousAgent.source.onRequest = async (line) => (line === "tip" ? trigger.wait() : undefined);
     const fake = openFakeStack({ reuseFrom: previousAgent });
-    run(fake, fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } }));
+    run(fake);
     await fake.clock.advance(9_000);
     expect(valueOf(fake)).toEqual({ x: "9" });
     // After ten seconds, the stored revision reverts the edit.

@@ -85,7 +85,9 @@ describe("a change of the configured stacks", () => {
       ["d", "b", "a"],
       ["a", "b", "d"],
     ]);
-    expect(fake.manager.health.every(({ isInSync, isLeader }) => isInSync && isLeader)).toBe(true);
+    expect(fake.manager.health.every(({ isInSync, holdsLease }) => isInSync && holdsLease)).toBe(
+      true,
+    );
   });
 
   test("a removed stack deletes nothing, gets no webhooks, and resumes when it is added again", async () => {
@@ -112,7 +114,7 @@ describe("a change of the configured stacks", () => {
     [
       "renamed",
       [{ b: { repository: "a", renamedFrom: ["a"] } }],
-      ["release lockstep-a", "stopped a", "start b"],
+      ["stopped a", "release lockstep-a", "start b"],
     ],
   ])("a stack that is %s starts only after its last write has ended", async (_, edits, events) => {
     const fake = runWithRepositories({ a: "x" });
@@ -137,16 +139,6 @@ describe("a change of the configured stacks", () => {
     fake.declare({ a: {} });
     await fake.clock.advance(10_000);
     expect([...fake.heldLeases]).toEqual(["lockstep-a"]);
-  });
-
-  test("heartbeats are sent only while there are several stacks, and their group changes with the set of stacks", async () => {
-    const fake = runWithRepositories({ a: "a", b: "b", c: "c" });
-    for (const stacks of [{ a: {} }, { a: {}, b: {} }, { a: {}, c: {} }, { a: {} }]) {
-      await fake.install(stacks);
-    }
-    const anyGroup = expect.any(String);
-    expect([...new Set(fake.heartbeatGroups)]).toEqual([anyGroup, anyGroup, undefined]);
-    expect(fake.heartbeatGroups.indexOf(undefined)).toBe(fake.heartbeatGroups.length - 1);
   });
 });
 

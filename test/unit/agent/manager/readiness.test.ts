@@ -24,11 +24,8 @@ function runAgent(): FakeManager {
 async function runSuccessor(role: "leader" | "standby"): Promise<FakeManager> {
   const first = runAgent();
   await first.install(STACKS);
-  const leases = [...first.heldLeases];
-  await first.stop();
-  const agent = runFakeManager(first.world);
-  if (role === "standby") for (const name of leases) agent.foreignLeases.add(name);
-  return agent;
+  if (role === "leader") await first.stop();
+  return runFakeManager(first.world);
 }
 
 test.each([
@@ -64,12 +61,12 @@ test("a standby is ready although one stack has never read its source", async ()
   agent.foreignLeases.add("lockstep-c");
   agent.repository("c").error = UNAUTHORIZED;
   await agent.install({ ...STACKS, c: {} });
-  expect([agent.stackOf("c")?.elector.isLeader, agent.manager.isReady]).toEqual([false, true]);
+  expect([agent.stackOf("c"), agent.manager.isReady]).toEqual([undefined, true]);
 });
 
 test("an agent that the cluster refuses is not ready", async () => {
   const agent = await runSuccessor("standby");
-  Object.assign(agent.cluster, { read: refuse, list: refuse });
+  agent.lease.hold = refuse;
   await agent.install(STACKS);
   expect(agent.manager.isReady).toBe(false);
 });

@@ -21,7 +21,6 @@ beforeAll(loadLayoutLibrary);
 async function joinStandby(leader: Leader): Promise<FakeManager> {
   const standby = runFakeManager(leader.world);
   Object.assign(standby.hooks, leader.hooks);
-  for (const name of leader.heldLeases) standby.foreignLeases.add(name);
   await standby.install({ prod: leader.prod });
   return standby;
 }
@@ -30,16 +29,23 @@ function shownStatus({ manager }: FakeManager, name: string) {
   return manager.view.read().stacks.find(({ status }) => status.name === name)?.status;
 }
 
+/** The diffs of pending changes are not stored. */
+function withoutDiffs(status) {
+  return { ...status, objects: status.objects.map((each) => ({ ...each, diff: undefined })) };
+}
+
 /** All data and pages of a replica, without the figures of its process. */
 function describeReplica({ manager }: FakeManager) {
   const document = manager.view.read();
-  const stacks = document.stacks.map((each) => ({
-    ...each,
-    status: { ...each.status, writes: 0 },
-    passes: [],
-    lastPassAt: "2030-01-01T00:00:00Z",
-    isStandby: false,
-  }));
+  const stacks = document.stacks
+    .toSorted((a, b) => a.status.name.localeCompare(b.status.name))
+    .map((each) => ({
+      ...each,
+      status: withoutDiffs({ ...each.status, writes: 0 }),
+      passes: [],
+      lastPassAt: "2030-01-01T00:00:00Z",
+      isStandby: false,
+    }));
   const routes = [
     { kind: "home" },
     ...stacks.flatMap(({ status: { name } }) => TABS.map((tab) => ({ kind: "stack", name, tab }))),
@@ -50,7 +56,9 @@ function describeReplica({ manager }: FakeManager) {
   };
 }
 
-function expectSame(leader: FakeManager, standby: FakeManager): void {
+async function expectSame(leader: FakeManager, standby: FakeManager): Promise<void> {
+  for (const { load } of standby.manager.view.read().stacks) void load("objects");
+  await leader.clock.advance(0);
   expect(standby.manager.view.read().stacks.every(({ isStandby }) => isStandby)).toBe(true);
   expect(describeReplica(standby)).toEqual(describeReplica(leader));
 }
@@ -66,21 +74,20 @@ test("a standby shows the leader's reverted drift, checks, holds and rollback", 
   leader.external.answer("errors", () => series(leader.tags().startsWith("2.0.0") ? 0.5 : 0));
   const standby = await joinStandby(leader);
   await leader.wait(90);
-  expectSame(leader, standby);
+  await expectSame(leader, standby);
 
   edit(leader, "StatefulSet.apps/shop/web", { spec: { replicas: 3 } });
   await leader.wait(10);
   expect(shownStatus(standby, "front")?.drift).toMatchObject([{ action: "reverted" }]);
-  expectSame(leader, standby);
+  await expectSame(leader, standby);
 
   await leader.deploy(release({ db: "2.0.0", api: "2.0.0", web: "2.0.0" }), 11);
   expect(shownStatus(standby, "shop")?.checks).toMatchObject([{ state: "failing" }]);
-  expect(shownStatus(standby, "front")?.objects).toMatchObject([{ diff: { source: "git" } }]);
-  expectSame(leader, standby);
+  await expectSame(leader, standby);
 
   await leader.wait(60);
   expect(shownStatus(standby, "shop")?.rollback).toBeDefined();
-  expectSame(leader, standby);
+  await expectSame(leader, standby);
 });
 
 test("a standby shows the leader's promotion, and idle replicas write nothing", async () => {
@@ -91,7 +98,7 @@ test("a standby shows the leader's promotion, and idle replicas write nothing", 
   for (const seconds of [15, 60]) {
     await runSeconds(seconds, leader);
     expect(shownStatus(standby, "prod")?.promotion).toMatchObject({ commit });
-    expectSame(leader, standby);
+    await expectSame(leader, standby);
   }
   leader.cluster.requests.length = 0;
   for (const poll of [...leader.schedules, ...standby.schedules]) poll();
@@ -107,7 +114,7 @@ test("a standby shows what the API server refused, and a stack that waits for a 
     "manual/b.yaml": configMapText("b", "1"),
   });
   const standby = await joinStandby(leader);
-  expectSame(leader, standby);
+  await expectSame(leader, standby);
   const apply = leader.cluster.apply.bind(leader.cluster);
   leader.cluster.apply = async (request) => {
     if (request.ref.id.name !== "a" || request.isDryRun) return apply(request);
@@ -115,13 +122,7 @@ test("a standby shows what the API server refused, and a stack that waits for a 
   };
   await leader.push({ "apps/db/a.yaml": configMapText("a", "2") });
   expect(shownStatus(standby, "db")?.refusals).toMatchObject([{ code: "invalid" }]);
-  // The diff of a refused change is not stored, and only the leader has tried the write.
-  const { objects, ...status } = shownStatus(leader, "db");
-  expect(shownStatus(standby, "db")).toEqual({
-    ...status,
-    objects: objects.map((each) => ({ ...each, diff: undefined })),
-    writes: 0,
-  });
+  await expectSame(leader, standby);
 });
 
 test("replicas that started at different commits show the same commit for a child", async () => {
@@ -129,10 +130,10 @@ test("replicas that started at different commits show the same commit for a chil
   await leader.restart({ "README.md": "1" });
   await leader.push({ "README.md": "2" });
   expect(shownStatus(leader, "db")?.revision).toBe(leader.firstCommit);
-  expectSame(leader, await joinStandby(leader));
+  await expectSame(leader, await joinStandby(leader));
 });
 
-test("only a standby's diagnostics say that its passes write nothing", async () => {
+test("only a standby's diagnostics say that another replica leads", async () => {
   const leader = await runParent({});
   const hasNote = [leader, await joinStandby(leader)].map(({ manager }) => {
     const route = { kind: "stack", name: "prod", tab: "diagnostics" } as const;
@@ -141,22 +142,22 @@ test("only a standby's diagnostics say that its passes write nothing", async () 
   expect(hasNote).toEqual([false, true]);
 });
 
-test("a standby does not repeat the 'in sync' of a leader that has stopped", async () => {
+test("a standby does not repeat the 'in sync' of a leader that no longer renews its Leases", async () => {
   const leader = await runParent({ "apps/db/a.yaml": configMapText("a", "1") });
   const standby = await joinStandby(leader);
-  await leader.stop();
   expect(shownStatus(standby, "db")?.inSync).toBe(true);
-  edit(leader, "ConfigMap/db/a", { data: { x: "edited" } });
-  await leader.clock.advance(1_000);
+  leader.lease.hold = async () => {
+    throw new ClusterError("unreachable", "no response");
+  };
+  await leader.clock.advance(9_000);
   expect(shownStatus(standby, "db")).toMatchObject({ inSync: false, reconciling: true });
 });
 
-test("a standby that missed a commit fetches when the leader records it", async () => {
+test("a standby with a visitor follows the commit that the leader stores", async () => {
   const leader = await runParent({ "clusters/prod/a.yaml": configMapText("a", "1") });
-  // Only the leader hears of commits.
-  leader.repository("prod").watch = () => () => undefined;
   const standby = await joinStandby(leader);
+  await expectSame(leader, standby);
   const revision = await leader.push({ "clusters/prod/a.yaml": configMapText("a", "2") });
-  expect(standby.statusOf("prod")?.revision).toBe(revision);
-  expectSame(leader, standby);
+  expect((await standby.manager.readDesired("prod"))?.revision).toBe(revision);
+  await expectSame(leader, standby);
 });

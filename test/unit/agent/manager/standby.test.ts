@@ -1,52 +1,118 @@
-import { describe, expect, test } from "vitest";
-import type { LeaseState } from "../../../../src/ports/lease-port.ts";
-import { fakeLease } from "../../../support/agent/fake-lease.ts";
-import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
-import { runFakeStack as run } from "../../../support/agent/run-fake-stack.ts";
+import { expect, test } from "vitest";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import { runParent } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 
-const HELD_BY_OTHER: LeaseState = { kind: "not-held", holder: "other", expiresAtMs: 0 };
+const FILES = {
+  "apps/db/a.yaml": configMapText("a", "1"),
+  "apps/web/b.yaml": configMapText("b", "1"),
+};
 
-describe("Lease ownership", () => {
-  test("logs each new holder once and its own takeover once, but does not log an unreachable API server as a change", async () => {
-    const fake = openFakeStack();
-    fake.source.commit({ "a.yaml": configMapText("a", "1") });
-    const leaseState: { now: LeaseState | undefined } = { now: HELD_BY_OTHER };
-    const running = run(fake, fakeLease(leaseState));
-    await fake.clock.advance(20_000);
-    expect(running.holders).toEqual(["other"]);
-    // The API server becomes unreachable.
-    leaseState.now = undefined;
-    await fake.clock.advance(10_000);
-    leaseState.now = { kind: "not-held", holder: "third", expiresAtMs: 0 };
-    await fake.clock.advance(10_000);
-    leaseState.now = { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER };
-    await fake.clock.advance(10_000);
-    // "none": no other agent holds the Lease.
-    expect(running.holders).toEqual(["other", "third", "none"]);
-    expect(fake.infos.filter((each) => each.includes("Lease"))).toEqual([
-      "another agent holds the stack's Lease: this agent is on standby and takes over when the leader stops",
-      "another agent holds the stack's Lease: this agent is on standby and takes over when the leader stops",
-      "acquired the stack's Lease; this agent is now the leader",
-    ]);
+/** A second replica, with a record of what it renders and watches. */
+async function joinStandby(leader) {
+  const standby = runFakeManager(leader.world);
+  const [renders, watches] = [[], new Set()];
+  const cluster = new Proxy(leader.cluster, {
+    get(target, key) {
+      if (key !== "watch") return target[key]?.bind(target);
+      return (selection, ...others) => {
+        const watch = target.watch(selection, ...others);
+        const entry = { what: `${selection.kind} in ${selection.namespace}` };
+        watches.add(entry);
+        return {
+          ...watch,
+          state: () => watch.state(),
+          stop: () => watches.delete(entry) && watch.stop(),
+        };
+      };
+    },
   });
+  standby.hooks.portsOf = () => ({ cluster });
+  standby.hooks.renderers = PLAIN_RENDERERS.map((renderer) => ({
+    ...renderer,
+    prepare: (...request) => renders.push(request) && renderer.prepare(...request),
+  }));
+  await standby.install({ prod: leader.prod });
+  return { ...standby, renders, watched: () => [...watches].map(({ what }) => what) };
+}
 
-  test("logs nothing if the Lease is acquired at the start", async () => {
-    const fake = openFakeStack();
-    fake.source.commit({ "a.yaml": configMapText("a", "1") });
-    const held: LeaseState = { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER };
-    const running = run(fake, fakeLease({ now: held }));
-    await fake.clock.advance(20_000);
-    expect(running.holders).toEqual([]);
-    expect(fake.infos.filter((each) => each.includes("Lease"))).toEqual([]);
-  });
+function pageOf({ manager }, name: string) {
+  return manager.view.read().stacks.find(({ status }) => status.name === name);
+}
 
-  test("releases the Lease on shutdown", async () => {
-    const fake = openFakeStack();
-    fake.source.commit({ "a.yaml": configMapText("a", "1") });
-    const lease = fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } });
-    const running = run(fake, lease);
-    await fake.clock.advance(1_000);
-    await running.stop();
-    expect(lease.released).toBe(true);
+test("a standby renders nothing, plans nothing and watches only the states, also when Git changes", async () => {
+  const leader = await runParent(FILES);
+  const standby = await joinStandby(leader);
+  const revision = await leader.push({ "apps/db/a.yaml": configMapText("a", "2") });
+  expect(pageOf(standby, "db").status).toMatchObject({ revision, inSync: true });
+  expect([standby.renders, standby.passes, standby.events]).toEqual([[], [], []]);
+  expect(standby.watched()).toEqual(["ConfigMap in agents"]);
+  expect(standby.manager.health.map(({ holdsLease, isInSync }) => [holdsLease, isInSync])).toEqual(
+    Array.from({ length: 3 }, () => [false, true]),
+  );
+
+  await leader.stop();
+  await leader.push({ "apps/db/a.yaml": configMapText("a", "3") });
+  expect(standby.renders.length).toBeGreaterThan(0);
+});
+
+test("a standby opens the one stack that a visitor looks at, and lets it go a minute later", async () => {
+  const leader = await runParent(FILES);
+  const standby = await joinStandby(leader);
+  expect(pageOf(standby, "db").inspect).toBeUndefined();
+  void pageOf(standby, "db").load("objects");
+  await leader.clock.advance(1_000);
+  expect(pageOf(standby, "db").inspect("ConfigMap/db/a")).toBeDefined();
+  expect([standby.events, standby.passes]).toEqual([["read db"], []]);
+  expect(standby.watched().length).toBeGreaterThan(1);
+
+  await leader.clock.advance(61_000);
+  expect(pageOf(standby, "db").inspect).toBeUndefined();
+  expect([standby.watched(), leader.cluster.writes()]).toEqual([["ConfigMap in agents"], []]);
+});
+
+test("a standby lists new children, and drops removed ones", async () => {
+  const leader = await runParent(FILES);
+  const standby = await joinStandby(leader);
+  await leader.push({ "apps/web/b.yaml": null, "apps/api/c.yaml": configMapText("c", "1") });
+  await leader.clock.advance(30_000);
+  const names = standby.manager.view.read().stacks.map(({ status }) => status.name);
+  expect(names.toSorted()).toEqual(["api", "db", "prod"]);
+});
+
+test("a standby logs the holder once, and its own takeover once", async () => {
+  const leader = await runParent(FILES);
+  await joinStandby(leader);
+  await leader.stop();
+  await leader.clock.advance(10_000);
+  expect(leader.world.ports.infos.filter((each) => each.includes("Lease"))).toEqual([
+    "another agent holds the stack's Lease: this agent is on standby and takes over when the leader stops",
+    "acquired the stack's Lease; this agent is now the leader",
+  ]);
+});
+
+test("an agent that starts during an outage of the API server notifies of it, and of its end", async () => {
+  const agent = runFakeManager();
+  const sent: string[] = [];
+  const receiver = {
+    send: async ({ event }) => sent.push(event) > 0,
+    close: async () => undefined,
+  };
+  agent.hooks.portsOf = () => ({ receivers: [receiver] });
+  agent.repository("a").commit({ "a.yaml": configMapText("a", "1") });
+  const { hold } = agent.lease;
+  agent.lease.hold = async () => {
+    throw new ClusterError("unreachable", "no response");
+  };
+  await agent.install({ a: {} });
+  await agent.clock.advance(900_000);
+  expect(pageOf(agent, "a").status).toMatchObject({
+    inSync: false,
+    refusals: [{ code: "unreachable" }],
   });
+  agent.lease.hold = hold;
+  await agent.clock.advance(20_000);
+  expect(sent).toEqual(["blocked", "recovered", "rolled-out"]);
 });
