@@ -301,6 +301,7 @@ export class ChildStacks {
         if (this.#lookup.running(config.name) === stack) {
           await this.#watchStates({ agentNamespace, ports });
           if (this.runsChildren) await this.#watchInputs(config, stack, ports);
+          this.#updateStates([config.name]);
         }
         const isUpgradeAwaited = this.#stateWatch?.mayAwaitUpgrade !== false;
         await this.feedOf(config.name).publish(stack, ports, isUpgradeAwaited);
@@ -329,9 +330,18 @@ export class ChildStacks {
   async #watchStates(setup: Pick<StackSetup, "agentNamespace" | "ports">): Promise<void> {
     if (!this.runsChildren) return;
     this.#stateWatch ??= new StateWatch(setup, (name, hasNewOwner) => {
+      this.#updateStates(name === undefined ? this.#feeds.keys() : [name]);
       if (hasNewOwner) this.#onOwnerChanged(name);
     });
     await this.#stateWatch.initialList;
+  }
+
+  /** A parent passes commits on between its plans, so it must see a rollback or a suspension at once. */
+  #updateStates(names: Iterable<string>): void {
+    for (const name of names) {
+      const live = this.#feeds.get(name)?.isServed && this.#stateWatch?.stateConfigMapOf(name);
+      if (live) this.#lookup.running(name)?.state.onWatchUpdate(live);
+    }
   }
 
   /** @throws {SourceError} */
