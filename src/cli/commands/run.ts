@@ -156,6 +156,8 @@ async function openReplica(
       }
       const opened = await context.openStack(config, stack, {}, place);
       failedStacks.delete(stack.name);
+      // What an earlier leader has done is no news.
+      if (place.term !== undefined) progress.remove(stack.name);
       return opened;
     },
     refresh: async () => void (await watcher.reload()),

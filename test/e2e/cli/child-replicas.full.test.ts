@@ -111,11 +111,12 @@ test("while replicas are killed and children are added and removed, only a stack
 
   const firstMark = await auditMark();
   await replicas.commit(filesAt(0));
-  let [older, newer] = [await start(), await start()];
+  let older = await start();
   await untilClusterIsAt(0);
+  let newer = await start();
   for (let step = 2; step <= 2 * KILL_COUNT; step += 2) {
     // There are three Leases: one for prod, and one for each of the two groups of children.
-    await untilEqual("each replica leads a group", replicas.leaseCounts, [1, 2]);
+    await untilEqual("one replica leads", replicas.leaseCounts, [3]);
     const mark = await auditMark();
     await replicas.commit(filesAt(step - 1));
     await eventually(
@@ -127,10 +128,9 @@ test("while replicas are killed and children are added and removed, only a stack
     // Otherwise a write could be stored without a successful audit entry.
     older.signal("SIGSTOP");
     await replicas.commit(filesAt(step));
-    const replacement = await start();
     await untilClusterIsAt(step);
     older.signal("SIGKILL");
-    [older, newer] = [newer, replacement];
+    [older, newer] = [newer, await start()];
     const deleted = (await writesSince(mark))
       .filter(({ verb, resource }) => verb === "delete" && resource === "configmaps")
       .map(({ name }) => name.replace("lockstep-", ""));

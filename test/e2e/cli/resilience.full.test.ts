@@ -26,7 +26,6 @@ import { IS_SOAK, suiteSize } from "../../support/runner/soak.ts";
 const LONG_TEST = { timeout: 360_000 };
 const LONG_WAIT = { timeoutMs: 150_000 };
 
-/** The number of stacks. It divides evenly among two and among three replicas. */
 const STACK_COUNT = suiteSize({ sample: 6, soak: 30 });
 
 type Values = Record<string, string>;
@@ -68,10 +67,8 @@ function writesWithoutLease(writes: readonly AuditEntry[]): readonly string[] {
   });
 }
 
-// This test is not concurrent, because if a replica is starved of CPU and misses a Lease hand-over,
-// the others stop handing over Leases for five minutes.
-test(
-  "three replicas share the stacks, and only a stack's leader writes it, even when replicas get SIGKILL and SIGSTOP",
+test.concurrent(
+  "one of three replicas leads all stacks, and only it writes, even when replicas get SIGKILL and SIGSTOP",
   LONG_TEST,
   async (context) => {
     const replicas = await openReplicaWorkspace(context);
@@ -97,7 +94,8 @@ test(
     await untilEqual(replicas.values, first);
     const [paused, survivor] = [await replicas.start(stacks), await replicas.start(stacks)];
     // `leaseCounts` has one number per replica that holds Leases.
-    await untilEqual(replicas.leaseCounts, [STACK_COUNT / 3, STACK_COUNT / 3, STACK_COUNT / 3]);
+    await untilEqual(async () => Boolean(await syncedRevision(paused)), true);
+    expect(await replicas.leaseCounts()).toEqual([STACK_COUNT]);
 
     const second = await commit("2", ["x", "y"]);
     await eventually(
@@ -107,14 +105,14 @@ test(
     );
     killed.signal("SIGSTOP");
     paused.signal("SIGSTOP");
-    await untilEqual(replicas.leaseCounts, [STACK_COUNT]);
+    await untilEqual(async () => survivor.output().includes("is now the leader"), true);
     // Only now, because a write whose client dies can be stored without a successful audit entry.
     killed.signal("SIGKILL");
     await untilEqual(replicas.values, second);
     await untilEqual(replicas.values, await commit("3", ["x", "z"]));
     paused.signal("SIGCONT");
-    await untilEqual(replicas.leaseCounts, [STACK_COUNT / 2, STACK_COUNT / 2]);
     await untilEqual(replicas.values, await commit("4", ["x", "z"]));
+    expect(await replicas.leaseCounts()).toEqual([STACK_COUNT]);
 
     const users = new Set([killed.user, paused.user, survivor.user]);
     const writes = (await auditSince(mark, { isWrite: true }))

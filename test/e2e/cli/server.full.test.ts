@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { stackDocument } from "../../support/agent/child-stacks.ts";
 import { openInstalledAgent } from "../../support/cli/installed-agent.ts";
-import { type LockstepResult, lockstep, MAIN } from "../../support/cli/run-lockstep.ts";
+import { type LockstepResult, lockstep } from "../../support/cli/run-lockstep.ts";
 import { describeReal, freshNamespace, realCluster } from "../../support/cluster/real-cluster.ts";
 import { hasFeature } from "../../support/cluster/server-features.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
@@ -86,10 +86,7 @@ describeReal("commands with --server, under the generated roles", () => {
       "payroll/ledger.json": JSON.stringify(configMapManifest("ledger", { value: "1" })),
     });
     await agent.install();
-    // Outputs are compared with one replica. Two hand over Leases some seconds after they start, and a
-    // stack then reads as unwatched, and for a moment lacks its tip.
-    await agent.restart(MAIN, 1);
-    server = agent.replicaUrls[0];
+    await agent.restart();
     await run("create serviceaccount ci");
     await run("create role objects --verb=get --resource=deployments.apps");
     await run(`create rolebinding objects --role=objects --serviceaccount=${cart}:ci`);
@@ -101,6 +98,11 @@ describeReal("commands with --server, under the generated roles", () => {
         async () => (await agent.statusOf(name))?.inSync === true,
       );
     }
+    // The standby knows least, so its outputs are compared. Later tests reach both replicas.
+    await agent.until("the standby shows every stack", async () => {
+      server = agent.standbyUrl() ?? "";
+      return server !== "" && (await remote("status", realCluster().token)).code === 0;
+    });
   });
 
   afterAll(async () => agent?.close());

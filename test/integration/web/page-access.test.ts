@@ -9,6 +9,9 @@ import { EventHubPool } from "../../../src/web/events/hub-pool.ts";
 import { textResponse } from "../../../src/web/http/response.ts";
 import { listRoutes, type PageOptions, startPageServer } from "../../../src/web/page-server.ts";
 import { serveAgent } from "../../../src/web/servers.ts";
+import { runParent, stackDocument } from "../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../support/agent/fake-manager.ts";
+import { configMapText } from "../../support/agent/fake-stack.ts";
 import { fakeView } from "../../support/agent/fake-view.ts";
 import { NOW_MS, objectStatus, stackStatus } from "../../support/documents/status-builder.ts";
 import { freePorts } from "../../support/real/free-ports.ts";
@@ -171,42 +174,79 @@ test("the page's port answers the readiness probe without a login", async () => 
   expect((await fetch(url)).status).toBe(200);
 });
 
-describe.each(linesOf(ROUTES.filter(({ needs }) => needs !== "nothing")))("%s", (line) => {
+const GUARDED_LINES = linesOf(ROUTES.filter(({ needs }) => needs !== "nothing"));
+
+async function expectRefusals(line: string, setup = setUp()): Promise<void> {
   const isAction =
     /\/(sync|sync-progress|rollback|suspend|resume|hotfix|restart|retry|confirm|fetch|log)\?/.test(
       line,
     ) || line.startsWith("POST");
 
-  test("is refused without a login, another team's rights, the verb or a review", async () => {
-    const { send, logIn, world } = await serve();
-    const session = await logIn("operator");
-    const forged = { ...session, cookie: `${session.cookie.slice(0, -4)}AAAA` };
-    for (const headers of [{}, bearer("nobody"), forged, { ...session, ...bearer("nobody") }]) {
-      expect((await send(line, headers)).status).toBe(401);
-    }
-    const other = await send(line, { ...bearer("other"), accept: "text/html" });
-    expect(other.text).not.toMatch(/cart-settings|platform/);
-    const denial = line.startsWith("GET") ? 404 : 403;
-    expect(other.status).toBe(line.includes("/stacks/cart") ? denial : 200);
-    expect((await send(line, bearer("viewer"))).status === 403).toBe(isAction);
-    world.isDown = true;
-    expect((await send(line, bearer("admin"))).status).toBe(503);
-    world.isDown = false;
-    world.nowMs += 600_000;
-    for (const expired of [session, bearer("other")]) {
-      expect((await send(line, expired)).status).toBe(401);
-    }
-    expect(world.actions).toEqual([]);
-  });
+  const { send, logIn, world } = await serve(setup);
+  const session = await logIn("operator");
+  const forged = { ...session, cookie: `${session.cookie.slice(0, -4)}AAAA` };
+  for (const headers of [{}, bearer("nobody"), forged, { ...session, ...bearer("nobody") }]) {
+    expect((await send(line, headers)).status).toBe(401);
+  }
+  const other = await send(line, { ...bearer("other"), accept: "text/html" });
+  expect(other.text).not.toMatch(/cart-settings|platform/);
+  const denial = line.startsWith("GET") ? 404 : 403;
+  expect(other.status).toBe(line.includes("/stacks/cart") ? denial : 200);
+  expect((await send(line, bearer("viewer"))).status === 403).toBe(isAction);
+  world.isDown = true;
+  expect((await send(line, bearer("admin"))).status).toBe(503);
+  world.isDown = false;
+  world.nowMs += 600_000;
+  for (const expired of [session, bearer("other")]) {
+    expect((await send(line, expired)).status).toBe(401);
+  }
+  expect(world.actions).toEqual([]);
+}
 
-  test("is open to the team, and names no other stack", async () => {
-    const { send, logIn } = await serve();
-    for (const headers of [bearer("operator"), await logIn("operator")]) {
-      const { status, text } = await send(line, headers);
-      expect([401, 403, 503]).not.toContain(status);
-      expect(text).not.toMatch(/payroll|platform/);
-    }
-  });
+async function expectAccess(line: string, setup = setUp()): Promise<void> {
+  const { send, logIn } = await serve(setup);
+  for (const headers of [bearer("operator"), await logIn("operator")]) {
+    const { status, text } = await send(line, headers);
+    expect([401, 403, 503]).not.toContain(status);
+    expect(text).not.toMatch(/payroll|platform/);
+  }
+}
+
+describe.each(GUARDED_LINES)("%s", (line) => {
+  test("is refused without a login, another team's rights, the verb or a review", async () =>
+    expectRefusals(line));
+
+  test("is open to the team, and names no other stack", async () => expectAccess(line));
+});
+
+test("a standby guards every route in the same way", { timeout: 60_000 }, async () => {
+  const files = ["cart", "payroll"].flatMap((name) => [
+    [
+      `clusters/prod/${name}.yaml`,
+      stackDocument(name, { namespace: name, createNamespace: true, source: { path: name } }),
+    ],
+    [`${name}/a.yaml`, configMapText(`${name}-settings`, "1")],
+  ]);
+  const leader = await runParent({});
+  const stacks = { platform: { ...leader.prod, namespace: "agents" } };
+  await leader.uninstall();
+  const commit = leader.commit(Object.fromEntries(files));
+  await leader.install(stacks);
+  const standby = runFakeManager(leader.world);
+  await standby.install(stacks);
+  function setUpStandby() {
+    const setup = setUp();
+    setup.options.view = standby.manager.view;
+    return setup;
+  }
+  for (const line of GUARDED_LINES.map((each) => each.replace(stackStatus().revision, commit))) {
+    await expectRefusals(line, setUpStandby());
+    await expectAccess(line, setUpStandby());
+  }
+  const { send } = await serve(setUpStandby());
+  const { stacks: shown } = JSON.parse((await send("GET /status.json", bearer("viewer"))).text);
+  expect(shown).toMatchObject([{ name: "cart", inSync: true }]);
+  expect(standby.events).toContain("read cart");
 });
 
 test.each(linesOf(ROUTES.filter(({ method }) => method === "POST")))(

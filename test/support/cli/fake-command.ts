@@ -1,10 +1,11 @@
 import { sha256Base64Url } from "../../../src/adapters/digest/digests.ts";
+import { StackRegistry } from "../../../src/agent/stacks/registry.ts";
 import { parseArguments } from "../../../src/cli/arguments/parser.ts";
 import type { CommandContext } from "../../../src/cli/context/command-context.ts";
 import { runCommand } from "../../../src/cli/dispatch.ts";
 import { choosePalette } from "../../../src/cli/terminal/palette.ts";
 import { SourceError } from "../../../src/core/model/base/errors.ts";
-import { fakeLease } from "../agent/fake-lease.ts";
+import { FakeLeases } from "../agent/fake-leases.ts";
 import { type FakeStack, openFakeStack } from "../agent/fake-stack.ts";
 import { PLAIN_RENDERERS } from "../agent/plain-renderers.ts";
 import { runFakeStack } from "../agent/run-fake-stack.ts";
@@ -66,6 +67,7 @@ export async function runFakeCommand(
   if (!parsed.ok || "text" in parsed.value) throw new Error(`not a command: ${commandLine}`);
   const { cluster, source, clock } = fake;
   const configText = CONFIG + config.map((line) => `    ${line}\n`).join("");
+  const lease = new FakeLeases(clock).portOf("command");
   const output = { stdout: "", stderr: "" };
   function logAt(level: string): (msg: string) => void {
     return (msg) => {
@@ -74,10 +76,10 @@ export async function runFakeCommand(
   }
   const context: Partial<CommandContext> = {
     readConfig: async (path) => ({ ok: true, value: files[path] ?? configText }),
-    // The command uses the fake's cluster and repository, and holds the Lease.
-    openStack: async () => ({
-      stack: openFakeStack({ reuseFrom: fake, config }).reconciler,
-      lease: fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } }),
+    openManagerPorts: async () => ({ registry: new StackRegistry() }),
+    openStack: async (_config, _stack, _preview, { term } = {}) => ({
+      stack: openFakeStack({ reuseFrom: fake, config, term }).reconciler,
+      lease,
     }),
     openSource(_config, _stack, preview) {
       const commit = preview?.tip ?? preview?.ref;

@@ -98,6 +98,10 @@ export async function openInstalledAgent(
     output,
     /** With two replicas: their own pages, without the proxy. */
     replicaUrls: pagePorts.map((port) => `http://127.0.0.1:${port}`),
+    standbyUrl(): string | undefined {
+      const index = agents.findIndex((each) => each.output().includes("is on standby"));
+      return pagePorts[index] && `http://127.0.0.1:${pagePorts[index]}`;
+    },
     /** Grants the roles that this build generates, and returns the agent's token. */
     async install(main = MAIN): Promise<string> {
       const roles = await run("install", main);
@@ -111,14 +115,12 @@ export async function openInstalledAgent(
       await writeKubeconfig(kubeconfig, { ...realCluster(), token });
       return token;
     },
-    async restart(main = MAIN, replicaCount = files.length): Promise<void> {
+    async restart(main = MAIN): Promise<void> {
       await stop();
       await rm(workDir, { recursive: true, force: true });
-      agents = files
-        .slice(0, replicaCount)
-        .map((file) =>
-          spawnLockstep(["run", "--config", file], { folder, env, main, timeoutMs: 0 }),
-        );
+      agents = files.map((file) =>
+        spawnLockstep(["run", "--config", file], { folder, env, main, timeoutMs: 0 }),
+      );
     },
     setGitDown(isDown: boolean): void {
       server.intercept = (_, response) => isDown && Boolean(response.writeHead(503).end());

@@ -2,17 +2,28 @@ import { sha256Base64Url } from "../../../src/adapters/digest/digests.ts";
 import { openStackActions } from "../../../src/cli/commands/page-actions.ts";
 import type { ActionRequest } from "../../../src/ports/stack-actions.ts";
 import type { runParent } from "../agent/child-stacks.ts";
+import { PLAIN_RENDERERS } from "../agent/plain-renderers.ts";
 
 type Agent = Awaited<ReturnType<typeof runParent>>;
 
 /** The page's actions on the stacks of `runParent`. */
-export async function openPageActions({ clock, cluster, registry, stackOf }: Agent) {
+export async function openPageActions(
+  { clock, cluster, manager, repository, stackOf }: Agent,
+  replica = manager,
+) {
   const { mask, ports } = stackOf("prod").setup;
   return openStackActions(
-    { agent: { namespace: "agents" } },
+    replica,
+    { agent: { namespace: "agents" }, cluster: { name: "demo" }, stacks: replica.stacks },
     {
-      openManagerPorts: async () => ({ mask, registry }),
-      inspect: async () => ({ cluster }),
+      openManagerPorts: async () => ({ clock, mask }),
+      inspect: async () => ({
+        cluster,
+        clusterAs: () => cluster,
+        listResources: async () => [{ group: "", kind: "ConfigMap", isNamespaced: true }],
+      }),
+      openSource: () => repository("prod"),
+      openRenderers: () => PLAIN_RENDERERS,
       log: ports.log,
       now: () => clock.now(),
       sha256: sha256Base64Url,

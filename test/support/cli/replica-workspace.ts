@@ -92,7 +92,10 @@ export async function openReplicaWorkspace(context: TestContext): Promise<Replic
         kind: "Lease",
         namespace: agentNamespace,
       });
-      const holders = leases.map((each) => textAt(each, "spec", "holderIdentity")).filter(Boolean);
+      const holders = leases
+        .filter(({ metadata }) => !metadata.name.startsWith("lockstep.leader."))
+        .map((each) => textAt(each, "spec", "holderIdentity"))
+        .filter(Boolean);
       return [...new Set(holders)]
         .map((holder) => holders.filter((each) => each === holder).length)
         .toSorted((a, b) => a - b);

@@ -18,12 +18,13 @@ export async function openPageRoutes(
   stacks: readonly string[],
   onReviewed = async (): Promise<unknown> => undefined,
 ) {
-  const { clock, cluster, manager, registry, stackOf } = agent;
+  const { clock, cluster, manager, stackOf } = agent;
   const { config, mask } = stackOf("prod").setup;
   const queries = await openStackQueries(
+    manager,
     { agent: { namespace: "agents" }, stacks: [config] },
     {
-      openManagerPorts: async () => ({ clock, mask, registry }),
+      openManagerPorts: async () => ({ clock, mask }),
       inspect: async () => ({ cluster }),
       signal: new AbortController().signal,
     },

@@ -53,6 +53,7 @@ export function recordOf(child: ChildConfig, validSpec: JsonObject | undefined):
     file: parent.file,
     tool: parent.tool && { ...parent.tool, chartSecrets: undefined, skipsHealth: undefined },
     sharesCommit: parent.sharesCommit,
+    declaredNamespace: parent.declaredNamespace,
     environment: parent.environment && { ...parent.environment, headCommit: undefined },
     spec: {
       // Pruning needs the source, to read an orphan's mode annotation from the commit that applied

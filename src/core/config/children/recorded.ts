@@ -1,4 +1,5 @@
 import { groupBy } from "../../model/base/group-by.ts";
+import { parseJson, textAt } from "../../model/object/json.ts";
 import type { RecordedChild } from "../../plan/inventory/child-record.ts";
 import type { StackConfig } from "../agent-config.ts";
 import type { ChildConfig } from "./inheritance.ts";
@@ -43,5 +44,9 @@ export function configureFromState(
   // Keep the stored record, so that a write of the state ConfigMap does not replace it with
   // these partial settings.
   const record = { parent: state.parent, root: state.root, settings: state.settings };
-  return { ...partial, parent: { ...partial.parent, record } };
+  const declaredNamespace = textAt(parseJson(state.settings), "declaredNamespace");
+  return {
+    ...partial,
+    parent: { ...partial.parent, record, ...(declaredNamespace && { declaredNamespace }) },
+  };
 }

@@ -506,9 +506,9 @@ function placeholderChildOf(parent: StackConfig, invalid: Declaration): ChildCon
   const child = inherit(parent, { declaration, own: own.value });
   // Record that pruning is off, because these settings are guesses and come from no declaration.
   const prune = { ...child.prune, isEnabled: false };
-  const placeholder = withRecord({ ...child, prune }, undefined);
   const declaredNamespace = findAllowedNamespace(invalid, child);
-  return declaredNamespace ? withChildInfo(placeholder, { declaredNamespace }) : placeholder;
+  const placeholder = declaredNamespace ? withChildInfo(child, { declaredNamespace }) : child;
+  return withRecord({ ...placeholder, prune }, undefined);
 }
 
 /**

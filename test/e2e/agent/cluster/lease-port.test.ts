@@ -78,7 +78,7 @@ describeReal("LeasePort on a real API server", () => {
     expect(states.filter((state) => state.kind === "held")).toHaveLength(1);
   });
 
-  test("heartbeats need only get, create and patch, and recreate their Lease if it is deleted", async () => {
+  test("signals need only get, create and patch, reach the holder, and renew nothing", async () => {
     const namespace = await freshNamespace();
     const user = await reserveUser({ isAdmin: false });
     const rbac = {
@@ -100,21 +100,14 @@ describeReal("LeasePort on a real API server", () => {
       subjects: [{ kind: "User", name: user.name }],
     });
     const { lease } = await connectTestCluster({ namespace, holder: "first", user });
-    // `readable` counts stacks with a readable source, and `webhooks` the accepted webhooks.
-    const heartbeat = { group: "shop", sequence: 1, readable: 2, webhooks: 3 };
-    async function write(id: string, value?: typeof heartbeat): Promise<object> {
-      return Object.fromEntries(await lease.writeHeartbeats(new Map([[id, value]])));
-    }
-    await eventually("the role takes effect", async () => write("a", heartbeat));
-    expect(await write("b", heartbeat)).toEqual({ a: heartbeat, b: heartbeat });
-    expect(await write("a")).toEqual({ b: heartbeat });
-    await admin().delete({
-      apiVersion: "coordination.k8s.io/v1",
-      kind: "Lease",
-      namespace,
-      name: "lockstep.replicas",
-    });
-    expect(await write("a", heartbeat)).toEqual({ a: heartbeat });
+    const other = await connectTestCluster({ namespace, holder: "second", user });
+    await eventually("the role takes effect", async () => lease.hold("shop"));
+    const before = await other.lease.hold("shop");
+    await other.lease.signal("shop", { webhook: "1" });
+    await lease.signal("shop", { failing: "2" });
+    const signals = { webhook: "1", failing: "2" };
+    expect(await other.lease.hold("shop")).toEqual({ ...before, signals });
+    expect(await lease.hold("shop")).toMatchObject({ kind: "held", isAcquired: false, signals });
   });
 
   test("hold() reports that the Lease was lost or deleted since the last renewal", async () => {
@@ -126,8 +119,8 @@ describeReal("LeasePort on a real API server", () => {
     await admin().patch(target, { merge: { spec: { holderIdentity: "" } } });
     expect(await lease.hold("shop")).toMatchObject({ isAcquired: true });
     await admin().delete(target);
-    expect(await lease.hold("shop")).toMatchObject({ isAcquired: true, wasReset: true });
-    expect(await lease.hold("shop")).not.toHaveProperty("wasReset");
+    expect(await lease.hold("shop")).toMatchObject({ isAcquired: true });
+    expect(await lease.hold("shop")).toMatchObject({ isAcquired: false });
   });
 
   test("the agent's namespace is created if it is missing", async () => {

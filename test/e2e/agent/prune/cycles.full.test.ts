@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
-import { setLeader } from "../../../support/agent/leadership.ts";
 import {
   makeStackPair,
   openFirst,
@@ -45,21 +44,19 @@ describeReal("Pruning a cycle of orphans across two stacks", () => {
     expect(shop.reconciler.status.orphans).toEqual([]);
   });
 
-  test("the cycle is resolved when two replicas lead one stack each", async () => {
+  test("the cycle is resolved when two agents run one stack each", async () => {
     const { shop, billing, stackPair } = await openCycle(TWO);
-    // A second replica of the same agent has its own registry of stacks.
+    // A second agent has its own registry of stacks.
     const replica = { ...stackPair, registry: new StackRegistry() };
-    const [replicaShop, replicaBilling] = [
-      await openTestStack({ reuseFrom: shop, agentStacks: withRepositoryOf(replica, billing) }),
-      await openTestStack({ reuseFrom: billing, agentStacks: withRepositoryOf(replica, shop) }),
-    ];
-    // Each replica leads one stack and observes both.
-    setLeader(billing.reconciler, false);
-    setLeader(replicaShop.reconciler, false);
+    billing.reconciler.unregister();
+    const replicaBilling = await openTestStack({
+      reuseFrom: billing,
+      agentStacks: withRepositoryOf(replica, shop),
+    });
     await removeFromGit(shop, "one");
     await removeFromGit(billing, "two");
     await eventually("both ConfigMaps are pruned", async () => {
-      for (const each of [shop, billing, replicaBilling, replicaShop]) {
+      for (const each of [shop, replicaBilling]) {
         await each.pass();
       }
       return [shop, replicaBilling].every(

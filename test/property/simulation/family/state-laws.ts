@@ -26,6 +26,9 @@ import type { WriteLaws } from "./write-laws.ts";
 /** How long a wrong status may be shown, a due write may take, a stack may lack a leader, and a lost write may hold a gate. */
 const LIMIT_MS = { status: 5_000, write: 15_000, leader: 30_000, lostWrite: 90_000 } as const;
 
+/** A standby has no verdict of its own. It doubts the stored one after 8 s without a renewal, and looks each second. */
+const SILENT_LEADER_MS = 10_000;
+
 /** Checks for states that must not last, such as a wrong "in sync" or drift that nothing excuses. */
 export class StateLaws implements WorldObserver {
   readonly #world: FamilyWorld;
@@ -133,17 +136,19 @@ export class StateLaws implements WorldObserver {
     const member = memberOf(name);
     if (member === undefined || fetched === undefined) return;
     if (member !== "prod" && this.#awaitsParentRender(member, name)) return;
-    const claim = `${where} says that ${name} is in sync`;
+    const leader = this.#world.leaderOf(name);
+    const claim = `${where} says that ${name} is in sync${leader ? "" : " without a leader"}`;
+    const limitMs = leader ? LIMIT_MS.status : SILENT_LEADER_MS;
     // A child that runs may stay in sync with the last commit that its parent has fetched.
-    if (failingSinceMs !== undefined && (member === "prod" || !replica.hasReadGit())) {
-      this.#suspect("In sync without Git", claim, LIMIT_MS.status);
+    if (failingSinceMs !== undefined && (member === "prod" || !(leader ?? replica).hasReadGit())) {
+      this.#suspect("In sync without Git", claim, limitMs);
     }
     for (const each of scopeOf(member)) {
       const isRolledBack = this.#onCall.rollbacksOf(each).some((order) => order.member === each);
       const cause = isRolledBack
         ? `${each} is rolled back`
         : this.findDifference(each, fetched, member === "prod" ? undefined : name);
-      if (cause !== undefined) this.#suspect("In sync", `${claim}, but ${cause}`, LIMIT_MS.status);
+      if (cause !== undefined) this.#suspect("In sync", `${claim}, but ${cause}`, limitMs);
     }
   }
 
@@ -175,6 +180,7 @@ export class StateLaws implements WorldObserver {
   #checkOutageIsShown(parent: StackStatus | undefined): void {
     const { git, slowFile } = this.#world;
     if (parent === undefined || git.failingSinceMs === undefined || slowFile !== undefined) return;
+    if (this.#world.leaderOf("prod") === undefined) return;
     const { group } = assess(parent);
     if (group === "failing") return;
     this.#suspect("Outage", `prod is shown as ${group}, not as failing`, LIMIT_MS.status);

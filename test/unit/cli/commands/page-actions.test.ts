@@ -3,6 +3,7 @@ import type { ActionVerb } from "../../../../src/core/config/access/verbs.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { child, PARENT, WITHOUT_DB } from "../../../support/agent/child-removal.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { requestRollback, stateText } from "../../../support/agent/pins.ts";
 import { openPageActions } from "../../../support/cli/page-actions.ts";
@@ -12,10 +13,12 @@ const PAYROLL = { namespace: "payroll" };
 const TEAM = child("team", PARENT);
 const NESTED = { ...TEAM, ...child("db", PAYROLL, "team") };
 
-async function runPage(files: Parameters<typeof runParent>[0], settings = {}) {
+async function runPageOn(role: string, files: Parameters<typeof runParent>[0], settings = {}) {
   const agent = await runParent({ ...child("web"), ...files }, settings);
   const { cluster, clock } = agent;
-  const actions = await openPageActions(agent);
+  const replica = role === "leader" ? agent : runFakeManager(agent.world);
+  if (role === "standby") await replica.install({ prod: agent.prod });
+  const actions = await openPageActions(agent, replica.manager);
   /** Acts on `prod` with rights in these namespaces. The empty one stands for the cluster. */
   async function act(
     verb: ActionVerb,
@@ -42,72 +45,12 @@ async function runPage(files: Parameters<typeof runParent>[0], settings = {}) {
   function stopGit(): void {
     agent.repository("prod").error = new SourceError("unreachable", "Git is down");
   }
-  return { ...agent, act, actOnlyWithPayroll, stopGit };
+  return { ...agent, view: replica.manager.view, act, actOnlyWithPayroll, stopGit };
 }
-
-describe("a rollback", () => {
-  test.each([
-    ["creates a child again", child("db", PAYROLL), WITHOUT_DB],
-    ["moves a child back", child("db", PAYROLL), child("db")],
-    ["creates a grandchild again", NESTED, { "team/db.yaml": null }],
-    ["creates a child with its child again", NESTED, { "clusters/prod/team.yaml": null }],
-  ])("that %s needs the right there", async (_, files, change) => {
-    const page = await runPage(files);
-    await page.push(change);
-    await page.clock.advance(10_000);
-    expect(page.configOf("db")?.namespace).not.toBe("payroll");
-    expect(await page.actOnlyWithPayroll("rollback")).toBe("done");
-  });
-
-  test("is judged by the stored revisions while Git is down", async () => {
-    const page = await runPage(NESTED);
-    await page.push({ "team/db.yaml": null });
-    page.stopGit();
-    expect(await page.actOnlyWithPayroll("rollback")).toBe("done");
-  });
-
-  test("needs the right in the whole cluster if its stacks are unknown", async () => {
-    const page = await runPage(NESTED);
-    await page.push({ "clusters/prod/team.yaml": null });
-    await page.clock.advance(10_000);
-    page.stopGit();
-    expect(await page.act("rollback", ["shop"])).toMatchObject({
-      outcome: "refused",
-      message: expect.stringContaining("in the whole cluster"),
-    });
-    expect((await page.act("rollback", [""])).outcome).toBe("planned");
-  });
-
-  test("needs no right on a child that was removed before its target", async () => {
-    const page = await runPage({ ...TEAM, ...child("db", PAYROLL) });
-    await page.push(WITHOUT_DB);
-    await page.push({ "web/a.yaml": configMapText("web", "2") });
-    expect((await page.act("rollback", ["shop"])).outcome).toBe("planned");
-  });
-});
-
-test.each([false, true])(
-  "a resume needs the right on a child that the rollback removed (Git is down: %s)",
-  async (isDown) => {
-    const page = await runPage({});
-    await page.push(child("db", PAYROLL));
-    requestRollback(page.cluster, "prod", page.clock.now());
-    await page.clock.advance(20_000);
-    expect(page.configOf("db")).toBeUndefined();
-    if (isDown) page.stopGit();
-    expect(await page.actOnlyWithPayroll("resume")).toBe("done");
-  },
-);
-
-test("a sync needs the right on a child that the agent has not fetched yet", async () => {
-  const page = await runPage({}, { apply: { manual: true } });
-  page.commit(child("db", PAYROLL));
-  expect(await page.actOnlyWithPayroll("sync")).toBe("done");
-});
 
 test("the confirmation of a reset needs the right on the older commit's children", async () => {
   const source = { url: "https://git.example/team/prod", path: "clusters/prod", mirror: true };
-  const page = await runPage(child("db", PAYROLL), { source });
+  const page = await runPageOn("leader", child("db", PAYROLL), { source });
   await page.push(WITHOUT_DB);
   await page.uninstall();
   Object.assign(page.repository("prod"), { tip: page.firstCommit, relation: "descendant" });
@@ -116,51 +59,115 @@ test("the confirmation of a reset needs the right on the older commit's children
   expect((await page.act("confirm", ["shop"])).outcome).toBe("denied");
 });
 
-test("a command's action needs the right on the children of its commit too", async () => {
-  const page = await runPage(child("db", PAYROLL));
-  await page.push(WITHOUT_DB);
-  await page.clock.advance(10_000);
-  page.commit(child("later", PAYROLL));
-  for (const verb of ["rollback", "sync", "resume"] as const) {
-    expect(await page.act(verb, ["shop"], undefined, {})).toEqual({
-      outcome: "denied",
-      message: "",
+describe.each(["leader", "standby"])("on a %s", (role) => {
+  const runPage = runPageOn.bind(undefined, role);
+
+  describe("a rollback", () => {
+    test.each([
+      ["creates a child again", child("db", PAYROLL), WITHOUT_DB],
+      ["moves a child back", child("db", PAYROLL), child("db")],
+      ["creates a grandchild again", NESTED, { "team/db.yaml": null }],
+      ["creates a child with its child again", NESTED, { "clusters/prod/team.yaml": null }],
+    ])("that %s needs the right there", async (_, files, change) => {
+      const page = await runPage(files);
+      await page.push(change);
+      await page.clock.advance(10_000);
+      expect(page.configOf("db")?.namespace).not.toBe("payroll");
+      expect(await page.actOnlyWithPayroll("rollback")).toBe("done");
     });
-  }
-  const both = ["shop", "payroll"];
-  const { plan } = (await page.act("rollback", both, undefined, {})).document.value;
-  expect(stateText(page.cluster, "prod", "actions")).toBe("");
-  expect((await page.act("rollback", ["shop"], plan, {})).outcome).toBe("denied");
-  expect((await page.act("rollback", both, plan, {})).outcome).toBe("done");
-});
 
-test("a command approves a manual stack only if it names it", async () => {
-  const page = await runPage({}, { apply: { manual: true } });
-  await page.act("sync", [""], undefined, { isForAll: true });
-  await page.clock.advance(10_000);
-  expect(page.has("ConfigMap/shop/web")).toBe(false);
-  await page.act("sync", [""], undefined, {});
-  await page.clock.advance(10_000);
-  expect(page.has("ConfigMap/shop/web")).toBe(true);
-});
+    test("is judged by the stored revisions while Git is down", async () => {
+      // A standby knows no stored revision of a child that is a parent.
+      const page = await runPage(role === "leader" ? NESTED : child("db", PAYROLL));
+      await page.push(role === "leader" ? { "team/db.yaml": null } : WITHOUT_DB);
+      page.stopGit();
+      expect(await page.actOnlyWithPayroll("rollback")).toBe("done");
+    });
 
-test("a rejected child belongs to the namespace that it declares, if that is allowed", async () => {
-  const typo = { dependOn: [] };
-  const page = await runPage(child("old"), { allow: { namespaces: ["shop", "payroll"] } });
-  await page.push({
-    ...child("typo", { ...PAYROLL, ...typo }),
-    ...child("account", { ...PAYROLL, serviceAccount: "unlisted" }),
-    ...child("outside", { namespace: "other", ...typo }),
-    ...child("empty", { namespace: "" }),
-    ...child("old", { ...PAYROLL, ...typo }),
+    test("needs the right in the whole cluster if its stacks are unknown", async () => {
+      const page = await runPage(NESTED);
+      await page.push({ "clusters/prod/team.yaml": null });
+      await page.clock.advance(10_000);
+      page.stopGit();
+      expect(await page.act("rollback", ["shop"])).toMatchObject({
+        outcome: "refused",
+        message: expect.stringContaining("in the whole cluster"),
+      });
+      expect((await page.act("rollback", [""])).outcome).toBe("planned");
+    });
+
+    test("needs no right on a child that was removed before its target", async () => {
+      const page = await runPage({ ...TEAM, ...child("db", PAYROLL) });
+      await page.push(WITHOUT_DB);
+      await page.push({ "web/a.yaml": configMapText("web", "2") });
+      expect((await page.act("rollback", ["shop"])).outcome).toBe("planned");
+    });
   });
-  for (const _ of ["at first", "after a restart"]) {
-    const { stacks } = page.manager.view.read();
-    const moved = stacks.filter(({ namespace }) => namespace !== "shop");
-    expect(moved.map(({ namespace, status }) => `${namespace}/${status.name}`)).toEqual([
-      "payroll/account",
-      "payroll/typo",
-    ]);
-    await page.restart();
-  }
+
+  test.each(role === "leader" ? [false, true] : [false])(
+    "a resume needs the right on a child that the rollback removed (Git is down: %s)",
+    async (isDown) => {
+      const page = await runPage({});
+      await page.push(child("db", PAYROLL));
+      requestRollback(page.cluster, "prod", page.clock.now());
+      await page.clock.advance(20_000);
+      expect(page.configOf("db")).toBeUndefined();
+      if (isDown) page.stopGit();
+      expect(await page.actOnlyWithPayroll("resume")).toBe("done");
+    },
+  );
+
+  test("a sync needs the right on a child that the agent has not fetched yet", async () => {
+    const page = await runPage({}, { apply: { manual: true } });
+    page.commit(child("db", PAYROLL));
+    expect(await page.actOnlyWithPayroll("sync")).toBe("done");
+  });
+
+  test("a command's action needs the right on the children of its commit too", async () => {
+    const page = await runPage(child("db", PAYROLL));
+    await page.push(WITHOUT_DB);
+    await page.clock.advance(10_000);
+    page.commit(child("later", PAYROLL));
+    for (const verb of ["rollback", "sync", "resume"] as const) {
+      expect(await page.act(verb, ["shop"], undefined, {})).toEqual({
+        outcome: "denied",
+        message: "",
+      });
+    }
+    const both = ["shop", "payroll"];
+    const { plan } = (await page.act("rollback", both, undefined, {})).document.value;
+    expect(stateText(page.cluster, "prod", "actions")).toBe("");
+    expect((await page.act("rollback", ["shop"], plan, {})).outcome).toBe("denied");
+    expect((await page.act("rollback", both, plan, {})).outcome).toBe("done");
+  });
+
+  test("a command approves a manual stack only if it names it", async () => {
+    const page = await runPage({}, { apply: { manual: true } });
+    await page.act("sync", [""], undefined, { isForAll: true });
+    await page.clock.advance(10_000);
+    expect(page.has("ConfigMap/shop/web")).toBe(false);
+    await page.act("sync", [""], undefined, {});
+    await page.clock.advance(10_000);
+    expect(page.has("ConfigMap/shop/web")).toBe(true);
+  });
+
+  test("a rejected child belongs to the namespace that it declares, if that is allowed", async () => {
+    const typo = { dependOn: [] };
+    const page = await runPage(child("old"), { allow: { namespaces: ["shop", "payroll"] } });
+    await page.push({
+      ...child("typo", { ...PAYROLL, ...typo }),
+      ...child("account", { ...PAYROLL, serviceAccount: "unlisted" }),
+      ...child("outside", { namespace: "other", ...typo }),
+      ...child("empty", { namespace: "" }),
+      ...child("old", { ...PAYROLL, ...typo }),
+    });
+    for (const _ of ["at first", "after a restart"]) {
+      const { stacks } = page.view.read();
+      const moved = stacks.filter(({ namespace }) => namespace !== "shop");
+      expect(
+        moved.map(({ namespace, status }) => `${namespace}/${status.name}`).toSorted(),
+      ).toEqual(["payroll/account", "payroll/typo"]);
+      await page.restart();
+    }
+  });
 });

@@ -3,7 +3,6 @@ import { ConfiguredStacks } from "../../../../src/agent/runtime/configured-stack
 import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
-import { fakeLease } from "../../../support/agent/fake-lease.ts";
 import type { FakeEntry } from "../../../support/agent/fake-source.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
@@ -27,10 +26,15 @@ async function planDeletes(files: Files, changes: Files) {
     overrides: {
       readConfig: async () => ({ ok: true, value: config }),
       openSource: () => source,
-      async openStack({ stacks: all }, stack, _, stacks = new ConfiguredStacks(all)) {
+      async openStack({ stacks: all }, stack, _, { stacks = new ConfiguredStacks(all) } = {}) {
         const managed = { config: stack, stacks, sourceOf: () => source };
-        const { reconciler } = openFakeStack({ reuseFrom: fake, registry, managed });
-        return { stack: reconciler, lease: fakeLease({ now: { kind: "held", renewBeforeMs: 0 } }) };
+        const { reconciler } = openFakeStack({
+          reuseFrom: fake,
+          registry,
+          managed,
+          term: undefined,
+        });
+        return { stack: reconciler };
       },
     },
   });

@@ -6,9 +6,8 @@ import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { KnownCredentials } from "../../../../src/core/model/masking/known-credentials.ts";
 import { OutputMask } from "../../../../src/core/model/masking/output-mask.ts";
-import type { LeasePort } from "../../../../src/ports/lease-port.ts";
 import type { SchedulePort } from "../../../../src/ports/schedule-port.ts";
-import { fakeLease } from "../../../support/agent/fake-lease.ts";
+import { FakeLeases } from "../../../support/agent/fake-leases.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
 import type { LockstepResult } from "../../../support/cli/run-lockstep.ts";
@@ -65,11 +64,7 @@ async function runWithFailingStack(failingName: string): Promise<LockstepResult>
   const { clock, source, reconciler } = fake;
   source.commit({ "apps/web/sky.yaml": configMapText("sky", "blue") });
   const registry = new StackRegistry();
-  const lease: LeasePort = {
-    ...fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } }),
-    replicaId: "only",
-    writeHeartbeats: async () => new Map(),
-  };
+  const lease = new FakeLeases(clock).portOf("only");
   const schedule: SchedulePort = { repeat: () => () => undefined };
   const { log } = reconciler.setup.ports;
   const stop = new AbortController();
@@ -89,11 +84,10 @@ async function runWithFailingStack(failingName: string): Promise<LockstepResult>
         registry,
         schedule,
       }),
-      async openStack(_config, config, _preview, stacks) {
+      async openStack(_config, config, _preview, { stacks, ...place }) {
         if (config.name === failingName) throw new SourceError("unsupported", "no such scheme");
-        if (stacks === undefined) throw new Error("`run` passes the other stacks");
         const managed = { config, stacks, sourceOf: () => source };
-        return { stack: openFakeStack({ reuseFrom: fake, registry, managed }).reconciler, lease };
+        return { stack: openFakeStack({ reuseFrom: fake, ...place, managed }).reconciler, lease };
       },
     },
   });
