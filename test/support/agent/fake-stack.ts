@@ -20,7 +20,7 @@ import { FakeExternal } from "./fake-external.ts";
 import { FakeForge } from "./fake-forge.ts";
 import { FakeReportBranch } from "./fake-report-branch.ts";
 import { FakeSource } from "./fake-source.ts";
-import { FakeTerm } from "./leadership.ts";
+import { FakeTerm, fenceOutput } from "./leadership.ts";
 import { PLAIN_RENDERERS } from "./plain-renderers.ts";
 
 /** The real reconciler for the stack `shop`, with in-memory ports. */
@@ -81,20 +81,22 @@ export function openFakeStack(
   });
   const { managed } = options;
   const agent = { ...config.agent, pageUrl: options.pageUrl };
+  const term = "term" in options ? options.term : new FakeTerm();
+  const fencedForge = fenceOutput(forge, term);
   const setup = createSetup({ ...config, agent }, managed?.config ?? stackConfig, {
     stacks: managed?.stacks,
-    term: "term" in options ? options.term : new FakeTerm(),
+    term,
     ports: {
       cluster,
       source: managed?.sourceOf(managed.config) ?? source,
-      reportBranch,
+      reportBranch: fenceOutput(reportBranch, term),
       external,
       clock,
       log: recordingLog(warnings, infos),
       metrics: NO_METRICS,
       contentKeys,
       cryptography: createCryptography(),
-      proposals: stackConfig.reports.pullRequest && { forge, branch: forge },
+      proposals: stackConfig.reports.pullRequest && { forge: fencedForge, branch: fencedForge },
       digest,
       promotion: options.promotion,
       ...options.ports,

@@ -1,6 +1,6 @@
 import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import { NO_LEASE, type Term } from "../../../src/agent/state/term.ts";
-import { ClusterError } from "../../../src/core/model/base/errors.ts";
+import { ClusterError, ForgeError, SourceError } from "../../../src/core/model/base/errors.ts";
 
 /** A term that lasts until the test changes it. */
 export class FakeTerm implements Term {
@@ -25,4 +25,33 @@ export function expireLease({ setup }: Reconciler): void {
 
 export function renewLease({ setup }: Reconciler): void {
   setup.term.isValid = true;
+}
+
+const PUSHES: ReadonlySet<unknown> = new Set(["commit", "rebuild"]);
+const FORGE_WRITES: ReadonlySet<unknown> = new Set([
+  "addLabels",
+  "closePullRequest",
+  "comment",
+  "createPullRequest",
+  "setCommitStatus",
+  "updatePullRequest",
+]);
+
+/** A view of a fake branch or forge that, like the real adapters, writes only while the term is valid. */
+export function fenceOutput<Port extends object>(port: Port, term: Term | undefined): Port {
+  return new Proxy(port, {
+    get(target, name) {
+      const member: unknown = Reflect.get(target, name);
+      if (typeof member !== "function") return member;
+      return (...request: readonly unknown[]) => {
+        if (term?.isValid !== true) {
+          if (PUSHES.has(name)) return Promise.reject(new SourceError("lost-race", NO_LEASE));
+          if (FORGE_WRITES.has(name)) {
+            return Promise.reject(new ForgeError("unreachable", NO_LEASE));
+          }
+        }
+        return Reflect.apply(member, target, request);
+      };
+    },
+  });
 }

@@ -23,7 +23,7 @@ export interface StoreFixture extends FakeStack {
 export function openStore(options: Parameters<typeof openFakeStack>[0] = {}): StoreFixture {
   const stack = openFakeStack(options);
   const { setup } = stack.reconciler;
-  const store = new RevisionStore<JsonObject>(setup, { mayWrite: () => true });
+  const store = new RevisionStore<JsonObject>(setup);
   const renderer = new StackRenderer(toRenderable(setup), { kind: "live" });
   return {
     ...stack,

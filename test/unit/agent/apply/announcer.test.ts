@@ -25,15 +25,11 @@ const RAISE = JSON.stringify({
   targets: [{ id: DB, compare: "full" }],
 });
 
-/** Runs the configured stacks `api` at 1.0.0 and `db` at 2.0.0. With two replicas, each leads one. */
-async function runStacks({ replicas = 1, hasApi = true } = {}) {
+/** Runs the configured stacks `api` at 1.0.0 and `db` at 2.0.0. With two agents, each runs one. */
+async function runStacks({ agentCount = 1, hasApi = true } = {}) {
   const first = runFakeManager();
-  const agents = { api: first, db: replicas === 1 ? first : runFakeManager(first.world) };
+  const agents = { api: first, db: agentCount === 1 ? first : runFakeManager(first.world) };
   const { clock, cluster } = first;
-  if (replicas > 1) {
-    agents.api.foreignLeases.add("lockstep-db");
-    agents.db.foreignLeases.add("lockstep-api");
-  }
   function commitFiles(name: Name, files: Record<string, string>): void {
     first.repository(name).commit(files);
     for (const agent of Object.values(agents)) agent.stackOf(name)?.source.fetchTrigger.fire();
@@ -59,7 +55,8 @@ async function runStacks({ replicas = 1, hasApi = true } = {}) {
   commit("db", "2.0.0");
   if (hasApi) commit("api", "1.0.0");
   else commitFiles("api", { "main.yaml": workload("other", "1.0.0") });
-  for (const agent of new Set(Object.values(agents))) agent.declare(STACKS);
+  if (agentCount === 1) first.declare(STACKS);
+  else for (const name of NAMES) agents[name].declare(STACKS, [name]);
   await wait(8_000);
   cluster.requests.length = 0;
   return {
@@ -81,7 +78,7 @@ async function runStacks({ replicas = 1, hasApi = true } = {}) {
   };
 }
 
-describe.for([1, 2])("with %i replicas", (replicas) => {
+describe.for([1, 2])("with %i agents", (agentCount) => {
   test.for([
     ["db", "api", 2_000, true, ["2.0.0", "2.0.0"]],
     ["db", "api", 8_000, true, ["2.0.0", "2.0.0"]],
@@ -92,7 +89,7 @@ describe.for([1, 2])("with %i replicas", (replicas) => {
   ] as const)(
     "%s waits for a write of %s that takes %i ms (api exists: %s)",
     async ([second, first, delayMs, hasApi, tags]) => {
-      const world = await runStacks({ replicas, hasApi });
+      const world = await runStacks({ agentCount, hasApi });
       world.delayApply(first, delayMs);
       world.commit(first, CROSSING[first]);
       await world.clock.advance(500);
@@ -106,7 +103,7 @@ describe.for([1, 2])("with %i replicas", (replicas) => {
   );
 
   test("if both announce at once, the downgrade goes ahead and both come to rest", async () => {
-    const { clock, cluster, ...world } = await runStacks({ replicas });
+    const { clock, cluster, ...world } = await runStacks({ agentCount });
     cluster.onRequest = async (line) => {
       if (line.startsWith("read ConfigMap/agents/")) await pause(clock, 1_000);
       if (line.startsWith("apply StatefulSet")) await pause(clock, 2_000);
@@ -123,7 +120,7 @@ describe.for([1, 2])("with %i replicas", (replicas) => {
 });
 
 test("a write that ends between the other stack's two reads is seen in the object", async () => {
-  const { clock, cluster, ...world } = await runStacks({ replicas: 2 });
+  const { clock, cluster, ...world } = await runStacks({ agentCount: 2 });
   cluster.isWatchBehind = true;
   cluster.onRequest = async (line) => {
     if (line === `apply ${DB}`) await pause(clock, 1_000);
@@ -147,10 +144,10 @@ test("writes whose versions fit together do not wait for each other", async () =
 });
 
 test("a new leader keeps an announcement while the crashed one's write may arrive", async () => {
-  const { agents, cluster, ...world } = await runStacks({ replicas: 2 });
+  const { agents, cluster, ...world } = await runStacks({ agentCount: 2 });
   await agents.api.stop();
   setStateText(cluster, "api", "announced", RAISE);
-  agents.db.foreignLeases.clear();
+  runFakeManager(agents.api.world).declare(STACKS, ["api"]);
   world.commit("db", "1.0.0");
   await world.wait(5_000);
   cluster.requests.length = 0;
@@ -170,7 +167,7 @@ test("a new leader that repeats the write withdraws the earlier announcement at 
 });
 
 test("an announcement of a stack without a leader expires", async () => {
-  const world = await runStacks({ replicas: 2 });
+  const world = await runStacks({ agentCount: 2 });
   await world.agents.api.stop();
   setStateText(world.cluster, "api", "announced", RAISE);
   world.commit("db", "1.0.0");

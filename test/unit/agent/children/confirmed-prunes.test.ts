@@ -87,7 +87,7 @@ test.each([
   const tip = await agent.push(WITHOUT_DB);
   const { config, stacks } = agent.stackOf("prod").setup;
   const managed = { config, stacks, sourceOf: () => agent.repository("prod") };
-  const { reconciler } = openFakeStack({ reuseFrom: agent.world.ports, managed });
+  const { reconciler } = openFakeStack({ reuseFrom: agent.world.ports, managed, term: undefined });
   cluster.isWatchBehind = true;
   await confirmPrune(reconciler, tip);
   const sync = syncStack(reconciler, {
@@ -96,6 +96,7 @@ test.each([
       ...agent.lease,
       hold: async () => ({ kind: "not-held", holder: "agent", expiresAtMs: clock.now() + 13_000 }),
     },
+    lead: async () => expect.unreachable("the agent holds the Lease"),
     isOnePass: false,
     timeoutMs: 50_000,
     hasConfirmedPrune: true,

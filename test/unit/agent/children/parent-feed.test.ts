@@ -23,19 +23,6 @@ async function runWithSlowFetches() {
   return { ...agent, endFetch, web: agent.stackOf("web") };
 }
 
-test("a child's new leader takes no commit from a fetch that began before it led", async () => {
-  const { clock, commit, endFetch, web } = await runWithSlowFetches();
-  commit({ "apps/web/a.yaml": configMapText("a", "2") });
-  await clock.advance(1_000);
-  const newest = commit({ "apps/web/a.yaml": configMapText("a", "3") });
-  web?.source.reset();
-  await clock.advance(1_000);
-  await endFetch();
-  expect(web?.source.tip).toBe("");
-  await endFetch();
-  expect(web?.source.tip).toBe(newest);
-});
-
 test("a child reports a parent whose fetch hangs, and recovers when it ends", async () => {
   const { clock, endFetch, web } = await runWithSlowFetches();
   web?.source.fetchTrigger.fire();

@@ -3,8 +3,8 @@ import type { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
 import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
-import { setLeader } from "../../../support/agent/leadership.ts";
 
 // `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
 // Stack document there and for each folder in `apps`.
@@ -123,26 +123,26 @@ test.each([
   },
 );
 
-test("a child is not in sync if its parent changes leader before it has forwarded a commit", async () => {
+test("a child is not in sync if the leader changes before its parent has forwarded a commit", async () => {
   const agent = await runParent(WITH_APP);
-  await hangPass(agent, "prod");
+  const endPass = await hangPass(agent, "prod");
   agent.commit({ "apps/a/a.yaml": configMapText("a", "2") });
   await agent.stackOf("prod")?.source.fetch();
-  agent.repository("prod").findTip = async () => new Promise(() => undefined);
-  // A replica that becomes the leader resets its source in this way.
-  agent.stackOf("prod")?.source.reset();
-  await agent.clock.advance(10_000);
-  expect(shownInSync(agent)).not.toContain("a");
-});
-
-test("a child that is in sync at a later commit than its stored one stays in sync after a change of leader", async () => {
-  const agent = await runParent(WITH_APP);
-  await agent.restart({ "README.md": "text" });
-  const child = agent.stackOf("a");
-  agent.repository("prod").findTip = async () => new Promise(() => undefined);
-  setLeader(child, false);
-  setLeader(child, true);
-  expect((await child.pass()).status).toMatchObject({ tip: "", inSync: true });
+  const fetchEnd = new Trigger();
+  onTestFinished(() => fetchEnd.fire());
+  const source = agent.repository("prod");
+  const findTip = source.findTip.bind(source);
+  const hanging = fetchEnd.wait();
+  source.findTip = async () => hanging.then(findTip);
+  const stopped = agent.stop();
+  endPass();
+  await stopped;
+  const next = runFakeManager(agent.world);
+  await next.install({ prod: agent.prod });
+  expect(next.manager.statusOf("a")?.inSync).toBe(false);
+  fetchEnd.fire();
+  await next.clock.advance(10_000);
+  expect(next.manager.statusOf("a")).toMatchObject({ inSync: true, revision: source.tip });
 });
 
 test("a child whose pass hangs too is not in sync while its parent delays a commit", async () => {

@@ -150,13 +150,14 @@ test.each(SEEDS)("random commits, restarts and failovers lose no object: seed %i
   cluster.onRequest = checkAndMaybeDelay;
   source.onRequest = checkAndMaybeDelay;
 
+  const { leases } = agent.world;
   for (let step = 1; step <= STEP_COUNT; step += 1) {
     // Committing an earlier tree gives its earlier commit id, which simulates a force-push.
     const earlier = random.chance(0.1) ? history.at(-2) : undefined;
     const isForcePush = earlier !== undefined && earlier.objects.size === git.objects.size;
     commit(isForcePush ? earlier : randomChange(randomChange(git, random, step), random, step));
-    // Clearing the Leases simulates a failover, and changing a setting restarts the stacks.
-    if (random.chance(0.15)) agent.heldLeases.clear();
+    // Expiring the Leases simulates a failover, and changing a setting restarts the stacks.
+    if (random.chance(0.15)) leases.expire(leases.holderOf("lockstep-prod") ?? "");
     if (random.chance(0.15)) {
       agent.declare({ prod: { ...agent.prod, gates: { progressDeadline: `${step + 10}m` } } });
     }

@@ -1,5 +1,4 @@
 import { describe, expect, test } from "vitest";
-import { leaseNameOf } from "../../../../src/core/config/children/lease-name.ts";
 import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import { labelOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import {
@@ -32,11 +31,8 @@ function ownerOf(agent: Parameters<typeof live>[0]): string | undefined {
 async function runReplicas(files: Readonly<Record<string, string>> = {}) {
   const leader = await runParent({ ...child("db"), ...files });
   const standby = runFakeManager(leader.world);
-  const leases = new Set([
-    ...leader.heldLeases,
-    leaseNameOf(leader.configOf("db") ?? { name: "db" }),
-  ]);
-  for (const name of leases) standby.foreignLeases.add(name);
+  // The standby takes over only in `failOver`.
+  for (const name of leader.heldLeases) standby.foreignLeases.add(name);
   await standby.install({ prod: leader.prod });
   async function failOver(): Promise<void> {
     await leader.stop();
@@ -59,7 +55,10 @@ describe("after a failover", () => {
     };
     await leader.push(WITHOUT_DB, CONFIRM_PRUNE_COMMIT_MESSAGE);
     expect(leader.cluster.requests).toContain(request);
-    expect([leader, standby].map((each) => each.statusOf("prod")?.inSync)).toEqual([false, false]);
+    expect([leader, standby].map(({ manager }) => manager.statusOf("prod")?.inSync)).toEqual([
+      false,
+      false,
+    ]);
     await failOver();
     expect([...DB_OBJECT_IDS, CLAIM_ID].filter(leader.has)).toEqual([CLAIM_ID]);
     expect(labelOf(live(leader, CLAIM_ID), "lockstep.dev/stack")).toBeUndefined();
@@ -69,7 +68,10 @@ describe("after a failover", () => {
   test("a prune confirmation of the recorded revision does not confirm the removal", async () => {
     const { leader, standby, failOver } = await runReplicas({ "db/claim.yaml": CLAIM });
     await leader.editState("db", { confirmedPrune: leader.firstCommit });
-    await leader.stop();
+    // Only the parent records the new commit.
+    leader.cluster.onRequest = (line) => {
+      if (line === "apply ConfigMap/agents/lockstep-db") throw new ClusterError("forbidden", "no");
+    };
     await leader.push(WITHOUT_DB);
     // Git is down during the failover, so `db` falls back to its recorded revision. Slow requests
     // for the tip then let `db` see the new commit later than its parent does.
@@ -265,8 +267,9 @@ describe("a removed child keeps its objects and its state ConfigMap", () => {
 
   test("until its own child, which has moved away, has recorded its new parent", async () => {
     const agent = await runParent({ ...child("team", PARENT), ...child("db", {}, "team") });
-    agent.foreignLeases.add(leaseNameOf(agent.configOf("db") ?? { name: "db" }));
-    await agent.clock.advance(20_000);
+    agent.cluster.onRequest = (line) => {
+      if (line === "apply ConfigMap/agents/lockstep-db") throw new ClusterError("forbidden", "no");
+    };
     await agent.push({ "clusters/prod/team.yaml": null, "team/db.yaml": null, ...child("db") });
     expect(agent.deletes()).toEqual(["ConfigMap/shop/team"]);
   });

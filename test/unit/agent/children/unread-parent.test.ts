@@ -57,7 +57,7 @@ test("without Git or a stored revision, all descendants are listed as not enforc
     const status = { inSync: false, notEnforcing: {}, refusals: [{ code: "held-by-parent" }] };
     expect(agent.shown(name)).toMatchObject({ ...status, problems: [] });
     expect(readStatus(stateText(agent.cluster, name, "status.json"))).toMatchObject(status);
-    expect(agent.stackOf(name)?.elector.isLeader).toBe(true);
+    expect(agent.stackOf(name)?.health.holdsLease).toBe(true);
   }
   expect(records()).toEqual(before);
 });

@@ -1,6 +1,5 @@
 import { describe, expect, test } from "vitest";
 import { findRequiredStacks } from "../../../../src/agent/publish/promotion/required-stacks.ts";
-import { groupLeaseNamesOf } from "../../../../src/core/config/children/lease-name.ts";
 import { ForgeError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import { StackSet } from "../../../../src/core/plan/stacks/stack-set.ts";
 import { git, list, matrix, templateFor } from "../../../support/agent/application-sets.ts";
@@ -130,8 +129,7 @@ describe("a failed listing", () => {
       const agent = await run({ pulls: [listedPull(1)], limits: { every: "1h" } });
       agent.forge.pulls.push(listedPull(2));
       agent.forge.error = error;
-      const leases = [...agent.heldLeases, ...groupLeaseNamesOf("prod")];
-      for (const name of leases) agent.foreignLeases.add(name);
+      await agent.uninstall();
       await agent.clock.advance(20_000);
       const other = runFakeManager(agent.world);
       const reachable = Object.assign(new FakeEnvironmentForge(), { pulls: agent.forge.pulls });
@@ -140,8 +138,9 @@ describe("a failed listing", () => {
       await agent.clock.advance(30_000);
       expect(agent.valueIn(2)).toBe("2");
       await other.stop();
-      agent.foreignLeases.clear();
+      agent.declare({ prod: agent.prod });
       await agent.clock.advance(60_000);
+      expect(agent.heldLeases).toContain("lockstep-prod");
       expect([agent.valueIn(2), agent.deletes().filter((id) => id.includes("pr-"))]).toEqual([
         "2",
         [],

@@ -28,7 +28,7 @@ async function runProd(hold: "window" | "prod" | "web") {
     if (running === undefined) throw new Error("not running");
     const { config, stacks } = running.setup;
     const managed = { config, stacks, sourceOf: () => agent.repository("prod") };
-    return openFakeStack({ reuseFrom: agent.world.ports, managed }).reconciler;
+    return openFakeStack({ reuseFrom: agent.world.ports, managed, term: undefined }).reconciler;
   }
   return { ...agent, tip, open };
 }
@@ -52,6 +52,7 @@ test.each([
           expiresAtMs: clock.now() + 13_000,
         }),
       },
+      lead: async () => expect.unreachable("the agent holds the Lease"),
       isOnePass: false,
       timeoutMs: 5_000,
       hasConfirmedPrune: false,

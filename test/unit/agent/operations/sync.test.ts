@@ -3,21 +3,20 @@ import { syncStack } from "../../../../src/agent/operations/sync.ts";
 import { pause } from "../../../../src/agent/runtime/timers.ts";
 import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import type { LeaseState } from "../../../../src/ports/lease-port.ts";
-import { fakeLease } from "../../../support/agent/fake-lease.ts";
+import { FakeLeases } from "../../../support/agent/fake-leases.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { stateText } from "../../../support/agent/pins.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
-async function sync({ reconciler, clock }: FakeStack, leaseState: () => LeaseState, options = {}) {
-  const result = syncStack(reconciler, {
+/** Syncs as a command does, on the ports of `fake`. */
+async function sync(fake: FakeStack, leaseState: () => LeaseState, options = {}) {
+  const { clock } = fake;
+  const result = syncStack(openFakeStack({ reuseFrom: fake, term: undefined }).reconciler, {
     signal: new AbortController().signal,
     schedule: { repeat: () => () => undefined },
-    lease: fakeLease({
-      get now() {
-        return leaseState();
-      },
-    }),
+    lease: { ...new FakeLeases(clock).portOf("command"), hold: async () => leaseState() },
+    lead: async (term) => openFakeStack({ reuseFrom: fake, term }).reconciler,
     isOnePass: false,
     timeoutMs: 50_000,
     hasConfirmedPrune: false,
@@ -60,7 +59,9 @@ test("a watch event during a slow status write does not make a one-shot sync end
     reconciler.queue.add(keyFrom("ConfigMap/shop/a"));
     await pause(clock, 2_000);
   };
-  const status = await sync(fake, () => ({ kind: "held", renewBeforeMs: clock.now() + 10_000 }));
+  const status = await sync(fake, () => ({ kind: "held", renewBeforeMs: clock.now() + 10_000 }), {
+    lead: async () => reconciler,
+  });
   expect([slowWrites, status.inSync]).toEqual([1, true]);
 });
 
@@ -73,7 +74,7 @@ test("a one-shot sync waits for a running agent that is slow to read the new com
   // "blob" is the request for the content of a file.
   source.onRequest = async (line) => (line === "blob" ? pause(clock, 10_000) : undefined);
   const revision = source.commit({ "a.yaml": configMapText("a", "2") });
-  const status = await sync(openFakeStack({ reuseFrom: agent }), () => ({
+  const status = await sync(agent, () => ({
     kind: "not-held",
     holder: "agent",
     expiresAtMs: clock.now() + 15_000,
@@ -92,7 +93,7 @@ test("a one-shot sync that times out while an agent holds the Lease returns that
   };
   const revision = source.commit({ "a.yaml": JSON.stringify(heldManifest) });
   runFakeStack(agent);
-  const status = await sync(openFakeStack({ reuseFrom: agent }), () => ({
+  const status = await sync(agent, () => ({
     kind: "not-held",
     holder: "agent",
     expiresAtMs: clock.now() + 15_000,

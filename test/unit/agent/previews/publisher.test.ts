@@ -12,7 +12,6 @@ import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import { objectKey } from "../../../../src/core/model/object/object-id.ts";
 import { renderStatusText } from "../../../../src/core/plan/inventory/stored-status.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
-import { setLeader } from "../../../support/agent/leadership.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 
 const FILES = { "a.yaml": configMapText("a", "old") };
@@ -21,7 +20,6 @@ async function openPreviewFixture(stackOptions: Parameters<typeof openFakeStack>
   const registry = new StackRegistry();
   const fake = openFakeStack({ ...stackOptions, registry });
   onTestFinished(async () => fake.reconciler.close());
-  setLeader(fake.reconciler, true);
   async function sync(files: Record<string, string>): Promise<string> {
     const commit = fake.source.commit(files);
     await fake.reconciler.source.fetch();
@@ -179,7 +177,6 @@ test("an error in one pull request does not affect the others, and is retried af
   await shop.publish();
   expect([...shop.comments.keys()]).toEqual([2]);
   await shop.fake.clock.advance(60_000);
-  setLeader(shop.fake.reconciler, true);
   await shop.publish();
   expect([...shop.comments.keys()]).toEqual([2, 1]);
 });
@@ -193,14 +190,6 @@ test("a forge that hangs does not block reconciliation", async () => {
   });
   const revision = await shop.sync({ "a.yaml": configMapText("a", "merged") });
   expect(shop.fake.reconciler.status).toMatchObject({ revision, inSync: true });
-});
-
-test("only the leader posts", async () => {
-  const shop = await openPreviewFixture();
-  shop.openPullRequest({ "a.yaml": configMapText("a", "new") });
-  setLeader(shop.fake.reconciler, false);
-  await shop.publish();
-  expect(shop.comments.size).toBe(0);
 });
 
 test("a pull request is not blamed for the errors of its base, and one that fixes them is previewed", async () => {

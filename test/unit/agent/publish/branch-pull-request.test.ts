@@ -7,16 +7,14 @@ import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 function openFixture() {
   const forge = new FakePullRequests({ url: "https://git.example/team/stack", branch: "main" });
   const { reconciler, clock } = openFakeStack({ ports: { pullRequests: forge } });
-  const elector = { isLeader: true };
   const { setup, errors, queue } = reconciler;
   return {
     forge,
     clock,
-    elector,
     errors,
     branch: forge.branchOf("fix"),
     /** A publisher with nothing in memory, as after a restart. */
-    startPublisher: () => new BranchPullRequest({ setup, errors, queue, elector }, "fix"),
+    startPublisher: () => new BranchPullRequest({ setup, errors, queue }, "fix"),
   };
 }
 
@@ -104,11 +102,10 @@ test("backs off while the forge is down, also if the proposal changes", async ()
   expect([branch.pulls[0]?.title, errors.list()]).toEqual(["59", []]);
 });
 
-test("writes nothing after the Lease is lost", async () => {
-  const { branch, elector, forge, startPublisher } = openFixture();
-  forge.onRequest = () => {
-    elector.isLeader = false;
-  };
-  await propose(startPublisher(), "one");
+test("writes nothing once it is stopped, even in the middle of an attempt", async () => {
+  const { branch, forge, startPublisher } = openFixture();
+  const publisher = startPublisher();
+  forge.onRequest = () => publisher.stop();
+  await propose(publisher, "one");
   expect(branch.writes).toEqual([]);
 });

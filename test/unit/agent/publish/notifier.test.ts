@@ -270,9 +270,10 @@ test("a child's notification that still waits to be batched is sent once, by the
   const agent = await runAgent();
   agent.edit("a/a", "edited");
   await agent.clock.advance(1_500);
-  for (const name of agent.heldLeases) agent.foreignLeases.add(name);
-  for (const name of ["prod", "a", "b"]) agent.stackOf(name)?.elector.suspend();
+  // The term ends now. A lost Lease would be noticed only at the next renewal, after the batch is sent.
+  await agent.stackOf("prod")?.setup.term.release();
   expect(await agent.sentWithin(20_000)).toEqual([]);
+  await agent.stop();
   await agent.startReplica();
   expect(await agent.sentWithin(20_000)).toMatchObject([{ event: "drift" }]);
 });
@@ -366,7 +367,6 @@ test("a hot-fix's message waits for the link to its pull request, and is then se
   const outbox = new Outbox(
     {
       setup: stack.setup,
-      elector: stack.elector,
       pullRequests: stack.readers.pullRequests,
       currentStatus: () => status,
     },

@@ -1,21 +1,24 @@
 import { expect, test } from "vitest";
-import type { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
-import { expireLease, setLeader } from "../../../support/agent/leadership.ts";
+import { expireLease, loseLease, renewLease } from "../../../support/agent/leadership.ts";
 import { revertedDrifts, summarizeStoredReport } from "../../../support/agent/report-fixture.ts";
 
 const REPORT_INTERVAL_MS = 300_000;
 const HALF_MINUTE_MS = 30_000;
 
-/** Moves the Lease from one process to the other, after the first has stored its state. */
-async function handOver(from: Reconciler, to: Reconciler): Promise<void> {
-  await from.recorder.flush();
-  setLeader(from, false);
+async function openLeader(reuseFrom?: FakeStack): Promise<FakeStack> {
+  const fake = openFakeStack({ ...(reuseFrom && { reuseFrom }) });
+  await fake.reconciler.restore();
+  return fake;
+}
 
-  setLeader(to, true);
-
-  await to.restore();
+/** Moves the Lease to a new stack, after the former one has stored its state. */
+async function handOver(former: FakeStack): Promise<FakeStack> {
+  await former.reconciler.recorder.flush();
+  loseLease(former.reconciler);
+  await former.reconciler.close();
+  return openLeader(former);
 }
 
 /** A process that crashed after it had stored a report that it could not push. */
@@ -31,25 +34,16 @@ async function openCrashedWithQueuedReport(): Promise<FakeStack> {
   return crashed;
 }
 
-/** Two replicas of one agent, of which the first is the leader. */
-async function openReplicas(): Promise<{ readonly first: FakeStack; readonly second: FakeStack }> {
-  const first = openFakeStack();
-  const second = openFakeStack({ reuseFrom: first });
-  setLeader(second.reconciler, false);
-  await first.reconciler.restore();
-  return { first, second };
-}
-
 /**
  * The first replica reported `a` and had `b` queued. The second then took over, found no drift, and
  * pushed the queue.
  */
-async function openAfterHandOver(): ReturnType<typeof openReplicas> {
-  const { first, second } = await openReplicas();
+async function openAfterHandOver(): Promise<Record<"first" | "second", FakeStack>> {
+  const first = await openLeader();
   first.reconciler.readers.reports.publish(revertedDrifts("a"));
   await first.reconciler.readers.reports.settle();
   first.reconciler.readers.reports.publish(revertedDrifts("b"));
-  await handOver(first.reconciler, second.reconciler);
+  const second = await handOver(first);
   second.reconciler.readers.reports.publish([]);
   await second.reconciler.readers.reports.settle();
   return { first, second };
@@ -67,14 +61,14 @@ test("after a hand-over, only the new leader pushes the queued entries", async (
 });
 
 test("a replica that lost the Lease during a Git outage does not push its old queue afterwards", async () => {
-  const { first, second } = await openReplicas();
+  const first = await openLeader();
   const { reportBranch, clock } = first;
   reportBranch.error = new SourceError("unreachable", "the remote is down");
   first.reconciler.readers.reports.publish(revertedDrifts("a"));
   await first.reconciler.readers.reports.settle();
   // Simulates the pass that the error triggers.
   first.reconciler.readers.reports.publish(revertedDrifts("a"));
-  await handOver(first.reconciler, second.reconciler);
+  const second = await handOver(first);
   reportBranch.error = undefined;
   second.reconciler.readers.reports.publish([]);
   await second.reconciler.readers.reports.settle();
@@ -84,47 +78,45 @@ test("a replica that lost the Lease during a Git outage does not push its old qu
   expect(reportBranch.commits).toHaveLength(1);
 });
 
-test("a replica that leads again continues from the current report branch", async () => {
-  const { first, second } = await openReplicas();
+test("a third leader continues from the current report branch", async () => {
+  const first = await openLeader();
   const { reportBranch, clock } = first;
   first.reconciler.readers.reports.publish(revertedDrifts("a"));
   await first.reconciler.readers.reports.settle();
-  await handOver(first.reconciler, second.reconciler);
+  const second = await handOver(first);
   second.reconciler.readers.reports.publish([]);
   await second.reconciler.readers.reports.settle();
   expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted");
-  await handOver(second.reconciler, first.reconciler);
+  const third = await handOver(second);
   await clock.advance(2 * REPORT_INTERVAL_MS);
-  first.reconciler.readers.reports.publish(revertedDrifts("a"));
-  await first.reconciler.readers.reports.settle();
+  third.reconciler.readers.reports.publish(revertedDrifts("a"));
+  await third.reconciler.readers.reports.settle();
   expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
 });
 
-test("a replica that leads again does not repeat what the other one reported", async () => {
+test("a third leader does not repeat what the second one reported", async () => {
   const { first, second } = await openAfterHandOver();
   const { reportBranch, clock } = first;
-  await handOver(second.reconciler, first.reconciler);
-  first.reconciler.readers.reports.publish([]);
+  const third = await handOver(second);
+  third.reconciler.readers.reports.publish([]);
   await clock.advance(2 * REPORT_INTERVAL_MS);
-  first.reconciler.readers.reports.publish(revertedDrifts("c"));
+  third.reconciler.readers.reports.publish(revertedDrifts("c"));
   await clock.advance(2 * REPORT_INTERVAL_MS);
   expect(reportBranch.commits).toHaveLength(3);
   expect(summarizeStoredReport(reportBranch)).toBe("found: c reverted");
 });
 
-test("drift found by the pass that lost the Lease is pushed at once, because the new leader never saw it", async () => {
-  const { first } = await openReplicas();
-  const { reportBranch } = first;
-  first.reconciler.readers.reports.publish(revertedDrifts("a"));
-  await first.reconciler.readers.reports.settle();
-  setLeader(first.reconciler, false);
-  first.reconciler.readers.reports.publish(revertedDrifts("b"));
-  await first.reconciler.readers.reports.settle();
-  expect(summarizeStoredReport(reportBranch)).toBe("found: b reverted");
+test("a stack that has lost the Lease pushes no report", async () => {
+  const { clock, reconciler, reportBranch } = await openLeader();
+  loseLease(reconciler);
+  reconciler.readers.reports.publish(revertedDrifts("a"));
+  await clock.advance(2 * REPORT_INTERVAL_MS);
+  await reconciler.close();
+  expect(reportBranch.commits).toEqual([]);
 });
 
 test("a late Lease renewal delays the report, but does not lose it", async () => {
-  const { first } = await openReplicas();
+  const first = await openLeader();
   const { reportBranch, clock, reconciler } = first;
   reconciler.readers.reports.publish(revertedDrifts("a"));
   await reconciler.readers.reports.settle();
@@ -132,7 +124,7 @@ test("a late Lease renewal delays the report, but does not lose it", async () =>
   expireLease(reconciler);
   await clock.advance(REPORT_INTERVAL_MS);
   expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
-  setLeader(reconciler, true);
+  renewLease(reconciler);
   await clock.advance(HALF_MINUTE_MS);
   expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted");
 });

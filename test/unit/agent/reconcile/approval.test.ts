@@ -131,15 +131,11 @@ describe("an approval", () => {
 });
 
 describe("an automatic stack", () => {
-  test("fetches in one step, on every replica", async () => {
+  test("fetches in one step", async () => {
     const agent = await run({});
-    let relays = 0;
-    agent.registry.relayFetch = () => {
-      relays += 1;
-    };
     const commit = agent.commit(webFiles("2"));
     expect((await actOnPage(agent, { stack: "web", verb: "fetch" })).outcome).toBe("done");
-    expect([agent.statusOf("web")?.revision, relays]).toEqual([commit, 1]);
+    expect(agent.statusOf("web")?.revision).toBe(commit);
   });
 
   test("accepts the plan of a commit that it has applied meanwhile", async () => {

@@ -3,7 +3,7 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { explainFight } from "../../../../src/core/report/messages/drift.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
-import { setLeader } from "../../../support/agent/leadership.ts";
+import { loseLease } from "../../../support/agent/leadership.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
@@ -78,19 +78,16 @@ test("a restart after a fight writes nothing, and keeps the history", async () =
   expect(fake.cluster.requests).toEqual([]);
 });
 
-test("a standby agent continues with the leader's fight counts", async () => {
-  const leader = await openSynced();
-  const standby = openFakeStack({ reuseFrom: leader });
-  setLeader(standby.reconciler, false);
-  await reconcile(standby);
-  await editRepeatedly(leader, 6);
-  const writesBefore = writeCount(leader);
+test("a new leader continues with the last one's fight counts", async () => {
+  const former = await openContested();
+  loseLease(former.reconciler);
+  await former.reconciler.close();
+  const writesBefore = writeCount(former);
 
-  setLeader(standby.reconciler, true);
-  standby.reconciler.state.invalidate();
-  const { fights } = await reconcile(standby);
+  const next = openFakeStack({ reuseFrom: former });
+  const { fights } = await reconcile(next);
 
-  expect(writeCount(standby)).toBe(writesBefore);
+  expect(writeCount(next)).toBe(writesBefore);
   expect(fights).toMatchObject([
     { path: "/data/x", managers: ["rival"], count: 5, contested: true },
   ]);

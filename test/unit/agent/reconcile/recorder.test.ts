@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { FakeCluster } from "../../../support/agent/fake-cluster.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
-import { setLeader } from "../../../support/agent/leadership.ts";
+import { loseLease } from "../../../support/agent/leadership.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { yaml } from "../../../support/plan/graph-builders.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
@@ -95,8 +95,7 @@ test("a namespace stays in the inventory while a list fails, so its objects are 
 
 describe("a stack that another process leads", () => {
   test("drift is reported as open (not reverted yet), and nothing is written", async () => {
-    const fake = await openSynced();
-    setLeader(fake.reconciler, false);
+    const fake = openFakeStack({ reuseFrom: await openSynced(), term: undefined });
     edit(fake, "data: {x: '9'}");
     fake.cluster.requests.length = 0;
     const { status } = await pass(fake);
@@ -104,12 +103,12 @@ describe("a stack that another process leads", () => {
     expect(fake.cluster.writes()).toEqual([]);
   });
 
-  test("a pass that loses the Lease writes no state or Events, but still commits its report", async () => {
+  test("a pass that loses the Lease writes no state, Events or report", async () => {
     const fake = await openSynced();
     edit(fake, "data: {x: '9'}");
     fake.cluster.requests.length = 0;
     fake.cluster.onRequest = (line) => {
-      if (line === `apply ${A}`) setLeader(fake.reconciler, false);
+      if (line === `apply ${A}`) loseLease(fake.reconciler);
     };
     await pass(fake);
     await fake.reconciler.readers.reports.settle();
@@ -117,7 +116,7 @@ describe("a stack that another process leads", () => {
       (line) => line === STATE_WRITE || line.startsWith("event"),
     );
     expect(sent).toEqual([]);
-    expect(fake.reportBranch.commits).toHaveLength(1);
+    expect(fake.reportBranch.commits).toEqual([]);
   });
 });
 

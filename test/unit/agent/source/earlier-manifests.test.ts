@@ -10,7 +10,6 @@ async function readOne({ setup, source }, commit, readManifests) {
     inputs: source.inputs,
     readManifests,
     earlierDigests: { findInputs: async () => [] },
-    isLeader: () => true,
   });
   return (await reader.read(commit, new Map([["ConfigMap/shop/a", undefined]]))).get(
     "ConfigMap/shop/a",

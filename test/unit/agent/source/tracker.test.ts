@@ -1,7 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
-import { setLeader } from "../../../support/agent/leadership.ts";
 
 const REMOTE_DOWN = new SourceError("unreachable", "the remote is down");
 const VALID_FILES = { "a.yaml": configMapText("a", "1") };
@@ -232,16 +231,15 @@ describe("a tip that does not descend from the active revision", () => {
     expect([describeSource(fake), fake.warnings]).toEqual([short(newerCommit), []]);
   });
 
-  test("causes a warning only on the leader, not in a preview or on a standby", async () => {
+  test("causes a warning only on the leader, not in a preview or without a term", async () => {
     const { fake } = await openRestarted();
     fake.source.commit(NEWER_FILES);
     fake.source.relation = "diverged";
     await fake.reconciler.source.fetch();
     await fake.reconciler.pass({ isPreview: true });
-    setLeader(fake.reconciler, false);
-    await fake.reconciler.pass();
-    expect(fake.warnings).toEqual([]);
-    setLeader(fake.reconciler, true);
+    const reader = openFakeStack({ reuseFrom: fake, term: undefined });
+    await pass(reader);
+    expect([fake.warnings, reader.warnings]).toEqual([[], []]);
     await pass(fake);
     expect(fake.warnings).toEqual([expect.stringContaining("history was rewritten")]);
   });

@@ -25,7 +25,7 @@ test.each([
   if (live !== undefined) cluster.put(editObject(live, "kubectl-edit", { data: { added: "1" } }));
   await pass(fake);
 
-  expect(reconciler.elector.isLeader).toBe(false);
+  expect(reconciler.health.holdsLease).toBe(false);
   expect(cluster.requests).not.toContain(request);
 });
 
@@ -41,7 +41,7 @@ test("a delete is not sent if the Lease expires while it is queued", async () =>
   await pass(fake);
   await pass(fake);
 
-  expect(reconciler.elector.isLeader).toBe(false);
+  expect(reconciler.health.holdsLease).toBe(false);
   expect(cluster.objects.has(keyFrom("ConfigMap/shop/b"))).toBe(true);
 });
 

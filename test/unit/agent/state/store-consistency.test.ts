@@ -93,7 +93,7 @@ describe("a state ConfigMap that has not been read", () => {
     fake.source.commit(A_FILES);
     const { plan, index } = await planOnce(fake);
     await suspendStack(fake.reconciler, { reason: "look", until: "" });
-    // This happens when the Lease changes hands in the middle of a pass.
+    // This happens after a write conflict in the middle of a pass.
     fake.reconciler.state.invalidate();
     expect(fake.reconciler.state.allowsWrites).toBe(false);
     await fake.reconciler.executor.execute(

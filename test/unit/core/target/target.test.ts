@@ -27,7 +27,6 @@ function choose(changes = {}) {
     window: { kind: "open" },
     upgrade: { pin: undefined },
     tip: { commit: "new", state: "valid" },
-    lastSeenTip: "new",
     hasRollbackChanged: false,
     awaitsParentCommit: false,
     isChartProvisional: false,
@@ -51,22 +50,7 @@ test.each([
     "last-good new failed all behind",
   ],
   ["a slow render", lastGood("rendering"), "last-good new pending reverts deciding"],
-  [
-    "a slow first fetch",
-    { ...lastGood("not-fetched", ""), lastSeenTip: undefined },
-    "last-good new pending reverts deciding",
-  ],
-  ["a new leader", lastGood("not-fetched", ""), "last-good new pending all newest"],
-  [
-    "a new leader that saw a newer commit",
-    { ...lastGood("not-fetched", ""), lastSeenTip: "newer" },
-    "last-good new pending all behind",
-  ],
-  [
-    "a new leader in a closed window",
-    { ...lastGood("not-fetched", ""), window: { kind: "unchanged" } },
-    "last-good new pending all behind",
-  ],
+  ["a slow first fetch", lastGood("not-fetched", ""), "last-good new pending reverts deciding"],
   [
     "no revision at all",
     { ...lastGood("unreadable"), newest: undefined, wasLastGoodRead: true },
@@ -152,7 +136,7 @@ test.each([
 });
 
 test("nothing is pruned until the process has read Git, except by a rollback", () => {
-  const unread = { ...lastGood("unreadable", ""), lastSeenTip: undefined };
+  const unread = lastGood("unreadable", "");
   const facts = [unread, lastGood("unreadable"), { ...unread, rollback: ROLLBACK, pinned: PINNED }];
   expect(facts.map((each) => choose(each).target.mayPrune)).toEqual([false, true, true]);
 });

@@ -4,7 +4,6 @@ import { PreviewRepositories } from "../../../../../src/agent/previews/repositor
 import { StackRegistry } from "../../../../../src/agent/stacks/registry.ts";
 import { ForgeError } from "../../../../../src/core/model/base/errors.ts";
 import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";
-import { setLeader } from "../../../../support/agent/leadership.ts";
 import { PLAIN_RENDERERS } from "../../../../support/agent/plain-renderers.ts";
 
 const FILES = { "a.yaml": configMapText("a", "old") };
@@ -74,7 +73,6 @@ function openRepository() {
       },
     };
     stacks.add(stack);
-    setLeader(fake.reconciler, true);
     await stack.sync();
     return stack;
   }
@@ -181,18 +179,18 @@ test("the connection to the forge is closed when the last stack is removed, and 
   expect(await wait()).toEqual(["list", "compare", "comments"]);
 });
 
-test("a stack that leads again rereads the comments, which another leader may have written", async () => {
-  const { stacks, openPullRequest, send, wait, comments } = await openWithStacks("a", "b");
-  const { fake, publisher } = stacks[1];
-  setLeader(fake.reconciler, false);
-  publisher.onPassEnded();
+test("a new term rereads the comments, which another leader may have written", async () => {
+  const { stacks, addStack, openPullRequest, send, wait, comments } = await openWithStacks(
+    "a",
+    "b",
+  );
   openPullRequest({ "one.md": "1" });
   send("poll");
   await wait();
-  const context = `lockstep/${fake.reconciler.setup.clusterName}/b/preview`;
+  for (const stack of stacks) await stack.remove();
+  const context = `lockstep/${stacks[1].fake.reconciler.setup.clusterName}/b/preview`;
   comments.push({ id: 0, number: 1, body: `<!-- ${context} retry -->\noutdated` });
-  setLeader(fake.reconciler, true);
-  await stacks[1].sync();
+  for (const name of ["a", "b"]) await addStack(name);
   await wait();
   expect(comments[0].body).not.toContain("outdated");
 });

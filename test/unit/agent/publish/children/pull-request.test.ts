@@ -16,8 +16,6 @@ const FILES = {
   "apps/a/a.yaml": configMapText("a", "1"),
 };
 
-const CHILD_LEASES = ["lockstep.children.prod.0", "lockstep.children.prod.1"];
-
 type Agent = Awaited<ReturnType<typeof runReportingParent>>;
 
 async function waitForReport({ clock }: Agent): Promise<void> {
@@ -40,24 +38,20 @@ test("one pull request, based on the newest commit, has the changes of the paren
   expect(editedFiles(agent)).toHaveLength(3);
 });
 
-test("closing and reopening the pull request affect a child that another replica leads", async () => {
-  const agent = await runReportingParent(FILES, {}, ({ foreignLeases }) => {
-    for (const name of CHILD_LEASES) foreignLeases.add(name);
-  });
-  // The first replica leads only the parent, and this one leads only the children.
-  const replica = await agent.startReplica(["lockstep-prod"]);
+test("closing and reopening the pull request affect a child", async () => {
+  const agent = await runReportingParent(FILES);
   agent.edit("a/a", "edited");
   await waitForReport(agent);
   expect(editedFiles(agent)).toEqual(["apps/a/a.yaml"]);
   agent.forge.editPullRequest(1, { state: "closed" });
   await waitForReport(agent);
-  expect(replica.statusOf("a")?.declined).toMatchObject([{ pullRequest: 1, live: "edited" }]);
+  expect(agent.statusOf("a")?.declined).toMatchObject([{ pullRequest: 1, live: "edited" }]);
   agent.edit("a/a", "edited");
   await waitForReport(agent);
   expect(agent.forge.pulls).toHaveLength(1);
   agent.forge.editPullRequest(1, { state: "open" });
   await waitForReport(agent);
-  expect(replica.statusOf("a")?.declined ?? []).toEqual([]);
+  expect(agent.statusOf("a")?.declined ?? []).toEqual([]);
   expect(agent.forge.pulls).toMatchObject([{ state: "open" }]);
 });
 

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { HealthMonitor } from "../../../../../src/agent/publish/promotion/health-monitor.ts";
+import { FakeTerm } from "../../../../support/agent/leadership.ts";
 import { objectStatus, stackStatus } from "../../../../support/documents/status-builder.ts";
 
 const SOURCE = { url: "https://git.example/prod", branch: "main" };
@@ -18,9 +19,8 @@ function healthyStack(name: string, fromMs: number, parent?: string) {
 }
 
 /** Watches the parent `prod` and its child `web`, which are healthy at the commit `c1` since 1 and 5. */
-function setUp({ isWebLocal = true } = {}) {
+function setUp({ isWebLocal = true, isRestored = true } = {}) {
   const [prod, web] = [healthyStack("prod", 1), healthyStack("web", 5, "prod")];
-  const elector = { isLeader: true, term: 1 };
   const registry = {
     get: (name: string) => ({ prod, ...(isWebLocal && { web }) })[name],
     isInTransition: () => false,
@@ -30,25 +30,28 @@ function setUp({ isWebLocal = true } = {}) {
   const otherStacks = { readStatus: async () => ({ status: web.status, ...web.rollouts }) };
   let nowMs = 0;
   const clock = { now: () => nowMs, after: () => () => undefined };
-  const setup = { config: STACKS[0], ports: { clock }, stacks: { current: new Map() } };
+  const setup = {
+    config: STACKS[0],
+    ports: { clock },
+    stacks: { current: new Map() },
+    term: new FakeTerm(),
+  };
   const queue = { requestPass: () => undefined };
-  const monitor = new HealthMonitor({ elector, otherStacks, queue, registry, setup }, () => [
-    STACKS,
-  ]);
-  monitor.restore({});
+  const monitor = new HealthMonitor({ otherStacks, queue, registry, setup }, () => [STACKS]);
+  if (isRestored) monitor.restore({});
   /** Takes a sample. @returns since when the commit counts as healthy. */
   function healthySince(atMs: number): number | undefined {
     nowMs = atMs;
     return monitor.observe(STACKS)?.candidates[0]?.periods?.running?.fromMs;
   }
-  return { elector, healthySince, monitor, prod, web };
+  return { healthySince, monitor, prod, web };
 }
 
 test("a new leader goes on with the stored candidates, and knows none before it has read them", () => {
-  const { elector, healthySince, monitor } = setUp();
-  expect(healthySince(10)).toBe(5);
-  const { stored } = monitor.log;
-  elector.term += 1;
+  const former = setUp();
+  expect(former.healthySince(10)).toBe(5);
+  const { stored } = former.monitor.log;
+  const { healthySince, monitor } = setUp({ isRestored: false });
   expect(healthySince(20)).toBeUndefined();
   monitor.restore(stored);
   expect([healthySince(30), monitor.log.stored]).toEqual([5, stored]);

@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { pause } from "../../../../../src/agent/runtime/timers.ts";
 import { StackRegistry } from "../../../../../src/agent/stacks/registry.ts";
 import { ClusterError, SourceError } from "../../../../../src/core/model/base/errors.ts";
-import { fakeLease } from "../../../../support/agent/fake-lease.ts";
 import { FakeSource } from "../../../../support/agent/fake-source.ts";
 import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";
+import { loseLease } from "../../../../support/agent/leadership.ts";
 import { setStateText, stateText } from "../../../../support/agent/pins.ts";
 import { runFakeStack } from "../../../../support/agent/run-fake-stack.ts";
 
@@ -126,16 +126,17 @@ test.each(["mode: observe", "mode: off", "prune: { limit: { objects: 0, percent:
   },
 );
 
-test("a standby does not promote", async () => {
-  const leader = openPromotingStack();
-  const standby = openPromotingStack({ reuseFrom: leader });
-  runFakeStack(leader);
-  runFakeStack(
-    standby,
-    fakeLease({ now: { kind: "not-held", holder: "other", expiresAtMs: Infinity } }),
-  );
-  await leader.clock.advance(120_000);
-  expect([leader.promotedCommits, standby.promotedCommits]).toEqual([[leader.commit], []]);
+test("a stack that has lost its Lease does not promote, and the next leader does", async () => {
+  const former = openPromotingStack();
+  const running = runFakeStack(former);
+  await former.clock.advance(59_000);
+  loseLease(former.reconciler);
+  await former.clock.advance(120_000);
+  await running.stop();
+  const next = openPromotingStack({ reuseFrom: former });
+  runFakeStack(next);
+  await next.clock.advance(120_000);
+  expect([former.promotedCommits, next.promotedCommits]).toEqual([[], [next.commit]]);
 });
 
 test("a stack that is in sync is not promoted while its dependsOn target fails", async () => {

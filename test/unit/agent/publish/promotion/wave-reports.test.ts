@@ -22,7 +22,7 @@ function numbered(epochOffset: number, count: number, changes: Partial<StatusFil
 }
 
 function openWave(clusters: readonly WaveCluster[]) {
-  const world = { nowMs: NOW_MS, found: [], requests: [], isLeader: true, isApiDown: false };
+  const world = { nowMs: NOW_MS, found: [], requests: [], isApiDown: false };
   const state = {
     current: { content: {} },
     async write(change) {
@@ -41,7 +41,7 @@ function openWave(clusters: readonly WaveCluster[]) {
   // In place of the neighbors, it returns what was asked.
   const promotion = { findNeighbors: async (...request) => request };
   const ports = { clock: { now: () => world.nowMs }, promotion, statusReader };
-  const deps = { setup: { ports }, state, elector: world };
+  const deps = { setup: { ports }, state };
   let wave = new WaveReports(clusters, deps);
   async function read(...found: readonly (BranchReport | Error)[]) {
     Object.assign(world, { found, nowMs: world.nowMs + 5_000 });
@@ -132,14 +132,12 @@ describe("signed reports", () => {
     expect(await kinds(numbered(0, 0))).toBe("valid");
   });
 
-  test("are recorded once the API server is back, and only by the leader", async () => {
+  test("are recorded once the API server is back", async () => {
     const { kinds, restart, world } = openWave(SIGNED);
     world.isApiDown = true;
     await kinds(numbered(0, 2));
     world.isApiDown = false;
     await kinds();
-    world.isLeader = false;
-    await kinds(numbered(0, 3));
     restart();
     expect(await kinds(numbered(0, 1), numbered(0, 2))).toBe("unverified,valid");
   });

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { configMapText, type FakeStack } from "../../../../support/agent/fake-stack.ts";
-import { setLeader } from "../../../../support/agent/leadership.ts";
+import { loseLease } from "../../../../support/agent/leadership.ts";
 import {
   openProposalStack,
   pass,
   publishReverted,
-  REPORT_INTERVAL_MS,
+  restartAgent,
 } from "../../../../support/agent/proposal-fixture.ts";
 
 /**
@@ -50,13 +50,10 @@ describe("the pull request in the status", () => {
     expect(requests).toEqual(["find"]);
   });
 
-  test("is not shown by a former leader, which cannot see a merge, until it leads again", async () => {
+  test("is shown by the next leader", async () => {
     const fake = await openWithPullRequest();
-    const { clock, reconciler } = fake;
-    setLeader(reconciler, false);
-    await clock.advance(REPORT_INTERVAL_MS);
-    expect(reconciler.readers.pullRequests.pullRequestState.pullRequest).toBeUndefined();
-    setLeader(reconciler, true);
-    expect(await readPullRequestNumber(fake)).toBe(1);
+    loseLease(fake.reconciler);
+    await fake.reconciler.close();
+    expect(await readPullRequestNumber(await restartAgent(fake))).toBe(1);
   });
 });

@@ -2,18 +2,14 @@ import { describe, expect, test } from "vitest";
 import type { ProposedDrift } from "../../../../../src/core/drift/proposals/proposal.ts";
 import { ForgeError } from "../../../../../src/core/model/base/errors.ts";
 import { configMapText, type FakeStack } from "../../../../support/agent/fake-stack.ts";
-import { expireLease, setLeader } from "../../../../support/agent/leadership.ts";
+import { expireLease, renewLease } from "../../../../support/agent/leadership.ts";
 import {
   openProposalStack,
-  pass,
   publishObserved,
   REPORT_INTERVAL_MS,
   restartAgent,
 } from "../../../../support/agent/proposal-fixture.ts";
-import {
-  proposalCandidate,
-  proposedDrift,
-} from "../../../../support/documents/proposal-builder.ts";
+import { proposedDrift } from "../../../../support/documents/proposal-builder.ts";
 
 describe("the rate limit of pull requests", () => {
   test("webhooks caused by our own pushes do not speed up the rebuilds", async () => {
@@ -170,36 +166,15 @@ test("drift whose Git value has since changed causes no more forge reads, althou
   expect(fake.forge.pulls).toHaveLength(1);
 });
 
-describe("after another process takes the Lease", () => {
-  test("the former leader sends nothing to the forge until it leads again", async () => {
-    const fake = await openProposalStack();
-    await publishObserved(fake, proposedDrift("x"));
-    const { requestCount } = fake.forge;
-    expireLease(fake.reconciler);
-    await fake.clock.advance(10 * REPORT_INTERVAL_MS);
-    await fake.reconciler.readers.pullRequests.settle();
-    fake.reconciler.readers.commitStatuses.onPass();
-    expect(fake.forge.requestCount).toBe(requestCount);
-    setLeader(fake.reconciler, true);
-    await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.reconciler.readers.pullRequests.settle();
-    expect(fake.forge.requestCount).toBeGreaterThan(requestCount);
-  });
-
-  test("proposals that the other leader removed are not proposed again", async () => {
-    const fake = await openProposalStack();
-    fake.reconciler.readers.pullRequests.publish({
-      proposalCandidates: [proposalCandidate(proposedDrift("x"), "reverted")],
-      checkedKeys: new Set(),
-    });
-    await fake.reconciler.readers.pullRequests.settle();
-    await fake.clock.advance(2_000);
-    await pass(fake);
-    // The key `offers` of the state ConfigMap holds the proposals.
-    await fake.reconciler.state.write(() => ({ offers: "" }));
-    setLeader(fake.reconciler, false);
-    setLeader(fake.reconciler, true);
-    await pass(fake);
-    expect(fake.reconciler.readers.pullRequests.pullRequestState.proposals).toEqual([]);
-  });
+test("an overdue Lease renewal delays the pull request, but does not lose it", async () => {
+  const fake = await openProposalStack();
+  expireLease(fake.reconciler);
+  await publishObserved(fake, proposedDrift("x"));
+  await fake.clock.advance(10 * REPORT_INTERVAL_MS);
+  await fake.reconciler.readers.pullRequests.settle();
+  expect(fake.forge.writes).toEqual([]);
+  renewLease(fake.reconciler);
+  await fake.clock.advance(REPORT_INTERVAL_MS);
+  await fake.reconciler.readers.pullRequests.settle();
+  expect(fake.forge.pulls).toMatchObject([{ state: "open" }]);
 });

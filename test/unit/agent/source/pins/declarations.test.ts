@@ -5,7 +5,6 @@ import { chooseRollback } from "../../../../../src/core/plan/inventory/rollback-
 import { parseRollouts } from "../../../../../src/core/plan/inventory/rollout-history.ts";
 import { child, PARENT } from "../../../../support/agent/child-removal.ts";
 import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";
-import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { dataObject } from "../../../../support/agent/flux-inputs.ts";
 import { liveValue, stateText } from "../../../../support/agent/pins.ts";
@@ -235,23 +234,4 @@ test("a parent whose pinned commit is lost removes no child, and is not in sync"
     "1",
     false,
   ]);
-});
-
-test("a parent's leader records a rollout for the changed declaration of a child that another replica leads", async () => {
-  const prod = await runProd();
-  await prod.push(declareWeb("a"));
-  const otherReplica = runFakeManager(prod.world);
-  // The first replica keeps the parent's Lease, and gives up the children's to the other replica.
-  for (const name of prod.heldLeases) {
-    (name === "lockstep-prod" || name === "prod" ? otherReplica : prod).foreignLeases.add(name);
-  }
-  await otherReplica.install({ prod: prod.prod });
-  await prod.clock.advance(20_000);
-  const leaders = [prod.stackOf("prod"), otherReplica.stackOf("web"), prod.stackOf("web")];
-  expect(leaders.map((each) => each?.elector.isLeader)).toEqual([true, true, false]);
-  const commit = await prod.push(declareWeb("b"));
-  await prod.clock.advance(20_000);
-  expect(prod.records()[0]).toMatchObject({ number: 3, commit, outcome: "succeeded" });
-  await prod.rollBack();
-  expect(prod.value()).toBe("one a");
 });

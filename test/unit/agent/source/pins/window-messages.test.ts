@@ -5,7 +5,7 @@ import { describeCommitStatuses } from "../../../../../src/core/report/history/c
 import { listIncidentNotes, noteText } from "../../../../../src/core/report/messages/incidents.ts";
 import { describeState } from "../../../../../src/core/report/messages/stack-state.ts";
 import { stackDocument } from "../../../../support/agent/child-stacks.ts";
-import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";
 import { liveValue, requestRollback, setStateText } from "../../../../support/agent/pins.ts";
 import { runReportingParent } from "../../../../support/agent/reporting-parent.ts";
 
@@ -139,9 +139,11 @@ test("a new leader is not in sync in a closed window until it has fetched", asyn
   );
   await prod.advanceToFreeze();
   await prod.push({ "clusters/prod/a.yaml": configMapText("a", "2") });
-  prod.repository("prod").findTip = async () => new Promise(() => undefined);
-  prod.stack().source.reset();
-  expect((await prod.stack().pass()).status).toMatchObject({ tip: "", inSync: false });
+  const { config, stacks } = prod.stack().setup;
+  await prod.stop();
+  const managed = { config, stacks, sourceOf: () => prod.repository("prod") };
+  const { reconciler } = openFakeStack({ reuseFrom: prod.world.ports, managed });
+  expect((await reconciler.pass()).status).toMatchObject({ tip: "", inSync: false });
 });
 
 // Columns: the stack that the trailer names, the window's `allowOverride`, and the reason given.

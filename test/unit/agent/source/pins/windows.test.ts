@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { suspendStack } from "../../../../../src/agent/operations/controls.ts";
 import { syncStack } from "../../../../../src/agent/operations/sync.ts";
 import { type WaitProgress, waitForCommit } from "../../../../../src/agent/operations/wait.ts";
+import type { Term } from "../../../../../src/agent/state/term.ts";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import { parseRollouts } from "../../../../../src/core/plan/inventory/rollout-history.ts";
 import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";
@@ -152,14 +153,11 @@ describe("during a deny window", () => {
       const shop = await runWithHeldCommit();
       const { clock, signal } = shop;
       if (!hasAgent) await shop.stop();
-      const { reconciler } = openFakeStack({
-        reuseFrom: shop.world.ports,
-        managed: {
-          config: shop.stack.setup.config,
-          stacks: shop.stack.setup.stacks,
-          sourceOf: () => shop.repository("shop"),
-        },
-      });
+      const { config, stacks } = shop.stack.setup;
+      const managed = { config, stacks, sourceOf: () => shop.repository("shop") };
+      function open(term?: Term) {
+        return openFakeStack({ reuseFrom: shop.world.ports, managed, term }).reconciler;
+      }
       const lease = hasAgent
         ? {
             ...shop.lease,
@@ -174,8 +172,9 @@ describe("during a deny window", () => {
         timeoutMs: 20_000,
         hasConfirmedPrune: false,
       };
-      const sync = syncStack(reconciler, {
+      const sync = syncStack(open(), {
         ...options,
+        lead: async (term) => open(term),
         schedule: { repeat: () => () => undefined },
         onStatus: () => undefined,
       });

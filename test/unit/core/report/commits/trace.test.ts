@@ -36,8 +36,9 @@ async function start(settings = {}) {
 
 async function startStandby({ prod, world }) {
   const standby = runFakeManager(world);
-  standby.lease.hold = async () => ({ kind: "not-held", holder: "other", expiresAtMs: Infinity });
   await standby.install({ prod });
+  // The page of a commit does this first.
+  await Promise.all(standby.manager.view.read().stacks.map(async ({ load }) => load("commits")));
   return standby;
 }
 
