@@ -39,7 +39,7 @@ export class AgentProcess {
 
   constructor(options: AgentOptions) {
     this.#options = options;
-    const log = openSync(join(options.folder, "agent.log"), "w");
+    const log = openSync(join(options.folder, "agent.log"), "a");
     const probe = `${pathToFileURL(join(import.meta.dirname, "probe.js")).href}${options.profilePrefix ? "?profile" : ""}`;
     this.#child = spawn(process.execPath, ["--import", probe, options.main, "run"], {
       cwd: options.folder,
@@ -100,6 +100,15 @@ export class AgentProcess {
     );
   }
 
+  /** Waits until a standby shows that all stacks are in sync. */
+  async untilShownInSync(stackCount: number): Promise<void> {
+    const inSync = /^lockstep_stack_in_sync.* 1$/gm;
+    await this.until(
+      async () => (await this.#readMetrics()).match(inSync)?.length === stackCount,
+      1_000,
+    );
+  }
+
   /** The passes of all stacks since the process started. */
   async countPasses(): Promise<number> {
     const counters = (await this.#readMetrics()).matchAll(/^lockstep_passes_total.* (\d+)$/gm);
@@ -116,9 +125,9 @@ export class AgentProcess {
     }
   }
 
-  async stop(): Promise<void> {
+  async stop(signal: "SIGTERM" | "SIGKILL" = "SIGTERM"): Promise<void> {
     this.memory.stop();
-    this.#child.kill("SIGTERM");
+    this.#child.kill(signal);
     const timer = setTimeout(() => this.#child.kill("SIGKILL"), 30_000);
     await this.#exit;
     clearTimeout(timer);

@@ -56,7 +56,7 @@ export async function timeSpacedReverts(run: ActiveRun): Promise<readonly number
   });
 }
 
-function editOf({ admin }: BenchCluster, namespace: string, name: string): Change {
+export function editOf({ admin }: BenchCluster, namespace: string, name: string): Change {
   const target = { apiVersion: "v1", kind: "ConfigMap", namespace, name };
   const patch = { merge: { data: { mode: "edited" } } };
   return {
@@ -178,7 +178,7 @@ async function timeChange(run: ActiveRun, events: EventEmitter, change: Change):
 }
 
 /** Runs `work` with an emitter of the time of each change to a ConfigMap. See `Change.awaitedEvent`. */
-async function withEvents<Result>(
+export async function withEvents<Result>(
   cluster: BenchCluster,
   work: (events: EventEmitter) => Promise<Result>,
 ): Promise<Result> {

@@ -20,6 +20,7 @@ import {
 } from "./latencies.ts";
 import { median } from "./median.ts";
 import { type ActiveRun, type Figure, type Row, type Run, seconds } from "./rows.ts";
+import { measureTakeovers, TAKEOVER_ROWS } from "./takeovers.ts";
 import { watchObjects } from "./watch-objects.ts";
 import { countObjects, countStacks, fileOf, namespaceOf, range } from "./workload.ts";
 
@@ -69,7 +70,10 @@ export async function measureScenario(run: Run): Promise<void> {
       await measureIdle(activeRun, await readRequests());
     }
     await measureChanges(activeRun);
-    await agent.stop();
+    const leader = TAKEOVER_ROWS.some((row) => rows.has(row))
+      ? await measureTakeovers(activeRun)
+      : agent;
+    await leader.stop();
     if (rows.has("restart")) report("restart", await measureRestart(run, cluster));
     if (rows.has("restart-revert")) {
       report("restart-revert", await measureRestartRevert(run, cluster));

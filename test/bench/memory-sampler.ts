@@ -15,6 +15,10 @@ export class MemorySampler {
     }, INTERVAL_MS).unref();
   }
 
+  get currentMiB(): number {
+    return readTreeKiB(this.#pid) / 1024;
+  }
+
   get hasChildren(): boolean {
     const children = readChildPids(this.#pid);
     // The reader of packs waits for further requests.

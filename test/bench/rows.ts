@@ -25,6 +25,9 @@ export const ROWS = {
   "count-rest": "Work at rest, after that commit",
   restart: "Requests after a restart",
   "restart-revert": "Restart to an edit reverted",
+  "standby-memory": "Anonymous memory of a standby, relative",
+  "stop-revert": "Leader's shutdown to an edit reverted",
+  "kill-revert": "Leader's kill to an edit reverted",
 };
 
 export type Row = keyof typeof ROWS;

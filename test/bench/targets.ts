@@ -1,4 +1,5 @@
 import { type Figure, ROWS, type Row } from "./rows.ts";
+import { TAKEOVER_ROWS } from "./takeovers.ts";
 import type { Size } from "./workload.ts";
 
 /** The figures of one size, by row. */
@@ -30,6 +31,9 @@ const CHILDREN_TARGETS: readonly PerformanceTarget[] = [
   { row: "idle-requests", max: 90, appliesToLargerSizes: true },
   { row: "restart", max: 300 },
   { row: "revert-checked", max: 2 },
+  { row: "standby-memory", max: 0.6 },
+  { row: "stop-revert", max: 10_000 },
+  { row: "kill-revert", max: 25_000 },
 ];
 
 /** The limit for what a commit of one file stores. */
@@ -68,7 +72,10 @@ export function compareWithTargets(columns: readonly Column[]): readonly (readon
 function compareWithBaseline(column: Column): readonly string[][] {
   const reference = { name: "baseline", figures: column.baseline };
   return [...column.figures.keys()]
-    .filter((row) => !["raw", "revert-busy", "revert-checked", "count-rest"].includes(row))
+    .filter(
+      (row) =>
+        !["raw", "revert-busy", "revert-checked", "count-rest", ...TAKEOVER_ROWS].includes(row),
+    )
     .flatMap((row) => {
       const max = BASELINE_RATIOS_MAX.get(column.size.label)?.[row] ?? BASELINE_RATIO_MAX;
       return lineOf(column, row, max, reference);

@@ -2,6 +2,7 @@ import { mkdtemp } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeAll, test } from "vitest";
 import { type JsonObject, listAt, textAt } from "../../src/core/model/object/json.ts";
+import { stackDocument } from "../support/agent/child-stacks.ts";
 import {
   EARLIER_RELEASE,
   earlierAgentImage,
@@ -9,18 +10,50 @@ import {
   IMAGES,
 } from "./images/built-images.ts";
 import { BUILD_TIMEOUT_MS } from "./images/engine.ts";
+import { shopImage } from "./images/small-images.ts";
+import { isReady, until } from "./support/cluster.ts";
 import { openScenario } from "./support/scenario.ts";
-import { configMap, deployment, imageOf, settled, valueOf } from "./support/shop.ts";
+import { configMap, deployment, imageOf, valueOf } from "./support/shop.ts";
 
 let archive = "";
 beforeAll(async () => {
   archive = await earlierAgentImage();
 }, BUILD_TIMEOUT_MS);
 
-test(`an upgrade from the image and chart of ${EARLIER_RELEASE} restarts no workload's pod`, async (context) => {
+const BUSYBOX = "registry.example/busybox:1";
+
+/** Asks for the status five times a second, and keeps a page open. It stops by itself after ten minutes. */
+const VISITOR = `get() { wget -qO /dev/null -T 30 --header "Authorization: Bearer $(cat /run/secrets/kubernetes.io/serviceaccount/token)" "$0$1"; }
+  (for n in $(seq 600); do get '/events?page=/stacks/shop' 2>/dev/null; sleep 1; done) &
+  for n in $(seq 3000); do get /status.json 2>&1 && echo ok; sleep 0.2; done`;
+
+/** A release with a hook, which runs for this long. Only `db` changes. */
+function release(version: string, hookSeconds: number) {
+  const hook = {
+    apiVersion: "batch/v1",
+    kind: "Job",
+    metadata: { name: "migrate", annotations: { "helm.sh/hook": "pre-install,pre-upgrade" } },
+    spec: {
+      template: {
+        metadata: { labels: { app: "migrate" } },
+        spec: {
+          restartPolicy: "Never",
+          containers: [{ name: "migrate", image: BUSYBOX, args: ["sleep", String(hookSeconds)] }],
+        },
+      },
+    },
+  };
+  return {
+    "shop/migrate.json": JSON.stringify(hook),
+    "shop/db.yaml": deployment("db", { version }),
+    "shop/api.yaml": deployment("api", { version: "1.4.0", secret: "db" }),
+  };
+}
+
+test(`an upgrade from two replicas of ${EARLIER_RELEASE} in mid-hook reruns no hook, restarts no pod and fails no request`, async (context) => {
   const { expect } = context;
   const scenario = await openScenario("earlier", context);
-  const { cluster, namespace, repository, source } = scenario;
+  const { agentNamespace, cluster, namespace, repository, source } = scenario;
   await cluster.loadImage(archive);
   const folder = await mkdtemp(join(cluster.access.folder, "release-"));
   await extractEarlierRelease(folder, "charts");
@@ -30,26 +63,75 @@ test(`an upgrade from the image and chart of ${EARLIER_RELEASE} restarts no work
     metadata: { namespace, name: "db", labels: { "lockstep.dev/watched-by": "lockstep" } },
     stringData: { PASSWORD: "first" },
   });
-  const annotations = { "lockstep.dev/after": "Deployment.apps/db@lockstep" };
   const first = await repository.commit({
-    "db.yaml": deployment("db", { version: "1.4.0", secret: "db" }),
-    "api.yaml": deployment("api", { version: "1.4.0", annotations }),
-    "map.yaml": configMap("app", "first"),
+    "root/shop.yaml": stackDocument("shop", { source: { path: "shop" } }),
+    "shop/map.yaml": configMap("app", "first"),
+    ...release("1.4.0", 0),
   });
-  const stacks = [{ name: "shop", source }];
+  const stacks = [
+    { name: "platform", source: { ...source, path: "root" }, children: { from: ["lockstep"] } },
+  ];
+  const installation = { stacks, agent: { auth: {} }, set: ["replicas=2"] };
+  async function untilAgentsRun(image: string): Promise<void> {
+    await until(`two agents run ${image}`, async () => {
+      const pods = await cluster.pods(agentNamespace);
+      return pods.length === 2 && pods.every((pod) => isReady(pod) && imageOf(pod) === image);
+    });
+  }
   const chart = join(folder, "charts/lockstep");
-  await scenario.install({ stacks, image: IMAGES.earlierAgent, chart });
-  await scenario.inSync("shop", first);
-  const earlier = await scenario.agentPod();
-  expect(imageOf(earlier)).toBe(IMAGES.earlierAgent);
-  const before = await settled(cluster, namespace, 2, "1.4.0");
+  await scenario.install({ ...installation, image: IMAGES.earlierAgent, chart });
+  await scenario.inSync("platform", first);
+  await untilAgentsRun(IMAGES.earlierAgent);
+  const [api] = await cluster.pods(namespace, "app=api");
 
-  await scenario.install({ stacks });
-  expect(imageOf(await scenario.agentPod(earlier))).toBe(IMAGES.agent);
-  // Only the new agent can apply this commit, and it then releases whatever the upgrade has held.
-  await scenario.inSync("shop", await repository.commit({ "map.yaml": configMap("app", "next") }));
+  const binding = `create rolebinding visitor --clusterrole=lockstep-viewer --serviceaccount=${namespace}:default`;
+  await cluster.kubectl(["-n", namespace, ...binding.split(" ")]);
+  const service = {
+    apiVersion: "v1",
+    kind: "Service",
+    namespace: agentNamespace,
+    name: "lockstep",
+  };
+  const url = `http://${textAt(await cluster.api.get(service), "spec", "clusterIP")}:8080`;
+  const visitor = { image: BUSYBOX, args: ["sh", "-c", VISITOR, url] };
+  await cluster.startPod({ namespace, name: "visitor" }, visitor);
+
+  /** The images of all pods that have run the hook or the database, by uid. */
+  const seen = new Map();
+  async function recordPods(): Promise<number> {
+    for (const pod of await cluster.pods(namespace, "app in (db, migrate)")) {
+      seen.set(pod.metadata.uid, imageOf(pod));
+    }
+    return seen.size;
+  }
+  await recordPods();
+  const second = await repository.commit(release("1.5.0", 90));
+  await until("the hook runs", async () => (await recordPods()) === 3);
+  await scenario.install(installation);
+  await untilAgentsRun(IMAGES.agent);
+  await until("the rollout ends", async () => {
+    await recordPods();
+    const status = await scenario.status("platform");
+    return status?.inSync === true && status.revision === second;
+  });
+  const images = [...seen.values()].toSorted((a, b) => a.localeCompare(b));
+  expect(images).toEqual([BUSYBOX, BUSYBOX, shopImage("1.4.0"), shopImage("1.5.0")]);
+  const events = await cluster.api.list({ apiVersion: "v1", kind: "Event", namespace });
+  const hookRuns = events.filter(
+    ({ involvedObject, reason }) => involvedObject.kind === "Job" && reason === "SuccessfulCreate",
+  );
+  expect(hookRuns).toHaveLength(2);
+
+  // This releases whatever the upgrade has held.
+  const third = await repository.commit({
+    "shop/map.yaml": configMap("app", "next"),
+    "shop/migrate.json": release("1.5.0", 0)["shop/migrate.json"],
+  });
+  await scenario.inSync("platform", third);
   expect(await valueOf(cluster, namespace, "app")).toBe("next");
-  expect((await cluster.pods(namespace)).map(containerOf)).toEqual(before.map(containerOf));
+  expect((await cluster.pods(namespace, "app=api")).map(containerOf)).toEqual([containerOf(api)]);
+  const answers = await cluster.kubectl(["-n", namespace, "logs", "visitor"]);
+  expect([...new Set(answers.trim().split("\n"))]).toEqual(["ok"]);
 });
 
 function containerOf(pod: JsonObject): string | undefined {

@@ -254,13 +254,13 @@ export class ChildStacks {
 
   /** Connects a stack's source to its parent's, and to those of its children. */
   createSourceLink(
-    { agentNamespace, config, ports }: Pick<StackSetup, "agentNamespace" | "config" | "ports">,
+    { agentNamespace, config, ports, term }: StackSetup,
     stack: RunningStack,
   ): SourceLink {
     const { lineage = [] } = config.parent ?? {};
     const declaredConfig = this.#tree.byName.get(config.name);
     const isBeingReplaced = (): boolean =>
-      config.parent !== undefined && this.#lookup.running(config.name) !== stack;
+      (term && config.parent) !== undefined && this.#lookup.running(config.name) !== stack;
     return {
       // An instance that is being replaced still has its old declaration, so it must not follow the
       // parent's new pin.

@@ -28,7 +28,8 @@ function anonymous(
   may: (right: Right) => boolean,
 ): Visitor {
   return {
-    ...view,
+    read: () => view.read(),
+    watch: (onChange) => view.watch(onChange),
     user: undefined,
     key: "",
     conceal: (text) => text,

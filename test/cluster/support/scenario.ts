@@ -20,6 +20,8 @@ declare module "vitest" {
 interface Installation {
   /** Each stack gets the scenario's namespace and a short schedule. */
   readonly stacks: readonly JsonObject[];
+  /** More keys of the configuration's `agent` section. */
+  readonly agent?: JsonObject;
   /** The workstation's files and variables, besides the Git server's files and `GIT_TOKEN`. */
   readonly files?: Files;
   readonly env?: Readonly<Record<string, string>>;
@@ -89,7 +91,7 @@ export async function openScenario(name: string, context: TestContext) {
       const defaults = { namespace, schedule: "*/5 * * * * *" };
       const config = stringify({
         cluster: { name: "test", connect: "kubeconfig" },
-        agent: { namespace: agentNamespace },
+        agent: { namespace: agentNamespace, ...installation.agent },
         stacks: installation.stacks.map((stack) => ({ ...defaults, ...stack })),
       });
       installCount += 1;

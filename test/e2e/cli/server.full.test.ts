@@ -59,7 +59,7 @@ describeReal("commands with --server, under the generated roles", () => {
     expect
       .soft({ commandLine, ...comparable(other) })
       .toEqual({ commandLine, ...comparable({ ...local, stdout }) });
-    expect.soft({ commandLine, code: other.code }).toEqual({ commandLine, code });
+    expect.soft(other.code, `${commandLine}: ${other.stderr}`).toBe(code);
   }
 
   async function run(commandLine: string): Promise<string> {

@@ -49,6 +49,14 @@ describe.each([
     forge = fixture.open(repository);
   });
 
+  test("only reads once the term has ended", async () => {
+    const former = fixture.open(repository, { connection: { mayWrite: () => false } });
+    await expect(former.createPullRequest(REQUEST)).rejects.toThrow(
+      "does not hold the stack's Lease",
+    );
+    expect(await former.findPullRequest(REQUEST)).toBeUndefined();
+  });
+
   test.each<[string, string, (request: IncomingMessage, response: ServerResponse) => void]>([
     ["a dropped connection", "unreachable", (request) => request.socket.destroy()],
     [

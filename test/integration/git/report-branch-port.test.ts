@@ -28,6 +28,20 @@ describe.each([
     await fixture.close();
   });
 
+  test("gets no commit if the term ends while that is being made", async () => {
+    const { folder, url } = await fixture.makeRepository();
+    let isValid = true;
+    const reportBranch = fixture.openReportBranch(url, {
+      clock: instantClock,
+      mayWrite: () => isValid,
+    });
+    await reportBranch.commit(reportChange("1"));
+    const late = reportBranch.commit(reportChange("2"));
+    isValid = false;
+    await expect(late).rejects.toThrow("does not hold the stack's Lease");
+    expect(await filesOnBranch(folder)).toEqual([`${REPORT_PATH}: 1`]);
+  });
+
   test("creates an orphan branch, and reads back what it wrote", async () => {
     const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { files: { "web.yaml": "1" } });

@@ -25,6 +25,7 @@ import { type GitServer, startGitServer } from "./git-server.ts";
 interface OpenOptions {
   readonly config?: Partial<SourceConfig>;
   readonly pool?: SourcePool;
+  readonly mayWrite?: () => boolean;
   /** With `pool`: opens the source as for a child stack that Git no longer declares. */
   readonly isRemoved?: boolean;
   /** With `pool`: the working tree that replaces the tip, as for `plan --path`. */
@@ -113,6 +114,7 @@ export function makeFixture(hosting: {
     return {
       workDir,
       clones: options.clones,
+      mayWrite: options.mayWrite,
       cloneFolder: options.cloneFolder,
       configFolder: root,
       token: options.token,

@@ -1,4 +1,5 @@
 import { groupBy } from "../../model/base/group-by.ts";
+import { compareText } from "../../model/base/text.ts";
 import { parseJson, textAt } from "../../model/object/json.ts";
 import type { RecordedChild } from "../../plan/inventory/child-record.ts";
 import type { StackConfig } from "../agent-config.ts";
@@ -26,7 +27,9 @@ export function findChildrenFromState(
   const children: ChildConfig[] = [];
   // The loop appends to `stacks`, so it also visits the children that it finds.
   for (const parent of stacks) {
-    for (const state of byParent.get(parent.name) ?? []) {
+    for (const state of byParent
+      .get(parent.name)
+      ?.toSorted((a, b) => compareText(a.name, b.name)) ?? []) {
       const child = configure(state, parent, agentNamespace);
       stacks.push(child);
       children.push(child);

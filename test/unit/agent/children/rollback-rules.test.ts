@@ -1,4 +1,5 @@
 import { assert, expect, test } from "vitest";
+import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
 import { textAt } from "../../../../src/core/model/object/json.ts";
 import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
 import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
@@ -12,6 +13,7 @@ import {
 } from "../../../support/agent/child-removal.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { requestRollback } from "../../../support/agent/pins.ts";
 
 // `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
 // Stack document there and for each folder in `apps`.
@@ -85,6 +87,31 @@ test("a child is rolled back before the children that it depends on", async () =
     (line) => /^apply ConfigMap\/shop\/(\w+)/.exec(line)?.[1] ?? [],
   );
   expect(applied).toEqual(["web", "api", "db"]);
+});
+
+test("a parent that is rolled back while it renders a commit does not pass that on", async () => {
+  const agent = await runParent({
+    ...child("db"),
+    "clusters/prod/own.yaml": configMapText("own", "1"),
+  });
+  await agent.push({ "db/a.yaml": configMapText("db", "2") });
+  const render = new Trigger();
+  agent.repository("prod").onRequest = async (line) =>
+    line === "blob" ? render.wait() : undefined;
+  agent.commit({
+    "db/a.yaml": configMapText("db", "3"),
+    "clusters/prod/own.yaml": configMapText("own", "3"),
+  });
+  await agent.clock.advance(1_000);
+  requestRollback(agent.cluster, "prod", agent.clock.now());
+  await agent.clock.advance(500);
+  agent.repository("prod").onRequest = () => undefined;
+  const tips = new Set();
+  agent.cluster.onRequest = () => void tips.add(agent.stackOf("db").source.tip);
+  render.fire();
+  await agent.clock.advance(30_000);
+  expect(tips).not.toContain(agent.repository("prod").tip);
+  expect(valueOfDb(agent)).toBe("1");
 });
 
 const RENAME = { "clusters/prod/db.yaml": stackDocument("pg", { source: { path: "db" } }) };
