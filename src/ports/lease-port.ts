@@ -28,9 +28,7 @@ export interface LeaseSignals {
   readonly takeover?: string | undefined;
 }
 
-export type LeaseState = LeaseHolder & { readonly signals?: LeaseSignals };
-
-type LeaseHolder =
+export type LeaseState = { readonly signals?: LeaseSignals } & (
   | {
       readonly kind: "held";
       /**
@@ -41,4 +39,5 @@ type LeaseHolder =
       /** Whether the Lease was acquired, or set back by a restore. Others may have written the stack before. */
       readonly isAcquired?: boolean;
     }
-  | { readonly kind: "not-held"; readonly holder: string; readonly expiresAtMs: number };
+  | { readonly kind: "not-held"; readonly holder: string; readonly expiresAtMs: number }
+);

@@ -13,7 +13,7 @@ const HEAD_START_MS = 5_000;
 const COMPARE_MS = 30_000;
 
 /** What the election needs from the replica. */
-export interface Candidate {
+export interface ElectionCandidate {
   isReady(): boolean;
   /** How many top-level stacks have failed to start, or to fetch. It sends no request. */
   countFailing(): number;
@@ -33,7 +33,7 @@ export class Election {
   readonly #polled = new Trigger();
   readonly firstResult = this.#polled.wait();
   readonly #deps: LeaseDeps & { readonly digest: Digest };
-  readonly #candidate: Candidate;
+  readonly #candidate: ElectionCandidate;
   #lease: Lease | undefined;
   #wanted = { name: "", sinceMs: 0 };
   #otherSeenAtMs = -Infinity;
@@ -43,7 +43,7 @@ export class Election {
   /** The number of requests in a row from a standby that can read more sources. */
   #justifiedRequests = 0;
 
-  constructor(deps: LeaseDeps & { readonly digest: Digest }, candidate: Candidate) {
+  constructor(deps: LeaseDeps & { readonly digest: Digest }, candidate: ElectionCandidate) {
     this.#deps = deps;
     this.#candidate = candidate;
   }

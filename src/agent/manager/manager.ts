@@ -39,12 +39,8 @@ interface ManagerOptions
   readonly view?: Pick<LiveViewStore, "setStacks" | "showStartError" | "update">;
 }
 
-/** For an agent, whose successor waits for the Leases. */
-interface Handover {
-  /** How long the publishers may keep the Leases after the last pass. */
-  readonly publishMs: number;
-  readonly onReleased: () => Promise<void>;
-}
+/** How long an agent that stops waits for its reports to be pushed. Its successor finds the rest in the state. */
+const PUBLISH_MS = 3_000;
 
 interface StackChanges {
   readonly added: readonly StackConfig[];
@@ -66,14 +62,8 @@ export class StackManager {
   readonly #internalError = new AbortController();
   readonly #signal: AbortSignal;
   #selectedStacks: readonly StackConfig[] = [];
-  /** The arguments of the last `setStacks`. */
-  #configuration: {
-    readonly configs: readonly StackConfig[];
-    readonly selected: ReadonlySet<string>;
-  } = {
-    configs: [],
-    selected: new Set(),
-  };
+  #configs: readonly StackConfig[] = [];
+  #selectedNames: ReadonlySet<string> = new Set();
 
   constructor(options: ManagerOptions) {
     this.#options = options;
@@ -143,7 +133,8 @@ export class StackManager {
    * still count for dependencies and prunes.
    */
   setStacks(configs: readonly StackConfig[], selected = configs): void {
-    this.#configuration = { configs, selected: new Set(selected.map(({ name }) => name)) };
+    this.#configs = configs;
+    this.#selectedNames = new Set(selected.map(({ name }) => name));
     this.#update();
   }
 
@@ -152,19 +143,18 @@ export class StackManager {
     const { registry } = this.#options;
     if (registry.isConfigRejected === isRejected) return;
     registry.isConfigRejected = isRejected;
-    for (const name of this.#configuration.selected) registry.get(name)?.queue.requestPass();
+    for (const name of this.#selectedNames) registry.get(name)?.queue.requestPass();
   }
 
   /** Starts and stops stacks to match the selected ones and their current descendants. */
   #update(): void {
     const { agentNamespace, onChanges, registry } = this.#options;
-    const { configs, selected } = this.#configuration;
     const previous = this.#allStacks.current;
-    this.#allStacks.replace(registry.children.expand(configs, agentNamespace));
+    this.#allStacks.replace(registry.children.expand(this.#configs, agentNamespace));
     const { current } = this.#allStacks;
     if (this.#signal.aborted) return;
     const stacksToRun = current.all.filter(({ name, parent }) =>
-      [name, ...(parent?.lineage ?? [])].some((each) => selected.has(each)),
+      [name, ...(parent?.lineage ?? [])].some((each) => this.#selectedNames.has(each)),
     );
     const changes = this.#compareWithRunning(stacksToRun);
     onChanges?.(changes);
@@ -195,8 +185,9 @@ export class StackManager {
   /**
    * Renews the Leases until the signal aborts or one is lost, and then stops all stacks. An internal error stops
    * them too, and is thrown.
+   * @param handOver For an agent. It is called once the Leases are released.
    */
-  async run(handover?: Handover): Promise<void> {
+  async run(handOver?: () => Promise<void>): Promise<void> {
     const { clock, leases, registry } = this.#options;
     const stopRenewing = new AbortController();
     const renewals = leases
@@ -209,12 +200,12 @@ export class StackManager {
     }
     const closed = Promise.all([...this.#runs.values(), ...this.#writesEndedByName.values()]);
     await Promise.all([...this.#runs.keys()].map(async (each) => each.waitForLastPass()));
-    const limit = handover && { timeoutMs: handover.publishMs, signal: leases.lost };
-    await (limit ? withDeadline(clock, limit, async () => closed) : closed);
+    const limit = { timeoutMs: PUBLISH_MS, signal: leases.lost };
+    await (handOver ? withDeadline(clock, limit, async () => closed) : closed);
     stopRenewing.abort();
     await renewals;
     await leases.release();
-    await handover?.onReleased();
+    await handOver?.();
     await closed;
     for (const name of this.#stacks.keys()) registry.setInTransition(name, false);
     registry.children.close();

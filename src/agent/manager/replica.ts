@@ -10,11 +10,8 @@ import { StackLeases } from "../state/stack-leases.ts";
 import { Election } from "./election.ts";
 import { LiveViewStore } from "./live-view.ts";
 import { type ManagerCallbacks, type ManagerPorts, StackManager } from "./manager.ts";
-import { hasReadSource, Standby } from "./standby/standby.ts";
+import { hasReadSource, Standby } from "./standby.ts";
 import { WebhookRouter } from "./webhooks.ts";
-
-/** How long a leader that stops waits for its reports to be pushed. The next one finds the rest in the state. */
-const PUBLISH_MS = 3_000;
 
 interface ReplicaOptions extends Omit<ManagerPorts, "registry">, ManagerCallbacks {
   readonly clusterName: string;
@@ -169,13 +166,10 @@ export class Replica {
     const election = this.#election
       .run(stop.signal)
       .catch((error: unknown) => this.#internalError.abort(error));
-    await manager.run({
-      publishMs: PUBLISH_MS,
-      onReleased: async () => {
-        stop.abort();
-        await election;
-        await this.#election.resign();
-      },
+    await manager.run(async () => {
+      stop.abort();
+      await election;
+      await this.#election.resign();
     });
   }
 

@@ -13,12 +13,12 @@ import { NO_CHECKOUT_REASONS, StackCheckout } from "../stacks/stack-checkout.ts"
 
 const CONCURRENT_RENDERS_MAX = 4;
 
-export type Family = Pick<TreeWalk, "states" | "liveArgoOf" | "declarationsOf"> & {
+export type DeclaredFamily = Pick<TreeWalk, "states" | "liveArgoOf" | "declarationsOf"> & {
   readonly previous: StackTree;
 };
 
 /** The family as the running parents declare it. */
-export function familyOf({ children }: StackRegistry): Family {
+export function familyOf({ children }: StackRegistry): DeclaredFamily {
   return {
     previous: children.tree,
     states: children.nameOwners,
@@ -33,7 +33,7 @@ export interface Move {
   /** A standby has none. */
   readonly running: Pick<StackRegistry, "get">;
   /** The present tree of stacks, and what it was built from. */
-  readonly family: Family;
+  readonly family: DeclaredFamily;
   /** Empty if the tip is wanted, and cannot be read. */
   readonly commit: string;
   readonly signal: AbortSignal;

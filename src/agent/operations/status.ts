@@ -9,18 +9,16 @@ import {
   activeSuspension,
   leaseRef,
   readStoredState,
-  type StoredState,
 } from "../../core/plan/inventory/state-config-map.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withParentStatus } from "../../core/report/status/children.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { inheritSuspension, withSuspension } from "../../core/report/status/suspension.ts";
-import { withVerdict } from "../../core/report/verdict/assessment.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { readOrUnreadable } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { readStoredStatus } from "../state/stored-status.ts";
+import { readStoredStatus, withBegunRollout } from "../state/stored-status.ts";
 
 /**
  * Reads the stored status, and adds `watch`: whether an agent is keeping the status current.
@@ -50,15 +48,6 @@ export async function readIsAgentExpected(setup: StackSetup): Promise<boolean> {
 
 async function readLease({ ports, stateId }: StackSetup, name: string): Promise<Observation> {
   return readOrUnreadable(ports.agentCluster, leaseRef({ ...stateId, name }));
-}
-
-/**
- * Marks an "in sync" status as reconciling if a newer rollout has begun. The new revision is stored
- * before the rollout's first write, but the status is updated only afterwards.
- */
-export function withBegunRollout(status: StackStatus, { revision }: StoredState): StackStatus {
-  const hasBegun = status.inSync && ![status.revision, ""].includes(revision);
-  return hasBegun ? withVerdict({ ...status, reconciling: true, tip: revision }, false) : status;
 }
 
 /** A child stack, and its state ConfigMap as a list request returned it. */

@@ -10,10 +10,10 @@ import type { SchedulePort } from "../../ports/schedule-port.ts";
 import { runStack } from "../manager/loop.ts";
 import type { PassOutcome } from "../reconcile/pass.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
+import type { Term } from "../runtime/term.ts";
 import { pause } from "../runtime/timers.ts";
 import { isStatusOfTip } from "../state/child-progress.ts";
 import { whileHolding } from "../state/stack-leases.ts";
-import type { Term } from "../state/term.ts";
 import { asksForConfirmation, ConfirmationWait } from "./confirmation-wait.ts";
 
 /** How often the status is read while another agent holds the Lease. */

@@ -58,7 +58,6 @@ export class RolloutReaders {
   promoter: Promoter | undefined;
   readonly #deps: Deps;
   readonly #driftReports: RolloutReader;
-  readonly #driftPullRequest: RolloutReader<AppliedPass | undefined>;
 
   constructor(deps: Deps) {
     const { proposals, receivers = [] } = deps.setup.ports;
@@ -71,12 +70,6 @@ export class RolloutReaders {
       restore: (_, { content }) => reports.restore(content.queue),
       settle: async () => reports.flush(),
       stop: () => reports.stop(),
-    };
-    this.#driftPullRequest = {
-      restore: (_, { content, live }) => pullRequests.restore(live && content.offers),
-      onPass: (pass) => pass && pullRequests.publish(pass),
-      settle: async () => pullRequests.settle(),
-      stop: () => pullRequests.stop(),
     };
     this.#addNeeded();
     this.commitStatuses = proposals && new CommitStatusPublisher(deps);
@@ -107,7 +100,8 @@ export class RolloutReaders {
    */
   async onJudged(pass: AppliedPass | undefined): Promise<void> {
     // The pull request comes first, so that a notification knows whether to wait for its link.
-    await show(pass, [this.#driftPullRequest, this.notifier, this.commitStatuses]);
+    if (pass !== undefined) this.pullRequests.publish(pass);
+    await show(pass, [this.notifier, this.commitStatuses]);
   }
 
   /** Call it after the pass is stored. */
@@ -129,7 +123,7 @@ export class RolloutReaders {
       this.helmRecords,
       this.notifier,
       this.#driftReports,
-      this.#driftPullRequest,
+      this.pullRequests,
       this.commitStatuses,
       this.failures,
       this.promoter,

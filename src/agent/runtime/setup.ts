@@ -41,11 +41,11 @@ import type { Renderer } from "../../ports/renderer.ts";
 import type { ReportBranchPort } from "../../ports/report-branch-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StatusReaderPort } from "../../ports/status-reader-port.ts";
-import { fenceCluster, type Term } from "../state/term.ts";
 import { ScopedCluster } from "./access/scoped-cluster.ts";
 import { ConfiguredStacks } from "./configured-stacks.ts";
 import { LazyHealthRules } from "./health-rules.ts";
 import { stackPath } from "./page-paths.ts";
+import { fenceCluster, type Term } from "./term.ts";
 import { compileToolRules, installerAllowRules } from "./tool-rules.ts";
 
 export interface StackPorts {

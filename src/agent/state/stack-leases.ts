@@ -2,11 +2,11 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import { groupLeaseNamesOf, leaseNameOf } from "../../core/config/children/lease-name.ts";
 import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
+import { NO_LEASE, type Term } from "../runtime/term.ts";
 import { Timer, untilAborted } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
 import { Watchdog } from "../runtime/watchdog.ts";
 import { Lease, type LeaseDeps, RENEW_MS } from "./lease.ts";
-import { NO_LEASE, type Term } from "./term.ts";
 
 interface Options extends LeaseDeps {
   /** A command has no election, and no successor. */
@@ -64,13 +64,10 @@ export class StackLeases implements Term {
   }
 
   async confirm(): Promise<void> {
-    if (this.isValid) return;
     await this.waitUntil(() => this.isValid || this.#renewalError !== undefined);
-    if (this.#hasEnded || !this.isValid) {
-      throw (
-        (this.#hasEnded ? undefined : this.#renewalError) ?? new ClusterError("no-lease", NO_LEASE)
-      );
-    }
+    if (this.isValid) return;
+    const error = this.#hasEnded ? undefined : this.#renewalError;
+    throw error ?? new ClusterError("no-lease", NO_LEASE);
   }
 
   holds(name: string): boolean {
@@ -107,10 +104,8 @@ export class StackLeases implements Term {
   /** Resolves once a round of requests has made the condition true, the term has ended, or the signal aborts. */
   async waitUntil(isMet: () => boolean, signal = this.lost): Promise<void> {
     while (!isMet() && !this.#hasEnded && !signal.aborted) {
-      await untilAborted(
-        new Promise<void>((resolve) => void this.#roundWaiters.push(resolve)),
-        signal,
-      );
+      const round = new Promise<void>((resolve) => void this.#roundWaiters.push(resolve));
+      await untilAborted(round, signal);
     }
   }
 

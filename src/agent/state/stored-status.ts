@@ -7,6 +7,7 @@ import {
   activeSuspension,
   leaseRef,
   readStoredState,
+  type StoredState,
   stateConfigMapId,
 } from "../../core/plan/inventory/state-config-map.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
@@ -59,4 +60,13 @@ export async function readStoredStatus(
     isInherited: isStatusInherited(livenessInputs),
     rollouts: storedState?.rollouts,
   };
+}
+
+/**
+ * Marks an "in sync" status as reconciling if a newer rollout has begun. The new revision is stored
+ * before the rollout's first write, but the status is updated only afterwards.
+ */
+export function withBegunRollout(status: StackStatus, { revision }: StoredState): StackStatus {
+  const hasBegun = status.inSync && ![status.revision, ""].includes(revision);
+  return hasBegun ? withVerdict({ ...status, reconciling: true, tip: revision }, false) : status;
 }

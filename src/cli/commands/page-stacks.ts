@@ -1,5 +1,5 @@
 import type { Replica } from "../../agent/manager/replica.ts";
-import { type Family, familyOf } from "../../agent/operations/reach.ts";
+import { type DeclaredFamily, familyOf } from "../../agent/operations/reach.ts";
 import { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import { ConfiguredStacks } from "../../agent/runtime/configured-stacks.ts";
 import type { StackSetup } from "../../agent/runtime/setup.ts";
@@ -17,7 +17,7 @@ const TIMEOUT_MS = 45_000;
 
 /** The stacks as an action on the page sees them. */
 export interface ActionStacks {
-  readonly family: Family;
+  readonly family: DeclaredFamily;
   /** Opens a stack as a command does, so that a running one sees only writes to its state. The caller closes it. */
   readonly open: (name: string) => Reconciler;
 }

@@ -1,5 +1,5 @@
 import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
-import { NO_LEASE, type Term } from "../../../src/agent/state/term.ts";
+import { NO_LEASE, type Term } from "../../../src/agent/runtime/term.ts";
 import { ClusterError, ForgeError, SourceError } from "../../../src/core/model/base/errors.ts";
 
 /** A term that lasts until the test changes it. */

@@ -7,6 +7,7 @@ import {
 import { parseProposals, serializeProposals } from "../../../core/drift/proposals/storage.ts";
 import { type DriftScan, updateProposals } from "../../../core/drift/proposals/tracking.ts";
 import { AgentError, SourceError } from "../../../core/model/base/errors.ts";
+import type { StateConfigMap } from "../../../core/plan/inventory/state-config-map.ts";
 import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
 import { Timer } from "../../runtime/timers.ts";
 import type { LocalStacks } from "../../stacks/tip-state.ts";
@@ -89,9 +90,9 @@ export class PullRequestPublisher {
   }
 
   /** Continues from the stored proposals, if there is a state ConfigMap. */
-  restore(text: string | undefined): void {
-    if (text === undefined) return;
-    const { proposals, notes } = parseProposals(text);
+  restore(_: unknown, { content, live }: StateConfigMap): void {
+    if (live === undefined) return;
+    const { proposals, notes } = parseProposals(content.offers);
     this.#pullRequestState.proposals = proposals;
     this.#pullRequestState.notes = notes;
     this.#mustWithholdRestoredValues = proposals.length > 0;

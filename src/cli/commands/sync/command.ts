@@ -16,7 +16,7 @@ import {
 } from "../../../agent/operations/sync.ts";
 import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
 import { readOrUnreadable } from "../../../agent/runtime/reads.ts";
-import type { Term } from "../../../agent/state/term.ts";
+import type { Term } from "../../../agent/runtime/term.ts";
 import { leaseNameOf } from "../../../core/config/children/lease-name.ts";
 import { declaresChildren } from "../../../core/config/children/tree.ts";
 import { ClusterError, tolerate } from "../../../core/model/base/errors.ts";

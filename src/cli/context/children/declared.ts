@@ -1,6 +1,6 @@
 import { listArgoNamespace } from "../../../agent/children/argo-watch.ts";
 import { resolveTree } from "../../../agent/children/tree-walk.ts";
-import type { Family } from "../../../agent/operations/reach.ts";
+import type { DeclaredFamily } from "../../../agent/operations/reach.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import type { Declarations } from "../../../core/config/children/declarations.ts";
 import type { ChildConfig } from "../../../core/config/children/inheritance.ts";
@@ -30,7 +30,7 @@ export interface DeclaredStacks {
   readonly failures: ReadonlyMap<string, SourceError | readonly Problem[]>;
   /** What each parent that rendered declares. */
   readonly declarations: readonly Declarations[];
-  readonly family: Family;
+  readonly family: DeclaredFamily;
   /** Closes the parents' clones. Until then, their children reuse them. */
   readonly close: () => Promise<void>;
 }
@@ -104,7 +104,7 @@ export async function findDeclaredStacks(
     liveArgo.set(namespace, isOffline === true ? { ...live, unreadable: {} } : live);
   }
   const agentNamespace = config.agent.namespace;
-  const inputs: Omit<Family, "previous"> = {
+  const inputs: Omit<DeclaredFamily, "previous"> = {
     states: ofOwnFamilies(states, config),
     liveArgoOf: (namespace) => liveArgo.get(namespace),
   };
@@ -139,7 +139,7 @@ export async function findDeclaredStacks(
     if (each.parent && !previews.has(each.name)) previews.set(each.name, initialPreviewOf(each));
   }
   const declarations = tree.stacks.flatMap(({ name }) => declared.get(name) ?? []);
-  const family: Family = {
+  const family: DeclaredFamily = {
     ...inputs,
     previous: tree,
     declarationsOf: ({ name }) => declared.get(name),

@@ -47,7 +47,13 @@ async function runShop(container: JsonObject = CRASHING) {
     async function may({ kind }: Right): Promise<boolean> {
       return kinds.includes(kind);
     }
-    const visitor = { ...manager.view, user: "dev", key: "dev", may };
+    const visitor = {
+      read: () => manager.view.read(),
+      watch: (onChange) => manager.view.watch(onChange),
+      user: "dev",
+      key: "dev",
+      may,
+    };
     const route = objectRoutes().find(({ path }) => path.endsWith(page));
     const query = new URLSearchParams(search);
     const reply = await route?.handle({ visitor, params: { stack: "shop" }, query, nowMs: 0 });

@@ -63,13 +63,16 @@ test("labels are not added again after the state is lost, because a user may hav
   const fake = await openProposalStack();
   await publishReverted(fake, "2");
   fake.forge.labels.splice(0);
-  fake.reconciler.readers.pullRequests.restore(
-    serializeProposals({
-      ...fake.reconciler.readers.pullRequests.pullRequestState,
-      // `notes` is the agent's stored record of its pull request.
-      notes: EMPTY_PULL_REQUEST_RECORD,
-    }),
-  );
+  fake.reconciler.readers.pullRequests.restore(undefined, {
+    live: {},
+    content: {
+      offers: serializeProposals({
+        ...fake.reconciler.readers.pullRequests.pullRequestState,
+        // `notes` is the agent's stored record of its pull request.
+        notes: EMPTY_PULL_REQUEST_RECORD,
+      }),
+    },
+  });
   await fake.clock.advance(2 * REPORT_INTERVAL_MS);
   await publishReverted(fake, "3");
   expect(fake.forge.writes.at(-1)).toMatch(/^update 1/);

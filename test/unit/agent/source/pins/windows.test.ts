@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { suspendStack } from "../../../../../src/agent/operations/controls.ts";
 import { syncStack } from "../../../../../src/agent/operations/sync.ts";
 import { type WaitProgress, waitForCommit } from "../../../../../src/agent/operations/wait.ts";
-import type { Term } from "../../../../../src/agent/state/term.ts";
+import type { Term } from "../../../../../src/agent/runtime/term.ts";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import { parseRollouts } from "../../../../../src/core/plan/inventory/rollout-history.ts";
 import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";

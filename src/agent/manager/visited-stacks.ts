@@ -1,10 +1,10 @@
 import pLimit from "p-limit";
-import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { AgentError, tolerate } from "../../../core/model/base/errors.ts";
-import type { StackDetail } from "../../../core/report/page-document.ts";
-import type { ClockPort } from "../../../ports/clock-port.ts";
-import type { Reconciler } from "../../reconcile/reconciler.ts";
-import { pause, Timer, untilAborted } from "../../runtime/timers.ts";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { AgentError, tolerate } from "../../core/model/base/errors.ts";
+import type { StackDetail } from "../../core/report/page-document.ts";
+import type { ClockPort } from "../../ports/clock-port.ts";
+import type { Reconciler } from "../reconcile/reconciler.ts";
+import { pause, Timer, untilAborted } from "../runtime/timers.ts";
 
 /** How long a stack stays open after the last request for it. An open page repeats its request more often. */
 const IDLE_MS = 60_000;

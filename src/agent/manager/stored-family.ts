@@ -1,17 +1,15 @@
-import type { StackConfig } from "../../../core/config/agent-config.ts";
-import {
-  configureFromState,
-  findChildrenFromState,
-} from "../../../core/config/children/recorded.ts";
-import { declaresChildren } from "../../../core/config/children/tree.ts";
-import { ClusterError } from "../../../core/model/base/errors.ts";
-import { haveSameItems, Memos } from "../../../core/model/base/memoize.ts";
-import type { JsonObject } from "../../../core/model/object/json.ts";
-import { objectKey } from "../../../core/model/object/object-id.ts";
-import type { ResourceWatch } from "../../../ports/cluster-port.ts";
-import { StateWatch } from "../../children/state-watch.ts";
-import { namedSelection } from "../../runtime/selections.ts";
-import type { StackSetup } from "../../runtime/setup.ts";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { configureFromState, findChildrenFromState } from "../../core/config/children/recorded.ts";
+import { declaresChildren } from "../../core/config/children/tree.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import { haveSameItems, Memos } from "../../core/model/base/memoize.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
+import { stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
+import type { ResourceWatch } from "../../ports/cluster-port.ts";
+import { StateWatch } from "../children/state-watch.ts";
+import { namedSelection } from "../runtime/selections.ts";
+import type { StackSetup } from "../runtime/setup.ts";
 
 /** A top-level stack and its descendants, as far as their state ConfigMaps tell. It watches nothing else. */
 export class StoredFamily {
@@ -48,8 +46,8 @@ export class StoredFamily {
   }
 
   stateOf(name: string): JsonObject | undefined {
-    if (this.#states !== undefined) return this.#states.stateConfigMapOf(name);
-    return this.#watch.state().objects.get(objectKey(this.#setup.stateId));
+    const id = stateConfigMapId(name, this.#setup.agentNamespace);
+    return this.#watch.state().objects.get(objectKey(id));
   }
 
   stop(): void {
