@@ -315,6 +315,7 @@ export class Reconciler {
   get #isRestoredStatusWrong(): boolean {
     const { loader, pins, tip } = this.source;
     if (this.#restoredInSyncAt === undefined) return false;
+    if (this.errors.has("source")) return true;
     // A child starts at its parent's tip, which need not change it.
     const mayHaveChanged = !this.followsParent || loader.hasRenderedTip;
     const hasNewCommit = mayHaveChanged && !["", this.#restoredInSyncAt].includes(tip);

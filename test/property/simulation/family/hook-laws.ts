@@ -58,11 +58,17 @@ export class HookLaws implements WorldObserver {
 
   /** Whether a restore has happened since then, or a rollback that changes `web` has begun or ended. */
   #isRolloutDueSince(thenMs: number): boolean {
+    // `web` may have begun a commit that its parent had not recorded when the rollback was ordered.
+    const begun = [...this.#ranAtMs].flatMap(([release, atMs]) => (atMs > thenMs ? release : []));
     return (
       this.#restoredAtMs >= thenMs ||
       this.#onCall
         .rollbacksOf("web", thenMs)
-        .filter(({ from, to }) => from.releases.web !== to.releases.web)
+        .filter(
+          ({ from, to }) =>
+            from.releases.web !== to.releases.web ||
+            begun.some((each) => each !== String(to.releases.web.number)),
+        )
         .some(({ sinceMs, endMs }) => sinceMs >= thenMs || endMs !== Infinity)
     );
   }
