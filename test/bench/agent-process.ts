@@ -12,8 +12,9 @@ const WAIT_MS_MAX = 20 * 60_000;
 export interface AgentOptions {
   /** The path of the CLI's entry script. */
   readonly main: string;
-  /** The folder that holds agent.config.yaml. */
   readonly folder: string;
+  /** The configuration file in that folder. The default is agent.config.yaml. */
+  readonly config?: string;
   readonly probesPort: number;
   /** The path prefix of CPU profile files. Without it, nothing is profiled. */
   readonly profilePrefix: string | undefined;
@@ -39,14 +40,19 @@ export class AgentProcess {
 
   constructor(options: AgentOptions) {
     this.#options = options;
+    const { config = "agent.config.yaml" } = options;
     const log = openSync(join(options.folder, "agent.log"), "a");
     const probe = `${pathToFileURL(join(import.meta.dirname, "probe.js")).href}${options.profilePrefix ? "?profile" : ""}`;
-    this.#child = spawn(process.execPath, ["--import", probe, options.main, "run"], {
-      cwd: options.folder,
-      // oxlint-disable-next-line node/no-process-env -- a user may tune Node through the environment
-      env: { ...process.env, PATH: pathWith("helm") },
-      stdio: ["ignore", log, log, "ipc"],
-    });
+    this.#child = spawn(
+      process.execPath,
+      ["--import", probe, options.main, "run", "--config", config],
+      {
+        cwd: options.folder,
+        // oxlint-disable-next-line node/no-process-env -- a user may tune Node through the environment
+        env: { ...process.env, PATH: pathWith("helm") },
+        stdio: ["ignore", log, log, "ipc"],
+      },
+    );
     closeSync(log);
     this.memory = new MemorySampler(this.#child.pid ?? 0);
     this.#exit = once(this.#child, "exit");

@@ -166,8 +166,10 @@ export class BenchCluster {
       },
       stacks,
     };
-    await writeFile(join(folder, "agent.config.yaml"), JSON.stringify(config));
-    const agent = new AgentProcess({ ...program, folder, probesPort });
+    // An agent that still runs would load a changed file.
+    const file = `agent-${this.#agents.length}.yaml`;
+    await writeFile(join(folder, file), JSON.stringify(config));
+    const agent = new AgentProcess({ ...program, folder, config: file, probesPort });
     this.#agents.push(agent);
     return agent;
   }
