@@ -23,9 +23,22 @@ beforeAll(async () => {
 const BUSYBOX = "registry.example/busybox:1";
 
 /** Asks for the status five times a second, and keeps a page open. It stops by itself after ten minutes. */
-const VISITOR = `get() { wget -qO /dev/null -T 30 --header "Authorization: Bearer $(cat /run/secrets/kubernetes.io/serviceaccount/token)" "$0$1"; }
-  (for n in $(seq 600); do get '/events?page=/stacks/shop' 2>/dev/null; sleep 1; done) &
-  for n in $(seq 3000); do get /status.json 2>&1 && echo ok; sleep 0.2; done`;
+const VISITOR = `
+  const token = fs.readFileSync("/var/run/secrets/kubernetes.io/serviceaccount/token");
+  const options = { agent: false, headers: { authorization: "Bearer " + token } };
+  async function repeat(path, count, pauseMs, onAnswer) {
+    for (let index = 0; index < count; index += 1) {
+      onAnswer(await new Promise((resolve) => {
+        http.get(process.argv[1] + path, options, (response) => {
+          response.resume().on("close", () => resolve(response.complete ? response.statusCode : "cut off"));
+        }).on("error", ({ code }) => resolve(new Date().toISOString() + " " + code));
+      }));
+      await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    }
+  }
+  setTimeout(process.exit, 600_000);
+  repeat("/events?page=/stacks/shop", 600, 1000, () => {});
+  repeat("/status.json", 3000, 200, (answer) => console.log(String(answer)));`;
 
 /** A release with a hook, which runs for this long. Only `db` changes. */
 function release(version: string, hookSeconds: number) {
@@ -93,7 +106,7 @@ test(`an upgrade from two replicas of ${EARLIER_RELEASE} in mid-hook reruns no h
     name: "lockstep",
   };
   const url = `http://${textAt(await cluster.api.get(service), "spec", "clusterIP")}:8080`;
-  const visitor = { image: BUSYBOX, args: ["sh", "-c", VISITOR, url] };
+  const visitor = { image: IMAGES.agent, command: ["node", "-e", VISITOR, url] };
   await cluster.startPod({ namespace, name: "visitor" }, visitor);
 
   /** The images of all pods that have run the hook or the database, by uid. */
@@ -105,7 +118,7 @@ test(`an upgrade from two replicas of ${EARLIER_RELEASE} in mid-hook reruns no h
     return seen.size;
   }
   await recordPods();
-  const second = await repository.commit(release("1.5.0", 90));
+  const second = await repository.commit(release("1.5.0", 60));
   await until("the hook runs", async () => (await recordPods()) === 3);
   await scenario.install(installation);
   await untilAgentsRun(IMAGES.agent);
@@ -131,7 +144,7 @@ test(`an upgrade from two replicas of ${EARLIER_RELEASE} in mid-hook reruns no h
   expect(await valueOf(cluster, namespace, "app")).toBe("next");
   expect((await cluster.pods(namespace, "app=api")).map(containerOf)).toEqual([containerOf(api)]);
   const answers = await cluster.kubectl(["-n", namespace, "logs", "visitor"]);
-  expect([...new Set(answers.trim().split("\n"))]).toEqual(["ok"]);
+  expect([...new Set(answers.trim().split("\n"))]).toEqual(["200"]);
 });
 
 function containerOf(pod: JsonObject): string | undefined {
