@@ -213,6 +213,7 @@ export class Standby {
     this.#deps.view.showStored(name, {
       readStatus: once(() => root.setup.mask.apply(readShown())),
       rollouts: readStoredState(live ?? {}).rollouts ?? "",
+      lastPassAt: live === undefined ? "" : new Date(this.#deps.clock.now()).toISOString(),
       stack: this.#visited.get(name) ?? (config.parent === undefined ? root : undefined),
       load: async (detail) => void (await this.load(name, detail)),
     });

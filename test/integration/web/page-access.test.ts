@@ -176,7 +176,8 @@ test("the page's port answers the readiness probe without a login", async () => 
 
 const GUARDED_LINES = linesOf(ROUTES.filter(({ needs }) => needs !== "nothing"));
 
-async function expectRefusals(line: string, setup = setUp()): Promise<void> {
+/** @returns the actions that were taken nonetheless. */
+async function expectRefusals(line: string, setup = setUp()) {
   const isAction =
     /\/(sync|sync-progress|rollback|suspend|resume|hotfix|restart|retry|confirm|fetch|log)\?/.test(
       line,
@@ -200,23 +201,24 @@ async function expectRefusals(line: string, setup = setUp()): Promise<void> {
   for (const expired of [session, bearer("other")]) {
     expect((await send(line, expired)).status).toBe(401);
   }
-  expect(world.actions).toEqual([]);
+  return world.actions;
 }
 
-async function expectAccess(line: string, setup = setUp()): Promise<void> {
+async function readAsTeam(line: string, setup = setUp()): Promise<string> {
   const { send, logIn } = await serve(setup);
-  for (const headers of [bearer("operator"), await logIn("operator")]) {
-    const { status, text } = await send(line, headers);
-    expect([401, 403, 503]).not.toContain(status);
-    expect(text).not.toMatch(/payroll|platform/);
-  }
+  const answers = [await send(line, bearer("operator")), await send(line, await logIn("operator"))];
+  for (const { status } of answers) expect([401, 403, 503]).not.toContain(status);
+  return answers.map(({ text }) => text).join("\n");
 }
 
 describe.each(GUARDED_LINES)("%s", (line) => {
-  test("is refused without a login, another team's rights, the verb or a review", async () =>
-    expectRefusals(line));
+  test("is refused without a login, another team's rights, the verb or a review", async () => {
+    expect(await expectRefusals(line)).toEqual([]);
+  });
 
-  test("is open to the team, and names no other stack", async () => expectAccess(line));
+  test("is open to the team, and names no other stack", async () => {
+    expect(await readAsTeam(line)).not.toMatch(/payroll|platform/);
+  });
 });
 
 test("a standby guards every route in the same way", { timeout: 60_000 }, async () => {
@@ -240,8 +242,8 @@ test("a standby guards every route in the same way", { timeout: 60_000 }, async 
     return setup;
   }
   for (const line of GUARDED_LINES.map((each) => each.replace(stackStatus().revision, commit))) {
-    await expectRefusals(line, setUpStandby());
-    await expectAccess(line, setUpStandby());
+    expect(await expectRefusals(line, setUpStandby())).toEqual([]);
+    expect(await readAsTeam(line, setUpStandby())).not.toMatch(/payroll|platform/);
   }
   const { send } = await serve(setUpStandby());
   const { stacks: shown } = JSON.parse((await send("GET /status.json", bearer("viewer"))).text);

@@ -16,7 +16,7 @@ function valueOf({ cluster }: FakeManager, name: string): unknown {
 }
 
 function leasesOf(...replicas: readonly FakeManager[]): readonly string[] {
-  return replicas.map(({ heldLeases }) => [...heldLeases].toSorted().join());
+  return replicas.map(({ heldLeases }) => [...heldLeases].map(String).toSorted().join());
 }
 
 /** Two replicas. The first leads. */
@@ -97,15 +97,15 @@ test.each([
   },
 );
 
-describe("a leader whose renewals fail", () => {
-  function cutOff({ lease }: FakeManager): () => void {
-    const { hold } = lease;
-    lease.hold = async () => {
-      throw new ClusterError("unreachable", "no response");
-    };
-    return () => void (lease.hold = hold);
-  }
+function cutOff({ lease }: FakeManager): () => void {
+  const { hold } = lease;
+  lease.hold = async () => {
+    throw new ClusterError("unreachable", "no response");
+  };
+  return () => void (lease.hold = hold);
+}
 
+describe("a leader whose renewals fail", () => {
   test("writes until its Leases are overdue, and goes on without a restart if nobody took them", async () => {
     const [agent] = openReplicas();
     await agent.install(STACKS);

@@ -21,7 +21,7 @@ function appFiles(count: number): Record<string, string> {
 async function countTimers(count: number): Promise<number> {
   const external = { allow: ["status.example"] };
   const { clock, heldLeases, schedules } = await runParent(appFiles(count), { external });
-  expect([...heldLeases].toSorted()).toEqual(["lockstep-prod", ...CHILD_LEASE_NAMES]);
+  expect([...heldLeases].map(String).toSorted()).toEqual(["lockstep-prod", ...CHILD_LEASE_NAMES]);
   expect(schedules.size).toBe(2);
   await clock.advance(60_000);
   let timerCount = 0;

@@ -43,7 +43,7 @@ function describeReplica({ manager }: FakeManager) {
       ...each,
       status: withoutDiffs({ ...each.status, writes: 0 }),
       passes: [],
-      lastPassAt: "2030-01-01T00:00:00Z",
+      lastPassAt: each.lastPassAt && "2030-01-01T00:00:00Z",
       isStandby: false,
     }));
   const routes = [

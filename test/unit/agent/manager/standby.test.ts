@@ -32,7 +32,7 @@ async function joinStandby(leader) {
   standby.hooks.portsOf = () => ({ cluster });
   standby.hooks.renderers = PLAIN_RENDERERS.map((renderer) => ({
     ...renderer,
-    prepare: (...request) => renders.push(request) && renderer.prepare(...request),
+    prepare: async (...request) => renders.push(request) && renderer.prepare(...request),
   }));
   await standby.install({ prod: leader.prod });
   return { ...standby, renders, watched: () => [...watches].map(({ what }) => what) };
