@@ -77,21 +77,21 @@ export class RevisionLoader {
     inputs: InputOptions,
     newest: LoadedRevision | undefined,
   ): Promise<LoadResult> {
-    const { rolledBackAt, history } = this.#deps.parentPin() ?? {};
+    const { rollback, rolledBackAt, history } = this.#deps.parentPin() ?? {};
     const isRollback = rolledBackAt !== undefined;
     // A force-push may have removed the commit that the parent was rolled back to.
     const followsParent = history !== undefined && this.#setup.config.parent?.sharesCommit === true;
     const isRecheck = newest?.commit === commit && newest.inputs === inputs;
-    return orElse(
-      this.#reuseOrRender(isRecheck, commit, inputs, { isRollback, known: newest?.stored }),
-      async () => {
-        const rollout = followsParent
-          ? findRolloutBefore(history, this.history.rollouts)
-          : undefined;
-        const restored = rollout && (await this.#restore(rollout, { commit, isRollback }));
-        return restored && { ...restored.revision, inputs, isSubstitute: true };
-      },
-    );
+    const rollout = followsParent ? findRolloutBefore(history, this.history.rollouts) : undefined;
+    const findSubstitute = async (): Promise<LoadedRevision | undefined> => {
+      const restored = rollout && (await this.#restore(rollout, { commit, isRollback }));
+      return restored && { ...restored.revision, inputs, isSubstitute: true };
+    };
+    // The commit's files may never have been approved.
+    const value = rollback && this.#setup.config.apply.manual && (await findSubstitute());
+    if (value) return { ok: true, value };
+    const options = { isRollback, known: newest?.stored };
+    return orElse(this.#reuseOrRender(isRecheck, commit, inputs, options), findSubstitute);
   }
 
   /**

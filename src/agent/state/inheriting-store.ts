@@ -49,7 +49,7 @@ interface RunningStack {
   readonly state: object;
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly source: {
-    readonly target: Pick<Target<unknown>, "pin">;
+    readonly target: Pick<Target<{ readonly isSubstitute?: boolean }>, "pin" | "revision">;
     readonly contentKey: string | undefined;
   };
 }
@@ -112,15 +112,16 @@ export class InheritingStateStore extends StateStore {
   }
 
   /**
-   * Whether `apply.manual` stops all writes, because no sync of the stack or an ancestor is running. An
-   * active rollback allows writes, as `lockstep sync` does.
+   * Whether `apply.manual` stops all writes, because no sync of the stack or an ancestor is running. A
+   * rollback allows writes too, unless it is that of a parent whose commit the stack never ran.
    */
   get awaitsSync(): boolean {
     const { config, stacks } = this.#setup;
     if (config.apply.manual !== true) return false;
-    if (this.#runningStacks.get(config.name)?.source.target.pin.rollback !== undefined) {
-      return false;
-    }
+    const { pin, revision } = this.#runningStacks.get(config.name)?.source.target ?? {};
+    const parent = config.parent?.sharesCommit ? stacks.current.get(config.parent.name) : undefined;
+    const isCommitUnapproved = pin?.rollback?.inheritedFrom && parent && !parent.apply.manual;
+    if (pin?.rollback && (!isCommitUnapproved || revision?.isSubstitute)) return false;
     // A sync request, here or in an ancestor, counts once this stack has rendered its commit. Where
     // a parent and its child follow different repositories or refs, the parent is checked instead.
     let stackToCompare: StackConfig = config;

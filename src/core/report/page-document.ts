@@ -51,7 +51,7 @@ export interface PageStack extends FollowingStack {
   readonly isStandby?: boolean | undefined;
   /** On a standby, `edges`, `inspect`, `images` and `repository` are empty until this has resolved. */
   readonly load?: ((detail: StackDetail) => Promise<void>) | undefined;
-  /** RFC 3339, when the last pass ended; empty before the first. */
+  /** RFC 3339, when the last pass ended, or a standby read the status; empty before the first. */
   readonly lastPassAt: string;
   /** The stacks that roll out first, with those that it inherits. */
   readonly dependsOn?: readonly string[] | undefined;

@@ -114,6 +114,32 @@ test("a parent that is rolled back while it renders a commit does not pass that 
   expect(valueOfDb(agent)).toBe("1");
 });
 
+test.each([
+  { approved: [], value: undefined },
+  { approved: ["1"], value: "1" },
+  { approved: ["1", "3"], value: "1" },
+])(
+  "a parent's rollback gives a manual child what it ran then, if $approved were approved",
+  async ({ approved, value }) => {
+    const agent = await runParent({ ...child("web"), ...child("db", { apply: { manual: true } }) });
+    // The target is the second commit, whose change of `db` is never approved.
+    for (const each of ["1", "2", "3"]) {
+      await agent.push({
+        "db/a.yaml": configMapText("db", each),
+        "web/a.yaml": configMapText("web", each),
+      });
+      if (approved.includes(each))
+        await agent.editState("db", { requestedSync: agent.stackOf("db").source.tip });
+      await agent.clock.advance(10_000);
+    }
+    await rollBack(agent);
+    expect([textAt(live(agent, "ConfigMap/shop/web"), "data", "x"), valueOfDb(agent)]).toEqual([
+      "2",
+      value,
+    ]);
+  },
+);
+
 const RENAME = { "clusters/prod/db.yaml": stackDocument("pg", { source: { path: "db" } }) };
 
 function valueOfDb(agent: Agent) {
