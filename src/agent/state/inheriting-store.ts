@@ -111,17 +111,19 @@ export class InheritingStateStore extends StateStore {
     return lineage.map((name) => this.#stateOf(name)?.rollouts ?? []);
   }
 
-  /**
-   * Whether `apply.manual` stops all writes, because no sync of the stack or an ancestor is running. A
-   * rollback allows writes too, unless it is that of a parent whose commit the stack never ran.
-   */
+  /** A rollback needs no approval, unless a parent that is not manual leads to files that the stack never ran. */
+  get #isInApprovedRollback(): boolean {
+    const { config, stacks } = this.#setup;
+    const { pin, revision } = this.#runningStacks.get(config.name)?.source.target ?? {};
+    const { name = "", sharesCommit } = config.parent ?? {};
+    if (!sharesCommit || !pin?.rollback?.inheritedFrom) return pin?.rollback !== undefined;
+    return revision?.isSubstitute === true || stacks.current.get(name)?.apply.manual === true;
+  }
+
+  /** Whether `apply.manual` stops all writes, because no sync of the stack or an ancestor is running. */
   get awaitsSync(): boolean {
     const { config, stacks } = this.#setup;
-    if (config.apply.manual !== true) return false;
-    const { pin, revision } = this.#runningStacks.get(config.name)?.source.target ?? {};
-    const parent = config.parent?.sharesCommit ? stacks.current.get(config.parent.name) : undefined;
-    const isCommitUnapproved = pin?.rollback?.inheritedFrom && parent && !parent.apply.manual;
-    if (pin?.rollback && (!isCommitUnapproved || revision?.isSubstitute)) return false;
+    if (config.apply.manual !== true || this.#isInApprovedRollback) return false;
     // A sync request, here or in an ancestor, counts once this stack has rendered its commit. Where
     // a parent and its child follow different repositories or refs, the parent is checked instead.
     let stackToCompare: StackConfig = config;

@@ -128,8 +128,9 @@ test.each([
         "db/a.yaml": configMapText("db", each),
         "web/a.yaml": configMapText("web", each),
       });
-      if (approved.includes(each))
+      if (approved.includes(each)) {
         await agent.editState("db", { requestedSync: agent.stackOf("db").source.tip });
+      }
       await agent.clock.advance(10_000);
     }
     await rollBack(agent);
