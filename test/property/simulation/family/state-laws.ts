@@ -3,6 +3,7 @@ import { annotationOf } from "../../../../src/core/model/object/live-object.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { assess } from "../../../../src/core/report/verdict/assessment.ts";
 import {
+  HOOK_KEY,
   isEdited,
   isRolledOut,
   keyOfObject,
@@ -193,7 +194,7 @@ export class StateLaws implements WorldObserver {
     // The gate between `api` and `db` may hold a create.
     const isMissing = this.#writes.applied.has(key) && (member === "prod" || member === "web");
     if (live === undefined ? !isMissing : !isEdited(live)) return;
-    if (this.#isRemoved(member)) return;
+    if (this.#isRemoved(member) || (member === "web" && this.#isPausedByHook(live))) return;
     if (git.isDown && this.#awaitsDroppedRevision(member)) return;
     if (this.#isHeldByRestore(member, live)) return;
     const law = git.failingSinceMs === undefined ? "Drift" : "Drift without Git";
@@ -284,6 +285,18 @@ export class StateLaws implements WorldObserver {
     if (wasRemoved && (git.isDown || order.member === member)) return undefined;
     if (!git.isDown) return ["Rollback", order.to];
     return order.stepsBack <= settings.revisions ? ["Rollback without Git", order.to] : undefined;
+  }
+
+  /** Whether the hook of a release that is still held may have made the edit, and the page says so. */
+  #isPausedByHook(live: JsonObject | undefined): boolean {
+    const hook = this.#world.cluster.objects.get(HOOK_KEY);
+    return (
+      hook !== undefined &&
+      annotationOf(hook, "release") !== String(releaseNumberOf(live)) &&
+      this.#statusesOf("web").some(({ objects }) =>
+        JSON.stringify(objects).includes("a pre-hook may have edited"),
+      )
+    );
   }
 
   #isHeldByRestore(member: Member, live: JsonObject | undefined): boolean {
