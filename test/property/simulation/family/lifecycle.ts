@@ -5,6 +5,7 @@ export class Lifecycle {
   readonly #clock: ClockPort;
   readonly #stop = new AbortController();
   #hasEnded = false;
+  #lastFreeze = { forMs: 0, untilMs: 0 };
   /** What has become due during the freeze, in order. `undefined` unless the process is frozen. */
   #overdue: (() => void)[] | undefined;
 
@@ -28,6 +29,12 @@ export class Lifecycle {
   /** Whether the process answers requests for its page. */
   get isServing(): boolean {
     return !this.#hasEnded && !this.isFrozen && !this.signal.aborted;
+  }
+
+  /** The length of a freeze that has ended this recently, or 0. */
+  frozenMsWithin(recentMs: number): number {
+    const { forMs, untilMs } = this.#lastFreeze;
+    return !this.isFrozen && this.#clock.now() - untilMs < recentMs ? forMs : 0;
   }
 
   /** Calls back now, or after the freeze. */
@@ -55,6 +62,7 @@ export class Lifecycle {
   freeze(forMs: number): void {
     const overdue: (() => void)[] = [];
     this.#overdue = overdue;
+    this.#lastFreeze = { forMs, untilMs: this.#clock.now() + forMs };
     this.#clock.after(forMs, () => {
       this.#overdue = undefined;
       for (const callback of overdue) this.after(0, callback);

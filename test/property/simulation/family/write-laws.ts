@@ -87,7 +87,7 @@ export class WriteLaws implements WorldObserver {
   }
 
   onAgentWrite(key: ObjectKey, before?: JsonObject, after?: JsonObject, replica?: string): void {
-    const { clock, slowWrites } = this.#world;
+    const { clock, replicas, slowWrites } = this.#world;
     this.sample();
     const member = memberOf(idOf(after ?? before ?? {}).namespace);
     if (member === undefined) return after ? undefined : this.#forgetRemoved(key);
@@ -95,6 +95,8 @@ export class WriteLaws implements WorldObserver {
     const action = after ? `writes${content}` : "deletes";
     this.#world.note(`  ${ownerOf(after ?? before)} on ${replica} ${action} ${key}`);
     this.#delayMs = clock.now() - (slowWrites.get(key) ?? clock.now());
+    // A frozen process learns nothing, so that time is no part of its grace.
+    this.#delayMs += replicas.get(replica)?.lifecycle.frozenMsWithin(GRACE_MS) ?? 0;
     this.#checkWrite(member, key, before, after);
     this.#delayMs = 0;
   }
