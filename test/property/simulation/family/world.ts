@@ -241,6 +241,8 @@ export class FamilyWorld {
   #connect(id: string, lifecycle: Lifecycle): ProcessConnection {
     const connection = new ProcessConnection(this.cluster, lifecycle, {
       onSent: (objectId, body) => {
+        // The promises of a killed process still settle here, but its requests go nowhere.
+        if (lifecycle.hasEnded) return;
         for (const observer of this.observers) observer.onWriteSent?.(id, objectId, body);
       },
       write: (key, after) => {
