@@ -52,6 +52,11 @@ export class StateLaws implements WorldObserver {
     return this.#faults.size > 0;
   }
 
+  /** A leader may come and freeze between two samples. */
+  onAgentWrite(): void {
+    for (const key of this.#faults.keys()) if (key.startsWith("Leader")) this.#faults.delete(key);
+  }
+
   onReplicaEnded(): void {
     this.forgetFaults();
   }

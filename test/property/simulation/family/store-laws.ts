@@ -1,9 +1,9 @@
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
-import { idOf, labelOf } from "../../../../src/core/model/object/live-object.ts";
+import { annotationOf, idOf, labelOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
 import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { isGoodRollout } from "../../../../src/core/report/documents/rollout-record.ts";
-import { CHART_KEYS, releaseNumberOf, stateKeyOf } from "./cluster.ts";
+import { CHART_KEYS, HOOK_KEY, releaseNumberOf, stateKeyOf } from "./cluster.ts";
 import { MEMBERS, memberOf, namesOf } from "./history.ts";
 import type { FamilyWorld, WorldObserver } from "./world.ts";
 
@@ -59,8 +59,15 @@ export class StoreLaws implements WorldObserver {
         if (member !== "prod") return git.find(id)?.releases[member];
         return id === git.tip.id ? newest?.commit : id;
       });
+      // A hook from a backup stays until the next rollout, and so does the revision that it is from.
+      const hook =
+        member === "web" ? annotationOf(cluster.objects.get(HOOK_KEY) ?? {}, "release") : undefined;
+      const hasOldHook = hook !== undefined && hook !== String(git.tip.releases.web.number);
       const countMax =
-        1 + settings.revisions + (member !== "prod" && this.#mayTargetsDiffer ? 2 : 0);
+        1 +
+        settings.revisions +
+        Number(hasOldHook) +
+        (member !== "prod" && this.#mayTargetsDiffer ? 2 : 0);
       if (Math.max(new Set(contents).size, commits.length - 1) > countMax) {
         const ids = commits.map((id) => id.slice(0, 3));
         this.#world.report("Accumulation", `${member} stores ${ids.join(", ")}`);
