@@ -1,6 +1,5 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { healthOfStatus } from "../../core/report/status/health.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
@@ -86,7 +85,7 @@ export class Replica {
     const { manager } = this.#run;
     return this.#withStoredChildren(manager.selectedStacks).flatMap(({ name }) => {
       const health = manager.healthOf(name);
-      const status = health ? undefined : this.statusOf(name);
+      const status = health ? undefined : this.view.statusOf(name);
       return health ?? (status ? { ...healthOfStatus(status), ...NOT_RUNNING } : []);
     });
   }
@@ -109,11 +108,6 @@ export class Replica {
     return this.#wasReady;
   }
 
-  /** The status that the page shows. */
-  statusOf(name: string): StackStatus | undefined {
-    return this.view.statusOf(name);
-  }
-
   /** For opening a stack as a command does. `undefined` while it starts. */
   setupOf(name: string): StackSetup | undefined {
     return this.running.get(name)?.setup ?? this.#standby.setupOf(name);
@@ -129,7 +123,7 @@ export class Replica {
     const from = parent?.sharesCommit === true && this.setupOf(parent.name)?.config;
     if (from) return this.requestFetch(from, tip);
     const { source } = this.running.get(name) ?? {};
-    if (tip !== undefined && (source ?? this.statusOf(name))?.tip === tip) return;
+    if (tip !== undefined && (source ?? this.view.statusOf(name))?.tip === tip) return;
     source?.fetchTrigger.fire();
     this.#election.relayWebhook();
   }
@@ -219,7 +213,7 @@ export class Replica {
     // A standby's source may hang, which must not count against its other stacks.
     const isWorking = this.#standby.isWorking(name);
     if (isWorking !== undefined) return isWorking ? "working" : "failing";
-    const status = this.view.get(name)?.isStandby === true ? undefined : this.statusOf(name);
+    const status = this.view.get(name)?.isStandby === true ? undefined : this.view.statusOf(name);
     if (status === undefined) return "starting";
     if (status.tip === "" && status.revision === "") {
       return status.refusals.length > 0 ? "failing" : "starting";

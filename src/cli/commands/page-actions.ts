@@ -248,7 +248,7 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
     const { config, ports } = stack.setup;
     // A child may stay at the last commit that touched it.
     const known = [...(config.parent?.lineage ?? []), config.name].map(
-      (name) => (replica.running.get(name)?.source ?? replica.statusOf(name))?.tip,
+      (name) => (replica.running.get(name)?.source ?? replica.view.statusOf(name))?.tip,
     );
     run.replica.requestFetch(run.stack.setup.config);
     const limit = { timeoutMs: LIMITS.timeoutMs, signal: context.signal };
@@ -338,10 +338,10 @@ async function readPlans(
   if (denial !== undefined) return denial;
   const descendants = stacks.current.all
     .filter(({ parent }) => parent?.lineage.includes(config.name))
-    .map(({ name }) => replica.statusOf(name));
+    .map(({ name }) => replica.view.statusOf(name));
   const isBehind =
     descendants.length > 0 &&
-    (replica.statusOf(config.name)?.tip !== plan.tip ||
+    (replica.view.statusOf(config.name)?.tip !== plan.tip ||
       descendants.some((each) => each?.reconciling ?? (!each || isStarting(each))));
   if (isBehind) {
     return refuse(`the agent is still planning ${shortCommit(plan.tip)}; try again in a moment`);

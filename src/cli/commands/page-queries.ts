@@ -266,7 +266,7 @@ const QUERIES: {
     if (!full.ok) return full;
     const wanted = parseObjectId(full.value);
     const matches = loaded.stacks.flatMap((stack) =>
-      (replica.statusOf(stack.name)?.objects ?? []).flatMap(({ id }) => {
+      (replica.view.statusOf(stack.name)?.objects ?? []).flatMap(({ id }) => {
         const withoutNamespace = parseObjectId(id);
         const ids = [id, withoutNamespace && objectKey({ ...withoutNamespace, namespace: "" })];
         return wanted && ids.includes(objectKey(wanted)) ? { id, stack } : [];
@@ -335,7 +335,7 @@ async function knowsAllChildren(
   if (parents.length === 0) return true;
   for (const { name } of parents) {
     const parent = replica.running.get(name);
-    const { children, reconciling, tip } = replica.statusOf(name) ?? {};
+    const { children, reconciling, tip } = replica.view.statusOf(name) ?? {};
     // A standby knows only the children that have stored a state.
     const knownCount = config.stacks.filter((each) => each.parent?.name === name).length;
     const isSettled =

@@ -34,7 +34,7 @@ export async function findActionStacks(
 ): Promise<ActionStacks> {
   const setup = replica.setupOf(name);
   if (setup === undefined) {
-    throw replica.statusOf(name) === undefined
+    throw replica.view.statusOf(name) === undefined
       ? new ClusterError("no-such-stack", `stack ${name} is not running`)
       : new ClusterError("throttled", `stack ${name} is starting; try again in a moment`);
   }

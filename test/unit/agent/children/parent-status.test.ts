@@ -139,10 +139,10 @@ test("a child is not in sync if the leader changes before its parent has forward
   await stopped;
   const next = runFakeManager(agent.world);
   await next.install({ prod: agent.prod });
-  expect(next.manager.statusOf("a")?.inSync).toBe(false);
+  expect(next.manager.view.statusOf("a")?.inSync).toBe(false);
   fetchEnd.fire();
   await next.clock.advance(10_000);
-  expect(next.manager.statusOf("a")).toMatchObject({ inSync: true, revision: source.tip });
+  expect(next.manager.view.statusOf("a")).toMatchObject({ inSync: true, revision: source.tip });
 });
 
 test("a child whose pass hangs too is not in sync while its parent delays a commit", async () => {

@@ -55,7 +55,7 @@ describe("after a failover", () => {
     };
     await leader.push(WITHOUT_DB, CONFIRM_PRUNE_COMMIT_MESSAGE);
     expect(leader.cluster.requests).toContain(request);
-    expect([leader, standby].map(({ manager }) => manager.statusOf("prod")?.inSync)).toEqual([
+    expect([leader, standby].map(({ manager }) => manager.view.statusOf("prod")?.inSync)).toEqual([
       false,
       false,
     ]);

@@ -119,7 +119,7 @@ describe("a leader whose renewals fail", () => {
       await agent.clock.advance(waitMs);
       values.push(valueOf(agent, "a"));
     }
-    expect([values, agent.manager.statusOf("a").inSync]).toEqual([["2", "2"], false]);
+    expect([values, agent.manager.view.statusOf("a").inSync]).toEqual([["2", "2"], false]);
     reconnect();
     await agent.clock.advance(10_000);
     expect([valueOf(agent, "a"), agent.events]).toEqual(["3", []]);
@@ -133,7 +133,7 @@ describe("a leader whose renewals fail", () => {
     expect(leasesOf(second)).toEqual(["lockstep-a,lockstep-b"]);
     reconnect();
     await first.clock.advance(15_000);
-    expect([first.manager.running.get("a"), first.manager.statusOf("a").inSync]).toEqual([
+    expect([first.manager.running.get("a"), first.manager.view.statusOf("a").inSync]).toEqual([
       undefined,
       true,
     ]);
