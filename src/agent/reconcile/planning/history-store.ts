@@ -114,6 +114,12 @@ export class ObjectHistoryStore {
     for (const [id, ended] of endedJobs) if (!ownJobs.has(id)) this.#update(id, { ended });
   }
 
+  /** A stale state does not know what a missing object ran last. No earlier manifest has this digest. */
+  distrustMissing(findLive: (key: ObjectKey) => object | undefined): void {
+    const missing = [...this.#entries.keys()].filter((key) => findLive(key) === undefined);
+    for (const key of missing) this.#update(key, { appliedDigest: "unknown" });
+  }
+
   #update(id: string, change: Partial<ObjectHistory>): void {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a stored key; an invalid one is never looked up
     const key = id as ObjectKey;

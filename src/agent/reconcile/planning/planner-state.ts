@@ -349,9 +349,9 @@ export class PlannerState {
     options: PlanOptions,
   ): Promise<Snapshot & Pick<PlannedPass, "index">> {
     const { cache, family, otherStacks, requests, state } = this.#deps;
-    const { config, ports } = this.#setup;
-    const { isRollback, mayPrune, pin, revision } = this.#deps.source.target;
-    const path = revision?.location.path ?? describeSourcePath(config);
+    const { ports } = this.#setup;
+    const { isRollback, mayPrune, pin } = this.#deps.source.target;
+    const path = this.#sourcePath;
     const rules = await this.otherAgent.beginPass();
     const { unknownKinds } = active;
     await this.#forgetOtherStacksIfOutdated(active.desired.revision);
@@ -374,10 +374,10 @@ export class PlannerState {
     ]);
     this.history.mergeEndedJobs(family.findMovedJobResults(desired));
     const { content, live } = await state.read();
+    const staleState = await this.stateAge.review(content, observed, options.isSinglePass);
+    if (this.stateAge.lacksRollout) this.history.distrustMissing((key) => findLive(key, observed));
     const { changedKeys, ...clusterState } = observed;
-    const liveOrphans = [...cache.orphans]
-      .map((key) => findLive(key, observed))
-      .filter((each) => each !== undefined);
+    const liveOrphans = [...cache.orphans].map((key) => findLive(key, observed));
     return {
       ...clusterState,
       ...this.#describeUnproven(),
@@ -391,12 +391,12 @@ export class PlannerState {
       // Files that could not be parsed (`fault` is the reason), so their objects are unknown.
       unparsed: active.skippedInputs.flatMap(({ where, fault }) => (fault === null ? [] : [where])),
       unprovenOrphans: this.#provenance.deferUnproven(cache.orphans),
-      staleState: await this.stateAge.review(content, observed, options.isSinglePass),
+      staleState,
       isSourceUnread: !mayPrune,
       podUsers: this.#podUsers.read(cache.watches, changedKeys.size > 0, nowMs),
       isSinglePass: options.isSinglePass,
       isSuspended: state.suspension !== undefined,
-      hotfixes: this.#deps.hotfixes.beginPlan(liveOrphans),
+      hotfixes: this.#deps.hotfixes.beginPlan(liveOrphans.filter((each) => each !== undefined)),
       isRollback,
       isManualRollback: pin.rollback !== undefined && pin.rollback.automatic !== true,
       upgrade: this.#deps.source.pins.upgradeHold.forPlanner,
@@ -424,6 +424,11 @@ export class PlannerState {
       ),
       external: this.external.read(),
     };
+  }
+
+  get #sourcePath(): string {
+    const { revision } = this.#deps.source.target;
+    return revision?.location.path ?? describeSourcePath(this.#setup.config);
   }
 
   #describeUnproven(): Pick<Snapshot, "unproven"> {

@@ -95,6 +95,16 @@ test.each(["before", "after"])(
   },
 );
 
+test("a deleted object whose change is held is not recreated as a stale state knows it", async () => {
+  const agent = await run();
+  await agent.restoreStateAfter(async () => agent.push(VERSION_2));
+  agent.cluster.objects.delete("ConfigMap/web/db");
+  const held = configMapText("db", "3", "{ lockstep.dev/after: ConfigMap/web/late@exists }");
+  expect(await agent.start({ "apps/web/db.yaml": held })).not.toContain("apply ConfigMap/web/db");
+  await agent.push({ "apps/web/late.yaml": configMapText("late", "1") });
+  expect(liveValue(agent.cluster, "web/db")).toBe("3");
+});
+
 test("a stale state writes nothing while Git is slow", async () => {
   const agent = await run();
   await agent.restoreStateAfter(async () => agent.push(VERSION_2));
