@@ -20,9 +20,10 @@ const CRASHING = {
 };
 
 /** Runs the stack `shop`, whose pod `web` has a container in the given state and a failed probe. */
-async function runShop(container: JsonObject = CRASHING) {
+async function runShop(container: JsonObject = CRASHING, logs = {}) {
   const agent = runFakeManager();
   const { clock, cluster, hooks, manager } = agent;
+  Object.assign(cluster, logs);
   const sent: unknown[] = [];
   const receiver = { send: async (each: unknown) => sent.push(each) > 0, close: async () => {} };
   hooks.portsOf = () => ({ receivers: [receiver] });
@@ -160,8 +161,7 @@ describe("a log", () => {
   });
 
   test("stays text, is masked, and says which right Lockstep lacks", async () => {
-    const { cluster, get } = await runShop();
-    Object.assign(cluster, {
+    const { get } = await runShop(CRASHING, {
       async *readLog() {
         yield ["\u001B[31m<script>\u001B[0m", "postgres://app:hunter2hunter2@db/shop"];
         throw new ClusterError("forbidden", "no");
