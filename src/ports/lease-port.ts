@@ -7,7 +7,7 @@ export interface LeasePort {
    * `not-held` with an empty holder.
    */
   hold(name: string, mayAcquire?: () => boolean): Promise<LeaseState>;
-  /** Stores signals on a Lease that exists, whoever holds it. The others keep their values. */
+  /** Stores signals on an existing Lease, even if another process holds it. Other signals are unchanged. */
   signal(name: string, signals: LeaseSignals): Promise<void>;
   /**
    * Releases the Lease if we hold it.

@@ -122,7 +122,7 @@ export class LiveViewStore implements LiveView {
     this.#change(name, { ...this.#detailsOf(stored.stack), ...stored, isStandby: true });
   }
 
-  /** Lets go of these stacks, or all. Their last statuses stay, but no longer say "in sync". */
+  /** Marks these stacks, or all, as not running here. Their last statuses stay, but no longer say "in sync". */
   withdraw(names: Iterable<string> = this.#views.keys()): void {
     for (const name of names) {
       const { readStatus } = this.get(name) ?? {};

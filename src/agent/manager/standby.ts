@@ -110,7 +110,7 @@ export class Standby {
     return { ...setup, config, openOtherSource, readOnlySetupOf, ports };
   }
 
-  /** Opens a stack read-only. It is closed once nobody has asked for it for a while. */
+  /** Opens a stack read-only. It is closed a minute after the last request for it. */
   async load(name: string, detail: StackDetail): Promise<Reconciler | undefined> {
     const config = this.#stacks.current.get(name);
     const live = config && this.#families.get(rootNameOf(config))?.stored.stateOf(name);

@@ -9,7 +9,7 @@ import { pause, Timer, untilAborted } from "../runtime/timers.ts";
 /** How long a stack stays open after the last request for it. An open page repeats its request more often. */
 const IDLE_MS = 60_000;
 
-/** The shortest time between two looks at a stack's objects. */
+/** The shortest time between two reads of a stack's objects. */
 const OBSERVE_MS = 1_000;
 
 const CONCURRENT_LOADS_MAX = 4;

@@ -143,7 +143,7 @@ export class Notifier {
     if (hasClusterError) this.#storeInBackground();
   }
 
-  /** Ends an outage that was reported without the Lease, because whoever leads next does not know of it. */
+  /** Ends an outage that was reported without the Lease, because the next leader has no record of it. */
   endUnstoredOutage(): void {
     const summary = "recovered: the cluster is reachable";
     if (this.#mayHaveUnstoredOutage) this.#send([{ event: "recovered", summary, details: [] }]);

@@ -2,8 +2,8 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import type { ClusterPort, WriteGuard } from "../../ports/cluster-port.ts";
 
 /**
- * The time for which this process holds its stacks' Leases, and nobody else has had them. A stack is opened
- * for one term, and is closed when that ends. One that is opened without a term can only read.
+ * A period in which this process holds its stacks' Leases without interruption. A stack is opened for one
+ * term, and is closed when the term ends. A stack that is opened without a term can only read.
  */
 export interface Term {
   /** Whether a write may be sent now. It may not while a renewal is overdue, or after the end. */

@@ -33,7 +33,7 @@ export class Lease {
     this.#deps = deps;
   }
 
-  /** Whether the last answer said so. A renewal may be overdue. */
+  /** Whether the API server's last response named this process as the holder. A renewal may be overdue. */
   get isHeld(): boolean {
     return this.#state?.kind === "held";
   }

@@ -13,7 +13,7 @@ interface Options extends LeaseDeps {
   readonly election?: { readonly isElected: boolean; readonly firstResult: Promise<void> };
 }
 
-/** A stack's need of Leases. It gets all of them or none, so that no two processes each hold a part of a family. */
+/** The Leases that a stack needs. It gets all of them or none, so that no two processes each hold a part of a family. */
 export interface LeaseClaim {
   /** The stack's own comes first. */
   readonly leases: readonly Lease[];
@@ -146,7 +146,7 @@ export class StackLeases implements Term {
     );
     for (const claim of this.#claims) this.#grant(claim);
     const needed = this.#listNeeded();
-    // A stack that needs its Lease again must read anew what others may have written.
+    // A stack that needs a released Lease again must restart, because another process may have written.
     if (needed.some((each) => each.isGranted && !each.leases.every(({ isHeld }) => isHeld))) {
       return this.#lose();
     }

@@ -114,7 +114,7 @@ export class ObjectHistoryStore {
     for (const [id, ended] of endedJobs) if (!ownJobs.has(id)) this.#update(id, { ended });
   }
 
-  /** A stale state does not know what a missing object ran last. No earlier manifest has this digest. */
+  /** For a stale state: gives each missing object a digest that matches no manifest, so it counts as changed. */
   distrustMissing(findLive: (key: ObjectKey) => object | undefined): void {
     const missing = [...this.#entries.keys()].filter((key) => findLive(key) === undefined);
     for (const key of missing) this.#update(key, { appliedDigest: "unknown" });
