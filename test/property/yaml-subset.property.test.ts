@@ -1,9 +1,10 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { stringify } from "yaml";
-import { parseManifestYaml } from "../../src/core/manifests/yaml/common-subset.ts";
 import type { YamlDocument } from "../../src/core/manifests/yaml/document.ts";
+import { parseFullYaml } from "../../src/core/manifests/yaml/full-parser.ts";
 import { parseYaml } from "../../src/core/manifests/yaml/parser.ts";
+import { type Json, membersOf, type PathSegment } from "../../src/core/model/object/json.ts";
 import { propertyRuns } from "../support/runner/property-runs.ts";
 
 const WORDS = "a b web on No ~ null 1 010 0x1f 1e3 1.50 -1 --x=1 web:1.0 a/b.c __proto__".split(
@@ -13,6 +14,7 @@ const SYNTAX_FRAGMENTS = [
   " \n\t\r:-#\"'\\[]{},|>&*!%?@\u00A0\u2028\uFEFFé".split(""),
   [": ", "- ", " #", "  ", "\n  ", "\n\n", "\n# c\n", "\n   # c\n", "---", "\n---\n", "\n...\n"],
   ["|-", "|+", "<<: ", "a: ", "''", "\\n", ".inf", "9007199254740993"],
+  [">-", ">+", "|2", "\n \n", "\n     \n", "\\\n", "\u200B", "“"],
 ].flat();
 
 const word = fc.constantFrom(...WORDS);
@@ -43,7 +45,7 @@ const style = fc.record({
   singleQuote: fc.boolean(),
   lineWidth: fc.constantFrom(0, 16),
   minContentWidth: fc.constant(0),
-  blockQuote: fc.constant("literal" as const),
+  blockQuote: fc.constantFrom("literal" as const, "folded" as const, false),
 });
 const documentText = fc.oneof(
   {
@@ -59,17 +61,19 @@ const typo = fc.tuple(
   fc.oneof(syntaxFragment, fc.constantFrom("", " ")),
 );
 
-function summarize(documents: Iterable<YamlDocument>): unknown {
-  const all = [...documents];
+function pathsIn(value: Json, path: readonly PathSegment[] = []): (readonly PathSegment[])[] {
+  return [path, ...membersOf(value).flatMap(([step, member]) => pathsIn(member, [...path, step]))];
+}
+
+function summarize(documents: Iterable<YamlDocument | undefined>): unknown {
+  const all = [...documents].filter((each) => each !== undefined);
   // The full parser may attach a syntax error to the document before it. Either way the file is rejected.
   if (all.some(({ isBroken }) => isBroken)) return "syntax error";
-  return all
-    .filter(({ value, problems }) => value !== null || problems.length > 0)
-    .map(({ value, positionOf, ...rest }) => ({
-      ...rest,
-      json: JSON.stringify(value),
-      positions: [positionOf([]), ...Object.keys(value ?? {}).map((key) => positionOf([key, 0]))],
-    }));
+  return all.map(({ value, positionOf, ...rest }) => ({
+    ...rest,
+    json: JSON.stringify(value),
+    positions: pathsIn(value).map((path) => positionOf([...path, 0])),
+  }));
 }
 
 it("the fast YAML parser agrees with the full parser on values, positions and validity, with or without typos", () => {
@@ -83,7 +87,7 @@ it("the fast YAML parser agrees with the full parser on values, positions and va
           const at = position % (text.length + 1);
           text = text.slice(0, at) + insertedText + text.slice(at + deletedCount);
         }
-        expect(summarize(parseManifestYaml(text))).toEqual(summarize(parseYaml(text)));
+        expect(summarize(parseYaml(text))).toEqual(summarize(parseFullYaml(text)));
       },
     ),
     propertyRuns(2_000, { sample: 250 }),

@@ -1,6 +1,6 @@
 import { formatLocation, type SourceFile } from "../../manifests/manifest.ts";
-import { parseManifestYaml } from "../../manifests/yaml/common-subset.ts";
 import type { YamlDocument } from "../../manifests/yaml/document.ts";
+import { parseYaml } from "../../manifests/yaml/parser.ts";
 import {
   isJsonEqual,
   isJsonObject,
@@ -29,7 +29,7 @@ export function findDefinitions(
   kinds: readonly string[],
 ): readonly Definition[] {
   if (text.length > LENGTH_MAX || !kinds.some((kind) => text.includes(kind))) return [];
-  return [...parseManifestYaml(text)]
+  return [...parseYaml(text)]
     .flatMap((document) => [document, ...templatesOf(document)])
     .filter(({ value }) => kinds.includes(textAt(value, "kind") ?? ""))
     .map((document) => ({ file: path, document }));

@@ -4,8 +4,9 @@ import { isJsonList, type Json, textAt } from "../../model/object/json.ts";
 import { explainUnreadDocument, findLfsPointer, isCompleteObject } from "../files/unread-input.ts";
 import type { Variables } from "../inputs/variables/substitution.ts";
 import type { ParsedFile, SkippedInput, SourceFile } from "../manifest.ts";
-import { parseManifestYaml } from "../yaml/common-subset.ts";
 import type { TextPosition, YamlDocument, YamlProblem } from "../yaml/document.ts";
+import { parseYamlInSteps } from "../yaml/parser.ts";
+import { finish, type Steps } from "../yaml/steps.ts";
 import { OBJECTS_MAX, tooManyObjects } from "./assembly.ts";
 import { describeObject, isObjectLike, type ParsedObjects, parseObject } from "./object.ts";
 
@@ -17,7 +18,8 @@ const NON_MANIFEST_LENGTH_MAX = 256 * 1024;
 /** The most errors reported for one file. */
 const PROBLEMS_MAX = 100;
 /** Control characters that kubectl's YAML parser always rejects. */
-const CONTROL_CHARACTER = /[^\P{Cc}\t\n\r\u{85}]/u;
+// oxlint-disable-next-line no-control-regex -- these are the characters to find
+const CONTROL_CHARACTER = /[\0-\b\v\f\u000E-\u001F\u007F-\u0084\u0086-\u009F]/;
 
 /**
  * Parses the Kubernetes objects in a YAML or JSON file, and skips other documents. It never throws
@@ -27,17 +29,14 @@ const CONTROL_CHARACTER = /[^\P{Cc}\t\n\r\u{85}]/u;
  * applied.
  */
 export function parseFile(file: SourceFile, variables?: Variables): ParsedFile {
-  const steps = parseFileInSteps(file, variables);
-  for (let step = steps.next(); ; step = steps.next()) {
-    if (step.done === true) return step.value;
-  }
+  return finish(parseFileInSteps(file, variables));
 }
 
-/** Like `parseFile`, but yields after each document. */
+/** Like `parseFile`, but yields after each document, and within a large one. */
 export function* parseFileInSteps(
   file: SourceFile,
   variables?: Variables,
-): Generator<void, ParsedFile> {
+): Generator<void, ParsedFile, void> {
   const lfsError = findLfsPointer(file.path, file.text);
   if (lfsError !== undefined) return { ok: false, problems: [lfsError], readableManifests: [] };
   const { path, text } = file;
@@ -63,41 +62,49 @@ function* readDocuments(
   file: SourceFile,
   looksLikeManifest: boolean,
   variables: Variables | undefined,
-): Generator<void, ParsedFile> {
+): Steps<ParsedFile> {
   const results: DocumentResult[] = [];
   let errorCount = 0;
   let objectCount = 0;
   for (const document of documentsOf(file)) {
-    const result = readDocument(document, file, looksLikeManifest, variables);
-    results.push(result);
+    yield;
+    if (document === undefined) continue;
+    const result = yield* readDocument(document, file, looksLikeManifest, variables);
+    if (result !== NON_OBJECT) results.push(result);
     errorCount += result.problems.length;
     objectCount += result.manifests.length;
     if (objectCount > OBJECTS_MAX) {
       return { ok: false, problems: [tooManyObjects(file.path)], readableManifests: [] };
     }
     if (errorCount > PROBLEMS_MAX || (document.isBroken && !looksLikeManifest)) break;
-    yield;
   }
   return mergeResults(results, file.path);
 }
 
-function* documentsOf(file: SourceFile): Generator<YamlDocument> {
+function* documentsOf(file: SourceFile): Generator<YamlDocument | undefined, void, void> {
   const { text, profile: { yaml, fluxObjectYaml } = PROFILES.Lockstep } = file;
   const readsFluxObjectsAgain =
     file.declaresFluxChildren === true && file.isBuilt !== true && fluxObjectYaml !== yaml;
-  const otherReading = parseManifestYaml(text, fluxObjectYaml);
-  for (const document of parseManifestYaml(text, yaml)) {
-    const isFluxObject =
+  const otherReading = parseYamlInSteps(text, fluxObjectYaml);
+  for (const document of parseYamlInSteps(text, yaml)) {
+    const isReadAgain =
+      readsFluxObjectsAgain &&
+      document !== undefined &&
       textAt(document.value, "apiVersion")?.includes(".toolkit.fluxcd.io/") === true;
-    yield readsFluxObjectsAgain && isFluxObject ? advanceTo(document, otherReading) : document;
+    yield isReadAgain ? yield* advanceTo(document, otherReading) : document;
   }
 }
 
 /** The same document in another reading of its text. */
-function advanceTo(document: YamlDocument, reading: Iterator<YamlDocument>): YamlDocument {
+function* advanceTo(
+  document: YamlDocument,
+  reading: Iterator<YamlDocument | undefined, void>,
+): Steps<YamlDocument> {
   const { line } = document.positionOf([]);
   for (let step = reading.next(); step.done !== true; step = reading.next()) {
-    if (step.value.value !== null && step.value.positionOf([]).line === line) return step.value;
+    const other = step.value;
+    if (other?.value !== null && other?.positionOf([]).line === line) return other;
+    yield;
   }
   return document;
 }
@@ -142,12 +149,12 @@ function findControlCharacter(text: string): YamlProblem | undefined {
   };
 }
 
-function readDocument(
+function* readDocument(
   document: YamlDocument,
   file: SourceFile,
   looksLikeManifest: boolean,
   variables: Variables | undefined,
-): DocumentResult {
+): Steps<DocumentResult> {
   function select(test: (issue: YamlProblem) => boolean): readonly Problem[] {
     return document.problems.filter(test).map((each) => problemOf(each, file, document.value));
   }
@@ -159,7 +166,7 @@ function readDocument(
   }
   const { value } = document;
   if (!isObjectLike(value)) return readNonObject(document, file);
-  const objects = parseObject(value, {
+  const objects = yield* parseObject(value, {
     file: file.path,
     profile: file.profile ?? PROFILES.Lockstep,
     isBuilt: file.isBuilt,

@@ -29,6 +29,7 @@ import {
 } from "../manifest.ts";
 import type { TextPosition } from "../yaml/document.ts";
 import { describeCharacter } from "../yaml/pasted-text.ts";
+import type { Steps } from "../yaml/steps.ts";
 import { type PathProblem, stripManifest } from "./normalization.ts";
 
 /** The objects of one document, with its warnings and errors. */
@@ -78,14 +79,17 @@ function hasIdentityKeys(value: JsonObject): boolean {
  * Parses one object, or the items of a `List`. Invalid objects are left out of `manifests`, unless
  * their only errors are misspelt keys.
  */
-export function parseObject(written: JsonObject, outerContext: ParseContext): ParsedObjects {
+export function* parseObject(
+  written: JsonObject,
+  outerContext: ParseContext,
+): Steps<ParsedObjects> {
   const { value, typos } = correctKeys(written);
   const context =
     outerContext.isBuilt === true
       ? { ...outerContext, object: describeObject(value) }
       : outerContext;
-  if (typos.size === 0) return parseObjectOrList(value, context);
-  const parsed = parseObjectOrList(value, {
+  if (typos.size === 0) return yield* parseObjectOrList(value, context);
+  const parsed = yield* parseObjectOrList(value, {
     ...context,
     // Map a path back to the misspelt key that is in the file.
     positionOf: (steps) =>
@@ -115,18 +119,21 @@ export function describeObject(value: Json): string {
   );
 }
 
-function parseObjectOrList(value: JsonObject, context: ParseContext): ParsedObjects {
+function* parseObjectOrList(value: JsonObject, context: ParseContext): Steps<ParsedObjects> {
   const items = itemsOf(value);
   if (items === undefined) return parseSingle(value, context);
   if (!isJsonList(items)) return listError(context, ["items"], "items is not a list");
   const error = Object.hasOwn(value, "items") ? undefined : findMisplacedItems(value, context);
   if (error !== undefined) return error;
-  const parsed = items.map((item, index) =>
-    parseItem(item, value, {
+  const parsed: ParsedObjects[] = [];
+  for (const [index, item] of items.entries()) {
+    const itemContext: ParseContext = {
       ...context,
       positionOf: (steps) => context.positionOf(["items", index, ...steps]),
-    }),
-  );
+    };
+    parsed.push(yield* parseItem(item, value, itemContext));
+    yield;
+  }
   return {
     manifests: parsed.flatMap((each) => each.manifests),
     warnings: parsed.flatMap((each) => each.warnings),
@@ -161,13 +168,13 @@ function itemsOf(value: JsonObject): Json | undefined {
   return undefined;
 }
 
-function parseItem(item: Json, list: JsonObject, context: ParseContext): ParsedObjects {
+function* parseItem(item: Json, list: JsonObject, context: ParseContext): Steps<ParsedObjects> {
   if (!isJsonObject(item)) return listError(context, [], "a list item is not an object");
   // Items of a typed list such as `ConfigMapList` may omit `apiVersion` and `kind`.
   const kind = (textAt(list, "kind") ?? "").replace(/List$/, "");
   const hasOwnKind = kind === "" || item["kind"] !== undefined || item["apiVersion"] !== undefined;
   const apiVersion = list["apiVersion"] ?? null;
-  return parseObject(hasOwnKind ? item : { ...item, apiVersion, kind }, context);
+  return yield* parseObject(hasOwnKind ? item : { ...item, apiVersion, kind }, context);
 }
 
 /** An error in a hook that no rollout runs must not stop the rollouts. */

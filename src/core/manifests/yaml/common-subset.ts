@@ -1,84 +1,80 @@
-// Most manifests use a small part of YAML, which can be read line by line at a fraction of the full parser's cost.
+// Most manifests use a small part of YAML, which can be read in one pass at a fraction of the full parser's cost.
 // This reader reports no errors: anything unusual or wrong goes to the full parser.
 
+import { LineCounter } from "yaml";
+import { utf8Size } from "../../model/base/encoding.ts";
 import { type Json, objectAt, type PathSegment, valueAt } from "../../model/object/json.ts";
-import type { TextPosition, YamlDocument } from "./document.ts";
-import { parseYaml } from "./parser.ts";
+import { isSchemaBound, type Path } from "./conversion.ts";
+import { DOCUMENT_BYTES_MAX, LEXEMES_MAX, locatorOf, type YamlDocument } from "./document.ts";
+import { Outline } from "./outline.ts";
+import { findUnusualSpaces, type Range } from "./pasted-text.ts";
 import { keyText, resolveScalar, type YamlDialect } from "./scalars.ts";
+import { Pace, type Steps } from "./steps.ts";
+import { compactString } from "./strings.ts";
+import {
+  endOfLine,
+  readBlock,
+  readPlain,
+  readQuoted,
+  type ScalarText,
+  skipSpaces,
+  UNSUPPORTED,
+} from "./subset-scalars.ts";
+
+// Documents near one of the full parser's limits go to it, so this reader never has to report one.
+const BYTES_MAX = DOCUMENT_BYTES_MAX - 1024;
+const DEPTH_MAX = 128;
+/** The most lexemes that the full parser finds in a key or item, and in the rest of a line. */
+const LEXEMES_PER_ENTRY = 8;
+const LEXEMES_PER_LINE = 4;
+
+/** Control characters, line breaks other than line feed, and byte order marks. */
+// oxlint-disable-next-line no-control-regex -- these are the characters to find
+const UNSUPPORTED_TEXT = /[\0-\b\v-\u001F\u007F-\u009F\u2028\u2029\uFEFF]/;
+const START_MARKER = /--- *(?=\n|$)/y;
+const QUOTED_KEY = String.raw`"[^"\\\n]{0,512}"|'[^'\n]{0,512}'`;
+const KEY = new RegExp(
+  String.raw`(?:(?!\.\.\.)[\w./$](?:[^\s:#]|:(?=\S)| (?=[^\s:#])){0,511}|${QUOTED_KEY}):(?=[ \n]|$)`,
+  "y",
+);
+const KEY_IN_BRACKETS = new RegExp(String.raw`(?:[\w./][\w./-]{0,511}|${QUOTED_KEY}):(?= )`, "y");
+const DASH = /-(?=[ \n]|$)/y;
+const BRACKET = /[[{]/y;
+const PLAIN_START = /[^-?:,[\]{}#&*!|>'"%@`\s]|[-:]\S/y;
+const PLAIN_IN_BRACKETS = /-{0,2}[\w./](?:[\w./=-]|:\w){0,512}/y;
 
 /**
- * Larger or deeper documents go to the full parser. That parser has higher limits, so this reader
- * never has to report an exceeded limit.
+ * Reads one document, with its `---` if it has one.
+ *
+ * @returns `undefined` if it needs the full parser, and no document for comments without a `---`.
  */
-const DOCUMENT_LENGTH_MAX = 256 * 1024;
-const DEPTH_MAX = 64;
-
-/** White space other than space and line feed, control characters, directives and document markers. */
-const UNSUPPORTED_TEXT = /[^\S \n]|[^\P{Cc}\n]|^(?:%|---|\.\.\.)/mu;
-const KEY = /^([\w./][\w./-]{0,511}|"[^"\\]{0,512}"|'[^']{0,512}'):(?: +|$)/;
-const DASH = /^-(?: +|$)/;
-const QUOTED = /^(?:"(?:[^"\\]|\\["\\nrt])*"|'(?:[^']|'')*')/;
-const PLAIN_START = /^(?:[^-?:,[\]{}#&*!|>'"%@`]|-[^ ])/;
-const PLAIN_IN_FLOW = /^-{0,2}[\w./](?:[\w./=-]|:\w)*/;
-const LINE_END = /^(?: *$| +#)/;
-
-const UNSUPPORTED = new Error("outside the common subset of YAML");
-
-/** The same as `parseYaml`, except that empty documents may be left out. */
-export function* parseManifestYaml(
-  text: string,
-  dialect: YamlDialect = "kubectl",
-): Generator<YamlDocument> {
-  const marker = /(?<=^|\n)--- *(?:\n|$)/g;
-  let markerStart = 0;
-  let start = 0;
-  let linesBefore = 0;
-  while (start < text.length) {
-    const end = marker.exec(text)?.index ?? text.length;
-    const result = readDocument(text.slice(start, end), linesBefore, dialect);
-    if (result === undefined) {
-      // Leading line breaks keep the full parser's line numbers correct.
-      const rest = "\n".repeat(Math.max(linesBefore - 1, 0)) + text.slice(markerStart);
-      yield* parseYaml(rest, undefined, undefined, dialect);
-      return;
-    }
-    if (result.document !== undefined) yield result.document;
-    if (end === text.length) return;
-    linesBefore += result.lineCount;
-    markerStart = end;
-    start = marker.lastIndex;
-  }
-}
-
-/** Reads one document, or returns `undefined` if it needs the full parser. */
-function readDocument(
+export function* readCommonSubset(
   text: string,
   linesBefore: number,
   dialect: YamlDialect,
-): { readonly document?: YamlDocument; readonly lineCount: number } | undefined {
-  if (text.length > DOCUMENT_LENGTH_MAX || UNSUPPORTED_TEXT.test(text)) return undefined;
-  const lines = text.split("\n");
-  const lineCount = lines.length;
-  const firstContentLine = lines.findIndex((line) => indentOf(line) >= 0);
-  if (firstContentLine < 0) return { lineCount };
-  let value: Json;
+): Steps<{ readonly document?: YamlDocument; readonly lineCount: number } | undefined> {
+  const isTooLarge =
+    text.length > BYTES_MAX / 3 && (text.length > BYTES_MAX || utf8Size(text) > BYTES_MAX);
+  if (isTooLarge || UNSUPPORTED_TEXT.test(text)) return undefined;
+  const lines = new LineCounter();
+  for (let start = 0; start <= text.length; start = endOfLine(text, start) + 1) {
+    if (lines.addNewLine(start) * LEXEMES_PER_LINE > LEXEMES_MAX) return undefined;
+  }
+  const lineCount = lines.lineStarts.length - 1;
+  const entriesMax = (LEXEMES_MAX - (lineCount + 4) * LEXEMES_PER_LINE) / LEXEMES_PER_ENTRY;
+  const reader = new SubsetReader(text, dialect, entriesMax);
   try {
-    // JSON.parse builds compact objects, whose strings do not keep the file's text in memory.
-    // oxlint-disable-next-line typescript/no-unsafe-assignment -- parsed JSON is Json
-    value = JSON.parse(new BlockReader(lines, dialect).readMap(0, 0));
+    const { value, start } = yield* reader.readDocument();
+    if (start === undefined) return { lineCount };
+    if (dialect === "kustomize" && mayHaveTypedAnnotation(value)) return undefined;
+    const warnings = yield* findUnusualSpaces(text, [0, text.length], reader.verbatimRanges);
+    if (warnings.length > 0) return undefined;
+    const positionOf = locatorOf(reader.outline, start, { lines, linesBefore });
+    return { document: { value, isBroken: false, problems: [], positionOf }, lineCount };
   } catch (error) {
     if (error === UNSUPPORTED) return undefined;
     throw error;
   }
-  if (dialect === "kustomize" && mayHaveTypedAnnotation(value)) return undefined;
-  const start = { line: firstContentLine + 1, column: 1 };
-  let fullyParsed: YamlDocument | undefined;
-  function positionOf(steps: readonly PathSegment[]): TextPosition {
-    if (steps.length > 0 && fullyParsed === undefined) [fullyParsed] = parseYaml(text);
-    const { line, column } = fullyParsed?.positionOf(steps) ?? start;
-    return { line: line + linesBefore, column };
-  }
-  return { document: { value, isBroken: false, problems: [], positionOf }, lineCount };
 }
 
 /** kustomize keeps the text of an annotation such as `1.10`, which this reader has not kept. */
@@ -90,184 +86,235 @@ function mayHaveTypedAnnotation(value: Json): boolean {
   );
 }
 
-/** Translates indented maps and lists to JSON text. */
-class BlockReader {
-  readonly #lines: string[];
+/** Reads indented maps and lists, with scalars and brackets in them. */
+class SubsetReader {
+  readonly outline = new Outline();
+  readonly verbatimRanges: Range[] = [];
+  readonly #text: string;
   readonly #dialect: YamlDialect;
-  #lineIndex = 0;
+  readonly #entriesMax: number;
+  readonly #pace = new Pace();
+  /** The compact copy of each string so far. Looking one up is cheaper than making it. */
+  readonly #strings = new Map<string, string>();
+  #offset = 0;
+  /** The column of the next key or dash, counted from 0, or -1 at the end of the text. */
+  #indent = 0;
+  #depth = 0;
 
-  constructor(lines: string[], dialect: YamlDialect) {
-    this.#lines = lines;
+  constructor(text: string, dialect: YamlDialect, entriesMax: number) {
+    this.#text = text;
     this.#dialect = dialect;
+    this.#entriesMax = entriesMax;
   }
 
-  readMap(indent: number, depth: number): string {
-    const members = new MapMembers(this.#dialect);
-    while (this.#skipToNextIndent() >= indent) {
-      const rest = members.readKey(this.#line.slice(indent));
-      this.#lineIndex += 1;
-      members.addValue(
-        rest === "" || rest.startsWith("#")
-          ? this.#readNested(indent, depth + 1)
-          : this.#readInline(rest, indent),
-      );
+  *readDocument(): Steps<{ readonly value: Json; readonly start: number | undefined }> {
+    const markerEnd = this.#endOf(START_MARKER);
+    this.#skipEmptyLines(markerEnd === undefined ? 0 : markerEnd + 1);
+    if (this.#indent < 0) return { value: null, start: markerEnd };
+    const start = this.#offset;
+    const value = yield* this.#readMap(undefined);
+    if (this.#indent >= 0) throw UNSUPPORTED;
+    return { value, start };
+  }
+
+  *#readMap(parent: Path | undefined): Steps<Json> {
+    const indent = this.#indent;
+    const map: Record<string, Json> = {};
+    while (this.#indent === indent) {
+      const entry = this.outline.size;
+      const path = { parent, step: this.#readKey(KEY, map) };
+      map[path.step] = yield* this.#readValue(indent, path);
+      this.outline.close(entry);
     }
-    return members.json;
+    if (this.#indent > indent) throw UNSUPPORTED;
+    return map;
   }
 
-  get #line(): string {
-    return this.#lines[this.#lineIndex] ?? "";
-  }
-
-  /** Skips empty lines and comments, and returns the next line's indentation, or -1 at the end. */
-  #skipToNextIndent(): number {
-    for (; this.#lineIndex < this.#lines.length; this.#lineIndex += 1) {
-      const indent = indentOf(this.#line);
-      if (indent >= 0) return indent;
-    }
-    return -1;
-  }
-
-  #readNested(parentIndent: number, depth: number): string {
-    if (depth > DEPTH_MAX) throw UNSUPPORTED;
-    const indent = this.#skipToNextIndent();
-    if (indent >= parentIndent && DASH.test(this.#line.slice(indent))) {
-      return this.#readList(indent, depth);
-    }
-    return indent > parentIndent ? this.readMap(indent, depth) : "null";
-  }
-
-  #readList(indent: number, depth: number): string {
-    const items: string[] = [];
-    while (this.#skipToNextIndent() === indent) {
-      const dash = DASH.exec(this.#line.slice(indent))?.[0];
-      if (dash === undefined) break;
-      const column = indent + dash.length;
-      const rest = this.#line.slice(column);
-      if (KEY.test(rest)) {
-        // Replace the dash with spaces, so that the item reads as an ordinary indented map.
-        this.#lines[this.#lineIndex] = " ".repeat(column) + rest;
-        items.push(this.readMap(column, depth + 1));
+  *#readList(parent: Path): Steps<Json> {
+    const indent = this.#indent;
+    const items: Json[] = [];
+    while (this.#indent === indent && this.#isAt(DASH)) {
+      const dash = this.#offset;
+      if (this.#skipLineEnd(dash + 1)) {
+        if (this.#indent <= indent) throw UNSUPPORTED;
       } else {
-        this.#lineIndex += 1;
-        items.push(this.#readInline(rest, indent));
+        this.#indent += this.#offset - dash;
       }
+      const path = { parent, step: items.length };
+      const entry = this.#open(path.step);
+      items.push(yield* this.#readNode(indent, path, dash));
+      this.outline.close(entry);
     }
-    return `[${items.join(",")}]`;
+    // A copy has no spare capacity.
+    return items.slice();
   }
 
-  /** A value that starts on the line of its key or dash. */
-  #readInline(text: string, parentIndent: number): string {
-    if (text === "|" || text === "|-") {
-      return JSON.stringify(this.#readLiteralBlock(parentIndent) + (text === "|" ? "\n" : ""));
+  /** Reads what follows the colon of a key. */
+  *#readValue(indent: number, path: Path): Steps<Json> {
+    if (this.#pace.advance()) yield;
+    const keyEnd = this.#offset;
+    if (!this.#skipLineEnd(keyEnd)) {
+      return this.#isAt(BRACKET) ? yield* this.#readBrackets(path) : this.#readScalar(indent, path);
     }
-    if (PLAIN_START.test(text)) return this.#readPlainScalar(text, parentIndent);
-    const [json, rest] = readFlow(text, 0, this.#dialect);
-    if (!LINE_END.test(rest)) throw UNSUPPORTED;
-    return json;
+    const isNested = this.#indent > indent || (this.#indent === indent && this.#isAt(DASH));
+    return isNested ? yield* this.#readNode(indent, path, keyEnd) : null;
   }
 
-  #readPlainScalar(text: string, parentIndent: number): string {
-    const commentStart = text.indexOf(" #");
-    let plain = (commentStart < 0 ? text : text.slice(0, commentStart)).trimEnd();
-    for (; indentOf(this.#line) > parentIndent; this.#lineIndex += 1) {
-      if (commentStart >= 0) throw UNSUPPORTED;
-      plain += ` ${this.#line.trim()}`;
+  /** Reads a value at a place where an indented map or list may start. */
+  *#readNode(parentIndent: number, path: Path, parentOffset: number): Steps<Json> {
+    if (this.#pace.advance()) yield;
+    this.#descend();
+    let value: Json;
+    if (this.#isAt(DASH)) value = yield* this.#readList(path);
+    else if (this.#isAt(KEY)) value = yield* this.#readMap(path);
+    else if (this.#isAt(BRACKET)) value = yield* this.#readBrackets(path);
+    // A comment before a scalar can change how far the full parser reads it.
+    else if (this.#text.slice(parentOffset, this.#offset).includes("#")) throw UNSUPPORTED;
+    else value = this.#readScalar(parentIndent, path);
+    this.#depth -= 1;
+    return value;
+  }
+
+  /** Reads a scalar outside brackets, and moves to the next line with content. */
+  #readScalar(parentIndent: number, path: Path): Json {
+    const first = this.#text[this.#offset];
+    if (first === "|" || first === ">") {
+      const text = this.#takeVerbatim(readBlock(this.#text, this.#offset, parentIndent));
+      this.#skipEmptyLines(this.#offset);
+      return text;
     }
-    if (/: |:$| #/.test(plain)) throw UNSUPPORTED;
-    return plainJson(plain, this.#dialect, false);
-  }
-
-  /** The text of a `|` block, without the line feeds at its end. */
-  #readLiteralBlock(parentIndent: number): string {
-    const indent = this.#line.search(/[^ ]/);
-    if (indent <= parentIndent) throw UNSUPPORTED;
-    const lines: string[] = [];
-    for (; this.#lineIndex < this.#lines.length; this.#lineIndex += 1) {
-      const line = this.#line;
-      const lineIndent = line.search(/[^ ]/);
-      if (lineIndent >= 0 && lineIndent < indent) break;
-      if (lineIndent < 0 && line.length > indent) throw UNSUPPORTED;
-      lines.push(line.slice(indent));
+    let value: Json;
+    if (first === '"' || first === "'") {
+      value = this.#takeVerbatim(readQuoted(this.#text, this.#offset));
+    } else if (this.#isAt(PLAIN_START)) {
+      value = this.#takePlain(readPlain(this.#text, this.#offset, parentIndent), path, false);
+    } else {
+      throw UNSUPPORTED;
     }
-    while (lines.at(-1) === "") lines.pop();
-    return lines.join("\n");
-  }
-}
-
-/** The members of one map, as JSON text. */
-class MapMembers {
-  readonly #keys = new Set<string>();
-  readonly #dialect: YamlDialect;
-  #json = "";
-
-  constructor(dialect: YamlDialect) {
-    this.#dialect = dialect;
+    if (!this.#skipLineEnd(this.#offset)) throw UNSUPPORTED;
+    return value;
   }
 
-  get json(): string {
-    return `{${this.#json}}`;
+  /** Reads a collection in brackets, and moves to the next line with content. */
+  *#readBrackets(path: Path): Steps<Json> {
+    const value = yield* this.#readInBrackets(path);
+    if (!this.#skipLineEnd(this.#offset)) throw UNSUPPORTED;
+    return value;
   }
 
-  /** Adds the key at the start of the text, and returns the text after it. */
-  readKey(text: string): string {
-    const [matchedText, token] = KEY.exec(text) ?? [];
-    if (matchedText === undefined || token === undefined) throw UNSUPPORTED;
-    const key = /^["']/.test(token)
-      ? token.slice(1, -1)
-      : keyText(resolveScalar(this.#dialect, token, false));
-    if (key === undefined || this.#keys.has(key)) throw UNSUPPORTED;
-    this.#json += `${this.#keys.size === 0 ? "" : ","}${JSON.stringify(key)}:`;
-    this.#keys.add(key);
-    return text.slice(matchedText.length);
+  /** Reads a quoted scalar, a plain scalar without spaces, or a collection in brackets on one line. */
+  *#readInBrackets(path: Path): Steps<Json> {
+    if (this.#pace.advance()) yield;
+    const text = this.#text;
+    const first = text[this.#offset];
+    if (first === '"' || first === "'") return this.#takeVerbatim(readQuoted(text, this.#offset));
+    if (first === "[" || first === "{") return yield* this.#readMembers(path, first === "{");
+    const end = this.#endOf(PLAIN_IN_BRACKETS);
+    if (end === undefined) throw UNSUPPORTED;
+    return this.#takePlain({ text: text.slice(this.#offset, end), end }, path, true);
   }
 
-  addValue(json: string): void {
-    this.#json += json;
+  *#readMembers(parent: Path, isMap: boolean): Steps<Json> {
+    const text = this.#text;
+    const close = isMap ? "}" : "]";
+    const map: Record<string, Json> = {};
+    const items: Json[] = [];
+    this.#descend();
+    this.#offset = skipSpaces(text, this.#offset + 1);
+    while (text[this.#offset] !== close) {
+      const entry = isMap ? this.outline.size : this.#open(items.length);
+      const step = isMap ? this.#readKey(KEY_IN_BRACKETS, map) : items.length;
+      this.#offset = skipSpaces(text, this.#offset);
+      const value = yield* this.#readInBrackets({ parent, step });
+      if (isMap) map[step] = value;
+      else items.push(value);
+      this.outline.close(entry);
+      this.#offset = skipSpaces(text, this.#offset);
+      if (text[this.#offset] === ",") this.#offset = skipSpaces(text, this.#offset + 1);
+      else if (text[this.#offset] !== close) throw UNSUPPORTED;
+    }
+    this.#offset += 1;
+    this.#depth -= 1;
+    return isMap ? map : items.slice();
   }
-}
 
-/** Reads a quoted scalar, a plain scalar without spaces, or a one-line collection in brackets. */
-function readFlow(text: string, depth: number, dialect: YamlDialect): [json: string, rest: string] {
-  if (text.startsWith("{") || text.startsWith("[")) return readBrackets(text, depth + 1, dialect);
-  const token = (QUOTED.exec(text) ?? PLAIN_IN_FLOW.exec(text))?.[0];
-  if (token === undefined) throw UNSUPPORTED;
-  const rest = text.slice(token.length);
-  if (token.startsWith("'")) {
-    return [JSON.stringify(token.slice(1, -1).replaceAll("''", "'")), rest];
+  /** Reads a key and its colon, and opens its entry in the outline. */
+  #readKey(pattern: RegExp, map: Readonly<Record<string, Json>>): string {
+    const end = this.#endOf(pattern);
+    if (end === undefined) throw UNSUPPORTED;
+    const source = this.#text.slice(this.#offset, end - 1);
+    const isQuoted = source.startsWith('"') || source.startsWith("'");
+    const written = this.#compact(isQuoted ? source.slice(1, -1) : source);
+    const key = isQuoted ? written : keyText(resolveScalar(this.#dialect, written, false));
+    if (key === undefined || key === "__proto__" || Object.hasOwn(map, key)) throw UNSUPPORTED;
+    this.#open(written);
+    this.#offset = end;
+    return key;
   }
-  return [token.startsWith('"') ? token : plainJson(token, dialect, true), rest];
-}
 
-function readBrackets(
-  text: string,
-  depth: number,
-  dialect: YamlDialect,
-): [json: string, rest: string] {
-  if (depth > DEPTH_MAX) throw UNSUPPORTED;
-  const members = text.startsWith("{") ? new MapMembers(dialect) : undefined;
-  const close = members === undefined ? "]" : "}";
-  const items: string[] = [];
-  let rest = text.slice(1).trimStart();
-  while (!rest.startsWith(close)) {
-    const [json, after] = readFlow(members?.readKey(rest) ?? rest, depth, dialect);
-    if (members === undefined) items.push(json);
-    else members.addValue(json);
-    rest = after.trimStart();
-    if (rest.startsWith(",")) rest = rest.slice(1).trimStart();
-    else if (!rest.startsWith(close)) throw UNSUPPORTED;
+  #takeVerbatim({ text, end }: ScalarText): string {
+    this.verbatimRanges.push([this.#offset, end]);
+    this.#offset = end;
+    return this.#compact(text);
   }
-  return [members?.json ?? `[${items.join(",")}]`, rest.slice(1)];
-}
 
-function plainJson(text: string, dialect: YamlDialect, isInBrackets: boolean): string {
-  const scalar = resolveScalar(dialect, text, isInBrackets);
-  if (scalar.kind === "refused") throw UNSUPPORTED;
-  return scalar.kind === "null" ? "null" : JSON.stringify(scalar.value);
-}
+  #takePlain({ text, end }: ScalarText, path: Path, isInBrackets: boolean): Json {
+    this.#offset = end;
+    const scalar = resolveScalar(this.#dialect, text, isInBrackets);
+    if (scalar.kind === "null") return null;
+    if (scalar.kind === "text") return this.#compact(scalar.value);
+    if (scalar.kind !== "refused") return scalar.value;
+    if (scalar.rounded !== undefined && isSchemaBound(path)) return scalar.rounded;
+    throw UNSUPPORTED;
+  }
 
-/** The line's indentation, or -1 for an empty line or a comment. */
-function indentOf(line: string): number {
-  const indent = line.search(/[^ ]/);
-  return line[indent] === "#" ? -1 : indent;
+  #compact(text: string): string {
+    const known = this.#strings.get(text);
+    if (known !== undefined) return known;
+    const copy = compactString(text);
+    this.#strings.set(copy, copy);
+    return copy;
+  }
+
+  #open(step: PathSegment): number {
+    if (this.outline.size >= this.#entriesMax) throw UNSUPPORTED;
+    return this.outline.open(step, this.#offset);
+  }
+
+  #descend(): void {
+    this.#depth += 1;
+    if (this.#depth > DEPTH_MAX) throw UNSUPPORTED;
+  }
+
+  /** Moves to the next content from `start`, and returns whether that is on a later line. */
+  #skipLineEnd(start: number): boolean {
+    const text = this.#text;
+    const offset = skipSpaces(text, start);
+    const isComment = offset > start && text[offset] === "#";
+    this.#offset = offset;
+    if (!isComment && offset < text.length && text[offset] !== "\n") return false;
+    this.#skipEmptyLines(endOfLine(text, offset) + 1);
+    return true;
+  }
+
+  /** Moves from the start of a line to the next content that is not a comment. */
+  #skipEmptyLines(start: number): void {
+    const text = this.#text;
+    for (let lineStart = start; ; lineStart = endOfLine(text, this.#offset) + 1) {
+      this.#offset = skipSpaces(text, lineStart);
+      const first = text[this.#offset];
+      if (first === "\n" || first === "#") continue;
+      this.#indent = first === undefined ? -1 : this.#offset - lineStart;
+      return;
+    }
+  }
+
+  #isAt(pattern: RegExp): boolean {
+    return this.#endOf(pattern) !== undefined;
+  }
+
+  #endOf(pattern: RegExp): number | undefined {
+    pattern.lastIndex = this.#offset;
+    return pattern.test(this.#text) ? pattern.lastIndex : undefined;
+  }
 }

@@ -18,6 +18,7 @@ import {
   type PathSegment,
 } from "../../model/object/json.ts";
 import { offsetOf, type YamlIssue } from "./document.ts";
+import { Outline } from "./outline.ts";
 import {
   keyText,
   parseTaggedScalar,
@@ -25,6 +26,8 @@ import {
   UNKNOWN_TAG,
   type YamlDialect,
 } from "./scalars.ts";
+import { finish, Pace, type Steps } from "./steps.ts";
+import { compactString } from "./strings.ts";
 
 /** An error or warning at an offset in the text. */
 export interface ContentProblem extends YamlIssue {
@@ -43,7 +46,8 @@ const PROBLEMS_MAX = 100;
  */
 const DATA_FIELDS: ReadonlySet<PathSegment> = new Set(["data", "stringData"]);
 
-interface Path {
+/** The last step of a path from the root of a document. */
+export interface Path {
   readonly parent: Path | undefined;
   readonly step: PathSegment;
 }
@@ -56,6 +60,11 @@ interface AnchorEntry {
   readonly valueCount: number;
   /** The total length of its strings and keys. */
   readonly length: number;
+}
+
+interface Conversion {
+  readonly value: Json;
+  readonly problems: readonly ContentProblem[];
 }
 
 const UNFINISHED_ANCHOR: AnchorEntry = { value: undefined, valueCount: 0, length: 0 };
@@ -71,16 +80,26 @@ export function convertYaml(
   root: unknown,
   aliasedLengthMax: number = Number.POSITIVE_INFINITY,
   dialect: YamlDialect = "kubectl",
-): {
-  readonly value: Json;
-  readonly problems: readonly ContentProblem[];
-} {
+): Conversion {
+  const { value, problems } = finish(convertYamlInSteps(root, aliasedLengthMax, dialect));
+  return { value, problems };
+}
+
+/** Like `convertYaml`, and also says where the keys and items are. */
+export function* convertYamlInSteps(
+  root: unknown,
+  aliasedLengthMax: number,
+  dialect: YamlDialect,
+): Steps<Conversion & { readonly outline: Outline }> {
   const converter = new Converter(dialect, aliasedLengthMax);
-  return { value: converter.convert(root, undefined), problems: converter.problems };
+  const value = yield* converter.convert(root, undefined);
+  return { value, problems: converter.problems, outline: converter.outline };
 }
 
 class Converter {
   readonly problems: ContentProblem[] = [];
+  readonly outline = new Outline();
+  readonly #pace = new Pace();
   readonly #dialect: YamlDialect;
   readonly #anchors = new Map<string, AnchorEntry>();
   #isInBrackets = false;
@@ -97,7 +116,8 @@ class Converter {
     this.#remainingAliasedLength = aliasedLengthMax;
   }
 
-  convert(node: unknown, path: Path | undefined): Json {
+  *convert(node: unknown, path: Path | undefined): Steps<Json> {
+    if (this.#pace.advance()) yield;
     this.#valueCount += 1;
     if (isAlias(node)) return this.#aliasValue(node, path);
     if (!isMap(node) && !isSeq(node) && !isScalar(node)) return null;
@@ -105,9 +125,10 @@ class Converter {
     const valueCountBefore = this.#valueCount;
     const lengthBefore = this.#length;
     if (node.anchor !== undefined) this.#anchors.set(node.anchor, UNFINISHED_ANCHOR);
-    const value = isScalar(node)
+    const read = isScalar(node)
       ? this.#scalarValue(node, path)
-      : this.#collectionValue(node, path);
+      : yield* this.#collectionValue(node, path);
+    const value = typeof read === "string" ? compactString(read) : read;
     if (typeof value === "string") this.#length += value.length;
     if (node.anchor !== undefined) {
       const valueCount = this.#valueCount - valueCountBefore + 1;
@@ -126,18 +147,27 @@ class Converter {
     return this.#report(node, path, { what: scalar.what, expected: scalar.expected });
   }
 
-  #collectionValue(node: YAMLMap | YAMLSeq, path: Path | undefined): Json {
+  *#collectionValue(node: YAMLMap | YAMLSeq, path: Path | undefined): Steps<Json> {
     const kind = isMap(node) ? "map" : "seq";
     if (node.tag !== undefined && node.tag !== "!" && node.tag !== STANDARD_TAG + kind) {
       this.#report(node, path, UNKNOWN_TAG);
     }
     const wasInBrackets = this.#isInBrackets;
     this.#isInBrackets ||= node.flow === true;
-    const value = isMap(node)
-      ? this.#mapValue(node, path)
-      : node.items.map((item, index) => this.convert(item, { parent: path, step: index }));
+    const value = yield* isMap(node) ? this.#mapValue(node, path) : this.#listValue(node, path);
     this.#isInBrackets = wasInBrackets;
     return value;
+  }
+
+  *#listValue(list: YAMLSeq, parent: Path | undefined): Steps<Json> {
+    const items: Json[] = [];
+    for (const item of list.items) {
+      const entry = this.outline.open(items.length, offsetOf(item) ?? 0);
+      items.push(yield* this.convert(item, { parent, step: items.length }));
+      this.outline.close(entry);
+    }
+    // A copy has no spare capacity.
+    return items.slice();
   }
 
   #aliasValue(alias: Alias, path: Path | undefined): Json {
@@ -168,46 +198,66 @@ class Converter {
     });
   }
 
-  #mapValue(map: YAMLMap, path: Path | undefined): JsonObject {
-    const members = new Map<string, Json>();
+  *#mapValue(map: YAMLMap, path: Path | undefined): Steps<Json> {
+    const members: Record<string, Json> = {};
     const mergedKeys = new Set<string>();
     for (const { key, value } of map.items) {
+      // No path has a negative step, so a key that is not a scalar is never found.
+      const written = isScalar(key) ? compactString(String(key.value)) : -1;
+      const entry = this.outline.open(written, offsetOf(key) ?? 0);
       if (isMergeKey(key)) {
-        const entries = this.#mergedMaps(key, value, path).flatMap((each) => Object.entries(each));
-        if (entries.some(([name]) => mergedKeys.has(name))) {
-          const expected = "one merge key, as in `<<: [*one, *two]`";
-          this.#report(key, path, { what: "two merge keys set the same key", expected });
-        }
-        for (const [name, member] of entries) {
-          if (!members.has(name)) {
-            members.set(name, member);
-            mergedKeys.add(name);
-          } else if (!mergedKeys.has(name)) {
-            this.#report(key, path, {
-              what: `the merge key comes after ${describeKey(name, path)}, so kubectl would overwrite it`,
-              expected: "the merge key first, so that explicit keys take precedence",
-            });
-          }
-        }
+        const maps = yield* this.#mergedMaps(key, value, path);
+        yield* this.#merge(maps, { members, mergedKeys }, key, path);
+        this.outline.close(entry);
         continue;
       }
       const name = this.#keyOf(key, path);
-      const member = this.convert(value, { parent: path, step: name ?? "?" });
+      const member = yield* this.convert(value, { parent: path, step: name ?? "?" });
+      this.outline.close(entry);
       if (name === undefined) continue;
-      if (members.has(name) && !mergedKeys.delete(name)) {
+      if (Object.hasOwn(members, name) && !mergedKeys.delete(name)) {
         const what = `${describeKey(name, path)} is written twice`;
-        const isHarmless = isJsonEqual(members.get(name), member);
+        const isHarmless = isJsonEqual(members[name], member);
         this.#report(key, path, { what, expected: "each key once", repeatedKey: name, isHarmless });
       }
-      members.set(name, member);
+      setMember(members, name, member);
     }
-    return Object.fromEntries(members);
+    return members;
+  }
+
+  *#merge(
+    maps: readonly JsonObject[],
+    { members, mergedKeys }: { members: Record<string, Json>; mergedKeys: Set<string> },
+    key: Scalar,
+    path: Path | undefined,
+  ): Steps<void> {
+    if (
+      mergedKeys.size > 0 &&
+      maps.some((map) => Object.keys(map).some((name) => mergedKeys.has(name)))
+    ) {
+      const expected = "one merge key, as in `<<: [*one, *two]`";
+      this.#report(key, path, { what: "two merge keys set the same key", expected });
+    }
+    for (const map of maps) {
+      for (const name of Object.keys(map)) {
+        if (this.#pace.advance()) yield;
+        if (!Object.hasOwn(members, name)) {
+          setMember(members, name, map[name] ?? null);
+          mergedKeys.add(name);
+        } else if (!mergedKeys.has(name)) {
+          this.#report(key, path, {
+            what: `the merge key comes after ${describeKey(name, path)}, so kubectl would overwrite it`,
+            expected: "the merge key first, so that explicit keys take precedence",
+          });
+        }
+      }
+    }
   }
 
   /** The maps that a merge key names, highest precedence first. */
-  #mergedMaps(key: Scalar, value: unknown, path: Path | undefined): readonly JsonObject[] {
+  *#mergedMaps(key: Scalar, value: unknown, path: Path | undefined): Steps<readonly JsonObject[]> {
     const issueCountBefore = this.problems.length;
-    const mergeValue = this.convert(value, { parent: path, step: "<<" });
+    const mergeValue = yield* this.convert(value, { parent: path, step: "<<" });
     const candidates = isJsonList(mergeValue) && !isAlias(value) ? mergeValue : [mergeValue];
     const maps = candidates.filter((map) => isJsonObject(map));
     if (maps.length < candidates.length && this.problems.length === issueCountBefore) {
@@ -231,10 +281,11 @@ class Converter {
     const length = text?.length ?? 0;
     this.#length += length;
     if (key.anchor !== undefined) {
-      const value = "value" in scalar ? scalar.value : null;
+      const read = "value" in scalar ? scalar.value : null;
+      const value = typeof read === "string" ? compactString(read) : read;
       this.#anchors.set(key.anchor, { value, valueCount: 1, length });
     }
-    if (text !== undefined) return text;
+    if (text !== undefined) return compactString(text);
     const kind = scalar.kind === "null" ? "null" : "a number with no exact string form";
     this.#report(key, path, { what: `a key that is ${kind}`, expected: "quotes around the key" });
     return undefined;
@@ -250,6 +301,16 @@ class Converter {
     }
     return null;
   }
+}
+
+/** Unlike an assignment, this treats `__proto__` as an ordinary key. */
+function setMember(members: Record<string, Json>, name: string, value: Json): void {
+  Object.defineProperty(members, name, {
+    value,
+    enumerable: true,
+    writable: true,
+    configurable: true,
+  });
 }
 
 /** Whether the path is an annotation of the document's object, or of an item of a `List`. */
@@ -273,7 +334,7 @@ function isMergeKey(key: unknown): key is Scalar {
  * Whether the path is a `minimum` or `maximum` in a CRD's schema. The API server stores these as
  * doubles, so rounding changes nothing.
  */
-function isSchemaBound(path: Path | undefined): boolean {
+export function isSchemaBound(path: Path | undefined): boolean {
   if (path?.step !== "maximum" && path?.step !== "minimum") return false;
   for (let current = path.parent; current !== undefined; current = current.parent) {
     if (current.step === "openAPIV3Schema") return true;

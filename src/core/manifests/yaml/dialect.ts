@@ -1,6 +1,6 @@
 // kubectl's parser accepts some text that YAML 1.2, and therefore the `yaml` package, rejects.
 
-import { CST, Lexer, type YAMLError } from "yaml";
+import { CST, Lexer } from "yaml";
 
 /** A marker that `lexAsKubectl` inserts between two JSON objects with no `---` between them. */
 export const NEXT_JSON_OBJECT: unique symbol = Symbol("next JSON object");
@@ -14,8 +14,8 @@ export function isJsonStream(text: string): boolean {
  * Whether the error is about a comment directly after a closing quote or bracket, which kubectl
  * accepts.
  */
-export function isTolerated(error: YAMLError): boolean {
-  return error.code === "MISSING_CHAR" && error.message.startsWith("Comments must be separated");
+export function isTolerated(code: string, message: string): boolean {
+  return code === "MISSING_CHAR" && message.startsWith("Comments must be separated");
 }
 
 /** Lexes a text, adjusted so that the parser reads it as kubectl does. Line numbers are kept. */

@@ -1,5 +1,20 @@
-import { isMap, isNode, isScalar, isSeq } from "yaml";
+import {
+  isCollection,
+  isMap,
+  isNode,
+  isPair,
+  isScalar,
+  isSeq,
+  type LineCounter,
+  type Node,
+} from "yaml";
 import type { Json, PathSegment } from "../../model/object/json.ts";
+import type { Outline } from "./outline.ts";
+
+/** The most lexemes in one document. Each takes about a kilobyte in the full parser. */
+export const LEXEMES_MAX = 1_000_000;
+/** The size limit of one document. The API server accepts requests of up to 3 MiB. */
+export const DOCUMENT_BYTES_MAX: number = 4 * 1024 * 1024;
 
 /** Lines and columns start at 1. */
 export interface TextPosition {
@@ -40,6 +55,26 @@ export interface YamlDocument {
   readonly positionOf: (steps: readonly PathSegment[]) => TextPosition;
 }
 
+/** The lines of a text that may be the later part of a file. */
+export interface TextLines {
+  readonly lines: LineCounter;
+  readonly linesBefore: number;
+}
+
+export function positionAt({ lines, linesBefore }: TextLines, offset: number): TextPosition {
+  const { line, col } = lines.linePos(offset);
+  return { line: Math.max(line, 1) + linesBefore, column: Math.max(col, 1) };
+}
+
+/** Builds `positionOf` here, because a closure in a reader would keep the text in memory. */
+export function locatorOf(
+  outline: Outline,
+  start: number,
+  { lines, linesBefore }: TextLines,
+): YamlDocument["positionOf"] {
+  return (steps) => positionAt({ lines, linesBefore }, outline.offsetOf(steps) ?? start);
+}
+
 /**
  * The text offset of the key or item at `steps` below a YAML node. For a merged key or the inside
  * of an alias, it is the offset of the nearest parent.
@@ -71,4 +106,15 @@ function childOf(
 
 export function offsetOf(node: unknown): number | undefined {
   return isNode(node) ? node.range?.[0] : undefined;
+}
+
+/** Visits nodes in the order of the text. The package's `visit` is slower, as it copies each path. */
+export function forEachNode(root: unknown, action: (node: Node) => void): void {
+  if (isPair(root)) {
+    forEachNode(root.key, action);
+    forEachNode(root.value, action);
+  } else if (isNode(root)) {
+    action(root);
+    if (isCollection(root)) for (const item of root.items) forEachNode(item, action);
+  }
 }

@@ -1,12 +1,18 @@
 // Text pasted from a web page, a chat or a word processor can contain characters that the YAML
 // parser's errors do not explain.
 
-import { type Document, Scalar, visit } from "yaml";
-import type { YamlIssue } from "./document.ts";
+import { type Document, isScalar, Scalar } from "yaml";
+import { forEachNode, type YamlIssue } from "./document.ts";
+import { finish, Pace, type Steps } from "./steps.ts";
+
+/** The offsets at which a part of a text starts and ends. */
+export type Range = readonly [number, number, ...number[]];
+
+type Mistake = YamlIssue & { readonly offset: number };
 
 /** A space other than U+0020, or a zero-width character. */
-const UNUSUAL_SPACE = String.raw`(?! )[\p{Zs}\u200B-\u200D\u2060\uFEFF]`;
-const ANY_UNUSUAL_SPACE = new RegExp(UNUSUAL_SPACE, "u");
+const UNUSUAL_SPACE = String.raw`[\u00A0\u1680\u2000-\u200D\u202F\u205F\u2060\u3000\uFEFF]`;
+const ANY_UNUSUAL_SPACE = new RegExp(UNUSUAL_SPACE);
 /** Matches an unusual space in the indentation, or next to the colon of a key. */
 const STRUCTURAL_UNUSUAL_SPACE = new RegExp(
   String.raw`^[ -]*(?:[\w./][\w./-]*(?::|(?=.:)))?(${UNUSUAL_SPACE})`,
@@ -43,24 +49,30 @@ function findMistake(line: string): YamlIssue | undefined {
  * or report it on another line. Quoted and block scalars are skipped, because any character is
  * valid there. Lines indented with tabs are skipped too, because the parser reports them.
  */
-export function findPastedLines(text: string, document: Document): ReturnType<typeof findMistakes> {
-  return findMistakes(text, document, [0, text.length]).map(asSyntaxError);
+export function findPastedLines(text: string, document: Document): readonly Mistake[] {
+  const mistakes = findMistakes(text, [0, text.length], findVerbatimRanges(document));
+  return finish(mistakes).map(asSyntaxError);
 }
 
-function findMistakes(
-  text: string,
-  document: Document,
-  [from, to]: readonly [number, number],
-): readonly (YamlIssue & { readonly offset: number })[] {
-  const verbatimRanges: (readonly number[])[] = [];
-  visit(document, {
-    Scalar(_, { type, range }) {
-      if (type !== Scalar.PLAIN && range) verbatimRanges.push(range);
-    },
+/** Where the quoted and block scalars are. */
+export function findVerbatimRanges(document: Document): readonly Range[] {
+  const ranges: Range[] = [];
+  forEachNode(document.contents, (node) => {
+    if (isScalar(node) && node.type !== Scalar.PLAIN && node.range) ranges.push(node.range);
   });
-  const issues: (YamlIssue & { readonly offset: number })[] = [];
+  return ranges;
+}
+
+function* findMistakes(
+  text: string,
+  [from, to]: Range,
+  verbatimRanges: readonly Range[],
+): Steps<readonly Mistake[]> {
+  const issues: Mistake[] = [];
+  const pace = new Pace();
   let rangeIndex = 0;
   for (const { index, 0: line } of text.slice(from, to).matchAll(/^(?! *\t).+/gm)) {
+    if (pace.advance()) yield;
     const offset = from + index;
     while ((verbatimRanges[rangeIndex]?.[1] ?? Infinity) <= offset) rangeIndex += 1;
     if ((verbatimRanges[rangeIndex]?.[0] ?? Infinity) < offset) continue;
@@ -74,13 +86,13 @@ function findMistakes(
  * Warns about unusual spaces in a valid document. kubectl reads them as part of a key or value,
  * which is seldom intended.
  */
-export function findUnusualSpaces(
+export function* findUnusualSpaces(
   text: string,
-  document: Document.Parsed,
-): ReturnType<typeof findPastedLines> {
-  const [start, end] = document.range;
-  if (!ANY_UNUSUAL_SPACE.test(text.slice(start, end))) return [];
-  return findMistakes(text, document, [start, end]).map((issue) => ({
+  range: Range,
+  verbatimRanges: readonly Range[],
+): Steps<readonly Mistake[]> {
+  if (!ANY_UNUSUAL_SPACE.test(text.slice(range[0], range[1]))) return [];
+  return (yield* findMistakes(text, range, verbatimRanges)).map((issue) => ({
     ...issue,
     what: `${issue.what} is read as part of a key or value`,
     isHarmless: true,

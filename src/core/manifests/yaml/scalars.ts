@@ -38,6 +38,8 @@ const EXACT_INTEGER_MAX = 2n ** 53n;
  * @see https://yaml.org/type/bool.html
  */
 export function parseScalar(text: string): PlainScalar {
+  // Most scalars are words that are longer than any keyword.
+  if (text.length > "false".length && text.charAt(0) > "9") return { kind: "text", value: text };
   if (NULLS.has(text)) return { kind: "null" };
   if (TRUES.has(text)) return { kind: "boolean", value: true };
   if (FALSES.has(text)) return { kind: "boolean", value: false };

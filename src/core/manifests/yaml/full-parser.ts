@@ -1,0 +1,239 @@
+import { CST, type Document, isCollection, isScalar, LineCounter, Parser } from "yaml";
+import { utf8Size } from "../../model/base/encoding.ts";
+import { ComposedSlices, createComposer, ERRORS_MAX } from "./composition.ts";
+import { convertYamlInSteps } from "./conversion.ts";
+import { isJsonStream, lexAsKubectl, NEXT_JSON_OBJECT } from "./dialect.ts";
+import {
+  DOCUMENT_BYTES_MAX,
+  forEachNode,
+  LEXEMES_MAX,
+  locatorOf,
+  positionAt,
+  type TextLines,
+  type YamlDocument,
+  type YamlIssue,
+  type YamlProblem,
+} from "./document.ts";
+import { explainPastedLine, findUnusualSpaces, findVerbatimRanges } from "./pasted-text.ts";
+import type { YamlDialect } from "./scalars.ts";
+import { Pace, type Steps } from "./steps.ts";
+
+/** The deepest nesting of maps and lists. */
+const DEPTH_MAX = 256;
+/** The limit on the parser's stack: the nesting, the document, one scalar and a safety margin. */
+const STACK_MAX = DEPTH_MAX + 8;
+
+const TOO_DEEP: YamlIssue = {
+  what: "the document is nested too deeply",
+  expected: `at most ${DEPTH_MAX} levels`,
+};
+const TOO_LARGE: YamlIssue = {
+  what: "the document is larger than 4 MiB",
+  expected: "smaller documents separated by `---`, or the file listed in .lockstepignore",
+};
+const TOO_LONG: YamlIssue = {
+  what: "the document is too long",
+  expected: `at most ${LEXEMES_MAX} YAML tokens`,
+};
+const DROPPED_DOCUMENT: YamlIssue = {
+  what: "a document after `...`, which kubectl drops",
+  expected: "`---` on a line of its own before each document",
+};
+const UNSUPPORTED_DIRECTIVE: YamlIssue = {
+  what: "unsupported YAML directive",
+  expected: "no line that begins with `%` before a document",
+};
+
+/** Does the work of `parseYamlInSteps` for any text, with the `yaml` package. */
+export function* parseFullYaml(
+  text: string,
+  dialect: YamlDialect = "kubectl",
+  linesBefore = 0,
+): Generator<YamlDocument | undefined, void, void> {
+  const context = { text, lines: new LineCounter(), linesBefore, dialect };
+  const composer = createComposer();
+  const isJson = isJsonStream(text);
+  // The composer holds each document back until the next one is complete.
+  const pendingSlices: ComposedSlices[] = [];
+  let documentCount = 0;
+  function* read(
+    documents: Iterable<Document.Parsed>,
+  ): Generator<YamlDocument | undefined, void, void> {
+    for (const document of documents) {
+      pendingSlices.shift()?.restore(document);
+      const needsStartMarker = documentCount > 0 && !isJson;
+      yield yield* readDocument(document, { ...context, needsStartMarker });
+      documentCount += 1;
+    }
+  }
+  for (const token of tokensOf(text, context)) {
+    if (token === undefined) {
+      yield;
+      continue;
+    }
+    if ("what" in token) {
+      yield brokenDocument(token);
+      return;
+    }
+    if (token.type === "document") {
+      const slices = new ComposedSlices();
+      yield* slices.extract(token.value, 1);
+      if (slices.depth > DEPTH_MAX) {
+        yield brokenDocument({ ...positionAt(context, token.offset), ...TOO_DEEP });
+        return;
+      }
+      pendingSlices.push(slices);
+    }
+    yield* read(composer.next(token));
+    if (isUnsupportedDirective(token)) {
+      yield brokenDocument({ ...positionAt(context, token.offset), ...UNSUPPORTED_DIRECTIVE });
+    }
+  }
+  yield* read(composer.end());
+  const { errors } = composer.streamInfo();
+  if (documentCount === 0 && errors.length > 0) {
+    yield brokenDocument(...syntaxProblems(errors, context));
+  }
+}
+
+/**
+ * Yields the top-level tokens and pauses, and stops with an error at the first exceeded limit. Limits are
+ * checked while lexing, because a complete oversized document could exhaust memory.
+ */
+function* tokensOf(
+  text: string,
+  context: TextLines,
+): Generator<CST.Token | YamlProblem | undefined, void, undefined> {
+  const { lines } = context;
+  const pace = new Pace();
+  const parser = new Parser(lines.addNewLine);
+  lines.addNewLine(0);
+  let documentSize = { start: 0, lexemes: 0, bytes: 0 };
+  for (const lexeme of lexAsKubectl(text)) {
+    if (pace.advance()) yield;
+    if (lexeme === NEXT_JSON_OBJECT) {
+      yield* parser.end();
+      yield* parser.next(CST.DOCUMENT);
+      continue;
+    }
+    const start = parser.stack[0]?.offset ?? 0;
+    if (start !== documentSize.start) documentSize = { start, lexemes: 0, bytes: 0 };
+    documentSize.lexemes += 1;
+    if (lexeme !== CST.SCALAR && lexeme !== CST.DOCUMENT) documentSize.bytes += utf8Size(lexeme);
+    let issue: YamlIssue | undefined;
+    if (documentSize.bytes > DOCUMENT_BYTES_MAX) issue = TOO_LARGE;
+    else if (parser.stack.length > STACK_MAX) issue = TOO_DEEP;
+    else if (documentSize.lexemes > LEXEMES_MAX) issue = TOO_LONG;
+    if (issue !== undefined) return yield { ...positionAt(context, start), ...issue };
+    yield* parser.next(lexeme);
+  }
+  yield* parser.end();
+}
+
+interface ParseContext extends TextLines {
+  readonly text: string;
+  readonly dialect: YamlDialect;
+  /** The document follows another YAML document, so it must start with `---`. */
+  readonly needsStartMarker: boolean;
+}
+
+function* readDocument(document: Document.Parsed, context: ParseContext): Steps<YamlDocument> {
+  const { text, lines, linesBefore, dialect } = context;
+  const { contents, errors } = document;
+  const start = contents?.range[0] ?? document.range[0];
+  const [first, ...otherErrors] = syntaxProblems(errors, context);
+  if (first !== undefined) {
+    // The parser may report an error one line early, at the key before the bad line. So look for a
+    // pasting mistake on the next line too.
+    for (const line of [first.line, first.line + 1]) {
+      const index = line - linesBefore;
+      const offset = lines.lineStarts[index - 1] ?? text.length;
+      const pasteError = explainPastedLine(text.slice(offset, lines.lineStarts[index]));
+      if (pasteError !== undefined) return brokenDocument({ line, column: 1, ...pasteError });
+    }
+    const openingOffset = findOpeningDelimiter(document, errors[0]?.pos[0] ?? 0);
+    if (openingOffset === undefined) return brokenDocument(first, ...otherErrors);
+    const { line } = positionAt(context, openingOffset);
+    const expected = `valid YAML or JSON up to the end of the quote or bracket that opens on line ${line}`;
+    return brokenDocument({ ...first, expected });
+  }
+  const { value, problems, outline } = yield* convertYamlInSteps(
+    contents,
+    DOCUMENT_BYTES_MAX,
+    dialect,
+  );
+  const hasRequiredMarker = !context.needsStartMarker || document.directives.docStart === true;
+  if (!hasRequiredMarker && value !== null) {
+    return brokenDocument({ ...positionAt(context, start), ...DROPPED_DOCUMENT });
+  }
+  const warnings = yield* findUnusualSpaces(text, document.range, findVerbatimRanges(document));
+  return {
+    value,
+    isBroken: false,
+    problems: [...problems, ...warnings].map(({ offset, ...problem }) => ({
+      ...positionAt(context, offset),
+      ...problem,
+    })),
+    positionOf: locatorOf(outline, start, context),
+  };
+}
+
+/**
+ * The offset at which the innermost quotes or brackets around `offset` open. If they are never
+ * closed, the parser's error points further down, so the message names this position too.
+ */
+function findOpeningDelimiter(document: Document.Parsed, offset: number): number | undefined {
+  let openingOffset: number | undefined;
+  forEachNode(document.contents, (node) => {
+    const isQuoted = isScalar(node) && node.type?.startsWith("QUOTE") === true;
+    if (!isQuoted && !(isCollection(node) && node.flow === true)) return;
+    const [start = offset, end = offset] = node.range ?? [];
+    if (start < offset && offset <= end) openingOffset = start;
+  });
+  return openingOffset;
+}
+
+function brokenDocument(...problems: readonly YamlProblem[]): YamlDocument {
+  const { line, column } = problems[0] ?? { line: 1, column: 1 };
+  return { value: null, isBroken: true, problems, positionOf: () => ({ line, column }) };
+}
+
+function syntaxProblems(
+  errors: readonly { readonly code: string; readonly pos: readonly [number, number] }[],
+  context: TextLines,
+): readonly YamlProblem[] {
+  return errors.slice(0, ERRORS_MAX).map(({ code, pos }) => ({
+    ...positionAt(context, pos[0]),
+    what: `not valid YAML: ${SYNTAX_MESSAGES.get(code) ?? "syntax error"}`,
+    expected: "YAML or JSON as kubectl reads it",
+  }));
+}
+
+/** Only `%YAML 1.1` and `%YAML 1.2` are supported. Neither changes how a document is read. */
+function isUnsupportedDirective(token: CST.Token): boolean {
+  return token.type === "directive" && !/^%YAML[ \t]+1\.[12](?:[ \t]|$)/.test(token.source);
+}
+
+/**
+ * Our messages for the YAML package's error codes. Its own messages quote the text, which may be a
+ * Secret.
+ */
+const SYNTAX_MESSAGES: ReadonlyMap<string, string> = new Map([
+  ["ALIAS_PROPS", "an alias with an anchor or a tag"],
+  ["BAD_ALIAS", "an alias without a usable name"],
+  ["BAD_COLLECTION_TYPE", "a tag that does not fit its map or list"],
+  ["BAD_DIRECTIVE", "invalid directive"],
+  ["BAD_DQ_ESCAPE", "an unknown escape in a double-quoted string"],
+  ["BAD_INDENT", "wrong indentation"],
+  ["BAD_PROP_ORDER", "an anchor or tag in the wrong place"],
+  ["BAD_SCALAR_START", "an unquoted value starts with a reserved character"],
+  ["BLOCK_AS_IMPLICIT_KEY", "a nested map or list must start on its own line"],
+  ["BLOCK_IN_FLOW", "an indented map or list inside brackets"],
+  ["KEY_OVER_1024_CHARS", "a key longer than 1,024 characters"],
+  ["MISSING_CHAR", "a missing quote, bracket, comma, colon or space"],
+  ["MULTILINE_IMPLICIT_KEY", "a key spans several lines"],
+  ["MULTIPLE_ANCHORS", "two anchors on one value"],
+  ["MULTIPLE_TAGS", "two tags on one value"],
+  ["TAB_AS_INDENT", "a tab used for indentation"],
+  ["UNEXPECTED_TOKEN", "unexpected token"],
+]);

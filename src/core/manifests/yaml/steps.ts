@@ -1,0 +1,23 @@
+/** Work that pauses now and then, so that its caller can let other work run. */
+export type Steps<Result> = Generator<undefined, Result, void>;
+
+/** Runs all steps without a pause. */
+export function finish<Result>(steps: Generator<void, Result, void>): Result {
+  for (let step = steps.next(); ; step = steps.next()) {
+    if (step.done === true) return step.value;
+  }
+}
+
+/** The number of lexemes, nodes or lines in one step. That is a few milliseconds of work. */
+const STEP_SIZE = 2048;
+
+/** Says when a step has done enough work. */
+export class Pace {
+  #count = 0;
+
+  /** Counts one lexeme, node or line, and returns whether to pause. */
+  advance(): boolean {
+    this.#count += 1;
+    return this.#count % STEP_SIZE === 0;
+  }
+}
