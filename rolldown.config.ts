@@ -58,10 +58,14 @@ function licenseOf(folder: string): string {
 
 // Node spends most of an unbundled start on resolving and reading more than a thousand small files.
 export default defineConfig({
-  input: { main: "src/bin.ts" },
+  input: { main: "src/bin.ts", "script-worker": "src/adapters/scripts/script-worker.ts" },
   platform: "node",
-  // Very large, and loaded only for a kubeconfig with an `auth-provider`.
-  external: ["@kubernetes/client-node"],
+  external: [
+    // Very large, and loaded only for a kubeconfig with an `auth-provider`.
+    "@kubernetes/client-node",
+    // It starts its threads from its own files.
+    "tinypool",
+  ],
   plugins: [sourceUrls, sharedShapes, licenses],
   output: {
     dir: "dist",

@@ -46,6 +46,7 @@ import { CredentialHelpers } from "./adapters/render/remote/credential-helpers.t
 import { openRenderers } from "./adapters/render/renderers.ts";
 import { Shutdown } from "./adapters/runtime/shutdown.ts";
 import { tuneV8 } from "./adapters/runtime/v8-flags.ts";
+import { ScriptPool } from "./adapters/scripts/script-pool.ts";
 import { PreviewPublisher, type PublisherPorts } from "./agent/previews/publisher.ts";
 import { PreviewRepositories } from "./agent/previews/repository/repository.ts";
 import { OutputPool, type ReportOutputs } from "./agent/publish/children/outputs.ts";
@@ -96,6 +97,7 @@ const clock = createSystemClock();
 const credentialHelpers = new CredentialHelpers(process.env, { clock, recordCredentials });
 const clones = openCloneCache(process.env);
 const metrics = createMetrics();
+const sharedPorts = { clock, metrics, ...digests, scripts: new ScriptPool() };
 /** Prints errors and progress to stderr. With `--log-format json`, they go to the log instead. */
 let screen = maskScreen(openScreen(process.stderr, environment), mask);
 const logSink = createLogSink((text) => {
@@ -250,6 +252,7 @@ function createCommandContext(): CommandContext {
     openPage: async (address) => openPageClient(address, { ...environment, clock }, process.env),
     createFile: createConfigFile,
     temporaryFolder: async () => temporaryFolder(process),
+    scripts: sharedPorts.scripts,
     sha256: sha256Base64Url,
     isInPod: process.env["KUBERNETES_SERVICE_HOST"] !== undefined,
     version,
@@ -345,7 +348,7 @@ function sourceOf(stack: StackConfig, options: SourceOptions, preview: PreviewSo
  */
 async function openInstalledStack(request: OpenStackOptions): Promise<OpenedStack> {
   const { cluster, lease } = await connectOnce(request.config);
-  const ports = { cluster, clock, log, metrics, ...digests, cryptography: createCryptography() };
+  const ports = { ...sharedPorts, cluster, log, cryptography: createCryptography() };
   const setup = createSetup(request.config, request.stack, {
     ports: { ...ports, source: NO_SOURCE, reportBranch: NO_REPORT_BRANCH, external: NO_EXTERNAL },
     version: invocation.version,
@@ -372,11 +375,9 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
       openForge: environmentForgesOf(stack, options, tokenOf),
       ...openStackReaders(stack, options),
       external: createExternalClient({ findServer, recordCredentials }),
-      clock,
       log: preview.adHoc === "working-tree" ? withoutLostCommitWarnings(log) : log,
-      metrics,
       ...openOutputs(request),
-      ...digests,
+      ...sharedPorts,
       cryptography: createCryptography(),
       // Opened last, so that an error in opening another port cannot leak the shared clone.
       source: sourceOf(stack, options, preview),

@@ -35,6 +35,7 @@ import {
   namedSelection,
 } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import type { Watchdog } from "../runtime/watchdog.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { StateStore } from "../state/store.ts";
 import { Autoscalers, indexReplicasPaths } from "./autoscalers.ts";
@@ -67,6 +68,9 @@ const NAMED_WATCHES_MAX = 500;
  * watch, and a longer chain continues in the next pass.
  */
 const OWNER_DEPTH_MAX = 8;
+
+/** More scripts than this wait for a pass, which stops reporting "in sync" if they take long. */
+const SCRIPTS_BETWEEN_PASSES_MAX = 16;
 
 interface ObserveOptions {
   /** Kinds in Git that the cluster did not serve when the revision was checked out. */
@@ -127,7 +131,7 @@ export class ClusterCache {
   #needsFullRefresh = true;
   #version = 0;
 
-  constructor(setup: StackSetup, state: StateStore, queue: WorkQueue) {
+  constructor(setup: StackSetup, state: StateStore, queue: WorkQueue, watchdog: Watchdog) {
     this.#setup = setup;
     this.#state = state;
     this.#queue = queue;
@@ -143,7 +147,7 @@ export class ClusterCache {
     this.#relatedObjects = new RelatedObjects(this.watches);
     this.#copiedSources = new RelatedObjects(this.watches);
     this.#ownedObjects = new OwnedObjects(setup.ports, queue);
-    this.#statuses = new RolloutStatuses(setup);
+    this.#statuses = new RolloutStatuses(setup, queue, watchdog);
     this.#kindFacts = new KindFactsCache(setup.ports.cluster);
     this.#digestKeys = new DigestKeys(setup);
     this.#associations = indexAssociations(setup.rules.associations);
@@ -168,7 +172,8 @@ export class ClusterCache {
     const key = objectKey(ref.id);
     const watched = this.#agentWatches.stateOf(namedSelection(ref))?.objects.get(key);
     const isKnown = watched && current?.live && !isNewer(watched, current.live);
-    return this.#queue.size > Number(isKnown === true && this.#queue.has(key));
+    const changeCount = this.#queue.size + this.#statuses.unassessedCount;
+    return changeCount > Number(isKnown === true && this.#queue.has(key));
   }
 
   /** Members that are not in Git. */
@@ -197,7 +202,7 @@ export class ClusterCache {
       index.configSources.length === 0
         ? undefined
         : await this.#digestKeys.read(this.#agentWatches, options.mayWrite);
-    // A refresh follows every `await` below, so the result is consistent.
+    // A refresh follows every `await` below that starts a watch or reads, so the result is consistent.
     this.#refresh(index);
     await this.#setCopiesAside(options);
     this.#refresh(index);
@@ -206,6 +211,7 @@ export class ClusterCache {
       this.#refresh(index);
     }
     if (this.#needsWatchUpdate) this.#queue.requestPass();
+    if (this.#statuses.unassessedCount > 0) await this.#statuses.runScripts();
     const changedKeys = this.#changedKeys;
     this.#changedKeys = new Set();
     if (changedKeys.size > 0 || this.#version === 0) this.#version += 1;
@@ -232,11 +238,14 @@ export class ClusterCache {
    * Takes in the queued status writes between two passes, and requests a pass only if they change
    * the health or the versions of an object.
    */
-  absorbStatusWrites(): void {
+  async absorbStatusWrites(): Promise<void> {
     if (this.#revision === undefined) return this.#queue.requestPass();
     const { health, versionPaths } = this.#setup.rules;
     const replaced = new Map<ObjectKey, RolloutStatus | undefined>();
-    for (const key of this.#refresh(this.#revision.index, replaced)) {
+    const keys = this.#refresh(this.#revision.index, replaced);
+    if (this.#statuses.unassessedCount > SCRIPTS_BETWEEN_PASSES_MAX) this.#queue.requestPass();
+    else if (this.#statuses.unassessedCount > 0) await this.#statuses.runScripts();
+    for (const key of keys) {
       const [before, after] = [replaced.get(key), this.#statuses.all.get(key)];
       const rule = after && health.get(kindKey(idOf(after.object)));
       const isSame =
@@ -293,6 +302,7 @@ export class ClusterCache {
 
   close(): void {
     this.#ownedObjects.close();
+    this.#statuses.close();
     this.watches.set([]);
     this.#agentWatches.set([]);
   }
@@ -313,6 +323,10 @@ export class ClusterCache {
   servedBy(key: ObjectKey): RolloutStatus | undefined {
     return this.#statuses.all.get(key)?.servedBy;
   }
+
+  /** What the health scripts of its kind say about a freshly read object; `undefined` if it has none. */
+  readonly runScriptsOn: RolloutStatuses["runScriptsOn"] = async (...read) =>
+    this.#statuses.runScriptsOn(...read);
 
   /** Lists what a freshly read custom resource owns. */
   async readOwned(object: JsonObject, lists: OwnedLists): Promise<OwnedResources | undefined> {

@@ -177,7 +177,7 @@ async function passLoop(
   let hasSlot = releaseFirstSlot !== undefined;
   queue.requestPass();
   while (!signal.aborted) {
-    await queue.wait(() => stack.cache.absorbStatusWrites());
+    await queue.wait(async () => stack.cache.absorbStatusWrites());
     timer.stop();
     if (signal.aborted) break;
     // A pass over a new commit waits for a slot. So does the pass that checks its writes, which

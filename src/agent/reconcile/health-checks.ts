@@ -42,7 +42,7 @@ interface RevisionChecks {
 
 interface Deps {
   readonly setup: StackSetup;
-  readonly cache: Pick<ClusterCache, "relatedReadsOf" | "readOwned" | "servedBy">;
+  readonly cache: Pick<ClusterCache, "relatedReadsOf" | "readOwned" | "runScriptsOn" | "servedBy">;
   readonly dependencies: Pick<StackDependencies, "findWaitFor">;
   readonly requests: SlowRequests;
   readonly source: Pick<SourceTracker, "loader">;

@@ -114,7 +114,7 @@ export class Reconciler {
       readManifests: overrides.readManifests ?? readManifests,
       ...registry.linkOf(setup, this),
     });
-    this.cache = new ClusterCache(setup, this.state, queue);
+    this.cache = new ClusterCache(setup, this.state, queue, this.watchdog);
     this.otherStacks = new OtherStacks(setup, registry, async (other) =>
       planReadOnly(other, ({ status }) => status),
     );
@@ -437,7 +437,6 @@ export class Reconciler {
   async #readState(isPreview: boolean): Promise<void> {
     this.requests.throwInternalError();
     await this.setup.term?.confirm();
-    await this.setup.rules.health.load();
     await this.restore();
     await this.state.read();
     if (!isPreview) await this.state.followFormerRollback();

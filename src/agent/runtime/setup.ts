@@ -39,11 +39,12 @@ import type { ProposalPorts } from "../../ports/proposal-ports.ts";
 import type { PullRequestPorts } from "../../ports/pull-request-ports.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { ReportBranchPort } from "../../ports/report-branch-port.ts";
+import type { ScriptPort } from "../../ports/script-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StatusReaderPort } from "../../ports/status-reader-port.ts";
 import { ScopedCluster } from "./access/scoped-cluster.ts";
 import { ConfiguredStacks } from "./configured-stacks.ts";
-import { LazyHealthRules } from "./health-rules.ts";
+import { StackHealthRules } from "./health-rules.ts";
 import { stackPath } from "./page-paths.ts";
 import { fenceCluster, type Term } from "./term.ts";
 import { compileToolRules, installerAllowRules } from "./tool-rules.ts";
@@ -64,6 +65,7 @@ export interface StackPorts {
   readonly metrics: MetricsPort;
   readonly digest: Digest;
   readonly contentKeys: ContentKeysPort;
+  readonly scripts: ScriptPort;
   /** The forge and branch for pull requests that propose drift. Absent if the stack opens none. */
   readonly proposals?: ProposalPorts | undefined;
   /** Opens the pull requests of reverts and hot-fixes. Absent if the top-level stack has no forge. */
@@ -107,7 +109,7 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   /** For what a user asks for, such as a suspension. Unlike `ports`, these write without a term. */
   readonly userPortsFor: (stack: StackConfig) => Pick<StackPorts, "cluster" | "agentCluster">;
   readonly config: StackConfig;
-  readonly rules: StackRules & { readonly health: LazyHealthRules };
+  readonly rules: StackRules;
   readonly clusterName: string;
   readonly clusterLabels: Readonly<Record<string, string>>;
   /** Where users open the status page. */
@@ -315,7 +317,7 @@ function compileRules(
     ignore: stack.ignore.map(compileIgnoreRule),
     associations: stack.associations,
     ...compileHealth(stack.health),
-    health: new LazyHealthRules(stack.health, stack.parent?.argocd?.healthScripts),
+    health: new StackHealthRules(stack.health, stack.parent?.argocd?.healthScripts),
     autoscalers: stack.ownership.autoscalers,
     isForced: stack.apply.force,
     selfHeals: stack.apply.selfHeal,
@@ -363,7 +365,7 @@ function noop(): undefined {
 
 /** Ports that publish nothing. */
 function readOnlyPorts(
-  { cluster, external, clock, digest, contentKeys, cryptography }: SetupOptions["ports"],
+  { cluster, external, clock, digest, contentKeys, cryptography, scripts }: SetupOptions["ports"],
   source: SourcePort,
 ): SetupOptions["ports"] {
   return {
@@ -373,6 +375,7 @@ function readOnlyPorts(
     digest,
     contentKeys,
     cryptography,
+    scripts,
     source,
     reportBranch: NO_REPORT_BRANCH,
     log: { debug: noop, info: noop, warn: noop, error: noop },

@@ -47,11 +47,11 @@ export class WorkQueue {
    * Resolves once a pass has been requested.
    * @param onStatusWrites Called when only statuses have changed. It requests a pass if they need one.
    */
-  async wait(onStatusWrites = (): void => this.requestPass()): Promise<void> {
+  async wait(onStatusWrites = async (): Promise<void> => this.requestPass()): Promise<void> {
     this.#isWaiting = true;
     await this.#trigger.wait();
     while (!this.#isPassRequested) {
-      onStatusWrites();
+      await onStatusWrites();
       await this.#trigger.wait();
     }
     this.#isWaiting = false;

@@ -15,6 +15,7 @@ import { kindKey, parseKind } from "../../core/model/object/object-id.ts";
 import type { Checkout } from "../../core/revisions/checkout.ts";
 import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
 import { indexPodTemplatePaths } from "../../core/rollout/restart/rules.ts";
+import type { ScriptPort } from "../../ports/script-port.ts";
 import { findHealthProblems, findScriptWarnings } from "../runtime/health-rules.ts";
 import { readArgoObjects, withoutExcluded } from "./render/argo-content.ts";
 import {
@@ -46,6 +47,8 @@ export interface CheckOutOptions extends ContentOptions, BuildOptions {
   readonly declarationProblems?: readonly Problem[] | undefined;
   /** The health rules, whose CEL expressions and Lua scripts are validated here. */
   readonly health?: readonly HealthConfig[];
+  /** Without it, no script is validated. */
+  readonly scripts?: ScriptPort;
   /** Set for a removed child. `checkOut` then returns no objects; `readManifests` ignores this. */
   readonly isRemoved?: boolean | undefined;
   /** Set if there is no cluster to say which kinds are namespaced. */
@@ -110,7 +113,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const warnings = mergeRepeatedWarnings([
     ...hookWarnings,
     ...builder.findRendered(manifests).flatMap(warnOfGeneratedFields),
-    ...(await findScriptWarnings(argo.argoObjects)),
+    ...(options.scripts ? await findScriptWarnings(argo.argoObjects, options.scripts) : []),
     ...content.warnings,
     ...assembly.value.warnings,
     ...graph.warnings,
@@ -256,8 +259,9 @@ export function checkOutSettingsOf(
 async function findSettingProblems({
   declarationProblems,
   health = [],
+  scripts,
 }: CheckOutOptions): Promise<readonly Problem[] | undefined> {
   if (declarationProblems !== undefined) return declarationProblems;
-  const problems = await findHealthProblems(health);
+  const problems = scripts ? await findHealthProblems(health, scripts) : [];
   return problems.length > 0 ? problems : undefined;
 }

@@ -6,6 +6,7 @@ import type { Digest } from "../../core/model/base/digest.ts";
 import { kindKey, type ObjectId, objectKey, parseKind } from "../../core/model/object/object-id.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { Renderer } from "../../ports/renderer.ts";
+import type { ScriptPort } from "../../ports/script-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import {
@@ -25,6 +26,7 @@ export interface RenderableStack {
   readonly config: StackConfig;
   readonly source: SourcePort;
   readonly renderers: readonly Renderer[];
+  readonly scripts: ScriptPort;
   readonly cache: SourceCache;
   readonly now: () => number;
   /** Without it, charts see Helm's built-in APIs, and the scope of a kind is inferred from the manifests. */
@@ -78,9 +80,19 @@ export function toRenderable(
   { config, renderers, policy, stateId, ports }: StackSetup,
   source = ports.source,
 ): RenderableStack {
-  const { cluster, clock } = ports;
+  const { cluster, clock, scripts } = ports;
   const cache = openSourceCache();
-  return { config, source, renderers, cache, now: () => clock.now(), cluster, policy, stateId };
+  return {
+    config,
+    source,
+    renderers,
+    scripts,
+    cache,
+    now: () => clock.now(),
+    cluster,
+    policy,
+    stateId,
+  };
 }
 
 /**

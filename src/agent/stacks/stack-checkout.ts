@@ -134,7 +134,15 @@ export class StackCheckout {
     };
     const isUnmerged = this.#setup.isUnmerged === true;
     const renderer = new StackRenderer(
-      { ...this.#tools, config, source, cluster, stateId, now: () => clock.now() },
+      {
+        ...this.#tools,
+        config,
+        source,
+        cluster,
+        stateId,
+        scripts: ports.scripts,
+        now: () => clock.now(),
+      },
       isUnmerged ? { kind: "unmerged", inputs, digest } : { kind: "live", inputs },
     );
     if (isUnmerged) return renderer.render(tip);

@@ -180,6 +180,7 @@ function openRenderable(
     source: context.openSource(config, stack, preview),
     cache: { ...cache, renders },
     renderers: context.openRenderers(config, stack),
+    scripts: context.scripts,
     now: context.now,
     policy: new AccessPolicy(config, stack),
   };

@@ -18,6 +18,7 @@ import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { PageAddress, PageClient } from "../../ports/page-client.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
+import type { ScriptPort } from "../../ports/script-port.ts";
 import type { SourceLocator } from "../../ports/source-locator.ts";
 import type { LocalPath, SourcePort } from "../../ports/source-port.ts";
 import type { StackActions } from "../../ports/stack-actions.ts";
@@ -107,6 +108,7 @@ export interface CommandContext {
   /** Creates a folder that is removed when the process exits. */
   readonly temporaryFolder: () => Promise<string>;
   readonly isInPod: boolean;
+  readonly scripts: ScriptPort;
   /** SHA-256 of a text in base64url without padding. */
   readonly sha256: (text: string) => string;
   readonly version: string;

@@ -7,7 +7,6 @@ import type { JsonObject } from "../model/object/json.ts";
 import { isBuiltInKind } from "../model/object/kind-family.ts";
 import { idOf } from "../model/object/live-object.ts";
 import { kindKey } from "../model/object/object-id.ts";
-import type { Verdict } from "./verdict.ts";
 
 /** Flux's health check expressions. */
 export interface CelRule {
@@ -31,12 +30,8 @@ export interface HealthRule {
    * CEL expressions. Like `ready`, they replace the catalogue's rule and the status conventions.
    */
   readonly cel?: CelRule | undefined;
-  /** The compiled `cel`. It is absent until the CEL library is loaded. */
-  readonly assessCel?: ((object: JsonObject) => Verdict) | undefined;
   /** A script as Argo CD runs it. It replaces all other checks of the status, even for a built-in kind. */
   readonly lua?: string | undefined;
-  /** Runs `lua`. It is absent until the interpreter is loaded. */
-  readonly assessLua?: ((object: JsonObject, nowMs: number) => Verdict) | undefined;
   /**
    * How `status.observedGeneration` is checked. By default it is required if the CRD declares the
    * field and the rule has no `cel` or `lua`.
@@ -44,6 +39,13 @@ export interface HealthRule {
   readonly observedGeneration?: HealthEntry["observedGeneration"] | undefined;
   /** Whether a custom resource's own workloads and pods must be rolled out too (the default). */
   readonly workloads?: "required" | "ignored" | undefined;
+}
+
+/** The parts of a rule that the agent runs before it plans. */
+export type Scripts = Pick<HealthRule, "cel" | "lua">;
+
+export function hasScripts(rule: HealthRule | undefined): boolean {
+  return (rule?.cel ?? rule?.lua) !== undefined;
 }
 
 /** Whether a rule says when an object is ready, and does not only add to what Lockstep knows. */

@@ -1,5 +1,6 @@
 import type { JsonObject } from "../model/object/json.ts";
 import type { HealthRule } from "./health-rule.ts";
+import type { Verdict } from "./verdict.ts";
 
 /** The facts about a kind's schema and subresources that health rules need. */
 export interface KindFacts {
@@ -58,6 +59,8 @@ export interface RolloutStatus {
   readonly facts: KindFacts;
   /** The configured health rule for the kind. */
   readonly rule?: HealthRule | undefined;
+  /** What the rule's `cel` and `lua` say about `object`. Absent until they have run. */
+  readonly scriptVerdict?: Verdict | undefined;
   /** When the read began, or when the cached status last changed, in epoch milliseconds. */
   readonly readAtMs: number;
   /** `fresh` means read from the server for this decision. Only a fresh status can open a gate. */

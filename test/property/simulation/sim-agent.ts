@@ -16,6 +16,7 @@ import { FakeReportBranch } from "../../support/agent/fake-report-branch.ts";
 import { FakeSource } from "../../support/agent/fake-source.ts";
 import { FakeTerm } from "../../support/agent/leadership.ts";
 import { PLAIN_RENDERERS } from "../../support/agent/plain-renderers.ts";
+import { SCRIPTS } from "../../support/agent/scripts.ts";
 import { digest } from "../../support/plan/snapshot-builder.ts";
 import { CheckedPlanner } from "./checked-planner.ts";
 import type { Commit } from "./commit.ts";
@@ -153,6 +154,7 @@ export function portsOf(
     },
     contentKeys,
     cryptography: createCryptography(),
+    scripts: SCRIPTS,
     digest,
   };
 }

@@ -22,6 +22,7 @@ import { FakeReportBranch } from "./fake-report-branch.ts";
 import { FakeSource } from "./fake-source.ts";
 import { FakeTerm, fenceOutput } from "./leadership.ts";
 import { PLAIN_RENDERERS } from "./plain-renderers.ts";
+import { SCRIPTS } from "./scripts.ts";
 
 /** The real reconciler for the stack `shop`, with in-memory ports. */
 export interface FakeStack {
@@ -96,6 +97,7 @@ export function openFakeStack(
       metrics: NO_METRICS,
       contentKeys,
       cryptography: createCryptography(),
+      scripts: SCRIPTS,
       proposals: stackConfig.reports.pullRequest && { forge: fencedForge, branch: fencedForge },
       digest,
       promotion: options.promotion,

@@ -5,7 +5,7 @@
 import fs from "node:fs";
 import { basename, join } from "node:path";
 import tls from "node:tls";
-import { pathToFileURL } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { cachedDataVersionTag, setFlagsFromString } from "node:v8";
 import { SourceTextModule, SyntheticModule } from "node:vm";
 
@@ -28,6 +28,7 @@ function compile(url) {
     identifier: url,
     initializeImportMeta(meta) {
       meta.url = url;
+      meta.filename = fileURLToPath(url);
       meta.load = async (specifier) => load(specifier, url);
     },
   };

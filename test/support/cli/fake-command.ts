@@ -9,6 +9,7 @@ import { FakeLeases } from "../agent/fake-leases.ts";
 import { type FakeStack, openFakeStack } from "../agent/fake-stack.ts";
 import { PLAIN_RENDERERS } from "../agent/plain-renderers.ts";
 import { runFakeStack } from "../agent/run-fake-stack.ts";
+import { SCRIPTS } from "../agent/scripts.ts";
 import type { LockstepResult } from "./run-lockstep.ts";
 
 const PLAIN_PALETTE = choosePalette({ isTerminal: false, noColor: "", term: "" });
@@ -97,6 +98,7 @@ export async function runFakeCommand(
       if (!/^\w+$/.test(ref)) throw new SourceError("no-such-branch", `no branch ${ref}`);
       return { url: location, path, ref: { branch: ref } };
     },
+    scripts: SCRIPTS,
     openRenderers: () => PLAIN_RENDERERS,
     inspect: async () => ({
       cluster,

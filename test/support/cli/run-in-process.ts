@@ -13,6 +13,7 @@ import { runCommand } from "../../../src/cli/dispatch.ts";
 import { renderValidationErrors } from "../../../src/cli/output/errors.ts";
 import { EXIT_CODES } from "../../../src/cli/output/exit-code.ts";
 import { PLAIN } from "../../../src/cli/terminal/palette.ts";
+import { SCRIPT_POOL } from "../agent/scripts.ts";
 import type { LockstepResult } from "./run-lockstep.ts";
 
 /** Called with a stack's name before its repository is opened. */
@@ -63,6 +64,7 @@ function createContext(
     },
     readConfig: readConfigFile,
     openFolder,
+    scripts: SCRIPT_POOL,
     openRenderers: (config, stack) =>
       openRenderers(stack, resolveSourceOptions({ config, stack, configFolder }, environment), {}),
     log: createLog({ level: "info", format: "json", write }),

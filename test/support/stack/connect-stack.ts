@@ -22,6 +22,7 @@ import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import type { LogPort } from "../../../src/ports/log-port.ts";
 import { FakeTerm } from "../agent/leadership.ts";
+import { SCRIPT_POOL } from "../agent/scripts.ts";
 import { pathWith } from "../real/programs.ts";
 import type { Installation } from "./installation.ts";
 
@@ -142,6 +143,7 @@ export function connectStack(settings: ConnectStackOptions): {
         },
         contentKeys,
         cryptography: createCryptography(),
+        scripts: SCRIPT_POOL,
         digest: (value) => createHash("sha256").update(value).digest("hex"),
       },
       version: "0.0.0-test",

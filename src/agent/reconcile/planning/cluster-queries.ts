@@ -71,7 +71,7 @@ type Ports = Pick<StackPorts, "cluster" | "clock">;
 /** The inputs for finding the pods, Events and other objects that an object's health depends on. */
 interface RolloutScope {
   readonly paths: VersionPaths;
-  readonly cache: Pick<ClusterCache, "relatedReadsOf" | "readOwned" | "servedBy">;
+  readonly cache: Pick<ClusterCache, "relatedReadsOf" | "readOwned" | "runScriptsOn" | "servedBy">;
   readonly lists: OwnedLists;
   /** The agent's field manager names, under which it also records Events. */
   readonly managers: readonly string[];
@@ -178,6 +178,7 @@ async function readOwnStatus(
         owned,
         copiedSources: sourceReads && (await listRelated(sourceReads, cluster)),
         facts: servedKind?.facts ?? NO_FACTS,
+        scriptVerdict: await cache.runScriptsOn(object, readAtMs),
         readAtMs,
         freshness: "fresh",
       },

@@ -38,7 +38,7 @@ export interface QueryDeps {
   readonly otherStacks: Pick<OtherStacks, "refresh">;
   readonly requests: SlowRequests;
   readonly announcer: Announcer;
-  readonly cache: Pick<ClusterCache, "relatedReadsOf" | "readOwned" | "servedBy">;
+  readonly cache: Pick<ClusterCache, "relatedReadsOf" | "readOwned" | "runScriptsOn" | "servedBy">;
 }
 
 export interface Round {

@@ -18,6 +18,11 @@ export class Regex {
     this.#re2 = typeof compiled === "string" ? undefined : compiled;
   }
 
+  /** The most work for each character of a text. */
+  get instructionCount(): number {
+    return this.#re2?.programSize() ?? 0;
+  }
+
   /** Whether any part of the text matches. */
   test(text: string): boolean {
     return this.#re2?.test(text) ?? new RegExp(this.source).test(text);

@@ -132,11 +132,14 @@ export function phaseOfRollout(
   return {
     ...plainPhase("ApplyingChanges"),
     progress,
-    conditions: isBuiltInKind(rollout.object)
-      ? []
-      : [{ type: "Waiting", message: verdict.message }],
+    conditions: isOrdinaryWait(rollout) ? [] : [{ type: "Waiting", message: verdict.message }],
     requeueAtMs: Math.min(deadlineMs, reaction?.untilMs ?? Infinity),
   };
+}
+
+/** The rollout of a built-in kind needs no explanation, unless a script holds it. */
+function isOrdinaryWait({ object, scriptVerdict }: RolloutStatus): boolean {
+  return isBuiltInKind(object) && (scriptVerdict === undefined || scriptVerdict.kind === "ok");
 }
 
 /** The rollout's record measures this wait, and no progress deadline applies to it. */

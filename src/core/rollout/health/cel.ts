@@ -1,23 +1,16 @@
-import { decodeBase64Bytes } from "../../model/base/encoding.ts";
-import { findRe2Error, Regex } from "../../model/base/regex.ts";
 // Import this module only dynamically, so that a configuration without CEL does not load the
 // library.
 
 import { Environment, type ParseResult } from "@marcbachmann/cel-js";
+import { decodeBase64Bytes } from "../../model/base/encoding.ts";
+import { findRe2Error, Regex } from "../../model/base/regex.ts";
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../model/object/json.ts";
 import type { CelRule } from "../health-rule.ts";
 import { failed, OK, type Verdict, waiting } from "../verdict.ts";
+import { CelMeter, type CelNode, isList } from "./cel-meter.ts";
+import { describeStepLimit, type ScriptRun } from "./script.ts";
 
-/** These limits bound an evaluation's cost in advance, as the CEL library does not measure it. */
-const LIMITS = { nodes: 250, depth: 40, loopDepth: 2, growingCalls: 2, steps: 250_000 };
-
-const LOOP_METHODS: ReadonlySet<unknown> = new Set([
-  "all",
-  "exists",
-  "exists_one",
-  "filter",
-  "map",
-]);
+const LIMITS = { maxAstNodes: 250, maxDepth: 40 };
 
 /** The type of the name `base64`, under which Flux has cel-go's encoders. */
 // oxlint-disable-next-line typescript/no-extraneous-class -- the library tells types apart by their class
@@ -26,7 +19,7 @@ class Base64 {}
 const environment = new Environment({
   unlistedVariablesAreDyn: true,
   enableOptionalTypes: true,
-  limits: { maxAstNodes: LIMITS.nodes, maxDepth: LIMITS.depth },
+  limits: LIMITS,
 })
   .registerType("Base64", Base64)
   .registerConstant("base64", "Base64", new Base64())
@@ -41,24 +34,11 @@ const LINEAR_MATCHES = "matchesInLinearTime";
 
 const PATTERN_LENGTH_MAX = 512;
 
-/** A call such as `list.all(item, condition)`. */
-interface MethodCall {
-  readonly name: unknown;
-  readonly args: unknown;
-  /** The node's name, receiver and arguments, in the syntax tree itself. */
-  readonly parts: unknown[];
-  /** The number of loops around the call, plus one if the call is itself a loop. */
-  readonly depth: number;
-}
-
-interface Program {
-  readonly run: ParseResult;
-  readonly calls: readonly MethodCall[];
-}
+export type CompiledCelRule = (object: JsonObject, stepsMax: number) => ScriptRun;
 
 /** Why an expression cannot be used; `undefined` if it can. */
 export function findCelError(expression: string): string | undefined {
-  const program = compile(expression);
+  const program = compile(expression, new CelMeter());
   return typeof program === "string" ? program : undefined;
 }
 
@@ -68,7 +48,8 @@ export function findCelError(expression: string): string | undefined {
  *
  * @see https://github.com/fluxcd/pkg/blob/main/runtime/cel/status_evaluator.go
  */
-export function compileCelRule(rule: CelRule): (object: JsonObject) => Verdict {
+export function compileCelRule(rule: CelRule): CompiledCelRule {
+  const meter = new CelMeter();
   const clauses = (
     [
       ["inProgress", waiting("RollingOut", "the health rule's cel.inProgress is true")],
@@ -77,20 +58,26 @@ export function compileCelRule(rule: CelRule): (object: JsonObject) => Verdict {
     ] as const
   ).flatMap(([key, verdict]) => {
     const expression = rule[key];
-    return expression === undefined ? [] : [{ key, verdict, program: compile(expression) }];
+    return expression === undefined ? [] : [{ key, verdict, program: compile(expression, meter) }];
   });
-  return (object) => {
+  function assess(variables: Record<string, unknown>, stepsMax: number): Verdict {
     for (const { key, verdict, program } of clauses) {
-      const result = typeof program === "string" ? program : evaluate(program, object);
+      const value = typeof program === "string" ? program : evaluate(program, variables);
+      const result = meter.stepsLeft < 0 ? describeStepLimit(stepsMax) : value;
       if (result === true) return verdict;
       if (result !== false) return waiting("NotReady", `the health rule's cel.${key} ${result}`);
     }
     return waiting("NotReady", "the health rule's cel.current is false");
+  }
+  return (object, stepsMax) => {
+    meter.stepsLeft = stepsMax;
+    const verdict = assess(toCelMap(object), stepsMax);
+    return { verdict, steps: stepsMax - meter.stepsLeft, isAtLimit: meter.stepsLeft < 0 };
   };
 }
 
 /** Compiles an expression, or returns the message that says why it cannot be used. */
-function compile(expression: string): Program | string {
+function compile(expression: string, meter: CelMeter): ParseResult | string {
   // The library's limits do not stop its recursion into unary operators.
   if (/(?:[!-]\s*){250}/.test(expression)) return "is not valid CEL (too many operators in a row)";
   const { error } = environment.check(expression);
@@ -98,14 +85,17 @@ function compile(expression: string): Program | string {
   const regexes = new Map<string, Regex>();
   const run = environment
     .clone()
-    .registerFunction(
-      `string.${LINEAR_MATCHES}(string): bool`,
-      (text: string, pattern: string) => regexes.get(pattern)?.test(text) === true,
-    )
+    .registerFunction(`string.${LINEAR_MATCHES}(string): bool`, (text: string, pattern: string) => {
+      const regex = regexes.get(pattern);
+      meter.charge(text.length * (regex?.instructionCount ?? 0));
+      return regex?.test(text) === true;
+    })
     .parse(expression);
-  const calls = findMethodCalls(run.ast, 0);
-  for (const { args, parts } of calls.filter(({ name }) => name === "matches")) {
-    const pattern = literalOf(args);
+  const nodes = listNodes(run.ast);
+  for (const { op, args: parts } of nodes) {
+    // `rcall` is the library's node for a method call. Its parts are the name, the receiver and the arguments.
+    if (op !== "rcall" || !isList(parts) || parts[0] !== "matches") continue;
+    const pattern = literalOf(parts[2]);
     if (pattern === undefined || pattern.length > PATTERN_LENGTH_MAX) {
       return `calls matches with something other than a literal of up to ${PATTERN_LENGTH_MAX} characters`;
     }
@@ -116,7 +106,9 @@ function compile(expression: string): Program | string {
     regexes.set(pattern, new Regex(pattern));
     parts[0] = LINEAR_MATCHES;
   }
-  return findCostError(calls) ?? { run, calls };
+  run.check();
+  for (const node of nodes) meter.attach(node);
+  return run;
 }
 
 /** The first argument, if it is a string literal. */
@@ -126,75 +118,26 @@ function literalOf(args: unknown): string | undefined {
   return isLiteral && typeof first.args === "string" ? first.args : undefined;
 }
 
-/**
- * Why the expression may be too expensive to evaluate; `undefined` if it is not. `map`, `bind` and
- * `join` can multiply the size of a value.
- */
-function findCostError(calls: readonly MethodCall[]): string | undefined {
-  if (calls.some(({ depth }) => depth > LIMITS.loopDepth)) {
-    return `nests more than ${LIMITS.loopDepth} loops`;
-  }
-  const growingCalls = calls.filter(
-    ({ name }) => name === "map" || name === "bind" || name === "join",
-  );
-  return growingCalls.length > LIMITS.growingCalls
-    ? `has more than ${LIMITS.growingCalls} calls of map, join or bind`
-    : undefined;
-}
-
-function isList(value: unknown): value is unknown[] {
-  return Array.isArray(value);
-}
-
-function isNode(value: unknown): value is { readonly op: unknown; readonly args: unknown } {
+function isNode(value: unknown): value is CelNode {
   return typeof value === "object" && value !== null && "op" in value && "args" in value;
 }
 
-function findMethodCalls(node: unknown, outerDepth: number): readonly MethodCall[] {
-  if (isList(node)) return node.flatMap((each) => findMethodCalls(each, outerDepth));
-  if (!isNode(node)) return [];
-  // `rcall` is the library's node for a method call.
-  if (node.op !== "rcall" || !isList(node.args)) {
-    return findMethodCalls(node.args, outerDepth);
-  }
-  const [name, receiver, args] = node.args;
-  const depth = outerDepth + Number(LOOP_METHODS.has(name));
-  return [
-    { name, args, depth, parts: node.args },
-    ...findMethodCalls(receiver, outerDepth),
-    ...findMethodCalls(args, depth),
-  ];
+function listNodes(node: unknown): readonly CelNode[] {
+  if (isList(node)) return node.flatMap(listNodes);
+  return isNode(node) ? [node, ...listNodes(node.args)] : [];
 }
 
 /**
  * Evaluates an expression for an object. Returns its boolean result, or a message that says why
  * there is none.
  */
-function evaluate({ run, calls }: Program, object: JsonObject): boolean | string {
-  const splitsText = calls.some(({ name }) => name === "split");
-  const depth = Math.max(0, ...calls.map((each) => each.depth));
-  if (findLargestLength(object, splitsText) ** depth > LIMITS.steps) {
-    return "would take too long for this object";
-  }
+function evaluate(run: ParseResult, variables: Record<string, unknown>): boolean | string {
   try {
-    const result: unknown = run(toCelMap(object));
+    const result: unknown = run(variables);
     return typeof result === "boolean" ? result : "is neither true nor false";
   } catch {
     return "cannot be evaluated: a field is missing or has another type";
   }
-}
-
-/**
- * The length of the longest nested list, map or, optionally, string. No loop iterates more often.
- */
-function findLargestLength(value: Json, includesStrings: boolean): number {
-  if (typeof value === "string") return includesStrings ? value.length : 0;
-  if (typeof value !== "object" || value === null) return 0;
-  const items = isJsonList(value) ? value : Object.values(value);
-  return items.reduce<number>(
-    (longest, each) => Math.max(longest, findLargestLength(each, includesStrings)),
-    items.length,
-  );
 }
 
 function toCelMap(object: JsonObject): Record<string, unknown> {

@@ -19,7 +19,12 @@ import {
 } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { idOf, isTerminating } from "../../model/object/live-object.ts";
-import { decidesReadiness, findCatalogueRule, type HealthRule } from "../health-rule.ts";
+import {
+  decidesReadiness,
+  findCatalogueRule,
+  type HealthRule,
+  hasScripts,
+} from "../health-rule.ts";
 import {
   describeUnobservedGeneration,
   isGenerationObserved,
@@ -192,14 +197,11 @@ const MESSAGE_PREFIXES: Readonly<Record<Clause, string>> = {
   ready: "the health rule's ready condition is not met",
 };
 
-const NOT_LOADED = waiting("NotReady", "the health rule is not loaded");
+const NOT_RUN = waiting("NotReady", "the health script has not run yet");
 
-function assessByUserRule({ object, readAtMs }: RolloutStatus, rule: HealthRule): Verdict {
-  const verdict = firstNotOk([
-    rule.cel === undefined ? OK : (rule.assessCel?.(object) ?? NOT_LOADED),
-    rule.lua === undefined ? OK : (rule.assessLua?.(object, readAtMs) ?? NOT_LOADED),
-  ]);
-  if (verdict.kind !== "ok") return verdict;
+function assessByUserRule(rollout: RolloutStatus, rule: HealthRule): Verdict {
+  const { object, scriptVerdict = NOT_RUN } = rollout;
+  if (hasScripts(rule) && scriptVerdict.kind !== "ok") return scriptVerdict;
   return evaluateRule(object, rule, (expression, clause) => {
     const fields = describeFields(expression, object);
     return `${MESSAGE_PREFIXES[clause]}: ${fields === "" ? "the rule reads no fields" : fields}`;

@@ -12,8 +12,21 @@ export type ScriptResult =
   | { readonly status: string; readonly message: string }
   | { readonly error: string };
 
-/** Runs a Lua script. The result depends only on the arguments. */
-export type RunScript = (script: string, object: JsonObject, nowMs: number) => ScriptResult;
+/** What a rule's scripts say about an object, and what that took. */
+export interface ScriptRun {
+  readonly verdict: Verdict;
+  readonly steps: number;
+  /** The run was stopped at its limit on steps or memory. */
+  readonly isAtLimit: boolean;
+}
+
+/** The limits of the two kinds of run. A short one takes a few milliseconds, and a long one about a hundred. */
+export const SHORT_RUN_STEPS = 500_000;
+export const LONG_RUN_STEPS = 10_000_000;
+
+export function describeStepLimit(stepsMax: number): string {
+  return `takes more than ${stepsMax / 1_000_000} million steps`;
+}
 
 export function mayReadClock(script: string): boolean {
   return /\bos\b/.test(script);

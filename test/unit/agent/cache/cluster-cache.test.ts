@@ -82,7 +82,12 @@ test("an incrementally updated cache equals a new one, and reports each changed 
           });
         }
         const observed = await reconciler.cache.observe(desired, OPTIONS);
-        const freshCache = new ClusterCache(reconciler.setup, reconciler.state, new WorkQueue());
+        const freshCache = new ClusterCache(
+          reconciler.setup,
+          reconciler.state,
+          new WorkQueue(),
+          reconciler.watchdog,
+        );
         const after = entriesByKey(observed);
         expect(after).toEqual(entriesByKey(await freshCache.observe(desired, OPTIONS)));
         freshCache.watches.set([]);

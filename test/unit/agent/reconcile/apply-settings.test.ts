@@ -10,6 +10,7 @@ import {
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
+import { loadScripts } from "../../../support/agent/scripts.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
@@ -236,8 +237,7 @@ describe("gates.healthChecks", () => {
   const outsideCheck = { apiVersion: "v1", kind: "ConfigMap", name: "outside" };
 
   test("until a checked object passes its health rule, dependent stacks wait, but the stack's own writes do not", async () => {
-    // The agent loads this module on demand, and the fake clock would not wait for that.
-    await import("../../../../src/core/rollout/health/cel.ts");
+    await loadScripts();
     const health = [{ kind: "ConfigMap", cel: { current: "data.value != 'starting'" } }];
     const agent = await runParent({
       ...child("db", { ...withHealthChecks(outsideCheck), health }),
@@ -291,8 +291,7 @@ describe("gates.healthChecks", () => {
   });
 
   test("an invalid CEL expression holds its stack with a validation error", async () => {
-    // The agent loads this module on demand, and the fake clock would not wait for that.
-    await import("../../../../src/core/rollout/health/cel.ts");
+    await loadScripts();
     const health = [{ kind: "ConfigMap", cel: { current: "data.value ==" } }];
     const agent = await runParent(child("db", { health }));
     expect(agent.statusOf("db")?.problems[0]?.what).toContain("cel.current is not valid CEL");

@@ -1,15 +1,17 @@
 import { describe, expect, test } from "vitest";
-import { LazyHealthRules } from "../../../../src/agent/runtime/health-rules.ts";
-import { loadInterpreter } from "../../../../src/agent/runtime/lua/interpreter.ts";
+import { StackHealthRules } from "../../../../src/agent/runtime/health-rules.ts";
 import type { HealthConfig } from "../../../../src/core/config/agent-config.ts";
 import { readSettings } from "../../../../src/core/config/tools/argocd/settings.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import { kindKey } from "../../../../src/core/model/object/object-id.ts";
 import { assessHealth } from "../../../../src/core/rollout/health/health.ts";
+import { LONG_RUN_STEPS } from "../../../../src/core/rollout/health/script.ts";
 import { application, runArgoParent } from "../../../support/agent/argocd-parent.ts";
+import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { loadScripts, SCRIPTS } from "../../../support/agent/scripts.ts";
 import { briefVerdict, liveObject, rolloutStatusOf } from "../../../support/rollout/builders.ts";
 
 const BOAT_ID = "Boat.sea.example.org/shop/a";
@@ -20,15 +22,16 @@ const BOAT = liveObject(
 const HEALTHY = 'return { status = "Healthy" }';
 const FAILED = "NotReady: the health script failed";
 
-async function assess(rules: LazyHealthRules, object: JsonObject): Promise<string> {
-  await rules.load();
+async function assess(rules: StackHealthRules, object: JsonObject): Promise<string> {
   const rule = rules.get(kindKey(idOf(object)));
   const readAtMs = Date.parse("2024-02-29T13:05:09Z");
-  return briefVerdict(assessHealth(rolloutStatusOf(object, { rule, readAtMs })));
+  const request = { lua: rule?.lua, object, nowMs: readAtMs, stepsMax: LONG_RUN_STEPS };
+  const { verdict: scriptVerdict } = await SCRIPTS.run(request);
+  return briefVerdict(assessHealth(rolloutStatusOf(object, { rule, scriptVerdict })));
 }
 
 async function run(lua: string, object = BOAT): Promise<string> {
-  return assess(new LazyHealthRules([{ kind: kindKey(idOf(object)), lua }]), object);
+  return assess(new StackHealthRules([{ kind: kindKey(idOf(object)), lua }]), object);
 }
 
 function reporting(expression: string): string {
@@ -138,7 +141,7 @@ function rulesOf(keys: readonly string[], entries: readonly HealthConfig[] = [])
   ]);
   const settings = readSettings({ type: "settings", id: idOf(BOAT), where: "", data }, "");
   expect(settings.warnings).toEqual([]);
-  return new LazyHealthRules(entries, settings.healthScripts);
+  return new StackHealthRules(entries, settings.healthScripts);
 }
 
 describe("the scripts of argocd-cm", () => {
@@ -178,8 +181,7 @@ function argoSettings(lua: string): JsonObject {
 
 /** Runs an Application with the ConfigMap `web`, and `late` in a later wave. */
 async function runWaves(lua: string, moreFiles = {}) {
-  // The fake clock would not wait for the interpreter to load.
-  await loadInterpreter();
+  await loadScripts();
   const manager = runFakeManager();
   manager.cluster.namespaces.add("argocd");
   manager.cluster.put(argoSettings(lua));
@@ -207,6 +209,40 @@ test("a resource without a status shows its script's message", async () => {
   await agent.clock.advance(30_000);
   const object = agent.statusOf("web")?.objects.find(({ id }) => id.startsWith("Boat"));
   expect(object?.cause?.message).toContain("reports Degraded: sunk");
+});
+
+async function runStack(lua: string, count: number) {
+  await loadScripts();
+  const names = Array.from({ length: count }, (_, index) => `c${index}`);
+  const agent = await runParent({
+    "clusters/prod/web.yaml": stackDocument("web", {
+      source: { path: "web" },
+      health: [{ kind: "ConfigMap", lua }],
+    }),
+    ...Object.fromEntries(names.map((name) => [`web/${name}.yaml`, configMapText(name, "1")])),
+  });
+  function messages() {
+    const objects = agent.statusOf("web")?.objects ?? [];
+    return objects.flatMap(({ conditions }) => conditions).map(({ message }) => message);
+  }
+  return { agent, messages };
+}
+
+describe("a stack with a slow script", () => {
+  test("says at once that the script failed", async () => {
+    const { messages } = await runStack("while true do end", 1);
+    expect(messages()).toEqual(["the health script failed: it takes more than 10 million steps"]);
+  });
+
+  test("says that its budget is spent, and gets in sync by itself once it is renewed", async () => {
+    const { agent, messages } = await runStack(`for i = 1, 9000000 do end ${HEALTHY}`, 14);
+    expect(new Set(messages())).toEqual(
+      new Set([expect.stringContaining("budget for slow scripts is spent")]),
+    );
+    expect(agent.statusOf("web")?.inSync).toBe(false);
+    await agent.clock.advance(61_000);
+    expect(agent.statusOf("web")?.inSync).toBe(true);
+  });
 });
 
 describe("an Application's next wave", () => {

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { compileCelRule, findCelError } from "../../../../../src/core/rollout/health/cel.ts";
+import { LONG_RUN_STEPS, SHORT_RUN_STEPS } from "../../../../../src/core/rollout/health/script.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 
 const READY_CONDITION_RULE = {
@@ -16,7 +17,9 @@ test.each([
   ["status: {}", "waiting"],
   ["spec: {}", "waiting"],
 ])("the first true expression decides: %s is %s", (object, kind) => {
-  expect(compileCelRule(READY_CONDITION_RULE)(yaml(object)).kind).toBe(kind);
+  expect(compileCelRule(READY_CONDITION_RULE)(yaml(object), LONG_RUN_STEPS).verdict.kind).toBe(
+    kind,
+  );
 });
 
 test.each([
@@ -34,24 +37,50 @@ test.each([
   const object = yaml(
     "{spec: {replicas: 3}, status: {ready: 2, load: 0.5, items: [{name: web-1}, {name: db, port: 1}]}}",
   );
-  expect(compileCelRule({ current })(object).kind).toBe(kind);
+  expect(compileCelRule({ current })(object, SHORT_RUN_STEPS).verdict.kind).toBe(kind);
 });
 
 test.each([
   ["status.phase ==", "is not valid CEL"],
   ["unknown(status)", "is not valid CEL"],
   [Array.from({ length: 200 }, () => "a.b").join(" && "), "is not valid CEL"],
-  ["a.all(x, a.all(y, a.all(z, true)))", "nests more than 2 loops"],
-  ["a.map(x, x + x).map(x, x + x).map(x, x + x) == a", "more than 2 calls"],
   ["a.matches('(?=a)')", "not valid in RE2 (invalid or unsupported Perl syntax)"],
   ["a.matches(b)", "calls matches"],
 ])("expression %# is refused", (expression, error) => {
   expect(findCelError(expression)).toContain(error);
 });
 
-test("nested loops are not run over a long list", () => {
-  const assess = compileCelRule({ current: "items.all(a, items.all(b, true))" });
-  // The limit is 250,000 steps, which two nested loops reach at 500 items.
-  const verdicts = [500, 501].map((length) => assess({ items: Array.from({ length }, () => 1) }));
-  expect(verdicts.map(({ kind }) => kind)).toEqual(["ok", "waiting"]);
+const LARGE = {
+  few: Array.from({ length: 300 }, (_, index) => `${index}`),
+  many: Array.from({ length: 5000 }, (_, index) => ({ index })),
+  keys: Object.fromEntries(Array.from({ length: 20_000 }, (_, index) => [`k${index}`, 1])),
+  text: "a".repeat(100_000),
+};
+
+test.each([
+  "few.all(a, few.exists(b, a == b))",
+  "many.all(a, a.index < size(many))",
+  "text.contains('aaa') && text.matches('^a+$') && 'k1' in keys",
+])("%s is within the limit on steps", (current) => {
+  expect(compileCelRule({ current })(LARGE, LONG_RUN_STEPS).verdict.kind).toBe("ok");
+});
+
+test.each([
+  "many.all(a, many.all(b, true))",
+  "many.all(a, many.all(b, true)) || true",
+  "many.all(a, a in many)",
+  "many.all(a, keys.exists(b, true))",
+  "many.all(a, a.missing || true)",
+  "many.all(a, text.upperAscii() != '')",
+  "many.all(a, timestamp(0).getHours('UTC') == 0)",
+  "text.lastIndexOf(text.substring(99000) + 'b') < 0",
+  "few.join(text) != ''",
+  "text.matches('a{500}$')",
+  "duration(text.substring(99000)) > duration('1s')",
+  `${"cel.bind(text, text + text, ".repeat(12)}text != ''${")".repeat(12)}`,
+])("%s is stopped", (current) => {
+  expect(compileCelRule({ current })(LARGE, LONG_RUN_STEPS)).toMatchObject({
+    verdict: { message: "the health rule's cel.current takes more than 10 million steps" },
+    isAtLimit: true,
+  });
 });

@@ -2,39 +2,47 @@
 
 import { readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
-import { once } from "../../../core/model/base/memoize.ts";
-import { isJsonList, type Json } from "../../../core/model/object/json.ts";
-import type { RunScript, ScriptResult } from "../../../core/rollout/health/script.ts";
+import { isJsonList, type Json, type JsonObject } from "../../../core/model/object/json.ts";
+import {
+  LONG_RUN_STEPS,
+  type ScriptResult,
+  type ScriptRun,
+} from "../../../core/rollout/health/script.ts";
 import { BINARY_PATH, LuaMachine } from "./machine.ts";
 
-export interface LuaInterpreter {
-  readonly run: RunScript;
+type LuaRun = Omit<ScriptRun, "verdict"> & { readonly result: ScriptResult };
+
+interface LuaInterpreter {
+  readonly run: (script: string, object: JsonObject, nowMs: number, stepsMax: number) => LuaRun;
   /** Why a script does not compile; `undefined` if it does. */
   readonly findError: (script: string) => string | undefined;
 }
 
-/** All stacks share one interpreter. The two files are code of the program, which `import` cannot load. */
-export const loadInterpreter = once(async (): Promise<LuaInterpreter> => {
+/** The two files are code of the program, which `import` cannot load. */
+export async function loadInterpreter(): Promise<LuaInterpreter> {
   const sandbox = await readFile(new URL("sandbox.lua", import.meta.url), "utf8");
   const binary = await readFile(createRequire(import.meta.url).resolve(BINARY_PATH));
   const machine = await LuaMachine.compile(binary);
-  function call(script: string, ...args: readonly Json[]): ScriptResult {
+  function call(script: string, stepsMax: number, ...args: readonly Json[]): LuaRun {
     const input = [withKnownEscapes(script), ...args].map(toLua).join(",");
-    const result = machine.run(sandbox, `return ${input}`);
-    if ("error" in result) return result;
-    const [outcome, text = "", message = ""] = result.values;
-    return outcome === "result"
-      ? { status: text, message }
-      : { error: text.replace(/^script:(\d+):/, "line $1:") };
+    const ended = machine.run(sandbox, `return ${input}`, stepsMax);
+    if ("error" in ended) return { result: ended, steps: stepsMax, isAtLimit: true };
+    const [outcome, text = "", message = ""] = ended.values;
+    const result =
+      outcome === "result"
+        ? { status: text, message }
+        : { error: text.replace(/^script:(\d+):/, "line $1:") };
+    return { result, steps: ended.steps, isAtLimit: false };
   }
   return {
-    run: (script, object, nowMs) => call(script, object, Math.floor(nowMs / 1000)),
+    run: (script, object, nowMs, stepsMax) =>
+      call(script, stepsMax, object, Math.floor(nowMs / 1000)),
     findError(script) {
-      const result = call(script);
+      const { result } = call(script, LONG_RUN_STEPS);
       return "error" in result ? result.error : undefined;
     },
   };
-});
+}
 
 /** Writes a value as a Lua expression. As in Argo CD, a null is left out, even from a list. */
 function toLua(value: Json): string {

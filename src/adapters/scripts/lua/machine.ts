@@ -2,13 +2,13 @@
 // shell, and installs handlers on the process. The binary's imports and exports have minified names, which
 // dist/glue/glue-lua-5.2.4.js explains. Check them when the package's version changes.
 
+import { describeStepLimit } from "../../../core/rollout/health/script.ts";
 import { addStepCounter } from "./metering.ts";
 
 export const BINARY_PATH = "lua-wasm-bindings/dist/glue/glue-lua-5.2.4.wasm";
 
 const MIB = 1024 * 1024;
 const PAGE_BYTES = 65_536;
-const STEPS_MAX = 10_000_000;
 const MEMORY_MAX_MIB = 64;
 const CHUNK_MAX_MIB = 4;
 /** Enough to parse the largest chunk. */
@@ -55,7 +55,9 @@ class Abort extends Error {}
 /** Thrown for C's `longjmp`, with which Lua raises its errors. */
 const LONG_JUMP = new Error("longjmp");
 
-export type LuaResult = { readonly values: readonly string[] } | { readonly error: string };
+type LuaResult =
+  | { readonly values: readonly string[]; readonly steps: number }
+  | { readonly error: string };
 
 /** Runs Lua without I/O, and within limits on steps and memory. Runs share no state. */
 export class LuaMachine {
@@ -71,21 +73,21 @@ export class LuaMachine {
   }
 
   /** Calls the function that the chunk `program` returns, with the values that the chunk `input` returns. */
-  run(program: string, input: string): LuaResult {
+  run(program: string, input: string, stepsMax: number): LuaResult {
     const instance = this.#idle ?? new Instance(this.#module);
     this.#idle = undefined;
     try {
-      const values = instance.run(program, input);
+      const result = instance.run(program, input, stepsMax);
       // Only the garbage collector gives an instance's memory back.
       if (!instance.hasGrown) this.#idle = instance;
-      return { values };
+      return result;
     } catch (error) {
       if (error instanceof Abort) return { error: error.message };
       if (!(error instanceof WebAssembly.RuntimeError || error instanceof RangeError)) throw error;
       return {
         error: instance.hasStepsLeft
           ? `the interpreter stopped (${error.message})`
-          : `it takes more than ${STEPS_MAX / 1_000_000} million steps`,
+          : `it ${describeStepLimit(stepsMax)}`,
       };
     }
   }
@@ -112,7 +114,7 @@ class Instance {
   }
 
   /** If this throws, the instance must not be used again. */
-  run(program: string, input: string): readonly string[] {
+  run(program: string, input: string, stepsMax: number): LuaResult {
     this.#exports.steps.value = SETUP_STEPS_MAX;
     const state = this.#call("luaL_newstate");
     this.#call("luaL_openlibs", state);
@@ -127,13 +129,15 @@ class Instance {
       }
       this.#invoke(state, 0);
     }
-    this.#exports.steps.value = STEPS_MAX;
+    this.#exports.steps.value = stepsMax;
     this.#invoke(state, this.#call("lua_gettop", state) - 1);
+    const steps = stepsMax - this.#exports.steps.value;
+    this.#exports.steps.value = SETUP_STEPS_MAX;
     const values = Array.from({ length: this.#call("lua_gettop", state) }, (_, index) =>
       this.#textAt(state, index + 1),
     );
     this.#call("lua_close", state);
-    return values;
+    return { values, steps };
   }
 
   /** Replaces a function and its arguments on Lua's stack with all of its results. */
