@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, openSync, readFileSync } from "node:fs";
+import { closeSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
@@ -18,6 +18,8 @@ export interface AgentOptions {
   readonly probesPort: number;
   /** The path prefix of CPU profile files. Without it, nothing is profiled. */
   readonly profilePrefix: string | undefined;
+  /** The `cgroup.procs` file of a cgroup that the agent joins. */
+  readonly cgroupFile?: string | undefined;
 }
 
 export interface Usage {
@@ -28,6 +30,10 @@ export interface Usage {
   readonly processes: readonly string[];
   /** The agent's own resident memory. */
   readonly peakMiB: number;
+  /** The used heap of the main thread, including garbage. */
+  readonly heapMiB: number;
+  /** The longest block of the event loop since `watchesBlocks` was requested. `cpuMs` is the main thread's. */
+  readonly block: { readonly wallMs: number; readonly cpuMs: number; readonly atMs: number };
 }
 
 /** `lockstep run` as a child process. */
@@ -40,7 +46,7 @@ export class AgentProcess {
 
   constructor(options: AgentOptions) {
     this.#options = options;
-    const { config = "agent.config.yaml" } = options;
+    const { config = "agent.config.yaml", cgroupFile } = options;
     const log = openSync(join(options.folder, "agent.log"), "a");
     const probe = `${pathToFileURL(join(import.meta.dirname, "probe.js")).href}${options.profilePrefix ? "?profile" : ""}`;
     this.#child = spawn(
@@ -54,6 +60,7 @@ export class AgentProcess {
       },
     );
     closeSync(log);
+    if (cgroupFile !== undefined) writeFileSync(cgroupFile, String(this.#child.pid));
     this.memory = new MemorySampler(this.#child.pid ?? 0);
     this.#exit = once(this.#child, "exit");
   }
@@ -108,17 +115,17 @@ export class AgentProcess {
 
   /** Waits until a standby shows that all stacks are in sync. */
   async untilShownInSync(stackCount: number): Promise<void> {
-    const inSync = /^lockstep_stack_in_sync.* 1$/gm;
-    await this.until(
-      async () => (await this.#readMetrics()).match(inSync)?.length === stackCount,
-      1_000,
-    );
+    await this.until(async () => (await this.listInSync()).length === stackCount, 1_000);
   }
 
-  /** The passes of all stacks since the process started. */
-  async countPasses(): Promise<number> {
-    const counters = (await this.#readMetrics()).matchAll(/^lockstep_passes_total.* (\d+)$/gm);
-    return [...counters].reduce((sum, [, count]) => sum + Number(count), 0);
+  async untilServing(): Promise<void> {
+    await this.until(async () => (await this.#readMetrics()) !== "", 50);
+  }
+
+  /** The names of the stacks that are in sync now. */
+  async listInSync(): Promise<readonly string[]> {
+    const gauges = /^lockstep_stack_in_sync.*stack="([^"]+)".* 1$/gm;
+    return [...(await this.#readMetrics()).matchAll(gauges)].map(([, name]) => name);
   }
 
   /** Waits until the agent runs no program and uses less than a fifth of a core, or 200 intervals. */
@@ -129,6 +136,11 @@ export class AgentProcess {
       const { cpuMs } = await this.usage();
       if (cpuMs - before.cpuMs < intervalMs / 5 && !this.memory.hasChildren) return;
     }
+  }
+
+  /** The log of all agents that have run in this folder. */
+  readLog(): string {
+    return readFileSync(join(this.#options.folder, "agent.log"), "utf8");
   }
 
   async stop(signal: "SIGTERM" | "SIGKILL" = "SIGTERM"): Promise<void> {
@@ -146,7 +158,6 @@ export class AgentProcess {
   }
 
   #failure(): Error {
-    const log = readFileSync(join(this.#options.folder, "agent.log"), "utf8");
-    return new Error(`the agent exited or did not finish in time:\n${log.slice(-3000)}`);
+    return new Error(`the agent exited or did not finish in time:\n${this.readLog().slice(-3000)}`);
   }
 }

@@ -4,44 +4,53 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { commitFiles, makeRepository } from "../support/git/git-repository.ts";
 import { withChartRepository } from "./chart-repository.ts";
-import { measureScenario, measureVersion } from "./measurements.ts";
+import { measureScenario } from "./measurements.ts";
 import { median } from "./median.ts";
+import { measurePlatform, type PlatformRun } from "./platform/measurements.ts";
+import { platformFilesOf, withPlatform } from "./platform/releases.ts";
 import { renderTable } from "./render-table.ts";
-import { type Figure, ROWS, type Row } from "./rows.ts";
-import { type Column, compareWithTargets } from "./targets.ts";
+import { type Figure, PLATFORM_ROWS, SMALL_ROWS } from "./rows.ts";
+import { compare, PLATFORM_TARGETS, SMALL_TARGETS, type Target } from "./targets.ts";
 import { filesOf, parseSize, range, type Size } from "./workload.ts";
 
-const ROW_NAMES = [...Object.keys(ROWS), "version"];
-/** Above this number of children, only the rows in `MANY_CHILDREN_ROWS` are measured. */
-const CHILDREN_MAX = 200;
-const MANY_CHILDREN_ROWS = [
-  "idle",
-  "idle-requests",
-  "commit",
-  "commit-cpu",
-  "sync",
-  "sync-cpu",
-  "memory",
-  "anonymous",
-];
+const PLATFORM = "platform";
+const SMALL_CHART = join(import.meta.dirname, "../fixtures/charts/bench");
+const ROW_NAMES = Object.keys({ ...PLATFORM_ROWS, ...SMALL_ROWS });
+/** It needs root, and a first sync of its own. */
+const OPTIONAL_ROW = "half-core-leases";
+
+interface Workload {
+  readonly label: string;
+  readonly titles: Readonly<Record<string, string>>;
+  readonly targets: Readonly<Partial<Record<string, Target>>>;
+  /** The first commit. */
+  readonly files: Record<string, string>;
+  readonly measure: (
+    run: Omit<PlatformRun, "platform" | "report"> & {
+      readonly report: (row: string, figure: Figure) => void;
+    },
+  ) => Promise<void>;
+}
+
+/** The figures of all runs of one build, by row. */
+type Samples = Map<string, readonly Figure[]>;
 
 const { values } = parseArgs({
   options: {
-    sizes: {
-      type: "string",
-      default: "400,4000,40000,merged:200x20,children:200x20,children:1000x20,charts:50",
-    },
-    rows: { type: "string", default: ROW_NAMES.join(",") },
+    sizes: { type: "string", default: PLATFORM },
+    rows: { type: "string", default: ROW_NAMES.filter((row) => row !== OPTIONAL_ROW).join(",") },
+    charts: { type: "string" },
     baseline: { type: "string" },
     runs: { type: "string", default: "1" },
-    // One minute includes one scheduled poll of the repository.
-    "status-seconds": { type: "string", default: "60" },
     profile: { type: "string" },
     main: { type: "string", default: join(import.meta.dirname, "../../dist/main.js") },
   },
 });
 const main = resolve(values.main);
-const sizes = values.sizes.split(",").map((label) => parseSize(label));
+const baseline = values.baseline && resolve(values.baseline);
+const sizes = values.sizes
+  .split(",")
+  .map((label) => (label === PLATFORM ? label : parseSize(label)));
 const rows = new Set(values.rows.split(","));
 for (const row of rows) {
   if (!ROW_NAMES.includes(row)) {
@@ -49,84 +58,89 @@ for (const row of rows) {
   }
 }
 if (values.profile !== undefined) await mkdir(values.profile, { recursive: true });
-if (rows.delete("version")) process.stdout.write(`${measureVersion(main)}\n`);
-if (rows.size > 0) {
-  const columns: Column[] = [];
-  await withChartRepository(async (chartsUrl) => {
-    for (const size of sizes) columns.push(...(await measureSize(size, chartsUrl)));
-  });
-  process.stdout.write(renderTable(tableOf(columns)));
-  const comparisons = compareWithTargets(columns);
-  if (comparisons.length > 0) process.stdout.write(`\n${renderTable(comparisons)}`);
+for (const size of sizes) {
+  const table = await (size === PLATFORM ? comparePlatform() : compareSmall(size));
+  process.stdout.write(`${renderTable(table)}\n`);
 }
 
-/** Measures the two builds in turn, so that a change of the machine's load affects both. */
-async function measureSize(size: Size, chartsUrl: string): Promise<readonly Column[]> {
-  const baselineSize = { ...size, label: `baseline:${size.label}` };
-  const runs: Column["figures"][] = [];
-  const baselineRuns: Column["figures"][] = [];
-  for (const _ of range(Number(values.runs))) {
-    runs.push(await measure(size, main, chartsUrl));
-    if (values.baseline === undefined) continue;
-    baselineRuns.push(await measure(baselineSize, resolve(values.baseline), chartsUrl));
-  }
-  const [figures, baseline] = [medianFigures(runs), medianFigures(baselineRuns)];
-  if (values.baseline === undefined) return [{ size, figures }];
-  return [
-    { size, figures, baseline },
-    { size: baselineSize, figures: baseline, isBaseline: true },
-  ];
-}
-
-function medianFigures(runs: readonly Column["figures"][]): Column["figures"] {
-  return new Map(
-    runs
-      .flatMap((figures) => [...figures])
-      .filter(
-        ([row, { value }]) => value === median(runs.flatMap((each) => each.get(row)?.value ?? [])),
-      ),
+async function comparePlatform(): Promise<string[][]> {
+  return withPlatform(values.charts && resolve(values.charts), async (platform) =>
+    compareBuilds({
+      label: PLATFORM,
+      titles: PLATFORM_ROWS,
+      targets: PLATFORM_TARGETS,
+      files: platformFilesOf(platform),
+      measure: async (run) => measurePlatform({ ...run, platform }),
+    }),
   );
 }
 
+async function compareSmall(size: Size): Promise<string[][]> {
+  return withChartRepository([SMALL_CHART], async (chartsUrl) =>
+    compareBuilds({
+      label: size.label,
+      titles: SMALL_ROWS,
+      targets: SMALL_TARGETS,
+      files: filesOf(size, chartsUrl),
+      measure: async (run) => measureScenario({ ...run, size, chartsUrl }),
+    }),
+  );
+}
+
+/** Measures the two builds in turn, so that a change of the machine's load affects both. */
+async function compareBuilds(workload: Workload): Promise<string[][]> {
+  const { label, titles, targets } = workload;
+  const samples: Record<"main" | "baseline", Samples> = { main: new Map(), baseline: new Map() };
+  for (const _ of range(Number(values.runs))) {
+    await measure(workload, undefined, samples);
+    if (baseline !== undefined) await measure(workload, baseline, samples);
+  }
+  const lines = Object.entries(titles)
+    .filter(([row]) => rows.has(row) && samples.main.has(row))
+    .map(([row, title]) => {
+      const target = targets[row];
+      const [figure, earlier] = [samples.main, samples.baseline].map((each) =>
+        selectFigure(each.get(row) ?? [], target),
+      );
+      return [title, figure?.text ?? "", earlier?.text ?? "", ...compare(figure, earlier, target)];
+    });
+  return [[label, "This build", "Baseline", "Ratio", "At most", ""], ...lines];
+}
+
+/** The median, or the worst for something that must never happen. */
+function selectFigure(figures: readonly Figure[], target: Target | undefined): Figure | undefined {
+  const all = figures.map(({ value }) => value);
+  const mustBeZero = target !== undefined && "max" in target && target.max === 0;
+  const selected = mustBeZero ? Math.max(...all) : median(all);
+  return figures.find(({ value }) => value === selected);
+}
+
+/** Runs the workload once with `earlierMain`, or else with the measured build. */
 async function measure(
-  size: Size,
-  entryScript: string,
-  chartsUrl: string,
-): Promise<Column["figures"]> {
-  const hasManyChildren = size.shape === "children" && size.folders > CHILDREN_MAX;
-  const possibleRows = hasManyChildren ? MANY_CHILDREN_ROWS : ROW_NAMES;
-  const figures = new Map<Row, Figure>();
+  workload: Workload,
+  earlierMain: string | undefined,
+  samples: Record<"main" | "baseline", Samples>,
+): Promise<void> {
+  const isBaseline = earlierMain !== undefined;
+  const label = isBaseline ? `baseline:${workload.label}` : workload.label;
   const repository = await makeRepository(await mkdtemp(join(tmpdir(), "lockstep-bench-")));
   try {
-    await commitFiles(repository, { files: filesOf(size, chartsUrl) });
-    await measureScenario({
-      main: entryScript,
-      size,
-      rows: new Set(possibleRows.filter((row) => rows.has(row))),
+    await commitFiles(repository, { files: workload.files });
+    await workload.measure({
+      main: earlierMain ?? main,
+      upgradeTo: isBaseline ? main : undefined,
+      rows,
       repository,
-      chartsUrl,
-      statusMs: Number(values["status-seconds"]) * 1000,
-      profilePrefix: values.profile && resolve(values.profile, size.label.replaceAll(":", "-")),
+      profilePrefix: values.profile && resolve(values.profile, label.replaceAll(":", "-")),
       report(row, figure) {
-        figures.set(row, figure);
-        const requests = figure.requests ? `\n  ${figure.requests}` : "";
-        process.stderr.write(`${size.label} ${row}: ${figure.text}${requests}\n`);
+        // The measured build makes an upgrade's writes, at the end of the baseline's run.
+        const own = isBaseline && row !== "upgrade-writes" ? samples.baseline : samples.main;
+        own.set(row, [...(own.get(row) ?? []), figure]);
+        const details = figure.details ? `\n  ${figure.details}` : "";
+        process.stderr.write(`${label} ${row}: ${figure.text}${details}\n`);
       },
     });
   } finally {
     await rm(repository, { recursive: true, force: true });
   }
-  return figures;
-}
-
-function tableOf(columns: readonly Column[]): string[][] {
-  return [
-    ["Objects", ...columns.map(({ size }) => size.label)],
-    ...Object.entries(ROWS)
-      .filter(([row]) => rows.has(row))
-      .map(([row, title]) => [
-        title,
-        ...columns.map(({ figures }) => new Map<string, Figure>(figures).get(row)?.text ?? ""),
-      ]),
-  ];
 }

@@ -6,11 +6,11 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { programPath } from "../support/real/programs.ts";
 
-const CHART = join(import.meta.dirname, "../fixtures/charts/bench");
 export const OBJECTS_PER_RELEASE = 8;
 
-/** Runs `work` with the URL of a repository on loopback that has the chart. */
+/** Runs `work` with the URL of a repository on loopback that has the charts in these folders. */
 export async function withChartRepository<Result>(
+  charts: readonly string[],
   work: (url: string) => Promise<Result>,
 ): Promise<Result> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-bench-charts-"));
@@ -22,7 +22,7 @@ export async function withChartRepository<Result>(
   });
   try {
     const helm = programPath("helm");
-    execFileSync(helm, ["package", CHART, "--destination", folder]);
+    execFileSync(helm, ["package", ...charts, "--destination", folder]);
     execFileSync(helm, ["repo", "index", folder]);
     await once(server.listen(0, "127.0.0.1"), "listening");
     const address = server.address();

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import pLimit from "p-limit";
 import { Agent, request } from "undici";
+import { groupBy } from "../../src/core/model/base/group-by.ts";
 import { type JsonObject, textAt } from "../../src/core/model/object/json.ts";
 import { KubeClient } from "../support/cluster/kube-client.ts";
 import type { ClusterAddress, SpareUser } from "../support/real/cluster-address.ts";
@@ -14,7 +15,6 @@ import { type AgentOptions, AgentProcess } from "./agent-process.ts";
 import {
   namespaceObject,
   namespaceOf,
-  newNamespacesOf,
   objectsOf,
   parseSize,
   range,
@@ -30,14 +30,17 @@ const WARM_UP = parseSize("200");
 export interface LoggedRequest {
   /** When the request ended or, for a watch, began. On the scale of `performance.now()`. */
   readonly atMs: number;
+  /** When the server received it. */
+  readonly receivedAtMs: number;
   /** The verb and the resource, such as `list pods`. */
   readonly verbAndResource: string;
   /** Whether the request created one of the benchmark's objects, which are named `app-…`. */
   readonly isCreateOfApp: boolean;
-  /** Whether it is about one folder's namespace or stack, which are named `team-…`. */
-  readonly namesFolder: boolean;
-  /** Set once a watch has closed. */
-  hasEnded?: true;
+  readonly uri: string;
+  /** The name of its object. It is empty for a collection. */
+  readonly name: string;
+  /** The HTTP status of the response. */
+  readonly code: number;
 }
 
 export interface Scenario extends Pick<AgentOptions, "main" | "profilePrefix"> {
@@ -46,21 +49,27 @@ export interface Scenario extends Pick<AgentOptions, "main" | "profilePrefix"> {
   readonly chartsUrl: string;
 }
 
-/** An API server. It has no controllers, because their load would distort the measurements. */
+/** An API server, and the agents that run against it. */
 export class BenchCluster {
   readonly address: ClusterAddress;
   readonly admin: KubeClient;
   readonly #agentUser: SpareUser;
   readonly #agents: AgentProcess[] = [];
 
-  /** Runs `work` against a new, empty server that was warmed up by dry runs. */
-  static async use<Result>(work: (cluster: BenchCluster) => Promise<Result>): Promise<Result> {
-    const plane = await startControlPlane({ hasControllers: false });
+  /**
+   * Runs `work` against a new, empty server that was warmed up by dry runs. By default it has no
+   * controllers, because their load would distort the measurements of small objects.
+   */
+  static async use<Result>(
+    work: (cluster: BenchCluster) => Promise<Result>,
+    options: Parameters<typeof startControlPlane>[0] = { hasControllers: false },
+  ): Promise<Result> {
+    const plane = await startControlPlane(options);
     const cluster = new BenchCluster(plane.address);
     try {
       await cluster.admin.create(namespaceObject(namespaceOf(WARM_UP, 0)));
       await cluster.#grantEverything();
-      await cluster.applyRaw(WARM_UP, "&dryRun=All");
+      await cluster.#warmUp();
       return await work(cluster);
     } finally {
       for (const agent of cluster.#agents) await agent.stop();
@@ -89,42 +98,33 @@ export class BenchCluster {
     });
   }
 
-  /**
-   * Applies all objects directly, without the agent, as a reference for its first sync. Returns the
-   * milliseconds taken.
-   */
-  async applyRaw(size: Size, query = ""): Promise<number> {
+  async #warmUp(): Promise<void> {
     const { url, ca, token } = this.address;
-    const objects = range(size.files).flatMap((file) =>
-      objectsOf(file, undefined, namespaceOf(size, file)),
+    const objects = range(WARM_UP.files).flatMap((file) =>
+      objectsOf(file, undefined, namespaceOf(WARM_UP, file)),
     );
     const dispatcher = new Agent({ connect: { ca }, connections: CONNECTIONS });
     const headers = {
       authorization: `Bearer ${token}`,
       "content-type": "application/apply-patch+yaml",
     };
-    const start = performance.now();
     async function apply(object: JsonObject): Promise<void> {
       const response = await request(
-        `${url}${pathOf(object)}?fieldManager=raw&force=true&fieldValidation=Strict${query}`,
+        `${url}${pathOf(object)}?fieldManager=raw&force=true&fieldValidation=Strict&dryRun=All`,
         { method: "PATCH", dispatcher, headers, body: JSON.stringify(object) },
       );
       const text = await response.body.text();
       if (response.statusCode >= 400) throw new Error(text);
     }
-    await pLimit(CONNECTIONS).map(newNamespacesOf(size).map(namespaceObject), apply);
     await pLimit(CONNECTIONS).map(objects, apply);
-    const elapsedMs = performance.now() - start;
     await dispatcher.close();
-    return elapsedMs;
   }
 
-  /** Reports a Deployment as rolled out, or as waiting for an old pod, as its controller would. */
-  async writeStatus(size: Size, file: number, message: string, isRolledOut = true): Promise<void> {
-    const reason = isRolledOut ? "NewReplicaSetAvailable" : "ReplicaSetUpdated";
+  /** Reports a Deployment as rolled out, as its controller would. */
+  async writeStatus(size: Size, file: number): Promise<void> {
     const conditions = [
-      { type: "Progressing", status: "True", reason },
-      { type: "Available", status: "True", reason: "MinimumReplicasAvailable", message },
+      { type: "Progressing", status: "True", reason: "NewReplicaSetAvailable" },
+      { type: "Available", status: "True", reason: "MinimumReplicasAvailable" },
     ];
     await this.admin.patch(
       {
@@ -133,21 +133,18 @@ export class BenchCluster {
         namespace: namespaceOf(size, file),
         name: `app-${file}`,
       },
-      { merge: { status: { observedGeneration: 1, replicas: isRolledOut ? 0 : 1, conditions } } },
+      { merge: { status: { observedGeneration: 1, replicas: 0, conditions } } },
       { fieldManager: "kube-controller-manager", subresource: "status" },
     );
   }
 
-  async startAgent(scenario: Scenario, preflight: boolean): Promise<AgentProcess> {
+  async startAgent(scenario: Scenario): Promise<AgentProcess> {
     const stacks = stacksOf(scenario.size, scenario.repository, scenario.chartsUrl);
-    return this.runStacks(
-      scenario,
-      stacks.map((stack) => ({ ...stack, apply: { preflight } })),
-    );
+    return this.runStacks(scenario, stacks);
   }
 
   async runStacks(
-    program: Pick<AgentOptions, "main" | "profilePrefix">,
+    program: Pick<AgentOptions, "main" | "profilePrefix" | "cgroupFile">,
     stacks: readonly JsonObject[],
     agentSettings: JsonObject = {},
   ): Promise<AgentProcess> {
@@ -183,41 +180,47 @@ export class BenchCluster {
     const user = `"username":"${this.#agentUser.name}"`;
     let start = (await stat(auditLog)).size;
     const requests: LoggedRequest[] = [];
-    const watchesById = new Map<string | undefined, LoggedRequest>();
     return async () => {
       const bytes = await buffer(createReadStream(auditLog, { start }));
       const length = bytes.lastIndexOf("\n") + 1;
       start += length;
       for (const line of bytes.toString("latin1", 0, length).split("\n")) {
         if (!line.includes(user)) continue;
-        const watchId = line.includes('"verb":"watch"') ? readField(line, "auditID") : undefined;
-        if (watchId !== undefined && line.includes("ResponseComplete")) {
-          const watch = watchesById.get(watchId);
-          if (watch !== undefined) watch.hasEnded = true;
-          continue;
-        }
-        const logged = parseRequest(line);
-        requests.push(logged);
-        if (watchId !== undefined) watchesById.set(watchId, logged);
+        // A watch is logged when it begins, and again when it ends.
+        if (line.includes('"verb":"watch"') && line.includes("ResponseComplete")) continue;
+        requests.push(parseRequest(line));
       }
       return requests;
     };
   }
 }
 
+/** Counts the requests by verb and resource, and omits groups below 0.5% of the total. */
+export function describeRequests(requests: readonly LoggedRequest[]): string {
+  return [...groupBy(requests, ({ verbAndResource }) => verbAndResource)]
+    .toSorted(([, a], [, b]) => b.length - a.length)
+    .filter(([, group]) => group.length * 200 >= requests.length)
+    .map(([verbAndResource, group]) => `${group.length} ${verbAndResource}`)
+    .join(", ");
+}
+
 function parseRequest(line: string): LoggedRequest {
-  const [time, verb, resource = "discovery", uri] = [
-    "stageTimestamp",
-    "verb",
-    "resource",
-    "requestURI",
-  ].map((field) => readField(line, field));
-  const isDryRun = uri?.includes("dryRun") === true;
+  const [verb, resource = "discovery", uri = ""] = ["verb", "resource", "requestURI"].map((field) =>
+    readField(line, field),
+  );
+  const [receivedAtMs, atMs] = ["requestReceivedTimestamp", "stageTimestamp"].map(
+    (field) => Date.parse(readField(line, field) ?? "") - performance.timeOrigin,
+  );
+  const isDryRun = uri.includes("dryRun");
+  const code = Number(/"code":(\d+)/.exec(line)?.[1]);
   return {
-    atMs: Date.parse(time ?? "") - performance.timeOrigin,
+    atMs,
+    receivedAtMs,
     verbAndResource: `${isDryRun ? "dry-run" : verb} ${resource}`,
-    isCreateOfApp: !isDryRun && uri?.includes("/app-") === true && line.includes('"code":201'),
-    namesFolder: /"objectRef":\{[^}]*team-\d/.test(line),
+    isCreateOfApp: !isDryRun && uri.includes("/app-") && code === 201,
+    uri,
+    name: /"objectRef":\{[^}]*"name":"([^"]+)"/.exec(line)?.[1] ?? "",
+    code,
   };
 }
 
@@ -227,7 +230,6 @@ function readField(line: string, field: string): string | undefined {
 
 function pathOf(object: JsonObject): string {
   const [namespace, name] = ["namespace", "name"].map((key) => textAt(object, "metadata", key));
-  if (object.kind === "Namespace") return `/api/v1/namespaces/${name}`;
   return object.kind === "ConfigMap"
     ? `/api/v1/namespaces/${namespace}/configmaps/${name}`
     : `/apis/apps/v1/namespaces/${namespace}/deployments/${name}`;

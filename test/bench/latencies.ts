@@ -1,18 +1,16 @@
 import { EventEmitter, once } from "node:events";
-import { setTimeout as delay } from "node:timers/promises";
 import { groupBy } from "../../src/core/model/base/group-by.ts";
 import { textAt } from "../../src/core/model/object/json.ts";
 import { commitFiles, git } from "../support/git/git-repository.ts";
+import type { AgentProcess } from "./agent-process.ts";
 import type { BenchCluster } from "./cluster.ts";
 import { median } from "./median.ts";
 import { type ActiveRun, type Figure, type Run, seconds } from "./rows.ts";
 import { watchObjects } from "./watch-objects.ts";
-import { fileOf, namespaceOf, OTHER_CONFIG_MAPS, range } from "./workload.ts";
+import { fileOf, namespaceOf, range } from "./workload.ts";
 
-export const SAMPLES = 11;
+const SAMPLES = 11;
 const CONFIG_MAPS = "/api/v1/configmaps";
-/** The pause between the edits that are made while releases render. */
-const BUSY_PAUSE_MS = 300;
 
 interface Change {
   /** The watch event to wait for: a ConfigMap's name and its `mode`. */
@@ -41,21 +39,6 @@ export async function measureReverts(run: ActiveRun): Promise<Figure> {
   );
 }
 
-/** Times reverts at fixed intervals, so that they meet whatever the agent does in the background. */
-export async function timeSpacedReverts(run: ActiveRun): Promise<readonly number[]> {
-  const { cluster, size } = run;
-  return withEvents(cluster, async (events) => {
-    const timesMs: number[] = [];
-    for (const file of range(Math.min(size.files, 5 * SAMPLES))) {
-      await delay(BUSY_PAUSE_MS);
-      timesMs.push(
-        await timeChange(run, events, editOf(cluster, namespaceOf(size, file), `app-${file}-1`)),
-      );
-    }
-    return timesMs;
-  });
-}
-
 export function editOf({ admin }: BenchCluster, namespace: string, name: string): Change {
   const target = { apiVersion: "v1", kind: "ConfigMap", namespace, name };
   const patch = { merge: { data: { mode: "edited" } } };
@@ -69,7 +52,7 @@ export function editOf({ admin }: BenchCluster, namespace: string, name: string)
 export async function measureCommits(run: ActiveRun): Promise<Figure> {
   const samples = await takeSamples(run, async (file, sample) => ({
     awaitedEvent: `app-${file}-0 commit-${sample}`,
-    trigger: await prepareCommit(run, [file], `commit-${sample}`),
+    trigger: await prepareCommit(run, file, `commit-${sample}`),
   }));
   const value = median(samples.map(({ cpuMs }) => cpuMs));
   const { processes = [], childCpuMs = 0 } = samples.find(({ cpuMs }) => cpuMs === value) ?? {};
@@ -78,53 +61,15 @@ export async function measureCommits(run: ActiveRun): Promise<Figure> {
   return describeLatency(samples);
 }
 
-/** Commits a change of one file, and waits until it is applied. */
-export async function applyCommit(run: ActiveRun, file: number, mode: string): Promise<void> {
-  const trigger = await prepareCommit(run, [file], mode);
-  const change = { awaitedEvent: `app-${file}-0 ${mode}`, trigger };
-  await withEvents(run.cluster, async (events) => timeChange(run, events, change));
-}
-
 /** Writes a commit beforehand, so that timing can start when the returned function moves the branch. */
 async function prepareCommit(
   { repository, size }: Run,
-  changedFiles: readonly number[],
+  file: number,
   mode: string,
 ): Promise<() => Promise<unknown>> {
-  const files = Object.fromEntries(changedFiles.map((file) => fileOf(size, file, mode)));
+  const files = Object.fromEntries([fileOf(size, file, mode)]);
   const commit = await commitFiles(repository, { files, branch: "next", from: "main^0" });
   return async () => git(repository, ["update-ref", "refs/heads/main", commit]);
-}
-
-/**
- * Compares the time to revert an edit in a plain stack while a commit makes every release render,
- * with the same time in an idle agent.
- */
-export async function measureBusyReverts(run: ActiveRun): Promise<Figure> {
-  const { cluster, agent, size } = run;
-  const edits = range(OTHER_CONFIG_MAPS).map((index) => editOf(cluster, "other", `other-${index}`));
-  const idle = await takeSamples(run, async (_, sample) => edits[sample]);
-  const idleMs = median(idle.map(({ wallMs }) => wallMs));
-  const moveBranch = await prepareCommit(run, range(size.files), "all");
-  return withEvents(cluster, async (events) => {
-    const arrivals = range(size.files).map(async (file) => once(events, `app-${file}-0 all`));
-    const start = performance.now();
-    const rollout = { elapsedMs: 0 };
-    const end = Promise.all(arrivals).finally(() => {
-      rollout.elapsedMs = performance.now() - start;
-    });
-    await moveBranch();
-    const busyMs: number[] = [];
-    for (const edit of edits.slice(SAMPLES)) {
-      await delay(BUSY_PAUSE_MS);
-      if (rollout.elapsedMs === 0) busyMs.push(await timeChange(run, events, edit));
-    }
-    await agent.whileAlive(end);
-    const value = median(busyMs) / idleMs;
-    const [usual, busy, worst] = [idleMs, median(busyMs), Math.max(...busyMs)].map(Math.round);
-    const details = `${busy} ms, at most ${worst}, against ${usual}; all applied in ${seconds(rollout.elapsedMs)}`;
-    return { value, text: `${value.toFixed(1)} (${details})` };
-  });
 }
 
 /** Edits an object of the last folder while no agent runs, and starts one with an empty work directory. */
@@ -134,7 +79,7 @@ export async function measureRestartRevert(run: Run, cluster: BenchCluster): Pro
   await edit.trigger();
   return withEvents(cluster, async (events) => {
     const arrival = once(events, edit.awaitedEvent);
-    const agent = await cluster.startAgent(run, /* preflight */ true);
+    const agent = await cluster.startAgent(run);
     const [end] = await agent.whileAlive(arrival);
     const { cpuMs, childCpuMs, processes } = await agent.usage();
     await agent.restartProfile("restart-revert");
@@ -155,7 +100,7 @@ async function takeSamples(
     for (const sample of range(SAMPLES)) {
       const change = await prepare(Math.floor((sample * size.files) / SAMPLES), sample);
       const before = await agent.usage();
-      const wallMs = await timeChange(run, events, change);
+      const wallMs = await timeChange(agent, events, change);
       await agent.untilIdle(150);
       const after = await agent.usage();
       samples.push({
@@ -169,11 +114,15 @@ async function takeSamples(
   });
 }
 
-async function timeChange(run: ActiveRun, events: EventEmitter, change: Change): Promise<number> {
+export async function timeChange(
+  agent: AgentProcess,
+  events: EventEmitter,
+  change: Change,
+): Promise<number> {
   const arrival = once(events, change.awaitedEvent);
   const start = performance.now();
   await change.trigger();
-  const [end] = await run.agent.whileAlive(arrival);
+  const [end] = await agent.whileAlive(arrival);
   return end - start;
 }
 
@@ -181,9 +130,10 @@ async function timeChange(run: ActiveRun, events: EventEmitter, change: Change):
 export async function withEvents<Result>(
   cluster: BenchCluster,
   work: (events: EventEmitter) => Promise<Result>,
+  collection = CONFIG_MAPS,
 ): Promise<Result> {
-  const list = await cluster.admin.request({ method: "GET", path: `${CONFIG_MAPS}?limit=1` });
-  const path = `${CONFIG_MAPS}?watch=true&resourceVersion=${textAt(list.body, "metadata", "resourceVersion")}`;
+  const list = await cluster.admin.request({ method: "GET", path: `${collection}?limit=1` });
+  const path = `${collection}?watch=true&resourceVersion=${textAt(list.body, "metadata", "resourceVersion")}`;
   const events = new EventEmitter().setMaxListeners(0);
   const stop = await watchObjects(cluster.address, path, ({ object }) => {
     const event = `${textAt(object, "metadata", "name")} ${textAt(object, "data", "mode")}`;

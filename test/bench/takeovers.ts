@@ -14,7 +14,7 @@ export async function measureTakeovers(run: ActiveRun): Promise<AgentProcess> {
     ["stop-revert", "SIGTERM", 2],
     ["kill-revert", "SIGKILL", 3],
   ] as const) {
-    const standby = await cluster.startAgent(run, /* preflight */ true);
+    const standby = await cluster.startAgent(run);
     await standby.untilShownInSync(countStacks(size));
     await standby.untilIdle(2_000);
     if (signal === "SIGTERM") await compareMemory(run, standby);

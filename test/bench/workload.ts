@@ -6,20 +6,19 @@ import { OBJECTS_PER_RELEASE } from "./chart-repository.ts";
 
 const OBJECTS_PER_FILE = 10;
 /** Beside the releases, the `charts` shape has a plain child with this many ConfigMaps. */
-export const OTHER_CONFIG_MAPS = 22;
+const OTHER_CONFIG_MAPS = 22;
 
 /**
  * How the folders become stacks. Except in `plain`, each folder has its own namespace.
- * - `plain` and `stacks`: a configured stack for each folder.
+ * - `plain`: one folder, which is a configured stack.
  * - `children`: one configured stack, with a child for each folder.
- * - `merged`: one stack for all folders.
  * - `charts`: one configured stack, with a HelmRelease in each folder.
  */
-const SHAPES = ["plain", "stacks", "children", "merged", "charts"] as const;
+type Shape = "plain" | "children" | "charts";
 
 export interface Size {
   readonly label: string;
-  readonly shape: (typeof SHAPES)[number];
+  readonly shape: Shape;
   readonly folders: number;
   /** The number of files in all folders together. */
   readonly files: number;
@@ -29,12 +28,13 @@ export interface Size {
 export function parseSize(label: string): Size {
   const releases = Number(/^charts:([1-9]\d*)$/.exec(label)?.[1] ?? 0);
   if (releases > 0) return { label, shape: "charts", folders: releases, files: releases };
-  const [, name = "plain", folders = "1", objects] =
-    /^(?:(\w+):)?(?:([1-9]\d*)x)?([1-9]\d*0)$/.exec(label) ?? [];
-  const shape = SHAPES.find((each) => each === name);
-  if (shape === undefined || shape === "charts" || objects === undefined) {
-    throw new Error(`--sizes: "${label}" is not charts:N, or [SHAPE:][FOLDERSx]OBJECTS in tens`);
+  const [, folders = "1", objects] = /^(?:children:([1-9]\d*)x)?([1-9]\d*0)$/.exec(label) ?? [];
+  if (objects === undefined) {
+    throw new Error(
+      `--sizes: "${label}" is not platform, charts:N, or [children:Nx]OBJECTS in tens`,
+    );
   }
+  const shape = label.startsWith("children:") ? "children" : "plain";
   const files = (Number(folders) * Number(objects)) / OBJECTS_PER_FILE;
   return { label, shape, folders: Number(folders), files };
 }
@@ -49,13 +49,12 @@ export function namespaceOf({ shape, folders }: Size, file: number): string {
 }
 
 /** The namespaces that the agent creates. */
-export function newNamespacesOf(size: Size): readonly string[] {
+function newNamespacesOf(size: Size): readonly string[] {
   return size.shape === "plain" ? [] : range(size.folders).map((each) => namespaceOf(size, each));
 }
 
 /** The number of stacks that the agent runs. */
 export function countStacks({ shape, folders }: Size): number {
-  if (shape === "merged") return 1;
   if (shape === "charts") return folders + 2;
   return shape === "children" ? folders + 1 : folders;
 }
@@ -66,7 +65,6 @@ export function stacksOf(size: Size, url: string, chartsUrl: string): readonly J
     const source = { url, path: "apps", allowHosts: [new URL(chartsUrl).host] };
     return [{ name: "all", source, children: { from: ["flux"], folders: ["/plain/*"] } }];
   }
-  if (size.shape === "merged") return [{ name: "all", source: { url, path: "apps" } }];
   if (size.shape === "children") {
     return [{ name: "all", source: { url, path: "cluster" }, children: { folders: ["/apps/*"] } }];
   }
