@@ -278,7 +278,7 @@ function rules(file: number, scale: number): string {
             > 0.05
           for: {{ dig "Alert${index}" "for" "15m" (.Values.rules | default dict) }}
           annotations:
-            description: {{\`{{ $labels.namespace }}\`}} ${sentenceOf(file + index)}
+            description: In {{\`{{ $labels.namespace }}\`}} ${sentenceOf(file + index)}
 `,
   );
   return `${head(`${MONITORING_GROUP}/v1`, "PrometheusRule", `rules-${file}`)}spec:
