@@ -28,6 +28,7 @@ const TESTED_THROUGH: Readonly<Record<string, string>> = {
   parseLocatedYaml: "parseConfig",
   parseManifestsWithBudget: "parseFile",
   parseObject: "parseFile",
+  parseYamlInSteps: "parseYaml",
   parsePullRequest: "gitHubDialect",
   parseRendered: "parseFile",
   parseResourceVersion: "readWatchOptions",

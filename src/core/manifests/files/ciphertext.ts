@@ -1,9 +1,10 @@
 import {
+  isJsonList,
   type Json,
   type JsonObject,
-  membersOf,
   type PathSegment,
   textAt,
+  valueAt,
 } from "../../model/object/json.ts";
 
 /** A value that SOPS encrypted. It looks the same in YAML, JSON, dotenv, INI and binary files. */
@@ -30,8 +31,10 @@ function findCiphertextPath(value: Json): readonly PathSegment[] | undefined {
       CIPHERTEXT.test(value) || ENCODED_CIPHERTEXT.test(value.replaceAll("\n", ""));
     return isCiphertext ? [] : undefined;
   }
-  for (const [step, child] of membersOf(value)) {
-    const path = findCiphertextPath(child);
+  if (typeof value !== "object" || value === null) return undefined;
+  // This visits every value of a document. `Object.entries` is several times slower.
+  for (const step of isJsonList(value) ? value.keys() : Object.keys(value)) {
+    const path = findCiphertextPath(valueAt(value, step) ?? null);
     if (path !== undefined) return [step, ...path];
   }
   return undefined;

@@ -2,6 +2,7 @@ import type { Profile } from "../../catalogue/profiles/profiles.ts";
 import { findMarkWarnings } from "../../catalogue/protections/warnings.ts";
 import { CONTROL_KEYS, CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
 import { base64Of } from "../../model/base/encoding.ts";
+import { groupBy } from "../../model/base/group-by.ts";
 import { suggestKey } from "../../model/base/spelling.ts";
 import { pathText, quoted } from "../../model/base/text.ts";
 import {
@@ -103,7 +104,10 @@ const STRIPPED_PREFIXES: readonly {
 export function stripManifest(body: JsonObject, profile?: Profile): StrippedManifest {
   const serverPaths = SERVER_FIELDS.filter((path) => valueAt(body, ...path) !== undefined);
   const strippedKeys = findStrippedKeys(body);
-  const stripped = strippedKeys.reduce(withoutKey, serverPaths.reduce(withoutPath, body));
+  const stripped = [...groupBy(strippedKeys, ({ field }) => JSON.stringify(field)).values()].reduce(
+    withoutKeys,
+    serverPaths.reduce(withoutPath, body),
+  );
   const warnings = [
     ...serverPaths
       .filter((path) => !isZeroValue(valueAt(body, ...path) ?? null))
@@ -133,12 +137,21 @@ function isZeroValue(value: Json): boolean {
 
 /** A copy without the member at `path`, which exists. */
 function withoutPath(body: JsonObject, path: readonly string[]): JsonObject {
-  const [key = "", ...remainder] = path;
-  if (remainder.length === 0) {
-    return Object.fromEntries(Object.entries(body).filter(([name]) => name !== key));
+  return withoutMembers(body, path.slice(0, -1), new Set(path.slice(-1)));
+}
+
+/** A copy without these keys in the map at `path`. */
+function withoutMembers(
+  body: JsonObject,
+  path: readonly string[],
+  keys: ReadonlySet<string>,
+): JsonObject {
+  const [key, ...remainder] = path;
+  if (key === undefined) {
+    return Object.fromEntries(Object.entries(body).filter(([name]) => !keys.has(name)));
   }
   const child = body[key];
-  return isJsonObject(child) ? { ...body, [key]: withoutPath(child, remainder) } : body;
+  return isJsonObject(child) ? { ...body, [key]: withoutMembers(child, remainder, keys) } : body;
 }
 
 /** A label or annotation to strip. */
@@ -153,30 +166,41 @@ interface StrippedKey {
  * Finds the annotations of embedded templates at any depth, because the setting `secrets.templates`
  * can put Lockstep's restart annotations at any path.
  */
-function findTemplateAnnotationPaths(
-  value: JsonObject,
-  path: readonly string[],
-): readonly (readonly string[])[] {
-  return Object.entries(value).flatMap(([name, member]) => {
-    if (!isJsonObject(member)) return [];
-    const memberPath = [...path, name];
-    const isMetadataAnnotations = name === "annotations" && path.at(-1) === "metadata";
-    if (!isMetadataAnnotations) return findTemplateAnnotationPaths(member, memberPath);
-    return path.length > 1 ? [memberPath] : [];
-  });
+function findTemplateAnnotationPaths(body: JsonObject): readonly (readonly string[])[] {
+  const found: (readonly string[])[] = [];
+  // This visits every map of a document, so it copies a path only for a match.
+  const path: string[] = [];
+  function search(map: JsonObject): void {
+    for (const name of Object.keys(map)) {
+      const member = map[name];
+      if (!isJsonObject(member)) continue;
+      const isMetadataAnnotations = name === "annotations" && path.at(-1) === "metadata";
+      path.push(name);
+      if (!isMetadataAnnotations) search(member);
+      else if (path.length > 2) found.push([...path]);
+      path.pop();
+    }
+  }
+  search(body);
+  return found;
 }
 
 function findStrippedKeys(body: JsonObject): readonly StrippedKey[] {
-  const templatePrefixes = findTemplateAnnotationPaths(body, []).map((field) => ({
+  const templatePrefixes = findTemplateAnnotationPaths(body).map((field) => ({
     field,
     prefix: CONTROL_PREFIXES.content,
     why: "is reserved for Lockstep",
   }));
-  const byPrefix = [...STRIPPED_PREFIXES, ...templatePrefixes].flatMap(({ field, prefix, why }) =>
-    Object.keys(objectAt(body, ...field) ?? {})
+  const keysByMap = new Map<JsonObject, readonly string[]>();
+  const byPrefix = [...STRIPPED_PREFIXES, ...templatePrefixes].flatMap(({ field, prefix, why }) => {
+    const map = objectAt(body, ...field) ?? {};
+    // Listing the keys of a large map is slow, and most prefixes share one.
+    const keys = keysByMap.get(map) ?? Object.keys(map);
+    keysByMap.set(map, keys);
+    return keys
       .filter((key) => key.startsWith(prefix))
-      .map((key): StrippedKey => ({ field, key, why })),
-  );
+      .map((key): StrippedKey => ({ field, key, why }));
+  });
   const liveOnly = LIVE_ONLY_KEYS.filter(
     ([field, key]) => valueAt(body, "metadata", field, key) !== undefined,
   ).map(
@@ -190,12 +214,14 @@ function findStrippedKeys(body: JsonObject): readonly StrippedKey[] {
 }
 
 /**
- * Removes the key, and its map if that becomes empty, because Lockstep would own an empty map as a
- * field.
+ * Removes keys of one map, and the map if it becomes empty, because Lockstep would own an empty map
+ * as a field.
  */
-function withoutKey(body: JsonObject, { field, key }: StrippedKey): JsonObject {
-  const hasOtherKeys = Object.keys(objectAt(body, ...field) ?? {}).some((each) => each !== key);
-  return withoutPath(body, hasOtherKeys ? [...field, key] : field);
+function withoutKeys(body: JsonObject, stripped: readonly StrippedKey[]): JsonObject {
+  const field = stripped[0]?.field ?? [];
+  const keys = new Set(stripped.map(({ key }) => key));
+  const hasOtherKeys = Object.keys(objectAt(body, ...field) ?? {}).some((each) => !keys.has(each));
+  return hasOtherKeys ? withoutMembers(body, field, keys) : withoutPath(body, field);
 }
 
 /**
@@ -272,6 +298,9 @@ const TEMPLATE_LOCATIONS: readonly KeyLocation[] = [
 
 const LOCATIONS = [...OBJECT_LOCATIONS, ...TEMPLATE_LOCATIONS];
 
+/** The most unknown keys of one map that get a warning. Suggesting a spelling is slow. */
+const CHECKED_KEYS_MAX = 100;
+
 /** `assembleManifests` reports these keys as errors, so they need no warning. */
 const RESERVED_KEYS: readonly string[] = [CONTROL_KEYS.stack, CONTROL_KEYS.revision];
 
@@ -295,6 +324,7 @@ export function findIneffectiveKeys(body: JsonObject): readonly PathWarning[] {
   return locations.flatMap((location) =>
     Object.keys(objectAt(body, ...location.field) ?? {})
       .filter((key) => key.startsWith(PREFIX) && !location.keys.includes(key))
+      .slice(0, CHECKED_KEYS_MAX)
       .filter((key) => !RESERVED_KEYS.includes(key) && !isCopyOfValidKey(key, location))
       .map((key) => ({
         path: [...location.field, key],

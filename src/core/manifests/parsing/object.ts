@@ -84,6 +84,7 @@ export function* parseObject(
   outerContext: ParseContext,
 ): Steps<ParsedObjects> {
   const { value, typos } = correctKeys(written);
+  if (typos.size > 0) yield;
   const context =
     outerContext.isBuilt === true
       ? { ...outerContext, object: describeObject(value) }
@@ -308,6 +309,9 @@ const IDENTITY_KEYS: readonly string[] = ["apiVersion", "kind", "metadata"];
 /** In lower case, without dashes or underscores, so that `api_version` matches `apiVersion`. */
 const NORMALIZED_KEYS: readonly string[] = IDENTITY_KEYS.map(normalizeKey);
 
+/** How many keys are checked for typos. Each check is slow, and an object has few top-level keys. */
+const TYPO_CANDIDATES_MAX = 1_000;
+
 interface CorrectedObject {
   readonly value: JsonObject;
   /** Maps each correct key to the typo written in its place. */
@@ -319,9 +323,11 @@ interface CorrectedObject {
  * still be validated.
  */
 function correctKeys(value: JsonObject): CorrectedObject {
-  const writtenKeys = Object.keys(value);
+  const missingKeys = IDENTITY_KEYS.filter((correct) => !Object.hasOwn(value, correct));
+  const writtenKeys =
+    missingKeys.length > 0 ? Object.keys(value).slice(0, TYPO_CANDIDATES_MAX) : [];
   const typos = new Map(
-    IDENTITY_KEYS.filter((correct) => !Object.hasOwn(value, correct)).flatMap((correct) => {
+    missingKeys.flatMap((correct) => {
       const typo = writtenKeys.find((key) => isTypoOf(key, correct));
       return typo === undefined ? [] : [[correct, typo] as const];
     }),

@@ -13,108 +13,136 @@ const SLICE_TOKENS = 4096;
 
 type Collection = CST.BlockMap | CST.BlockSequence | CST.FlowCollection;
 
+/** Some items of a collection, composed. */
+interface Slice {
+  readonly items: readonly unknown[];
+  /** The offsets of its start, of the end of its last item, and of the end of any comments after that. */
+  readonly range: readonly number[];
+  readonly errors: readonly YAMLError[];
+}
+
 /** Private members of the package's composer. Its version is pinned, and tests cover each use. */
 interface ComposerInternals {
-  readonly errors: readonly YAMLError[];
-  onError: (source: unknown, code: string, message: string, isWarning?: boolean) => void;
+  readonly errors: YAMLError[];
+  onError: (source: number | object, code: string, message: string, isWarning?: boolean) => void;
 }
 
-/** A composer that creates only the errors that may be reported, because each costs a stack trace. */
-export function createComposer(): Composer {
-  const composer = new Composer({
-    schema: "failsafe",
-    merge: false,
-    resolveKnownTags: false,
-    // Duplicate keys are found while converting, where `1` and `"1"` are the same key.
-    uniqueKeys: false,
-    keepSourceTokens: true,
-    logLevel: "silent",
-  });
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- private members have no declared type
-  const internals = composer as unknown as ComposerInternals;
-  const { onError } = internals;
-  internals.onError = (source, code, message, isWarning = false) => {
-    if (isWarning || isTolerated(code, message) || internals.errors.length >= ERRORS_MAX) return;
-    onError(source, code, message);
-  };
-  return composer;
-}
+/** A composer of the `yaml` package that can do most of the work for a document in steps. */
+export class SlicingComposer {
+  readonly #itemsByToken = new WeakMap<CST.Token, unknown[]>();
+  /** The errors in an emptied collection, by the token that stands for its items. */
+  readonly #errorsByPlaceholder = new WeakMap<object, readonly YAMLError[]>();
+  readonly #composer = this.#createComposer();
+  #hasSlices = false;
 
-/** The large collections of one document, composed ahead of it. */
-export class ComposedSlices {
-  readonly #itemsByToken = new Map<CST.Token | undefined, unknown[]>();
-  readonly #errors: YAMLError[] = [];
-  #depth = 0;
+  /** The errors that belong to no document. */
+  get errors(): readonly YAMLError[] {
+    return this.#composer.streamInfo().errors;
+  }
 
-  /** The deepest level of a token. The document itself is level 0. */
-  get depth(): number {
-    return this.#depth;
+  /** Composes and empties the large collections of a document. Returns how deeply it nests. */
+  *prepare({ value }: CST.Document): Steps<number> {
+    return (yield* this.#extract(value)).depth;
+  }
+
+  /** Takes the next top-level token, or `undefined` at the end, and returns any finished document. */
+  next(token: CST.Token | undefined): readonly Document.Parsed[] {
+    const documents = token === undefined ? this.#composer.end() : this.#composer.next(token);
+    return Array.from(documents, (document) => this.#fill(document));
+  }
+
+  /** Returns the number of tokens that are left in the token, and its depth. */
+  *#extract(token: CST.Token | null | undefined): Steps<{ size: number; depth: number }> {
+    if (token === null || token === undefined) return { size: 0, depth: 0 };
+    if (!("items" in token)) return { size: 1, depth: 1 };
+    const slices: Slice[] = [];
+    let size = 1;
+    let depth = 1;
+    let from = 0;
+    for (const [index, item] of token.items.entries()) {
+      const key = yield* this.#extract(item.key);
+      const value = yield* this.#extract(item.value);
+      size += item.start.length + (item.sep?.length ?? 0) + key.size + value.size;
+      depth = Math.max(depth, key.depth + 1, value.depth + 1);
+      const isRest = from > 0 && index === token.items.length - 1;
+      if (size < SLICE_TOKENS && !isRest) continue;
+      slices.push(this.#compose(token, from, index + 1, slices.at(-1)?.range[1] ?? token.offset));
+      from = index + 1;
+      size = 1;
+      yield;
+    }
+    if (from > 0) this.#empty(token, slices);
+    return { size, depth };
+  }
+
+  #compose(token: Collection, from: number, to: number, offset: number): Slice {
+    const value = sliceOf(token, from, to, offset);
+    const [document] = this.#createComposer().compose([
+      { type: "document", offset, start: [], value },
+    ]);
+    const contents = document && this.#fill(document).contents;
+    const { items = [], range = [] } = isCollection(contents) ? contents : {};
+    return {
+      items: items.slice(token.type === "flow-collection" && from > 0 ? 1 : 0),
+      range,
+      // A slice has no closing bracket. Only the outermost collection gets this message.
+      errors: document?.errors.filter(({ message }) => !/^Flow \w+ must end/.test(message)) ?? [],
+    };
   }
 
   /**
-   * Composes and empties the large collections in a token, innermost first.
-   *
-   * @returns The number of tokens that are left in it.
+   * Replaces the items with a token that ends where they did. The composer reports that token as
+   * unexpected, which puts the errors of the items in their place among the others.
    */
-  *extract(token: CST.Token | null | undefined, depth: number): Steps<number> {
-    if (token === null || token === undefined) return 0;
-    this.#depth = Math.max(this.#depth, depth);
-    if (!("items" in token)) return 1;
-    let tokenCount = 1;
-    let from = 0;
-    let { offset } = token;
-    const composed: unknown[] = [];
-    for (const [index, { start, key, sep, value }] of token.items.entries()) {
-      tokenCount += start.length + (sep?.length ?? 0);
-      tokenCount += (yield* this.extract(key, depth + 1)) + (yield* this.extract(value, depth + 1));
-      const isLast = index === token.items.length - 1;
-      if (tokenCount < SLICE_TOKENS && !(isLast && from > 0)) continue;
-      const { items, range } = this.#compose(sliceOf(token, from, index + 1, offset));
-      const hasPlaceholder = token.type === "flow-collection" && from > 0;
-      composed.push(...items.slice(hasPlaceholder ? 1 : 0));
-      offset = range[isLast ? 2 : 1] ?? offset;
-      from = index + 1;
-      tokenCount = 1;
-      yield;
-    }
-    if (from === 0) return tokenCount;
-    // An empty item makes the collection end where it did. Errors after it are reported there.
-    token.items = [{ start: [{ type: "space", offset, indent: 0, source: "" }] }];
-    this.#itemsByToken.set(token, composed);
-    return 1;
-  }
-
-  /** Puts the items and their errors back into the composed document. */
-  restore(document: Document.Parsed): void {
-    this.#fill(document);
-    if (this.#errors.length === 0) return;
-    document.errors = [...this.#errors, ...document.errors].toSorted((a, b) => a.pos[0] - b.pos[0]);
-  }
-
-  #compose(value: Collection): { readonly items: readonly unknown[]; readonly range: number[] } {
-    const [document] = createComposer().compose([
-      { type: "document", offset: 0, start: [], value },
-    ]);
-    if (document === undefined) return { items: [], range: [] };
-    this.#fill(document);
-    // A slice has no closing bracket. Only the outermost collection gets this message.
-    this.#errors.push(
-      ...document.errors.filter(({ message }) => !/^Flow \w+ must end/.test(message)),
+  #empty(token: Collection, slices: readonly Slice[]): void {
+    const offset = slices.at(-1)?.range[2] ?? token.offset;
+    const placeholder = { type: "directive-line", offset, indent: 0, source: "" } as const;
+    token.items = [{ start: [placeholder] }];
+    this.#errorsByPlaceholder.set(
+      placeholder,
+      slices.flatMap(({ errors }) => errors),
     );
-    const { contents } = document;
-    return isCollection(contents) ? contents : { items: [], range: [] };
+    this.#itemsByToken.set(
+      token,
+      slices.flatMap(({ items }) => items),
+    );
+    this.#hasSlices = true;
   }
 
-  #fill(document: Document.Parsed): void {
-    if (this.#itemsByToken.size === 0) return;
+  #fill(document: Document.Parsed): Document.Parsed {
+    if (!this.#hasSlices) return document;
     visit(document, {
       Collection: (_, node) => {
-        const items = this.#itemsByToken.get(node.srcToken);
+        const items = node.srcToken && this.#itemsByToken.get(node.srcToken);
         if (items === undefined) return undefined;
         node.items = items;
         return visit.SKIP;
       },
     });
+    return document;
+  }
+
+  /** The composer creates only the errors that may be reported, because each costs a stack trace. */
+  #createComposer(): Composer {
+    const composer = new Composer({
+      schema: "failsafe",
+      merge: false,
+      resolveKnownTags: false,
+      // Duplicate keys are found while converting, where `1` and `"1"` are the same key.
+      uniqueKeys: false,
+      keepSourceTokens: true,
+      logLevel: "silent",
+    });
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- private members have no declared type
+    const internals = composer as unknown as ComposerInternals;
+    const { onError } = internals;
+    internals.onError = (source, code, message, isWarning = false) => {
+      if (isWarning || isTolerated(code, message) || internals.errors.length >= ERRORS_MAX) return;
+      const errors = typeof source === "object" ? this.#errorsByPlaceholder.get(source) : undefined;
+      if (errors === undefined) onError(source, code, message);
+      else internals.errors.push(...errors.slice(0, ERRORS_MAX));
+    };
+    return composer;
   }
 }
 

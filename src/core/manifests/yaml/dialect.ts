@@ -1,6 +1,7 @@
 // kubectl's parser accepts some text that YAML 1.2, and therefore the `yaml` package, rejects.
 
 import { CST, Lexer } from "yaml";
+import type { Steps } from "./steps.ts";
 
 /** A marker that `lexAsKubectl` inserts between two JSON objects with no `---` between them. */
 export const NEXT_JSON_OBJECT: unique symbol = Symbol("next JSON object");
@@ -18,13 +19,25 @@ export function isTolerated(code: string, message: string): boolean {
   return code === "MISSING_CHAR" && message.startsWith("Comments must be separated");
 }
 
+const STEP_LENGTH = 64 * 1024;
+
+/** Replaces each lone carriage return with a line feed, as kubectl reads it. */
+export function* normalizeLineBreaks(text: string): Steps<string> {
+  if (!/\r(?!\n)/.test(text)) return text;
+  let normalized = "";
+  for (let start = 0; start < text.length; start += STEP_LENGTH) {
+    // One more character shows whether a carriage return at the end is alone.
+    const part = text.slice(start, start + STEP_LENGTH + 1);
+    normalized += part.replaceAll(/\r(?!\n)/g, "\n").slice(0, STEP_LENGTH);
+    yield;
+  }
+  return normalized;
+}
+
 /** Lexes a text, adjusted so that the parser reads it as kubectl does. Line numbers are kept. */
 export function* lexAsKubectl(rawText: string): Generator<string | typeof NEXT_JSON_OBJECT, void> {
-  // Treat a lone carriage return as a line break. Drop a byte order mark next to `---`, which is
-  // left there when Windows files are concatenated.
-  const text = rawText
-    .replaceAll(/\r(?!\n)/g, "\n")
-    .replaceAll(/\uFEFF(?:(?<=\n.)(?=---)|(?<=(?:^|\n)--- *\r?\n.))/g, "");
+  // Drop a byte order mark next to `---`, which is left there when Windows files are concatenated.
+  const text = rawText.replaceAll(/\uFEFF(?:(?<=\n.)(?=---)|(?<=(?:^|\n)--- *\r?\n.))/g, "");
   const lexemes = unescapeApostrophes(createLexer().lex(text));
   yield* isJsonStream(text) ? separateObjects(lexemes) : lexemes;
 }

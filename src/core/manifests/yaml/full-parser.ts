@@ -1,8 +1,8 @@
 import { CST, type Document, isCollection, isScalar, LineCounter, Parser } from "yaml";
 import { utf8Size } from "../../model/base/encoding.ts";
-import { ComposedSlices, createComposer, ERRORS_MAX } from "./composition.ts";
+import { ERRORS_MAX, SlicingComposer } from "./composition.ts";
 import { convertYamlInSteps } from "./conversion.ts";
-import { isJsonStream, lexAsKubectl, NEXT_JSON_OBJECT } from "./dialect.ts";
+import { isJsonStream, lexAsKubectl, NEXT_JSON_OBJECT, normalizeLineBreaks } from "./dialect.ts";
 import {
   DOCUMENT_BYTES_MAX,
   forEachNode,
@@ -16,7 +16,7 @@ import {
 } from "./document.ts";
 import { explainPastedLine, findUnusualSpaces, findVerbatimRanges } from "./pasted-text.ts";
 import type { YamlDialect } from "./scalars.ts";
-import { Pace, type Steps } from "./steps.ts";
+import { Pace, STEP_SIZE, type Steps } from "./steps.ts";
 
 /** The deepest nesting of maps and lists. */
 const DEPTH_MAX = 256;
@@ -31,10 +31,6 @@ const TOO_LARGE: YamlIssue = {
   what: "the document is larger than 4 MiB",
   expected: "smaller documents separated by `---`, or the file listed in .lockstepignore",
 };
-const TOO_LONG: YamlIssue = {
-  what: "the document is too long",
-  expected: `at most ${LEXEMES_MAX} YAML tokens`,
-};
 const DROPPED_DOCUMENT: YamlIssue = {
   what: "a document after `...`, which kubectl drops",
   expected: "`---` on a line of its own before each document",
@@ -44,23 +40,33 @@ const UNSUPPORTED_DIRECTIVE: YamlIssue = {
   expected: "no line that begins with `%` before a document",
 };
 
+interface Options {
+  readonly dialect: YamlDialect;
+  readonly linesBefore: number;
+  readonly lexemesMax: number;
+  readonly aliasedLengthMax: number;
+}
+
+const DEFAULTS: Options = {
+  dialect: "kubectl",
+  linesBefore: 0,
+  lexemesMax: Number.POSITIVE_INFINITY,
+  aliasedLengthMax: DOCUMENT_BYTES_MAX,
+};
+
 /** Does the work of `parseYamlInSteps` for any text, with the `yaml` package. */
 export function* parseFullYaml(
   text: string,
-  dialect: YamlDialect = "kubectl",
-  linesBefore = 0,
+  options: Partial<Options> = {},
 ): Generator<YamlDocument | undefined, void, void> {
-  const context = { text, lines: new LineCounter(), linesBefore, dialect };
-  const composer = createComposer();
+  const context = { ...DEFAULTS, ...options, text, lines: new LineCounter() };
+  const composer = new SlicingComposer();
   const isJson = isJsonStream(text);
-  // The composer holds each document back until the next one is complete.
-  const pendingSlices: ComposedSlices[] = [];
   let documentCount = 0;
   function* read(
     documents: Iterable<Document.Parsed>,
   ): Generator<YamlDocument | undefined, void, void> {
     for (const document of documents) {
-      pendingSlices.shift()?.restore(document);
       const needsStartMarker = documentCount > 0 && !isJson;
       yield yield* readDocument(document, { ...context, needsStartMarker });
       documentCount += 1;
@@ -75,22 +81,17 @@ export function* parseFullYaml(
       yield brokenDocument(token);
       return;
     }
-    if (token.type === "document") {
-      const slices = new ComposedSlices();
-      yield* slices.extract(token.value, 1);
-      if (slices.depth > DEPTH_MAX) {
-        yield brokenDocument({ ...positionAt(context, token.offset), ...TOO_DEEP });
-        return;
-      }
-      pendingSlices.push(slices);
+    if (token.type === "document" && (yield* composer.prepare(token)) > DEPTH_MAX) {
+      yield brokenDocument({ ...positionAt(context, token.offset), ...TOO_DEEP });
+      return;
     }
     yield* read(composer.next(token));
     if (isUnsupportedDirective(token)) {
       yield brokenDocument({ ...positionAt(context, token.offset), ...UNSUPPORTED_DIRECTIVE });
     }
   }
-  yield* read(composer.end());
-  const { errors } = composer.streamInfo();
+  yield* read(composer.next(undefined));
+  const { errors } = composer;
   if (documentCount === 0 && errors.length > 0) {
     yield brokenDocument(...syntaxProblems(errors, context));
   }
@@ -102,15 +103,19 @@ export function* parseFullYaml(
  */
 function* tokensOf(
   text: string,
-  context: TextLines,
+  context: TextLines & Options,
 ): Generator<CST.Token | YamlProblem | undefined, void, undefined> {
-  const { lines } = context;
+  const { lines, lexemesMax } = context;
+  let totalLexemes = 0;
   const pace = new Pace();
   const parser = new Parser(lines.addNewLine);
   lines.addNewLine(0);
   let documentSize = { start: 0, lexemes: 0, bytes: 0 };
-  for (const lexeme of lexAsKubectl(text)) {
-    if (pace.advance()) yield;
+  for (const lexeme of lexAsKubectl(yield* normalizeLineBreaks(text))) {
+    if (pace.advance()) {
+      settleListItems(parser);
+      yield;
+    }
     if (lexeme === NEXT_JSON_OBJECT) {
       yield* parser.end();
       yield* parser.next(CST.DOCUMENT);
@@ -118,21 +123,38 @@ function* tokensOf(
     }
     const start = parser.stack[0]?.offset ?? 0;
     if (start !== documentSize.start) documentSize = { start, lexemes: 0, bytes: 0 };
+    totalLexemes += 1;
     documentSize.lexemes += 1;
     if (lexeme !== CST.SCALAR && lexeme !== CST.DOCUMENT) documentSize.bytes += utf8Size(lexeme);
     let issue: YamlIssue | undefined;
     if (documentSize.bytes > DOCUMENT_BYTES_MAX) issue = TOO_LARGE;
     else if (parser.stack.length > STACK_MAX) issue = TOO_DEEP;
-    else if (documentSize.lexemes > LEXEMES_MAX) issue = TOO_LONG;
+    else if (documentSize.lexemes > LEXEMES_MAX || totalLexemes > lexemesMax) {
+      const expected = `at most ${Math.min(LEXEMES_MAX, lexemesMax)} YAML tokens`;
+      issue = { what: "the document is too long", expected };
+    }
     if (issue !== undefined) return yield { ...positionAt(context, start), ...issue };
     yield* parser.next(lexeme);
   }
   yield* parser.end();
 }
 
-interface ParseContext extends TextLines {
+/**
+ * At a closing `]`, the parser rewrites every item of the list, which is slow for a long one. So
+ * another parser closes a list of the items of the last step. The rewrite skips those later.
+ */
+function settleListItems({ stack }: Parser): void {
+  for (const token of stack) {
+    if (token.type !== "flow-collection") continue;
+    const closer = new Parser();
+    const finished = { ...token, items: token.items.slice(-STEP_SIZE, -1) };
+    closer.stack.push({ type: "document", offset: 0, start: [] }, finished);
+    closer.end().next();
+  }
+}
+
+interface ParseContext extends TextLines, Options {
   readonly text: string;
-  readonly dialect: YamlDialect;
   /** The document follows another YAML document, so it must start with `---`. */
   readonly needsStartMarker: boolean;
 }
@@ -159,7 +181,7 @@ function* readDocument(document: Document.Parsed, context: ParseContext): Steps<
   }
   const { value, problems, outline } = yield* convertYamlInSteps(
     contents,
-    DOCUMENT_BYTES_MAX,
+    context.aliasedLengthMax,
     dialect,
   );
   const hasRequiredMarker = !context.needsStartMarker || document.directives.docStart === true;

@@ -1,5 +1,5 @@
 import { readCommonSubset } from "./common-subset.ts";
-import type { YamlDocument } from "./document.ts";
+import { DOCUMENT_BYTES_MAX, type YamlDocument } from "./document.ts";
 import { parseFullYaml } from "./full-parser.ts";
 import type { YamlDialect } from "./scalars.ts";
 
@@ -8,13 +8,20 @@ import type { YamlDialect } from "./scalars.ts";
  * that kubectl would silently misread is an error: duplicate keys, documents after `...`, and
  * integers beyond 2^53. No part of a document keeps the text in memory.
  *
+ * @param lexemesMax - The most lexemes in the whole text, for callers that must not block for long.
+ * @param aliasedLengthMax - The most characters that the aliases of one document may expand to.
  * @see https://yaml.org/spec/1.2.2/
  */
 export function* parseYaml(
   text: string,
-  dialect: YamlDialect = "kubectl",
+  lexemesMax: number = Number.POSITIVE_INFINITY,
+  aliasedLengthMax: number = DOCUMENT_BYTES_MAX,
 ): Generator<YamlDocument> {
-  for (const document of parseYamlInSteps(text, dialect)) {
+  // Only the full parser counts lexemes.
+  const documents = Number.isFinite(lexemesMax)
+    ? parseFullYaml(text, { lexemesMax, aliasedLengthMax })
+    : parseYamlInSteps(text, "kubectl", aliasedLengthMax);
+  for (const document of documents) {
     if (document !== undefined) yield document;
   }
 }
@@ -23,6 +30,7 @@ export function* parseYaml(
 export function* parseYamlInSteps(
   text: string,
   dialect: YamlDialect = "kubectl",
+  aliasedLengthMax: number = DOCUMENT_BYTES_MAX,
 ): Generator<YamlDocument | undefined, void, void> {
   const nextMarker = /\n--- *(?=\n|$)/g;
   let linesBefore = 0;
@@ -31,7 +39,7 @@ export function* parseYamlInSteps(
     const result = yield* readCommonSubset(text.slice(start, end), linesBefore, dialect);
     if (result === undefined) {
       // Only the full parser can tell where this document ends, so it reads the rest.
-      yield* parseFullYaml(text.slice(start), dialect, linesBefore);
+      yield* parseFullYaml(text.slice(start), { dialect, linesBefore, aliasedLengthMax });
       return;
     }
     yield result.document;

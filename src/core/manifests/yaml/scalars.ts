@@ -28,6 +28,8 @@ const INTEGER = /^([-+]?)(?:(0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO][0-7]+)|0([0-7]+)
 const FLOAT = /^[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?$/;
 /** kubectl reads a `0x`, `0o` or `0b` integer of this magnitude or more as a string. */
 const UINT64_LIMIT = 2n ** 64n;
+/** Any longer integer rounds to infinity too, and `BigInt` would take seconds to read millions of digits. */
+const DIGITS_MAX = 400;
 const EXACT_INTEGER_MAX = 2n ** 53n;
 
 /**
@@ -93,7 +95,7 @@ function numberOrText(text: string): PlainScalar {
 function integerOf(withoutUnderscores: string): PlainScalar | undefined {
   const [, sign, prefixed, leadingZeroOctal, decimal] = INTEGER.exec(withoutUnderscores) ?? [];
   if (sign === undefined) return undefined;
-  const digits = prefixed ?? decimal ?? `0o${leadingZeroOctal ?? "0"}`;
+  const digits = prefixed ?? decimal?.slice(0, DIGITS_MAX) ?? `0o${leadingZeroOctal ?? "0"}`;
   const magnitude = BigInt(digits.toLowerCase());
   if (prefixed !== undefined && magnitude >= UINT64_LIMIT) return undefined;
   return exactInteger(sign === "-" ? -magnitude : magnitude);

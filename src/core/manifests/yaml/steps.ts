@@ -9,7 +9,7 @@ export function finish<Result>(steps: Generator<void, Result, void>): Result {
 }
 
 /** The number of lexemes, nodes or lines in one step. That is a few milliseconds of work. */
-const STEP_SIZE = 2048;
+export const STEP_SIZE = 2048;
 
 /** Says when a step has done enough work. */
 export class Pace {
