@@ -6,7 +6,7 @@ import { findConflicts } from "../parsing/conflicts.ts";
 import { describeIssue } from "../parsing/issues.ts";
 import type { LocatedYaml } from "../parsing/locations.ts";
 import { normaliseStack } from "../parsing/parser.ts";
-import { refuseSlowRegexes } from "../parsing/regexes.ts";
+import { refuseComplexRegexes, refuseSlowRegexes } from "../parsing/regexes.ts";
 import { configFileSchema } from "../schema/schema.ts";
 import type { Declaration } from "./declarations.ts";
 
@@ -70,8 +70,8 @@ export function parseSpec(
   { name, spec, where }: Declaration,
   parentUrl: string,
 ): Parsed<StackConfig> {
-  const keyErrors = findRefusedKeys(spec, where);
-  if (keyErrors.length > 0) return { ok: false, problems: keyErrors };
+  const refusals = [...findRefusedKeys(spec, where), ...refuseComplexRegexes(spec, where)];
+  if (refusals.length > 0) return { ok: false, problems: refusals };
   const stack: JsonObject = {
     ...spec,
     name,

@@ -2,7 +2,8 @@ import { regexOfManagerPattern } from "../../drift/ownership/rules/field-manager
 import { TARGET_REGEX_FIELDS } from "../../drift/unmanaged/ignore-scope.ts";
 import type { Warning } from "../../manifests/manifest.ts";
 import type { Problem } from "../../model/base/problem.ts";
-import { findRe2Error } from "../../model/base/regex.ts";
+import { areTooComplex, findRe2Error } from "../../model/base/regex.ts";
+import { type JsonObject, listAt, textAt, textsAt } from "../../model/object/json.ts";
 import type { ConfigFileStack } from "../schema/schema.ts";
 import type { LocatedYaml } from "./locations.ts";
 
@@ -30,6 +31,24 @@ export function refuseSlowRegexes(stack: ConfigFileStack, where: string): readon
     what: `spec.${what}`,
     expected: EXPECTED,
   }));
+}
+
+/** Takes a declaration before it is validated, because that compiles every pattern. */
+export function refuseComplexRegexes(stack: JsonObject, where: string): readonly Problem[] {
+  const rules = [...listAt(stack, "ownership", "allow"), ...listAt(stack, "ignore")];
+  const managers = [
+    ...rules.map((rule) => textAt(rule, "manager") ?? ""),
+    ...textsAt(stack, "reports", "people"),
+  ];
+  const sources = [
+    ...managers.map(regexOfManagerPattern),
+    ...rules.flatMap((rule) => TARGET_REGEX_FIELDS.map((field) => textAt(rule, "target", field))),
+  ];
+  if (!areTooComplex(sources.filter((each) => each !== undefined))) return [];
+  const what = "spec has regular expressions that are too slow together";
+  return [
+    { where, what, expected: "fewer patterns, or lower counts in repetitions such as {100}" },
+  ];
 }
 
 function findRejected(

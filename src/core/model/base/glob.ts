@@ -1,8 +1,8 @@
 /** An escaped character, a class, `**`, or any other character. */
 const TOKEN = /\\.|\[[^\]]{1,256}\]|\*\*+|./gsu;
 
-/** The end positions in the text at which the pattern so far can match. */
-type Positions = ReadonlySet<number>;
+/** Positions in the text, one for each bit. A token then takes a few operations, however long the text is. */
+type Positions = bigint;
 
 /**
  * Matches a glob as Argo CD does: `*`, `**`, `?`, `[a-z]`, `[!a-z]` and `{a,b}`. It tracks positions
@@ -12,41 +12,71 @@ type Positions = ReadonlySet<number>;
  * @see https://github.com/gobwas/glob
  */
 export function matchesGlob(pattern: string, text: string, separator?: string): boolean {
-  const openBraces: { readonly starts: Positions; readonly ends: number[] }[] = [];
-  let positions: Positions = new Set([0]);
+  // Most patterns are one of these two, and some are matched against every object.
+  if (pattern === "*") return separator === undefined || !text.includes(separator);
+  if (/^[\w./:-]*$/.test(pattern)) return pattern === text;
+  const openBraces: { readonly starts: Positions; ends: Positions }[] = [];
+  const acceptingByToken = new Map<string, Positions>();
+  const positionsByCharacter = indexCharacters(text);
+  let positions: Positions = 1n;
   for (const token of pattern.match(TOKEN) ?? []) {
     const brace = openBraces.at(-1);
-    if (token === "{") openBraces.push({ starts: positions, ends: [] });
+    if (token === "{") openBraces.push({ starts: positions, ends: 0n });
     else if (brace !== undefined && (token === "," || token === "}")) {
-      brace.ends.push(...positions);
-      positions = token === "," ? brace.starts : new Set(openBraces.pop()?.ends);
-    } else positions = advance(token, positions, text, separator);
+      brace.ends |= positions;
+      positions = token === "," ? brace.starts : brace.ends;
+      if (token === "}") openBraces.pop();
+    } else if (positions !== 0n) {
+      const accepting =
+        acceptingByToken.get(token) ?? findAccepting(token, positionsByCharacter, separator);
+      acceptingByToken.set(token, accepting);
+      positions = advance(token, positions, accepting);
+    }
   }
-  return openBraces.length === 0 && positions.has(text.length);
+  return openBraces.length === 0 && positions >> BigInt(text.length) === 1n;
 }
 
-function advance(token: string, from: Positions, text: string, separator?: string): Positions {
-  const isStar = token.startsWith("*");
-  const next = new Set(isStar ? from : []);
-  // For a star, the loop iterates over the set that it adds to, so that the star can match any number of
-  // characters.
-  for (const position of isStar ? next : from) {
-    const character = text[position];
-    if (character !== undefined && accepts(token, character, separator)) next.add(position + 1);
+function indexCharacters(text: string): ReadonlyMap<string, Positions> {
+  const index = new Map<string, Positions>();
+  for (const [position, character] of text.split("").entries()) {
+    index.set(character, (index.get(character) ?? 0n) | (1n << BigInt(position)));
   }
-  return next;
+  return index;
 }
 
-function accepts(token: string, character: string, separator: string | undefined): boolean {
-  if (token.startsWith("**")) return true;
-  if (token === "*" || token === "?") return character !== separator;
-  if (token.length === 1 || !token.startsWith("[")) return token.at(-1) === character;
+/** The positions of the characters that a token matches. */
+function findAccepting(
+  token: string,
+  positionsByCharacter: ReadonlyMap<string, Positions>,
+  separator: string | undefined,
+): Positions {
+  const accepts = compileToken(token, separator);
+  let accepting = 0n;
+  for (const [character, positions] of positionsByCharacter) {
+    if (accepts(character)) accepting |= positions;
+  }
+  return accepting;
+}
+
+function advance(token: string, from: Positions, accepting: Positions): Positions {
+  const starts = from & accepting;
+  // For a star, the carry of the addition runs from each start to the end of the accepted characters after it.
+  return token.startsWith("*") ? from | ((starts + accepting) ^ accepting) : starts << 1n;
+}
+
+function compileToken(
+  token: string,
+  separator: string | undefined,
+): (character: string) => boolean {
+  if (token.startsWith("**")) return () => true;
+  if (token === "*" || token === "?") return (character) => character !== separator;
+  if (token.length === 1 || !token.startsWith("[")) {
+    return (character) => token.at(-1) === character;
+  }
   const isNegated = token.startsWith("[!");
   const members = [...token.slice(isNegated ? 2 : 1, -1).matchAll(/(.)(?:-(.))?/gs)];
-  const isMember = members.some(
-    ([, low = "", high = low]) => low <= character && character <= high,
-  );
-  return isMember !== isNegated;
+  return (character) =>
+    members.some(([, low = "", high = low]) => low <= character && character <= high) !== isNegated;
 }
 
 /** The length limit for a pattern that becomes a regular expression. V8 cannot compile much longer ones. */

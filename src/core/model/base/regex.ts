@@ -6,6 +6,23 @@ import { RE2JS, RE2JSException } from "re2js";
 /** The work for each character grows with the compiled size, which `a{1000}` multiplies. */
 const INSTRUCTIONS_MAX = 5_000;
 
+/** For patterns that are used together. They then take at most about 100 ms for a name. */
+const INSTRUCTIONS_TOTAL_MAX = 10_000;
+
+const LENGTH_MAX = 2048;
+
+/** A class such as `\pL` is one instruction, but has hundreds of ranges. */
+const INSTRUCTIONS_PER_UNICODE_CLASS = 50;
+
+/** To ignore case, the compiler visits each character of a range. This many count as one instruction. */
+const FOLDS_PER_INSTRUCTION = 20;
+const IGNORES_CASE = /\(\?[a-zA-Z-]*i/;
+const WIDE_RANGE = /-(?:\\x\{([\da-fA-F]+)\}|\\?(\P{ASCII}))/gu;
+
+/** Quoted text, flags, an escape, a class, a counted repetition with its highest count, or any other character. */
+const TOKEN =
+  /\\Q.*?(?:\\E|$)|\(\?[a-zA-Z-]*\)|\\[pPx]\{\^?\w*\}|\\.|\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]\\])*\]?|\{(?:\d+,)?(\d+),?\}|./gs;
+
 /** A compiled regular expression. Two with the same source are deeply equal. */
 export class Regex {
   readonly source: string;
@@ -42,6 +59,50 @@ export function findRe2Error(source: string): string | undefined {
   return typeof compiled === "string" ? compiled : undefined;
 }
 
+/** Whether patterns are too slow together. It compiles only as many as it takes to tell. */
+export function areTooComplex(sources: readonly string[]): boolean {
+  let total = 0;
+  // Without these characters, a pattern is about as cheap as a comparison of texts.
+  for (const source of sources.filter((each) => /[*+?{|]|\\p/i.test(each))) {
+    const compiled = compile(source);
+    total += typeof compiled === "string" ? INSTRUCTIONS_MAX / 5 : compiled.programSize();
+    total += Math.min(costOfClasses(source), INSTRUCTIONS_MAX);
+    if (total > INSTRUCTIONS_TOTAL_MAX) return true;
+  }
+  return false;
+}
+
+/** What it takes to compile a pattern's character classes, in instructions. */
+function costOfClasses(source: string): number {
+  const ranges = IGNORES_CASE.test(source) ? [...source.matchAll(WIDE_RANGE)] : [];
+  const folds = ranges
+    .map(([, hex, last = ""]) => (hex ? Number.parseInt(hex, 16) : (last.codePointAt(0) ?? 0)))
+    .reduce((sum, each) => sum + each, 0);
+  const unicodeClasses = source.match(/\\p/gi)?.length ?? 0;
+  return folds / FOLDS_PER_INSTRUCTION + unicodeClasses * INSTRUCTIONS_PER_UNICODE_CLASS;
+}
+
+/** About how many instructions a pattern has. The library tells only after it has built them, which may take a second. */
+function estimateSize(source: string): number {
+  const outerSizes: number[] = [];
+  let [size, lastSize] = [0, 0];
+  for (const [token, count] of source.matchAll(TOKEN)) {
+    if (count !== undefined) {
+      size += lastSize * Math.max(0, Number(count) - 1);
+    } else if (token === "(") {
+      outerSizes.push(size);
+      size = 0;
+    } else if (token === ")") {
+      lastSize = size;
+      size += outerSizes.pop() ?? 0;
+    } else if (!/^(?:\(|\\Q\\E$)/.test(token)) {
+      lastSize = token.startsWith("\\Q") ? token.length : 1;
+      size += lastSize;
+    }
+  }
+  return size;
+}
+
 export function isJavaScriptRegex(source: string): boolean {
   try {
     return new RegExp(source).flags === "";
@@ -52,6 +113,9 @@ export function isJavaScriptRegex(source: string): boolean {
 }
 
 function compile(source: string): RE2JS | string {
+  if (source.length > LENGTH_MAX) return "too long";
+  if (costOfClasses(source) > INSTRUCTIONS_MAX) return "too large character classes";
+  if (estimateSize(source) > 4 * INSTRUCTIONS_MAX) return "too many repetitions";
   try {
     const re2 = RE2JS.compile(source);
     return re2.programSize() > INSTRUCTIONS_MAX ? "too many repetitions" : re2;

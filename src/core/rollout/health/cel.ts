@@ -3,7 +3,7 @@
 
 import { Environment, type ParseResult } from "@marcbachmann/cel-js";
 import { decodeBase64Bytes } from "../../model/base/encoding.ts";
-import { findRe2Error, Regex } from "../../model/base/regex.ts";
+import { areTooComplex, findRe2Error, Regex } from "../../model/base/regex.ts";
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../model/object/json.ts";
 import type { CelRule } from "../health-rule.ts";
 import { failed, OK, type Verdict, waiting } from "../verdict.ts";
@@ -92,9 +92,14 @@ function compile(expression: string, meter: CelMeter): ParseResult | string {
     })
     .parse(expression);
   const nodes = listNodes(run.ast);
-  for (const { op, args: parts } of nodes) {
-    // `rcall` is the library's node for a method call. Its parts are the name, the receiver and the arguments.
-    if (op !== "rcall" || !isList(parts) || parts[0] !== "matches") continue;
+  // `rcall` is the library's node for a method call. Its parts are the name, the receiver and the arguments.
+  const calls = nodes.flatMap(({ op, args }) =>
+    op === "rcall" && isList(args) && args[0] === "matches" ? [args] : [],
+  );
+  if (areTooComplex(calls.map((parts) => literalOf(parts[2]) ?? ""))) {
+    return "calls matches with patterns that are too slow together";
+  }
+  for (const parts of calls) {
     const pattern = literalOf(parts[2]);
     if (pattern === undefined || pattern.length > PATTERN_LENGTH_MAX) {
       return `calls matches with something other than a literal of up to ${PATTERN_LENGTH_MAX} characters`;

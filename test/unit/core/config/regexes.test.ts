@@ -5,11 +5,14 @@ import {
   matchesManager,
 } from "../../../../src/core/drift/ownership/rules/field-managers.ts";
 import { selectsObject } from "../../../../src/core/drift/unmanaged/ignore-scope.ts";
+import { findRe2Error } from "../../../../src/core/model/base/regex.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { configWithStackLines, summarizeConfig } from "../../../support/cli/config-text.ts";
 
-function problemsInGit(rule: JsonObject): readonly string[] {
-  const spec = { ignore: [{ path: "/spec/replicas", ...rule }] };
+function problemsInGit(rule: JsonObject, count = 1): readonly string[] {
+  const spec = {
+    ignore: Array.from({ length: count }, () => ({ path: "/spec/replicas", ...rule })),
+  };
   const declaration = { name: "web", spec, file: "web.yaml", where: "web.yaml:1:1", problems: [] };
   const parsed = parseSpec(declaration, "https://git.example/team/stack");
   return parsed.ok ? [] : parsed.problems.map(({ what }) => what);
@@ -45,6 +48,29 @@ describe.each(["(a|a)*b", `${".*".repeat(30)}b`, "(a+)+b"])("the pattern %s", (p
 test("a target's pattern must match the whole name, in each alternative", () => {
   const names = ["web", "api", "web-1", "my-api"];
   expect(names.filter((name) => selectsName("web|api", name))).toEqual(["web", "api"]);
+});
+
+test.each([
+  [{ target: { name: "web-.*" } }, 500, []],
+  [{ target: { name: "[ab]{999}" } }, 9, []],
+  [
+    { target: { name: "[ab]{999}" } },
+    10,
+    ["spec has regular expressions that are too slow together"],
+  ],
+  [{ manager: "/[ab]{999}/" }, 10, ["spec has regular expressions that are too slow together"]],
+])("%j, %i times in a declaration, gives %j", (rule, count, problems) => {
+  expect(problemsInGit(rule, count)).toEqual(problems);
+});
+
+// Each of these would take the compiler a large part of a second. The last has an error that it would find first.
+test.each([
+  ["a".repeat(2049), "too long"],
+  [String.raw`(?i)[b-\x{1e900}]`, "too large character classes"],
+  [String.raw`\pL`.repeat(101), "too large character classes"],
+  [String.raw`(${"[)]a".repeat(50)})(?i){1,999}\8`, "too many repetitions"],
+])("pattern %# is refused before it is compiled", (source, error) => {
+  expect(findRe2Error(source)).toBe(error);
 });
 
 describe("a pattern that RE2 rejects", () => {

@@ -45,6 +45,7 @@ test.each([
   ["unknown(status)", "is not valid CEL"],
   [Array.from({ length: 200 }, () => "a.b").join(" && "), "is not valid CEL"],
   ["a.matches('(?=a)')", "not valid in RE2 (invalid or unsupported Perl syntax)"],
+  [`${"a.matches('a{999}') && ".repeat(10)}true`, "too slow together"],
   ["a.matches(b)", "calls matches"],
 ])("expression %# is refused", (expression, error) => {
   expect(findCelError(expression)).toContain(error);
