@@ -1,7 +1,7 @@
 import type { Operation } from "fast-json-patch";
 import type { Permission } from "../core/config/install/rbac.ts";
 import type { WatchedEdit } from "../core/drift/watched-edits.ts";
-import type { Capabilities } from "../core/manifests/render/rendered-file.ts";
+import type { Capabilities } from "../core/manifests/render/api-use.ts";
 import type { ClusterErrorCode } from "../core/model/base/errors.ts";
 import type { Masked } from "../core/model/masking/output-mask.ts";
 import type { JsonObject } from "../core/model/object/json.ts";

@@ -1,8 +1,9 @@
 import type { ToolName } from "../core/manifests/files/conventions.ts";
 import type { SelectedFile } from "../core/manifests/files/selection.ts";
 import type { TreeEntry } from "../core/manifests/files/source-tree.ts";
+import type { Capabilities } from "../core/manifests/render/api-use.ts";
 import type { LookupRequest } from "../core/manifests/render/lookup.ts";
-import type { Capabilities, RenderedFile } from "../core/manifests/render/rendered-file.ts";
+import type { RenderedFile } from "../core/manifests/render/rendered-file.ts";
 import type { HelmSettings, PublishedChart } from "../core/manifests/render/settings.ts";
 import type { ResolvedInput, UnpinnedInput } from "../core/manifests/render/unpinned.ts";
 import type { JsonObject } from "../core/model/object/json.ts";
@@ -123,8 +124,10 @@ export interface LookupPort {
 }
 
 export interface RenderJob {
-  /** Identifies all inputs. A job whose key is cached does not run. */
+  /** Identifies all inputs but `apiVersions`. */
   readonly key: string;
+  /** The APIs that the job's charts see. The output's `apiUse` says which of them matter. */
+  readonly apiVersions?: readonly string[] | undefined;
   /** The job's input files. A chart or kustomization among them is not rendered on its own. */
   readonly includedPaths?: ReadonlySet<string>;
   /** The files and folders of the commit that the job depends on, including missing ones. */

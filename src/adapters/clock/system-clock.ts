@@ -8,15 +8,15 @@ import type { ClockPort } from "../../ports/clock-port.ts";
  */
 const DELAY_MAX_MS = 2 ** 31 - 1;
 
+const oneAtATime = pLimit(1);
+
 export function createSystemClock(): ClockPort {
-  const oneAtATime = pLimit(1);
-  return {
-    now: () => Date.now(),
-    after,
-    // Callers queue up, so that each one resumes in its own iteration of the event loop.
-    takeTurn: async () => oneAtATime(async () => setImmediate()),
-    random: () => Math.random(),
-  };
+  return { now: () => Date.now(), after, takeTurn, random: () => Math.random() };
+}
+
+/** See `ClockPort.takeTurn`. Callers queue up, so that each one resumes in its own iteration of the event loop. */
+export async function takeTurn(): Promise<void> {
+  await oneAtATime(async () => setImmediate());
 }
 
 /** Calls back after a delay, without keeping the process alive. @returns a function that cancels it. */

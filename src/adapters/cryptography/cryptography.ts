@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { compare, getRounds, getSalt, hash as hashWithSalt } from "bcryptjs";
 import { LRUCache } from "lru-cache";
+import pLimit from "p-limit";
 import type { Cryptography } from "../../core/model/base/cryptography.ts";
 import { once } from "../../core/model/base/memoize.ts";
 import { isIssuedBy, issue, publicKeyOf, readCertificate } from "./certificates.ts";
@@ -15,12 +16,16 @@ const CACHED_RESULTS_MAX = 10_000;
  */
 const BCRYPT_COST_MAX = 12;
 
+/** bcrypt yields only every 100 ms, so several at once would add up to one long step. */
+const inTurn = pLimit(1);
+
 /**
  * Creates the certificate and bcrypt functions. Results are cached, because each pass calls the
  * functions with the same arguments.
  */
 export function createCryptography(): Cryptography {
   const cachedIsIssuedBy = cached(isIssuedBy);
+  const cachedFindHashedParts = cached(findHashedParts);
   const cachedMatchesHash = cached(matchesHash);
   const cachedHashWithSaltOf = cached(hashWithSaltOf);
   return {
@@ -28,7 +33,7 @@ export function createCryptography(): Cryptography {
     publicKeyOf: cached(publicKeyOf),
     isIssuedBy: (certificate, issuer) => cachedIsIssuedBy(certificate, issuer) === true,
     issue: cached(issue),
-    findHashedParts: cached(findHashedParts),
+    findHashedParts: async (...args) => cachedFindHashedParts(...args),
     matchesHash: async (password, existingHash) =>
       (await cachedMatchesHash(password, existingHash)) === true,
     hashWithSaltOf: async (password, existingHash) =>
@@ -37,7 +42,10 @@ export function createCryptography(): Cryptography {
 }
 
 async function matchesHash(password: string, hash: string): Promise<boolean> {
-  return getRounds(hash) <= BCRYPT_COST_MAX && compare(password, hash).catch(() => false);
+  return (
+    getRounds(hash) <= BCRYPT_COST_MAX &&
+    inTurn(async () => compare(password, hash)).catch(() => false)
+  );
 }
 
 /**
@@ -47,7 +55,7 @@ async function matchesHash(password: string, hash: string): Promise<boolean> {
 async function hashWithSaltOf(password: string, hash: string): Promise<string> {
   return getRounds(hash) > BCRYPT_COST_MAX
     ? hash
-    : hashWithSalt(password, getSalt(hash)).catch(() => hash);
+    : inTurn(async () => hashWithSalt(password, getSalt(hash))).catch(() => hash);
 }
 
 /** Caches results by a digest of the arguments. If `compute` throws, the result is `undefined`. */

@@ -1,7 +1,11 @@
 import { createHash } from "node:crypto";
+import { takeTurn } from "../clock/system-clock.ts";
 
 /** The search for one hash ends after this many tries, which take a few tenths of a second. */
 const TRIES_MAX = 100_000;
+
+/** The search yields after this many tries. */
+const STEP_TRIES = 2_000;
 
 const PARTS_MAX = 3;
 const SEPARATORS = ["", ":", "-", " ", "/", ".", "_", "@", "|", ","];
@@ -13,11 +17,11 @@ const ALGORITHMS: ReadonlyMap<number, string> = new Map([
 ]);
 
 /** See `Cryptography.findHashedParts`. A text may also be the format of a `printf` that joins the parts. */
-export function findHashedParts(
+export async function findHashedParts(
   hash: string,
   passwords: readonly string[],
   texts: readonly string[],
-): readonly string[] | undefined {
+): Promise<readonly string[] | undefined> {
   const algorithm = ALGORITHMS.get(hash.length) ?? "sha256";
   const formats = texts.map((text) => text.split(/%[svd]/));
   let tryCount = 0;
@@ -33,6 +37,7 @@ export function findHashedParts(
       }
       tryCount += layouts.length;
       if (tryCount >= TRIES_MAX) return undefined;
+      if (tryCount % STEP_TRIES < layouts.length) await takeTurn();
     }
   }
   return undefined;

@@ -199,7 +199,7 @@ export class KubernetesCluster implements ClusterPort {
       contentType: "application/apply-patch+yaml",
       mayWrite,
     });
-    if (!isDryRun && changesDiscovery(ref.id)) this.#invalidateDiscovery();
+    if (!isDryRun && changesDiscovery(ref.id)) this.#invalidateDiscovery(ref.id.name);
     const deduplicatedObject = once(() => {
       const object = shareEqualParts(response.body, this.#lastApplyResults.get(ref.id.kind));
       this.#lastApplyResults.set(ref.id.kind, object);
@@ -247,7 +247,7 @@ export class KubernetesCluster implements ClusterPort {
         preconditions: { uid, resourceVersion },
       },
     });
-    if (changesDiscovery(ref.id)) this.#invalidateDiscovery();
+    if (changesDiscovery(ref.id)) this.#invalidateDiscovery(ref.id.name);
     // The object is already gone, so the plan is stale. A conflict makes the caller plan again.
     if (response.status === 404) {
       throw new ClusterError("conflict", `${objectKey(ref.id)}: already deleted`);
@@ -259,7 +259,7 @@ export class KubernetesCluster implements ClusterPort {
     const watchedKind = kindQueryOfSelection(selection);
     const affectsDiscovery = changesDiscovery(watchedKind);
     return this.#informers.watch(selection, (key, previous) => {
-      if (affectsDiscovery) this.#invalidateDiscovery();
+      if (affectsDiscovery) this.#invalidateDiscovery(key?.slice(key.lastIndexOf("/") + 1));
       // A call without a key reports a new list or a change of the watch's state. Permissions may
       // have changed, so retry reading the kind's CRD if an earlier read was forbidden.
       if (key === undefined) this.#kindFacts.forgetForbidden(watchedKind);
@@ -331,10 +331,12 @@ export class KubernetesCluster implements ClusterPort {
   /**
    * Drops the cached discovery and retries the kinds that were not served. Called when a CRD or
    * APIService changes, or when the server no longer serves a discovered kind.
+   * @param name That of the CRD or APIService. It has the group after its first dot.
    */
-  #invalidateDiscovery(): void {
-    this.#discovery.invalidate();
-    this.#kindFacts.invalidate();
+  #invalidateDiscovery(name?: string): void {
+    const group = name?.slice(name.indexOf(".") + 1);
+    this.#discovery.invalidate(group);
+    this.#kindFacts.invalidate(group);
     for (const pool of this.#allInformerPools) pool.retryUnservedKinds();
   }
 }

@@ -209,6 +209,7 @@ export class Executor {
     let lateOutcome: Outcome | undefined;
     const outcome = await this.#deps.requests.run({
       keys: [key],
+      body: "why" in step ? step.desired : undefined,
       send: async () => {
         const sent = "why" in step ? this.#deps.announcer.send(step, request) : request();
         return this.#updateCacheAndMetrics(key, step, await sent);

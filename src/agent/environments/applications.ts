@@ -20,7 +20,7 @@ import { isSameRepository } from "../../core/config/tools/repositories.ts";
 import { uniqueBy } from "../../core/model/base/collections.ts";
 import { canonicalText, type Json, parseJson } from "../../core/model/object/json.ts";
 import { type ApplicationSetStack, generateAtCommit } from "../source/render/application-set.ts";
-import { parseFileAsync } from "../source/render/parsing.ts";
+import { parseFileAsync } from "../source/render/documents.ts";
 import {
   type CandidatePullRequest,
   type GenerationContext,

@@ -10,6 +10,7 @@ import { annotationOf, idOf } from "../../core/model/object/live-object.ts";
 import { kindKey } from "../../core/model/object/object-id.ts";
 import { withoutKeys } from "../../core/plan/desired/desired-object.ts";
 import { matchesManifest } from "../../core/plan/desired/live-match.ts";
+import { takeTurn } from "../runtime/turns.ts";
 import { readObjects } from "../source/release/helm-storage.ts";
 
 /** `helm rollback` applies a manifest from top to bottom. Other kinds come last. */
@@ -24,6 +25,12 @@ const HOOK = "helm.sh/hook";
 
 /** Helm reads YAML 1.1, in which `yes` and `0644` need quotes. */
 const YAML_OPTIONS = { compat: "yaml-1.1", lineWidth: 0, aliasDuplicateObjects: false } as const;
+
+/** A larger object, such as a CRD, is recorded as JSON. Formatting it as YAML would block the process. */
+const YAML_LENGTH_MAX = 64 * 1024;
+
+/** The characters that JSON leaves as they are, and that YAML 1.1 refuses or reads as line breaks. */
+const NOT_LITERAL_IN_YAML = /[\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/g;
 
 /** A hook as the chart renders it. */
 export interface ChartHook {
@@ -41,11 +48,16 @@ export function selectReleaseObjects(manifests: readonly Manifest[]): readonly M
   );
 }
 
-export function formatManifest(objects: readonly Manifest[]): string {
-  return objects
-    .toSorted((a, b) => rankOf(a) - rankOf(b))
-    .map(({ body, location }) => `---\n# Source: ${location.file}\n${formatObject(body)}`)
-    .join("");
+export async function formatManifest(objects: readonly Manifest[]): Promise<string> {
+  let manifest = "";
+  let lengthAtTurn = 0;
+  for (const { body, location } of objects.toSorted((a, b) => rankOf(a) - rankOf(b))) {
+    manifest += `---\n# Source: ${location.file}\n${formatObject(body)}`;
+    if (manifest.length - lengthAtTurn <= YAML_LENGTH_MAX) continue;
+    await takeTurn();
+    lengthAtTurn = manifest.length;
+  }
+  return manifest;
 }
 
 function rankOf({ id }: Manifest): number {
@@ -54,7 +66,14 @@ function rankOf({ id }: Manifest): number {
 
 /** Omits the annotation that Lockstep adds for generated values, as it omits Lockstep's labels. */
 function formatObject(body: JsonObject): string {
-  return stringify(withoutKeys(body, "annotations", [CONTROL_KEYS.hashInputs]), YAML_OPTIONS);
+  const object = withoutKeys(body, "annotations", [CONTROL_KEYS.hashInputs]);
+  const json = JSON.stringify(object);
+  if (json.length <= YAML_LENGTH_MAX) return stringify(object, YAML_OPTIONS);
+  const escaped = json.replace(
+    NOT_LITERAL_IN_YAML,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+  return `${escaped}\n`;
 }
 
 /** Whether a release of Helm has exactly these objects. Flux adds labels to them. */

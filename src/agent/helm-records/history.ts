@@ -45,7 +45,7 @@ export async function createRecord(
   origin: RecordOrigin,
 ): Promise<void> {
   const { version, info } = release;
-  const data = { release: encodeRelease(release) };
+  const data = { release: await encodeRelease(release) };
   if (data.release.length > ENCODED_LENGTH_MAX) {
     throw new ClusterError("too-large", "the record needs more than the 1 MiB of a Secret");
   }
@@ -76,7 +76,7 @@ async function setStatus(
     "/metadata/resourceVersion": resourceVersionOf(secret),
     "/metadata/labels/status": change.status,
     "/metadata/labels/modifiedAt": secondsOf(nowMs),
-    ...(release && { "/data/release": encodeRelease({ ...release, info }) }),
+    ...(release && { "/data/release": await encodeRelease({ ...release, info }) }),
   };
   const patch = Object.entries(values).map(([path, value]) => ({
     op: "add" as const,

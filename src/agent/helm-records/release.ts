@@ -80,7 +80,7 @@ export async function buildRelease(
     version: (earlier[0]?.number ?? 0) + 1,
     info,
     ...content,
-    manifest: formatManifest(objects),
+    manifest: await formatManifest(objects),
     hooks: hooks.map((each) => formatHook(each, rollout.manifests)),
     apply_method: (profileOf(config).crdsFollowApplyMethod ? fluxMethod : undefined) ?? "csa",
   };

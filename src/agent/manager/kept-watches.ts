@@ -14,29 +14,31 @@ const STACKS_MAX = 16;
  */
 export class KeptWatches {
   readonly #clock: ClockPort;
-  readonly #releases = new Map<string, () => void>();
+  readonly #kept = new Map<string, { readonly release: () => void; readonly parsed: unknown }>();
 
   constructor(clock: ClockPort) {
     this.#clock = clock;
   }
 
-  keep(stack: string, watches: readonly ResourceWatch[]): void {
+  /** @param parsed Is only held, so that the next run finds its documents in the cache. */
+  keep(stack: string, watches: readonly ResourceWatch[], parsed?: unknown): void {
     if (watches.length === 0) return;
     this.release(stack);
     const cancelTimer = this.#clock.after(KEEP_MS, () => this.release(stack));
-    this.#releases.set(stack, () => {
+    function release(): void {
       cancelTimer();
       for (const watch of watches) watch.stop();
-    });
-    if (this.#releases.size > STACKS_MAX) this.release(stack);
+    }
+    this.#kept.set(stack, { release, parsed });
+    if (this.#kept.size > STACKS_MAX) this.release(stack);
   }
 
   release(stack: string): void {
-    this.#releases.get(stack)?.();
-    this.#releases.delete(stack);
+    this.#kept.get(stack)?.release();
+    this.#kept.delete(stack);
   }
 
   releaseAll(): void {
-    for (const stack of this.#releases.keys()) this.release(stack);
+    for (const stack of this.#kept.keys()) this.release(stack);
   }
 }

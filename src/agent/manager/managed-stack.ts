@@ -199,7 +199,11 @@ export class ManagedStack {
       await asParent?.stop();
       await stopPreviews?.();
       if (this.#isRestarting && stack.ownStatus.inSync) {
-        keptWatches.keep(this.config.name, stack.cache.detachWatches());
+        keptWatches.keep(
+          this.config.name,
+          stack.cache.detachWatches(),
+          stack.source.renderOptions.cache,
+        );
       }
       await stack.close();
     }

@@ -483,6 +483,7 @@ export class Reconciler {
     );
     const execution = isPreview ? { ...rawExecution, results: new Map() } : rawExecution;
     errors.clear("cluster");
+    await planning.digestWritten(planned, execution.results);
     planning.updateHistory({ ...planned, plan: execution.plan }, execution.results);
     return execution;
   }

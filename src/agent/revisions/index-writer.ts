@@ -8,6 +8,7 @@ import { REVISIONS_TYPE } from "../../core/plan/inventory/revision-secret.ts";
 import { partIdsOf, type RevisionEntry } from "../../core/revisions/entry.ts";
 import type { ContentDigester } from "../../core/rollout/restart/source-view.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import { takeTurn } from "../runtime/turns.ts";
 import { storeAccessOf } from "./access.ts";
 import { inventoryData, type StoreIndex, signIndex } from "./index-secret.ts";
 import { mapLimited, PART_TEXT_MIB_MAX } from "./part-reader.ts";
@@ -40,6 +41,9 @@ const SMALL_PART_BYTES_MAX = 500;
 
 /** A fast level, because a commit waits for it. */
 const GZIP_OPTIONS = { level: 3 };
+
+/** Other work gets a turn before a larger part is compressed. */
+const UNINTERRUPTED_BYTES_MAX = 128 * 1024;
 
 /** The limit for the new parts of one revision, once compressed. */
 const REVISION_MIB_MAX = 64;
@@ -90,7 +94,7 @@ export class IndexWriter {
       if (storedSlices[id] === undefined) inline[id] = textAt(live, "data", id) ?? "";
       else slices[id] = storedSlices[id];
     }
-    const compressed = compress(newParts);
+    const compressed = await compress(newParts);
     const hasGroups = entries.some(({ parts }) => parts.objects.length > 1);
     const fitsInline = await this.#fitsInline(
       Object.values(inline),
@@ -207,7 +211,7 @@ function generateSuffix(): string {
   return randomBytes(8).toString("hex");
 }
 
-function compress(parts: NewParts): ReadonlyMap<string, Buffer> {
+async function compress(parts: NewParts): Promise<ReadonlyMap<string, Buffer>> {
   const compressed = new Map<string, Buffer>();
   let totalBytes = 0;
   for (const [id, encode] of parts) {
@@ -215,6 +219,7 @@ function compress(parts: NewParts): ReadonlyMap<string, Buffer> {
     if (text.length > PART_TEXT_MIB_MAX * 2 ** 20) {
       throw new ClusterError("too-large", `a part has more than ${PART_TEXT_MIB_MAX} MiB`);
     }
+    if (text.length > UNINTERRUPTED_BYTES_MAX) await takeTurn();
     // The result is a view of a larger buffer, which a copy lets go.
     const bytes = Buffer.from(gzipSync(text, GZIP_OPTIONS));
     totalBytes += bytes.length;

@@ -1,4 +1,8 @@
+import pLimit, { type LimitFunction } from "p-limit";
 import { AgentError } from "../../core/model/base/errors.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import { isCrd } from "../../core/model/object/kind-family.ts";
+import { idOf } from "../../core/model/object/live-object.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import type { StackSetup } from "./setup.ts";
 import { Timer } from "./timers.ts";
@@ -16,9 +20,19 @@ export const SLOW_REASON = "a slow request for it has not been answered yet";
  */
 const BACKGROUND_MAX = 64;
 
+/**
+ * The API server spends about a second of CPU time on each megabyte of a CRD, even in a dry run. Many at once
+ * would all count as slow, and delay every other request.
+ */
+const LARGE_CRDS_MAX = 2;
+const LARGE_CRD_LENGTH = 64 * 1024;
+const limitLargeCrds = pLimit(LARGE_CRDS_MAX);
+
 interface Request<Result> {
   /** The objects that passes skip while the request runs in the background. */
   readonly keys: readonly ObjectKey[];
+  /** The object that is written or dry-run. */
+  readonly body?: JsonObject | undefined;
   readonly send: () => Promise<Result>;
   readonly onLateResult?: (result: Result, durationMs: number) => void;
   readonly waitMs?: number | undefined;
@@ -31,6 +45,8 @@ export class SlowRequests {
   readonly #watchdog: Watchdog;
   readonly #backgroundRequests = new Map<Promise<void>, readonly ObjectKey[]>();
   readonly #internalErrors: unknown[] = [];
+  /** Keeps one stack from filling the queue for large CRDs. */
+  #limitOwnCrds: LimitFunction | undefined;
   #isBackgroundEnabled = false;
   #wasBackgroundDisabled = false;
 
@@ -80,6 +96,12 @@ export class SlowRequests {
 
   /** Sends a request. @returns `undefined` if it moved to the background. */
   async run<Result>(request: Request<Result>): Promise<Result | undefined> {
+    if (!isLargeCrd(request.body)) return this.#run(request);
+    this.#limitOwnCrds ??= pLimit(LARGE_CRDS_MAX);
+    return this.#limitOwnCrds(async () => limitLargeCrds(async () => this.#run(request)));
+  }
+
+  async #run<Result>(request: Request<Result>): Promise<Result | undefined> {
     if (!this.#isBackgroundEnabled) return request.send();
     const { clock } = this.#setup.ports;
     const startedAtMs = clock.now();
@@ -123,4 +145,8 @@ export class SlowRequests {
       });
     this.#backgroundRequests.set(completion, keys);
   }
+}
+
+function isLargeCrd(body: JsonObject | undefined): boolean {
+  return body !== undefined && isCrd(idOf(body)) && JSON.stringify(body).length > LARGE_CRD_LENGTH;
 }

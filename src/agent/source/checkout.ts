@@ -17,6 +17,7 @@ import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
 import { indexPodTemplatePaths } from "../../core/rollout/restart/rules.ts";
 import type { ScriptPort } from "../../ports/script-port.ts";
 import { findHealthProblems, findScriptWarnings } from "../runtime/health-rules.ts";
+import { TimeSlices } from "../runtime/turns.ts";
 import { readArgoObjects, withoutExcluded } from "./render/argo-content.ts";
 import {
   type ContentOptions,
@@ -145,8 +146,8 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     problems: secretValues.maskMessages(content.children.problems),
   });
   const messages = secretValues.maskMessages({ warnings, skippedInputs });
-  const { footprint } = content;
-  return { ok: true, value: { ...messages, unknownKinds, desired, declarations, footprint } };
+  const inputs = { footprint: content.footprint, apiUses: content.apiUses ?? [] };
+  return { ok: true, value: { ...messages, unknownKinds, desired, declarations, ...inputs } };
 }
 
 /**
@@ -199,7 +200,8 @@ async function addDigests(
   const digests = await options.digests?.(
     renderedManifests.some(({ rendering }) => rendering?.isSensitive === true),
   );
-  return digests === undefined ? manifests : options.cache.builder.withDigests(manifests, digests);
+  if (digests === undefined) return manifests;
+  return options.cache.builder.withDigests(manifests, digests, new TimeSlices(options.now));
 }
 
 /** Offline, an object of an unknown kind in the default namespace is permitted with either scope. */

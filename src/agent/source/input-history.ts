@@ -4,7 +4,7 @@ import { commonMetadataConfig, helmRenderKeys } from "../../core/config/schema/r
 import type { KustomizeSettings } from "../../core/manifests/files/overlay.ts";
 import type { CommonMetadata } from "../../core/manifests/inputs/common-metadata.ts";
 import type { Variables } from "../../core/manifests/inputs/variables/substitution.ts";
-import type { Capabilities } from "../../core/manifests/render/rendered-file.ts";
+import type { Capabilities } from "../../core/manifests/render/api-use.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
 import { takeFitting } from "../../core/model/base/encoding.ts";

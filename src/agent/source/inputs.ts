@@ -3,7 +3,7 @@ import { isAnyDigestSensitive } from "../../core/manifests/inputs/render-digest.
 import { SecretValues, type StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
 import type { Variables } from "../../core/manifests/inputs/variables/substitution.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
-import type { Capabilities } from "../../core/manifests/render/rendered-file.ts";
+import type { Capabilities } from "../../core/manifests/render/api-use.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { memoizeScan } from "../../core/model/base/memoize.ts";

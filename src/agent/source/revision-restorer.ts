@@ -1,5 +1,5 @@
-import { dequal } from "dequal";
 import { lacksPatterns } from "../../core/manifests/inputs/render-digest.ts";
+import { seesSameCapabilities } from "../../core/manifests/render/api-use.ts";
 import type { Checkout } from "../../core/revisions/checkout.ts";
 import type { RevisionEntry } from "../../core/revisions/entry.ts";
 import { digestRenderInputs } from "../revisions/render-digest.ts";
@@ -84,7 +84,13 @@ export class RevisionRestorer {
       const stored = known?.renderDigest === digest ? known : await this.read(entry);
       if (stored === undefined) return undefined;
       const { capabilities } = stored.inputs;
-      if (capabilities && !dequal(capabilities, await inputs.capabilities())) return undefined;
+      const { apiUses } = stored.checkout;
+      if (
+        capabilities &&
+        !seesSameCapabilities(apiUses, capabilities, await inputs.capabilities())
+      ) {
+        return undefined;
+      }
       const { message } = await this.#setup.ports.source.readCommit(commit);
       const inputsId = await this.#deps.inputs.idIfUsedBy(inputs, stored.checkout);
       const revision = { ...atCommit(stored, commit, message), inputsId };

@@ -178,7 +178,7 @@ function openRenderable(
   return {
     config: stack,
     source: context.openSource(config, stack, preview),
-    cache: { ...cache, renders },
+    cache: { ...cache, renders, keepsOutputs: context.renders !== undefined },
     renderers: context.openRenderers(config, stack),
     scripts: context.scripts,
     now: context.now,

@@ -1,6 +1,7 @@
 import type { Declarations } from "../config/children/declarations.ts";
 import type { Footprint } from "../manifests/files/footprint.ts";
 import type { SkippedInput, Warning } from "../manifests/manifest.ts";
+import type { ApiUse } from "../manifests/render/api-use.ts";
 import type { ObjectId } from "../model/object/object-id.ts";
 import type { DesiredState } from "../plan/model/snapshot.ts";
 
@@ -16,4 +17,6 @@ export interface Checkout {
   readonly declarations?: Declarations;
   /** The repository paths that the checkout read. If absent, any commit may change the checkout. */
   readonly footprint?: Footprint;
+  /** The APIs that its builds depend on. If absent, any API may change the checkout. */
+  readonly apiUses?: readonly ApiUse[];
 }

@@ -72,12 +72,13 @@ type StoredDetails = Omit<Details, "desired"> & {
 };
 
 export function encodeDetails(checkout: Checkout): string {
-  const { desired, warnings, skippedInputs, unknownKinds, footprint } = checkout;
+  const { desired, warnings, skippedInputs, unknownKinds, footprint, apiUses } = checkout;
   return JSON.stringify({
     warnings,
     skippedInputs,
     unknownKinds,
     ...(footprint && { footprint }),
+    ...(apiUses && { apiUses }),
     hasChildren: desired.hasChildren,
     deleteHooks: desired.deleteHooks,
     skipped: desired.skipped && [...desired.skipped],

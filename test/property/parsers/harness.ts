@@ -22,7 +22,7 @@ interface Parser<Value> {
   /** The parser has a result for every input. */
   readonly acceptsAll?: true;
   /** The inverse of `parse`. */
-  readonly write?: (value: NoInfer<NonNullable<Awaited<Value>>>) => string;
+  readonly write?: (value: NoInfer<NonNullable<Awaited<Value>>>) => string | Promise<string>;
   /**
    * The length to which a `Repetition` is expanded. The default is 1 MiB, the limit of a ConfigMap,
    * Secret or configuration.
@@ -104,7 +104,7 @@ export function describeParser<Value>(name: string, parser: Parser<Value>): void
         const value = await run(parser, input);
         outcomes.add(value === undefined ? "rejected" : "accepted");
         if (value === undefined || write === undefined) return;
-        expect(await parser.parse(write(value))).toEqual(value);
+        expect(await parser.parse(await write(value))).toEqual(value);
       }
       for (const sample of samples) {
         await check(sample);

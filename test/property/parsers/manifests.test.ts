@@ -20,6 +20,7 @@ import { parseAssignments } from "../../../src/core/manifests/inputs/values/set-
 import { expand } from "../../../src/core/manifests/inputs/variables/expansion.ts";
 import { parseFile } from "../../../src/core/manifests/parsing/file.ts";
 import { parseScalar } from "../../../src/core/manifests/yaml/scalars.ts";
+import { finish } from "../../../src/core/manifests/yaml/steps.ts";
 import { matchesGlob } from "../../../src/core/model/base/glob.ts";
 import { MINIMAL_CONFIG } from "../../support/cli/config-text.ts";
 import { describeParser, fromBytes, jsonSamples, KIB, MIB } from "./harness.ts";
@@ -208,7 +209,7 @@ describeParser(".lockstepignore", {
 });
 
 describeParser(".sourceignore", {
-  parse: (text) => findFluxExclusions(PATHS, new Map([[".sourceignore", text]])),
+  parse: (text) => finish(findFluxExclusions(PATHS, new Map([[".sourceignore", text]]))),
   acceptsAll: true,
   samples: IGNORE_RULES,
   length: 64 * KIB,

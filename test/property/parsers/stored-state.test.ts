@@ -351,6 +351,6 @@ describeParser("the marker in a pull request's comment", {
 
 describeParser("decodeRelease", {
   parse: (release) => decodeRelease({ secret: { data: { release } } }),
-  samples: [encodeRelease({ name: "db", version: 3, manifest: "kind: Secret\n" })],
+  samples: [await encodeRelease({ name: "db", version: 3, manifest: "kind: Secret\n" })],
   write: encodeRelease,
 });

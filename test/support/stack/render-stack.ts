@@ -11,10 +11,8 @@ import { selectSource } from "../../../src/agent/source/render/files.ts";
 import { renderFiles } from "../../../src/agent/source/render/outputs.ts";
 import { openSourceCache } from "../../../src/agent/source/render/source-cache.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
-import type {
-  Capabilities,
-  RenderedFile,
-} from "../../../src/core/manifests/render/rendered-file.ts";
+import type { Capabilities } from "../../../src/core/manifests/render/api-use.ts";
+import type { RenderedFile } from "../../../src/core/manifests/render/rendered-file.ts";
 import type { Problem } from "../../../src/core/model/base/problem.ts";
 import {
   canonicalText,

@@ -58,6 +58,8 @@ const MODULE_MEMOS = [
   "adapters/http/connections.ts: secureContextFor",
   // Many stacks use the same chart.
   "adapters/render/build/archive.ts: unpackedCharts",
+  // A HelmRelease restarts with new renderers for each change of its values.
+  "adapters/render/helm/crds.ts: apisByFile",
   "core/report/documents/status-predicates.ts: withoutReady",
   "core/report/messages/objects.ts: findKinds",
   "core/drift/ownership/fields/manager-entry.ts: readManagerEntries",

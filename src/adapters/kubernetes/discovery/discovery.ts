@@ -59,6 +59,8 @@ export class Discovery {
   #cachedResult: Promise<DiscoveryResult> | undefined;
   #reloadInProgress: Promise<DiscoveryResult> | undefined;
   #serverVersion: string | undefined;
+  /** The groups that may have changed since the last load began. */
+  readonly #staleGroups = new Set<string>();
   readonly #lastReloadAtMsByKind = new Map<string, number>();
 
   constructor(client: ApiClient) {
@@ -72,6 +74,7 @@ export class Discovery {
    * prove that the kind is missing.
    */
   async find(query: KindQuery): Promise<DiscoveredKind | undefined> {
+    if (this.#staleGroups.has(query.group)) this.invalidate();
     this.#cachedResult ??= this.#load();
     let discovered = await this.#cachedResult;
     const cachedKind = findInIndex(discovered.index, query);
@@ -89,6 +92,7 @@ export class Discovery {
    * @throws {ClusterError} if discovery fails entirely.
    */
   async all(): Promise<AllKinds> {
+    if (this.#staleGroups.size > 0) this.invalidate();
     this.#cachedResult ??= this.#load();
     let discovered = await this.#cachedResult;
     if (discovered.unavailableGroups.length > 0) discovered = await this.#reloadShared();
@@ -101,15 +105,21 @@ export class Discovery {
     if (bypassesCache || this.#serverVersion === undefined) {
       this.#serverVersion = textAt(await this.#get("/version"), "gitVersion") ?? "";
     }
-    const { apiVersions, unavailableGroups } = await (bypassesCache ||
-    this.#cachedResult === undefined
+    if (this.#staleGroups.size > 0) this.invalidate();
+    const { apiVersions, unavailableGroups } = await (bypassesCache
       ? this.#reloadShared()
-      : this.#cachedResult);
+      : (this.#cachedResult ??= this.#load()));
     return { kubeVersion: this.#serverVersion, apiVersions, unavailableGroups };
   }
 
-  invalidate(): void {
+  /** @param group If set, the kinds of other groups are still found without a reload. */
+  invalidate(group?: string): void {
+    if (group !== undefined) {
+      this.#staleGroups.add(group);
+      return;
+    }
     this.#cachedResult = undefined;
+    this.#reloadInProgress = undefined;
     this.#lastReloadAtMsByKind.clear();
   }
 
@@ -127,14 +137,17 @@ export class Discovery {
 
   /** Reloads discovery. Concurrent callers share one reload. */
   async #reloadShared(): Promise<DiscoveryResult> {
-    this.#reloadInProgress ??= this.#load().finally(() => {
-      this.#reloadInProgress = undefined;
-    });
-    this.#cachedResult = this.#reloadInProgress;
-    return this.#reloadInProgress;
+    const reload = (this.#reloadInProgress ??= this.#load());
+    this.#cachedResult = reload;
+    try {
+      return await reload;
+    } finally {
+      if (this.#reloadInProgress === reload) this.#reloadInProgress = undefined;
+    }
   }
 
   async #load(): Promise<DiscoveryResult> {
+    this.#staleGroups.clear();
     const failures = new Map<string, ClusterError>();
     const downGroups: string[] = [];
     try {

@@ -54,9 +54,13 @@ export class KindFactsReader {
     return pending;
   }
 
-  invalidate(): void {
-    this.#facts.clear();
-    this.#forbiddenKeys.clear();
+  /** @param group By default, all groups. */
+  invalidate(group?: string): void {
+    for (const key of this.#facts.keys()) {
+      if (group !== undefined && !key.endsWith(`.${group}`)) continue;
+      this.#facts.delete(key);
+      this.#forbiddenKeys.delete(key);
+    }
   }
 
   /**

@@ -62,9 +62,9 @@ function shareValue(fresh: unknown, similar: unknown): unknown {
     : fresh;
 }
 
-/** A long text, such as a stack's stored status, is kept once however many watches see it. */
+/** A long text is kept once, such as a stack's stored status, or a description that CRDs and their manifests repeat. */
 function isLongText(value: unknown): value is string {
-  return typeof value === "string" && value.length > 1_000;
+  return typeof value === "string" && value.length > 64;
 }
 
 function isMapOrList(value: unknown): value is Record<string, unknown> {

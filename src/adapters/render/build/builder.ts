@@ -2,6 +2,7 @@ import { mkdir } from "node:fs/promises";
 import { basename, join } from "node:path";
 import pLimit from "p-limit";
 import { findUnencryptedSecrets } from "../../../core/manifests/inputs/secret-fields.ts";
+import type { ApiUse } from "../../../core/manifests/render/api-use.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { type RenderedFile, withTexts } from "../../../core/manifests/render/rendered-file.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
@@ -25,8 +26,8 @@ import type { Sops } from "../sops/sops.ts";
 import { findHashInputs } from "./hash-inputs.ts";
 import { type BuildInputs, type Files, REPOSITORY_FOLDER } from "./inputs.ts";
 import { rejectRenderedPointers } from "./lfs.ts";
-import { makePinnedCopies, mayBeRandom } from "./pinned-copies.ts";
-import { mayCallRandom } from "./random-calls.ts";
+import { makePinnedCopies } from "./pinned-copies.ts";
+import { searchTemplates, type TemplateFindings } from "./template-search.ts";
 
 /** The limit for one stack. */
 const CONCURRENT_BUILDS_MAX = 2;
@@ -62,6 +63,8 @@ interface Build {
   readonly holdsSecrets?: boolean;
   /** Edits the inputs once they are loaded. */
   readonly editFiles?: ((files: Files) => Promise<Files>) | undefined;
+  /** Chooses the settings that depend on its files. */
+  readonly adapt?: (files: Files) => Promise<Adaptation>;
   /** Finds the `file:line` that an error message of the program refers to. */
   readonly locate?: (message: string) => string | undefined;
   /**
@@ -73,6 +76,17 @@ interface Build {
     files: Files,
     hidesSecrets: boolean,
   ) => Promise<ClusterConnection | undefined>;
+}
+
+export interface Adaptation {
+  readonly addedArgs: readonly string[];
+  /** The start of the output that no template makes. The runs that find random parts leave it out. */
+  readonly fixedPart?: { readonly flag: string; lengthIn(output: Buffer): number } | undefined;
+}
+
+export interface BuildOutput extends RenderedFile {
+  /** See `Adaptation.fixedPart`. The other texts lack it. */
+  readonly fixedText?: string;
 }
 
 /** A build whose output has both the plain render and the pinned ones. */
@@ -102,6 +116,8 @@ export interface ClusterConnection {
    * own, less specific error.
    */
   readonly error: Error | undefined;
+  /** The APIs that the program has looked up objects of. See `ApiUse.asked`. */
+  readonly askedApis: ReadonlySet<string>;
   /** Whether a pinned copy has called a stand-in for a random function. */
   readonly hasSeenStandIn: boolean;
   startReplay(): void;
@@ -109,7 +125,8 @@ export interface ClusterConnection {
 }
 
 /** A build with its files loaded. */
-interface LoadedBuild extends Build {
+interface LoadedBuild extends Build, Pick<Adaptation, "fixedPart"> {
+  readonly isRandom: boolean;
   /** The files as the program gets them. */
   readonly files: Files;
   readonly hasPlaintext: boolean;
@@ -147,46 +164,61 @@ export class Builder {
     return readProgramVersion(path, this.#host, where);
   }
 
-  async build(build: Build): Promise<RenderedFile> {
+  async build(build: Build): Promise<BuildOutput> {
     return this.#limitBuilds(async () => {
       const { lfsPointers, ...loaded } = await build.inputs.load(this.#sops);
       if (build.editFiles !== undefined) loaded.files = await build.editFiles(loaded.files);
       const files = new Map([...loaded.files, ...loaded.decrypted]);
+      const findings = build.hasTemplates ? await searchTemplates(files, build.args) : undefined;
+      const { addedArgs = [], fixedPart } = (await build.adapt?.(files)) ?? {};
+      const adapted = { ...build, args: [...build.args, ...addedArgs] };
       const hasPlaintext = loaded.decrypted.size > 0;
+      const isRandom = findings?.mayBeRandom === true;
       const { results, connection } = await this.#runWithClusterAccess(
-        { ...build, files, hasPlaintext },
+        { ...adapted, files, hasPlaintext, isRandom, fixedPart },
         false,
       );
       if (connection?.error !== undefined) throw connection.error;
       const secretUsage = describeSecrets(loaded, connection);
-      const outputs: Buffer[] = [];
-      for (const result of results) {
-        if (!result.ok) {
-          const mayShowMessage =
-            build.holdsSecrets !== true &&
-            (!secretUsage ||
-              (await this.#failsTheSameWithoutSecrets(build, loaded.files, result.stderr)));
-          throw buildError(build, result.stderr, mayShowMessage);
-        }
-        outputs.push(result.output);
-      }
-      const file = withTexts({ path: build.where, text: "" }, decodeOutputs(outputs));
-      rejectRenderedPointers(lfsPointers, file.text);
+      const outputs = await this.#outputsOf(adapted, results, secretUsage && loaded.files);
+      const file = decodeOutputs(build.where, outputs, fixedPart);
+      for (const text of [file.fixedText ?? "", file.text])
+        rejectRenderedPointers(lfsPointers, text);
+      const secrets = secretUsage?.areSecretsGenerated === true ? [] : (secretUsage?.secrets ?? []);
       return {
         ...file,
         isBuilt: true,
         hasExternalInputs: secretUsage !== undefined || build.hasTemplates,
         ...(file.pinnedTexts && {
-          hashInputs: findHashInputs(
-            files,
-            secretUsage?.areSecretsGenerated === true ? [] : (secretUsage?.secrets ?? []),
-            file.text,
-            file.pinnedTexts[0],
-          ),
+          hashInputs: await findHashInputs(files, secrets, file.text, file.pinnedTexts[0]),
         }),
+        ...(findings && { apiUse: describeApiUse(findings, connection) }),
         ...secretUsage,
       };
     });
+  }
+
+  /**
+   * @param filesWithoutSecrets Set if secret values went into the build.
+   * @throws {RenderError} for the first run that failed.
+   */
+  async #outputsOf(
+    build: Build,
+    results: Runs["results"],
+    filesWithoutSecrets: Files | undefined,
+  ): Promise<readonly Buffer[]> {
+    const outputs: Buffer[] = [];
+    for (const result of results) {
+      if (!result.ok) {
+        const mayShowMessage =
+          build.holdsSecrets !== true &&
+          (filesWithoutSecrets === undefined ||
+            (await this.#failsTheSameWithoutSecrets(build, filesWithoutSecrets, result.stderr)));
+        throw buildError(build, result.stderr, mayShowMessage);
+      }
+      outputs.push(result.output);
+    }
+    return outputs;
   }
 
   /**
@@ -197,13 +229,14 @@ export class Builder {
     const args = build.args.map((each) =>
       each.startsWith("--set") ? build.inputs.withoutSecrets(each) : each,
     );
-    const buildWithoutSecrets = { ...build, args, hasTemplates: false, files, hasPlaintext: false };
+    const flags = { hasTemplates: false, hasPlaintext: false, isRandom: false };
+    const buildWithoutSecrets = { ...build, ...flags, args, files };
     const [result] = (await this.#runWithClusterAccess(buildWithoutSecrets, true)).results;
     return result?.ok === false && result.stderr === message;
   }
 
   async #runWithClusterAccess(build: LoadedBuild, hidesSecrets: boolean): Promise<Runs> {
-    const { args, files, hasTemplates } = build;
+    const { files, isRandom } = build;
     async function connected(run: (build: LoadedBuild) => Promise<Runs["results"]>): Promise<Runs> {
       const connection = await build.connect?.(files, hidesSecrets);
       try {
@@ -214,13 +247,12 @@ export class Builder {
     }
     return this.#slots.run(
       async () => {
-        const isRandom = hasTemplates && (args.some(mayCallRandom) || mayBeRandom(files));
         const combined = isRandom && isSmall(build) ? build.combine?.(files) : undefined;
         const attempt =
           combined && (await connected(async (each) => this.#runCombined(each, combined)));
         // A chart's own error comes from a run of only its files.
         const isFinal = attempt && (attempt.results.length > 0 || attempt.connection?.error);
-        return isFinal ? attempt : connected(async (each) => this.#runAll(each, isRandom));
+        return isFinal ? attempt : connected(async (each) => this.#runAll(each));
       },
       build.inputs.isDeferrable ? "deferrable" : "normal",
     );
@@ -252,8 +284,8 @@ export class Builder {
   }
 
   /** Runs the build on its files, and then on their pinned copies if it may be random. */
-  async #runAll(build: LoadedBuild, isRandom: boolean): Promise<Runs["results"]> {
-    const { connection, files } = build;
+  async #runAll(build: LoadedBuild): Promise<Runs["results"]> {
+    const { connection, files, isRandom } = build;
     const makeCopies = once(async () => (isRandom ? makePinnedCopies(files) : []));
     return this.#withFiles(build, files, async (folder) => {
       const firstRun = this.#run(build, folder, connection?.env).finally(() =>
@@ -304,7 +336,7 @@ export class Builder {
     try {
       const result = await this.#slots.run(async () => {
         const [copy] = await makeCopies();
-        return copy && this.#withFiles(build, copy, async (folder) => this.#run(build, folder));
+        return copy && this.#withFiles(build, copy, async (folder) => this.#repeat(build, folder));
       });
       return hasAllResponses && result?.ok === true ? result : undefined;
     } catch (error) {
@@ -325,7 +357,8 @@ export class Builder {
     folder: string,
     { copies, firstOutput, early }: Pinning,
   ): Promise<readonly ProgramResult[]> {
-    const { files } = build;
+    const { files, fixedPart } = build;
+    const firstRest = withoutFixedPart(firstOutput, fixedPart);
     const results: ProgramResult[] = [];
     let writtenFiles = files;
     for (const copy of copies) {
@@ -333,23 +366,30 @@ export class Builder {
       if (result === undefined) {
         await build.inputs.write(folder, copy, writtenFiles);
         writtenFiles = copy;
-        result = await this.#run(build, folder);
+        result = await this.#repeat(build, folder);
       }
       if (!result.ok) {
         await build.inputs.write(folder, files, writtenFiles);
-        return [await this.#run(build, folder)];
+        return [await this.#repeat(build, folder)];
       }
       results.push(result);
       // The copies differ only in the stand-ins, so the second would do exactly the same.
-      if (build.connection?.hasSeenStandIn === false && result.output.equals(firstOutput)) break;
+      const isUnchanged = withoutFixedPart(result.output, fixedPart).equals(firstRest);
+      if (build.connection?.hasSeenStandIn === false && isUnchanged) break;
     }
     return results;
+  }
+
+  /** Runs the build to compare it with its first run. */
+  async #repeat(build: LoadedBuild, cwd: string): Promise<ProgramResult> {
+    const args = build.args.filter((each) => each !== build.fixedPart?.flag);
+    return this.#run({ ...build, args }, cwd, build.connection?.replayEnv);
   }
 
   async #run(
     build: LoadedBuild,
     cwd: string,
-    clusterEnv = build.connection?.replayEnv,
+    clusterEnv: EnvironmentVariables | undefined,
   ): Promise<ProgramResult> {
     const { program: path, where, connection } = build;
     const args = [...build.args, ...(connection?.args ?? [])];
@@ -374,10 +414,34 @@ function isSmall({ files, hasTemplates }: LoadedBuild): boolean {
   return hasTemplates && bytes <= SMALL_CHART_BYTES_MAX;
 }
 
+function withoutFixedPart(output: Buffer, fixedPart: Adaptation["fixedPart"]): Buffer {
+  return output.subarray(fixedPart?.lengthIn(output));
+}
+
 /** An output that equals the first shares its string, because outputs can be large. */
-function decodeOutputs([first = Buffer.alloc(0), ...others]: readonly Buffer[]): readonly string[] {
+function decodeOutputs(
+  path: string,
+  [whole = Buffer.alloc(0), ...repeated]: readonly Buffer[],
+  fixedPart: Adaptation["fixedPart"],
+): BuildOutput {
+  const first = withoutFixedPart(whole, fixedPart);
   const text = String(first);
-  return [text, ...others.map((each) => (each.equals(first) ? text : String(each)))];
+  const pinnedTexts = repeated
+    .map((each) => withoutFixedPart(each, fixedPart))
+    .map((each) => (each.equals(first) ? text : String(each)));
+  return {
+    ...withTexts({ path, text }, [text, ...pinnedTexts]),
+    ...(fixedPart && { fixedText: whole.toString("utf8", 0, whole.length - first.length) }),
+  };
+}
+
+function describeApiUse(
+  findings: TemplateFindings,
+  connection: ClusterConnection | undefined,
+): ApiUse {
+  return {
+    asked: [...new Set([...findings.askedApis, ...(connection?.askedApis ?? [])])].toSorted(),
+  };
 }
 
 /** Describes the secret values that went into a build. Returns `undefined` if there are none. */

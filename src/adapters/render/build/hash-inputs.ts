@@ -2,6 +2,7 @@ import { isPair, isScalar, visit } from "yaml";
 import { BCRYPT_HASH, findEmbedded } from "../../../core/manifests/inputs/generated/embedded.ts";
 import type { HashInput } from "../../../core/manifests/inputs/generated/generated-fields.ts";
 import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
+import { takeTurn } from "../../clock/system-clock.ts";
 import { unpackDependencyArchives } from "./archive.ts";
 import type { Files } from "./inputs.ts";
 
@@ -9,6 +10,9 @@ const TEMPLATE_PATH = /\/templates\//;
 const VALUES_PATH = /(?<!\/Chart)\.(?:ya?ml|json)$/;
 const CALLS_HASH = /\b(?:htpasswd|bcrypt)\b/;
 const CALLS_SHA = /\bsha(?:1|256|512)sum\b/;
+
+/** The search yields after this many characters, which take a few hundredths of a second. */
+const STEP_LENGTH = 256 * 1024;
 
 /** The strings for a SHA are stored with each generated field, so only the first short ones are kept. */
 const SHA_INPUTS_MAX = { count: 300, length: 100 };
@@ -22,40 +26,72 @@ const SHA_INPUTS_MAX = { count: 300, length: 100 };
  *
  * @param secrets The values that were decrypted or looked up.
  */
-export function findHashInputs(
+export async function findHashInputs(
   files: Files,
   secrets: readonly string[],
   output: string,
   pinnedOutput = output,
-): readonly HashInput[] | undefined {
-  if (findEmbedded(output, BCRYPT_HASH).length > 0) return listInputs(files, secrets, CALLS_HASH);
-  if (!hasGeneratedSha(output, pinnedOutput)) return undefined;
-  return [...new Set(listInputs(files, secrets, CALLS_SHA).map(([, text]) => text))]
+): Promise<readonly HashInput[] | undefined> {
+  for await (const part of inParts(output)) {
+    if (findEmbedded(part, BCRYPT_HASH).length > 0) return listInputs(files, secrets, CALLS_HASH);
+  }
+  if (!(await hasGeneratedSha(output, pinnedOutput))) return undefined;
+  return [...new Set((await listInputs(files, secrets, CALLS_SHA)).map(([, text]) => text))]
     .filter(({ length }) => length <= SHA_INPUTS_MAX.length)
     .slice(0, SHA_INPUTS_MAX.count)
     .map((text) => ["", text]);
 }
 
-/** The checksum annotations that most charts have do not count. */
-function hasGeneratedSha(output: string, pinnedOutput: string): boolean {
-  const fixedLines = new Set(pinnedOutput.split("\n"));
-  return output
-    .split("\n")
-    .filter((line) => !fixedLines.has(line) && !line.includes("checksum/"))
-    .flatMap((line) => line.match(/[A-Za-z0-9+/]{32,}={0,2}/g) ?? [])
-    .some((word) => /[0-9a-f]{32}/.test(word + Buffer.from(word, "base64").toString("latin1")));
+/** Splits a text between lines, and lets other work run between the parts. */
+async function* inParts(text: string): AsyncGenerator<string> {
+  for (let start = 0; start < text.length; ) {
+    if (start > 0) await takeTurn();
+    const end = text.indexOf("\n", start + STEP_LENGTH) + 1 || text.length;
+    yield text.slice(start, end);
+    start = end;
+  }
 }
 
-function listInputs(files: Files, secrets: readonly string[], call: RegExp): readonly HashInput[] {
-  const inputs = [...unpackDependencyArchives(files)]
-    .toSorted(([a], [b]) => a.split("/").length - b.split("/").length || (a < b ? -1 : 1))
-    .flatMap(([path, bytes]) => {
-      if (TEMPLATE_PATH.test(path)) return findLiterals(bytes.toString(), call);
-      return VALUES_PATH.test(path) && !path.includes("/crds/")
-        ? findScalars(bytes.toString())
-        : [];
-    });
-  return [...inputs, ...secrets.toSorted().map((secret) => ["secret", secret] as const)];
+/** The checksum annotations that most charts have do not count. */
+async function hasGeneratedSha(output: string, pinnedOutput: string): Promise<boolean> {
+  const fixedLines = new Set<string>();
+  for await (const part of inParts(pinnedOutput)) {
+    for (const line of listLinesWithSha(part)) fixedLines.add(line);
+  }
+  for await (const part of inParts(output)) {
+    if (listLinesWithSha(part).some((line) => !fixedLines.has(line))) return true;
+  }
+  return false;
+}
+
+function listLinesWithSha(text: string): readonly string[] {
+  return text
+    .split("\n")
+    .filter((line) => line.length >= 32 && !line.includes("checksum/"))
+    .filter((line) => line.match(/[A-Za-z0-9+/]{32,}={0,2}/g)?.some(isSha));
+}
+
+function isSha(word: string): boolean {
+  return /[0-9a-f]{32}/.test(word + Buffer.from(word, "base64").toString("latin1"));
+}
+
+async function listInputs(
+  files: Files,
+  secrets: readonly string[],
+  call: RegExp,
+): Promise<readonly HashInput[]> {
+  const sorted = [...unpackDependencyArchives(files)].toSorted(
+    ([a], [b]) => a.split("/").length - b.split("/").length || (a < b ? -1 : 1),
+  );
+  const inputs: (readonly HashInput[])[] = [];
+  for (const [path, bytes] of sorted) {
+    await takeTurn();
+    if (TEMPLATE_PATH.test(path)) inputs.push(findLiterals(bytes.toString(), call));
+    else if (VALUES_PATH.test(path) && !path.includes("/crds/")) {
+      inputs.push(findScalars(bytes.toString()));
+    }
+  }
+  return [...inputs.flat(), ...secrets.toSorted().map((secret) => ["secret", secret] as const)];
 }
 
 /** The string literals in a template's `{{ }}` actions, each as `[action, literal]`. */

@@ -1,17 +1,10 @@
-import { replaceChartFiles, unpackDependencyArchives } from "./archive.ts";
+import { replaceChartFiles } from "./archive.ts";
 import type { Files } from "./inputs.ts";
 import { PIN_SETS } from "./pinned-functions.ts";
-import { mayCallRandom, pinCalls, renderPinnedHelpers } from "./random-calls.ts";
+import { pinCalls, renderPinnedHelpers } from "./random-calls.ts";
 
 /** Named templates are global, so this file also serves the chart's archived dependencies. */
 const HELPERS_PATH = "templates/_lockstep-pinned.tpl";
-
-/** Whether a word search finds a random function in any of the files or archives. */
-export function mayBeRandom(files: Files): boolean {
-  return [...unpackDependencyArchives(files).values()].some((bytes) =>
-    mayCallRandom(bytes.toString("latin1")),
-  );
-}
 
 /**
  * Two copies of a build's files, in which the random functions of all charts return constants. The
@@ -36,7 +29,16 @@ export async function makePinnedCopies(files: Files): Promise<readonly Files[]> 
 
 /** A `templates` folder that is not beside a Chart.yaml holds data, which a chart may print. */
 export function isTemplate(path: string, files: Files): boolean {
-  return [...path.matchAll(/(?<=^|\/)templates\//g)].some(({ index }) =>
-    files.has(`${path.slice(0, index)}Chart.yaml`),
-  );
+  return isInChartFolder(path, "templates", files);
+}
+
+/** Whether a path is below a folder of this name that is beside a Chart.yaml. */
+export function isInChartFolder(path: string, folder: string, files: Files): boolean {
+  const segments = path.split("/");
+  return segments
+    .slice(0, -1)
+    .some(
+      (name, index) =>
+        name === folder && files.has([...segments.slice(0, index), "Chart.yaml"].join("/")),
+    );
 }

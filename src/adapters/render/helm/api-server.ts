@@ -2,8 +2,8 @@ import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { devNull } from "node:os";
+import { ANY_API, type Capabilities } from "../../../core/manifests/render/api-use.ts";
 import { dataEntriesOf, type LookupRequest } from "../../../core/manifests/render/lookup.ts";
-import type { Capabilities } from "../../../core/manifests/render/rendered-file.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { isSecret } from "../../../core/model/object/kind-family.ts";
@@ -51,6 +51,7 @@ interface Options {
 export class HelmApiServer implements ClusterConnection {
   readonly args: readonly string[];
   readonly secrets = new Set<string>();
+  readonly askedApis = new Set<string>();
   /** Whether Helm has read a Secret that does not belong to the chart's own release. */
   hasForeignSecrets = false;
   hasSeenStandIn = false;
@@ -134,6 +135,8 @@ export class HelmApiServer implements ClusterConnection {
       API_PATH.exec(path) ?? [];
     const isSignal = apiVersion === SIGNAL_KIND.apiVersion;
     const kinds = isSignal ? [SIGNAL_KIND.kind] : this.#kindsByVersion.get(apiVersion);
+    // A `lookup` first asks for the kinds of its API version.
+    if (!isSignal && apiVersion !== "") this.askedApis.add(`${apiVersion}/${ANY_API}`);
     if (resource === undefined) return kinds && resourceListResponse(apiVersion, kinds);
     const kind = kinds?.find((each) => each.toLowerCase() === resource);
     if (kind === undefined) return undefined;

@@ -1,31 +1,45 @@
 import { LRUCache } from "lru-cache";
-import { parseFile } from "../../../core/manifests/parsing/file.ts";
+import { parseFileInSteps } from "../../../core/manifests/parsing/file.ts";
 import { listAt, textAt, valueAt } from "../../../core/model/object/json.ts";
+import { takeTurn } from "../../clock/system-clock.ts";
 import { sha256Hex } from "../../digest/digests.ts";
+import type { Files } from "../build/inputs.ts";
+import { isInChartFolder } from "../build/pinned-copies.ts";
 
 const CACHED_FILES_MAX = 1_000;
 
-/** Finds the APIs that CRDs define. Results are cached, because CRD files are often huge. */
-export class CrdApis {
-  readonly #cache = new LRUCache<string, readonly string[]>({
-    maxSize: CACHED_FILES_MAX,
-    sizeCalculation: () => 1,
-  });
+/** By the file's digest, because CRD files are often huge. */
+const apisByFile = new LRUCache<string, readonly string[]>({
+  maxSize: CACHED_FILES_MAX,
+  sizeCalculation: () => 1,
+});
 
-  /** The APIs in these YAML files, sorted, as `example.org/v1` and `example.org/v1/Widget`. */
-  definedIn(texts: readonly string[]): readonly string[] {
-    const names = texts.flatMap((text) => {
-      const key = sha256Hex(text);
-      const apis = this.#cache.get(key) ?? parseApis(text);
-      this.#cache.set(key, apis);
-      return apis;
-    });
-    return [...new Set(names)].toSorted();
-  }
+/** The files that Helm takes for CRDs: those in a `crds/` folder beside a Chart.yaml. */
+export function selectCrdFiles(files: Files): readonly Buffer[] {
+  return [...files]
+    .filter(([path]) => /\.(?:ya?ml|json)$/i.test(path))
+    .filter(([path]) => isInChartFolder(path, "crds", files))
+    .map(([, bytes]) => bytes);
 }
 
-function parseApis(text: string): readonly string[] {
-  const parsed = parseFile({ path: "crds.yaml", text, allowsRepeatedKeys: true });
+/** The APIs that the CRDs in these files define, sorted, as `example.org/v1` and `example.org/v1/Widget`. */
+export async function findDefinedApis(files: readonly Buffer[]): Promise<readonly string[]> {
+  const names = new Set<string>();
+  for (const bytes of files) {
+    // Helm prints a file with other white space at its end, and both must have the same key.
+    const key = sha256Hex(bytes.subarray(0, bytes.findLastIndex((byte) => byte > 0x20) + 1));
+    const apis = apisByFile.get(key) ?? (await parseApis(String(bytes)));
+    apisByFile.set(key, apis);
+    for (const api of apis) names.add(api);
+  }
+  return [...names].toSorted();
+}
+
+async function parseApis(text: string): Promise<readonly string[]> {
+  const steps = parseFileInSteps({ path: "crds.yaml", text, allowsRepeatedKeys: true });
+  let step = steps.next();
+  for (; step.done !== true; step = steps.next()) await takeTurn();
+  const parsed = step.value;
   return (parsed.ok ? parsed.value.manifests : parsed.readableManifests)
     .filter(({ id }) => id.kind === "CustomResourceDefinition")
     .flatMap(({ body }) =>

@@ -1,5 +1,5 @@
+import type { Capabilities } from "../../../core/manifests/render/api-use.ts";
 import type { HelmOptions } from "../../../core/manifests/render/helm-options.ts";
-import type { Capabilities } from "../../../core/manifests/render/rendered-file.ts";
 import { isInRange } from "../../../core/model/versions/range.ts";
 import type { Program } from "../process/program.ts";
 

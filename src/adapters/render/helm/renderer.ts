@@ -19,10 +19,10 @@ import { RemoteInputs } from "../remote/remote-inputs.ts";
 import type { Sops } from "../sops/sops.ts";
 import { addChart } from "./chart.ts";
 import { readChart } from "./chart-content.ts";
-import { CrdApis } from "./crds.ts";
+import { CRDS_FLAG } from "./output.ts";
 import { assumeCapabilities, HELM, withCapabilityOverrides } from "./program.ts";
 import { addPublishedChart, type ChartSources, resolveVersion } from "./published.ts";
-import { type ChartBuild, TemplateRun, type TemplateTools } from "./template.ts";
+import { type ChartBuild, TemplateRun } from "./template.ts";
 import { withOnlyTestHooks } from "./test-hooks.ts";
 import { addValues } from "./values.ts";
 import { addVersionCounter, addVersionSuffix } from "./version-suffix.ts";
@@ -39,10 +39,9 @@ interface Tools extends ChartSources {
 
 /** Renders a chart with `helm template`. */
 export function helmRenderer(tools: Tools): Renderer {
-  const crdApis = new CrdApis();
   return {
     markers: ["Chart.yaml"],
-    prepare: async (file, context) => prepare(file, context, { ...tools, crdApis }),
+    prepare: async (file, context) => prepare(file, context, tools),
     // Helm gets no cluster, network or environment.
     async renderGeneratedChart(files, where) {
       const inputs = new BuildInputs(where);
@@ -58,7 +57,7 @@ export function helmRenderer(tools: Tools): Renderer {
 async function prepare(
   { path: chartPath, published }: SelectedFile,
   context: RenderContext,
-  tools: Tools & TemplateTools,
+  tools: Tools,
 ): Promise<RenderJob> {
   const where = published === undefined ? chartPath : PUBLISHED_CHART_FOLDER;
   if (context.helm.needsReleaseName === true) {
@@ -130,7 +129,8 @@ async function prepare(
   const chartKey = inputs.digest([...args, ...serializeNonArgumentSettings(context.helm)]);
   const { kubeVersion, apiVersions } = capabilities;
   return {
-    key: sha256Hex(JSON.stringify([chartKey, kubeVersion, apiVersions, context.helm.crds])),
+    key: sha256Hex(JSON.stringify([chartKey, kubeVersion, context.helm.crds])),
+    apiVersions,
     chartKey,
     // The caller treats a Chart.yaml in `includedPaths` as part of this render, and skips that
     // chart. Omit this chart's own Chart.yaml: it may be a symlink into another chart, which must
@@ -153,7 +153,7 @@ function argumentsOf(
     helm.releaseName,
     `./${buildPath}`,
     `--namespace=${namespace}`,
-    ...(helm.skipCrds === true ? [] : ["--include-crds"]),
+    ...(helm.skipCrds === true ? [] : [CRDS_FLAG]),
     ...valueArgs,
     ...(helm.skipHooks === true ? ["--no-hooks"] : []),
     ...(helm.skipSchemaValidation === true ? ["--skip-schema-validation"] : []),
@@ -195,7 +195,7 @@ async function render(
   build: ChartBuild,
   release: Release,
   settings: HelmSettings,
-  tools: Tools & TemplateTools,
+  tools: Tools,
 ): Promise<readonly RenderedFile[]> {
   // The counter is the 4 in `1.2.3+4`, kept from the last release that Flux made.
   addVersionCounter(build, release, settings);
@@ -205,7 +205,7 @@ async function render(
   const keepsHooks = disabledHooks.includes("install") && disabledHooks.includes("upgrade");
   const keepsOnlyTests = settings.skipHooks === true && tests !== undefined && !keepsHooks;
   const args = build.args
-    .filter((each) => each !== "--include-crds" || crdPolicy !== "skip")
+    .filter((each) => each !== CRDS_FLAG || crdPolicy !== "skip")
     .filter((each) => each !== "--no-hooks" || !(keepsOnlyTests || keepsHooks));
   // When Helm is connected to a server for `lookup`, it also takes the API versions from there. So
   // overriding `apiVersions` disables lookups.

@@ -1,17 +1,26 @@
 import { posix } from "node:path";
+import {
+  type Capabilities,
+  seesSameApis,
+  selectAskedApis,
+} from "../../../core/manifests/render/api-use.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
-import type { Capabilities, RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
-import { haveSameItems } from "../../../core/model/base/memoize.ts";
+import { apiUseOf, type RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
 import type { Release } from "../../../ports/renderer.ts";
 import { unpackDependencyArchives } from "../build/archive.ts";
-import { type Builder, type ClusterConnection, RemoteSchemaError } from "../build/builder.ts";
+import {
+  type Adaptation,
+  type Builder,
+  type ClusterConnection,
+  RemoteSchemaError,
+} from "../build/builder.ts";
 import type { BuildInputs, Files } from "../build/inputs.ts";
 import { LimitError } from "../process/program.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import { HelmApiServer } from "./api-server.ts";
 import { combineRenders, REVISION_TEMPLATE } from "./combined-render.ts";
-import type { CrdApis } from "./crds.ts";
-import { splitByTemplate } from "./output.ts";
+import { findDefinedApis, selectCrdFiles } from "./crds.ts";
+import { CRDS_FLAG, findCrdPart, splitByTemplate } from "./output.ts";
 import { HELM } from "./program.ts";
 import { embedRemoteSchemas } from "./remote-schemas.ts";
 
@@ -45,7 +54,6 @@ export interface ChartBuild {
 
 export interface TemplateTools {
   readonly builder: Builder;
-  readonly crdApis: CrdApis;
   readonly downloads: Downloads;
 }
 
@@ -54,11 +62,10 @@ export class TemplateRun {
   readonly #chart: ChartBuild;
   readonly #release: Release;
   readonly #tools: TemplateTools;
-  /**
-   * The files of the chart and its dependencies. `#connect` sets this only if one of the files
-   * contains a word of `CLUSTER_WORDS`.
-   */
-  #filesIfMayReadCluster: Files | undefined;
+  /** Whether the chart or a dependency has a word of `CLUSTER_WORDS`. Known once its files are loaded. */
+  #mayReadCluster = false;
+  /** The APIs that the chart's `crds/` are taken to define. `undefined` until its files are loaded. */
+  #ownApis: readonly string[] | undefined;
   /**
    * Set once Helm has failed to load a values schema by URL. Schemas are downloaded only after
    * that.
@@ -74,45 +81,49 @@ export class TemplateRun {
   /**
    * Renders the chart as if the cluster already served the APIs of the chart's own `crds/`, because
    * those CRDs are applied first. A dependency's CRDs count only if the dependency is enabled,
-   * which only Helm's output shows. So Helm may have to run several times.
+   * which only Helm's output shows. So Helm runs again if the chart asks for an API of a disabled one.
    */
   async render(): Promise<readonly RenderedFile[]> {
-    let addedApis: readonly string[] = [];
-    const output = await this.#runWithSchemaRetry(addedApis).catch(async (error: unknown) => {
-      if (!(error instanceof RenderError) || error.isTransient || error instanceof LimitError) {
-        throw error;
-      }
-      addedApis = this.#findUnservedApis(this.#crdTexts());
-      if (addedApis.length === 0) throw this.#withOfflineAdvice(error);
-      return this.#runWithSchemaRetry(addedApis).catch((secondError: unknown) => {
-        throw secondError instanceof RenderError && !(secondError instanceof LimitError)
-          ? this.#withOfflineAdvice(secondError)
-          : secondError;
+    let output = await this.#runWithSchemaRetry().catch(async (error: unknown) => {
+      if (!isChartError(error)) throw error;
+      if (this.#addedApis.length === 0) throw this.#withOfflineAdvice(error);
+      this.#ownApis = [];
+      return this.#runWithSchemaRetry().catch((secondError: unknown) => {
+        throw isChartError(secondError) ? this.#withOfflineAdvice(error) : secondError;
       });
     });
-    if (this.#filesIfMayReadCluster === undefined) return output;
-    const renderedCrdApis = this.#findUnservedApis(
-      output.filter(({ isChartCrd }) => isChartCrd === true).map(({ text }) => text),
-    );
-    return haveSameItems(renderedCrdApis, addedApis)
-      ? output
-      : this.#runWithSchemaRetry(renderedCrdApis);
+    if (!this.#mayReadCluster) return output;
+    const assumedApis = this.#addedApis;
+    const crds = output.filter(({ isChartCrd }) => isChartCrd === true);
+    const ownApis = await findDefinedApis(crds.map(({ text }) => Buffer.from(text)));
+    this.#ownApis = ownApis;
+    if (!seesSameApis(apiUseOf(output), assumedApis, this.#addedApis)) {
+      output = await this.#runWithSchemaRetry();
+    }
+    const own = selectAskedApis(ownApis, apiUseOf(output));
+    const apiUse = { ...apiUseOf(output), own };
+    return own.length === 0 ? output : output.map((file) => ({ ...file, apiUse }));
   }
 
-  async #runWithSchemaRetry(addedApis: readonly string[]): Promise<readonly RenderedFile[]> {
-    return this.#runHelm(addedApis).catch(async (error: unknown) => {
+  /** The chart's own APIs that the cluster does not serve yet. */
+  get #addedApis(): readonly string[] {
+    const servedApis = new Set(this.#chart.capabilities.apiVersions);
+    return (this.#ownApis ?? []).filter((each) => !servedApis.has(each));
+  }
+
+  async #runWithSchemaRetry(): Promise<readonly RenderedFile[]> {
+    return this.#runHelm().catch(async (error: unknown) => {
       if (!(error instanceof RemoteSchemaError) || this.#hasRemoteSchemas) throw error;
       this.#hasRemoteSchemas = true;
-      return this.#runHelm(addedApis);
+      return this.#runHelm();
     });
   }
 
-  async #runHelm(addedApis: readonly string[]): Promise<readonly RenderedFile[]> {
+  async #runHelm(): Promise<readonly RenderedFile[]> {
     const { where, inputs, buildPath, pathOf, locate } = this.#chart;
     const { builder, downloads } = this.#tools;
     const { revision } = this.#release;
-    const { kubeVersion } = this.#chart.capabilities;
-    const apiVersions = [...this.#chart.capabilities.apiVersions, ...addedApis];
+    const { kubeVersion, apiVersions } = this.#chart.capabilities;
     if (revision > 1) {
       const template = `{{- $_ := set .Release "Revision" ${revision} -}}`;
       inputs.addText(posix.join(buildPath, REVISION_TEMPLATE), template);
@@ -132,8 +143,8 @@ export class TemplateRun {
       locate,
       editFiles: async (files) =>
         this.#hasRemoteSchemas ? embedRemoteSchemas(files, { downloads, where }) : files,
-      connect: async (files, hidesSecrets) =>
-        this.#connect(files, { kubeVersion, apiVersions }, hidesSecrets),
+      adapt: async (files) => this.#adapt(files),
+      connect: async (files, hidesSecrets) => this.#connect(files, hidesSecrets),
     });
     // Third-party charts often render duplicate keys, mostly in labels, and Helm accepts them.
     return splitByTemplate({ ...output, allowsRepeatedKeys: true }, pathOf).map((file) => ({
@@ -142,21 +153,31 @@ export class TemplateRun {
     }));
   }
 
+  async #adapt(packedFiles: Files): Promise<Adaptation> {
+    const files = unpackDependencyArchives(packedFiles);
+    this.#mayReadCluster = CLUSTER_WORDS.some((word) => containsText(files, word));
+    // These include the files of disabled dependencies.
+    const crdFiles = this.#chart.args.includes(CRDS_FLAG) ? selectCrdFiles(files) : [];
+    this.#ownApis ??= this.#mayReadCluster ? await findDefinedApis(crdFiles) : [];
+    const addedArgs = this.#addedApis.map((each) => `--api-versions=${each}`);
+    return { addedArgs, fixedPart: findCrdPart(crdFiles) };
+  }
+
   async #connect(
     packedFiles: Files,
-    capabilities: Capabilities,
     hidesSecrets: boolean,
   ): Promise<ClusterConnection | undefined> {
-    const files = this.#filesIfMayReadCluster ?? unpackDependencyArchives(packedFiles);
-    function isInChart(text: string): boolean {
-      return [...files.values()].some((bytes) => bytes.includes(text));
-    }
-    if (!CLUSTER_WORDS.some(isInChart)) return undefined;
-    this.#filesIfMayReadCluster = files;
     const { lookups } = this.#release;
-    if (lookups === undefined) return undefined;
-    const args = await this.#serverArgs();
-    return HelmApiServer.start({ args, capabilities, lookups, isInChart, hidesSecrets });
+    if (lookups === undefined || !this.#mayReadCluster) return undefined;
+    const files = unpackDependencyArchives(packedFiles);
+    const { kubeVersion, apiVersions } = this.#chart.capabilities;
+    return HelmApiServer.start({
+      args: await this.#serverArgs(),
+      capabilities: { kubeVersion, apiVersions: [...apiVersions, ...this.#addedApis] },
+      lookups,
+      isInChart: (text) => containsText(files, text),
+      hidesSecrets,
+    });
   }
 
   /** The flags with which `helm template` takes capabilities and lookups from the server. */
@@ -175,24 +196,20 @@ export class TemplateRun {
     return ["--dry-run=server", ...(helm3Minor === undefined ? [] : ["--validate"])];
   }
 
-  /** The `crds/` files of the chart and of all its dependencies, even disabled ones. */
-  #crdTexts(): readonly string[] {
-    if (!this.#chart.args.includes("--include-crds")) return [];
-    return [...(this.#filesIfMayReadCluster ?? [])]
-      .filter(([path]) => /\/crds\/.*\.(?:ya?ml|json)$/.test(path))
-      .map(([, bytes]) => String(bytes));
-  }
-
-  #findUnservedApis(crdTexts: readonly string[]): readonly string[] {
-    const servedApis = new Set(this.#chart.capabilities.apiVersions);
-    return this.#tools.crdApis.definedIn(crdTexts).filter((each) => !servedApis.has(each));
-  }
-
   /** Adds advice to an error if the chart may need a cluster and there is none. */
   #withOfflineAdvice(error: RenderError): RenderError {
-    if (!this.#chart.isOffline || this.#filesIfMayReadCluster === undefined) return error;
+    if (!this.#chart.isOffline || !this.#mayReadCluster) return error;
     const advice =
       "there is no cluster here: name the APIs that the chart needs with --api-versions, or run lockstep plan if it needs lookup";
     return new RenderError({ ...error.problem, what: `${error.problem.what} (${advice})` }, error);
   }
+}
+
+function containsText(files: Files, text: string): boolean {
+  return [...files.values()].some((bytes) => bytes.includes(text));
+}
+
+/** Whether other capabilities may help. */
+function isChartError(error: unknown): error is RenderError {
+  return error instanceof RenderError && !error.isTransient && !(error instanceof LimitError);
 }

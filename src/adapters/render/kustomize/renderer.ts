@@ -1,6 +1,7 @@
 import { posix } from "node:path";
 import type { SelectedFile } from "../../../core/manifests/files/selection.ts";
 import { folderOf } from "../../../core/manifests/files/source-tree.ts";
+import type { Capabilities } from "../../../core/manifests/render/api-use.ts";
 import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
 import type { Builder } from "../build/builder.ts";
 import { BuildInputs, REPOSITORY_FOLDER } from "../build/inputs.ts";
@@ -40,13 +41,15 @@ async function prepare(
     context.conventions,
   );
   const hasExternalInputs = hasRemotes || overlay !== undefined;
+  const { kubeVersion, apiVersions } = hasCharts ? await readCapabilities(context) : {};
   const buildFlags = [
     posix.join(REPOSITORY_FOLDER, root.path),
     "--load-restrictor=LoadRestrictionsRootOnly",
-    ...(hasCharts ? await helmFlags(context) : []),
+    ...(hasCharts ? ["--enable-helm", `--helm-kube-version=${kubeVersion}`] : []),
   ];
   return {
     key: inputs.digest([...buildFlags, String(hasExternalInputs)]),
+    apiVersions,
     includedPaths,
     accessedPaths: tree.accessedPaths,
     async run() {
@@ -54,6 +57,7 @@ async function prepare(
       const args = [
         buildCommandOf(program),
         ...buildFlags,
+        ...(apiVersions ?? []).map((each) => `--helm-api-versions=${each}`),
         ...(hasCharts ? [`--helm-command=${await builder.find(HELM, where)}`] : []),
       ];
       const file = await builder.build({ where, program, args, inputs, hasTemplates: hasCharts });
@@ -62,14 +66,9 @@ async function prepare(
   };
 }
 
-async function helmFlags(context: RenderContext): Promise<readonly string[]> {
-  const { kubeVersion, apiVersions } = withCapabilityOverrides(
+async function readCapabilities(context: RenderContext): Promise<Capabilities> {
+  return withCapabilityOverrides(
     (await context.capabilities()) ?? assumeCapabilities(context.assumedApiVersions),
     context.helm,
   );
-  return [
-    "--enable-helm",
-    `--helm-kube-version=${kubeVersion}`,
-    ...apiVersions.map((each) => `--helm-api-versions=${each}`),
-  ];
 }

@@ -1,4 +1,3 @@
-import { setImmediate } from "node:timers/promises";
 import { describeSourcePath } from "../../../core/config/agent-config.ts";
 import { RETRY_HOOKS_ANNOTATION } from "../../../core/manifests/hooks/state.ts";
 import type { Manifest, Warning } from "../../../core/manifests/manifest.ts";
@@ -10,6 +9,7 @@ import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/model/o
 import { isNamespaceMissing } from "../../../core/plan/apply/preflight.ts";
 import { queryKey } from "../../../core/plan/context/plan-context.ts";
 import { withLookupValues } from "../../../core/plan/desired/live-release.ts";
+import { ownedDigest } from "../../../core/plan/drift/detection.ts";
 import { findHistoryUpdates } from "../../../core/plan/history.ts";
 import { Receipts } from "../../../core/plan/inventory/receipts.ts";
 import { confirmsPrune, type StoredState } from "../../../core/plan/inventory/state-config-map.ts";
@@ -30,6 +30,7 @@ import { matchesRecord } from "../../helm-records/comparison.ts";
 import type { HotfixTracker } from "../../hotfixes/tracker.ts";
 import { kindAndNamespaceOf } from "../../runtime/selections.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
+import { TimeSlices } from "../../runtime/turns.ts";
 import type { WorkQueue } from "../../runtime/work-queue.ts";
 import type { ActiveRevision, SourceTracker } from "../../source/tracker.ts";
 import type { StackDependencies } from "../../stacks/dependencies.ts";
@@ -490,6 +491,18 @@ export class PlannerState {
     return this.#planAndAnnounce({ ...snapshot, announcements }, options);
   }
 
+  /** Computes in steps what `updateHistory` needs. It takes long for large objects. */
+  async digestWritten(
+    { snapshot }: PlannedPass,
+    results: Parameters<typeof findHistoryUpdates>[1],
+  ): Promise<void> {
+    const steps = new TimeSlices(() => this.#setup.ports.clock.now());
+    for (const { object } of results.values()) {
+      if (steps.isOver) await steps.next();
+      if (object !== undefined) ownedDigest(object, snapshot);
+    }
+  }
+
   async #planOnce(snapshot: Snapshot): Promise<Plan> {
     // Yield first, so that many stacks planning at once do not starve fetches and Lease renewals.
     await this.#setup.ports.clock.takeTurn?.();
@@ -504,10 +517,11 @@ export class PlannerState {
     this.#needsFullPlan = false;
     const planner = this.#setup.workingSet.call(this.#deps.createPlanner, this);
     const steps = planner.planInSteps(input, isFull ? "all" : changed);
+    const timed = new TimeSlices(() => this.#setup.ports.clock.now());
     for (let count = 1; ; count += 1) {
       const step = steps.next();
       if (step.done === true) return withQueries(step.value, this.#generatedValues.queries);
-      if (count % OBJECTS_PER_YIELD === 0) await setImmediate();
+      if (count % OBJECTS_PER_YIELD === 0 || timed.isOver) await timed.next();
     }
   }
 }

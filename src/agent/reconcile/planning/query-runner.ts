@@ -1,5 +1,6 @@
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import { once } from "../../../core/model/base/memoize.ts";
+import type { JsonObject } from "../../../core/model/object/json.ts";
 import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type { Query } from "../../../core/plan/model/plan.ts";
 import { manifestAtKey } from "../../../core/plan/model/snapshot.ts";
@@ -129,6 +130,7 @@ export class QueryRunner {
     const slowKeys: ObjectKey[] = [];
     const results = await mapConcurrently(queries, concurrency, async (query) =>
       this.#runBatch([query], slowKeys, {
+        body: query.body,
         send: async () => {
           const value = await dryRun(query, ports.cluster);
           if (value.kind !== "accepted" || value.isCreated !== true) return [];
@@ -149,6 +151,7 @@ export class QueryRunner {
     const key = objectKey(query.ref.id);
     return this.#deps.requests.run({
       keys: [key],
+      body: query.type === "dry-run" ? query.body : undefined,
       waitMs: this.#extendedWaits.get(key)?.waitMs,
       send: async () =>
         queryCluster(query, ports, {
@@ -261,6 +264,7 @@ export class QueryRunner {
     slowKeys: ObjectKey[],
     request: {
       readonly waitMs?: number;
+      readonly body?: JsonObject;
       readonly send: () => Promise<readonly QueryResult[]>;
       readonly keepsLateResult: (result: QueryResult) => boolean;
     },
@@ -271,6 +275,7 @@ export class QueryRunner {
     const results = await this.#deps.requests.run({
       keys,
       waitMs: request.waitMs ?? this.#extendedWaits.get(first)?.waitMs,
+      body: request.body,
       send: request.send,
       onLateResult: (lateResults, durationMs) => {
         for (const result of lateResults) {

@@ -1,6 +1,7 @@
 // Helm's release Secrets. Source: pkg/storage/driver in github.com/helm/helm.
 
-import { gunzipSync, gzipSync } from "node:zlib";
+import { promisify } from "node:util";
+import { gunzipSync, gzip, gzipSync } from "node:zlib";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { ParsedManifest } from "../../../core/manifests/manifest.ts";
 import { parseFile } from "../../../core/manifests/parsing/file.ts";
@@ -14,6 +15,8 @@ import { labelOf } from "../../../core/model/object/live-object.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 
 const UNPACKED_BYTES_MAX = 64 * 2 ** 20;
+/** A longer release is compressed in another thread. */
+const BLOCKING_LENGTH_MAX = 256 * 1024;
 
 /**
  * Marks a record as Lockstep's: `<number>.<revision>.<key>.<content>`. Helm copies labels to its next
@@ -113,8 +116,11 @@ export function decodeRelease({ secret }: Pick<ReleaseSecret, "secret">): JsonOb
   }
 }
 
-export function encodeRelease(release: JsonObject): string {
-  return btoa(gzipSync(JSON.stringify(release), { level: 9 }).toString("base64"));
+export async function encodeRelease(release: JsonObject): Promise<string> {
+  const text = JSON.stringify(release);
+  const compress = text.length > BLOCKING_LENGTH_MAX ? promisify(gzip) : gzipSync;
+  const bytes = await compress(text, { level: 9 });
+  return btoa(bytes.toString("base64"));
 }
 
 /** The objects of a release, without its hooks. Helm's manifests usually omit the namespace. */

@@ -162,8 +162,8 @@ async function parseApplication(
   const text = JSON.stringify(application);
   const output = { path, text, isBuilt: true };
   const cachePath = `${path}#${textAt(application, "metadata", "name")}`;
-  const [file = output] = await cache.renders.get(cachePath, text, async () => [output]);
-  return parseRendered(file, cache, undefined);
+  const { files } = await cache.renders.get(cachePath, text, async () => ({ files: [output] }));
+  return parseRendered(files[0] ?? output, cache, undefined);
 }
 
 /** @throws {GeneratorError} @throws {RenderError} */
@@ -176,15 +176,16 @@ export async function runTemplates(
     renderers.find((each) => each.renderGeneratedChart !== undefined) ?? {};
   invariant(renderGeneratedChart !== undefined, "one renderer runs Helm");
   const chart = new TemplateChart(requests);
-  const [output] = await cache.renders
-    .get(where, JSON.stringify([...chart.files]), async () => [
-      await renderGeneratedChart(chart.files, where),
-    ])
+  const { files } = await cache.renders
+    .get(where, JSON.stringify([...chart.files]), async () => ({
+      files: [await renderGeneratedChart(chart.files, where)],
+    }))
     .catch((error: unknown) => {
       throw error instanceof RenderError && !error.isTransient
         ? chart.explain(error.problem.what)
         : error;
     });
+  const [output] = files;
   if (output?.pinnedTexts !== undefined) {
     throw new GeneratorError(
       "its templates differ in each render",

@@ -36,6 +36,7 @@ import type {
   Warning,
 } from "../../../core/manifests/manifest.ts";
 import { OBJECTS_MAX } from "../../../core/manifests/parsing/assembly.ts";
+import type { ApiUse } from "../../../core/manifests/render/api-use.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import {
   type ApplicationSetStack,
@@ -53,7 +54,7 @@ import {
 import { type SourceSelection, selectSource } from "./files.ts";
 import { findNamespaceWarnings, withNamespace } from "./namespace.ts";
 import { type RenderOptions, type RenderOutputs, renderFiles } from "./outputs.ts";
-import { mayUseVariables, parseRendered } from "./parsing.ts";
+import { mayUseVariables, parseRendered, withoutText } from "./parsing.ts";
 import { renderResourceSet } from "./resource-set.ts";
 import type { SelectionOptions } from "./selection-options.ts";
 
@@ -99,6 +100,7 @@ export interface ParsedContent {
   readonly children: ChildContent;
   readonly automation?: AutomationNeeds;
   readonly footprint: Footprint;
+  readonly apiUses?: readonly ApiUse[];
 }
 
 export const NO_CONTENT: ParsedContent = {
@@ -190,6 +192,7 @@ async function readOwnContent(options: Reading): Promise<ParsedContent> {
       problems: brokenDeclarations.flatMap(({ problems }) => problems),
     },
     footprint: footprintOf(options, rendered, selection),
+    apiUses: rendered.apiUses,
     objects: withNamespace(objects, options),
     problems: [
       ...selection.problems.filter(({ where }) => !reportedPaths.has(where)),
@@ -355,7 +358,7 @@ async function parseSelection(
   const rendered = await renderFiles(
     commit,
     [...uncachedSlots.map(({ file }) => file), ...selection.builds],
-    options,
+    { ...options, hasVariables: variables !== undefined },
   );
   const pendingSlots = new Map(uncachedSlots.map((slot) => [slot.file.path, slot]));
   const builtFiles: ParsedFile[] = [];
@@ -383,6 +386,7 @@ async function parseSelection(
       cache.renders.delete(path);
     }
   }
+  dropBuiltTexts(selection, options);
   const includedSlots = slots.filter(
     ({ cached }) => conventions !== "argocd" || cached?.hasSkipMarker !== true,
   );
@@ -397,6 +401,15 @@ async function parseSelection(
   ];
   const parsed = includedSlots.flatMap(({ cached }) => cached?.parsed ?? []);
   return { parsed: [...parsed, ...builtFiles], rendered, warnings, brokenDeclarations };
+}
+
+function dropBuiltTexts({ builds }: SourceSelection, { cache, variables }: Reading): void {
+  for (const { path } of cache.keepsOutputs === true ? [] : builds) {
+    cache.renders.update(path, (render) => ({
+      ...render,
+      files: render.files.map((each) => withoutText(each, cache, variables !== undefined)),
+    }));
+  }
 }
 
 function objectsOf(parsed: ParsedFile): readonly ParsedManifest[] {

@@ -16,6 +16,7 @@ import { buildGraph } from "../../../core/rollout/graph/graph.ts";
 import type { GraphInput } from "../../../core/rollout/graph/input.ts";
 import type { Graph } from "../../../core/rollout/graph/model/edge.ts";
 import { isGraphReusable } from "../../../core/rollout/graph/reuse.ts";
+import type { TimeSlices } from "../../runtime/turns.ts";
 
 export interface BuildOptions
   extends Omit<GraphInput, "manifests" | "scopeOf" | "isPartial">,
@@ -110,17 +111,24 @@ export class DesiredStateBuilder {
     return graph;
   }
 
-  withDigests(manifests: readonly Manifest[], digests: Digests): readonly Manifest[] {
+  async withDigests(
+    manifests: readonly Manifest[],
+    digests: Digests,
+    steps: TimeSlices,
+  ): Promise<readonly Manifest[]> {
     const currentKeyFingerprint = digests.keyed("");
-    return manifests.map((each) => {
-      if (each.rendering === undefined) return each;
-      const keyFingerprint = each.rendering.isSensitive ? currentKeyFingerprint : "";
-      const cached = this.#digestCache.get(each);
-      if (cached?.keyFingerprint === keyFingerprint) return cached.manifest;
-      const manifest = withDigest(each, digests);
-      this.#digestCache.set(each, { keyFingerprint, manifest });
-      return manifest;
-    });
+    const results: Manifest[] = [];
+    for (const each of manifests) {
+      const keyFingerprint = each.rendering?.isSensitive === true ? currentKeyFingerprint : "";
+      let cached = each.rendering && this.#digestCache.get(each);
+      if (each.rendering !== undefined && cached?.keyFingerprint !== keyFingerprint) {
+        if (steps.isOver) await steps.next();
+        cached = { keyFingerprint, manifest: withDigest(each, digests) };
+        this.#digestCache.set(each, cached);
+      }
+      results.push(cached?.manifest ?? each);
+    }
+    return results;
   }
 }
 

@@ -33,6 +33,7 @@ import { explainUnreadFile } from "../../../core/manifests/files/unread-input.ts
 import type { SkippedInput, Warning } from "../../../core/manifests/manifest.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
+import { TimeSlices } from "../../runtime/turns.ts";
 import { selectDirectory } from "./directory.ts";
 import { withOverlay } from "./overlay.ts";
 import { withPublishedChart } from "./published-chart.ts";
@@ -210,7 +211,12 @@ async function readFluxRules(
   const ruleProblems = [...texts, ["source.ignore", sourceIgnore] as const]
     .filter(([file]) => paths.length > 0 && !belongsToChild(file, options))
     .flatMap(([file, text]) => findLongRules(file, text));
-  return { fluxRules: findFluxExclusions(paths, texts, sourceIgnore), ruleProblems };
+  const search = findFluxExclusions(paths, texts, sourceIgnore);
+  const steps = new TimeSlices(() => performance.now());
+  for (let step = search.next(); ; step = search.next()) {
+    if (step.done === true) return { fluxRules: step.value, ruleProblems };
+    if (steps.isOver) await steps.next();
+  }
 }
 
 /**

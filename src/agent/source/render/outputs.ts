@@ -1,14 +1,15 @@
 import pLimit from "p-limit";
 import type { SelectedFile } from "../../../core/manifests/files/selection.ts";
+import { type ApiUse, seesSameApis } from "../../../core/manifests/render/api-use.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
-import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
+import { apiUseOf, type RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { once } from "../../../core/model/base/memoize.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import type { Release, RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
-import type { SourceCache } from "./source-cache.ts";
+import type { CachedRender, SourceCache } from "./source-cache.ts";
 import { readRenderTree } from "./submodules.ts";
 
 const CONCURRENCY = 32;
@@ -40,7 +41,9 @@ export interface RenderOptions
    * @param chartsKey Identifies the charts and their values.
    */
   readonly release?: ((chartsKey: string) => Promise<Release>) | undefined;
-  /** Called with the job and the output of each chart. */
+  /** Whether variables are substituted in the output. If not, its text need not be kept. */
+  readonly hasVariables?: boolean;
+  /** Called with the job and the output of each chart. Only templates with hooks are sure to have their text. */
   readonly onChart?: (job: RenderJob, files: readonly RenderedFile[]) => void;
 }
 
@@ -49,6 +52,8 @@ export interface RenderOutputs {
   readonly problems: readonly Problem[];
   /** The files and folders that the builds depend on. */
   readonly accessedPaths: readonly string[];
+  /** One for each build that renders charts. */
+  readonly apiUses: readonly ApiUse[];
   /** When to try again, if a problem may go away without a new commit. */
   readonly retryAtMs: number | undefined;
 }
@@ -91,7 +96,7 @@ async function prepareJobs(
   }));
 }
 
-/** Identifies everything that a render of these files would read, without rendering. */
+/** Identifies everything that a render of these files would read, except the cluster's APIs. */
 export async function readInputKeys(
   commit: string,
   selectedFiles: readonly FileToRender[],
@@ -124,9 +129,11 @@ export async function renderFiles(
       : catchRenderError(path, runCached(path, job, getRelease, options)),
   );
   const errors = results.filter((each) => each instanceof RenderError);
+  const renders = results.flatMap((each) => (each instanceof RenderError ? [] : each));
   const transientErrors = errors.filter(({ isTransient }) => isTransient);
   return {
-    files: results.flatMap((each) => (each instanceof RenderError ? [] : each)),
+    files: renders.flatMap(({ files }) => files),
+    apiUses: renders.flatMap(({ apiVersions, files }) => (apiVersions ? apiUseOf(files) : [])),
     accessedPaths: jobs.flatMap(({ job }) =>
       "accessedPaths" in job ? [...job.accessedPaths] : [],
     ),
@@ -166,19 +173,27 @@ async function runCached(
   path: string,
   job: RenderJob,
   getRelease: () => Promise<Release | undefined>,
-  { cache, now, onChart, secrets = [] }: RenderOptions,
-): Promise<readonly RenderedFile[]> {
+  { cache, now, onChart, hasVariables = false, secrets = [] }: RenderOptions,
+): Promise<CachedRender> {
+  const { apiVersions } = job;
   const release = job.chartKey === undefined ? undefined : await getRelease();
-  const inputKey = [job.key, ...secrets].join("\n");
+  const inputKey = [job.key, hasVariables, ...secrets].join("\n");
   const key = release
     ? `${inputKey} ${release.revision} ${release.counter} ${release.clientSideRevision} ${release.lookups?.id}`
     : inputKey;
-  const output = await cache.renders.get(path, key, async () => {
-    const files = await cache.failures.attempt(key, now, async () => job.run(release));
-    return secrets.length === 0 ? files : files.map((file) => withSecrets(file, secrets));
-  });
-  if (release !== undefined) onChart?.(job, output);
-  return output;
+  let render = cache.renders.find(path, key);
+  if (
+    !render ||
+    !seesSameApis(apiUseOf(render.files), render.apiVersions ?? [], apiVersions ?? [])
+  ) {
+    // A render that fails does not show which APIs it needs.
+    const failureKey = [key, ...(apiVersions ?? [])].join();
+    const output = await cache.failures.attempt(failureKey, now, async () => job.run(release));
+    const files = secrets.length === 0 ? output : output.map((file) => withSecrets(file, secrets));
+    render = cache.renders.set(path, key, { files, apiVersions });
+  }
+  if (release !== undefined) onChart?.(job, render.files);
+  return render;
 }
 
 /**

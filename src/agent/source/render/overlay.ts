@@ -12,7 +12,7 @@ import { folderOf, isWithin, normalizeFolder } from "../../../core/manifests/fil
 import { decodeManifest } from "../../../core/manifests/files/text-encoding.ts";
 import type { SkippedInput } from "../../../core/manifests/manifest.ts";
 import { SourceError, tolerate } from "../../../core/model/base/errors.ts";
-import { parseFileAsync } from "./parsing.ts";
+import { parseFileAsync } from "./documents.ts";
 import type { SelectionOptions } from "./selection-options.ts";
 
 /**

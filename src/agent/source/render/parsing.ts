@@ -1,4 +1,3 @@
-import { setImmediate } from "node:timers/promises";
 import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { isSkippedByArgoCd } from "../../../core/manifests/files/argocd-files.ts";
@@ -6,13 +5,12 @@ import type { ToolName } from "../../../core/manifests/files/conventions.ts";
 import { withRenderingInfo } from "../../../core/manifests/inputs/rendering.ts";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
 import type { ParsedFile } from "../../../core/manifests/manifest.ts";
-import { parseFileInSteps } from "../../../core/manifests/parsing/file.ts";
-import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
+import { type RenderedFile, withTexts } from "../../../core/manifests/render/rendered-file.ts";
 import { isCrd } from "../../../core/model/object/kind-family.ts";
+import { type ParsedText, parseFileAsync } from "./documents.ts";
 import type { SourceCache } from "./source-cache.ts";
 
-/** The longest text that is parsed without yielding. It takes a few hundredths of a second. */
-const UNINTERRUPTED_LENGTH_MAX = 64 * 1024;
+const HOOK_ANNOTATION = "helm.sh/hook";
 
 /** The settings of a stack that decide how its files are read. */
 export interface ReadingOptions {
@@ -38,49 +36,42 @@ export async function parseRendered(
     declaresFluxChildren: children?.from.includes("flux"),
     ...(isReadByArgoCd && { allowsRepeatedKeys: true }),
   };
-  const read = await parseOutput(file, cache, variables);
+  async function parse(text: string): Promise<ParsedText> {
+    return file.isBuilt === true
+      ? cache.documents.parse({ ...file, text }, variables)
+      : { result: await parseFileAsync({ ...file, text }, variables), documents: [] };
+  }
+  const { result: read, documents } = await parse(file.text);
   const plain = isReadByArgoCd ? skipIfNoManifest(read, output.text) : read;
-  const pinned = await Promise.all(
-    (file.pinnedTexts ?? []).map(async (text) => parseFileAsync({ ...file, text }, variables)),
-  );
+  const pinned: ParsedFile[] = [];
+  for (const text of file.pinnedTexts ?? []) pinned.push((await parse(text)).result);
   const parsed = withRenderingInfo(file, plain, pinned);
   const filtered = file.skipsNonCrds === true ? withOnlyCrds(parsed) : parsed;
   const result = file.isBuilt === true ? withoutEmptyOutput(filtered) : filtered;
-  cache.parsed.set(output, { text: output.text, variables, result });
+  cache.parsed.set(output, { variables, result, documents });
   return result;
 }
 
 /**
- * Parses a large output only if it differs from the last one at its path. One upgrade renders a
- * chart several times, and the chart's CRDs can take seconds to parse.
+ * A build's parsed output without its text, which would take more memory than its objects. The text stays if
+ * variables may change it, or if it has hooks for Helm's record. It is then copied, because a part of a
+ * string keeps the whole string in memory.
  */
-async function parseOutput(
-  file: RenderedFile,
-  { largeOutputs }: SourceCache,
-  variables: Variables | undefined,
-): Promise<ParsedFile> {
-  const { path, text, isBuilt = false } = file;
-  if (!isBuilt || text.length <= UNINTERRUPTED_LENGTH_MAX) return parseFileAsync(file, variables);
-  const last = largeOutputs.get(path);
-  if (last?.text === text && last.variables === variables) return last.result;
-  const result = await parseFileAsync(file, variables);
-  largeOutputs.set(path, { text, variables, result });
+export function withoutText(
+  output: RenderedFile,
+  cache: SourceCache,
+  hasVariables: boolean,
+): RenderedFile {
+  const parsed = cache.parsed.get(output);
+  if (parsed === undefined || parsed.isFinal === true || output.isBuilt !== true) return output;
+  const { text, pinnedTexts = [], isInRelease, isChartCrd } = output;
+  const isNeeded =
+    (hasVariables && mayUseVariables(text)) ||
+    (isInRelease === true && isChartCrd !== true && text.includes(HOOK_ANNOTATION));
+  const texts = isNeeded ? [text, ...pinnedTexts].map((each) => String(Buffer.from(each))) : [];
+  const result = withTexts(output, texts);
+  cache.parsed.set(result, { ...parsed, isFinal: true });
   return result;
-}
-
-/**
- * Like `parseFile`, but yields to the event loop between the documents of a large file, so that the
- * Lease can be renewed.
- */
-export async function parseFileAsync(
-  ...input: Parameters<typeof parseFileInSteps>
-): Promise<ParsedFile> {
-  const steps = parseFileInSteps(...input);
-  const isLarge = input[0].text.length > UNINTERRUPTED_LENGTH_MAX;
-  for (let step = steps.next(); ; step = steps.next()) {
-    if (step.done === true) return step.value;
-    if (isLarge) await setImmediate();
-  }
 }
 
 export function mayUseVariables(text: string): boolean {

@@ -17,8 +17,9 @@ import {
   textsAt,
 } from "../../../core/model/object/json.ts";
 import { runTemplates } from "./application-set.ts";
+import { parseFileAsync } from "./documents.ts";
 import type { RenderOptions } from "./outputs.ts";
-import { parseFileAsync, parseRendered, type ReadingOptions } from "./parsing.ts";
+import { parseRendered, type ReadingOptions } from "./parsing.ts";
 import { Checksums } from "./resource-set-checksums.ts";
 
 /** The most templates times inputs. One run of Helm renders them all. */
@@ -86,12 +87,12 @@ export async function renderResourceSet(
         hasExternalInputs: true,
         ...(fileSecrets && { secrets: fileSecrets }),
       };
-      const [file = output] = await cache.renders.get(
+      const cached = await cache.renders.get(
         `${where}#${isCopies}`,
         JSON.stringify(output),
-        async () => [output],
+        async () => ({ files: [output] }),
       );
-      return parseRendered(file, cache, undefined, options);
+      return parseRendered(cached.files[0] ?? output, cache, undefined, options);
     }),
   );
   const problems = [

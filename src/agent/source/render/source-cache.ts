@@ -9,21 +9,23 @@ import { SourceError } from "../../../core/model/base/errors.ts";
 import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
 import { DeclarationCache } from "./declarations.ts";
 import { DesiredStateBuilder } from "./desired-state.ts";
+import { DocumentCache, type ParsedText } from "./documents.ts";
 
 const CACHED_FILES_MAX = 60_000;
 
-interface ParsedOutput {
-  readonly text: string;
+interface ParsedOutput extends ParsedText {
   readonly variables: Variables | undefined;
-  readonly result: ParsedFile;
+  /** Set for a result of `withoutText`. */
+  readonly isFinal?: true;
 }
 
 /** Cached renders and parsed files, so that a new commit costs only the blobs that it changed. */
 export interface SourceCache {
   readonly renders: RenderCache;
+  /** Set if another cache shares `renders`, and parses them itself. */
+  readonly keepsOutputs?: boolean;
   readonly parsed: WeakMap<RenderedFile, ParsedOutput>;
-  /** The last large output of each template or build, by path. A chart's CRDs rarely change. */
-  readonly largeOutputs: LRUCache<string, ParsedOutput>;
+  readonly documents: DocumentCache;
   /** Unencrypted plain files without variables, by path and blob id. */
   readonly blobs: VersionCache<{
     readonly parsed: ParsedFile;
@@ -43,14 +45,14 @@ export interface SourceCache {
   readonly namespaces: Map<string, readonly ParsedManifest[]>;
 }
 
+/** All stacks share it, because a HelmRelease restarts with a new cache for each change of its values. */
+const DOCUMENTS = new DocumentCache();
+
 export function openSourceCache(): SourceCache {
   return {
     renders: new RenderCache(),
     parsed: new WeakMap(),
-    largeOutputs: new LRUCache({
-      maxSize: TOTAL_SIZE_MAX,
-      sizeCalculation: ({ text }) => text.length,
-    }),
+    documents: DOCUMENTS,
     failures: new FailureCache(),
     blobs: new VersionCache(({ textLength }) => textLength),
     namespaces: new Map(),
@@ -66,8 +68,8 @@ export function openSourceCache(): SourceCache {
 }
 
 /**
- * The size of each text cache, in characters. Parsed objects live as long as their rendered text
- * and take several times as much memory.
+ * The size of each cache, in characters of the text that was parsed. The objects take up to several
+ * times as much memory.
  */
 const TOTAL_SIZE_MAX = 96 * 2 ** 20;
 const SIZE_PER_PATH_MAX = 4 * 2 ** 20;
@@ -103,7 +105,9 @@ class VersionCache<Value> {
   find(path: string, key: string): Value | undefined {
     const versions = this.#byPath.get(path) ?? [];
     const version = versions.find((each) => each.key === key);
-    if (version !== undefined && version !== versions[0]) this.set(path, key, version.value);
+    if (version !== undefined && version !== versions[0]) {
+      this.#byPath.set(path, [version, ...versions.filter((each) => each !== version)]);
+    }
     return version?.value;
   }
 
@@ -124,14 +128,28 @@ class VersionCache<Value> {
     return this.find(path, key) ?? this.set(path, key, await load());
   }
 
+  /** Replaces each version of a path with an equivalent one. */
+  update(path: string, change: (value: Value) => Value): void {
+    const versions = this.#byPath
+      .get(path)
+      ?.map((each) => ({ ...each, value: change(each.value) }));
+    if (versions !== undefined) this.#byPath.set(path, versions);
+  }
+
   delete(path: string): void {
     this.#byPath.delete(path);
   }
 }
 
-export class RenderCache extends VersionCache<readonly RenderedFile[]> {
+export interface CachedRender {
+  readonly files: readonly RenderedFile[];
+  /** The APIs that the render's charts were given. */
+  readonly apiVersions?: readonly string[] | undefined;
+}
+
+export class RenderCache extends VersionCache<CachedRender> {
   constructor() {
-    super((files) => files.reduce((sum, { text }) => sum + text.length, 0));
+    super(({ files }) => files.reduce((sum, { text }) => sum + text.length, 0));
   }
 }
 

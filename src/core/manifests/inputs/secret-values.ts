@@ -20,6 +20,8 @@ const FRAGMENT_LENGTH = 12;
  */
 const SUBSTRING_LENGTH_MIN = 4;
 
+const NOT_ASCII = -1;
+
 /** Matches a checksum. It is treated as secret, because a reader could use it to test guesses. */
 const CHECKSUM = /^[0-9a-f]{40,128}$/;
 
@@ -48,6 +50,8 @@ export interface StackSecrets {
 export class SecretValues {
   readonly #fragments = new Set<string>();
   readonly #fragmentLengths = new Set<number>();
+  /** The `prefixAt` of each fragment. Most positions of a text match none, and need no substring. */
+  readonly #prefixes = new Set<number>();
   readonly #shortSecrets = new Set<string>();
   readonly #processSecrets: StackSecrets | undefined;
   readonly #output: OutputMask;
@@ -180,11 +184,15 @@ export class SecretValues {
     const length = Math.min(encoding.length, FRAGMENT_LENGTH);
     this.#fragmentLengths.add(length);
     for (let start = 0; start + length <= encoding.length; start += 1) {
-      this.#fragments.add(encoding.slice(start, start + length).toLowerCase());
+      const fragment = encoding.slice(start, start + length).toLowerCase();
+      this.#fragments.add(fragment);
+      this.#prefixes.add(prefixAt(fragment, 0));
     }
   }
 
   #matchLengthAt(text: string, index: number): number {
+    const prefix = prefixAt(text, index);
+    if (prefix !== NOT_ASCII && !this.#prefixes.has(prefix)) return 0;
     let longest = 0;
     for (const length of this.#fragmentLengths) {
       if (length <= longest) continue;
@@ -192,6 +200,16 @@ export class SecretValues {
     }
     return longest;
   }
+}
+
+/** Three characters as a number that ignores their case. */
+function prefixAt(text: string, index: number): number {
+  const first = text.charCodeAt(index);
+  const second = text.charCodeAt(index + 1);
+  const third = text.charCodeAt(index + 2);
+  return (first | second | third) > 0x7f
+    ? NOT_ASCII
+    : (first << 16) | (second << 8) | third | 0x20_20_20;
 }
 
 /** The strings and numbers in a value. */

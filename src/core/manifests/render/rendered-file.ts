@@ -1,5 +1,6 @@
 import type { HashInput } from "../inputs/generated/generated-fields.ts";
 import type { ChartOrigin, SourceFile } from "../manifest.ts";
+import { type ApiUse, USES_ANY_API } from "./api-use.ts";
 
 /** Manifest text that a renderer produced. `path` is the file that messages point to. */
 export interface RenderedFile extends SourceFile, ChartOrigin {
@@ -13,6 +14,8 @@ export interface RenderedFile extends SourceFile, ChartOrigin {
   readonly pinnedTexts?: readonly [string, string];
   /** If the output has a generated hash: the chart's strings that it may be made from. */
   readonly hashInputs?: readonly HashInput[] | undefined;
+  /** For a build with charts: the APIs that its whole output depends on. */
+  readonly apiUse?: ApiUse;
   /** Whether the file at `path` is itself encrypted, so that all of its objects are sensitive. */
   readonly isEncrypted?: boolean;
   /** With `isChartCrd`: whether the file's objects other than CRDs are left out. */
@@ -34,9 +37,7 @@ export function withTexts(
   return { ...file, text, ...((low !== text || high !== text) && { pinnedTexts: [low, high] }) };
 }
 
-/** The cluster's capabilities, as a chart sees them. */
-export interface Capabilities {
-  readonly kubeVersion: string;
-  /** The served APIs, sorted, in the forms `apps/v1` and `apps/v1/Deployment`. */
-  readonly apiVersions: readonly string[];
+/** The APIs that the output of one build depends on. A build without output may have asked for any. */
+export function apiUseOf([first]: readonly RenderedFile[]): ApiUse {
+  return first?.apiUse ?? USES_ANY_API;
 }

@@ -6,7 +6,7 @@ import { utf8Size } from "../../model/base/encoding.ts";
 import { type Json, objectAt, type PathSegment, valueAt } from "../../model/object/json.ts";
 import { isSchemaBound, type Path } from "./conversion.ts";
 import { DOCUMENT_BYTES_MAX, LEXEMES_MAX, locatorOf, type YamlDocument } from "./document.ts";
-import { Outline } from "./outline.ts";
+import { NodePositions } from "./node-positions.ts";
 import { findUnusualSpaces, type Range } from "./pasted-text.ts";
 import { keyText, resolveScalar, type YamlDialect } from "./scalars.ts";
 import { Pace, type Steps } from "./steps.ts";
@@ -88,7 +88,7 @@ function mayHaveTypedAnnotation(value: Json): boolean {
 
 /** Reads indented maps and lists, with scalars and brackets in them. */
 class SubsetReader {
-  readonly outline = new Outline();
+  readonly outline = new NodePositions();
   readonly verbatimRanges: Range[] = [];
   readonly #text: string;
   readonly #dialect: YamlDialect;

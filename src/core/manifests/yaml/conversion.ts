@@ -18,7 +18,7 @@ import {
   type PathSegment,
 } from "../../model/object/json.ts";
 import { offsetOf, type YamlIssue } from "./document.ts";
-import { Outline } from "./outline.ts";
+import { NodePositions } from "./node-positions.ts";
 import {
   keyText,
   parseTaggedScalar,
@@ -90,7 +90,7 @@ export function* convertYamlInSteps(
   root: unknown,
   aliasedLengthMax: number,
   dialect: YamlDialect,
-): Steps<Conversion & { readonly outline: Outline }> {
+): Steps<Conversion & { readonly outline: NodePositions }> {
   const converter = new Converter(dialect, aliasedLengthMax);
   const value = yield* converter.convert(root, undefined);
   return { value, problems: converter.problems, outline: converter.outline };
@@ -98,7 +98,7 @@ export function* convertYamlInSteps(
 
 class Converter {
   readonly problems: ContentProblem[] = [];
-  readonly outline = new Outline();
+  readonly outline = new NodePositions();
   readonly #pace = new Pace();
   readonly #dialect: YamlDialect;
   readonly #anchors = new Map<string, AnchorEntry>();

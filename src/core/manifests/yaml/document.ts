@@ -9,7 +9,7 @@ import {
   type Node,
 } from "yaml";
 import type { Json, PathSegment } from "../../model/object/json.ts";
-import type { Outline } from "./outline.ts";
+import type { NodePositions } from "./node-positions.ts";
 
 /** The most lexemes in one document. Each takes about a kilobyte in the full parser. */
 export const LEXEMES_MAX = 1_000_000;
@@ -68,7 +68,7 @@ export function positionAt({ lines, linesBefore }: TextLines, offset: number): T
 
 /** Builds `positionOf` here, because a closure in a reader would keep the text in memory. */
 export function locatorOf(
-  outline: Outline,
+  outline: NodePositions,
   start: number,
   { lines, linesBefore }: TextLines,
 ): YamlDocument["positionOf"] {

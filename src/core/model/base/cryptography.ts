@@ -39,7 +39,7 @@ export interface Cryptography {
     hash: string,
     passwords: readonly string[],
     texts: readonly string[],
-  ): readonly string[] | undefined;
+  ): Promise<readonly string[] | undefined>;
   matchesHash(password: string, hash: string): Promise<boolean>;
   /** Hashes a password with the cost and salt of another bcrypt hash. */
   hashWithSaltOf(password: string, hash: string): Promise<string>;

@@ -118,6 +118,42 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     },
   );
 
+  test.each([
+    ['.Capabilities.APIVersions.Has "a.test/v1/A"', "b.test/v1/B", false],
+    ['.Capabilities.APIVersions.Has "a.test/v1/A"', "a.test/v1/A", true],
+    ['.Capabilities.APIVersions.Has "own.test/v1/Widget"', "own.test/v1/Widget", false],
+    ["len .Capabilities.APIVersions", "b.test/v1/B", true],
+    ["len .Capabilities.APIVersions", "own.test/v1/Widget", false],
+    ['lookup (print "apps" "/v1") "Deployment" "store" "web"', "b.test/v1/B", false],
+    ['lookup (print "apps" "/v1") "Deployment" "store" "web"', "apps/v1/B", true],
+  ])("with %s, the new API %s renders the chart again: %s", async (expression, api, isNew) => {
+    const stack = await openRenderStack({
+      variables: { PATH: pathWith(helm) },
+      release: async () => ({ revision: 1, lookups: LOOKUPS }),
+    });
+    const own = { "app/crds/own.json": crd("own.test") };
+    const files = { ...chart("app", "words"), ...chartPrinting(expression), ...own };
+    const before = await stack.render(files, CLUSTER);
+    const after = await stack.render(files, {
+      ...CLUSTER,
+      apiVersions: [...CLUSTER.apiVersions, api],
+    });
+    expect([after.errors, after.files[0] !== before.files[0]]).toEqual([[], isNew]);
+  });
+
+  test.each(["", "---\n# Source: other/templates/crd.yaml\n"])(
+    "a file in crds/ that starts with %j has no random parts",
+    async (header) => {
+      const { errors, files, objects } = await render({
+        "app/crds/own.yaml": header + crd("own.test"),
+        "app/templates/_helpers.tpl": BLOCK,
+        ...chartPrinting("randAlpha 9"),
+      });
+      const random = files.filter(({ pinnedTexts }) => pinnedTexts).map(({ path }) => path);
+      expect([errors, objects.length, random]).toEqual([[], 2, ["app/templates/map.yaml"]]);
+    },
+  );
+
   test("the capabilities are exactly those of the cluster", async () => {
     const expression =
       "cat .Capabilities.KubeVersion.Version (sortAlpha .Capabilities.APIVersions)";

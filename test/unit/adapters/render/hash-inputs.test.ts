@@ -12,7 +12,7 @@ test.each([
   [`hash: ${btoa(HASH)}`, ["ann", "%s=%s"]],
   [`checksum/secret: ${HASH}`, undefined],
   [`fixed: ${HASH}`, undefined],
-])("the possible parts of a generated hash in %s are %j", (output, texts) => {
-  const inputs = findHashInputs(FILES, [], output, `fixed: ${HASH}`);
+])("the possible parts of a generated hash in %s are %j", async (output, texts) => {
+  const inputs = await findHashInputs(FILES, [], output, `fixed: ${HASH}`);
   expect(inputs?.map(([, text]) => text)).toEqual(texts);
 });

@@ -1,10 +1,7 @@
 import { createHash } from "node:crypto";
+import { gzipSync } from "node:zlib";
 import { expect, test } from "vitest";
-import {
-  decodeRelease,
-  encodeRelease,
-  listRecords,
-} from "../../../../src/agent/source/release/helm-storage.ts";
+import { decodeRelease, listRecords } from "../../../../src/agent/source/release/helm-storage.ts";
 import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import type { Renderer } from "../../../../src/ports/renderer.ts";
@@ -42,7 +39,9 @@ function helmsRecord(version: number, x: string, status = "deployed"): JsonObjec
     config: { x },
     info: { status },
   };
-  const data = { release: encodeRelease({ ...release, namespace: "shop" }) };
+  const data = {
+    release: btoa(gzipSync(JSON.stringify({ ...release, namespace: "shop" })).toString("base64")),
+  };
   return applyObject(undefined, { apiVersion: "v1", kind: "Secret", metadata, data }, "helm");
 }
 
@@ -275,8 +274,11 @@ test("a denied record is a warning, and is written once the right is granted", a
 test("a record that is too large for a Secret is a warning", async () => {
   const x = createHash("shake256", { outputLength: 420_000 }).digest("base64url");
   const agent = await runRelease(releaseAt(x));
+  // Another thread compresses it, which the fake clock does not wait for.
+  await expect
+    .poll(async () => agent.clock.advance(1_000).then(agent.warnings))
+    .toMatchObject([{ what: expect.stringContaining("1 MiB") }]);
   expect(agent.statusOf(CHILD)?.inSync).toBe(true);
-  expect(agent.warnings()).toMatchObject([{ what: expect.stringContaining("1 MiB") }]);
 });
 
 test.each([

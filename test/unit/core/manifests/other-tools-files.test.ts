@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { checkOverrideFile } from "../../../../src/core/manifests/files/argocd-files.ts";
 import { findFluxExclusions } from "../../../../src/core/manifests/files/flux-exclusions.ts";
+import { finish } from "../../../../src/core/manifests/yaml/steps.ts";
 
 test.each([
   [{}, "app/.circleci/a.yaml", ".circleci/"],
@@ -15,9 +16,9 @@ test.each([
   [{ "app/.sourceignore": "a.yaml" }, "application/a.yaml", undefined],
   [{ "app/.sourceignore": "!a.yaml", ".sourceignore": "a.yaml" }, "app/a.yaml", undefined],
 ])("with the files %j, the Flux pattern that excludes %s is %s", (files, path, pattern) => {
-  expect(findFluxExclusions([path], new Map(Object.entries(files))).get(path)?.pattern).toBe(
-    pattern,
-  );
+  expect(
+    finish(findFluxExclusions([path], new Map(Object.entries(files)))).get(path)?.pattern,
+  ).toBe(pattern);
 });
 
 test.each([
@@ -37,3 +38,10 @@ test.each([
     );
   },
 );
+
+test("the search for exclusions pauses after each rule", () => {
+  const [none = 0, many] = ["", "*.md\n".repeat(100)].map(
+    (rules) => [...findFluxExclusions(["a.yaml"], new Map(), rules)].length,
+  );
+  expect(many).toBe(none + 100);
+});

@@ -151,10 +151,10 @@ export function checkNewHoles(
  * A hash of several parts may include another field's password. So a new one is held if that password differs
  * from the render's, and a live one once it is rotated. If the parts are not found, every password counts.
  */
-export function holdSharedHashes(
+export async function holdSharedHashes(
   texts: readonly GeneratedText[],
   { cryptography, digest }: { readonly cryptography: Cryptography; readonly digest: Digest },
-): readonly GeneratedText[] {
+): Promise<readonly GeneratedText[]> {
   const passwords = texts.flatMap((field) =>
     field.holes.flatMap(({ pinned, rendered, value = rendered }) =>
       isRandom(pinned) && !isPodMetadata(field.field) ? { field, rendered, value } : [],
@@ -165,27 +165,38 @@ export function holdSharedHashes(
     ({ field, value }) =>
       field.live?.includes(value) === true && findSecondCopy(field)?.text.includes(value) === false,
   );
-  function mayInclude(field: GeneratedText, hole: FilledHole, suspects: typeof passwords): boolean {
+  async function mayInclude(
+    field: GeneratedText,
+    hole: FilledHole,
+    suspects: typeof passwords,
+  ): Promise<boolean> {
     if (suspects.length === 0 || !isHashOfParts(hole.pinned[0], digest)) return false;
     const candidates = [...new Set(passwords.map(({ rendered }) => rendered))];
-    const parts = cryptography.findHashedParts(hole.rendered, candidates, listFixedParts(field));
+    const parts = await cryptography.findHashedParts(
+      hole.rendered,
+      candidates,
+      listFixedParts(field),
+    );
     return suspects.some(({ rendered }) => parts?.includes(rendered) ?? true);
   }
-  return texts.map((field) => {
-    const isChecksum = field.path.includes("metadata");
-    if (isChecksum) return field;
+  async function isWrong(field: GeneratedText, hole: FilledHole): Promise<boolean> {
+    if (hole.value === undefined) {
+      return field.text.includes(hole.rendered) && mayInclude(field, hole, replaced);
+    }
     const kept = findSecondCopy(field);
-    const isWrong = field.holes.some((hole) => {
-      if (hole.value === undefined) {
-        return field.text.includes(hole.rendered) && mayInclude(field, hole, replaced);
-      }
-      if (kept?.text !== field.text) return false;
-      return kept.heldFor === "shared-hash"
-        ? isHashOfParts(hole.pinned[0], digest)
-        : mayInclude(field, hole, rotated);
-    });
-    return isWrong ? withHold(field, "shared-hash") : field;
-  });
+    if (kept?.text !== field.text) return false;
+    return kept.heldFor === "shared-hash"
+      ? isHashOfParts(hole.pinned[0], digest)
+      : mayInclude(field, hole, rotated);
+  }
+  const results: GeneratedText[] = [];
+  for (const field of texts) {
+    const isChecksum = field.path.includes("metadata");
+    let isHeld = false;
+    for (const hole of isChecksum ? [] : field.holes) isHeld ||= await isWrong(field, hole);
+    results.push(isHeld ? withHold(field, "shared-hash") : field);
+  }
+  return results;
 }
 
 /** The strings of the field's object and chart that a hash may include, such as a user name. */

@@ -79,7 +79,7 @@ export async function chooseGeneratedValues(
     .map(restoreRemovedValues);
   const edited = propagatePasswordEdits(read, context.writerOf);
   const withCopies = checkNewHoles(holdLostValues(fillCopies(edited, context)), context.digest);
-  const checked = await checkInheritedHashes(holdSharedHashes(withCopies, context), context);
+  const checked = await checkInheritedHashes(await holdSharedHashes(withCopies, context), context);
   const withCertificates = keepCertificates(checked, context);
   const hashed = await keepHashes(withCertificates, listKeptValues(withCertificates), context);
   const texts = [

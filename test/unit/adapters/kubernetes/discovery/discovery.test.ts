@@ -130,7 +130,10 @@ test("fifty missing kinds cause one reload, and repeating the lookups within a s
   expect(api.requests).toHaveLength(4);
   await Promise.all(kinds.map(async (kind) => discovery.find(kind)));
   expect(api.requests).toHaveLength(4);
-  discovery.invalidate();
+  discovery.invalidate("y.example");
+  await discovery.find({ group: "x.example", kind: "Kind1" });
+  expect(api.requests).toHaveLength(4);
+  discovery.invalidate("x.example");
   await discovery.find({ group: "x.example", kind: "Kind1" });
   expect(api.requests.length).toBeGreaterThan(4);
 });

@@ -12,7 +12,7 @@ test.each([
   for (const key of "abacab") {
     await cache.get("Chart.yaml", key, async () => {
       rendered += key;
-      return [{ path: "Chart.yaml", text: key.repeat(length) }];
+      return { files: [{ path: "Chart.yaml", text: key.repeat(length) }] };
     });
   }
   expect(rendered).toBe(expected);

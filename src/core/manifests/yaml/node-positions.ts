@@ -1,7 +1,7 @@
 import type { PathSegment } from "../../model/object/json.ts";
 
 /** Where the keys and items of a document are in its text. It keeps neither the text nor a syntax tree. */
-export class Outline {
+export class NodePositions {
   // The three lists have one entry for each key or item, in the order of the text.
   readonly #steps: PathSegment[] = [];
   readonly #offsets: number[] = [];

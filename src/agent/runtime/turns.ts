@@ -1,0 +1,35 @@
+import { setImmediate } from "node:timers/promises";
+import pLimit from "p-limit";
+
+const oneAtATime = pLimit(1);
+
+/**
+ * Await it between the steps of long work. It resumes one caller in each iteration of the event loop, so the
+ * steps of several stacks never add up to one long block.
+ */
+export async function takeTurn(): Promise<void> {
+  await oneAtATime(async () => setImmediate());
+}
+
+/** Long work gives others a turn after this time. */
+const STEP_MS = 25;
+
+/** Divides a loop into steps by time, because the size of its items is not known. */
+export class TimeSlices {
+  readonly #now: () => number;
+  #startMs: number;
+
+  constructor(now: () => number) {
+    this.#now = now;
+    this.#startMs = now();
+  }
+
+  get isOver(): boolean {
+    return this.#now() - this.#startMs >= STEP_MS;
+  }
+
+  async next(): Promise<void> {
+    await takeTurn();
+    this.#startMs = this.#now();
+  }
+}
