@@ -16,6 +16,8 @@ export const PLATFORM_TARGETS: Partial<Record<PlatformRow, Target>> = {
   "restart-revert": { ratioMax: 0.3 },
   "restart-cpu": { ratioMax: 0.3 },
   "restart-helm": { max: 0 },
+  "new-api-revert": { ratioMax: 0.3 },
+  "new-api-cpu": { ratioMax: 0.3 },
   "upgrade-writes": { max: 0 },
   "half-core-leases": { max: 0 },
 };

@@ -2,8 +2,10 @@ import { EventEmitter, once } from "node:events";
 import { copyFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { parse } from "yaml";
 import { textAt } from "../../../src/core/model/object/json.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
+import { crdText } from "../../support/helm/generated-crds.ts";
 import type { AgentOptions, AgentProcess } from "../agent-process.ts";
 import { type BenchCluster, describeRequests } from "../cluster.ts";
 import { describeProcesses } from "../latencies.ts";
@@ -54,16 +56,17 @@ export async function measurePlatform(run: PlatformRun): Promise<void> {
   await withPlatformCluster(platform, async (cluster) => {
     const active = { ...run, cluster };
     try {
-      let agent = await measureFirstSync(active);
+      const agent = await measureFirstSync(active);
       if (wants("rest")) report("rest", await measureRest(agent));
+      const isCommitted = wants("commit", "commit-cpu", "commit-helm");
+      if (isCommitted) await measureCommit(active, agent);
       report("anonymous", mebibytes(agent.memory.peakMiB));
-      // A commit would store a new revision, so the restart would not meet one from before the last CRD arrived.
-      if (wants("restart-cpu", "restart-revert", "restart-helm", "restart-anonymous")) {
-        await agent.stop();
-        agent = await measureRestart(active);
-      }
-      if (wants("commit", "commit-cpu", "commit-helm")) await measureCommit(active, agent);
       await agent.stop();
+      for (const name of ["restart", "new-api"] as const) {
+        if (!wants(`${name}-revert`, `${name}-cpu`, `${name}-helm`)) continue;
+        if (name === "new-api") await addUnrelatedApi(cluster);
+        await measureRestart(active, name, isCommitted ? "committed" : "initial");
+      }
       if (wants("upgrade-writes") && run.upgradeTo !== undefined) {
         report("upgrade-writes", await measureUpgrade(active, run.upgradeTo));
       }
@@ -143,19 +146,16 @@ async function measureRest(agent: AgentProcess): Promise<Figure> {
   return { value, text: `${text} (heap ${Math.round(heapMiB)} MiB)` };
 }
 
-/** Measures the second of two commits, because the first after a restart also downloads the chart. */
 async function measureCommit(run: ActiveRun, agent: AgentProcess): Promise<void> {
   const { cluster, report } = run;
-  const firstMs = await timeCommit(run, agent, "first");
-  await agent.restartProfile("first-commit");
   const readRequests = await cluster.recordRequests();
   const before = await agent.usage();
-  const value = await timeCommit(run, agent, "second");
+  const value = await timeCommit(run, agent, "committed");
   const after = await agent.usage();
   await agent.restartProfile("commit");
   const childCpuMs = after.childCpuMs - before.childCpuMs;
   const details = describeRequests(await readRequests());
-  report("commit", { value, text: `${seconds(value)} (the first: ${seconds(firstMs)})`, details });
+  report("commit", { value, text: seconds(value), details });
   report("commit-cpu", describeCpu(after.cpuMs - before.cpuMs, childCpuMs));
   report("commit-helm", countHelm(after.processes.slice(before.processes.length), childCpuMs));
 }
@@ -175,29 +175,38 @@ async function timeCommit(run: ActiveRun, agent: AgentProcess, mode: string): Pr
   return elapsedMs;
 }
 
+/** Installs a CRD that no chart asks for. */
+async function addUnrelatedApi({ admin }: BenchCluster): Promise<void> {
+  const text = crdText({ group: "unrelated.example.com", kind: "Widget", bytes: 0 });
+  await admin.create(parse(text));
+}
+
 /** Edits the largest release while no agent runs, and starts one with an empty work directory. */
-async function measureRestart(run: ActiveRun): Promise<AgentProcess> {
+async function measureRestart(
+  run: ActiveRun,
+  name: "restart" | "new-api",
+  modeInGit: string,
+): Promise<void> {
   const { cluster, platform, report } = run;
   const namespace = platform.largest.name;
   const metadata = { annotations: { [MODE_ANNOTATION]: "edited" } };
   await cluster.admin.patch(
     { apiVersion: "apps/v1", kind: "Deployment", namespace, name: `${namespace}-operator` },
     { merge: { spec: { template: { metadata } } } },
-    { fieldManager: "kubectl-edit" },
+    { fieldManager: `edit-before-${name}` },
   );
   const readRequests = await cluster.recordRequests();
-  return withOperatorMode(run, "initial", async (arrival) => {
+  await withOperatorMode(run, modeInGit, async (arrival) => {
     const agent = await startAgent(run);
     const value = (await agent.whileAlive(arrival)) - agent.startedAtMs;
     await untilSettled(run, agent);
     const { cpuMs, childCpuMs, processes } = await agent.usage();
-    await agent.restartProfile("restart");
+    await agent.restartProfile(name);
     const details = describeRequests(await readRequests());
-    report("restart-revert", { value, text: seconds(value), details });
-    report("restart-cpu", describeCpu(cpuMs, childCpuMs));
-    report("restart-helm", countHelm(processes, childCpuMs));
-    report("restart-anonymous", mebibytes(agent.memory.peakMiB));
-    return agent;
+    report(`${name}-revert`, { value, text: seconds(value), details });
+    report(`${name}-cpu`, describeCpu(cpuMs, childCpuMs));
+    report(`${name}-helm`, countHelm(processes, childCpuMs));
+    await agent.stop();
   });
 }
 
