@@ -48,7 +48,7 @@ replicas: null
 resources:
   requests:
     cpu: 50m
-    memory: 128Mi
+    memory: 256Mi
   limits:
     memory: 1Gi
 # More environment variables, such as HTTPS_PROXY.

@@ -192,7 +192,7 @@ export class Reconciler {
 
   get health(): StackHealth {
     return {
-      ...healthOfStatus(this.status),
+      ...this.setup.workingSet.call(healthOfStatus, this.status),
       holdsLease: this.setup.term?.isValid === true,
       isCommitRejected: this.source.problems.length > 0,
       isFetchFailing: this.errors.has("source"),

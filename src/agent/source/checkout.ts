@@ -146,7 +146,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     problems: secretValues.maskMessages(content.children.problems),
   });
   const messages = secretValues.maskMessages({ warnings, skippedInputs });
-  const inputs = { footprint: content.footprint, apiUses: content.apiUses ?? [] };
+  const inputs = { footprint: content.footprint, apiUses: content.apiUses };
   return { ok: true, value: { ...messages, unknownKinds, desired, declarations, ...inputs } };
 }
 

@@ -10,6 +10,11 @@ function chartAt(version: string) {
     "templates/map.yaml": configMap("db", '"{{ .Chart.Version }}"'),
     "templates/old.yaml": version === "1.0.0" ? configMap("old", "a") : "",
     "templates/answer.yaml": configMap("answer", "{{ .Values.answer | quote }}"),
+    // It is so large that it is recorded as JSON.
+    "templates/large.yaml": configMap(
+      "large",
+      String.raw`"${version}\N\x7f{{ repeat 70000 "é" }}"`,
+    ),
     "templates/secret.yaml": `{{- $old := lookup "v1" "Secret" .Release.Namespace "db" }}
 apiVersion: v1
 kind: Secret
@@ -89,5 +94,8 @@ describeReal("helm.record under the generated roles", () => {
     expect(await field(objects, ".items[*].metadata.resourceVersion")).toBe(versions);
     await helm("helm", "rollback shop 2");
     expect(await field(objects, ".items[*].data.*")).toBe(`${password} 2.0.0 0644`);
+    expect(await field("configmap large", ".data.value")).toBe(
+      `2.0.0\u0085\u007F${"é".repeat(70_000)}`,
+    );
   });
 });

@@ -4,7 +4,7 @@ import pLimit from "p-limit";
 import { findUnencryptedSecrets } from "../../../core/manifests/inputs/secret-fields.ts";
 import type { ApiUse } from "../../../core/manifests/render/api-use.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
-import { type RenderedFile, withTexts } from "../../../core/manifests/render/rendered-file.ts";
+import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { once } from "../../../core/model/base/memoize.ts";
 import type { Slots } from "../../../core/model/base/slots.ts";
@@ -26,6 +26,7 @@ import type { Sops } from "../sops/sops.ts";
 import { findHashInputs } from "./hash-inputs.ts";
 import { type BuildInputs, type Files, REPOSITORY_FOLDER } from "./inputs.ts";
 import { rejectRenderedPointers } from "./lfs.ts";
+import { type BuildOutput, decodeOutputs, type FixedPart, withoutFixedPart } from "./output.ts";
 import { makePinnedCopies } from "./pinned-copies.ts";
 import { searchTemplates, type TemplateFindings } from "./template-search.ts";
 
@@ -80,13 +81,7 @@ interface Build {
 
 export interface Adaptation {
   readonly addedArgs: readonly string[];
-  /** The start of the output that no template makes. The runs that find random parts leave it out. */
-  readonly fixedPart?: { readonly flag: string; lengthIn(output: Buffer): number } | undefined;
-}
-
-export interface BuildOutput extends RenderedFile {
-  /** See `Adaptation.fixedPart`. The other texts lack it. */
-  readonly fixedText?: string;
+  readonly fixedPart?: FixedPart | undefined;
 }
 
 /** A build whose output has both the plain render and the pinned ones. */
@@ -169,30 +164,25 @@ export class Builder {
       const { lfsPointers, ...loaded } = await build.inputs.load(this.#sops);
       if (build.editFiles !== undefined) loaded.files = await build.editFiles(loaded.files);
       const files = new Map([...loaded.files, ...loaded.decrypted]);
-      const findings = build.hasTemplates ? await searchTemplates(files, build.args) : undefined;
-      const { addedArgs = [], fixedPart } = (await build.adapt?.(files)) ?? {};
-      const adapted = { ...build, args: [...build.args, ...addedArgs] };
-      const hasPlaintext = loaded.decrypted.size > 0;
-      const isRandom = findings?.mayBeRandom === true;
+      const { askedApis, ...adapted } = await adapt(build, files);
       const { results, connection } = await this.#runWithClusterAccess(
-        { ...adapted, files, hasPlaintext, isRandom, fixedPart },
+        { ...adapted, files, hasPlaintext: loaded.decrypted.size > 0 },
         false,
       );
       if (connection?.error !== undefined) throw connection.error;
       const secretUsage = describeSecrets(loaded, connection);
       const outputs = await this.#outputsOf(adapted, results, secretUsage && loaded.files);
-      const file = decodeOutputs(build.where, outputs, fixedPart);
-      for (const text of [file.fixedText ?? "", file.text])
-        rejectRenderedPointers(lfsPointers, text);
-      const secrets = secretUsage?.areSecretsGenerated === true ? [] : (secretUsage?.secrets ?? []);
+      const file = decodeOutputs(build.where, outputs, adapted.fixedPart);
+      rejectRenderedPointers(lfsPointers, (file.fixedText ?? "") + file.text);
+      const secrets = secretUsage?.areSecretsGenerated === true ? [] : secretUsage?.secrets;
       return {
         ...file,
         isBuilt: true,
         hasExternalInputs: secretUsage !== undefined || build.hasTemplates,
         ...(file.pinnedTexts && {
-          hashInputs: await findHashInputs(files, secrets, file.text, file.pinnedTexts[0]),
+          hashInputs: await findHashInputs(files, secrets ?? [], file.text, file.pinnedTexts[0]),
         }),
-        ...(findings && { apiUse: describeApiUse(findings, connection) }),
+        ...(askedApis && { apiUse: describeApiUse(askedApis, connection) }),
         ...secretUsage,
       };
     });
@@ -409,39 +399,26 @@ export class Builder {
   }
 }
 
+/** Adds what depends on the build's files. `askedApis` is set if it has templates. */
+async function adapt(
+  build: Build,
+  files: Files,
+): Promise<
+  Omit<LoadedBuild, "files" | "hasPlaintext"> & Partial<Pick<TemplateFindings, "askedApis">>
+> {
+  if (!build.hasTemplates) return { ...build, isRandom: false };
+  const { mayBeRandom: isRandom, askedApis } = await searchTemplates(files, build.args);
+  const { addedArgs = [], fixedPart } = (await build.adapt?.(files)) ?? {};
+  return { ...build, args: [...build.args, ...addedArgs], isRandom, fixedPart, askedApis };
+}
+
+function describeApiUse(inFiles: readonly string[], connection?: ClusterConnection): ApiUse {
+  return { asked: [...new Set([...inFiles, ...(connection?.askedApis ?? [])])].toSorted() };
+}
+
 function isSmall({ files, hasTemplates }: LoadedBuild): boolean {
   const bytes = [...files.values()].reduce((sum, { length }) => sum + length, 0);
   return hasTemplates && bytes <= SMALL_CHART_BYTES_MAX;
-}
-
-function withoutFixedPart(output: Buffer, fixedPart: Adaptation["fixedPart"]): Buffer {
-  return output.subarray(fixedPart?.lengthIn(output));
-}
-
-/** An output that equals the first shares its string, because outputs can be large. */
-function decodeOutputs(
-  path: string,
-  [whole = Buffer.alloc(0), ...repeated]: readonly Buffer[],
-  fixedPart: Adaptation["fixedPart"],
-): BuildOutput {
-  const first = withoutFixedPart(whole, fixedPart);
-  const text = String(first);
-  const pinnedTexts = repeated
-    .map((each) => withoutFixedPart(each, fixedPart))
-    .map((each) => (each.equals(first) ? text : String(each)));
-  return {
-    ...withTexts({ path, text }, [text, ...pinnedTexts]),
-    ...(fixedPart && { fixedText: whole.toString("utf8", 0, whole.length - first.length) }),
-  };
-}
-
-function describeApiUse(
-  findings: TemplateFindings,
-  connection: ClusterConnection | undefined,
-): ApiUse {
-  return {
-    asked: [...new Set([...findings.askedApis, ...(connection?.askedApis ?? [])])].toSorted(),
-  };
 }
 
 /** Describes the secret values that went into a build. Returns `undefined` if there are none. */

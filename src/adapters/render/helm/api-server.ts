@@ -134,9 +134,7 @@ export class HelmApiServer implements ClusterConnection {
     const [, coreVersion, apiVersion = coreVersion ?? "", namespace = "", resource, name = ""] =
       API_PATH.exec(path) ?? [];
     const isSignal = apiVersion === SIGNAL_KIND.apiVersion;
-    const kinds = isSignal ? [SIGNAL_KIND.kind] : this.#kindsByVersion.get(apiVersion);
-    // A `lookup` first asks for the kinds of its API version.
-    if (!isSignal && apiVersion !== "") this.askedApis.add(`${apiVersion}/${ANY_API}`);
+    const kinds = isSignal ? [SIGNAL_KIND.kind] : this.#askForKinds(apiVersion);
     if (resource === undefined) return kinds && resourceListResponse(apiVersion, kinds);
     const kind = kinds?.find((each) => each.toLowerCase() === resource);
     if (kind === undefined) return undefined;
@@ -148,6 +146,12 @@ export class HelmApiServer implements ClusterConnection {
       name: decodeURIComponent(name),
     };
     return this.#lookUp(path, request, isReplay);
+  }
+
+  /** A `lookup` begins with this request, and its result depends on the answer. */
+  #askForKinds(apiVersion: string): readonly string[] | undefined {
+    if (apiVersion !== "") this.askedApis.add(`${apiVersion}/${ANY_API}`);
+    return this.#kindsByVersion.get(apiVersion);
   }
 
   async #lookUp(

@@ -1,6 +1,6 @@
 import { type RenderedFile, withTexts } from "../../../core/manifests/render/rendered-file.ts";
 import { intern } from "../../../core/model/base/text.ts";
-import type { Adaptation, BuildOutput } from "../build/builder.ts";
+import type { BuildOutput, FixedPart } from "../build/output.ts";
 
 /** Matches Helm's name for a file in the `crds/` folder of a chart or of a dependency. */
 const CRD_FILE = /^[^/]+\/(?:charts\/[^/]+\/)*crds\//;
@@ -16,7 +16,7 @@ export const CRDS_FLAG = "--include-crds";
  *
  * Source: `renderResources` in pkg/action in github.com/helm/helm.
  */
-export function findCrdPart(crdFiles: readonly Buffer[]): Adaptation["fixedPart"] {
+export function findCrdPart(crdFiles: readonly Buffer[]): FixedPart | undefined {
   const isUnambiguous =
     crdFiles.length > 0 && !crdFiles.some((each) => each.includes("# Source: "));
   return isUnambiguous ? { flag: CRDS_FLAG, lengthIn: measureCrds } : undefined;

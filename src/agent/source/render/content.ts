@@ -100,7 +100,7 @@ export interface ParsedContent {
   readonly children: ChildContent;
   readonly automation?: AutomationNeeds;
   readonly footprint: Footprint;
-  readonly apiUses?: readonly ApiUse[];
+  readonly apiUses: readonly ApiUse[];
 }
 
 export const NO_CONTENT: ParsedContent = {
@@ -112,6 +112,7 @@ export const NO_CONTENT: ParsedContent = {
   retryAtMs: undefined,
   children: { folders: [], documents: [], toolDocuments: [], unparsed: [], problems: [] },
   footprint: ["."],
+  apiUses: [],
 };
 
 /** Selects, renders and parses the files of a commit. */
@@ -274,6 +275,7 @@ async function readResourceSetContent(options: ContentOptions): Promise<ParsedCo
     decryptedValues: secrets,
     children: { ...NO_CONTENT.children, documents, toolDocuments },
     footprint: [],
+    apiUses: [],
   };
 }
 

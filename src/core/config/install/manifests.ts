@@ -197,7 +197,7 @@ function podSpecOf(install: Installation): JsonObject {
       httpGet: { path: "/readyz", port: readinessPortOf(install) },
       timeoutSeconds: 10,
     },
-    resources: { requests: { cpu: "50m", memory: "128Mi" }, limits: { memory: "1Gi" } },
+    resources: { requests: { cpu: "50m", memory: "256Mi" }, limits: { memory: "1Gi" } },
     securityContext: {
       allowPrivilegeEscalation: false,
       readOnlyRootFilesystem: true,

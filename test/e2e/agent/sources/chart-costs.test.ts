@@ -46,11 +46,10 @@ describeReal("the cost of a chart with CRDs, subcharts and a generated password"
     await stack.commit(Object.fromEntries(files));
     expect(await stack.sync()).toMatchObject({ inSync: true });
     // The plain render and two pinned ones, although the chart's own APIs have arrived meanwhile.
-    expect(
-      takeRuns()
-        .map((args) => args.includes("--include-crds"))
-        .toSorted(),
-    ).toEqual([false, false, true]);
+    const runs = takeRuns();
+    expect([runs.length, runs.filter((args) => args.includes("--include-crds")).length]).toEqual([
+      3, 1,
+    ]);
     const installedLength = parsedLengthOf(stack);
     const chartLength = files.reduce((sum, [, text]) => sum + text.length, 0);
     expect((installedLength - earlierLength) / chartLength).toBeLessThan(1.2);

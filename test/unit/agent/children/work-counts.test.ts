@@ -1,5 +1,4 @@
 // What one child costs. A count may grow only for a reason that is worth it for thousands of children.
-// `npm run bench -- --rows count-sync,count-commit,count-rest` counts the same on a real server.
 
 import { expect, test, vi } from "vitest";
 import { groupBy } from "../../../../src/core/model/base/group-by.ts";

@@ -395,3 +395,30 @@ test("when many objects are created, a slow read holds only its own object", asy
   await fake.clock.advance(120_000);
   expect([missingNames(), fake.reconciler.status.inSync]).toEqual([[], true]);
 });
+
+test("large CRDs are sent two at a time, so that none becomes slow by waiting for the others", async () => {
+  const { clock, reconciler } = openFakeStack();
+  reconciler.requests.enableBackground();
+  let runningCount = 0;
+  async function send(kind: string, length: number): Promise<number | undefined> {
+    const body = { apiVersion: "apiextensions.k8s.io/v1", kind, spec: "x".repeat(length) };
+    return reconciler.requests.run({
+      keys: [],
+      body,
+      async send() {
+        const countAtStart = (runningCount += 1);
+        await pause(clock, 2_000, new AbortController().signal);
+        runningCount -= 1;
+        return countAtStart;
+      },
+    });
+  }
+  async function sendFive(kind: string, length: number): Promise<number> {
+    const counts = Promise.all(Array.from({ length: 5 }, async () => send(kind, length)));
+    await clock.advance(10_000);
+    return Math.max(...(await counts));
+  }
+  expect(await sendFive("CustomResourceDefinition", 100_000)).toBe(2);
+  expect(await sendFive("CustomResourceDefinition", 1_000)).toBe(5);
+  expect(await sendFive("Other", 100_000)).toBe(5);
+});

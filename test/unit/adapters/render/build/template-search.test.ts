@@ -25,8 +25,11 @@ test.each([
   expect(await askedIn(text)).toEqual(asked);
 });
 
+function has(name: string): string {
+  return `{{ .Capabilities.APIVersions.Has "${name}" }}`;
+}
+
 test("the search covers arguments and archived dependencies", async () => {
-  const has = (name) => `{{ .Capabilities.APIVersions.Has "${name}" }}`;
   const dependency = new Map([["Chart.yaml", Buffer.from(has("a/v1"))]]);
   const files = new Map([["chart/charts/db.tgz", packChart(dependency)]]);
   const { askedApis } = await searchTemplates(files, [`--set=text=${has("b/v1")}`]);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { DocumentCache } from "../../../../../src/agent/source/render/documents.ts";
 import { parseFile } from "../../../../../src/core/manifests/parsing/file.ts";
