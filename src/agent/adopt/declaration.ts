@@ -18,6 +18,7 @@ import {
 import { folderOf, isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import type { ParsedManifest } from "../../core/manifests/manifest.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
+import { finishAsync } from "../../core/manifests/yaml/steps.ts";
 import {
   isJsonEqual,
   isJsonObject,
@@ -28,6 +29,7 @@ import {
 } from "../../core/model/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import { takeTurn } from "../runtime/turns.ts";
 import type { CheckOutOptions } from "../source/checkout.ts";
 import { InputSources } from "../source/input-sources.ts";
 import { StackInputs } from "../source/inputs.ts";
@@ -176,7 +178,8 @@ export class DeclarationEditor {
       .slice(0, FILES_MAX)) {
       const text = await this.#read(path);
       if (!text.includes(folder)) continue;
-      count += findDefinitions({ path, text }, [parent.tool.id.kind]).filter(({ document }) => {
+      const steps = findDefinitions({ path, text }, [parent.tool.id.kind]);
+      count += (await finishAsync(steps, takeTurn)).filter(({ document }) => {
         const spec = valueAt(document.value, "spec");
         return [spec, valueAt(spec, "source"), ...listAt(spec, "sources")]
           .flatMap((each) => textAt(each, "path") ?? [])

@@ -13,7 +13,7 @@ import {
   PUBLISHED_CHART_FOLDER,
   valuesFolderOf,
 } from "../../core/manifests/render/published-chart.ts";
-import { parseYaml } from "../../core/manifests/yaml/parser.ts";
+import { parseShortYaml } from "../../core/manifests/yaml/parser.ts";
 import { Index } from "../../core/model/base/collections.ts";
 import { type Json, listAt, textAt } from "../../core/model/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -156,7 +156,7 @@ const PATH_FIELDS =
   /^(?:resources|bases|components|generators|transformers|patches\w*|path|helmCharts|valuesFile|additionalValuesFiles|\w+Generator|files)$/;
 
 function referencesIn(path: string, text: string): readonly string[] {
-  const [document] = parseYaml(text);
+  const [document] = parseShortYaml(text);
   const root = document?.value ?? null;
   if (!KUSTOMIZATION_FILE.test(path)) {
     return listAt(root, "dependencies").flatMap((each) => [

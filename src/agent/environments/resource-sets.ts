@@ -17,8 +17,10 @@ import {
 import { findClusterSources } from "../../core/config/tools/flux/resource-set-sources.ts";
 import { toTemplateRequests } from "../../core/config/tools/flux/resource-set-templates.ts";
 import { toStackName } from "../../core/config/tools/stack-name.ts";
-import { parseYaml } from "../../core/manifests/yaml/parser.ts";
+import { listDocumentsInSteps } from "../../core/manifests/yaml/parser.ts";
+import { finishAsync } from "../../core/manifests/yaml/steps.ts";
 import type { Json, JsonObject } from "../../core/model/object/json.ts";
+import { takeTurn } from "../runtime/turns.ts";
 import { runTemplates } from "../source/render/application-set.ts";
 import {
   type CandidatePullRequest,
@@ -45,10 +47,8 @@ export async function findResourceSetCandidates(
         throw new RefusedPullRequest(error.message.replace(/^.*? fails: /s, "a template fails: "));
       },
     );
-    return Array.from(
-      parseYaml(texts.join("\n---\n")),
-      ({ problems, value }) => problems.length === 0 && (value ?? null),
-    );
+    const documents = await finishAsync(listDocumentsInSteps(texts.join("\n---\n")), takeTurn);
+    return documents.map(({ problems, value }) => problems.length === 0 && (value ?? null));
   }
 
   async function declare(

@@ -45,7 +45,7 @@ export async function adoptRevivedObjects(
   const { config } = deps.setup;
   const keysInGit = keysOf(desired.manifests);
   const adopted: ObjectId[] = [];
-  for (const { apiVersion, body, id: recorded } of findRevived(records)) {
+  for (const { apiVersion, body, id: recorded } of await findRevived(records)) {
     const isNamespaced = (await writer.cluster.findKind(recorded))?.isNamespaced === true;
     const id = {
       ...recorded,
@@ -67,17 +67,25 @@ export async function adoptRevivedObjects(
 }
 
 /** The objects of Lockstep's records that are also in one that Helm has added since. */
-function findRevived(records: readonly ReleaseSecret[]): readonly ParsedManifest[] {
+async function findRevived(records: readonly ReleaseSecret[]): Promise<readonly ParsedManifest[]> {
   const manualCount = records.findIndex(({ origin }) => origin !== undefined);
   if (manualCount < 1) return [];
-  const [manual = [], own = []] = [
-    records.slice(0, manualCount),
+  const manual = await readAllObjects(records.slice(0, manualCount));
+  const own = await readAllObjects(
     records.filter(({ origin }) => origin !== undefined).toReversed(),
-  ].map((some) => some.flatMap((each) => readObjects(decodeRelease(each))));
+  );
   const manualKeys = new Set(manual.map(({ id }) => objectKey(id)));
   return [...new Map(own.map((each) => [objectKey(each.id), each])).values()].filter(({ id }) =>
     [id, { ...id, namespace: "" }].some((each) => manualKeys.has(objectKey(each))),
   );
+}
+
+async function readAllObjects(
+  records: readonly ReleaseSecret[],
+): Promise<readonly ParsedManifest[]> {
+  const lists: (readonly ParsedManifest[])[] = [];
+  for (const record of records) lists.push(await readObjects(decodeRelease(record)));
+  return lists.flat();
 }
 
 /** Adds the stack's labels, if Helm has made the object for this release. */

@@ -3,9 +3,11 @@
 import { stringify } from "yaml";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import type { RenderedFile } from "../../core/manifests/render/rendered-file.ts";
-import { parseYaml } from "../../core/manifests/yaml/parser.ts";
+import { listDocumentsInSteps } from "../../core/manifests/yaml/parser.ts";
+import { finishAsync, UNINTERRUPTED_LENGTH_MAX } from "../../core/manifests/yaml/steps.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../core/model/object/json.ts";
+import { isCrd } from "../../core/model/object/kind-family.ts";
 import { annotationOf, idOf } from "../../core/model/object/live-object.ts";
 import { kindKey } from "../../core/model/object/object-id.ts";
 import { withoutKeys } from "../../core/plan/desired/desired-object.ts";
@@ -26,7 +28,7 @@ const HOOK = "helm.sh/hook";
 /** Helm reads YAML 1.1, in which `yes` and `0644` need quotes. */
 const YAML_OPTIONS = { compat: "yaml-1.1", lineWidth: 0, aliasDuplicateObjects: false } as const;
 
-/** A larger object, such as a CRD, is recorded as JSON. Formatting it as YAML would block the process. */
+/** CRDs and larger objects are recorded as JSON, because formatting YAML takes half a second for each megabyte. */
 const YAML_LENGTH_MAX = 64 * 1024;
 
 /** The characters that JSON leaves as they are, and that YAML 1.1 refuses or reads as line breaks. */
@@ -68,7 +70,7 @@ function rankOf({ id }: Manifest): number {
 function formatObject(body: JsonObject): string {
   const object = withoutKeys(body, "annotations", [CONTROL_KEYS.hashInputs]);
   const json = JSON.stringify(object);
-  if (json.length <= YAML_LENGTH_MAX) return stringify(object, YAML_OPTIONS);
+  if (json.length <= YAML_LENGTH_MAX && !isCrd(idOf(body))) return stringify(object, YAML_OPTIONS);
   const escaped = json.replace(
     NOT_LITERAL_IN_YAML,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
@@ -77,8 +79,11 @@ function formatObject(body: JsonObject): string {
 }
 
 /** Whether a release of Helm has exactly these objects. Flux adds labels to them. */
-export function hasObjects(release: JsonObject | undefined, objects: readonly Manifest[]): boolean {
-  const recorded = readObjects(release);
+export async function hasObjects(
+  release: JsonObject | undefined,
+  objects: readonly Manifest[],
+): Promise<boolean> {
+  const recorded = await readObjects(release);
   return (
     recorded.length === objects.length &&
     objects.every(({ id, body }) =>
@@ -88,19 +93,22 @@ export function hasObjects(release: JsonObject | undefined, objects: readonly Ma
 }
 
 /** All hooks of a render, including those that Lockstep does not run. */
-export function findHooks(
+export async function findHooks(
   files: readonly Pick<RenderedFile, "path" | "text">[],
-): readonly ChartHook[] {
-  return files
-    .filter(({ text }) => text.includes(HOOK))
-    .flatMap(({ path, text }) =>
-      [...parseYaml(text)].flatMap(({ value: body }) =>
-        isJsonObject(body) && annotationOf(body, HOOK) !== undefined ? { path, body } : [],
-      ),
-    );
+): Promise<readonly ChartHook[]> {
+  const hooks: ChartHook[] = [];
+  let length = 0;
+  for (const { path, text } of files.filter((each) => each.text.includes(HOOK))) {
+    length += text.length;
+    if (length > UNINTERRUPTED_LENGTH_MAX) await takeTurn();
+    for (const { value: body } of await finishAsync(listDocumentsInSteps(text), takeTurn)) {
+      if (isJsonObject(body) && annotationOf(body, HOOK) !== undefined) hooks.push({ path, body });
+    }
+  }
+  return hooks;
 }
 
-export function readHooks(release: JsonObject): readonly ChartHook[] {
+export async function readHooks(release: JsonObject): Promise<readonly ChartHook[]> {
   return findHooks(
     listAt(release, "hooks").map((each) => ({
       path: textAt(each, "path") ?? "",

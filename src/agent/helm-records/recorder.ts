@@ -213,10 +213,10 @@ export class HelmRecorder {
     const current = listed.filter(isCurrentRecord);
     this.#watchHelm();
     const isLate = rollout.outcome === "failed-late";
-    if (current.length === 1 && !isLate && this.#isRecordOf(current[0], rollout)) return;
+    if (current.length === 1 && !isLate && (await this.#isRecordOf(current[0], rollout))) return;
     const records = which === "all" ? listed : await listRecords(writer.cluster, location, "all");
     const [newest] = records;
-    if (newest !== undefined && this.#mustWaitFor(newest, rollout, pass.plan)) return;
+    if (newest !== undefined && (await this.#mustWaitFor(newest, rollout, pass.plan))) return;
     // Helm's record stays the newest for one more pass, so that a crash meanwhile repeats the search.
     if (await this.#adopt(writer, records, pass.snapshot)) return this.reset();
     await this.#write(writer, rollout, records);
@@ -241,7 +241,7 @@ export class HelmRecorder {
         return retireRecords(writer, earlier, { isNewestDeployed: true, countMax });
       }
     }
-    const isRecorded = this.#isRecordOf(newest, rollout);
+    const isRecorded = await this.#isRecordOf(newest, rollout);
     if (!isRecorded) {
       const release = await buildRelease(this.#deps, rollout, records);
       await createRecord(writer, recordLocationOf(config), release, rollout.origin);
@@ -291,7 +291,7 @@ export class HelmRecorder {
   }
 
   /** Helm's own record counts after a take-over that changed nothing. Flux can then resume without an upgrade. */
-  #isRecordOf(record: ReleaseSecret | undefined, rollout: EndedRollout): boolean {
+  async #isRecordOf(record: ReleaseSecret | undefined, rollout: EndedRollout): Promise<boolean> {
     const { manifests, origin, outcome } = rollout;
     const statuses = outcome === "deployed" ? ["deployed"] : ["deployed", "failed"];
     if (record === undefined || !statuses.includes(record.status)) return false;
@@ -308,13 +308,13 @@ export class HelmRecorder {
    * @returns whether it stays the newest, because its changes are still live.
    * @throws {ClusterError} while Helm is running.
    */
-  #mustWaitFor(record: ReleaseSecret, rollout: EndedRollout, plan: Plan): boolean {
+  async #mustWaitFor(record: ReleaseSecret, rollout: EndedRollout, plan: Plan): Promise<boolean> {
     if (record.origin !== undefined || !this.#isAfterRollout(record, -1)) return false;
     const { config, ports } = this.#deps.setup;
     const adopted = this.#adoption?.ids.map((id) => ({ id })) ?? [];
     const what = describeManualChange(record);
     if (!this.#manualChange?.what.startsWith(what)) ports.log.warn(what, { stack: config.name });
-    const ids = readObjects(decodeRelease(record)).map(({ id }) => id);
+    const ids = (await readObjects(decodeRelease(record))).map(({ id }) => id);
     const dropped = warnOfDroppedObjects(ids, [...rollout.manifests, ...adopted]);
     const sentences = [what, ...dropped.map((each) => each.what)];
     this.#manualChange = { id: idOf(rollout), what: sentences.join(". ") };

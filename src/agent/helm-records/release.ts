@@ -52,15 +52,9 @@ export async function buildRelease(
 ): Promise<NewRecord> {
   const { config, ports } = setup;
   const objects = selectReleaseObjects(rollout.manifests);
-  const target = earlier.find(
-    (each) =>
-      rollout.isRollback &&
-      (each.origin
-        ? each.origin.key === rollout.origin.key
-        : hasObjects(decodeRelease(each), objects)),
-  );
+  const target = rollout.isRollback ? await findTarget(earlier, rollout, objects) : undefined;
   const { hooks, ...content } =
-    (target && readRecordedChart(target)) ??
+    (target && (await readRecordedChart(target))) ??
     (await readChart(source, rollout.commit, ports.digest));
   const previous = earlier[0] && decodeRelease(earlier[0]);
   const now = new Date(ports.clock.now()).toISOString();
@@ -99,10 +93,25 @@ function statusOf(
   return { status: "deployed", description: `${operation} ${result} ${by}` };
 }
 
-function readRecordedChart(record: ReleaseSecret): ChartWithHooks | undefined {
+/** The newest record that a rollback returns to. */
+async function findTarget(
+  records: readonly ReleaseSecret[],
+  { origin }: EndedRollout,
+  objects: readonly Manifest[],
+): Promise<ReleaseSecret | undefined> {
+  for (const each of records) {
+    const isTarget = each.origin
+      ? each.origin.key === origin.key
+      : await hasObjects(decodeRelease(each), objects);
+    if (isTarget) return each;
+  }
+  return undefined;
+}
+
+async function readRecordedChart(record: ReleaseSecret): Promise<ChartWithHooks | undefined> {
   const release = decodeRelease(record);
   const [chart, config = {}] = [objectAt(release, "chart"), objectAt(release, "config")];
-  return release && chart && { chart, config, hooks: readHooks(release) };
+  return release && chart && { chart, config, hooks: await readHooks(release) };
 }
 
 /** Reads the chart again, so that no idle stack holds its files. The render is usually cached. */
@@ -130,5 +139,8 @@ export async function readChart(
   if (chart === undefined || content === undefined) {
     throw new SourceError("unreachable", `the chart of ${shortCommit(commit)} cannot be rendered`);
   }
-  return { ...content, hooks: findHooks(chart.files.filter((each) => each.isChartCrd !== true)) };
+  return {
+    ...content,
+    hooks: await findHooks(chart.files.filter((each) => each.isChartCrd !== true)),
+  };
 }

@@ -29,7 +29,7 @@ export async function deleteRecordsIfPruned(
     orphans.filter(({ movingTo }) => movingTo === undefined).map(({ ref }) => objectKey(ref.id)),
   );
   let wasPruned = false;
-  for (const { id, apiVersion } of readObjects(release)) {
+  for (const { id, apiVersion } of await readObjects(release)) {
     const isNamespaced = (await writer.cluster.findKind(id))?.isNamespaced === true;
     const namespace = isNamespaced ? id.namespace || (textAt(release, "namespace") ?? "") : "";
     const live = await readLive(writer.cluster, { id: { ...id, namespace }, apiVersion });

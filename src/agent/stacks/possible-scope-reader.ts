@@ -7,7 +7,7 @@ import {
   SourceTree,
   type TreeEntry,
 } from "../../core/manifests/files/source-tree.ts";
-import { parseYaml } from "../../core/manifests/yaml/parser.ts";
+import { parseShortYaml } from "../../core/manifests/yaml/parser.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { isJsonObject, textsAt } from "../../core/model/object/json.ts";
 import {
@@ -186,7 +186,7 @@ function hidesNames(
 
 /** What a kustomization includes. `undefined` if it does not parse, or may invent or change names. */
 function listPlainResources(text: string): readonly string[] | undefined {
-  const [document] = parseYaml(text);
+  const [document] = parseShortYaml(text);
   const value = document?.problems.length === 0 ? document.value : undefined;
   if (!isJsonObject(value) || Object.keys(value).some((key) => RENAMING_KEY.test(key))) {
     return undefined;

@@ -214,8 +214,8 @@ const SOPS_YAML = `password: ${CIPHERTEXT}\nlist: [a]\nsops:\n  mac: &m ${CIPHER
 describeParser("a SOPS file", {
   async parse(text) {
     const bytes = Buffer.from(text);
-    const format = detectFormat("a.yaml", bytes);
-    if (format !== undefined) findSecrets(format, bytes, bytes);
+    const format = await detectFormat("a.yaml", bytes);
+    if (format !== undefined) await findSecrets(format, bytes, bytes);
     return SOPS_PLACEHOLDERS.decrypt("a.yaml", bytes);
   },
   errors,
@@ -237,9 +237,11 @@ describeParser("a SOPS file", {
 });
 
 describeParser("the plain text of a SOPS file", {
-  parse: (text) =>
-    (["dotenv", "binary", "yaml"] as const).map((format) =>
-      findSecrets(format, Buffer.from(""), Buffer.from(text)),
+  parse: async (text) =>
+    Promise.all(
+      (["dotenv", "binary", "yaml"] as const).map(async (format) =>
+        findSecrets(format, Buffer.from(""), Buffer.from(text)),
+      ),
     ),
   acceptsAll: true,
   samples: ['A="b"\n', "a: 'b'\nc:\n  - d\n"],

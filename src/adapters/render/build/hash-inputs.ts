@@ -1,7 +1,8 @@
 import { isPair, isScalar, visit } from "yaml";
 import { BCRYPT_HASH, findEmbedded } from "../../../core/manifests/inputs/generated/embedded.ts";
 import type { HashInput } from "../../../core/manifests/inputs/generated/generated-fields.ts";
-import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
+import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
+import { parseSyntaxTreesInSteps } from "../../../core/manifests/yaml/syntax-trees.ts";
 import { takeTurn } from "../../clock/system-clock.ts";
 import { unpackDependencyArchives } from "./archive.ts";
 import type { Files } from "./inputs.ts";
@@ -88,7 +89,7 @@ async function listInputs(
     await takeTurn();
     if (TEMPLATE_PATH.test(path)) inputs.push(findLiterals(bytes.toString(), call));
     else if (VALUES_PATH.test(path) && !path.includes("/crds/")) {
-      inputs.push(findScalars(bytes.toString()));
+      inputs.push(await findScalars(bytes.toString()));
     }
   }
   return [...inputs.flat(), ...secrets.toSorted().map((secret) => ["secret", secret] as const)];
@@ -105,9 +106,10 @@ function findLiterals(template: string, call: RegExp): readonly HashInput[] {
 }
 
 /** The scalar values in a YAML file, each as `[nearest key, value]`. */
-function findScalars(text: string): readonly HashInput[] {
+async function findScalars(text: string): Promise<readonly HashInput[]> {
   const inputs: HashInput[] = [];
-  visit(parseSyntaxTrees(text)[0] ?? null, {
+  const [document = null] = await finishAsync(parseSyntaxTreesInSteps(text), takeTurn);
+  visit(document, {
     Scalar(role, { value }, ancestors) {
       const key = ancestors.findLast(isPair)?.key;
       if (role !== "key") inputs.push([isScalar(key) ? String(key.value) : "", String(value)]);

@@ -1,10 +1,12 @@
 // Source: `LoadFiles` in pkg/chart/v2/loader, and pkg/cli/values in github.com/helm/helm.
 
-import { mergeValues, parseValues } from "../../../core/manifests/inputs/values/merge.ts";
+import { mergeValues, parseValuesInSteps } from "../../../core/manifests/inputs/values/merge.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
-import { parseYaml } from "../../../core/manifests/yaml/parser.ts";
+import { listDocumentsInSteps } from "../../../core/manifests/yaml/parser.ts";
+import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
 import { isJsonObject, type JsonObject, listAt } from "../../../core/model/object/json.ts";
 import { type ChartContent, type Release } from "../../../ports/renderer.ts";
+import { takeTurn } from "../../clock/system-clock.ts";
 import { readMappings } from "../build/document.ts";
 import { type Sops } from "../sops/sops.ts";
 import { type ChartBuild } from "./template.ts";
@@ -36,9 +38,13 @@ export async function readChart(
     .map(({ name, bytes }) => ({ name, data: bytes.toString("base64") }));
   const [metadata = {}] = readMappings("Chart.yaml", textOf(`${buildPath}/Chart.yaml`));
   const dependencies = listAt(metadata, "dependencies").filter(isJsonObject);
-  const documents = valuesPaths.flatMap((path) =>
-    Array.from(parseYaml(textOf(path)), ({ value }) => value),
-  );
+  const documents: JsonObject[] = [];
+  for (const path of valuesPaths) {
+    for (const { value } of await finishAsync(listDocumentsInSteps(textOf(path)), takeTurn)) {
+      if (isJsonObject(value)) documents.push(value);
+    }
+  }
+  const defaults = parseValuesInSteps(textOf(`${buildPath}/values.yaml`));
   return {
     chart: {
       metadata: {
@@ -47,11 +53,11 @@ export async function readChart(
         dependencies: dependencies.map((each) => withBoolean(each, "enabled")),
       },
       templates: others.filter(({ name }) => name.startsWith("templates/")),
-      values: parseValues(textOf(`${buildPath}/values.yaml`)) ?? {},
+      values: (await finishAsync(defaults, takeTurn)) ?? {},
       schema: files.get(`${buildPath}/values.schema.json`)?.toString("base64") ?? null,
       files: others.filter(({ name }) => !name.startsWith("templates/")),
     },
-    config: mergeValues(documents.filter(isJsonObject), [
+    config: mergeValues(documents, [
       // Helm applies `--set` before `--set-string`.
       ...parameters.toSorted((a, b) => Number(a.forceString ?? 0) - Number(b.forceString ?? 0)),
       ...fileParameters.map(({ name }, index) => ({ name, text: textOf(`values/file-${index}`) })),

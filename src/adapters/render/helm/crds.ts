@@ -1,5 +1,6 @@
 import { LRUCache } from "lru-cache";
 import { parseFileInSteps } from "../../../core/manifests/parsing/file.ts";
+import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
 import { listAt, textAt, valueAt } from "../../../core/model/object/json.ts";
 import { takeTurn } from "../../clock/system-clock.ts";
 import { sha256Hex } from "../../digest/digests.ts";
@@ -37,9 +38,7 @@ export async function findDefinedApis(files: readonly Buffer[]): Promise<readonl
 
 async function parseApis(text: string): Promise<readonly string[]> {
   const steps = parseFileInSteps({ path: "crds.yaml", text, allowsRepeatedKeys: true });
-  let step = steps.next();
-  for (; step.done !== true; step = steps.next()) await takeTurn();
-  const parsed = step.value;
+  const parsed = await finishAsync(steps, takeTurn);
   return (parsed.ok ? parsed.value.manifests : parsed.readableManifests)
     .filter(({ id }) => id.kind === "CustomResourceDefinition")
     .flatMap(({ body }) =>

@@ -223,7 +223,7 @@ async function render(
     ...tools,
     downloads,
   }).render();
-  const files = keepsOnlyTests ? output.map(withOnlyTestHooks) : output;
+  const files = keepsOnlyTests ? await withOnlyTestHooks(output) : output;
   const crdRules = {
     ...(crdPolicy && { crdPolicy }),
     ...(settings.crds?.skipOtherKinds === true && { skipsNonCrds: true }),

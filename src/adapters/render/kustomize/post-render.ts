@@ -3,9 +3,11 @@
 
 import type { HelmOptions, PostRenderer } from "../../../core/manifests/render/helm-options.ts";
 import { type RenderedFile, withTexts } from "../../../core/manifests/render/rendered-file.ts";
-import { parseYaml } from "../../../core/manifests/yaml/parser.ts";
+import { listDocumentsInSteps } from "../../../core/manifests/yaml/parser.ts";
+import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import { textAt } from "../../../core/model/object/json.ts";
+import { takeTurn } from "../../clock/system-clock.ts";
 import type { Builder } from "../build/builder.ts";
 import { BuildInputs } from "../build/inputs.ts";
 import { serializeCanonical } from "./canonical.ts";
@@ -66,6 +68,8 @@ export async function postRender(
   ];
 }
 
+type RunName = "main" | "hooks" | "none";
+
 async function postRenderTexts(
   texts: readonly string[],
   context: PostRenderContext,
@@ -74,7 +78,11 @@ async function postRenderTexts(
     each.split(SEPARATOR).map((text) => ({ fileIndex, text })),
   );
   const results: (readonly Document[])[] = [];
-  const documentsByRun = groupBy(documents, ({ text }) => kustomizeRunOf(text, context.settings));
+  const runNames = new Map<Document, RunName>();
+  for (const each of documents) {
+    runNames.set(each, await kustomizeRunOf(each.text, context.settings));
+  }
+  const documentsByRun = groupBy(documents, (each) => runNames.get(each));
   for (const [runName, runDocuments] of documentsByRun) {
     results.push(runName === "none" ? runDocuments : await runKustomize(runDocuments, context));
   }
@@ -86,11 +94,12 @@ async function postRenderTexts(
  * Chooses the kustomize run for a document. With `none`, the document is kept unchanged. Text
  * without an object gets `none`, because it would fail the run.
  */
-function kustomizeRunOf(text: string, settings: HelmOptions): "main" | "hooks" | "none" {
+async function kustomizeRunOf(text: string, settings: HelmOptions): Promise<RunName> {
   const { postRenderStrategy: strategy = "combined" } = settings;
   if (!/\bkind["']?\s*:/.test(text)) return "none";
   if (strategy === "combined" || !text.includes(HOOK_ANNOTATION)) return "main";
-  const [document] = parseYaml(text);
+  await takeTurn();
+  const [document] = await finishAsync(listDocumentsInSteps(text, 1), takeTurn);
   if (textAt(document?.value, "metadata", "annotations", HOOK_ANNOTATION) === undefined) {
     return "main";
   }

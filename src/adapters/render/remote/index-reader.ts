@@ -1,4 +1,5 @@
-import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
+import { finish } from "../../../core/manifests/yaml/steps.ts";
+import { parseSyntaxTreesInSteps } from "../../../core/manifests/yaml/syntax-trees.ts";
 import {
   isJsonObject,
   type Json,
@@ -119,7 +120,7 @@ function parseMapping(text: string): Json | undefined {
 }
 
 function parseYaml(text: string): unknown {
-  const [document] = parseSyntaxTrees(text);
+  const [document] = finish(parseSyntaxTreesInSteps(text));
   const [error] = document?.errors ?? [];
   if (error !== undefined) throw error;
   return document?.toJS();

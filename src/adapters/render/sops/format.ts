@@ -1,5 +1,9 @@
 import { CIPHERTEXT, isDecryptedInCluster } from "../../../core/manifests/files/ciphertext.ts";
-import { BEYOND_LIMITS, parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
+import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
+import {
+  BEYOND_LIMITS,
+  parseSyntaxTreesInSteps,
+} from "../../../core/manifests/yaml/syntax-trees.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -7,6 +11,7 @@ import {
   textAt,
   valueAt,
 } from "../../../core/model/object/json.ts";
+import { takeTurn } from "../../clock/system-clock.ts";
 
 export type SopsFormat = "yaml" | "json" | "dotenv" | "ini" | "binary";
 
@@ -19,12 +24,12 @@ export interface Decrypted {
  * Detects a SOPS file's format from its content, because names such as `x.env.enc` do not end in
  * the format. Returns `undefined` if the file should not be decrypted.
  */
-export function detectFormat(path: string, bytes: Buffer): SopsFormat | undefined {
+export async function detectFormat(path: string, bytes: Buffer): Promise<SopsFormat | undefined> {
   if (!bytes.includes("ENC[AES256_GCM,")) return undefined;
   const text = bytes.toString();
   if (/^sops_mac=ENC\[/m.test(text)) return "dotenv";
   if (/^\[sops\]\s*$/m.test(text)) return "ini";
-  const root = documentsOf(text).find((each) => textAt(each, "sops", "mac") !== undefined);
+  const root = (await documentsOf(text)).find((each) => textAt(each, "sops", "mac") !== undefined);
   if (!isJsonObject(root) || isDecryptedInCluster(root)) return undefined;
   if (!text.trimStart().startsWith("{")) return "yaml";
   const wrapsBinaryData = Object.keys(root).length === 2 && typeof root["data"] === "string";
@@ -32,15 +37,15 @@ export function detectFormat(path: string, bytes: Buffer): SopsFormat | undefine
 }
 
 /** The values that were encrypted. Files often leave some in the clear, such as names and kinds. */
-export function findSecrets(
+export async function findSecrets(
   format: SopsFormat,
   encrypted: Buffer,
   plaintext: Buffer,
-): readonly string[] {
+): Promise<readonly string[]> {
   const [stored, decrypted] = [encrypted.toString(), plaintext.toString()];
   if (format === "binary") return wholeFileSecrets(plaintext);
   if (format === "yaml" || format === "json") {
-    return decryptedLeaves(documentsOf(stored), documentsOf(decrypted));
+    return decryptedLeaves(await documentsOf(stored), await documentsOf(decrypted));
   }
   const encryptedFileLines = new Set(stored.split("\n"));
   const lines = decrypted.split("\n").filter((line) => !encryptedFileLines.has(line));
@@ -92,8 +97,9 @@ function isComment(item: Json): boolean {
  * Parses YAML documents. Every scalar stays a string, so numbers keep their digits. A document that
  * is not a map, or exceeds the parser's limits, becomes `null`.
  */
-function documentsOf(text: string): readonly Json[] {
-  return parseSyntaxTrees(text).map((document) => {
+async function documentsOf(text: string): Promise<readonly Json[]> {
+  const documents = await finishAsync(parseSyntaxTreesInSteps(text), takeTurn);
+  return documents.map((document) => {
     if (document.errors.some(({ code }) => code === BEYOND_LIMITS)) return null;
     try {
       const value: unknown = document.toJS();

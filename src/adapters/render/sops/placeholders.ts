@@ -1,6 +1,8 @@
 import { type Document, visit } from "yaml";
 import { placeholderOf } from "../../../core/manifests/inputs/placeholders.ts";
-import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
+import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
+import { parseSyntaxTreesInSteps } from "../../../core/manifests/yaml/syntax-trees.ts";
+import { takeTurn } from "../../clock/system-clock.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import { type Decrypted, detectFormat } from "./format.ts";
 
@@ -15,7 +17,7 @@ export const SOPS_PLACEHOLDERS: {
   decrypt(path: string, encrypted: Buffer): Promise<Decrypted | undefined>;
 } = {
   async decrypt(path, encrypted) {
-    const format = detectFormat(path, encrypted);
+    const format = await detectFormat(path, encrypted);
     if (format === undefined) return undefined;
     const secrets: string[] = [];
     function replace(ciphertext: string): string | number | boolean {
@@ -31,7 +33,7 @@ export const SOPS_PLACEHOLDERS: {
     let text = encrypted.toString();
     if (format === "binary") text = String(replace(text));
     else if (format === "yaml" || format === "json") {
-      text = replaceInDocuments(text, { path, format }, replace);
+      text = await replaceInDocuments(text, { path, format }, replace);
     } else {
       const metadata = format === "ini" ? /^\[sops\][^]*/m : /^sops_.*\n?/gm;
       text = text.replace(metadata, "").replaceAll(ENCRYPTED, (each) => String(replace(each)));
@@ -40,12 +42,12 @@ export const SOPS_PLACEHOLDERS: {
   },
 };
 
-function replaceInDocuments(
+async function replaceInDocuments(
   text: string,
   { path, format }: { readonly path: string; readonly format: "yaml" | "json" },
   replace: (ciphertext: string) => string | number | boolean,
-): string {
-  const documents = parseSyntaxTrees(text, { schema: "core" });
+): Promise<string> {
+  const documents = await finishAsync(parseSyntaxTreesInSteps(text, { schema: "core" }), takeTurn);
   // Leave the file unchanged if it is invalid or has an alias, which sops never writes. The
   // manifest parser then reports the ciphertext.
   if (documents.some((each) => each.errors.length > 0 || hasAlias(each))) return text;

@@ -70,7 +70,7 @@ export class Sops {
    * if `onMissingKey` applies, or if there is no cluster to read the required keys from.
    */
   async decrypt(path: string, encrypted: Buffer): Promise<Decrypted | undefined> {
-    const format = detectFormat(path, encrypted);
+    const format = await detectFormat(path, encrypted);
     if (format === undefined) return undefined;
     const cacheKey = `${format} ${sha256Hex(encrypted)}`;
     const cached = this.#cache.get(cacheKey);
@@ -89,7 +89,7 @@ export class Sops {
       this.#decryptWithAvailableKeys(path, encrypted, format),
     );
     if (bytes === undefined) return SOPS_PLACEHOLDERS.decrypt(path, encrypted);
-    const decrypted = { bytes, secrets: [...new Set(findSecrets(format, encrypted, bytes))] };
+    const decrypted = { bytes, secrets: [...new Set(await findSecrets(format, encrypted, bytes))] };
     this.#cache.set(cacheKey, decrypted);
     return decrypted;
   }

@@ -47,7 +47,7 @@ export async function readHelmRecord(
     profileOf(stack).crdsFollowApplyMethod && textAt(release, "apply_method") !== "ssa";
   return {
     revision,
-    ids: readObjects(release).map(({ id }) => id),
+    ids: (await readObjects(release)).map(({ id }) => id),
     ...(keepsCrds && { clientSideRevision: revision }),
     ...(hasCounter && { counter: Number(counter) }),
   };

@@ -4,7 +4,6 @@ import { promisify } from "node:util";
 import { gunzipSync, gzip, gzipSync } from "node:zlib";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { ParsedManifest } from "../../../core/manifests/manifest.ts";
-import { parseFile } from "../../../core/manifests/parsing/file.ts";
 import {
   isJsonObject,
   type JsonObject,
@@ -13,6 +12,7 @@ import {
 } from "../../../core/model/object/json.ts";
 import { labelOf } from "../../../core/model/object/live-object.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
+import { parseFileAsync } from "../render/documents.ts";
 
 const UNPACKED_BYTES_MAX = 64 * 2 ** 20;
 /** A longer release is compressed in another thread. */
@@ -124,8 +124,10 @@ export async function encodeRelease(release: JsonObject): Promise<string> {
 }
 
 /** The objects of a release, without its hooks. Helm's manifests usually omit the namespace. */
-export function readObjects(release: JsonObject | undefined): readonly ParsedManifest[] {
+export async function readObjects(
+  release: JsonObject | undefined,
+): Promise<readonly ParsedManifest[]> {
   const text = textAt(release, "manifest") ?? "";
-  const parsed = parseFile({ path: "release.yaml", text, allowsRepeatedKeys: true });
+  const parsed = await parseFileAsync({ path: "release.yaml", text, allowsRepeatedKeys: true });
   return parsed.ok ? parsed.value.manifests : parsed.readableManifests;
 }

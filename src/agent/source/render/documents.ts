@@ -3,10 +3,12 @@ import type { Variables } from "../../../core/manifests/inputs/variables/substit
 import type { ParsedFile, ParsedManifest, SourceFile } from "../../../core/manifests/manifest.ts";
 import { OBJECTS_MAX } from "../../../core/manifests/parsing/assembly.ts";
 import { parseFileInSteps } from "../../../core/manifests/parsing/file.ts";
+import {
+  finish,
+  finishAsync,
+  UNINTERRUPTED_LENGTH_MAX,
+} from "../../../core/manifests/yaml/steps.ts";
 import { takeTurn } from "../../runtime/turns.ts";
-
-/** The longest text that is read without yielding. It takes a few hundredths of a second. */
-const UNINTERRUPTED_LENGTH_MAX = 64 * 1024;
 
 const SEPARATOR = "\n---\n";
 const CONTENT_LINE = /^(?!---$)[ \t]*[^\s#]/m;
@@ -64,8 +66,9 @@ export class DocumentCache {
     );
     const digest = hash.update(text).digest("base64");
     const known = this.#byDigest.get(digest)?.deref();
-    if (known !== undefined && known.variables === variables && known.profile === profile)
+    if (known !== undefined && known.variables === variables && known.profile === profile) {
       return known;
+    }
     this.parsedLength += text.length;
     const parsed = await parseFileAsync(file, variables);
     if (!parsed.ok) return undefined;
@@ -103,10 +106,7 @@ export async function parseFileAsync(
 ): Promise<ParsedFile> {
   const steps = parseFileInSteps(...input);
   const isLarge = input[0].text.length > UNINTERRUPTED_LENGTH_MAX;
-  for (let step = steps.next(); ; step = steps.next()) {
-    if (step.done === true) return step.value;
-    if (isLarge) await takeTurn();
-  }
+  return isLarge ? finishAsync(steps, takeTurn) : finish(steps);
 }
 
 /** In YAML, a line of `---` ends a document even inside a string. Each part keeps the line that starts it. */

@@ -2,8 +2,10 @@ import { findDefinitions, locateFindings } from "../../../core/config/tools/defi
 import type { ToolObject } from "../../../core/config/tools/tool.ts";
 import { hasManifestExtension } from "../../../core/manifests/files/selection.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
+import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
 import { SourceError, tolerate } from "../../../core/model/base/errors.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
+import { takeTurn } from "../../runtime/turns.ts";
 
 /**
  * The maximum number of files to search. An object in any further file is reported at the chart or
@@ -41,7 +43,8 @@ export class FieldLocations {
       .slice(0, FILES_MAX);
     const byFile = [];
     for (const path of paths) {
-      byFile.push(findDefinitions({ path, text: await readFile(path, commit, source) }, kinds));
+      const text = await readFile(path, commit, source);
+      byFile.push(await finishAsync(findDefinitions({ path, text }, kinds), takeTurn));
     }
     const definitions = byFile.flat();
     for (const object of unlocatedObjects) {

@@ -11,7 +11,9 @@ import {
   valuesFolderOf,
 } from "../../../core/manifests/render/published-chart.ts";
 import { withoutOptionalPrefix } from "../../../core/manifests/render/settings.ts";
+import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
 import { SourceError, tolerate } from "../../../core/model/base/errors.ts";
+import { takeTurn } from "../../runtime/turns.ts";
 import type { SelectionOptions } from "./selection-options.ts";
 
 /** The repository path of an entry of `helm.valuesFiles` or `helm.fileParameters`. */
@@ -72,7 +74,9 @@ async function isValuesFile(
   if (isValues === undefined) {
     // The renderer of plain files reports a file that is too large.
     const bytes = await source.readBytes(entry.oid).catch(tolerate(SourceError, "too-large"));
-    isValues = bytes !== undefined && isHelmValuesText(decodeText(bytes).text);
+    isValues =
+      bytes !== undefined &&
+      (await finishAsync(isHelmValuesText(decodeText(bytes).text), takeTurn));
     cache.valuesFiles.set(entry.oid, isValues);
   }
   return isValues;

@@ -1,6 +1,7 @@
 import { formatLocation, type SourceFile } from "../../manifests/manifest.ts";
 import type { YamlDocument } from "../../manifests/yaml/document.ts";
-import { parseYaml } from "../../manifests/yaml/parser.ts";
+import { listDocumentsInSteps } from "../../manifests/yaml/parser.ts";
+import type { Steps } from "../../manifests/yaml/steps.ts";
 import {
   isJsonEqual,
   isJsonObject,
@@ -24,12 +25,12 @@ interface Definition {
 /** Longer files are skipped. They would take seconds to parse, only to add a line number to a message. */
 const LENGTH_MAX = 2 ** 20;
 
-export function findDefinitions(
+export function* findDefinitions(
   { path, text }: SourceFile,
   kinds: readonly string[],
-): readonly Definition[] {
+): Steps<readonly Definition[]> {
   if (text.length > LENGTH_MAX || !kinds.some((kind) => text.includes(kind))) return [];
-  return [...parseYaml(text)]
+  return (yield* listDocumentsInSteps(text))
     .flatMap((document) => [document, ...templatesOf(document)])
     .filter(({ value }) => kinds.includes(textAt(value, "kind") ?? ""))
     .map((document) => ({ file: path, document }));

@@ -3,7 +3,7 @@
 
 import type { Problem } from "../../model/base/problem.ts";
 import { isJsonObject, type Json } from "../../model/object/json.ts";
-import { parseYaml } from "../yaml/parser.ts";
+import { parseShortYaml } from "../yaml/parser.ts";
 
 /** Argo CD skips any file of a directory source that contains this marker. */
 export const SKIP_MARKER = "+argocd:skip-file-rendering";
@@ -41,7 +41,7 @@ const NEW_LOCATION_BY_KEY: ReadonlyMap<string, string> = new Map([
  * would silently undo them, for example by rolling an image back.
  */
 export function checkOverrideFile(path: string, text: string): readonly Problem[] {
-  const [document] = parseYaml(text);
+  const [document] = parseShortYaml(text);
   const keys = Object.entries(isJsonObject(document?.value) ? document.value : {})
     .filter(([key, value]) => !IGNORED_OVERRIDE_KEYS.has(key) && hasSetting(value))
     .map(([key]) => key);

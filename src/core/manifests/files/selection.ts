@@ -2,7 +2,7 @@ import { findReachable, mapValues } from "../../model/base/collections.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { textsAt } from "../../model/object/json.ts";
 import type { SkippedInput } from "../manifest.ts";
-import { parseYaml } from "../yaml/parser.ts";
+import { parseShortYaml } from "../yaml/parser.ts";
 import { OVERRIDE_FILE } from "./argocd-files.ts";
 import type { ToolName } from "./conventions.ts";
 import { findLongRules } from "./ignore-lines.ts";
@@ -489,7 +489,7 @@ function isPartOf(folder: string, referrer: string, reachable: ReachableFolders)
  * reports the error.
  */
 function referencesOf(folder: string, text: string, tree: SourceTree): readonly string[] {
-  const [document] = parseYaml(text);
+  const [document] = parseShortYaml(text);
   return REFERENCE_FIELDS.flatMap((field) => textsAt(document?.value, field)).flatMap((target) => {
     const found = tree.resolve(`${folder}/${target}`);
     return found.kind === "folder" ? [found.path] : [];

@@ -4,7 +4,8 @@ import { isInRange } from "../../model/versions/range.ts";
 import { parseLooseVersion } from "../../model/versions/version.ts";
 import { hasManifestExtension } from "../files/selection.ts";
 import { folderOf, normalizeFolder } from "../files/source-tree.ts";
-import { parseYaml } from "../yaml/parser.ts";
+import { listDocumentsInSteps } from "../yaml/parser.ts";
+import type { Steps } from "../yaml/steps.ts";
 import type { PublishedChart } from "./settings.ts";
 
 /**
@@ -100,9 +101,9 @@ export function valuesFolderOf(sourcePath: string): string {
  * Whether a text holds Helm values: one mapping with neither `apiVersion` nor `metadata`. SOPS
  * leaves keys readable, except in its binary format, which may hide a manifest under `data`.
  */
-export function isHelmValuesText(text: string): boolean {
+export function* isHelmValuesText(text: string): Steps<boolean> {
   if (/^(?:apiVersion|metadata):/m.test(text)) return false;
-  const documents = [...parseYaml(text)].filter(
+  const documents = (yield* listDocumentsInSteps(text)).filter(
     ({ value, isBroken }) => isBroken || value !== null,
   );
   const [document] = documents;

@@ -11,6 +11,8 @@ export const ERRORS_MAX = 20;
 /** A slice ends with the item that takes it beyond this number of tokens. */
 const SLICE_TOKENS = 4096;
 
+type ComposerOptions = ConstructorParameters<typeof Composer>[0];
+
 type Collection = CST.BlockMap | CST.BlockSequence | CST.FlowCollection;
 
 /** Some items of a collection, composed. */
@@ -32,8 +34,16 @@ export class SlicingComposer {
   readonly #itemsByToken = new WeakMap<CST.Token, unknown[]>();
   /** The errors in an emptied collection, by the token that stands for its items. */
   readonly #errorsByPlaceholder = new WeakMap<object, readonly YAMLError[]>();
-  readonly #composer = this.#createComposer();
+  readonly #options: ComposerOptions;
+  readonly #composer: Composer;
   #hasSlices = false;
+  /** The stray tokens since the last document or directive. Each costs a stack trace. */
+  #strayCount = 0;
+
+  constructor(options: ComposerOptions = {}) {
+    this.#options = options;
+    this.#composer = this.#createComposer();
+  }
 
   /** The errors that belong to no document. */
   get errors(): readonly YAMLError[] {
@@ -47,6 +57,11 @@ export class SlicingComposer {
 
   /** Takes the next top-level token, or `undefined` at the end, and returns any finished document. */
   next(token: CST.Token | undefined): readonly Document.Parsed[] {
+    if (token?.type === "document" || token?.type === "directive") this.#strayCount = 0;
+    if (token?.type === "error") {
+      this.#strayCount += 1;
+      if (this.#strayCount > ERRORS_MAX) return [];
+    }
     const documents = token === undefined ? this.#composer.end() : this.#composer.next(token);
     return Array.from(documents, (document) => this.#fill(document));
   }
@@ -132,6 +147,7 @@ export class SlicingComposer {
       uniqueKeys: false,
       keepSourceTokens: true,
       logLevel: "silent",
+      ...this.#options,
     });
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- private members have no declared type
     const internals = composer as unknown as ComposerInternals;

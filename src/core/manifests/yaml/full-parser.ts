@@ -10,6 +10,7 @@ import {
   locatorOf,
   positionAt,
   type TextLines,
+  TOO_LONG,
   type YamlDocument,
   type YamlIssue,
   type YamlProblem,
@@ -131,7 +132,7 @@ function* tokensOf(
     else if (parser.stack.length > STACK_MAX) issue = TOO_DEEP;
     else if (documentSize.lexemes > LEXEMES_MAX || totalLexemes > lexemesMax) {
       const expected = `at most ${Math.min(LEXEMES_MAX, lexemesMax)} YAML tokens`;
-      issue = { what: "the document is too long", expected };
+      issue = { what: TOO_LONG, expected };
     }
     if (issue !== undefined) return yield { ...positionAt(context, start), ...issue };
     yield* parser.next(lexeme);
@@ -143,7 +144,7 @@ function* tokensOf(
  * At a closing `]`, the parser rewrites every item of the list, which is slow for a long one. So
  * another parser closes a list of the items of the last step. The rewrite skips those later.
  */
-function settleListItems({ stack }: Parser): void {
+export function settleListItems({ stack }: Parser): void {
   for (const token of stack) {
     if (token.type !== "flow-collection") continue;
     const closer = new Parser();

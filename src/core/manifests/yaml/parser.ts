@@ -1,7 +1,8 @@
 import { readCommonSubset } from "./common-subset.ts";
-import { DOCUMENT_BYTES_MAX, type YamlDocument } from "./document.ts";
+import { DOCUMENT_BYTES_MAX, UNINTERRUPTED_LEXEMES_MAX, type YamlDocument } from "./document.ts";
 import { parseFullYaml } from "./full-parser.ts";
 import type { YamlDialect } from "./scalars.ts";
+import { finish, type Steps, UNINTERRUPTED_LENGTH_MAX } from "./steps.ts";
 
 /**
  * Parses YAML or JSON as kubectl does, one document at a time to bound memory. Never throws. Input
@@ -24,6 +25,30 @@ export function* parseYaml(
   for (const document of documents) {
     if (document !== undefined) yield document;
   }
+}
+
+/**
+ * `parseYaml` for a caller that cannot pause. A text that would take long gives a broken document, so
+ * the caller must treat that as an error or as unknown.
+ */
+export function parseShortYaml(text: string): Iterable<YamlDocument> {
+  // The fast reader limits its work for one document, but not the number of documents.
+  const result = text.includes("\n---") ? undefined : finish(readCommonSubset(text, 0, "kubectl"));
+  if (result === undefined) return parseYaml(text, UNINTERRUPTED_LEXEMES_MAX);
+  return result.document === undefined ? [] : [result.document];
+}
+
+/** The first `countMax` documents of `parseYaml`. A small text has no pause. */
+export function* listDocumentsInSteps(
+  text: string,
+  countMax: number = Number.POSITIVE_INFINITY,
+): Steps<readonly YamlDocument[]> {
+  const documents: YamlDocument[] = [];
+  for (const document of parseYamlInSteps(text)) {
+    if (document !== undefined && documents.push(document) === countMax) break;
+    if (document === undefined || text.length > UNINTERRUPTED_LENGTH_MAX) yield;
+  }
+  return documents;
 }
 
 /** Like `parseYaml`, but also yields `undefined` within a large document, as a place to pause. */

@@ -8,6 +8,20 @@ export function finish<Result>(steps: Generator<void, Result, void>): Result {
   }
 }
 
+/** Runs all steps, and awaits `pause` between them. */
+export async function finishAsync<Result>(
+  steps: Generator<void, Result, void>,
+  pause: () => Promise<void>,
+): Promise<Result> {
+  for (let step = steps.next(); ; step = steps.next()) {
+    if (step.done === true) return step.value;
+    await pause();
+  }
+}
+
+/** The longest text that is read without yielding. It takes a few hundredths of a second. */
+export const UNINTERRUPTED_LENGTH_MAX: number = 64 * 1024;
+
 /** The number of lexemes, nodes or lines in one step. That is a few milliseconds of work. */
 export const STEP_SIZE = 2048;
 

@@ -1,5 +1,7 @@
 import {
+  type Alias,
   Composer,
+  type CST,
   Document,
   type DocumentOptions,
   isAlias,
@@ -7,13 +9,19 @@ import {
   isNode,
   isPair,
   Lexer,
+  type Node,
   type ParseOptions,
   Parser,
   type SchemaOptions,
   YAMLParseError,
 } from "yaml";
+import { SlicingComposer } from "./composition.ts";
+import { forEachNode, UNINTERRUPTED_LEXEMES_MAX } from "./document.ts";
+import { settleListItems } from "./full-parser.ts";
+import { finish, STEP_SIZE, type Steps } from "./steps.ts";
 
 const DEPTH_MAX = 256;
+const TOO_DEEP = `more than ${DEPTH_MAX} levels of nesting`;
 const ALIASED_VALUES_MAX = 100_000;
 
 /** The code of the error that marks a document as unsafe to convert. */
@@ -25,12 +33,50 @@ type Options = DocumentOptions & ParseOptions & SchemaOptions;
  * Like `parseAllDocuments` of the `yaml` package, but limits nesting and aliases. The package's
  * recursion can abort the process, and its alias limit misses cycles and empty collections. By
  * default, scalars stay text, and the quadratic check for duplicate keys is off.
+ * It does not pause, so it takes only a short text.
  */
 export function parseSyntaxTrees(text: string, options: Options = {}): readonly Document[] {
-  // Without aliases, a text has at most three values for each character: `?` alone is a map, a
+  return finish(parseSyntaxTreesInSteps(text, options, UNINTERRUPTED_LEXEMES_MAX));
+}
+
+/** Like `parseSyntaxTrees`, but pauses in a long text. @param lexemesMax For all documents together. */
+export function* parseSyntaxTreesInSteps(
+  text: string,
+  options: Options = {},
+  lexemesMax: number = Number.POSITIVE_INFINITY,
+): Steps<readonly Document[]> {
+  const parser = new Parser(options.lineCounter?.addNewLine);
+  options.lineCounter?.addNewLine(0);
+  const composer = new SlicingComposer({ resolveKnownTags: true, ...options });
+  const documents: Document[] = [];
+  function* compose(tokens: Iterable<CST.Token>): Steps<void> {
+    for (const token of tokens) {
+      if (token.type === "document") yield* composer.prepare(token);
+      documents.push(...composer.next(token));
+    }
+  }
+  let lexemeCount = 0;
+  for (const lexeme of new Lexer().lex(text)) {
+    lexemeCount += 1;
+    if (lexemeCount > lexemesMax) return refuse(parser, `more than ${lexemesMax} YAML tokens`);
+    if (lexemeCount % STEP_SIZE === 0) {
+      settleListItems(parser);
+      yield;
+    }
+    yield* compose(parser.next(lexeme));
+    if (parser.stack.length > DEPTH_MAX) return refuse(parser, TOO_DEEP);
+  }
+  yield* compose(parser.end());
+  documents.push(...composer.next(undefined));
+  return limitAliases(documents, lexemeCount);
+}
+
+function limitAliases(documents: readonly Document[], lexemeCount: number): readonly Document[] {
+  // Without aliases, a text has at most three values for each lexeme: `?` alone is a map, a
   // null key and a null value. Any values beyond that come from aliases.
-  let remainingValues = 3 * text.length + ALIASED_VALUES_MAX;
-  return parseSyntaxTreesWithoutAliasLimit(text, options).map((document) => {
+  let remainingValues = 3 * lexemeCount + ALIASED_VALUES_MAX;
+  return documents.map((document) => {
+    linkAliases(document);
     const count = countValues(document.contents, new Map());
     if (count <= remainingValues) {
       remainingValues -= count;
@@ -41,7 +87,23 @@ export function parseSyntaxTrees(text: string, options: Options = {}): readonly 
   });
 }
 
-/** `parseSyntaxTrees` without the limit on aliases, for a caller that has its own. */
+/** The package searches the whole document each time it follows an alias, which can take hours in all. */
+function linkAliases(document: Document): void {
+  const nodesByAnchor = new Map<string, Exclude<Node, Alias>>();
+  forEachNode(document.contents, (node) => {
+    if (!isAlias(node)) {
+      if (node.anchor !== undefined) nodesByAnchor.set(node.anchor, node);
+      return;
+    }
+    const target = nodesByAnchor.get(node.source);
+    const resolve = node.resolve.bind(node);
+    // With a context, the package also counts the uses of the anchor.
+    node.resolve = (_, context) =>
+      target && context ? resolve(document, { ...context, aliasResolveCache: [target] }) : target;
+  });
+}
+
+/** For a caller that edits the text, so needs all of its tokens, and has its own limits on length and aliases. */
 export function parseSyntaxTreesWithoutAliasLimit(
   text: string,
   options: Options,
@@ -57,13 +119,15 @@ export function parseSyntaxTreesWithoutAliasLimit(
   const documents: Document[] = [];
   for (const lexeme of new Lexer().lex(text)) {
     for (const token of parser.next(lexeme)) documents.push(...composer.next(token));
-    if (parser.stack.length > DEPTH_MAX) {
-      return [addError(new Document(), parser.offset, `more than ${DEPTH_MAX} levels of nesting`)];
-    }
+    if (parser.stack.length > DEPTH_MAX) return refuse(parser, TOO_DEEP);
   }
   for (const token of parser.end()) documents.push(...composer.next(token));
   documents.push(...composer.end());
   return documents;
+}
+
+function refuse({ offset }: Parser, what: string): readonly Document[] {
+  return [addError(new Document(), offset, what)];
 }
 
 function addError(document: Document, offset: number, what: string): Document {

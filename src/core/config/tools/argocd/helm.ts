@@ -2,7 +2,7 @@
 // github.com/argoproj/argo-cd.
 
 import { OPTIONAL_PREFIX } from "../../../manifests/render/settings.ts";
-import { parseYaml } from "../../../manifests/yaml/parser.ts";
+import { parseShortYaml } from "../../../manifests/yaml/parser.ts";
 import { uniqueBy } from "../../../model/base/collections.ts";
 import {
   isJsonObject,
@@ -79,7 +79,7 @@ function escapeCommas(value: string): string {
 }
 
 function parseValues(text: Json, diagnostics: Diagnostics): JsonObject | undefined {
-  const documents = typeof text === "string" ? [...parseYaml(text)] : undefined;
+  const documents = typeof text === "string" ? [...parseShortYaml(text)] : undefined;
   const values = (documents ?? []).flatMap(({ value }) => (value === null ? [] : [value]));
   // A repeated key is not an error, because Helm uses the last value.
   const problem = documents

@@ -6,7 +6,7 @@ import type { DirectorySettings } from "../../../manifests/files/argocd-director
 import { IGNORED_OVERRIDE_KEYS } from "../../../manifests/files/argocd-files.ts";
 import type { KustomizeSettings } from "../../../manifests/files/overlay.ts";
 import type { HelmSettings } from "../../../manifests/render/settings.ts";
-import { parseYaml } from "../../../manifests/yaml/parser.ts";
+import { parseShortYaml } from "../../../manifests/yaml/parser.ts";
 import type { Parsed } from "../../../model/base/problem.ts";
 import {
   isJsonList,
@@ -117,7 +117,7 @@ export function applyOverrideFile(
 }
 
 function readPatch(text: string, diagnostics: Diagnostics): JsonObject {
-  const [document] = parseYaml(text);
+  const [document] = parseShortYaml(text);
   const patch = document?.value ?? {};
   if (!isJsonObject(patch) || document?.problems.some((each) => each.isHarmless !== true)) {
     diagnostics.fail(

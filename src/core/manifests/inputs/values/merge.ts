@@ -10,7 +10,9 @@ import {
   type PathSegment,
 } from "../../../model/object/json.ts";
 import type { HelmSettings, ValuesReference } from "../../render/settings.ts";
-import { parseYaml } from "../../yaml/parser.ts";
+import { TOO_LONG, type YamlDocument } from "../../yaml/document.ts";
+import { listDocumentsInSteps, parseShortYaml } from "../../yaml/parser.ts";
+import { finish, type Steps } from "../../yaml/steps.ts";
 import { type Assignment, formatSetPath, parseAssignments } from "./set-syntax.ts";
 
 /** The text that an entry of `helm.valuesFrom` refers to. */
@@ -44,7 +46,10 @@ export function mergeReferencedValues(
   for (const referenced of texts) {
     const { where, text, targetPath, onValue } = referenced;
     if (targetPath === undefined) {
-      const values = parseValues(text);
+      const [document] = parseShortYaml(text);
+      const excess = document?.problems.find(({ what }) => what === TOO_LONG);
+      if (excess !== undefined) return invalid(where, "is too long", excess.expected);
+      const values = valuesOf(document);
       if (values === undefined) return invalid(where, "is not valid", "a YAML mapping");
       result = merge(result, toMapping(values, onValue));
       continue;
@@ -88,7 +93,15 @@ export function mergeValues(
  * that document is empty or a valid mapping.
  */
 export function parseValues(text: string): JsonObject | undefined {
-  const [document] = parseYaml(text);
+  return finish(parseValuesInSteps(text));
+}
+
+export function* parseValuesInSteps(text: string): Steps<JsonObject | undefined> {
+  const [document] = yield* listDocumentsInSteps(text, 1);
+  return valuesOf(document);
+}
+
+function valuesOf(document: YamlDocument | undefined): JsonObject | undefined {
   const isValid = (document?.problems ?? []).every(
     ({ isHarmless, repeatedKey }) => isHarmless === true || repeatedKey !== undefined,
   );

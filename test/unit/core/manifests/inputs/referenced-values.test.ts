@@ -101,3 +101,11 @@ test.each([
   expect(result.ok).toBe(false);
   expect(JSON.stringify(result)).not.toContain("hunter2");
 });
+
+test("a text that would block the agent for long is an error that names the limit", () => {
+  expect(merge({}, { text: `a: &a [${"a,".repeat(34_000)}]` })).toMatchObject({
+    problems: [
+      { what: "the text for helm.valuesFrom is too long", expected: "at most 100000 YAML tokens" },
+    ],
+  });
+});

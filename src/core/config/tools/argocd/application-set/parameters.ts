@@ -1,5 +1,5 @@
 import type { z } from "zod";
-import { parseYaml } from "../../../../manifests/yaml/parser.ts";
+import { parseShortYaml } from "../../../../manifests/yaml/parser.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -40,7 +40,7 @@ export function validateOrThrow<Value>(
 
 /** The first document of a text; `null` if it has none. */
 export function readYaml(text: string, subject: string): Json {
-  const [document] = parseYaml(text);
+  const [document] = parseShortYaml(text);
   // Argo CD takes the last value of a repeated key.
   const problem = document?.problems.find(
     ({ isHarmless, repeatedKey }) => isHarmless !== true && repeatedKey === undefined,

@@ -1,0 +1,69 @@
+import { describe, expect, it } from "vitest";
+import { isAlias, parse } from "yaml";
+import {
+  listDocumentsInSteps,
+  parseShortYaml,
+} from "../../../../src/core/manifests/yaml/parser.ts";
+import { finishAsync, type Steps } from "../../../../src/core/manifests/yaml/steps.ts";
+import {
+  parseSyntaxTrees,
+  parseSyntaxTreesInSteps,
+} from "../../../../src/core/manifests/yaml/syntax-trees.ts";
+
+/** Each item has three tokens. The anchor keeps the text from the fast reader. */
+function listOf(count: number): string {
+  return `list: &list [${"a,".repeat(count)}]\n`;
+}
+
+async function run<Result>(steps: Steps<Result>): Promise<{ result: Result; pauses: number }> {
+  let pauses = 0;
+  const result = await finishAsync(steps, async () => {
+    pauses += 1;
+  });
+  return { result, pauses };
+}
+
+describe("a parse that cannot pause", () => {
+  it("gives values for up to 100,000 tokens", () => {
+    expect([...parseShortYaml(listOf(33_000))]).toMatchObject([{ problems: [] }]);
+    expect([...parseShortYaml(listOf(34_000))].flatMap(({ problems }) => problems)).toMatchObject([
+      { expected: "at most 100000 YAML tokens" },
+    ]);
+  });
+
+  it("counts the tokens of all documents together", () => {
+    expect([...parseShortYaml("---\na: b\n".repeat(15_000))].at(-1)?.isBroken).toBe(true);
+  });
+
+  it("gives a syntax tree for up to 100,000 tokens", () => {
+    expect(parseSyntaxTrees(listOf(33_000))[0]?.errors).toEqual([]);
+    expect(parseSyntaxTrees(listOf(34_000))[0]?.errors[0]?.message).toBe(
+      "more than 100000 YAML tokens",
+    );
+  });
+
+  it("keeps only the first errors about stray brackets", () => {
+    expect(parseSyntaxTrees(`a: b\n${"]".repeat(100)}`)[0]?.errors).toHaveLength(20);
+  });
+
+  it("follows an alias to the latest anchor without a search of the document", () => {
+    const [document] = parseSyntaxTrees("a: &x [&x inner]\nb: *x\n");
+    const alias = document?.get("b", true);
+    document?.delete("a");
+    expect(document && isAlias(alias) && alias.resolve(document)?.toJSON()).toBe("inner");
+  });
+});
+
+describe("a parse in steps", () => {
+  it("gives the syntax tree of a long text, with aliases across its steps", async () => {
+    const text = `${listOf(34_000)}copy: *list\n`;
+    const { result, pauses } = await run(parseSyntaxTreesInSteps(text));
+    expect(result[0]?.toJS()).toEqual(parse(text));
+    expect(pauses).toBeGreaterThan(50);
+  });
+
+  it("pauses between documents only in a large text", async () => {
+    expect((await run(listDocumentsInSteps("---\na: b\n".repeat(10)))).pauses).toBe(0);
+    expect((await run(listDocumentsInSteps("---\na: b\n".repeat(8000)))).pauses).toBe(8000);
+  });
+});
