@@ -106,7 +106,8 @@ describeParser("the output of helm template", {
 const OUTPUT = `password: $2a$10$${"a".repeat(53)}`;
 
 describeParser("the values that a chart may have hashed", {
-  parse: (text) => findHashInputs(new Map([["chart/values.yaml", Buffer.from(text)]]), [], OUTPUT),
+  parse: async (text) =>
+    findHashInputs(new Map([["chart/values.yaml", Buffer.from(text)]]), [], OUTPUT),
   acceptsAll: true,
   samples: ["auth: {users: [a, b], password: c}\n"],
   length: 256 * KIB,
@@ -135,7 +136,9 @@ function gzipBomb(): Buffer {
 }
 
 describeParser("a chart's archive", {
-  parse: fromBytes((bytes) => unpackDependencyArchives(new Map([["web/charts/db.tgz", bytes]]))),
+  parse: fromBytes(async (bytes) =>
+    unpackDependencyArchives(new Map([["web/charts/db.tgz", bytes]])),
+  ),
   errors,
   samples: [CHART, chartWith([["charts/a.tgz", CHART]])].map((bytes) => bytes.toString("latin1")),
   soakCases: [
@@ -146,9 +149,9 @@ describeParser("a chart's archive", {
 });
 
 describeParser("the tar stream of a chart or artifact", {
-  parse: fromBytes((tar) => [
-    unpackArtifact(gzipSync(tar), "web"),
-    unpackChart(gzipSync(tar), "web"),
+  parse: fromBytes(async (tar) => [
+    await unpackArtifact(gzipSync(tar), "web"),
+    await unpackChart(gzipSync(tar), "web"),
   ]),
   errors,
   samples: [
@@ -156,14 +159,14 @@ describeParser("the tar stream of a chart or artifact", {
   ],
 });
 
-test("an archive that is compressed twice is rejected, because the size limit covers only the outer layer", () => {
-  expect(() => unpackChart(gzipSync(CHART), "web")).toThrow("it is compressed twice");
+test("an archive that is compressed twice is rejected, because the size limit covers only the outer layer", async () => {
+  await expect(unpackChart(gzipSync(CHART), "web")).rejects.toThrow("it is compressed twice");
 });
 
 const DOWNLOAD = { url: new URL("https://charts.example/index.yaml"), where: "helm.chart" };
 
 describeParser("the index of a Helm repository", {
-  parse(text) {
+  async parse(text) {
     const reader = new IndexReader("web", DOWNLOAD);
     reader.write(Buffer.from(text));
     return reader.end();

@@ -33,10 +33,13 @@ const TESTED_THROUGH: Readonly<Record<string, string>> = {
   parseRendered: "parseFile",
   parseResourceVersion: "readWatchOptions",
   parseSelectors: "handleCall",
+  parseShortYaml: "mergeReferencedValues",
   parseSpec: "buildStackTree",
   parseSyntaxTrees: "readMappings",
+  parseSyntaxTreesInSteps: "readMappings",
   parseSyntaxTreesWithoutAliasLimit: "parseEditableText",
   parseTaggedScalar: "parseFile",
+  parseValuesInSteps: "parseValues",
   parseWithBudget: "parseEditableText",
   parseWriteOptions: "handleCall",
 };

@@ -173,7 +173,7 @@ export class ArtifactSource implements SourcePort {
       throw new SourceError("not-found", `${url}: the artifact has no layer${type}`);
     });
     const unpack = isChart ? unpackChart : unpackArtifact;
-    const files = Array.from(unpack(archive, url), ([path, bytes]) => ({
+    const files = Array.from(await unpack(archive, url), ([path, bytes]) => ({
       entry: { path, kind: "file", oid: sha256Hex(bytes) } as const,
       bytes,
     }));

@@ -1,9 +1,11 @@
-import { constants, gunzipSync, gzipSync } from "node:zlib";
+import { promisify } from "node:util";
+import { constants, gunzip, gzipSync } from "node:zlib";
 import { LRUCache } from "lru-cache";
 import { Header } from "tar/header";
 import { Parser } from "tar/parse";
 import { Pax } from "tar/pax";
 import { RenderError } from "../../../core/manifests/render/error.ts";
+import { takeTurn } from "../../clock/system-clock.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 
 /** Helm's own limit for an unpacked chart. */
@@ -12,6 +14,9 @@ const UNPACKED_MIB_MAX = 100;
 const ARTIFACT_FILES_MAX = 50_000;
 
 const BLOCK_BYTES = 512;
+
+/** The part of an archive that is read without a pause. It holds at most 2,048 files. */
+const STEP_BYTES = 2048 * BLOCK_BYTES;
 
 const DEPENDENCY_ARCHIVE = /\/charts\/[^/]+\.tgz$/;
 
@@ -27,12 +32,12 @@ interface Nesting {
   readonly total: { bytes: number };
 }
 
-function unpackDependency(
+async function unpackDependency(
   archive: Buffer,
   where: string,
   { total }: Nesting,
-): ReadonlyMap<string, Buffer> {
-  const files = unpackChart(archive, where);
+): Promise<ReadonlyMap<string, Buffer>> {
+  const files = await unpackChart(archive, where);
   for (const { length } of files.values()) total.bytes += BLOCK_BYTES + length;
   if (total.bytes <= DEPENDENCIES_MIB_MAX * 2 ** 20) return files;
   const expected = `at most ${DEPENDENCIES_MIB_MAX} MiB unpacked`;
@@ -40,19 +45,24 @@ function unpackDependency(
 }
 
 /** Replaces each chart archive in a `charts/` folder with the files in it, recursively. */
-export function unpackDependencyArchives(
+export async function unpackDependencyArchives(
   files: ReadonlyMap<string, Buffer>,
   nesting: Nesting = { depth: 0, total: { bytes: 0 } },
-): ReadonlyMap<string, Buffer> {
+): Promise<ReadonlyMap<string, Buffer>> {
   const { depth, total } = nesting;
-  const entries = [...files].flatMap(([path, bytes]): readonly (readonly [string, Buffer])[] => {
-    if (!DEPENDENCY_ARCHIVE.test(path) || depth === NESTING_MAX) return [[path, bytes]];
-    const content = [...unpackDependency(bytes, path, nesting)].map(
+  const result = new Map<string, Buffer>();
+  for (const [path, bytes] of files) {
+    if (!DEPENDENCY_ARCHIVE.test(path) || depth === NESTING_MAX) {
+      result.set(path, bytes);
+      continue;
+    }
+    const content = [...(await unpackDependency(bytes, path, nesting))].map(
       ([name, fileBytes]) => [`${path}/${name}`, fileBytes] as const,
     );
-    return [...unpackDependencyArchives(new Map(content), { depth: depth + 1, total })];
-  });
-  return new Map(entries);
+    const unpacked = await unpackDependencyArchives(new Map(content), { depth: depth + 1, total });
+    for (const [name, fileBytes] of unpacked) result.set(name, fileBytes);
+  }
+  return result;
 }
 
 /** Applies `replace` to each chosen file, also inside the archives in `charts/` folders. */
@@ -68,7 +78,7 @@ export async function replaceChartFiles(
     if (isChosen(path, files)) result.set(path, await replace(bytes));
     else if (DEPENDENCY_ARCHIVE.test(`/${path}`) && depth < NESTING_MAX) {
       const content = await replaceChartFiles(
-        unpackDependency(bytes, path, nesting),
+        await unpackDependency(bytes, path, nesting),
         isChosen,
         replace,
         { depth: depth + 1, total },
@@ -104,12 +114,15 @@ const unpackedCharts = new LRUCache<string, ReadonlyMap<string, Buffer>>({
 });
 
 /** The regular files of a chart archive, by their path below its top folder. */
-export function unpackChart(archive: Buffer, where: string): ReadonlyMap<string, Buffer> {
+export async function unpackChart(
+  archive: Buffer,
+  where: string,
+): Promise<ReadonlyMap<string, Buffer>> {
   const digest = sha256Hex(archive);
   const known = unpackedCharts.get(digest);
   if (known !== undefined) return known;
   try {
-    const files = unpack(archive, "chart", (path) => path.split("/").slice(1));
+    const files = await unpack(archive, "chart", (path) => path.split("/").slice(1));
     if (!files.has("Chart.yaml")) throw new Error("Chart.yaml is missing");
     unpackedCharts.set(digest, files);
     return files;
@@ -119,9 +132,12 @@ export function unpackChart(archive: Buffer, where: string): ReadonlyMap<string,
 }
 
 /** The regular files of an artifact's layer. Symlinks are skipped, as in Flux. */
-export function unpackArtifact(archive: Buffer, where: string): ReadonlyMap<string, Buffer> {
+export async function unpackArtifact(
+  archive: Buffer,
+  where: string,
+): Promise<ReadonlyMap<string, Buffer>> {
   try {
-    const files = unpack(archive, "artifact", (path) =>
+    const files = await unpack(archive, "artifact", (path) =>
       path.split("/").filter((name) => name !== "" && name !== "."),
     );
     if (files.size > ARTIFACT_FILES_MAX) throw new Error(`more than ${ARTIFACT_FILES_MAX} files`);
@@ -131,11 +147,11 @@ export function unpackArtifact(archive: Buffer, where: string): ReadonlyMap<stri
   }
 }
 
-function unpack(
+async function unpack(
   archive: Buffer,
   archiveKind: string,
   segmentsOf: (path: string) => readonly string[],
-): ReadonlyMap<string, Buffer> {
+): Promise<ReadonlyMap<string, Buffer>> {
   const files = new Map<string, Buffer>();
   const parser = new Parser({
     strict: true,
@@ -145,32 +161,47 @@ function unpack(
       if (segments.includes("..")) throw new Error(`a path leaves the ${archiveKind}`);
       const chunks: Buffer[] = [];
       entry.on("end", () => {
-        // A single chunk is a view of the archive, and needs no copy.
-        const [first] = chunks;
-        const bytes = chunks.length === 1 && first !== undefined ? first : Buffer.concat(chunks);
-        if (entry.type === "File") files.set(segments.join("/"), bytes);
+        if (entry.type === "File") files.set(segments.join("/"), join(chunks));
       });
       entry.on("data", (chunk) => chunks.push(chunk));
     },
   });
-  const tar = gunzip(archive);
+  const tar = await decompress(archive);
   // The parser would decompress a second gzip layer itself, without our size limit.
   if (tar[0] === 0x1f && tar[1] === 0x8b) throw new Error("it is compressed twice");
-  // This parses the whole archive synchronously. Errors are thrown, because the parser has no error
+  // Each call parses its part synchronously. Errors are thrown, because the parser has no error
   // listener.
-  parser.end(tar);
+  let start = 0;
+  for (; start + STEP_BYTES < tar.length; start += STEP_BYTES) {
+    parser.write(tar.subarray(start, start + STEP_BYTES));
+    await takeTurn();
+  }
+  parser.end(tar.subarray(start));
   return files;
+}
+
+/** Chunks that follow each other in the archive need no copy. */
+function join(chunks: readonly Buffer[]): Buffer {
+  const [first] = chunks;
+  if (first === undefined) return Buffer.alloc(0);
+  let length = 0;
+  for (const chunk of chunks) {
+    const isNext = chunk.buffer === first.buffer && chunk.byteOffset === first.byteOffset + length;
+    if (!isNext) return Buffer.concat(chunks);
+    length += chunk.length;
+  }
+  return Buffer.from(first.buffer, first.byteOffset, length);
 }
 
 /**
  * Unpacks into one buffer of the size that the gzip trailer states (RFC 1952), because joining
  * smaller ones would need twice the memory. A wrong size only costs that copy.
  */
-function gunzip(archive: Buffer): Buffer {
+async function decompress(archive: Buffer): Promise<Buffer> {
   const maxOutputLength = UNPACKED_MIB_MAX * 2 ** 20;
   const statedBytes = archive.length < 4 ? 0 : archive.readUInt32LE(archive.length - 4);
   const chunkSize = Math.min(statedBytes, maxOutputLength) + constants.Z_DEFAULT_CHUNK;
-  return gunzipSync(archive, { maxOutputLength, chunkSize });
+  return promisify(gunzip)(archive, { maxOutputLength, chunkSize });
 }
 
 function archiveError(

@@ -59,7 +59,7 @@ interface Build {
    */
   readonly hasTemplates: boolean;
   /** Lets one process do those three renders, if the chart allows it. */
-  readonly combine?: (files: Files) => CombinedRender | undefined;
+  readonly combine?: (files: Files) => Promise<CombinedRender | undefined>;
   /** Whether the inputs are an earlier build's output with secrets, as in post-rendering. */
   readonly holdsSecrets?: boolean;
   /** Edits the inputs once they are loaded. */
@@ -237,7 +237,7 @@ export class Builder {
     }
     return this.#slots.run(
       async () => {
-        const combined = isRandom && isSmall(build) ? build.combine?.(files) : undefined;
+        const combined = isRandom && isSmall(build) ? await build.combine?.(files) : undefined;
         const attempt =
           combined && (await connected(async (each) => this.#runCombined(each, combined)));
         // A chart's own error comes from a run of only its files.

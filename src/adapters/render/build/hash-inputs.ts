@@ -81,7 +81,7 @@ async function listInputs(
   secrets: readonly string[],
   call: RegExp,
 ): Promise<readonly HashInput[]> {
-  const sorted = [...unpackDependencyArchives(files)].toSorted(
+  const sorted = [...(await unpackDependencyArchives(files))].toSorted(
     ([a], [b]) => a.split("/").length - b.split("/").length || (a < b ? -1 : 1),
   );
   const inputs: (readonly HashInput[])[] = [];

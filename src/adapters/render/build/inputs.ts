@@ -156,7 +156,7 @@ export class BuildInputs {
           rejectLfsPointer(file.path, bytes);
         } else if (isLfsPointer(bytes)) lfsPointers.set(file.path, bytes);
         const bytesByName =
-          handling === "unpack" ? unpackChart(bytes, file.path) : new Map([[".", bytes]]);
+          handling === "unpack" ? await unpackChart(bytes, file.path) : new Map([[".", bytes]]);
         for (const [name, fileBytes] of bytesByName) {
           totalBytes += fileBytes.length;
           if (totalBytes > MIB_MAX * 2 ** 20) throw this.#tooLargeError(`${MIB_MAX} MiB`);

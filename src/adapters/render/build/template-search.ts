@@ -40,7 +40,7 @@ export async function searchTemplates(
   args: readonly string[],
 ): Promise<TemplateFindings> {
   const sources = [
-    ...unpackDependencyArchives(files).values(),
+    ...(await unpackDependencyArchives(files)).values(),
     ...args.map((each) => Buffer.from(each)),
   ];
   const asked = new Set<string>();

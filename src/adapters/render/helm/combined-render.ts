@@ -59,8 +59,11 @@ interface PinnedChart {
  * own. Only Helm knows whether that is enabled, and under which name.
  * @param folder The chart's folder in `files`.
  */
-export function combineRenders(files: Files, folder: string): CombinedRender | undefined {
-  const chart = pinChart(unpackDependencyArchives(files), folder);
+export async function combineRenders(
+  files: Files,
+  folder: string,
+): Promise<CombinedRender | undefined> {
+  const chart = pinChart(await unpackDependencyArchives(files), folder);
   if (chart === undefined) return undefined;
   const printers = PIN_SETS.flatMap((_, set) =>
     chart.names.map((name, index) => ({ name, set, path: printerPathOf(set, index) })),

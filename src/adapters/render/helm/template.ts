@@ -139,7 +139,7 @@ export class TemplateRun {
       ],
       inputs,
       hasTemplates: true,
-      combine: (files) => combineRenders(files, buildPath),
+      combine: async (files) => combineRenders(files, buildPath),
       locate,
       editFiles: async (files) =>
         this.#hasRemoteSchemas ? embedRemoteSchemas(files, { downloads, where }) : files,
@@ -154,7 +154,7 @@ export class TemplateRun {
   }
 
   async #adapt(packedFiles: Files): Promise<Adaptation> {
-    const files = unpackDependencyArchives(packedFiles);
+    const files = await unpackDependencyArchives(packedFiles);
     this.#mayReadCluster = CLUSTER_WORDS.some((word) => containsText(files, word));
     // These include the files of disabled dependencies.
     const crdFiles = this.#chart.args.includes(CRDS_FLAG) ? selectCrdFiles(files) : [];
@@ -169,7 +169,7 @@ export class TemplateRun {
   ): Promise<ClusterConnection | undefined> {
     const { lookups } = this.#release;
     if (lookups === undefined || !this.#mayReadCluster) return undefined;
-    const files = unpackDependencyArchives(packedFiles);
+    const files = await unpackDependencyArchives(packedFiles);
     const { kubeVersion, apiVersions } = this.#chart.capabilities;
     return HelmApiServer.start({
       args: await this.#serverArgs(),

@@ -99,7 +99,9 @@ function fileInArchive(
   isOptional: boolean,
 ): TreeFile {
   async function read(): Promise<Buffer> {
-    const bytes = unpackChart(await archive.read(), archive.path).get(posix.normalize(path));
+    const bytes = (await unpackChart(await archive.read(), archive.path)).get(
+      posix.normalize(path),
+    );
     if (bytes !== undefined || isOptional) return bytes ?? Buffer.alloc(0);
     const what = `the chart has no file ${JSON.stringify(path)}`;
     throw new RenderError({ where, what, expected: "a path inside the published chart" });

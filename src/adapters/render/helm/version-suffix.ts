@@ -69,7 +69,7 @@ export function chartFileOf(archive: TreeFile): TreeFile {
     path: posix.join(PUBLISHED_CHART_FOLDER, "Chart.yaml"),
     id: archive.id,
     read: async () =>
-      unpackChart(await archive.read(), archive.path).get("Chart.yaml") ?? Buffer.alloc(0),
+      (await unpackChart(await archive.read(), archive.path)).get("Chart.yaml") ?? Buffer.alloc(0),
   };
 }
 

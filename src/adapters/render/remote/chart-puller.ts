@@ -74,7 +74,7 @@ export class ChartPuller {
     const reader = new IndexReader(name, download);
     const response = await this.#http.get({ ...download, onChunk: (chunk) => reader.write(chunk) });
     checkStatus(response, where);
-    return { entries: reader.end(), via: [...response.via, response.url] };
+    return { entries: await reader.end(), via: [...response.via, response.url] };
   }
 
   async #pullFromIndex(chart: RemoteChart): Promise<Buffer> {

@@ -1,4 +1,5 @@
-import { finish } from "../../../core/manifests/yaml/steps.ts";
+import { UNINTERRUPTED_LEXEMES_MAX } from "../../../core/manifests/yaml/document.ts";
+import { finish, finishAsync, type Steps } from "../../../core/manifests/yaml/steps.ts";
 import { parseSyntaxTreesInSteps } from "../../../core/manifests/yaml/syntax-trees.ts";
 import {
   isJsonObject,
@@ -7,6 +8,7 @@ import {
   parseJson,
   textAt,
 } from "../../../core/model/object/json.ts";
+import { takeTurn } from "../../clock/system-clock.ts";
 import { type Download, downloadError } from "./downloader.ts";
 import { FlowIndexScanner, type Scanner, YamlIndexScanner } from "./index-scanners.ts";
 
@@ -59,13 +61,13 @@ export class IndexReader {
   }
 
   /** @throws {RenderError} */
-  end(): readonly IndexEntry[] {
+  async end(): Promise<readonly IndexEntry[]> {
     if (this.#scanner?.end() === "scanned" && !this.#hasInvalidEntry) return this.#entries;
     if (this.#head.length > PARSED_LENGTH_MAX) {
       const incomplete = `it has more than ${PARSED_MIB_MAX} MiB, but no complete list of entries; use the layout of helm repo index`;
       throw this.#error(this.#hasInvalidEntry ? INVALID : incomplete);
     }
-    const index = parseMapping(this.#head);
+    const index = await finishAsync(parseMapping(this.#head), takeTurn);
     if (index === undefined) throw this.#error(INVALID);
     this.#entries.length = 0;
     this.#add(listAt(index, "entries", this.#name));
@@ -99,7 +101,9 @@ export class IndexReader {
   }
 
   #parsePart(text: string): Json {
-    const value = this.#hasInvalidEntry ? undefined : parseMapping(text);
+    const value = this.#hasInvalidEntry
+      ? undefined
+      : finish(parseMapping(text, UNINTERRUPTED_LEXEMES_MAX));
     this.#hasInvalidEntry = value === undefined;
     return value ?? null;
   }
@@ -110,18 +114,19 @@ export class IndexReader {
 }
 
 /** `undefined` if the text is invalid, and `null` if it is no mapping. */
-function parseMapping(text: string): Json | undefined {
+function* parseMapping(text: string, lexemesMax?: number): Steps<Json | undefined> {
   try {
-    const value = parseJson(text) ?? parseYaml(text);
+    const value = parseJson(text) ?? (yield* parseYaml(text, lexemesMax));
     return isJsonObject(value) ? value : null;
   } catch {
     return undefined;
   }
 }
 
-function parseYaml(text: string): unknown {
-  const [document] = finish(parseSyntaxTreesInSteps(text));
+function* parseYaml(text: string, lexemesMax: number | undefined): Steps<unknown> {
+  const [document] = yield* parseSyntaxTreesInSteps(text, {}, lexemesMax);
   const [error] = document?.errors ?? [];
   if (error !== undefined) throw error;
-  return document?.toJS();
+  const value: unknown = document?.toJS();
+  return value;
 }

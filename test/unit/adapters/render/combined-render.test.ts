@@ -23,11 +23,11 @@ test.each([
   ["app/charts/db/templates/map.yaml", false],
 ])(
   "if Helm also prints %s, which was not repeated, the pinned outputs are trusted: %s",
-  (name, isTrusted) => {
+  async (name, isTrusted) => {
     const output = Object.entries({ [name]: MAP, ...OUTPUT })
       .map(([template, text]) => `---\n# Source: ${template}\n${text}`)
       .join("");
-    const { plain, pinned } = combineRenders(CHART, "app").split(Buffer.from(output));
+    const { plain, pinned } = (await combineRenders(CHART, "app")).split(Buffer.from(output));
     expect(String(plain)).toContain(`# Source: ${name}\n`);
     expect(pinned !== undefined).toBe(isTrusted);
   },

@@ -4,7 +4,11 @@ import { IndexReader } from "../../../../src/adapters/render/remote/index-reader
 
 const DOWNLOAD = { url: new URL("https://charts.example/index.yaml"), where: "helm.chart" };
 
-function read(text: string, name: string, chunkBytes = 65_536): ReturnType<IndexReader["end"]> {
+async function read(
+  text: string,
+  name: string,
+  chunkBytes = 65_536,
+): ReturnType<IndexReader["end"]> {
   const reader = new IndexReader(name, DOWNLOAD);
   const bytes = Buffer.from(text);
   for (let start = 0; start < bytes.length; start += chunkBytes) {
@@ -63,46 +67,55 @@ const LAYOUTS = Object.entries({
   "indented JSON": `\n${JSON.stringify(INDEX, null, 2)}`,
 });
 
-test.each(LAYOUTS)("a large index in %s yields only the chart's entries", (_, text) => {
-  for (const name of NAMES) expect(read(text + PADDING, name)).toEqual(entriesOf(name, 2));
-  expect(read(text + PADDING, "wbe")).toEqual([]);
+test.each(LAYOUTS)("a large index in %s yields only the chart's entries", async (_, text) => {
+  for (const name of NAMES) expect(await read(text + PADDING, name)).toEqual(entriesOf(name, 2));
+  expect(await read(text + PADDING, "wbe")).toEqual([]);
 });
 
-test.each(LAYOUTS)("an index in %s may be split at any byte", (_, text) => {
-  expect(read(text, "web", 1)).toEqual(entriesOf("web", 2));
+test.each(LAYOUTS)("an index in %s may be split at any byte", async (_, text) => {
+  expect(await read(text, "web", 1)).toEqual(entriesOf("web", 2));
 });
 
-test("a chart with more entries than can be parsed at once keeps them all, in order", () => {
+test("a chart with more entries than can be parsed at once keeps them all, in order", async () => {
   const entries = Array.from(
     { length: 1_100 },
     (_, patch) =>
       `  - description: ${"x".repeat(1_000)}\n    digest: "${patch}"\n    urls:\n    - web-é-${patch}.tgz\n    version: 1.0.${patch}\n`,
   );
-  expect(read(`entries:\n  web:\n${entries.join("")}`, "web")).toEqual(entriesOf("web", 1_100));
+  expect(await read(`entries:\n  web:\n${entries.join("")}`, "web")).toEqual(
+    entriesOf("web", 1_100),
+  );
 });
 
-test("an index in another layout is parsed whole, but only if it is small", () => {
+test("an index in another layout is parsed whole, but only if it is small", async () => {
   const text = `entries: ${JSON.stringify(INDEX.entries)}\n`;
-  expect(read(text, "web")).toEqual(entriesOf("web", 2));
-  expect(() => read(text + PADDING, "web")).toThrow("no complete list of entries");
+  expect(await read(text, "web")).toEqual(entriesOf("web", 2));
+  await expect(read(text + PADDING, "web")).rejects.toThrow("no complete list of entries");
 });
 
 test.each([
   ["an alias of another chart's entry", "  db:\n  - &db {version: 1.0.0}\n  web:\n  - *db\n"],
   ["an alias of an unused field", "  web:\n  - appVersion: &app 1.0.0\n    version: *app\n"],
   ["a bracket below the chart's name", "  web: [\n    {version: 1.0.0}\n  ]\n"],
-])("a small index with %s is parsed whole", (_, entries) => {
+])("a small index with %s is parsed whole", async (_, entries) => {
   for (const chunkBytes of [1, 1_000]) {
-    expect(read(`entries:\n${entries}`, "web", chunkBytes)).toMatchObject([{ version: "1.0.0" }]);
+    expect(await read(`entries:\n${entries}`, "web", chunkBytes)).toMatchObject([
+      { version: "1.0.0" },
+    ]);
   }
 });
 
 test.each([
   ["a broken entry in a large index", `entries:\n  web:\n  - version: [\n${PADDING}`, "not valid"],
+  [
+    "an entry of too many tokens in a large index",
+    `entries:\n  web:\n  - urls: [${"a,".repeat(34_000)}]\n${PADDING}`,
+    "not valid",
+  ],
   ["truncated JSON", JSON.stringify(INDEX).slice(0, -2), "not valid YAML or JSON"],
   ["a broken entry", "entries:\n  web:\n  - version: [\n", "not valid YAML or JSON"],
   ["an endless line", `entries: ${"x".repeat(2 ** 20)}`, "a line or an entry of more than 1 MiB"],
   ["too many versions", `{"entries":{"web":[${"{},".repeat(100_000)}{}]}}`, "100000 versions"],
-])("%s is refused", (_, text, message) => {
-  expect(() => read(text, "web")).toThrow(message);
+])("%s is refused", async (_, text, message) => {
+  await expect(read(text, "web")).rejects.toThrow(message);
 });

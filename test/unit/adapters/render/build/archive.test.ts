@@ -5,8 +5,23 @@ function archiveOf(name: string): Buffer {
   return packChart(new Map([["Chart.yaml", Buffer.from(`name: ${name}`)]]));
 }
 
-test("stacks share an unpacked chart only if their archives are equal", () => {
-  const files = unpackChart(archiveOf("web"), "chart.tgz");
-  expect(unpackChart(archiveOf("web"), "other.tgz")).toBe(files);
-  expect(String(unpackChart(archiveOf("db"), "chart.tgz").get("Chart.yaml"))).toBe("name: db");
+test("stacks share an unpacked chart only if their archives are equal", async () => {
+  const files = await unpackChart(archiveOf("web"), "chart.tgz");
+  expect(await unpackChart(archiveOf("web"), "other.tgz")).toBe(files);
+  expect(String((await unpackChart(archiveOf("db"), "chart.tgz")).get("Chart.yaml"))).toBe(
+    "name: db",
+  );
+});
+
+test("a file that spans several steps is read whole, and without a copy", async () => {
+  const large = Buffer.alloc(3_000_000, "abcdefg");
+  const archive = packChart(
+    new Map([
+      ["large", large],
+      ["Chart.yaml", Buffer.from("name: web")],
+    ]),
+  );
+  const files = await unpackChart(archive, "chart.tgz");
+  expect(files.get("large")?.equals(large)).toBe(true);
+  expect(files.get("large")?.buffer === files.get("Chart.yaml")?.buffer).toBe(true);
 });
