@@ -6,7 +6,13 @@ import type { RenderedFile } from "../../core/manifests/render/rendered-file.ts"
 import { listDocumentsInSteps } from "../../core/manifests/yaml/parser.ts";
 import { finishAsync, UNINTERRUPTED_LENGTH_MAX } from "../../core/manifests/yaml/steps.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
-import { isJsonObject, type JsonObject, listAt, textAt } from "../../core/model/object/json.ts";
+import {
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  textAt,
+  toJsonForYaml,
+} from "../../core/model/object/json.ts";
 import { isCrd } from "../../core/model/object/kind-family.ts";
 import { annotationOf, idOf } from "../../core/model/object/live-object.ts";
 import { kindKey } from "../../core/model/object/object-id.ts";
@@ -30,9 +36,6 @@ const YAML_OPTIONS = { compat: "yaml-1.1", lineWidth: 0, aliasDuplicateObjects: 
 
 /** CRDs and larger objects are recorded as JSON, because formatting YAML takes half a second for each megabyte. */
 const YAML_LENGTH_MAX = 64 * 1024;
-
-/** The characters that JSON leaves as they are, and that YAML 1.1 refuses or reads as line breaks. */
-const NOT_LITERAL_IN_YAML = /[\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/g;
 
 /** A hook as the chart renders it. */
 export interface ChartHook {
@@ -69,13 +72,9 @@ function rankOf({ id }: Manifest): number {
 /** Omits the annotation that Lockstep adds for generated values, as it omits Lockstep's labels. */
 function formatObject(body: JsonObject): string {
   const object = withoutKeys(body, "annotations", [CONTROL_KEYS.hashInputs]);
-  const json = JSON.stringify(object);
+  const json = toJsonForYaml(object);
   if (json.length <= YAML_LENGTH_MAX && !isCrd(idOf(body))) return stringify(object, YAML_OPTIONS);
-  const escaped = json.replace(
-    NOT_LITERAL_IN_YAML,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
-  return `${escaped}\n`;
+  return `${json}\n`;
 }
 
 /** Whether a release of Helm has exactly these objects. Flux adds labels to them. */

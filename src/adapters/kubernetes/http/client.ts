@@ -3,7 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { LRUCache } from "lru-cache";
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import { Slots } from "../../../core/model/base/slots.ts";
-import type { Json } from "../../../core/model/object/json.ts";
+import { type Json, toJsonForYaml } from "../../../core/model/object/json.ts";
 import { after } from "../../clock/system-clock.ts";
 import type { CredentialCache } from "../credentials/cache.ts";
 import type { Credentials } from "../credentials/credentials.ts";
@@ -246,7 +246,8 @@ export class ApiClient {
     }
     if (this.#impersonatedUser !== undefined) headers["impersonate-user"] = this.#impersonatedUser;
     if (body !== undefined) headers["content-type"] = contentType ?? "application/json";
-    return { method, path, headers, body: body === undefined ? null : JSON.stringify(body) };
+    // The server reads the body of an apply as YAML.
+    return { method, path, headers, body: body === undefined ? null : toJsonForYaml(body) };
   }
 
   /** Returns the transport, after replacing it if the server, certificates or proxy have changed. */

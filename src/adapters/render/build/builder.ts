@@ -26,7 +26,7 @@ import type { Sops } from "../sops/sops.ts";
 import { findHashInputs } from "./hash-inputs.ts";
 import { type BuildInputs, type Files, REPOSITORY_FOLDER } from "./inputs.ts";
 import { rejectRenderedPointers } from "./lfs.ts";
-import { type BuildOutput, decodeOutputs, type FixedPart, withoutFixedPart } from "./output.ts";
+import { type BuildOutput, type FixedPart, toBuildOutput, withoutFixedPart } from "./output.ts";
 import { makePinnedCopies } from "./pinned-copies.ts";
 import { searchTemplates, type TemplateFindings } from "./template-search.ts";
 
@@ -172,7 +172,7 @@ export class Builder {
       if (connection?.error !== undefined) throw connection.error;
       const secretUsage = describeSecrets(loaded, connection);
       const outputs = await this.#outputsOf(adapted, results, secretUsage && loaded.files);
-      const file = decodeOutputs(build.where, outputs, adapted.fixedPart);
+      const file = toBuildOutput(build.where, outputs, adapted.fixedPart);
       rejectRenderedPointers(lfsPointers, (file.fixedText ?? "") + file.text);
       const secrets = secretUsage?.areSecretsGenerated === true ? [] : secretUsage?.secrets;
       return {

@@ -17,7 +17,7 @@ export function withoutFixedPart(output: Buffer, fixedPart: FixedPart | undefine
 }
 
 /** An output that equals the first shares its string, because outputs can be large. */
-export function decodeOutputs(
+export function toBuildOutput(
   path: string,
   [whole = Buffer.alloc(0), ...repeated]: readonly Buffer[],
   fixedPart: FixedPart | undefined,

@@ -120,6 +120,17 @@ export function canonicalText(value: Json): string {
   return `{${members}}`;
 }
 
+/** JSON leaves these characters as they are, but YAML 1.1 refuses them or reads them as line breaks. */
+const NOT_LITERAL_IN_YAML = /[\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/g;
+
+/** JSON that a YAML parser reads as the same value. */
+export function toJsonForYaml(value: Json): string {
+  return JSON.stringify(value).replace(
+    NOT_LITERAL_IN_YAML,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+}
+
 /** Call this before a recursive function gets untrusted JSON: `JSON.parse` accepts any depth. */
 export function isDeeperThan(depthMax: number, value: unknown): boolean {
   if (typeof value !== "object" || value === null) return false;
