@@ -68,11 +68,13 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
    * lookups.
    */
   function startScheduleIfNeeded(): void {
-    const needsSchedule = source.chart.isFollowing || source.rendersOnSchedule;
+    const needsSchedule =
+      source.chart.isFollowing || source.rendersOnSchedule || source.dependsOnCrds;
     if (signal.aborted || (stack.followsParent && !needsSchedule)) return;
     const expression = pollScheduleOf(setup.config.schedule, setup.clusterName);
     stopSchedule ??= options.schedule.repeat(expression, () => {
       source.chart.startVersionCheck();
+      void warnOnApiError(setup.ports.log, setup.config.name, async () => source.recheckApis());
       if (stack.followsParent) source.recheckLookups();
       else wake();
     });

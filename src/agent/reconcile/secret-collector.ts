@@ -9,6 +9,9 @@ import type { StackRegistry } from "../stacks/registry.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
 import type { StatusTracker } from "./status-tracker.ts";
 
+/** How long a pass waits for another stack's first render. The next revert waits as long. */
+const OTHER_STACKS_WAIT_MS = 250;
+
 interface Deps {
   readonly setup: StackSetup;
   readonly requests: Pick<SlowRequests, "run">;
@@ -95,7 +98,9 @@ export class PassSecretCollector {
         this.#isReadingOtherStacks = false;
       }
     };
-    if (!this.#isReadingOtherStacks) await (isStarting ? send() : requests.run({ keys: [], send }));
+    if (!this.#isReadingOtherStacks) {
+      await (isStarting ? send() : requests.run({ keys: [], send, waitMs: OTHER_STACKS_WAIT_MS }));
+    }
     if (this.#isReadingOtherStacks) registry.collectSecrets();
     return !this.#isReadingOtherStacks;
   }

@@ -33,3 +33,14 @@ export class TimeSlices {
     this.#startMs = this.#now();
   }
 }
+
+/** Runs all steps, and takes turns if they take long. */
+export async function finishInSlices<Result>(
+  steps: Generator<void, Result, void>,
+): Promise<Result> {
+  const slices = new TimeSlices(() => performance.now());
+  for (let step = steps.next(); ; step = steps.next()) {
+    if (step.done === true) return step.value;
+    if (slices.isOver) await slices.next();
+  }
+}

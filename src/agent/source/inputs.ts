@@ -3,7 +3,12 @@ import { isAnyDigestSensitive } from "../../core/manifests/inputs/render-digest.
 import { SecretValues, type StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
 import type { Variables } from "../../core/manifests/inputs/variables/substitution.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
-import type { Capabilities } from "../../core/manifests/render/api-use.ts";
+import {
+  type ApiUse,
+  type Capabilities,
+  mayDependOnCrds,
+  seesSameCapabilities,
+} from "../../core/manifests/render/api-use.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { memoizeScan } from "../../core/model/base/memoize.ts";
@@ -190,6 +195,17 @@ export class StackInputs {
   /** The cluster's capabilities in these options. `undefined` unless a renderer has needed any. */
   async readUsedCapabilities(options: InputOptions): Promise<Capabilities | undefined> {
     return this.#capabilities && options.capabilities();
+  }
+
+  /** Whether the stack has charts, and a CRD that comes or goes may change these builds. */
+  dependsOnCrds(uses: readonly ApiUse[] | undefined): boolean {
+    return this.#capabilities !== undefined && mayDependOnCrds(uses);
+  }
+
+  /** Asks the cluster whether its capabilities have changed for these builds. `refresh` then gets the answer. */
+  async haveCapabilitiesChanged(uses: readonly ApiUse[] | undefined): Promise<boolean> {
+    const latest = await this.#setup.ports.cluster.readCapabilities(true);
+    return !seesSameCapabilities(uses, latest, this.#capabilities);
   }
 
   /** The inputs with this id, with the cluster's current capabilities. `undefined` if they are not stored. */

@@ -220,6 +220,23 @@ export class SourceTracker {
     return this.#renderer.readsForeignObjects || (this.#allowsUnpinned && this.problems.length > 0);
   }
 
+  /** Whether `recheckApis` has anything to do. No watch shows the CRDs that others install. */
+  get dependsOnCrds(): boolean {
+    return this.inputs.dependsOnCrds(this.#apiUses);
+  }
+
+  /** Requests a pass if an API that the stack's charts ask for has come or gone. @throws {ClusterError} */
+  async recheckApis(): Promise<void> {
+    if (this.dependsOnCrds && (await this.inputs.haveCapabilitiesChanged(this.#apiUses))) {
+      this.#deps.queue.requestPass();
+    }
+  }
+
+  /** A tip that does not render may lack any API. */
+  get #apiUses(): ActiveRevision["apiUses"] {
+    return this.problems.length > 0 ? undefined : this.#tip.newest?.checkout.apiUses;
+  }
+
   /** Whether the tip is valid, declares no children, and needs no program or download. */
   get isCheapToRender(): boolean {
     const { rendered } = this.#tip;

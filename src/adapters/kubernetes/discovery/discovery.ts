@@ -59,6 +59,7 @@ export class Discovery {
   #cachedResult: Promise<DiscoveryResult> | undefined;
   #reloadInProgress: Promise<DiscoveryResult> | undefined;
   #serverVersion: string | undefined;
+  #versionRequest: Promise<JsonObject> | undefined;
   /** The groups that may have changed since the last load began. */
   readonly #staleGroups = new Set<string>();
   readonly #lastReloadAtMsByKind = new Map<string, number>();
@@ -103,7 +104,11 @@ export class Discovery {
   /** @throws {ClusterError} */
   async capabilities(bypassesCache: boolean): ReturnType<ClusterPort["readCapabilities"]> {
     if (bypassesCache || this.#serverVersion === undefined) {
-      this.#serverVersion = textAt(await this.#get("/version"), "gitVersion") ?? "";
+      // The stacks of one schedule ask at the same moment.
+      this.#versionRequest ??= this.#get("/version").finally(() => {
+        this.#versionRequest = undefined;
+      });
+      this.#serverVersion = textAt(await this.#versionRequest, "gitVersion") ?? "";
     }
     if (this.#staleGroups.size > 0) this.invalidate();
     const { apiVersions, unavailableGroups } = await (bypassesCache

@@ -405,11 +405,11 @@ async function parseSelection(
   return { parsed: [...parsed, ...builtFiles], rendered, warnings, brokenDeclarations };
 }
 
-function dropBuiltTexts({ builds }: SourceSelection, { cache, variables }: Reading): void {
+function dropBuiltTexts({ builds }: SourceSelection, { cache }: Reading): void {
   for (const { path } of cache.keepsOutputs === true ? [] : builds) {
     cache.renders.update(path, (render) => ({
       ...render,
-      files: render.files.map((each) => withoutText(each, cache, variables !== undefined)),
+      files: render.files.map((each) => withoutText(each, cache)),
     }));
   }
 }

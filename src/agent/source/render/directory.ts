@@ -20,14 +20,14 @@ import type { SelectionOptions } from "./selection-options.ts";
  * repository, so they are read with each commit rather than with the declaration.
  */
 export async function selectDirectory(
-  select: (filter?: FolderFilter) => FileSelection,
+  select: (filter?: FolderFilter) => Promise<FileSelection>,
   { source, defaultNamespace, directory, helm, kustomize }: SelectionOptions,
 ): Promise<{
   readonly selection: FileSelection;
   readonly kustomize: KustomizeSettings | undefined;
 }> {
-  if (directory === undefined) return { selection: select(), kustomize };
-  const initialSelection = select(argoDirectoryFilter(directory));
+  if (directory === undefined) return { selection: await select(), kustomize };
+  const initialSelection = await select(argoDirectoryFilter(directory));
   if (directory.application === undefined || initialSelection.overrides.length === 0) {
     return { selection: initialSelection, kustomize };
   }
@@ -43,7 +43,7 @@ export async function selectDirectory(
     }
     settings = result.value;
   }
-  const selection = select(argoDirectoryFilter(settings.directory));
+  const selection = await select(argoDirectoryFilter(settings.directory));
   return {
     selection: {
       ...selection,

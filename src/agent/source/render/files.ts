@@ -33,7 +33,7 @@ import { explainUnreadFile } from "../../../core/manifests/files/unread-input.ts
 import type { SkippedInput, Warning } from "../../../core/manifests/manifest.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
-import { TimeSlices } from "../../runtime/turns.ts";
+import { finishInSlices } from "../../runtime/turns.ts";
 import { selectDirectory } from "./directory.ts";
 import { withOverlay } from "./overlay.ts";
 import { withPublishedChart } from "./published-chart.ts";
@@ -97,14 +97,16 @@ async function selectIn(commit: string, options: SourceOptions): Promise<SourceS
     : allEntries;
   const texts = await readTexts(entries.filter(isTextNeeded), source);
   const { selection: directorySelection, kustomize } = await selectDirectory(
-    (filter) =>
+    async (filter) =>
       options.isChartOnly === true
         ? EMPTY_SELECTION
-        : options.cache.selection.select(entries, {
-            ...options,
-            filter,
-            textOf: (path) => texts.get(path),
-          }),
+        : finishInSlices(
+            options.cache.selection.select(entries, {
+              ...options,
+              filter,
+              textOf: (path) => texts.get(path),
+            }),
+          ),
     options,
   );
   const selection = await withPublishedChart(directorySelection, options);
@@ -211,12 +213,8 @@ async function readFluxRules(
   const ruleProblems = [...texts, ["source.ignore", sourceIgnore] as const]
     .filter(([file]) => paths.length > 0 && !belongsToChild(file, options))
     .flatMap(([file, text]) => findLongRules(file, text));
-  const search = findFluxExclusions(paths, texts, sourceIgnore);
-  const steps = new TimeSlices(() => performance.now());
-  for (let step = search.next(); ; step = search.next()) {
-    if (step.done === true) return { fluxRules: step.value, ruleProblems };
-    if (steps.isOver) await steps.next();
-  }
+  const fluxRules = await finishInSlices(findFluxExclusions(paths, texts, sourceIgnore));
+  return { fluxRules, ruleProblems };
 }
 
 /**

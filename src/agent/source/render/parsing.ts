@@ -57,16 +57,12 @@ export async function parseRendered(
  * variables may change it, or if it has hooks for Helm's record. It is then copied, because a part of a
  * string keeps the whole string in memory.
  */
-export function withoutText(
-  output: RenderedFile,
-  cache: SourceCache,
-  hasVariables: boolean,
-): RenderedFile {
+export function withoutText(output: RenderedFile, cache: SourceCache): RenderedFile {
   const parsed = cache.parsed.get(output);
   if (parsed === undefined || parsed.isFinal === true || output.isBuilt !== true) return output;
   const { text, pinnedTexts = [], isInRelease, isChartCrd } = output;
   const isNeeded =
-    (hasVariables && mayUseVariables(text)) ||
+    parsed.variables !== undefined ||
     (isInRelease === true && isChartCrd !== true && text.includes(HOOK_ANNOTATION));
   const texts = isNeeded ? [text, ...pinnedTexts].map((each) => String(Buffer.from(each))) : [];
   const result = withTexts(output, texts);

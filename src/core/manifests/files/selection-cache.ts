@@ -1,4 +1,5 @@
 import { dequal } from "dequal";
+import type { Steps } from "../yaml/steps.ts";
 import {
   type FileSelection,
   isTextNeeded,
@@ -22,14 +23,16 @@ export class SelectionCache {
   #last: Selected | undefined;
 
   /** Equals `selectFiles`. */
-  select(entries: readonly TreeEntry[], options: SelectOptions): FileSelection {
+  *select(entries: readonly TreeEntry[], options: SelectOptions): Steps<FileSelection> {
     if (entries.length < ENTRIES_MIN || options.filter !== undefined) {
-      return selectFiles(entries, options);
+      return yield* selectFiles(entries, options);
     }
     const settings = settingsOf(options);
     const last = dequal(this.#last?.settings, settings) ? this.#last : undefined;
     const edited = last && findEdited(last.entries, entries);
-    const selection = edited ? withEdited(last.selection, edited) : selectFiles(entries, options);
+    const selection = edited
+      ? withEdited(last.selection, edited)
+      : yield* selectFiles(entries, options);
     this.#last = { entries, settings, selection };
     return selection;
   }

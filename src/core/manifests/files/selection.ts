@@ -3,6 +3,7 @@ import type { Problem } from "../../model/base/problem.ts";
 import { textsAt } from "../../model/object/json.ts";
 import type { SkippedInput } from "../manifest.ts";
 import { parseShortYaml } from "../yaml/parser.ts";
+import type { Steps } from "../yaml/steps.ts";
 import { OVERRIDE_FILE } from "./argocd-files.ts";
 import type { ToolName } from "./conventions.ts";
 import { findLongRules } from "./ignore-lines.ts";
@@ -124,11 +125,14 @@ export function isTextNeeded({ path, kind }: TreeEntry): boolean {
  * or `options` excludes it, or if it cannot define objects. Inside a kustomization or chart,
  * kustomize or Helm decides which files count.
  */
-export function selectFiles(entries: readonly TreeEntry[], options: SelectOptions): FileSelection {
+export function* selectFiles(
+  entries: readonly TreeEntry[],
+  options: SelectOptions,
+): Steps<FileSelection> {
   const tree = new SourceTree(entries, options.textOf);
   const path = normalizeFolder(options.path);
   const target = tree.resolve(path);
-  if (target.kind === "folder") return selectFolder(target.path, tree, options);
+  if (target.kind === "folder") return yield* selectFolder(target.path, tree, options);
   if (target.kind === "submodule") {
     const problem = { where: path, what: explainSubmodule(target.entry, options), expected: "" };
     return { ...EMPTY_SELECTION, problems: [problem], submodules: [target.entry] };
@@ -139,7 +143,7 @@ export function selectFiles(entries: readonly TreeEntry[], options: SelectOption
     return { ...EMPTY_SELECTION, problems: [{ where: path, what, expected }] };
   }
   return isBuildFile(path, options)
-    ? selectFolder(folderOf(target.entry.path), tree, options)
+    ? yield* selectFolder(folderOf(target.entry.path), tree, options)
     : { ...EMPTY_SELECTION, plain: [{ path, entry: target.entry }] };
 }
 
@@ -147,7 +151,11 @@ function explainSubmodule({ path }: TreeEntry, { submoduleRefusals }: SelectOpti
   return submoduleRefusals?.get(path) ?? "a Git submodule needs source.submodules";
 }
 
-function selectFolder(folder: string, tree: SourceTree, options: SelectOptions): FileSelection {
+function* selectFolder(
+  folder: string,
+  tree: SourceTree,
+  options: SelectOptions,
+): Steps<FileSelection> {
   const { walked, ignoreProblems } = walk(folder, tree, options);
   const { entries = walked, problems = [] } =
     options.filter?.(walked, folder, options.textOf) ?? {};
@@ -166,7 +174,7 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
   const isFlux = options.conventions === "flux";
   const { roots, unused } = isFlux
     ? chooseOutermost(kustomizations)
-    : chooseKustomizeRoots(kustomizations, tree);
+    : yield* chooseKustomizeRoots(kustomizations, tree);
   const standaloneFiles = files.filter(
     ({ path }) => !isInsideAny(path, markedFolders) && (!isFlux || /\.ya?ml$/.test(path)),
   );
@@ -442,17 +450,19 @@ const REFERENCE_FIELDS = ["resources", "bases", "components", "generators", "tra
  * @param kustomizations - The text of each kustomization, by folder. At most `KUSTOMIZATIONS_MAX`.
  * @see https://kubectl.docs.kubernetes.io/references/kustomize/kustomization/
  */
-function chooseKustomizeRoots(
+function* chooseKustomizeRoots(
   kustomizations: ReadonlyMap<string, string>,
   tree: SourceTree,
-): KustomizeRoots {
+): Steps<KustomizeRoots> {
   const folders = [...kustomizations.keys()].toSorted();
-  const references = new Map(
-    Array.from(kustomizations, ([folder, text]) => [
+  const references = new Map<string, readonly string[]>();
+  for (const [folder, text] of kustomizations) {
+    references.set(
       folder,
       referencesOf(folder, text, tree).filter((each) => kustomizations.has(each)),
-    ]),
-  );
+    );
+    yield;
+  }
   const reachable = mapValues(references, (direct) =>
     findReachable(direct, (each) => references.get(each) ?? []),
   );

@@ -45,3 +45,8 @@ export function seesSameCapabilities(
     (uses ?? [USES_ANY_API]).every((use) => seesSameApis(use, a.apiVersions, b.apiVersions))
   );
 }
+
+/** Whether a CRD may change the output of one of these builds. The group of a CRD has a dot. */
+export function mayDependOnCrds(uses: readonly ApiUse[] = [USES_ANY_API]): boolean {
+  return uses.some(({ asked }) => asked.some((each) => each === ANY_API || each.includes(".")));
+}

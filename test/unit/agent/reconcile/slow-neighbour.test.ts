@@ -18,7 +18,7 @@ test("drift is reverted during another stack's slow first render, and reported w
   for (const x of ["first-edit", "second-edit"]) {
     const live = agent.cluster.objects.get(KEY) ?? {};
     agent.cluster.put(editObject(live, "kubectl-edit", { data: { x } }));
-    await agent.clock.advance(4_000);
+    await agent.clock.advance(500);
     revertedValues.push(textAt(agent.cluster.objects.get(KEY), "data", "x"));
   }
   const state = JSON.stringify(agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web")));

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { isTextNeeded, selectFiles } from "../../../../src/core/manifests/files/selection.ts";
 import { folderOf, type TreeEntry } from "../../../../src/core/manifests/files/source-tree.ts";
+import { finish } from "../../../../src/core/manifests/yaml/steps.ts";
 
 /**
  * Builds a tree with one entry for each line: `path` or `path: text` for a file, `path -> target`
@@ -39,13 +40,15 @@ function selectAndFormat(
 ): string {
   const { entries, texts } = treeOf(lines);
   const pathsWithText = new Set(entries.filter(isTextNeeded).map(({ path }) => path));
-  const selected = selectFiles(entries, {
-    markers: ["kustomization.yaml", "kustomization.yml", "Kustomization", "Chart.yaml"],
-    path: ".",
-    reportsPath: "drift-reports",
-    ...options,
-    textOf: (path) => (pathsWithText.has(path) ? texts.get(path) : undefined),
-  });
+  const selected = finish(
+    selectFiles(entries, {
+      markers: ["kustomization.yaml", "kustomization.yml", "Kustomization", "Chart.yaml"],
+      path: ".",
+      reportsPath: "drift-reports",
+      ...options,
+      textOf: (path) => (pathsWithText.has(path) ? texts.get(path) : undefined),
+    }),
+  );
   if (selected.problems.length > 0) {
     return selected.problems.map(({ where, what }) => `${where}: ${what}`).join(" | ");
   }
@@ -349,4 +352,19 @@ test("more than 50,000 files are rejected", () => {
   const lines = Array.from({ length: 50_001 }, (_, index) => `${String(index)}.yaml`);
   expect(selectAndFormat(lines)).toBe(".: the stack has 50001 files");
   expect(selectAndFormat(lines.slice(1))).toContain("1.yaml | ");
+});
+
+test("the selection pauses after each kustomization that it parses", () => {
+  const entries = ["a", "b", "c"].map((oid) => ({
+    path: `${oid}/kustomization.yaml`,
+    kind: "file",
+    oid,
+  }));
+  const options = {
+    markers: ["kustomization.yaml"],
+    path: ".",
+    reportsPath: "reports",
+    textOf: () => "",
+  };
+  expect([...selectFiles(entries, options)]).toHaveLength(3);
 });

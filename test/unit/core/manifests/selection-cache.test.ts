@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { selectFiles } from "../../../../src/core/manifests/files/selection.ts";
 import { SelectionCache } from "../../../../src/core/manifests/files/selection-cache.ts";
 import type { TreeEntry } from "../../../../src/core/manifests/files/source-tree.ts";
+import { finish } from "../../../../src/core/manifests/yaml/steps.ts";
 
 /** By path: the kind, and the text, which is also the object id. */
 type Tree = Readonly<Record<string, readonly [TreeEntry["kind"], string]>>;
@@ -40,10 +41,10 @@ test.each<[string, Tree, object, boolean]>([
   ["the children's paths", {}, { childPaths: new Set(["3.yaml"]) }, false],
 ])("after a change of %s, the selection equals a new one", (_, edit, settings, isReused) => {
   const cache = new SelectionCache();
-  const before = cache.select(...inputsOf(TREE));
+  const before = finish(cache.select(...inputsOf(TREE)));
   const inputs = inputsOf({ ...TREE, ...edit }, settings);
-  const after = cache.select(...inputs);
-  expect(after).toEqual(selectFiles(...inputs));
+  const after = finish(cache.select(...inputs));
+  expect(after).toEqual(finish(selectFiles(...inputs)));
   expect(after).not.toEqual(before);
   expect(after.plain.includes(before.plain[1])).toBe(isReused);
 });
