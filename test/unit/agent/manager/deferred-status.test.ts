@@ -34,10 +34,10 @@ test("a slow pass does not store the deferred status of a child that has stored 
   const agent = await runParent({});
   const { clock, cluster } = agent;
   cluster.onRequest = (line) => {
-    // Each pass begins by loading the health rules.
+    // Each pass reads this before it plans.
     if (line === "apply ConfigMap/web/a") {
-      const { rules } = agent.stackOf("web").setup;
-      vi.spyOn(rules.health, "load").mockImplementationOnce(
+      const { source } = agent.stackOf("web");
+      vi.spyOn(source, "readGeneratedState").mockImplementationOnce(
         async () => new Promise((resolve) => void clock.after(3_000, resolve)),
       );
     }
