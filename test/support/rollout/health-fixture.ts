@@ -120,6 +120,7 @@ async function readVerdict(cluster: ClusterPort, object: JsonObject): Promise<st
       cache: {
         relatedReadsOf: (_, live) => findRelatedReads(live, paths, false),
         readOwned: async () => undefined,
+        runScriptsOn: async () => undefined,
         servedBy: () => undefined,
       },
       lists: new OwnedLists(cluster),
