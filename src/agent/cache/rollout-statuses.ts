@@ -132,7 +132,7 @@ export class RolloutStatuses {
     }
   }
 
-  /** Reuses the cached verdict where it can, or else the fresh reads of a gate could spend each budget anew. */
+  /** Reuses the cached verdict where it can, so that a gate's fresh reads do not spend the budget again. */
   async runScriptsOn(object: JsonObject, readAtMs: number): Promise<Verdict | undefined> {
     const rule = this.#ruleOf(object);
     if (rule === undefined || !hasScripts(rule)) return undefined;

@@ -1,5 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import pLimit from "p-limit";
+import { finishAsync } from "../../core/manifests/yaml/steps.ts";
 
 const oneAtATime = pLimit(1);
 
@@ -39,8 +40,5 @@ export async function finishInSlices<Result>(
   steps: Generator<void, Result, void>,
 ): Promise<Result> {
   const slices = new TimeSlices(() => performance.now());
-  for (let step = steps.next(); ; step = steps.next()) {
-    if (step.done === true) return step.value;
-    if (slices.isOver) await slices.next();
-  }
+  return finishAsync(steps, async () => (slices.isOver ? slices.next() : undefined));
 }

@@ -1,4 +1,5 @@
 import { ANY_API } from "../../../core/manifests/render/api-use.ts";
+import { compactString } from "../../../core/manifests/yaml/strings.ts";
 import { takeTurn } from "../../clock/system-clock.ts";
 import { unpackDependencyArchives } from "./archive.ts";
 import type { Files } from "./inputs.ts";
@@ -53,7 +54,7 @@ export async function searchTemplates(
     for (const [, tested, listed] of mayAsk ? text.matchAll(API_TEST) : []) {
       if (asked.has(ANY_API)) break;
       // A copy, because a match would keep the whole text in memory.
-      const name = String(Buffer.from(tested ?? listed ?? ANY_API));
+      const name = compactString(tested ?? listed ?? ANY_API);
       asked.add(asked.size < ASKED_APIS_MAX ? name : ANY_API);
     }
     stepBytes += bytes.length;

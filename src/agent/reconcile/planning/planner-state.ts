@@ -496,9 +496,9 @@ export class PlannerState {
     { snapshot }: PlannedPass,
     results: Parameters<typeof findHistoryUpdates>[1],
   ): Promise<void> {
-    const steps = new TimeSlices(() => this.#setup.ports.clock.now());
+    const slices = new TimeSlices(() => this.#setup.ports.clock.now());
     for (const { object } of results.values()) {
-      if (steps.isOver) await steps.next();
+      if (slices.isOver) await slices.next();
       if (object !== undefined) ownedDigest(object, snapshot);
     }
   }
@@ -517,11 +517,11 @@ export class PlannerState {
     this.#needsFullPlan = false;
     const planner = this.#setup.workingSet.call(this.#deps.createPlanner, this);
     const steps = planner.planInSteps(input, isFull ? "all" : changed);
-    const timed = new TimeSlices(() => this.#setup.ports.clock.now());
+    const slices = new TimeSlices(() => this.#setup.ports.clock.now());
     for (let count = 1; ; count += 1) {
       const step = steps.next();
       if (step.done === true) return withQueries(step.value, this.#generatedValues.queries);
-      if (count % OBJECTS_PER_YIELD === 0 || timed.isOver) await timed.next();
+      if (count % OBJECTS_PER_YIELD === 0 || slices.isOver) await slices.next();
     }
   }
 }

@@ -114,7 +114,7 @@ export class DesiredStateBuilder {
   async withDigests(
     manifests: readonly Manifest[],
     digests: Digests,
-    steps: TimeSlices,
+    slices: TimeSlices,
   ): Promise<readonly Manifest[]> {
     const currentKeyFingerprint = digests.keyed("");
     const results: Manifest[] = [];
@@ -122,7 +122,7 @@ export class DesiredStateBuilder {
       const keyFingerprint = each.rendering?.isSensitive === true ? currentKeyFingerprint : "";
       let cached = each.rendering && this.#digestCache.get(each);
       if (each.rendering !== undefined && cached?.keyFingerprint !== keyFingerprint) {
-        if (steps.isOver) await steps.next();
+        if (slices.isOver) await slices.next();
         cached = { keyFingerprint, manifest: withDigest(each, digests) };
         this.#digestCache.set(each, cached);
       }

@@ -6,6 +6,7 @@ import { withRenderingInfo } from "../../../core/manifests/inputs/rendering.ts";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
 import type { ParsedFile } from "../../../core/manifests/manifest.ts";
 import { type RenderedFile, withTexts } from "../../../core/manifests/render/rendered-file.ts";
+import { compactString } from "../../../core/manifests/yaml/strings.ts";
 import { isCrd } from "../../../core/model/object/kind-family.ts";
 import { type ParsedText, parseFileAsync } from "./documents.ts";
 import type { SourceCache } from "./source-cache.ts";
@@ -64,7 +65,7 @@ export function withoutText(output: RenderedFile, cache: SourceCache): RenderedF
   const isNeeded =
     parsed.variables !== undefined ||
     (isInRelease === true && isChartCrd !== true && text.includes(HOOK_ANNOTATION));
-  const texts = isNeeded ? [text, ...pinnedTexts].map((each) => String(Buffer.from(each))) : [];
+  const texts = isNeeded ? [text, ...pinnedTexts].map(compactString) : [];
   const result = withTexts(output, texts);
   cache.parsed.set(result, { ...parsed, isFinal: true });
   return result;

@@ -238,7 +238,7 @@ class SubsetReader {
     return isMap ? map : items.slice();
   }
 
-  /** Reads a key and its colon, and opens its entry in the outline. */
+  /** Reads a key and its colon, and opens its entry in the positions. */
   #readKey(pattern: RegExp, map: Readonly<Record<string, Json>>): string {
     const end = this.#endOf(pattern);
     if (end === undefined) throw UNSUPPORTED;
