@@ -1,7 +1,7 @@
 import type { EndpointEntry } from "../core/catalogue/schema/integration.ts";
 import type { AnalysisCheck, ExternalHost } from "../core/config/agent-config.ts";
 import type { JsonObject } from "../core/model/object/json.ts";
-import type { CheckResponse } from "../core/report/checks/response.ts";
+import type { CheckResponse } from "../core/release/checks/response.ts";
 import type { ExternalResult } from "../core/rollout/versions/external.ts";
 
 export interface ExternalQuery {

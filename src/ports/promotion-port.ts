@@ -1,4 +1,4 @@
-import type { NeighborCommits } from "../core/report/promotion/decision.ts";
+import type { NeighborCommits } from "../core/release/promotion/decision.ts";
 
 /** The branches of a stack's repository that commits are promoted to. Every method but `close` throws `SourceError`. */
 export interface PromotionPort {

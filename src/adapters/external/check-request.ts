@@ -2,7 +2,7 @@ import { endpointOfCheck } from "../../core/config/analysis.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { withoutTrailing } from "../../core/model/base/text.ts";
 import { credentialsInSecret } from "../../core/model/masking/secret-credentials.ts";
-import type { CheckErrorCode, CheckResponse } from "../../core/report/checks/response.ts";
+import type { CheckErrorCode, CheckResponse } from "../../core/release/checks/response.ts";
 import type { CheckRequest } from "../../ports/external-port.ts";
 import { errorCodeOf } from "../http/network-errors.ts";
 import { timeoutSignal } from "../http/timeout-signal.ts";

@@ -1,5 +1,5 @@
 import type { AnalysisCheck } from "../../core/config/agent-config.ts";
-import type { CheckResult } from "../../core/report/judgement/check-result.ts";
+import type { CheckResult } from "../../core/release/judgement/check-result.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { pause } from "../runtime/timers.ts";
 import type { CheckLimiter } from "./check-limiter.ts";

@@ -1,12 +1,6 @@
 import { dequal } from "dequal";
 import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
 import { formatTime } from "../../core/model/base/time.ts";
-import { blameForTarget } from "../../core/plan/failure/dependents.ts";
-import {
-  decideFailureResponse,
-  type FailedRollout,
-  findHistoryObstacle,
-} from "../../core/plan/failure/response.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import {
   parseFailure,
@@ -17,9 +11,18 @@ import {
 } from "../../core/plan/inventory/stored-failure.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import {
+  DEFAULT_ON_FAILURE_AFTER_MS,
+  findActionTime,
+} from "../../core/release/judgement/stalls.ts";
+import { blameForTarget } from "../../core/release/response/dependents.ts";
+import {
+  decideFailureResponse,
+  type FailedRollout,
+  findHistoryObstacle,
+} from "../../core/release/response/response.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { DEFAULT_ON_FAILURE_AFTER_MS, findActionTime } from "../../core/report/judgement/stalls.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StackRegistry } from "../stacks/registry.ts";

@@ -4,18 +4,18 @@ import { rootNameOf } from "../../core/config/children/tree.ts";
 import { memoizeScan } from "../../core/model/base/memoize.ts";
 import { isBuiltInKind } from "../../core/model/object/kind-family.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
-import type { WatchedCheck } from "../../core/report/documents/judgement.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
-import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
-import { isSettled } from "../../core/report/documents/status-predicates.ts";
-import type { CheckResult } from "../../core/report/judgement/check-result.ts";
-import { checkpointTimeOf } from "../../core/report/judgement/checks.ts";
+import type { CheckResult } from "../../core/release/judgement/check-result.ts";
+import { checkpointTimeOf } from "../../core/release/judgement/checks.ts";
 import {
   DEFAULT_WITHIN_MS,
   type JudgementRules,
   type RolloutObservation,
-} from "../../core/report/judgement/observation.ts";
-import { assessPromotionHealth } from "../../core/report/promotion/obstacles.ts";
+} from "../../core/release/judgement/observation.ts";
+import { assessPromotionHealth } from "../../core/release/promotion/obstacles.ts";
+import type { WatchedCheck } from "../../core/report/documents/judgement.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
+import { isSettled } from "../../core/report/documents/status-predicates.ts";
 import { assessPrimary } from "../../core/rollout/owned/primary.ts";
 import { findPodRevisions } from "../../core/rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../core/rollout/rollout-status.ts";

@@ -11,6 +11,16 @@ import type { StoredState } from "../../core/plan/inventory/state-config-map.ts"
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
+import {
+  advanceRollout,
+  type FamilyObservation,
+  findNextJudgementTime,
+  isSameForPlanAndStatus,
+} from "../../core/release/judgement/advance.ts";
+import { findBlame } from "../../core/release/judgement/blame.ts";
+import { pauseHealthyTime } from "../../core/release/judgement/healthy-time.ts";
+import type { RolloutObservation } from "../../core/release/judgement/observation.ts";
+import { beginWatch, watchWrites } from "../../core/release/judgement/watch.ts";
 import { isGoodRollout, type RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import {
@@ -42,16 +52,6 @@ import {
   isRolloutOf,
   type RolloutOrigin,
 } from "../../core/report/history/transitions.ts";
-import {
-  advanceRollout,
-  type FamilyObservation,
-  findNextJudgementTime,
-  isSameForPlanAndStatus,
-} from "../../core/report/judgement/advance.ts";
-import { findBlame } from "../../core/report/judgement/blame.ts";
-import { pauseHealthyTime } from "../../core/report/judgement/healthy-time.ts";
-import type { RolloutObservation } from "../../core/report/judgement/observation.ts";
-import { beginWatch, watchWrites } from "../../core/report/judgement/watch.ts";
 import type { Execution } from "../apply/executor.ts";
 import { locationOf } from "../source/revision.ts";
 import { digestDeclarations, mayContainSecret } from "../source/revision-content.ts";

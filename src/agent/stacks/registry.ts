@@ -3,12 +3,12 @@ import type { ToolName } from "../../core/manifests/files/conventions.ts";
 import { Index, setOrDelete } from "../../core/model/base/collections.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import type { ForeignObject, OtherStack } from "../../core/plan/model/snapshot.ts";
+import { findUnproven } from "../../core/release/judgement/workloads.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import {
   type AwaitedDependent,
   withoutReady,
 } from "../../core/report/documents/status-predicates.ts";
-import { findUnproven } from "../../core/report/judgement/workloads.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
 import { failed, type Verdict } from "../../core/rollout/verdict.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";

@@ -1,6 +1,6 @@
 import { endpointOfCheck } from "../../../src/core/config/analysis.ts";
 import { textAt } from "../../../src/core/model/object/json.ts";
-import type { CheckResponse } from "../../../src/core/report/checks/response.ts";
+import type { CheckResponse } from "../../../src/core/release/checks/response.ts";
 import type { ExternalResult } from "../../../src/core/rollout/versions/external.ts";
 import type {
   CheckRequest,

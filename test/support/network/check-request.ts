@@ -1,7 +1,7 @@
 import { createExternalClient } from "../../../src/adapters/external/client.ts";
 import type { ExternalOptions } from "../../../src/adapters/external/connection.ts";
 import type { AnalysisCheck, ExternalHost } from "../../../src/core/config/agent-config.ts";
-import { judgeCheckResponse } from "../../../src/core/report/checks/response.ts";
+import { judgeCheckResponse } from "../../../src/core/release/checks/response.ts";
 import { secretData } from "./version-server.ts";
 
 interface AskOptions extends Partial<ExternalOptions> {

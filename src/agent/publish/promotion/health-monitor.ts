@@ -4,21 +4,21 @@ import type { Footprint } from "../../../core/manifests/files/footprint.ts";
 import { AgentError } from "../../../core/model/base/errors.ts";
 import { memoize } from "../../../core/model/base/memoize.ts";
 import { followSameRef } from "../../../core/plan/stacks/stack-set.ts";
-import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import {
   CandidateLog,
   CHILDREN,
   type Scope,
   type StackSample,
   type StoredCandidates,
-} from "../../../core/report/promotion/candidate-log.ts";
-import type { FamilyHealth } from "../../../core/report/promotion/decision.ts";
+} from "../../../core/release/promotion/candidate-log.ts";
+import type { FamilyHealth } from "../../../core/release/promotion/decision.ts";
 import {
   assessPromotionHealth,
   findLag,
   isOnlyPaused,
-} from "../../../core/report/promotion/obstacles.ts";
+} from "../../../core/release/promotion/obstacles.ts";
+import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
+import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../../core/report/status/empty-status.ts";
 import { pause } from "../../runtime/timers.ts";
 import type { Checkout } from "../../source/checkout.ts";

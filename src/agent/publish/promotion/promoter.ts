@@ -5,6 +5,16 @@ import { hideInRollout } from "../../../core/drift/proposals/private-values.ts";
 import { AgentError, SourceError } from "../../../core/model/base/errors.ts";
 import { memoize } from "../../../core/model/base/memoize.ts";
 import { formatTime } from "../../../core/model/base/time.ts";
+import type { StoredCandidates } from "../../../core/release/promotion/candidate-log.ts";
+import { listPromotedStacks } from "../../../core/release/promotion/changes.ts";
+import {
+  decidePromotion,
+  judgeProposal,
+  type PromotionDecision,
+  type PromotionFacts,
+  type ProposalVerdict,
+  type WaveReport,
+} from "../../../core/release/promotion/decision.ts";
 import type {
   PromotionStatus,
   StackStatus,
@@ -15,16 +25,6 @@ import {
   listChanges,
   type PromotedStack,
 } from "../../../core/report/messages/promotion.ts";
-import type { StoredCandidates } from "../../../core/report/promotion/candidate-log.ts";
-import { listPromotedStacks } from "../../../core/report/promotion/changes.ts";
-import {
-  decidePromotion,
-  judgeProposal,
-  type PromotionDecision,
-  type PromotionFacts,
-  type ProposalVerdict,
-  type WaveReport,
-} from "../../../core/report/promotion/decision.ts";
 import type { PromotionPort } from "../../../ports/promotion-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
 import { pause } from "../../runtime/timers.ts";

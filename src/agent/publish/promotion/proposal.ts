@@ -1,5 +1,6 @@
 import { AgentError } from "../../../core/model/base/errors.ts";
 import { truncate } from "../../../core/model/base/text.ts";
+import type { ProposalVerdict } from "../../../core/release/promotion/decision.ts";
 import type { PromotionStatus } from "../../../core/report/documents/status-document.ts";
 import {
   describePromotionEvent,
@@ -7,7 +8,6 @@ import {
   describeWithdrawal,
   listChanges,
 } from "../../../core/report/messages/promotion.ts";
-import type { ProposalVerdict } from "../../../core/report/promotion/decision.ts";
 import type { ForgePort, PostedStatus, PullRequest } from "../../../ports/forge-port.ts";
 import type { PromotionPort } from "../../../ports/promotion-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";

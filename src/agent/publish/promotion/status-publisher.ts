@@ -4,6 +4,13 @@ import { HIDDEN } from "../../../core/drift/proposals/private-values.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { memoize } from "../../../core/model/base/memoize.ts";
 import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
+import { assessPromotionHealth } from "../../../core/release/promotion/obstacles.ts";
+import {
+  toReportedCommit,
+  toReportedPaths,
+  toReportedStack,
+  toReportedWave,
+} from "../../../core/release/promotion/status-entries.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import {
   nextSequence,
@@ -21,13 +28,6 @@ import {
 } from "../../../core/report/fleet/status-file.ts";
 import { commitUrl, linksOf } from "../../../core/report/messages/forge-urls.ts";
 import { statusFileMessage } from "../../../core/report/messages/report-commits.ts";
-import { assessPromotionHealth } from "../../../core/report/promotion/obstacles.ts";
-import {
-  toReportedCommit,
-  toReportedPaths,
-  toReportedStack,
-  toReportedWave,
-} from "../../../core/report/promotion/status-entries.ts";
 import { pause } from "../../runtime/timers.ts";
 import type { RegisteredStack } from "../../stacks/registry.ts";
 import type { PublisherContext } from "../context.ts";

@@ -1,12 +1,12 @@
 import { LRUCache } from "lru-cache";
 import type { WaveCluster } from "../../../core/config/agent-config.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
+import { estimateWriteTime, type WaveReport } from "../../../core/release/promotion/decision.ts";
 import {
   type BranchReport,
   clusterOfBranch,
   selectReportBranches,
 } from "../../../core/report/fleet/status-file.ts";
-import { estimateWriteTime, type WaveReport } from "../../../core/report/promotion/decision.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
 import type { MonitorDeps } from "./health-monitor.ts";
 import { ReplayGuard, type SequenceStore } from "./replay-guard.ts";

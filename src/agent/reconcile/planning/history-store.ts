@@ -6,8 +6,8 @@ import type { StoredState } from "../../../core/plan/inventory/state-config-map.
 import { readFights, renderFights } from "../../../core/plan/inventory/stored-fights.ts";
 import { NO_HISTORY, type ObjectHistory } from "../../../core/plan/model/snapshot.ts";
 import { restoreProgress } from "../../../core/plan/result/standstill.ts";
+import { listProving } from "../../../core/release/judgement/workloads.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
-import { listProving } from "../../../core/report/judgement/workloads.ts";
 import { restoreCrashLog } from "../../../core/rollout/crashes/streak.ts";
 
 /** The planner's history of each object, and the part of it that the state ConfigMap stores. */

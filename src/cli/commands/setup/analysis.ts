@@ -4,7 +4,7 @@ import { runCheck } from "../../../agent/analysis/check-run.ts";
 import { ConfiguredStacks } from "../../../agent/runtime/configured-stacks.ts";
 import type { AnalysisCheck, StackConfig } from "../../../core/config/agent-config.ts";
 import { findDeniedServer } from "../../../core/config/analysis.ts";
-import type { CheckResult } from "../../../core/report/judgement/check-result.ts";
+import type { CheckResult } from "../../../core/release/judgement/check-result.ts";
 import type { StacksByRef } from "./commits.ts";
 
 const OPEN_STACKS_MAX = 16;

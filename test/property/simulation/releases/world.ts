@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
-import type { CheckResponse } from "../../../../src/core/report/checks/response.ts";
+import type { CheckResponse } from "../../../../src/core/release/checks/response.ts";
 import { FakeExternal, series } from "../../../support/agent/fake-external.ts";
 import { FakeLeases } from "../../../support/agent/fake-leases.ts";
 import type { FakeSource } from "../../../support/agent/fake-source.ts";

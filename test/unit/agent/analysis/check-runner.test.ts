@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { CheckLimiter } from "../../../../src/agent/analysis/check-limiter.ts";
 import { CheckRunner } from "../../../../src/agent/analysis/check-runner.ts";
 import type { AnalysisCheck } from "../../../../src/core/config/agent-config.ts";
-import type { CheckResponse } from "../../../../src/core/report/checks/response.ts";
+import type { CheckResponse } from "../../../../src/core/release/checks/response.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { settle } from "../../../support/time/fake-clock.ts";
 

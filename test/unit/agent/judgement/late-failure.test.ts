@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { findLastGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
-import { lengthOf } from "../../../../src/core/report/judgement/period.ts";
+import { lengthOf } from "../../../../src/core/release/judgement/period.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { release, runReleasingParent } from "../../../support/agent/releasing-parent.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { assessPromotionHealth } from "../../../../src/core/report/promotion/obstacles.ts";
-import { toReportedStack } from "../../../../src/core/report/promotion/status-entries.ts";
+import { assessPromotionHealth } from "../../../../src/core/release/promotion/obstacles.ts";
+import { toReportedStack } from "../../../../src/core/release/promotion/status-entries.ts";
 import { assess } from "../../../../src/core/report/verdict/assessment.ts";
 import { child } from "../../../support/agent/child-removal.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";

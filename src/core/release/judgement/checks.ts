@@ -1,0 +1,184 @@
+import type { CheckStatus, RolloutWatch, WatchedCheck } from "../../report/documents/judgement.ts";
+import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import type { CheckResult } from "./check-result.ts";
+import { type CheckRule, isUp, isWithin, type RolloutObservation } from "./observation.ts";
+import { lengthOf, preciseTime } from "./period.ts";
+
+/** A run that starts this soon after the change was announced still sees the state before it. */
+const BASELINE_MS = 2_000;
+/** The shortest time between two writes that only say that the checks still run. */
+const CHECKPOINT_MS = 60_000;
+/** A restart of the agent, and a run that takes its whole time. */
+const GAP_MS = 60_000;
+/** Another cluster's `promote.after` is unknown here, so the checks run this long for its sake. */
+const REPORTED_MS = 86_400_000;
+
+const WAITING = {
+  state: "waiting",
+  message: "it has not run since the change",
+  streak: 0,
+} as const;
+
+/** A check that is about to judge a change. @param previous Its state before the change. */
+export function beginCheck(
+  { id, name }: CheckRule,
+  previous: WatchedCheck | undefined,
+  { isFirst, nowMs }: { readonly isFirst: boolean; readonly nowMs: number },
+): WatchedCheck {
+  return {
+    name,
+    ...(id !== undefined && { object: id }),
+    ...WAITING,
+    changedAt: preciseTime(nowMs),
+    ...(previous !== undefined && isFailing(previous) && { failedBefore: true }),
+    ...(isFirst && { isFirst }),
+  };
+}
+
+export function isFailing({ failedBefore, state }: WatchedCheck): boolean {
+  return state === "failing" || state === "failed" || failedBefore === true;
+}
+
+export function holdsRollout({ isFirst, state }: WatchedCheck): boolean {
+  return state === "unknown" ? isFirst !== true : state !== "passing";
+}
+
+export function describeChecks(record: RolloutRecord | undefined): readonly CheckStatus[] {
+  return (record?.watch?.checks ?? []).map((check) => {
+    const { message, name, object, state } = check;
+    const holds = holdsRollout(check);
+    return {
+      name,
+      ...(object !== undefined && { object }),
+      state,
+      message,
+      ...(holds && { holds }),
+    };
+  });
+}
+
+/** When `checkedAt` is due to be moved. The interval grows, so that a long soak causes few writes. */
+export function checkpointTimeOf({ healthy, watch }: RolloutRecord): number {
+  const checkedAtMs = Date.parse(watch?.checkedAt ?? "") || 0;
+  return checkedAtMs + Math.max(CHECKPOINT_MS, lengthOf(healthy, checkedAtMs) / 10);
+}
+
+/** When the checks last ran, if they have not for a long time, as when the agent was down. */
+export function findUnobservedSince(
+  record: RolloutRecord,
+  { nowMs, rules }: RolloutObservation,
+): number | undefined {
+  const { checkedAt } = record.watch ?? {};
+  if (checkedAt === undefined) return undefined;
+  const everyMs = Math.max(0, ...rules.checks.map(({ every }) => every));
+  return nowMs > checkpointTimeOf(record) + everyMs + GAP_MS ? Date.parse(checkedAt) : undefined;
+}
+
+/**
+ * Counts the new results, and drops the checks whose time is over.
+ * @param isStackUp Whether all of the stack's objects have rolled out.
+ */
+export function advanceChecks(
+  record: RolloutRecord & { readonly watch: RolloutWatch },
+  observation: RolloutObservation,
+  isStackUp: boolean,
+): Pick<RolloutWatch, "checks" | "checkedAt"> {
+  const { nowMs, results, rules } = observation;
+  const hasGap = findUnobservedSince(record, observation) !== undefined;
+  const checks = withConfiguredChecks(record, observation).flatMap((stored) => {
+    const rule = rules.checks.find(({ id, name }) => name === stored.name && id === stored.object);
+    const duty = rule && findDuty(stored, record, observation);
+    if (rule === undefined || duty === undefined) return [];
+    const isTargetUp = rule.id === undefined ? isStackUp : isUp(rule.id, observation);
+    let check: WatchedCheck = {
+      ...stored,
+      ...(hasGap && stored.state === "passing" && WAITING),
+      ...(isTargetUp && stored.upAt === undefined && { upAt: preciseTime(nowMs) }),
+    };
+    for (const result of results.filter(({ name }) => name === rule.name)) {
+      const failures = duty === "judges" ? rule.failures : Infinity;
+      check = countResult(check, result, { failures, isTargetUp });
+    }
+    return check;
+  });
+  if (checks.length === 0) return {};
+  const isDue = results.length > 0 && nowMs >= checkpointTimeOf(record);
+  const { checkedAt } = record.watch;
+  return { checks, checkedAt: isDue || hasGap || !checkedAt ? preciseTime(nowMs) : checkedAt };
+}
+
+/** Adds the checks that were configured or renamed while the rollout is still being judged. */
+function withConfiguredChecks(
+  { number, outcome, trigger, watch }: RolloutRecord & { readonly watch: RolloutWatch },
+  { nowMs, rules }: RolloutObservation,
+): readonly WatchedCheck[] {
+  const { checks = [], workloads } = watch;
+  const isOver = outcome === "succeeded" && checks.length === 0;
+  if (isOver || trigger === "rollback" || trigger === "found") return checks;
+  const isFirst = number === 1;
+  const added = rules.checks.filter(
+    (rule) =>
+      !checks.some(({ name, object }) => name === rule.name && object === rule.id) &&
+      (rule.id === undefined ||
+        workloads.some(
+          ({ hasNewPods, id, rollout }) => id === rule.id && hasNewPods && rollout === number,
+        )),
+  );
+  return [...checks, ...added.map((rule) => beginCheck(rule, undefined, { isFirst, nowMs }))];
+}
+
+/** Whether a check may still fail the rollout, may only hold another cluster's promotion, or is over. */
+function findDuty(
+  { object, state }: WatchedCheck,
+  { end, outcome, watch }: RolloutRecord & { readonly watch: RolloutWatch },
+  { awaitsPromotion, nowMs, rules }: RolloutObservation,
+): "judges" | "holds" | undefined {
+  const workload = watch.workloads.find(({ id }) => id === object);
+  if (object !== undefined && workload === undefined) return undefined;
+  const endedAt = workload ? workload.endedAt : outcome === "succeeded" && end;
+  if (typeof endedAt !== "string" || state === "failed") return "judges";
+  if (isWithin(nowMs, endedAt, rules) || awaitsPromotion()) return "judges";
+  return rules.reportsStatus && nowMs < Date.parse(endedAt) + REPORTED_MS ? "holds" : undefined;
+}
+
+/** A failed check recovers with as many passes in a row as it took failures. */
+function countResult(
+  check: WatchedCheck,
+  { message, outcome, startedAtMs }: CheckResult,
+  { failures, isTargetUp }: { readonly failures: number; readonly isTargetUp: boolean },
+): WatchedCheck {
+  const { changedAt, isFirst, state, streak, upAt } = check;
+  if (upAt === undefined || startedAtMs < Date.parse(upAt)) {
+    const isBaseline = Math.abs(startedAtMs - Date.parse(changedAt)) <= BASELINE_MS && !isFirst;
+    return isBaseline && outcome === "failed" ? { ...check, failedBefore: true } : check;
+  }
+  // An application that has lost its pods to a drain does not answer.
+  if (!isTargetUp) return check;
+  switch (outcome) {
+    case "unknown":
+      // This also stops the clock of an automatic rollback.
+      return {
+        ...check,
+        state: "unknown",
+        message,
+        streak: state === "failed" ? failures - 1 : streak,
+      };
+    case "passed": {
+      if (state === "failed" && streak + 1 < failures) return { ...check, streak: streak + 1 };
+      const { failedBefore: _, ...rest } = check;
+      return { ...rest, state: "passing", message, streak: 0 };
+    }
+    case "failed":
+      return countFailure(check, message, failures);
+  }
+}
+
+function countFailure(check: WatchedCheck, message: string, failures: number): WatchedCheck {
+  const { failedBefore, state, streak } = check;
+  if (failedBefore === true) {
+    return { ...check, state: "failing", message: `${message}; it failed before the rollout too` };
+  }
+  return state === "failed" || streak + 1 >= failures
+    ? { ...check, state: "failed", message, streak: 0 }
+    : { ...check, state: "failing", message, streak: streak + 1 };
+}

@@ -1,0 +1,51 @@
+import { TEST_FAILED } from "../../manifests/hooks/state.ts";
+import { truncate } from "../../model/base/text.ts";
+import type { Stall } from "../../report/documents/judgement.ts";
+import type { ObjectStatus } from "../../report/documents/status-document.ts";
+import { pausePeriod, runPeriod } from "./period.ts";
+
+/** How long an object must be stalled before `onFailure` acts, unless `onFailure.after` is set. */
+export const DEFAULT_ON_FAILURE_AFTER_MS = 120_000;
+
+const FINAL_REASONS: ReadonlySet<string> = new Set(["ProgressDeadlineExceeded", TEST_FAILED]);
+const STALLS_MAX = 10;
+const MESSAGE_LENGTH_MAX = 500;
+
+export type UnreadyPart = Pick<ObjectStatus, "id" | "phase" | "cause">;
+
+/**
+ * Adds up the time for which each object is stalled, until it is ready. The time need not be
+ * continuous, because a workload that never becomes ready is not stalled while its container runs.
+ */
+export function advanceStalls(
+  previous: readonly Stall[],
+  unready: readonly UnreadyPart[],
+  nowMs: number,
+): readonly Stall[] {
+  const stalls = unready.flatMap(({ cause, id, phase }): Stall | [] => {
+    const known = previous.find((each) => each.id === id);
+    if (phase !== "Stalled") {
+      const stalled = pausePeriod(known?.stalled, nowMs);
+      return known && stalled ? { ...known, stalled } : [];
+    }
+    const reason = cause?.reason ?? "Stalled";
+    // The messages of a crash loop keep changing.
+    const message =
+      known?.reason === reason ? known.message : truncate(cause?.message ?? "", MESSAGE_LENGTH_MAX);
+    return { id, reason, message, stalled: runPeriod(known?.stalled, nowMs) };
+  });
+  return stalls
+    .toSorted((a, b) => a.stalled.from.localeCompare(b.stalled.from))
+    .slice(0, STALLS_MAX);
+}
+
+/**
+ * When `onFailure` acts if the stalls continue; `undefined` while nothing is stalled. An object that
+ * has missed its progress deadline has waited long enough. A failed test acts at once too, as in Flux.
+ */
+export function findActionTime(stalls: readonly Stall[], afterMs: number): number | undefined {
+  const timesMs = stalls.flatMap(({ reason, stalled: { from, to } }) =>
+    to === undefined ? Date.parse(from) + (FINAL_REASONS.has(reason) ? 0 : afterMs) : [],
+  );
+  return timesMs.length === 0 ? undefined : Math.min(...timesMs);
+}

@@ -1,0 +1,140 @@
+import { settingDurationText } from "../../model/base/text.ts";
+import { formatTime } from "../../model/base/time.ts";
+import type {
+  RolloutWatch,
+  WatchedCheck,
+  WatchedWorkload,
+} from "../../report/documents/judgement.ts";
+import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import { CHECK_STATES } from "../../report/messages/checks.ts";
+import { CHECK_FAILED, failed, type Verdict, waiting } from "../../rollout/verdict.ts";
+import { isCustomResource } from "./blame.ts";
+import { holdsRollout } from "./checks.ts";
+import { isUp, type RolloutObservation } from "./observation.ts";
+import { lengthOf, pausePeriod, runPeriod } from "./period.ts";
+
+/** Measures for how long each changed workload has stayed up with its checks passing. */
+export function advanceWorkloads(
+  { checks = [], workloads }: RolloutWatch,
+  observation: RolloutObservation,
+  unobservedSinceMs: number | undefined,
+): readonly WatchedWorkload[] {
+  // A large rollout leaves hundreds of workloads in the list for hours, with nothing left to measure.
+  if (checks.length === 0 && !workloads.some((each) => each.loop || isUnproven(each))) {
+    return workloads;
+  }
+  return workloads.flatMap((stored) => {
+    const own = checks.filter(({ object }) => object === stored.id);
+    // A check may have been configured after the workload was written.
+    const isChecked = own.length > 0 && stored.stableForMs === undefined;
+    const workload = followLoop({ ...stored, ...(isChecked && { stableForMs: 0 }) }, observation);
+    if (own.some(({ state }) => state === "failed")) {
+      const { endedAt: _, isStable: __, up: ___, ...rest } = workload;
+      return rest;
+    }
+    if (!isUnproven(workload)) return workload;
+    const phase = observation.status.objects.find(({ id }) => id === workload.id)?.phase;
+    if (phase === undefined || phase === "Skipped") return [];
+    const up = unobservedSinceMs ? pausePeriod(workload.up, unobservedSinceMs) : workload.up;
+    return measure({ ...workload, ...(up && { up }) }, own, observation);
+  });
+}
+
+/** A new pod starts without crashes. So if a loop ends with its pod, the next one must stay up as long. */
+function followLoop(workload: WatchedWorkload, observation: RolloutObservation): WatchedWorkload {
+  const { loop, ...rest } = workload;
+  const { notable, nowMs } = observation;
+  if (loop === undefined || notable.get(rest.id)?.crashes?.isLoop === true) return workload;
+  const hasRecovered =
+    isUp(rest.id, observation) && nowMs >= Date.parse(loop.lastAt) + loop.recoveryMs;
+  if (hasRecovered) return rest;
+  const { isStable: _, up: __, ...unproven } = rest;
+  if ((rest.stableForMs ?? 0) >= loop.recoveryMs) return unproven;
+  return { ...unproven, stableForMs: loop.recoveryMs, followsLoop: true };
+}
+
+function isUnproven({ isStable, stableForMs }: WatchedWorkload): boolean {
+  return stableForMs !== undefined && isStable !== true;
+}
+
+function measure(
+  { up: previous, ...stored }: WatchedWorkload,
+  checks: readonly WatchedCheck[],
+  observation: RolloutObservation,
+): WatchedWorkload {
+  const { answered, notable, nowMs } = observation;
+  const { id, stableForMs = 0 } = stored;
+  const { lastAt } = notable.get(id)?.crashes ?? {};
+  // Times are only compared for equality, because the node's clock may differ from the agent's.
+  const hasCrashed = lastAt !== undefined && lastAt !== stored.crashedAt;
+  const workload = { ...stored, ...(hasCrashed && { crashedAt: lastAt }) };
+  const isBroken = hasCrashed || checks.some(({ state }) => state === "failing");
+  const kept = isBroken ? undefined : previous;
+  if (!isUp(id, observation) || checks.some(holdsRollout)) {
+    const up = pausePeriod(kept, nowMs);
+    return { ...workload, ...(up && { up }) };
+  }
+  // Whether a new custom resource is a workload shows only once it is ready.
+  const runsNothing = checks.length === 0 && hasNoPods(id, observation);
+  const hasLasted =
+    lengthOf(kept, nowMs) >= stableForMs && checks.every(({ name }) => answered.has(name));
+  return hasLasted || runsNothing
+    ? { ...workload, isStable: true }
+    : { ...workload, up: runPeriod(kept, nowMs) };
+}
+
+function hasNoPods(id: string, { podsOf }: RolloutObservation): boolean {
+  return isCustomResource(id) && podsOf(id) === "none";
+}
+
+/** When each workload that is up will have been so for long enough. */
+export function listStableTimes({ workloads }: RolloutWatch): readonly number[] {
+  return workloads
+    .filter(isProving)
+    .flatMap(({ stableForMs = 0, up }) => (up ? Date.parse(up.from) + stableForMs : []));
+}
+
+/** The ids of the workloads whose time for `stableFor` is running. */
+export function listProving(record: RolloutRecord | undefined): readonly string[] {
+  return (record?.watch?.workloads ?? []).filter(isProving).map(({ id }) => id);
+}
+
+function isProving({ up }: WatchedWorkload): boolean {
+  return up !== undefined && up.to === undefined;
+}
+
+/** Why workloads have not rolled out, even if they are ready, by their ids. */
+export function findUnproven(record: RolloutRecord | undefined): ReadonlyMap<string, Verdict> {
+  const { checks = [], workloads = [] } = record?.watch ?? {};
+  return new Map(
+    workloads.filter(isUnproven).map((workload) => {
+      const holding = checks.filter((each) => each.object === workload.id && holdsRollout(each));
+      const check = holding.find(({ state }) => state === "failed") ?? holding[0];
+      return [workload.id, check ? verdictOfCheck(check) : verdictOfWait(workload)];
+    }),
+  );
+}
+
+/** The cause of a stall or a hold. */
+export function describeCheckCause({
+  message,
+  name,
+  state,
+}: Pick<WatchedCheck, "message" | "name" | "state">): string {
+  return `check ${name} ${CHECK_STATES[state].words}: ${message}`;
+}
+
+function verdictOfCheck(check: WatchedCheck): Verdict {
+  const message = describeCheckCause(check);
+  return check.state === "failed"
+    ? failed(message, { pod: "", reason: CHECK_FAILED, message })
+    : waiting("NotStable", message);
+}
+
+function verdictOfWait({ followsLoop, stableForMs = 0, up }: WatchedWorkload): Verdict {
+  const length = settingDurationText(stableForMs);
+  const isRunning = up !== undefined && up.to === undefined;
+  const until = isRunning ? `, until ${formatTime(Date.parse(up.from) + stableForMs)}` : "";
+  const reason = followsLoop ? "after its crash loop" : "(stableFor)";
+  return waiting("NotStable", `it must stay up for ${length} ${reason}${until}`);
+}

@@ -1,0 +1,351 @@
+import { dequal } from "dequal";
+import type { Footprint } from "../../manifests/files/footprint.ts";
+import { memoizeLast } from "../../model/base/memoize.ts";
+import type { PromotionLog } from "../../report/documents/promotion-log.ts";
+import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import type { StackStatus } from "../../report/documents/status-document.ts";
+import { boundsOf, preciseTime } from "../judgement/period.ts";
+import type { PromotionHealth } from "./obstacles.ts";
+import { contentKeyOf, findSoak, type KnownStack, type Soak, shorterPeriod } from "./soak.ts";
+import { type FetchedTip, fromStoredTips, thinOut, toStoredTips } from "./tips.ts";
+
+/** What was known about a stack counts for this long while its state is unknown. */
+const UNKNOWN_MS_MAX = 30_000;
+/** How many earlier values of a stack are remembered, to recognize a revert. */
+const VALUES_MAX = 50;
+const ROLLBACKS_MAX = 5;
+const CONTENT = "content";
+/** The key of the declared children among a stack's `wantedValues`. */
+export const CHILDREN = "children";
+
+/** One stack at one moment. */
+export interface StackSample extends Pick<KnownStack, "content" | "name" | "records"> {
+  readonly state: PromotionHealth["state"];
+  /** During a rollback, the commit that it undoes. */
+  readonly rolledBackFrom: string | undefined;
+  readonly footprint: Footprint;
+  /** Whether it may not have seen what the newest commit changes. */
+  readonly isDeciding: boolean;
+  /** The content at the newest commit, even if a window or a rollback holds that. */
+  readonly wantedContent: string | undefined;
+  /** More values from Git whose return to an earlier one is a revert, such as the version of each object. */
+  readonly wantedValues: ReadonlyMap<string, string>;
+}
+
+export interface FamilySample {
+  /** The newest commit that was fetched and verified, and the one that is active. Either may be empty. */
+  readonly tip: string;
+  readonly commit: string;
+  readonly stacks: readonly StackSample[];
+}
+
+/** Stacks that are judged together. */
+export interface Scope {
+  readonly names: readonly string[];
+  /** Those whose parent is not among them. The others come and go with commits. */
+  readonly roots: readonly string[];
+}
+
+export interface PromotionCandidate extends Pick<FetchedTip, "commit" | "number"> {
+  readonly skipped: FetchedTip["skipped"] | undefined;
+  readonly undone: FetchedTip["undone"] | undefined;
+  readonly fetchedAtMs: number;
+  /**
+   * The shortest healthy period among the stacks that still run this commit's content, and among
+   * those that have moved on. `undefined` if the commit was never healthy, or its content fails.
+   */
+  readonly periods: Readonly<Record<"running" | "ended", Soak | undefined>> | undefined;
+  /** A stack in which the rollout of its content has failed. */
+  readonly failedIn?: string | undefined;
+}
+
+export type StoredCandidates = Pick<StackStatus, "promotionLog" | "rolledBackCommits">;
+
+interface StackLog {
+  known: KnownStack | undefined;
+  /** By key: the values in order, each with the number of the first tip that had it. */
+  readonly values: Map<string, readonly { readonly value: string; readonly tipNumber: number }[]>;
+  wantedValues: StackSample["wantedValues"] | undefined;
+  decidingSinceMs: number | undefined;
+  /** The number of the last tip whose content it has applied. */
+  appliedTipNumber: number;
+  /** The paths that it has read for any of the tips. */
+  readonly paths: Set<string>;
+}
+
+/**
+ * Remembers the recent tips, what each stack ran for them, and which were taken back. It measures no
+ * healthy time: that is in the stacks' rollout records.
+ */
+export class CandidateLog {
+  /** Newest first. It is replaced with each change. */
+  #tips: readonly FetchedTip[];
+  #passed: PromotionLog["passed"];
+  #promoted: PromotionLog["promoted"];
+  /** Oldest first. They outlast their tips, and a reset of the source to one of them. */
+  #rolledBack: readonly string[];
+  #sampledAtMs = 0;
+  readonly #stacks = new Map<string, StackLog>();
+  readonly #toStoredTips = memoizeLast(toStoredTips);
+
+  constructor({ promotionLog, rolledBackCommits = [] }: StoredCandidates = {}) {
+    this.#tips = fromStoredTips(promotionLog?.tips ?? []);
+    this.#passed = promotionLog?.passed;
+    this.#promoted = promotionLog?.promoted;
+    this.#rolledBack = rolledBackCommits;
+  }
+
+  /** It changes only with commits and their rollouts. */
+  get stored(): StoredCandidates {
+    const [passed, promoted] = [this.#passed, this.#promoted];
+    const tips = this.#toStoredTips(this.#tips);
+    return {
+      ...(tips.length > 0 && {
+        promotionLog: { tips, ...(passed && { passed }), ...(promoted && { promoted }) },
+      }),
+      ...(this.#rolledBack.length > 0 && { rolledBackCommits: [...this.#rolledBack] }),
+    };
+  }
+
+  get passed(): PromotionLog["passed"] {
+    return this.#passed;
+  }
+
+  /** Newest first. */
+  listCandidates(scope: Scope): readonly PromotionCandidate[] {
+    return this.#tips.map((tip) => {
+      const { commit, fetchedAt, number, skipped, undone } = tip;
+      const fetchedAtMs = Date.parse(fetchedAt);
+      return { commit, number, fetchedAtMs, skipped, undone, ...this.#findPeriods(tip, scope) };
+    });
+  }
+
+  /** Whether a stack may be about to show a revert or a failure. It lasts a limited time. */
+  isDeciding({ names }: Scope): boolean {
+    return names.some((name) => {
+      const { decidingSinceMs = -Infinity } = this.#stacks.get(name) ?? {};
+      return this.#sampledAtMs - decidingSinceMs <= UNKNOWN_MS_MAX;
+    });
+  }
+
+  pathsOf(stack: string): Footprint {
+    return [...(this.#stacks.get(stack)?.paths ?? ["."])];
+  }
+
+  record({ commit, stacks, tip }: FamilySample, nowMs: number): void {
+    this.#sampledAtMs = nowMs;
+    this.#recordTip(tip || this.#tips[0]?.commit || commit, commit);
+    const names = new Set(stacks.map(({ name }) => name));
+    for (const name of this.#stacks.keys()) if (!names.has(name)) this.#removeStack(name);
+    for (const each of stacks) this.recordStack(each, nowMs);
+  }
+
+  /** Records one stack between two samples of all, so that a change is ascribed to the right tip. */
+  recordStack(sample: StackSample, nowMs: number): void {
+    const { content, name, records, state } = sample;
+    const log = this.#stacks.get(name) ?? this.#addStack(name);
+    const isDeciding = sample.isDeciding || state === "unknown";
+    log.decidingSinceMs = isDeciding ? (log.decidingSinceMs ?? nowMs) : undefined;
+    for (const path of sample.footprint) log.paths.add(path);
+    // Until then, its status and records may be those from before a restart.
+    if (state === "unknown" && log.known === undefined) return;
+    if (log.known === undefined) this.#recall(log, sample);
+    if (state !== "unknown") {
+      log.known = { name, atMs: nowMs, content, isHealthy: state === "healthy", records };
+    }
+    if (sample.wantedContent !== undefined) this.#recordValue(log, CONTENT, sample.wantedContent);
+    if (sample.rolledBackFrom !== undefined) {
+      this.#recordRollback(log, sample, sample.rolledBackFrom);
+      return;
+    }
+    if (sample.wantedContent === content) log.appliedTipNumber = this.#tipNumber;
+    if (sample.wantedValues !== log.wantedValues) {
+      for (const [key, value] of sample.wantedValues) this.#recordValue(log, key, value);
+      log.wantedValues = sample.wantedValues;
+    }
+  }
+
+  /** Notes that in the last sample, all stacks of the scope had rolled out the commit. */
+  recordRolledOut(commit: string, scope: Scope): void {
+    const tip = this.#tips.find((each) => each.commit === commit);
+    if (tip === undefined) return;
+    const contents = new Map([...(tip.contents ?? [])].filter(([name]) => this.#stacks.has(name)));
+    for (const name of scope.names) {
+      const { known } = this.#stacks.get(name) ?? {};
+      if (known === undefined) return;
+      contents.set(name, contentKeyOf(known));
+    }
+    if (dequal(contents, tip.contents) && tip.removed === undefined) return;
+    const { removed: _, ...rest } = tip;
+    const healthyAt = preciseTime(this.#sampledAtMs);
+    this.#update((each) => (each === tip ? { ...rest, contents, healthyAt } : each));
+    if (this.#promoted?.commit === commit) this.#promoted = { commit, healthyAt };
+  }
+
+  /** Notes that the commit was promoted or proposed. */
+  recordPassed(branch: string, commit: string): void {
+    const { number = 0 } = this.#tips.find((each) => each.commit === commit) ?? {};
+    this.#passed = { branch, commit, number };
+  }
+
+  recordPromoted(commit: string): void {
+    const tip = this.#tips.find((each) => each.commit === commit);
+    const healthyAt = tip?.healthyAt ?? this.#promoted?.healthyAt ?? preciseTime(0);
+    this.#promoted = { commit, healthyAt };
+  }
+
+  forgetPassedTips(): void {
+    this.#tips = this.#tips.filter(({ number }) => number >= (this.#passed?.number ?? 0));
+  }
+
+  get #tipNumber(): number {
+    return this.#tips[0]?.number ?? 0;
+  }
+
+  #update(change: (tip: FetchedTip) => FetchedTip): void {
+    const next = this.#tips.map(change);
+    if (next.some((each, index) => each !== this.#tips[index])) this.#tips = next;
+  }
+
+  #findPeriods(
+    { contents, fetchedAt, removed }: FetchedTip,
+    { names, roots }: Scope,
+  ): Pick<PromotionCandidate, "failedIn" | "periods"> {
+    if (contents === undefined || !roots.every((each) => contents.has(each))) {
+      return { periods: undefined };
+    }
+    const fetchedAtMs = Date.parse(fetchedAt);
+    // A stack that is not listed yet, as after a restart, may be one of the scope.
+    let isComplete = [...contents.keys()].every((name) => this.#stacks.has(name));
+    let running: Soak | undefined;
+    let ended: Soak | undefined = removed && { state: "ended", ...boundsOf(removed, 0) };
+    for (const name of names) {
+      const key = contents.get(name);
+      if (key === undefined) continue;
+      const known = this.#findKnown(name);
+      const soak = known && findSoak(known, key, fetchedAtMs);
+      if (soak === "failed") return { periods: undefined, failedIn: name };
+      if (soak === undefined) isComplete = false;
+      else if (soak.state === "ended") ended = shorterPeriod(ended, soak);
+      else running = shorterPeriod(running, soak);
+    }
+    return { periods: isComplete ? { running, ended } : undefined };
+  }
+
+  #findKnown(name: string): KnownStack | undefined {
+    const { known } = this.#stacks.get(name) ?? {};
+    return known && this.#sampledAtMs - known.atMs <= UNKNOWN_MS_MAX ? known : undefined;
+  }
+
+  #recordTip(tip: string, active: string): void {
+    if (tip === (this.#tips[0]?.commit ?? "")) return;
+    const isActiveNew = active !== "" && this.#tips.length === 0;
+    for (const commit of new Set(isActiveNew ? [active, tip] : [tip])) {
+      const entry: FetchedTip = {
+        commit,
+        number: this.#tipNumber + 1,
+        fetchedAt: preciseTime(this.#sampledAtMs),
+        ...(this.#rolledBack.includes(commit) && { skipped: "rolled-back" }),
+      };
+      const others = this.#tips.filter((each) => each.commit !== commit);
+      this.#tips = thinOut([entry, ...others], [active, this.#passed?.commit]);
+    }
+  }
+
+  #addStack(name: string): StackLog {
+    const log: StackLog = {
+      known: undefined,
+      values: new Map(),
+      wantedValues: undefined,
+      decidingSinceMs: undefined,
+      appliedTipNumber: 0,
+      paths: new Set(),
+    };
+    this.#stacks.set(name, log);
+    return log;
+  }
+
+  /** Its records go with it, so each tip keeps the time that it had reached. */
+  #removeStack(name: string): void {
+    const { known } = this.#stacks.get(name) ?? {};
+    this.#stacks.delete(name);
+    this.#update((tip) => {
+      const { contents, healthyAt: _, removed, ...rest } = tip;
+      const key = contents?.get(name);
+      if (key === undefined) return tip;
+      const soak = known && findSoak(known, key, Date.parse(tip.fetchedAt));
+      if (typeof soak !== "object") return rest;
+      const { fromMs, toMs } = shorterPeriod(removed && boundsOf(removed, 0), soak) ?? soak;
+      return {
+        ...tip,
+        contents: new Map([...(contents ?? [])].filter(([each]) => each !== name)),
+        removed: { from: preciseTime(fromMs), to: preciseTime(toMs) },
+      };
+    });
+  }
+
+  /** Takes a stack's earlier values from its records, so that a revert is recognized after a restart. */
+  #recall(log: StackLog, { name, records, wantedValues }: StackSample): void {
+    log.appliedTipNumber = this.#tips.find(({ contents }) => contents?.has(name))?.number ?? 0;
+    for (const record of records.toReversed()) {
+      if (record.trigger === "rollback") continue;
+      const tipNumber = this.#findTipNumber(record);
+      // A parent's records repeat the versions of its children.
+      const own = record.versions.filter(({ id }) => wantedValues.has(id));
+      for (const { id, before } of own) {
+        if (before !== null && !log.values.has(id)) this.#recordValue(log, id, before, 0);
+      }
+      const versions = own.map(({ id, after }) => [id, after] as const);
+      const digests = [
+        [CONTENT, record.content],
+        [CHILDREN, record.declarations],
+      ] as const;
+      for (const [key, value] of [...digests, ...versions]) {
+        if (value) this.#recordValue(log, key, value, tipNumber);
+      }
+    }
+  }
+
+  /** The first of the tips that has what the record rolled out. */
+  #findTipNumber({ commit, start }: RolloutRecord): number {
+    const tip =
+      this.#tips.find((each) => each.commit === commit) ??
+      this.#tips.findLast(({ fetchedAt }) => Date.parse(fetchedAt) > Date.parse(start));
+    return tip?.number ?? this.#tipNumber;
+  }
+
+  /** A rollback undoes the tips that the stack had applied. A later one may be the fix. */
+  #recordRollback(log: StackLog, { content, state }: StackSample, from: string): void {
+    // A restored status may still show a rollback that a fix has ended.
+    if (state === "unknown") return;
+    const { appliedTipNumber, values } = log;
+    const contents = values.get(CONTENT) ?? [];
+    const next = contents[contents.findLastIndex(({ value }) => value === content) + 1];
+    const fromNumber = this.#tips.find(({ commit }) => commit === from)?.number;
+    const first = Math.min(next?.tipNumber ?? Infinity, fromNumber ?? Infinity);
+    const undone = this.#tips.filter(
+      ({ commit, number, skipped }) =>
+        skipped !== "rolled-back" &&
+        (commit === from || (number >= first && number <= appliedTipNumber)),
+    );
+    if (undone.length === 0) return;
+    const commits = undone.map(({ commit }) => commit).toReversed();
+    this.#rolledBack = [...new Set([...this.#rolledBack, ...commits])].slice(-ROLLBACKS_MAX);
+    this.#update((tip) => (undone.includes(tip) ? { ...tip, skipped: "rolled-back" } : tip));
+  }
+
+  /** A return to an earlier value reverts the tips that had any of the values in between. */
+  #recordValue(log: StackLog, key: string, value: string, tipNumber = this.#tipNumber): void {
+    const earlier = log.values.get(key) ?? [];
+    if (earlier.at(-1)?.value === value) return;
+    log.values.set(key, [...earlier.slice(-VALUES_MAX), { value, tipNumber }]);
+    const index = earlier.findLastIndex((each) => each.value === value);
+    if (index === -1) return;
+    const undone = earlier.slice(index + 1).map((each) => each.tipNumber);
+    this.#update((tip) => {
+      const { number, skipped = "reverted" } = tip;
+      if (number < (undone[0] ?? Infinity) || number >= tipNumber) return tip;
+      return { ...tip, skipped, ...(undone.includes(number) && { undone: true }) };
+    });
+  }
+}
