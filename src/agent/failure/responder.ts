@@ -17,10 +17,11 @@ import {
 } from "../../core/release/judgement/stalls.ts";
 import { blameForTarget } from "../../core/release/response/dependents.ts";
 import {
-  decideFailureResponse,
-  type FailedRollout,
   findHistoryObstacle,
-} from "../../core/release/response/response.ts";
+  findPresentObstacle,
+  type RollbackFacts,
+} from "../../core/release/response/obstacles.ts";
+import { decideFailureResponse, type FailedRollout } from "../../core/release/response/response.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { Timer } from "../runtime/timers.ts";
@@ -61,7 +62,7 @@ export class FailureResponder {
   readonly #revertPublisher: RevertPublisher | undefined;
   /** When the current stall will have lasted for `onFailure.after`. */
   #actsAtMs: number | undefined;
-  /** Why no rollback will start at `#actsAtMs`, if that is already known. */
+  /** Why no rollback starts now, or will start at `#actsAtMs`. */
   #knownObstacle: string | undefined;
   #lastFailureText = "";
 
@@ -125,7 +126,7 @@ export class FailureResponder {
     if (this.#linked.hasFollowedEnded) await this.#endFollowingRollback();
     await this.#updateFailureAndRollback(snapshot, status);
     await this.#revertPublisher?.update();
-    this.#knownObstacle = this.#actsAtMs === undefined ? undefined : this.explainNoRollback(status);
+    this.#knownObstacle = this.#findKnownObstacle(status);
     const { onFailure, revertPullRequest } = this.status;
     if (!dequal([onFailure, revertPullRequest], [status.onFailure, status.revertPullRequest])) {
       queue.requestPass();
@@ -135,12 +136,29 @@ export class FailureResponder {
 
   /** Why the newest rollout will not be rolled back automatically, even if its stall lasts. */
   explainNoRollback(status: StackStatus): string | undefined {
-    const { rollouts, setup } = this.#deps;
-    const [newest, ...earlier] = rollouts.records;
+    const [newest, ...earlier] = this.#deps.rollouts.records;
     if (newest === undefined) return undefined;
-    const hasChildren = declaresChildren(setup.config);
-    const history = { stack: status.name, records: [newest, ...earlier], hasChildren } as const;
-    return this.#findRollbackObstacle(status) ?? findHistoryObstacle(history, this.#storedFailure);
+    const { rolledBack } = this.#storedFailure;
+    const facts = { ...this.#facts, records: [newest, ...earlier], rolledBack } as const;
+    return this.#findRollbackObstacle(status) ?? findHistoryObstacle(facts);
+  }
+
+  #findKnownObstacle(status: StackStatus): string | undefined {
+    if (this.#actsAtMs !== undefined) return this.explainNoRollback(status);
+    const [newest] = this.#deps.rollouts.records;
+    const present = newest && findPresentObstacle(newest, status.faults ?? [], this.#afterMs);
+    return present && ((newest.stalls && this.explainNoRollback(status)) ?? present);
+  }
+
+  get #facts(): Omit<RollbackFacts, "records"> {
+    const { registry, setup } = this.#deps;
+    const { dependsOn = [], name } = setup.config;
+    const dependencies = dependsOn.flatMap((each) => registry.get(each)?.rollouts.records ?? []);
+    return { stack: name, hasChildren: declaresChildren(setup.config), dependencies };
+  }
+
+  get #afterMs(): number {
+    return this.#deps.setup.config.onFailure?.after ?? DEFAULT_ON_FAILURE_AFTER_MS;
   }
 
   async settle(): Promise<void> {
@@ -170,7 +188,7 @@ export class FailureResponder {
 
   async #updateFailureAndRollback(snapshot: Snapshot, status: StackStatus): Promise<void> {
     const { queue, rollouts, setup, source, state } = this.#deps;
-    const { name, onFailure: { pullRequest, rollback } = {}, parent } = setup.config;
+    const { onFailure: { pullRequest, rollback } = {}, parent } = setup.config;
     const isEnabled = (pullRequest === true || rollback === true) && parent?.isRemoved !== true;
     const blamed =
       snapshot.isRollback === true
@@ -188,8 +206,7 @@ export class FailureResponder {
       // During a rollback, this obstacle is stored in advance. The status shows it only after the
       // rollback has ended.
       const obstacle = isRolledBack ? "its rollback was ended" : this.#findRollbackObstacle(status);
-      const hasChildren = declaresChildren(setup.config);
-      const input = { ...failedRollout, stack: name, hasChildren, snapshot, obstacle };
+      const input = { ...failedRollout, ...this.#facts, snapshot, obstacle };
       const response = decideFailureResponse(input, parseFailure(newest.failure));
       // Store the failure and the rollback in one write, so that a crash can neither lose nor repeat the
       // rollback.
@@ -225,7 +242,7 @@ export class FailureResponder {
     isRollback,
     nowMs,
   }: Snapshot): Pick<FailedRollout, "records" | "stalled"> | undefined {
-    const { queue, rollouts, setup } = this.#deps;
+    const { queue, rollouts } = this.#deps;
     const hasRollbackBegun = isRollback === true && rollouts.records[0]?.trigger === "rollback";
     const [record, ...earlier] = rollouts.records.slice(hasRollbackBegun ? 1 : 0);
     if (record?.stalls === undefined) return undefined;
@@ -233,8 +250,7 @@ export class FailureResponder {
     const isRecorded = record.number === this.#storedFailure.failure?.number;
     // A user who rolls back a stalled rollout has decided that it failed.
     if (isRollback === true) return isRecorded ? undefined : failed;
-    const afterMs = setup.config.onFailure?.after ?? DEFAULT_ON_FAILURE_AFTER_MS;
-    const dueAtMs = findActionTime(record.stalls, afterMs);
+    const dueAtMs = findActionTime(record.stalls, this.#afterMs);
     if (dueAtMs === undefined) return undefined;
     if (dueAtMs <= nowMs || isRecorded) return failed;
     this.#actsAtMs = dueAtMs;

@@ -1,11 +1,13 @@
 import type { AnalysisCheck } from "../../core/config/agent-config.ts";
 import { objectKeyOfCheck } from "../../core/config/analysis.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
-import { memoizeScan } from "../../core/model/base/memoize.ts";
+import { memoizeScan, once } from "../../core/model/base/memoize.ts";
 import { isBuiltInKind } from "../../core/model/object/kind-family.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
+import { indexBystanders } from "../../core/release/judgement/bystanders.ts";
 import type { CheckResult } from "../../core/release/judgement/check-result.ts";
 import { checkpointTimeOf } from "../../core/release/judgement/checks.ts";
+import { listTroubled } from "../../core/release/judgement/faults.ts";
 import {
   DEFAULT_WITHIN_MS,
   type JudgementRules,
@@ -25,6 +27,7 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
+import { ReleaseSurroundings } from "./surroundings.ts";
 
 /** The results that wait for a pass. Older ones are dropped. */
 const RESULTS_MAX = 100;
@@ -40,8 +43,9 @@ export class RolloutObserver {
   readonly #deps: ObserverDeps;
   readonly #newest: () => RolloutRecord | undefined;
   readonly #listNotable = memoizeScan((objects: readonly ObjectStatus[]) =>
-    objects.filter((each) => each.crashes !== undefined || !isSettled(each)),
+    objects.filter((each) => (each.crashes ?? each.outage) !== undefined || !isSettled(each)),
   );
+  readonly #surroundings: ReleaseSurroundings;
   #runner: CheckRunner | undefined;
   #results: RolloutObservation["results"] = [];
   readonly #answered = new Set<string>();
@@ -51,6 +55,7 @@ export class RolloutObserver {
   constructor(deps: ObserverDeps, newest: () => RolloutRecord | undefined) {
     this.#deps = deps;
     this.#newest = newest;
+    this.#surroundings = new ReleaseSurroundings(deps);
   }
 
   get rules(): JudgementRules {
@@ -72,8 +77,17 @@ export class RolloutObserver {
   }
 
   /** Takes the results that have arrived. @param status The stack's own status after the pass. */
-  observe({ plan, snapshot }: PlannedPass, status: StackStatus): RolloutObservation {
+  async observe({ plan, snapshot }: PlannedPass, status: StackStatus): Promise<RolloutObservation> {
     const { registry, setup } = this.#deps;
+    const { rules } = this;
+    const notable = this.findNotable(status);
+    const sources = await this.#surroundings.readSources(
+      this.#listOnsets(notable, status),
+      snapshot,
+    );
+    const index = once(() =>
+      indexBystanders(this.#surroundings.listViews(snapshot, status, rules)),
+    );
     const results = this.#results;
     this.#results = [];
     const rollouts: ReadonlyMap<string, RolloutStatus> = snapshot.rollouts;
@@ -81,11 +95,13 @@ export class RolloutObserver {
       snapshot.unproven === undefined ? [] : plan.objects.filter((each) => each.isUnproven);
     return {
       nowMs: setup.ports.clock.now(),
-      rules: this.rules,
+      rules,
       status,
-      notable: this.findNotable(status),
+      notable,
       unproven: new Set(unproven.map(({ ref }) => objectKey(ref.id))),
-      liveOf: (id) => rollouts.get(id)?.object,
+      rolloutOf: (id) => rollouts.get(id),
+      bystandersOf: (ids) => index()(ids),
+      sourcesOf: (id) => sources.get(id) ?? [],
       podsOf: (id) => describePods(rollouts.get(id)),
       health: assessPromotionHealth(status).state,
       results,
@@ -95,6 +111,20 @@ export class RolloutObserver {
         return record !== undefined && isAwaitingPromotion(setup.config, record, registry);
       },
     };
+  }
+
+  /** When the trouble of each workload began, or that of its check. */
+  #listOnsets(notable: RolloutObservation["notable"], status: StackStatus): Map<string, string> {
+    const { watch } = this.#newest() ?? {};
+    if (watch === undefined) return new Map();
+    return new Map([
+      ...(watch.checks ?? []).flatMap(({ failures, object }) =>
+        failures && object ? [[object, failures.since] as const] : [],
+      ),
+      ...listTroubled(watch, { notable, status }).map(
+        ({ id, outage }) => [id, outage?.since ?? ""] as const,
+      ),
+    ]);
   }
 
   /** Runs a record's checks: once before the change, again when the old pods are gone, and at their intervals. */
@@ -143,6 +173,7 @@ export class RolloutObserver {
     if (started !== undefined) started.hasEnded = true;
     const confirms =
       check?.state === "passing" &&
+      check.failures === undefined &&
       result.outcome === "passed" &&
       this.#answered.has(name) &&
       this.#results.length === 0;

@@ -17,10 +17,11 @@ import {
   findNextJudgementTime,
   isSameForPlanAndStatus,
 } from "../../core/release/judgement/advance.ts";
-import { findBlame } from "../../core/release/judgement/blame.ts";
+import { advanceFaults, weighForRollout } from "../../core/release/judgement/faults.ts";
 import { pauseHealthyTime } from "../../core/release/judgement/healthy-time.ts";
 import type { RolloutObservation } from "../../core/release/judgement/observation.ts";
-import { beginWatch, watchWrites } from "../../core/release/judgement/watch.ts";
+import { beginWatch } from "../../core/release/judgement/watch.ts";
+import { watchWrites } from "../../core/release/judgement/writes.ts";
 import { isGoodRollout, type RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import {
@@ -227,19 +228,21 @@ export class RolloutRecorder {
    */
   async judge(planned: PlannedPass, execution: Execution, status: StackStatus): Promise<void> {
     const { currentStatus, queue, setup, source, state } = this.#deps;
+    const isPaused = (state.suspension ?? status.otherAgent) !== undefined;
+    const isJudged = !isPaused && state.current !== undefined && source.isCurrent(status.revision);
+    const observation = isJudged ? await this.#observer.observe(planned, status) : undefined;
     if (state.current === undefined) return;
     const { rollouts: base = "" } = state.current.content;
     const { records } = this;
     const previous = { text: this.historyToStore(state.current.content), records };
     let next = records;
-    if ((state.suspension ?? status.otherAgent) !== undefined) {
+    if (isPaused) {
       this.stop();
       next = pauseHealthyTime(records, setup.ports.clock.now());
-    } else if (source.isCurrent(status.revision)) {
-      const observation = this.#observer.observe(planned, status);
+    } else if (observation !== undefined) {
       // Listing them reads every descendant.
       const listChildren = once(() => this.children);
-      const family = { records, listChildren };
+      const family = { records: advanceFaults(records, observation), listChildren };
       const ending = await this.#assessEnd(family, planned.snapshot, execution, observation);
       const { inSync, total } = currentStatus().children ?? {};
       const descendants = inSync === total ? [] : listDescendants(listChildren());
@@ -264,15 +267,13 @@ export class RolloutRecorder {
     { records, listChildren }: { records: Records; listChildren: () => readonly ChildRollout[] },
     snapshot: Snapshot,
     { results }: Execution,
-    { rules, status }: RolloutObservation,
+    { status }: RolloutObservation,
   ): Promise<Pick<FamilyObservation, "progress"> & { readonly records: Records }> {
     if (isGoodRollout(records[0])) {
       if (status.rollout === "complete") this.#rolledOutCommit = status.revision;
       return { records, progress: undefined };
     }
-    const own = assessProgress(status, results, (each) =>
-      findBlame(each, records[0]?.watch, rules),
-    );
+    const own = assessProgress(status, results, (each) => weighForRollout(each, records[0]?.watch));
     const family = { children: listChildren(), records };
     const progress = assessFamilyProgress(this.#withFirstFailure(own, records), status, family);
     const recordsToEnd = await this.#findRecordsToEnd(family, snapshot, progress);

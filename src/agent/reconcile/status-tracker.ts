@@ -1,17 +1,17 @@
 import { warnAboutChecks } from "../../core/config/analysis.ts";
+import { declaresChildren } from "../../core/config/children/tree.ts";
 import { environmentKeyOf } from "../../core/config/environments/settings.ts";
 import { describeDeclined } from "../../core/drift/proposals/tracking.ts";
 import type { Masked } from "../../core/model/masking/output-mask.ts";
 import { hasJustDroppedChange } from "../../core/plan/desired/rollback.ts";
 import { withHotfixes } from "../../core/plan/hotfixes/lifecycle.ts";
 import { lastWriteTimeOf } from "../../core/plan/inventory/agent-liveness.ts";
-import { hasRollbackTarget } from "../../core/plan/inventory/rollout-history.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { describeChecks } from "../../core/release/judgement/checks.ts";
 import { isOutdatedHold } from "../../core/release/promotion/obstacles.ts";
+import { describeStalls } from "../../core/release/response/advice.ts";
 import { parseActions } from "../../core/report/documents/actions.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { describeFights } from "../../core/report/entries/drift.ts";
 import { CONFIG_REJECTED, explainListForbidden } from "../../core/report/messages/errors.ts";
 import { markServiceAccountDenial } from "../../core/report/messages/permissions.ts";
@@ -313,12 +313,9 @@ export class StatusTracker {
   #withOtherSyncConditions(summarized: StackStatus, snapshot: Snapshot): StackStatus {
     const { healthChecks, hotfixes, rollouts, setup, source } = this.#deps;
     const checks = snapshot.isRollback === true ? [] : describeChecks(rollouts.records[0]);
-    const lacksGoodCommit =
-      withoutReady(summarized.objects).some(({ phase }) => phase === "Stalled") &&
-      !hasRollbackTarget(rollouts.records, summarized.revision);
     const status = withHotfixes(
       {
-        ...(lacksGoodCommit && { noGoodCommit: true as const }),
+        ...describeStalls(summarized, rollouts.records, declaresChildren(setup.config)),
         ...(checks.length > 0 && { checks }),
         ...withApproval(summarized, setup.config, () => source.contentKey ?? ""),
         ...(healthChecks.unmet.length > 0 && { healthChecks: healthChecks.unmet }),

@@ -220,7 +220,9 @@ export class InputHistory {
     function entriesOf(wanted: readonly (string | undefined)[]): readonly Inputs[] {
       return wanted.flatMap((id) => entries[ids.indexOf(id ?? "")] ?? []);
     }
-    const lastSuccessfulRollouts = rollouts.filter(isGoodRollout).slice(0, 2);
+    const lastSuccessfulRollouts = rollouts
+      .filter((each) => isGoodRollout(each) && !each.doubt)
+      .slice(0, 2);
     const byPriority = new Set([
       ...entries.slice(0, 1),
       ...entriesOf([

@@ -10,6 +10,7 @@ import {
   withoutReady,
 } from "../../core/report/documents/status-predicates.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
+import { LOST_READINESS } from "../../core/rollout/crashes/outage.ts";
 import { failed, type Verdict } from "../../core/rollout/verdict.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import { CheckLimiter } from "../analysis/check-limiter.ts";
@@ -58,10 +59,18 @@ export function findInstabilities(
   stack: RegisteredStack | undefined,
 ): ReadonlyMap<string, Verdict> {
   if (stack === undefined) return new Map();
-  const loops = withoutReady(stack.ownStatus.objects).filter(({ crashes }) => crashes?.isLoop);
+  const loops = withoutReady(stack.ownStatus.objects).filter(
+    ({ cause, crashes }) => crashes?.isLoop === true || cause?.reason === LOST_READINESS,
+  );
   return new Map([
     ...findUnproven(stack.rollouts.records[0]),
-    ...loops.map(({ id }) => [id, failed("its pods keep crashing")] as const),
+    ...loops.map(
+      ({ crashes, id }) =>
+        [
+          id,
+          failed(`its pods keep ${crashes?.isLoop ? "crashing" : "failing their readiness probe"}`),
+        ] as const,
+    ),
   ]);
 }
 

@@ -51,6 +51,20 @@ export const GIT_ANNOTATIONS: readonly Setting[] = [
       "How long the workload must [stay up](../guides/bad-releases.md#make-dependents-wait) before it has rolled out.",
   },
   {
+    key: CONTROL_KEYS.cleanExit,
+    values: "`allowed`",
+    default: "every exit is a crash",
+    meaning:
+      "The workload's containers exit with 0 by design, so that is no [crash](../concepts/health.md#crash-loops).",
+  },
+  {
+    key: CONTROL_KEYS.harmless,
+    values: '`"true"`',
+    default: "it stops an automatic rollback",
+    meaning:
+      "The Job or hook changes nothing that an older version needs, so it does not [stop a rollback](../reference/judging.md#would-going-back-help).",
+  },
+  {
     key: CONTROL_KEYS.mode,
     values: '`enforce`, `observe`, `create-only`, `"off"`',
     default: "the stack's `modes`, else its `mode`",

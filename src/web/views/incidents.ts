@@ -13,6 +13,7 @@ const LABELS: Readonly<Record<IncidentNote["label"], string>> = {
   "hot-fix": "Hot-fix",
   revert: "Revert",
   hook: "Hook",
+  cause: "Cause",
   next: "Next step",
   action: "Action",
 };

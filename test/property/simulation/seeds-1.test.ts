@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { FAMILY, ONE_STACK, RELEASES, runSeeds, seedRangesOfShard, WAVE } from "./seeds.ts";
+import { CAUSES, FAMILY, ONE_STACK, RELEASES, runSeeds, seedRangesOfShard, WAVE } from "./seeds.ts";
 
 describe("no write raises a dependent's version above its target's, and every stack gets in sync once Git satisfies its gates", () => {
   test.each(seedRangesOfShard(ONE_STACK, 1))(
@@ -45,4 +45,14 @@ test("an automatic rollback keeps an upgraded database and what its gates hold, 
   for (const from of [225, 840]) {
     expect(await runSeeds(ONE_STACK, { from, to: from + 1 })).toEqual([]);
   }
+});
+
+describe("a release is rolled back only for its own faults, and never across a migration", () => {
+  test.each(seedRangesOfShard(CAUSES, 1))(
+    "seeds $from to $to",
+    { timeout: 300_000 },
+    async (range) => {
+      expect(await runSeeds(CAUSES, range)).toEqual([]);
+    },
+  );
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { FAMILY, ONE_STACK, RELEASES, runSeeds, seedRangesOfShard, WAVE } from "./seeds.ts";
+import { CAUSES, FAMILY, ONE_STACK, RELEASES, runSeeds, seedRangesOfShard, WAVE } from "./seeds.ts";
 
 describe("no write raises a dependent's version above its target's, and every stack gets in sync once Git satisfies its gates", () => {
   test.each(seedRangesOfShard(ONE_STACK, 2))(
@@ -37,6 +37,16 @@ describe("bad releases are taken back before they spread, and good ones are prom
     { timeout: 300_000 },
     async (range) => {
       expect(await runSeeds(RELEASES, range)).toEqual([]);
+    },
+  );
+});
+
+describe("a release is rolled back only for its own faults, and never across a migration", () => {
+  test.each(seedRangesOfShard(CAUSES, 2))(
+    "seeds $from to $to",
+    { timeout: 300_000 },
+    async (range) => {
+      expect(await runSeeds(CAUSES, range)).toEqual([]);
     },
   );
 });

@@ -1,3 +1,4 @@
+import { playCauses } from "./releases/causes.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 import { FamilyScenario } from "./family/scenario.ts";
 import { playReleases } from "./releases/scenario.ts";
@@ -35,6 +36,11 @@ export const WAVE: Simulation = {
 export const RELEASES: Simulation = {
   seedCount: suiteSize({ sample: 8, soak: 2000 }),
   play: playReleases,
+};
+
+export const CAUSES: Simulation = {
+  seedCount: suiteSize({ sample: 8, soak: 2000 }),
+  play: playCauses,
 };
 
 /** Seeds from `from` up to, but excluding, `to`. */

@@ -12,6 +12,8 @@ export const RECORDED_IMAGE = "registry.example/shop:1.4.0";
 
 const SERVE = 'trap "exit 0" TERM; sleep 600 & wait';
 const READINESS = { readinessProbe: { exec: { command: ["true"] }, periodSeconds: 2 } };
+const UP_FILE = { readinessProbe: { exec: { command: ["test", "-e", "/up"] }, periodSeconds: 2 } };
+const FILL = "head -c 4000000 /dev/zero >/scratch/data";
 const SCRATCH_MOUNT = { volumeMounts: [{ name: "scratch", mountPath: "/scratch" }] };
 const SCRATCH = { volumes: [{ name: "scratch", emptyDir: { sizeLimit: "1Mi" } }] };
 /** A script that counts the container's starts in `$starts`. */
@@ -58,8 +60,7 @@ function untilRestarts(count: number, thenSeconds: number): Scenario["steps"] {
 }
 
 function eviction(exitCode: number, phase: string): Scenario {
-  const fill = "sleep 20; head -c 4000000 /dev/zero >/scratch/data";
-  const script = `${fill}; trap "exit ${exitCode}" TERM; sleep 600 & wait`;
+  const script = `sleep 20; ${FILL}; trap "exit ${exitCode}" TERM; sleep 600 & wait`;
   return {
     workload: deployment(container("web", script, { ...READINESS, ...SCRATCH_MOUNT }), SCRATCH),
     steps: [AVAILABLE, waitForPod("phase", phase), 3, AVAILABLE, 3],
@@ -118,6 +119,31 @@ export const SCENARIOS = {
   eviction: eviction(143, "Failed"),
   /** The same with a process that exits with 0. Its pod is `Succeeded`, and only an Event tells why. */
   "graceful-eviction": eviction(0, "Succeeded"),
+  /** Every pod overfills its `emptyDir`, and is evicted. */
+  "repeated-eviction": {
+    workload: deployment(
+      container("web", `sleep 5; ${FILL}; ${SERVE}`, { ...READINESS, ...SCRATCH_MOUNT }),
+      SCRATCH,
+    ),
+    steps: [AVAILABLE, 270],
+  },
+  /** Ready, and fails its readiness probe for good after 25 seconds. */
+  "lost-readiness": {
+    workload: deployment(container("web", `touch /up; sleep 25; rm /up; ${SERVE}`, UP_FILE)),
+    steps: [AVAILABLE, 45],
+  },
+  /** Ready and unready in turn, for 20 seconds each. */
+  "flapping-readiness": {
+    workload: deployment(
+      container("web", "while :; do touch /up; sleep 20; rm /up; sleep 20; done", UP_FILE),
+    ),
+    steps: [AVAILABLE, 175],
+  },
+  /** A worker that exits with 0 every 15 seconds. */
+  "clean-exit": {
+    workload: deployment(container("web", "sleep 15", READINESS)),
+    steps: untilRestarts(4, 20),
+  },
   /** The only node is drained, so the replacement is unschedulable until the node is uncordoned. */
   drain: {
     workload: deployment(

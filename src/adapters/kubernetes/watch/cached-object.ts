@@ -7,6 +7,7 @@ import {
   objectAt,
   textAt,
 } from "../../../core/model/object/json.ts";
+import { restartsOnResize } from "../../../core/rollout/pods/containers.ts";
 import type { ObjectSelection } from "../../../ports/cluster-port.ts";
 
 /**
@@ -100,7 +101,7 @@ const KEPT_POD_STATUS_FIELDS = [
 export function trimPod(pod: JsonObject): JsonObject {
   const containers = listAt(pod, "spec", "containers").map(trimContainer);
   const initContainers = listAt(pod, "spec", "initContainers").map((each) =>
-    pick(each, ["name", "image", "restartPolicy"]),
+    pick(each, ["name", "image", "restartPolicy", ...resizeFieldsOf(each)]),
   );
   return {
     apiVersion: "v1",
@@ -123,7 +124,13 @@ function trimContainer(container: Json): JsonObject {
   const env = listAt(container, "env").filter((each) =>
     /version/i.test(textAt(each, "name") ?? ""),
   );
-  return { ...pick(container, ["name", "image"]), ...(env.length > 0 && { env }) };
+  const fields = ["name", "image", ...resizeFieldsOf(container)];
+  return { ...pick(container, fields), ...(env.length > 0 && { env }) };
+}
+
+/** These tell a restart for a resize from a crash. */
+function resizeFieldsOf(container: Json): readonly string[] {
+  return restartsOnResize(container) ? ["resizePolicy", "resources"] : [];
 }
 
 function pick(value: Json | undefined, keys: readonly string[]): JsonObject {

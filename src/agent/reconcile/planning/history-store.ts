@@ -94,6 +94,7 @@ export class ObjectHistoryStore {
           ownMode: ownModeOf(object),
           unappliedMark: object.unappliedMark,
           crashes: crashLogOf(object, storedAtMs, proving.includes(object.id)),
+          outage: object.outage,
           progress: restoreProgress(object.standstill),
         });
       }
@@ -137,12 +138,14 @@ export class ObjectHistoryStore {
 
 /** @param isProving Its pods were ready, and it only waited for `stableFor`. */
 function crashLogOf(
-  { crashes, disruptions, phase }: StackStatus["objects"][number],
+  { crashes, disruptions, outage, phase }: StackStatus["objects"][number],
   atMs: number | undefined,
   isProving: boolean,
 ): ObjectHistory["crashes"] {
-  const restarts = disruptions?.restarts ?? (isProving ? undefined : 0);
-  const wasReady = (phase === "Ready" || isProving) && atMs !== undefined;
+  const restarts =
+    disruptions?.restarts ?? (isProving || outage?.symptom === "unready" ? undefined : 0);
+  const wasReady =
+    (phase === "Ready" || isProving || outage?.symptom === "unready") && atMs !== undefined;
   return restoreCrashLog(crashes, wasReady ? { atMs, restarts } : undefined);
 }
 

@@ -91,11 +91,14 @@ export function renderPreview(document: RollbackDocument, view: View): string {
       view.palette,
     );
   }
-  const rolloutsWithHooks = undone.filter(({ startedHooks }) => startedHooks === true);
+  const rolloutsWithHooks = undone.filter(
+    ({ startedHooks, startedJob }) => startedHooks ?? startedJob,
+  );
   const commitsWithHooks = [
     ...new Set(rolloutsWithHooks.map(({ commit }) => shortCommit(commit))),
   ].join(", ");
-  const warning = `hooks started for ${commitsWithHooks}, and a rollback does not undo their work, such as a migration`;
+  const work = undone.some(({ startedJob }) => startedJob) ? "Jobs" : "hooks";
+  const warning = `${work} started for ${commitsWithHooks}, and a rollback does not undo their work, such as a migration`;
   const lines: readonly Line[] = [
     [...head, `roll back to ${describeRollout(target)}`],
     ...undone.map((each): Line => [`  undoes ${describeRollout(each)}`]),

@@ -15,6 +15,8 @@ export const CONTROL_KEYS = {
   revert: "lockstep.dev/revert",
   hotfix: "lockstep.dev/hotfix",
   stableFor: "lockstep.dev/stable-for",
+  cleanExit: "lockstep.dev/clean-exit",
+  harmless: "lockstep.dev/harmless",
   watchedBy: "lockstep.dev/watched-by",
   /** Label on every applied object: the stack's name. */
   stack: "lockstep.dev/stack",

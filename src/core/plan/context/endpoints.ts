@@ -53,14 +53,14 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
   };
 }
 
-/** A crash loop, or a wait for `stableFor` or a check. No such wait holds a rollback. */
+/** Failing pods, or a wait for `stableFor` or a check. No such wait holds a rollback. */
 function findInstability(
   { object }: RolloutStatus,
   item: ObjectState | undefined,
   snapshot: Snapshot,
 ): EdgeEndpoint["instability"] {
   if (item !== undefined) {
-    return observeCrashes(item, snapshot).streak?.verdict ?? snapshot.unproven?.get(item.key);
+    return observeCrashes(item, snapshot).verdict ?? snapshot.unproven?.get(item.key);
   }
   const owner = labelOf(object, CONTROL_KEYS.stack);
   if (owner === undefined || snapshot.isRollback === true) return undefined;

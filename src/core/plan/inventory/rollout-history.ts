@@ -95,7 +95,7 @@ interface GoodRolloutOptions {
   readonly comparesContent?: boolean | undefined;
 }
 
-/** The newest rollout that succeeded and was not rolled back later. */
+/** The newest rollout that succeeded, ran well, and was not rolled back later. */
 export function findLastGood(
   records: readonly RolloutRecord[],
   options: GoodRolloutOptions = {},
@@ -134,8 +134,14 @@ export function listGood(
     const newer = records[index - 1];
     const wasRolledBack = newer?.trigger === "rollback" && newer.number === record.number + 1;
     const isGood =
-      isGoodRollout(record) && !wasRolledBack && !keys.some((each) => excludedKeys.has(each));
-    if (wasRolledBack || isGood) for (const key of keys) excludedKeys.add(key);
+      isGoodRollout(record) &&
+      !record.doubt &&
+      !wasRolledBack &&
+      !keys.some((each) => excludedKeys.has(each));
+    // A rollback whose own pods fail shows that its target does not run well any more.
+    const hasFailedAgain =
+      record.trigger === "rollback" && record.outcome === "failed" && record.doubt !== undefined;
+    if (wasRolledBack || isGood || hasFailedAgain) for (const key of keys) excludedKeys.add(key);
     return isGood;
   });
 }

@@ -15,6 +15,8 @@ const failureSchema = rolloutRecordSchema
     stalled: z.array(z.object({ id: z.string(), reason: z.string(), message: z.string() })),
     /** Set if a hook has started since the last good rollout. */
     startedHooks: z.literal(true).exactOptional(),
+    /** A Job that has started since then. */
+    startedJob: z.string().exactOptional(),
     /** The Secrets whose values have changed since the last good rollout. */
     secrets: z.array(z.string()).exactOptional(),
     /** The objects that hold data and were created since the last good rollout. */

@@ -11,6 +11,7 @@ import type { ObjectKey, ObjectRef } from "../../model/object/object-id.ts";
 import type {
   CrashStatus,
   DisruptionStatus,
+  OutageStatus,
   StandstillStatus,
 } from "../../report/documents/judgement.ts";
 import type {
@@ -186,6 +187,7 @@ export interface ObjectPlan {
   readonly cause: StallCause | undefined;
   readonly warning?: WarningEvent;
   readonly crashes?: CrashStatus;
+  readonly outage?: OutageStatus;
   readonly disruptions?: DisruptionStatus;
   readonly standstill?: StandstillStatus;
   /** Set while it runs a higher version than a `lockstep` target, or several builds of a tag. */

@@ -17,6 +17,7 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { idOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { Observation } from "../../model/object/observation.ts";
+import type { OutageStatus } from "../../report/documents/judgement.ts";
 import type { CrashLog } from "../../rollout/crashes/streak.ts";
 import type { Association } from "../../rollout/graph/associations/association-index.ts";
 import type { VersionPaths } from "../../rollout/graph/declared-version.ts";
@@ -468,6 +469,8 @@ export interface ObjectHistory {
     | undefined;
   /** The exits of its containers since their pods were first Ready. Restored from the status. */
   readonly crashes?: CrashLog | undefined;
+  /** Restored from the status. */
+  readonly outage?: OutageStatus | undefined;
   /** The active rollback cannot apply this object's change, so the object's targets do not wait for it. */
   readonly isRollbackStuck?: true;
   /** A change that the active rollback has given up. `id` has the object's uid, revision and digest. */

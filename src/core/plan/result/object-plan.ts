@@ -61,7 +61,7 @@ export function buildObjectPlan(
   const pods = reportPods(item, phase.phase, context.snapshot);
   const standstill = reportStandstill(item, phase, context.snapshot);
   const nextHistory = {
-    crashes: pods.nextHistory,
+    ...pods.nextHistory,
     progress: phase.progress,
     fights: fight.nextHistory,
     restarts: rateLimit.nextHistory,
@@ -171,7 +171,7 @@ function versionsOf(item: ObjectState, { snapshot }: PlanContext): VersionStatus
 function updateHistory(
   item: ObjectState,
   decision: Decision,
-  updates: Pick<ObjectHistory, "progress" | "crashes" | "fights" | "restarts">,
+  updates: Pick<ObjectHistory, "progress" | "crashes" | "outage" | "fights" | "restarts">,
   { rules, nowMs }: Snapshot,
 ): ObjectHistory {
   const ownLive = findOwnLiveObject(item);

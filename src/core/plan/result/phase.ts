@@ -4,6 +4,7 @@ import { kindKey } from "../../model/object/object-id.ts";
 import type { Phase } from "../../report/documents/status-document.ts";
 import { isHealthUnknown } from "../../rollout/health/health.ts";
 import { fingerprintProgress } from "../../rollout/health/progress.ts";
+import { isPausedByPartition } from "../../rollout/health/workloads.ts";
 import { awaitReaction, continueAwaitingReaction } from "../../rollout/owned/operator-reaction.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { hasStatus } from "../../rollout/status-fields.ts";
@@ -105,7 +106,6 @@ export function phaseOfRollout(
   rollout: RolloutStatus,
   context: PlanContext,
 ): PhaseDecision {
-  const { nowMs, rules } = context.snapshot;
   const verdict = assessLiveRollout(item.manifest.id, context);
   if (verdict.kind === "ok") {
     return plainPhase(kindKey(item.manifest.id) === "Job.batch" ? "Done" : "Ready");
@@ -113,6 +113,21 @@ export function phaseOfRollout(
   const inputPhase = phaseOfInputChange(item, verdict, rollout, context);
   if (inputPhase !== undefined) return inputPhase;
   if (isUnproven(verdict)) return unprovenPhase(verdict);
+  if (verdict.kind === "waiting" && isPausedByPartition(rollout.object)) {
+    const message = `${verdict.message}; lower the partition in Git to update the other pods`;
+    return { ...plainPhase("ApplyingChanges"), conditions: [{ type: "Waiting", message }] };
+  }
+  return phaseOfProgress(item, verdict, rollout, context);
+}
+
+/** The phase of a rollout to which the progress deadline applies. */
+function phaseOfProgress(
+  item: ObjectState,
+  verdict: Unready,
+  rollout: RolloutStatus,
+  context: PlanContext,
+): PhaseDecision {
+  const { nowMs, rules } = context.snapshot;
   const progress = trackProgress(item.history.progress, verdict, rollout, context.snapshot);
   const { sinceMs, failsAtMs, reaction } = progress;
   if (verdict.kind !== "failed" && isHealthUnknown(rollout)) {

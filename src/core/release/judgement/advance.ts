@@ -1,6 +1,7 @@
 import { dequal } from "dequal";
+import { preciseTime } from "../../model/base/period.ts";
 import { mayHaveFailed } from "../../plan/inventory/rollout-history.ts";
-import type { RolloutWatch, Stall } from "../../report/documents/judgement.ts";
+import type { RolloutWatch, Stall, WatchedCheck } from "../../report/documents/judgement.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import { isSettled } from "../../report/documents/status-predicates.ts";
@@ -9,8 +10,9 @@ import type { RolloutProgress } from "../../report/history/observation.ts";
 import { endRolloutIfDoneOrFailed, toCauseLine } from "../../report/history/transitions.ts";
 import { recoveryMsOf } from "../../rollout/crashes/streak.ts";
 import { CHECK_FAILED } from "../../rollout/verdict.ts";
-import { findBlame } from "./blame.ts";
 import { advanceChecks, describeChecks, findUnobservedSince } from "./checks.ts";
+import { advanceDoubts, listStalledFaults, withoutFailure } from "./doubts.ts";
+import { checkIdOf, isDoubtful, weighForRollout } from "./faults.ts";
 import { advanceHealthyTime, listCrashPauses } from "./healthy-time.ts";
 import {
   failLate,
@@ -19,7 +21,6 @@ import {
   withLateChildFailures,
 } from "./late-failure.ts";
 import type { RolloutObservation } from "./observation.ts";
-import { preciseTime } from "./period.ts";
 import { advanceStalls, type UnreadyPart } from "./stalls.ts";
 import { watchReactions } from "./watch.ts";
 import {
@@ -30,6 +31,9 @@ import {
 } from "./workloads.ts";
 
 type Records = readonly RolloutRecord[];
+
+/** Another stack's recovery brings no pass of this one. */
+const DOUBT_POLL_MS = 15_000;
 
 export interface FamilyObservation extends RolloutObservation {
   /** Of the stack and the children that the newest rollout changes. Absent if that rollout cannot end now. */
@@ -42,7 +46,7 @@ export interface FamilyObservation extends RolloutObservation {
 /**
  * Judges a stack's newest rollout by one more observation. It alone decides whether a rollout has
  * succeeded or failed, and for how long it has been healthy or stalled.
- * @param records Newest first. The same array is returned if nothing changes.
+ * @param records Newest first, after `advanceFaults`. The same array is returned if nothing changes.
  */
 export function advanceRollout(records: Records, observation: FamilyObservation): Records {
   const [stored, ...older] = records;
@@ -73,10 +77,16 @@ export function advanceRollout(records: Records, observation: FamilyObservation)
   const judged = { ...rest, ...(stalls.length > 0 && { stalls: [...stalls] }) };
   const { healthy, interruption } = stored;
   const before = { ...judged, ...(healthy && { healthy }), ...(interruption && { interruption }) };
-  const next = [
+  const timed = [
     { ...judged, ...advanceHealthyTime(before, observation, unobservedSinceMs) },
     ...earlier,
   ];
+  const doubts = listStalledFaults(judged.watch, observation).filter(isDoubtful);
+  const isCleared = judged.outcome === "failed" && stored.stalls && stalls.length === 0;
+  const next = advanceDoubts(
+    isCleared && doubts.length > 0 ? withoutFailure(timed, doubts) : timed,
+    observation,
+  );
   return dequal(next, records) ? records : next;
 }
 
@@ -104,12 +114,12 @@ function advanceWatch(
   record: RolloutRecord & { readonly watch: RolloutWatch },
   observation: RolloutObservation,
 ): RolloutWatch {
-  const { notable, rules } = observation;
+  const { notable } = observation;
   const isStackUp = [...notable.values()].every(
     (each) =>
       each.mode === "observe" ||
       isSettled(each) ||
-      findBlame(each, record.watch, rules) === "unrelated",
+      weighForRollout(each, record.watch) === "unrelated",
   );
   const widened = watchReactions(record, observation);
   const { checks: _, checkedAt: __, ...rest } = widened;
@@ -152,21 +162,21 @@ function findStalls(record: RolloutRecord, observation: FamilyObservation): read
   const reason = isPastDeadline ? "ProgressDeadlineExceeded" : "HealthCheckFailed";
   function counts(object: ObjectStatus): boolean {
     const isOwn = object.phase !== "Ready" && object.mode !== "observe";
-    return isOwn && findBlame(object, record.watch, rules) === "blamed";
+    return isOwn && weighForRollout(object, record.watch) === "blamed";
   }
   const checks = (record.watch?.checks ?? []).filter(
     ({ object, state }) => !object && state !== "passing",
   );
   const unready: readonly UnreadyPart[] = [
-    ...[...notable.values()].filter(counts),
+    ...[...notable.values()].filter(counts).map((each) => asUnreadyPart(each, record.watch)),
     ...(status.healthChecks ?? []).map(({ isProgressing, message, target }) => ({
       id: target,
       phase: phaseOf(!isProgressing),
       cause: { pod: "", reason, message },
     })),
     ...checks.map((check) => ({
-      id: `check ${check.name}`,
-      phase: phaseOf(check.state === "failed"),
+      id: checkIdOf(check),
+      phase: phaseOf(isFailingNow(check)),
       cause: { pod: "", reason: CHECK_FAILED, message: describeCheckCause(check) },
     })),
   ];
@@ -181,6 +191,25 @@ function findStalls(record: RolloutRecord, observation: FamilyObservation): read
   return advanceStalls(open, masked, nowMs);
 }
 
+/** Only the time for which the commit has kept an object down counts towards `onFailure.after`. */
+function asUnreadyPart(object: ObjectStatus, watch: RolloutWatch | undefined): UnreadyPart {
+  const { cause, id, outage } = object;
+  if (cause?.reason === CHECK_FAILED) {
+    const isDown = watch?.checks?.some((each) => each.object === id && isFailingNow(each));
+    return { ...object, phase: phaseOf(isDown === true) };
+  }
+  const { excusedMs } = watch?.faults?.find((each) => each.id === id) ?? {};
+  const part = { ...object, ...(excusedMs !== undefined && { wasExcused: true as const }) };
+  if (outage === undefined || outage.symptom === "cannot-start") return part;
+  const from = preciseTime(Date.parse(outage.down.from) + (excusedMs ?? 0));
+  return { ...part, down: { ...outage.down, from } };
+}
+
+/** A failed check that has begun to pass again is not. */
+function isFailingNow({ state, streak }: WatchedCheck): boolean {
+  return state === "failed" && streak === 0;
+}
+
 function phaseOf(isStalled: boolean): ObjectStatus["phase"] {
   return isStalled ? "Stalled" : "ApplyingChanges";
 }
@@ -192,12 +221,13 @@ export function findNextJudgementTime(
 ): number | undefined {
   if (record?.watch === undefined) return undefined;
   const { nowMs, rules } = observation;
-  const { checks = [], workloads } = record.watch;
+  const { checks = [], faults = [], workloads } = record.watch;
   const endTimes = checks.map(
     ({ object }) => workloads.find(({ id }) => id === object)?.endedAt ?? record.end,
   );
   const timesMs = [
     ...listStableTimes(record.watch),
+    ...(faults.some(({ object }) => object) ? [nowMs + DOUBT_POLL_MS] : []),
     ...listCrashPauses(record, observation),
     ...endTimes.map((end = "") => Date.parse(end) + rules.withinMs + 1),
   ].filter((atMs) => atMs > nowMs);
@@ -209,5 +239,11 @@ export function isSameForPlanAndStatus(
   a: RolloutRecord | undefined,
   b: RolloutRecord | undefined,
 ): boolean {
-  return dequal([findUnproven(a), describeChecks(a)], [findUnproven(b), describeChecks(b)]);
+  const [before, after] = [a, b].map((record) => [
+    findUnproven(record),
+    describeChecks(record),
+    record?.watch?.faults,
+    record?.doubt,
+  ]);
+  return dequal(before, after);
 }

@@ -1,8 +1,10 @@
+import { lengthOf, preciseTime } from "../../model/base/period.ts";
 import type { CheckStatus, RolloutWatch, WatchedCheck } from "../../report/documents/judgement.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import { RELAPSE_MS } from "../../rollout/crashes/outage.ts";
 import type { CheckResult } from "./check-result.ts";
+import { checkIdOf, isDoubtful } from "./faults.ts";
 import { type CheckRule, isUp, isWithin, type RolloutObservation } from "./observation.ts";
-import { lengthOf, preciseTime } from "./period.ts";
 
 /** A run that starts this soon after the change was announced still sees the state before it. */
 const BASELINE_MS = 2_000;
@@ -12,6 +14,9 @@ const CHECKPOINT_MS = 60_000;
 const GAP_MS = 60_000;
 /** Another cluster's `promote.after` is unknown here, so the checks run this long for its sake. */
 const REPORTED_MS = 86_400_000;
+
+/** A check that fails again this often after passing, until the progress deadline, has failed. */
+const RELAPSES = 2;
 
 const WAITING = {
   state: "waiting",
@@ -84,6 +89,7 @@ export function advanceChecks(
   isStackUp: boolean,
 ): Pick<RolloutWatch, "checks" | "checkedAt"> {
   const { nowMs, results, rules } = observation;
+  const { faults = [] } = record.watch;
   const hasGap = findUnobservedSince(record, observation) !== undefined;
   const checks = withConfiguredChecks(record, observation).flatMap((stored) => {
     const rule = rules.checks.find(({ id, name }) => name === stored.name && id === stored.object);
@@ -95,16 +101,25 @@ export function advanceChecks(
       ...(hasGap && stored.state === "passing" && WAITING),
       ...(isTargetUp && stored.upAt === undefined && { upAt: preciseTime(nowMs) }),
     };
+    const isExcused = faults.some((each) => each.id === checkIdOf(rule) && isDoubtful(each));
+    const failures = duty === "judges" && !isExcused ? rule.failures : Infinity;
     for (const result of results.filter(({ name }) => name === rule.name)) {
-      const failures = duty === "judges" ? rule.failures : Infinity;
-      check = countResult(check, result, { failures, isTargetUp });
+      const deadlineMs = failures === Infinity ? Infinity : rules.progressDeadlineMs;
+      check = countResult(check, result, { deadlineMs, failures, isTargetUp });
     }
-    return check;
+    return isExcused && check.state !== "passing" ? excuse(check) : check;
   });
   if (checks.length === 0) return {};
   const isDue = results.length > 0 && nowMs >= checkpointTimeOf(record);
   const { checkedAt } = record.watch;
   return { checks, checkedAt: isDue || hasGap || !checkedAt ? preciseTime(nowMs) : checkedAt };
+}
+
+/** Failures that something else may have caused only hold the rollout, and do not add up. */
+function excuse(check: WatchedCheck): WatchedCheck {
+  const { failures, state } = check;
+  const kept = failures && { failures: { ...failures, relapses: 0 } };
+  return { ...check, ...kept, state: state === "failed" ? "failing" : state, streak: 0 };
 }
 
 /** Adds the checks that were configured or renamed while the rollout is still being judged. */
@@ -129,7 +144,7 @@ function withConfiguredChecks(
 
 /** Whether a check may still fail the rollout, may only hold another cluster's promotion, or is over. */
 function findDuty(
-  { object, state }: WatchedCheck,
+  { failures, object, state }: WatchedCheck,
   { end, outcome, watch }: RolloutRecord & { readonly watch: RolloutWatch },
   { awaitsPromotion, nowMs, rules }: RolloutObservation,
 ): "judges" | "holds" | undefined {
@@ -137,16 +152,24 @@ function findDuty(
   if (object !== undefined && workload === undefined) return undefined;
   const endedAt = workload ? workload.endedAt : outcome === "succeeded" && end;
   if (typeof endedAt !== "string" || state === "failed") return "judges";
-  if (isWithin(nowMs, endedAt, rules) || awaitsPromotion()) return "judges";
+  const beganAtMs = failures === undefined ? nowMs : Date.parse(failures.since);
+  if (isWithin(beganAtMs, endedAt, rules) || awaitsPromotion()) return "judges";
   return rules.reportsStatus && nowMs < Date.parse(endedAt) + REPORTED_MS ? "holds" : undefined;
+}
+
+interface Counting {
+  readonly failures: number;
+  readonly deadlineMs: number;
+  readonly isTargetUp: boolean;
 }
 
 /** A failed check recovers with as many passes in a row as it took failures. */
 function countResult(
   check: WatchedCheck,
   { message, outcome, startedAtMs }: CheckResult,
-  { failures, isTargetUp }: { readonly failures: number; readonly isTargetUp: boolean },
+  counting: Counting,
 ): WatchedCheck {
+  const { failures, isTargetUp } = counting;
   const { changedAt, isFirst, state, streak, upAt } = check;
   if (upAt === undefined || startedAtMs < Date.parse(upAt)) {
     const isBaseline = Math.abs(startedAtMs - Date.parse(changedAt)) <= BASELINE_MS && !isFirst;
@@ -163,22 +186,42 @@ function countResult(
         message,
         streak: state === "failed" ? failures - 1 : streak,
       };
-    case "passed": {
-      if (state === "failed" && streak + 1 < failures) return { ...check, streak: streak + 1 };
-      const { failedBefore: _, ...rest } = check;
-      return { ...rest, state: "passing", message, streak: 0 };
-    }
+    case "passed":
+      return countPass(check, { message, startedAtMs }, counting);
     case "failed":
-      return countFailure(check, message, failures);
+      return countFailure(check, { message, startedAtMs }, counting);
   }
 }
 
-function countFailure(check: WatchedCheck, message: string, failures: number): WatchedCheck {
-  const { failedBefore, state, streak } = check;
+type Result = Pick<CheckResult, "message" | "startedAtMs">;
+
+function countPass(check: WatchedCheck, result: Result, counting: Counting): WatchedCheck {
+  const { failedBefore: _, failures, ...rest } = check;
+  const isRecent = failures && result.startedAtMs < Date.parse(failures.lastAt) + RELAPSE_MS;
+  const needsMore =
+    check.streak + 1 < counting.failures || (isRecent && keepsFailing(check, counting));
+  if (check.state === "failed" && needsMore) return { ...check, streak: check.streak + 1 };
+  const { message } = result;
+  return { ...rest, ...(isRecent && { failures }), state: "passing", message, streak: 0 };
+}
+
+function keepsFailing({ failures }: WatchedCheck, { deadlineMs }: Counting): boolean {
+  if (failures === undefined || failures.relapses < RELAPSES) return false;
+  return Date.parse(failures.lastAt) >= Date.parse(failures.since) + deadlineMs;
+}
+
+function countFailure(before: WatchedCheck, result: Result, counting: Counting): WatchedCheck {
+  const { failedBefore, state, streak } = before;
+  const { message } = result;
+  const lastAt = preciseTime(result.startedAtMs);
+  const { relapses = -1, since = lastAt } = before.failures ?? {};
+  const followsPass = state === "passing" || relapses < 0;
+  const failures = { since, lastAt, relapses: relapses + Number(followsPass) };
+  const check = failedBefore === true ? before : { ...before, failures };
   if (failedBefore === true) {
     return { ...check, state: "failing", message: `${message}; it failed before the rollout too` };
   }
-  return state === "failed" || streak + 1 >= failures
+  return state === "failed" || streak + 1 >= counting.failures || keepsFailing(check, counting)
     ? { ...check, state: "failed", message, streak: 0 }
     : { ...check, state: "failing", message, streak: streak + 1 };
 }

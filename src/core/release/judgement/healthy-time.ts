@@ -1,9 +1,10 @@
+import { pausePeriod, runPeriod } from "../../model/base/period.ts";
 import { formatTime } from "../../model/base/time.ts";
 import type { CrashStatus } from "../../report/documents/judgement.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
-import type { RolloutObservation } from "./observation.ts";
-import { pausePeriod, runPeriod } from "./period.ts";
+import { hasRelapsed, RELAPSE_MS } from "../../rollout/crashes/outage.ts";
+import { isIdle, type RolloutObservation } from "./observation.ts";
 import { describeCheckCause } from "./workloads.ts";
 
 /** The longest that a crash pauses the healthy time. */
@@ -22,12 +23,20 @@ export function advanceHealthyTime(
   const interruption = isNew && record.healthy ? found.text : record.interruption;
   const kept = isNew ? undefined : record.healthy;
   const observed = unobservedSinceMs ? pausePeriod(kept, unobservedSinceMs) : kept;
-  const isPaused =
-    health === "unhealthy" || listCrashPauses(record, observation).some((atMs) => atMs > nowMs);
+  const isPaused = health === "unhealthy" || provesNothing(record, observation);
   const unpaused = health === "healthy" && !isNew ? runPeriod(observed, nowMs) : observed;
   const healthy = isPaused ? pausePeriod(observed, nowMs) : unpaused;
   const text = isNew && !found.lasts ? found.text : interruption;
   return { ...(healthy && { healthy }), ...(text !== undefined && { interruption: text }) };
+}
+
+/** Whether a changed workload has lost its pods, or may be about to fail again. */
+function provesNothing(record: RolloutRecord, observation: RolloutObservation): boolean {
+  const { workloads = [] } = record.watch ?? {};
+  return (
+    workloads.some((each) => each.idleSince !== undefined && isIdle(each, observation)) ||
+    listCrashPauses(record, observation).some((atMs) => atMs > observation.nowMs)
+  );
 }
 
 /** For a stack that is not judged at present, such as a suspended one. */
@@ -85,10 +94,17 @@ export function listCrashPauses(
   record: RolloutRecord,
   observation: RolloutObservation,
 ): readonly number[] {
-  return listCrashes(record, observation).map(
-    ([, { lastAt, longestRunMs }]) =>
-      Date.parse(lastAt) + Math.min(2 * longestRunMs, CRASH_PAUSE_MS_MAX),
-  );
+  const flapping = (record.watch?.workloads ?? []).flatMap(({ hasNewPods, id }) => {
+    const outage = hasNewPods ? observation.notable.get(id)?.outage : undefined;
+    const isFlapping = outage?.symptom === "unready" && hasRelapsed(outage);
+    return isFlapping ? Date.parse(outage.lastAt) + RELAPSE_MS : [];
+  });
+  return [...flapping, ...listCrashes(record, observation).map(([, each]) => outlivedAtMs(each))];
+}
+
+/** When a container has stayed up for long enough that its crashes do not look like a loop. */
+export function outlivedAtMs({ lastAt, longestRunMs }: CrashStatus): number {
+  return Date.parse(lastAt) + Math.min(2 * longestRunMs, CRASH_PAUSE_MS_MAX);
 }
 
 /** The crashes of the pods that the rollout started. */

@@ -2,7 +2,7 @@ import { isGoodRollout, type RolloutRecord } from "../../report/documents/rollou
 import type { ChildRollout } from "../../report/history/children.ts";
 import { describeStall } from "../../report/messages/blockers.ts";
 import { CHECK_FAILED } from "../../rollout/verdict.ts";
-import { findBlame } from "./blame.ts";
+import { isFailingWorkload, weighForRollout } from "./faults.ts";
 import type { RolloutObservation } from "./observation.ts";
 import { describeCheckCause } from "./workloads.ts";
 
@@ -16,10 +16,10 @@ export interface LateFailure {
   readonly ids: readonly string[];
 }
 
-/** A crash loop or failed check that counts against rollouts even after they have succeeded. */
+/** Failing pods or a failed check, which count against rollouts even after they have succeeded. */
 export function findLateFailure(
   { number, watch }: RolloutRecord,
-  { notable, rules }: RolloutObservation,
+  { notable }: RolloutObservation,
 ): LateFailure | undefined {
   const workloads = notable.size === 0 ? [] : (watch?.workloads ?? []);
   const failures = workloads.flatMap(({ id, rollout }) => {
@@ -27,9 +27,11 @@ export function findLateFailure(
     const hasFailed =
       object?.phase === "Stalled" &&
       object.mode !== "observe" &&
-      (object.crashes?.isLoop === true || object.cause?.reason === CHECK_FAILED) &&
-      findBlame(object, watch, rules) === "blamed";
-    return hasFailed ? { id, rollout, cause: describeStall(object) } : [];
+      (isFailingWorkload(object) || object.cause?.reason === CHECK_FAILED) &&
+      weighForRollout(object, watch) === "blamed";
+    if (!hasFailed) return [];
+    const fault = watch?.faults?.find((each) => each.id === id);
+    return { id, rollout: fault?.rollout ?? rollout, cause: describeStall(object) };
   });
   const [first] = failures.toSorted((a, b) => a.rollout - b.rollout);
   if (first !== undefined) return { ...first, ids: failures.map(({ id }) => id) };
@@ -55,8 +57,9 @@ export function withLateChildFailures(
   let next = records;
   for (const { hasOwnSource, name, records: childRecords } of descendants) {
     if (hasOwnSource === true) continue;
-    for (const [index, { cause, commit, failedLate, start, trigger }] of childRecords.entries()) {
-      if (failedLate !== true || trigger === "inputs") continue;
+    for (const [index, record] of childRecords.entries()) {
+      const { cause, commit, failedLate, start } = record;
+      if (!isRuledOut(record, index)) continue;
       const replacedAt = childRecords[index - 1]?.start;
       const affected = next.filter(
         ({ end = "" }) => end >= start && (replacedAt === undefined || end < replacedAt),
@@ -65,10 +68,15 @@ export function withLateChildFailures(
       if (!affected.some(isGoodRollout)) continue;
       next = next.map((each) => {
         if (!affected.includes(each) || !isGoodRollout(each)) return each;
-        if (each !== origin) return { ...each, partial: true };
+        if (each !== origin || failedLate !== true) return { ...each, partial: true };
         return failLate(each, toLine(`stack ${name}: ${cause}`));
       });
     }
   }
   return next;
+}
+
+/** The doubt about a stack's newest rollout may still end. */
+function isRuledOut({ doubt, failedLate, trigger }: RolloutRecord, index: number): boolean {
+  return trigger !== "inputs" && (failedLate === true || (doubt !== undefined && index > 0));
 }

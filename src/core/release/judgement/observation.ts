@@ -1,7 +1,11 @@
 import type { AnalysisCheck } from "../../config/agent-config.ts";
-import type { JsonObject } from "../../model/object/json.ts";
+import { numberAt } from "../../model/object/json.ts";
+import type { WatchedWorkload } from "../../report/documents/judgement.ts";
 import type { ObjectStatus, StackStatus } from "../../report/documents/status-document.ts";
+import type { RolloutStatus } from "../../rollout/rollout-status.ts";
+import type { Bystander } from "./bystanders.ts";
 import type { CheckResult } from "./check-result.ts";
+import type { ReadSource } from "./source-changes.ts";
 
 /** How long after its end a rollout may still fail, unless `onFailure.within` is set. */
 export const DEFAULT_WITHIN_MS = 600_000;
@@ -30,7 +34,10 @@ export interface RolloutObservation {
   readonly notable: ReadonlyMap<string, ObjectStatus>;
   /** The objects that would be ready but for `stableFor` or a check. */
   readonly unproven: ReadonlySet<string>;
-  readonly liveOf: (id: string) => JsonObject | undefined;
+  readonly rolloutOf: (id: string) => RolloutStatus | undefined;
+  readonly bystandersOf: (ids: readonly string[]) => readonly Bystander[];
+  /** The ConfigMaps and Secrets that a workload in trouble reads. */
+  readonly sourcesOf: (id: string) => readonly ReadSource[];
   /** `unknown` if the object is not in the cluster. `replaced` while pods of an older template remain. */
   readonly podsOf: (id: string) => "none" | "current" | "replaced" | "unknown";
   /** Whether all is rolled out, and nothing such as a hot-fix stands in for the commit. */
@@ -47,6 +54,18 @@ export interface RolloutObservation {
 export function isUp(id: string, { notable, unproven }: RolloutObservation): boolean {
   const { phase = "Ready", crashes } = notable.get(id) ?? {};
   return unproven.has(id) || ((phase === "Ready" || phase === "Done") && crashes?.isLoop !== true);
+}
+
+/** Whether a workload that had pods before its change has been scaled to zero since. */
+export function isIdle(
+  { id, replicas = 0 }: WatchedWorkload,
+  observation: RolloutObservation,
+): boolean {
+  return replicas > 0 && isScaledToZero(id, observation);
+}
+
+export function isScaledToZero(id: string, { rolloutOf }: RolloutObservation): boolean {
+  return numberAt(rolloutOf(id)?.object, "spec", "replicas") === 0;
 }
 
 /** Whether a time is at most `onFailure.within` after a rollout's end. */

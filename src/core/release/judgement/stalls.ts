@@ -1,20 +1,25 @@
 import { TEST_FAILED } from "../../manifests/hooks/state.ts";
+import { type Period, pausePeriod, runPeriod } from "../../model/base/period.ts";
 import { truncate } from "../../model/base/text.ts";
 import type { Stall } from "../../report/documents/judgement.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
-import { pausePeriod, runPeriod } from "./period.ts";
 
-/** How long an object must be stalled before `onFailure` acts, unless `onFailure.after` is set. */
+/** How long an object must be down in all before `onFailure` acts, unless `onFailure.after` is set. */
 export const DEFAULT_ON_FAILURE_AFTER_MS = 120_000;
 
 const FINAL_REASONS: ReadonlySet<string> = new Set(["ProgressDeadlineExceeded", TEST_FAILED]);
 const STALLS_MAX = 10;
 const MESSAGE_LENGTH_MAX = 500;
 
-export type UnreadyPart = Pick<ObjectStatus, "id" | "phase" | "cause">;
+export interface UnreadyPart
+  extends Pick<ObjectStatus, "id" | "phase" | "cause">,
+    Pick<Stall, "wasExcused"> {
+  /** For how long its pods have been down, if they had been ready. */
+  readonly down?: Period;
+}
 
 /**
- * Adds up the time for which each object is stalled, until it is ready. The time need not be
+ * Adds up the time for which each object is down or stalled, until it is ready. The time need not be
  * continuous, because a workload that never becomes ready is not stalled while its container runs.
  */
 export function advanceStalls(
@@ -22,7 +27,7 @@ export function advanceStalls(
   unready: readonly UnreadyPart[],
   nowMs: number,
 ): readonly Stall[] {
-  const stalls = unready.flatMap(({ cause, id, phase }): Stall | [] => {
+  const stalls = unready.flatMap(({ cause, down, id, phase, wasExcused }): Stall | [] => {
     const known = previous.find((each) => each.id === id);
     if (phase !== "Stalled") {
       const stalled = pausePeriod(known?.stalled, nowMs);
@@ -32,7 +37,8 @@ export function advanceStalls(
     // The messages of a crash loop keep changing.
     const message =
       known?.reason === reason ? known.message : truncate(cause?.message ?? "", MESSAGE_LENGTH_MAX);
-    return { id, reason, message, stalled: runPeriod(known?.stalled, nowMs) };
+    const stalled = down ?? runPeriod(known?.stalled, nowMs);
+    return { id, reason, message, stalled, ...(wasExcused && { wasExcused }) };
   });
   return stalls
     .toSorted((a, b) => a.stalled.from.localeCompare(b.stalled.from))
@@ -44,8 +50,10 @@ export function advanceStalls(
  * has missed its progress deadline has waited long enough. A failed test acts at once too, as in Flux.
  */
 export function findActionTime(stalls: readonly Stall[], afterMs: number): number | undefined {
-  const timesMs = stalls.flatMap(({ reason, stalled: { from, to } }) =>
-    to === undefined ? Date.parse(from) + (FINAL_REASONS.has(reason) ? 0 : afterMs) : [],
+  const timesMs = stalls.flatMap(({ reason, stalled: { from, to }, wasExcused }) =>
+    to === undefined
+      ? Date.parse(from) + (FINAL_REASONS.has(reason) && !wasExcused ? 0 : afterMs)
+      : [],
   );
   return timesMs.length === 0 ? undefined : Math.min(...timesMs);
 }

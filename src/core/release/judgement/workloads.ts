@@ -1,3 +1,4 @@
+import { lengthOf, pausePeriod, preciseTime, runPeriod } from "../../model/base/period.ts";
 import { settingDurationText } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
 import type {
@@ -6,19 +7,23 @@ import type {
   WatchedWorkload,
 } from "../../report/documents/judgement.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import { CHECK_STATES } from "../../report/messages/checks.ts";
 import { CHECK_FAILED, failed, type Verdict, waiting } from "../../rollout/verdict.ts";
-import { isCustomResource } from "./blame.ts";
 import { holdsRollout } from "./checks.ts";
-import { isUp, type RolloutObservation } from "./observation.ts";
-import { lengthOf, pausePeriod, runPeriod } from "./period.ts";
+import { isCustomResource } from "./kinds.ts";
+import { isIdle, isScaledToZero, isUp, isWithin, type RolloutObservation } from "./observation.ts";
+
+/** The longest that a workload without pods keeps `onFailure.within` from running. */
+const IDLE_MS_MAX = 86_400_000;
 
 /** Measures for how long each changed workload has stayed up with its checks passing. */
 export function advanceWorkloads(
-  { checks = [], workloads }: RolloutWatch,
+  { checks = [], workloads: all }: RolloutWatch,
   observation: RolloutObservation,
   unobservedSinceMs: number | undefined,
 ): readonly WatchedWorkload[] {
+  const workloads = all.map((each) => followIdleTime(each, observation));
   // A large rollout leaves hundreds of workloads in the list for hours, with nothing left to measure.
   if (checks.length === 0 && !workloads.some((each) => each.loop || isUnproven(each))) {
     return workloads;
@@ -38,6 +43,28 @@ export function advanceWorkloads(
     const up = unobservedSinceMs ? pausePeriod(workload.up, unobservedSinceMs) : workload.up;
     return measure({ ...workload, ...(up && { up }) }, own, observation);
   });
+}
+
+/** Time without pods proves nothing, so `onFailure.within` goes on only once they are back. */
+function followIdleTime(
+  workload: WatchedWorkload,
+  observation: RolloutObservation,
+): WatchedWorkload {
+  const { changedAt, endedAt, id } = workload;
+  const { nowMs, rules } = observation;
+  if (changedAt === undefined) return workload;
+  const isTooOld = nowMs > Date.parse(changedAt) + IDLE_MS_MAX;
+  const isZero = isScaledToZero(id, observation);
+  if (workload.idleSince === undefined) {
+    const begins =
+      isZero && (endedAt === undefined || isWithin(nowMs, endedAt, rules)) && !isTooOld;
+    return begins ? { ...workload, idleSince: preciseTime(nowMs) } : workload;
+  }
+  const { idleSince, ...rest } = workload;
+  if (isZero && !isTooOld) return workload;
+  if (isTooOld || endedAt === undefined) return rest;
+  const usedMs = Math.max(0, Date.parse(idleSince) - Date.parse(endedAt));
+  return { ...rest, endedAt: preciseTime(nowMs - usedMs) };
 }
 
 /** A new pod starts without crashes. So if a loop ends with its pod, the next one must stay up as long. */
@@ -64,13 +91,13 @@ function measure(
 ): WatchedWorkload {
   const { answered, notable, nowMs } = observation;
   const { id, stableForMs = 0 } = stored;
-  const { lastAt } = notable.get(id)?.crashes ?? {};
-  // Times are only compared for equality, because the node's clock may differ from the agent's.
-  const hasCrashed = lastAt !== undefined && lastAt !== stored.crashedAt;
+  const lastAt = findLastFailure(notable.get(id));
+  // Times are only compared with each other, because the node's clock may differ from the agent's.
+  const hasCrashed = lastAt !== undefined && lastAt > (stored.crashedAt ?? "");
   const workload = { ...stored, ...(hasCrashed && { crashedAt: lastAt }) };
   const isBroken = hasCrashed || checks.some(({ state }) => state === "failing");
   const kept = isBroken ? undefined : previous;
-  if (!isUp(id, observation) || checks.some(holdsRollout)) {
+  if (!isUp(id, observation) || isIdle(stored, observation) || checks.some(holdsRollout)) {
     const up = pausePeriod(kept, nowMs);
     return { ...workload, ...(up && { up }) };
   }
@@ -81,6 +108,12 @@ function measure(
   return hasLasted || runsNothing
     ? { ...workload, isStable: true }
     : { ...workload, up: runPeriod(kept, nowMs) };
+}
+
+/** When a pod that had been ready last crashed, was evicted or became unready. */
+function findLastFailure(object: ObjectStatus | undefined): string | undefined {
+  const { crashes, outage } = object ?? {};
+  return outage?.symptom === "unready" ? outage.lastAt : crashes?.lastAt;
 }
 
 function hasNoPods(id: string, { podsOf }: RolloutObservation): boolean {
@@ -131,10 +164,11 @@ function verdictOfCheck(check: WatchedCheck): Verdict {
     : waiting("NotStable", message);
 }
 
-function verdictOfWait({ followsLoop, stableForMs = 0, up }: WatchedWorkload): Verdict {
+function verdictOfWait({ followsLoop, idleSince, stableForMs = 0, up }: WatchedWorkload): Verdict {
   const length = settingDurationText(stableForMs);
   const isRunning = up !== undefined && up.to === undefined;
-  const until = isRunning ? `, until ${formatTime(Date.parse(up.from) + stableForMs)}` : "";
+  const pause = idleSince === undefined ? "" : ", and has no pods";
+  const until = isRunning ? `, until ${formatTime(Date.parse(up.from) + stableForMs)}` : pause;
   const reason = followsLoop ? "after its crash loop" : "(stableFor)";
   return waiting("NotStable", `it must stay up for ${length} ${reason}${until}`);
 }

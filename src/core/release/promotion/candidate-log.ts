@@ -1,10 +1,10 @@
 import { dequal } from "dequal";
 import type { Footprint } from "../../manifests/files/footprint.ts";
 import { memoizeLast } from "../../model/base/memoize.ts";
+import { boundsOf, preciseTime } from "../../model/base/period.ts";
 import type { PromotionLog } from "../../report/documents/promotion-log.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { StackStatus } from "../../report/documents/status-document.ts";
-import { boundsOf, preciseTime } from "../judgement/period.ts";
 import type { PromotionHealth } from "./obstacles.ts";
 import { contentKeyOf, findSoak, type KnownStack, type Soak, shorterPeriod } from "./soak.ts";
 import { type FetchedTip, fromStoredTips, thinOut, toStoredTips } from "./tips.ts";

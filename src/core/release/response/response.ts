@@ -1,12 +1,6 @@
-import { shortCommit } from "../../model/base/text.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { textAt } from "../../model/object/json.ts";
-import {
-  type ChosenRollback,
-  chooseRollback,
-  explainNamespaceOrPathChange,
-  reverseVersions,
-} from "../../plan/inventory/rollback-target.ts";
+import { chooseRollback, reverseVersions } from "../../plan/inventory/rollback-target.ts";
 import type { StoredFailure, UnresolvedFailure } from "../../plan/inventory/stored-failure.ts";
 import type { StoredRollback } from "../../plan/inventory/stored-rollback.ts";
 import type { Snapshot } from "../../plan/model/snapshot.ts";
@@ -14,8 +8,13 @@ import { findDataLoss } from "../../plan/policy/data-loss.ts";
 import { isDatabaseDowngrade } from "../../plan/policy/downgrade.ts";
 import type { Stall } from "../../report/documents/judgement.ts";
 import { changedSecretsField, type RolloutRecord } from "../../report/documents/rollout-record.ts";
+import {
+  contentOf,
+  findHistoryObstacle,
+  NO_GOOD_ROLLOUT,
+  type RollbackFacts,
+} from "./obstacles.ts";
 
-const NO_GOOD_ROLLOUT = "no earlier rollout succeeded";
 const UNKNOWN_STALL = { id: "the rollout", reason: "Stalled", message: "" };
 const STALLED_MAX = 5;
 const NEW_DATA_MAX = 20;
@@ -24,16 +23,12 @@ const ROLLED_BACK_MAX = 20;
 const CLOCK_SKEW_MS = 300_000;
 
 /** A stalled rollout that `onFailure` acts on. */
-export interface FailedRollout {
-  readonly stack: string;
-  readonly hasChildren: boolean;
-  /** The stack's rollouts, newest first. The first is the failed one. */
-  readonly records: readonly [RolloutRecord, ...RolloutRecord[]];
+export interface FailedRollout extends Omit<RollbackFacts, "rolledBack"> {
   readonly stalled: readonly Omit<Stall, "stalled">[];
   /** Set if the rollout has failed only because this other stack is rolled back. */
   readonly follows?: string;
   readonly snapshot: Pick<Snapshot, "rollouts" | "members" | "rules" | "nowMs">;
-  /** Why the stack's settings or state forbid a rollback. `findObstacle` checks its history. */
+  /** Why the stack's settings or state forbid a rollback. `findHistoryObstacle` checks its history. */
   readonly obstacle: string | undefined;
 }
 
@@ -58,8 +53,11 @@ export function decideFailureResponse(
     isAutomatic: true,
   });
   const description = describeRollout(failed, stored.failure);
+  const { rolledBack = [] } = stored;
+  const historyObstacle = findHistoryObstacle({ ...failed, rolledBack });
   if (choice.kind !== "chosen") {
-    return { stored: { failure: { ...description, noRollback: NO_GOOD_ROLLOUT } } };
+    const noRollback = historyObstacle ?? NO_GOOD_ROLLOUT;
+    return { stored: { failure: { ...description, noRollback } } };
   }
   // `target` is the last good rollout, and `undone` holds the rollouts after it, newest first.
   const { target, undone, rollback } = choice;
@@ -70,9 +68,7 @@ export function decideFailureResponse(
     ...findDowngrades(records, target),
     newData: findNewData(snapshot, target, undone),
   };
-  const { rolledBack = [] } = stored;
-  // `noRollback` is the reason for not rolling back.
-  const noRollback = failed.obstacle ?? findObstacle(records[0], rolledBack, choice);
+  const noRollback = failed.obstacle ?? historyObstacle;
   if (noRollback !== undefined) return { stored: { failure: { ...failure, noRollback } } };
   const rolledBackContents = [failure.content, ...rolledBack].slice(0, ROLLED_BACK_MAX);
   return {
@@ -105,15 +101,17 @@ function describeRollout(
 function describeChange(
   lastGood: RolloutRecord,
   undone: readonly RolloutRecord[],
-): Pick<UnresolvedFailure, "good" | "isInputsOnly" | "startedHooks"> {
+): Pick<UnresolvedFailure, "good" | "isInputsOnly" | "startedHooks" | "startedJob"> {
   const isInputsOnly = undone.every(
     ({ trigger, commit }) => trigger !== "commit" || commit === lastGood.commit,
   );
   const startedHooks = undone.some((each) => each.startedHooks === true);
+  const startedJob = undone.find((each) => each.startedJob)?.startedJob;
   return {
     good: lastGood.commit,
     ...(isInputsOnly && { isInputsOnly }),
     ...(startedHooks && { startedHooks }),
+    ...(startedJob && { startedJob }),
   };
 }
 
@@ -129,39 +127,6 @@ function findDowngrades(
   const later = records.filter(({ number }) => number > (original ?? lastGood).number);
   const downgrades = reverseVersions(later).filter(isDatabaseDowngrade).slice(0, NEW_DATA_MAX);
   return downgrades.length === 0 ? {} : { downgrades };
-}
-
-/** Identifies what a rollout applies, so that the same change is recognised at another commit. */
-function contentOf({ commit, inputs = "", content }: RolloutRecord): string {
-  return content ?? `${commit} ${inputs}`;
-}
-
-/** Why the stack's history forbids an automatic rollback of the newest rollout, if it does. */
-export function findHistoryObstacle(
-  { stack, records, hasChildren }: Pick<FailedRollout, "stack" | "records" | "hasChildren">,
-  { rolledBack = [] }: StoredFailure,
-): string | undefined {
-  const request = { stack, records, reason: "", nowMs: 0, comparesContent: !hasChildren };
-  const choice = chooseRollback(request);
-  return choice.kind === "chosen" ? findObstacle(records[0], rolledBack, choice) : NO_GOOD_ROLLOUT;
-}
-
-function findObstacle(
-  failed: RolloutRecord,
-  rolledBack: readonly string[],
-  { target, undone }: ChosenRollback,
-): string | undefined {
-  if (rolledBack.includes(contentOf(failed))) {
-    return `${shortCommit(failed.commit)} was already rolled back once`;
-  }
-  // The stored history has dropped some of the rollouts since the last good one.
-  if (failed.number - target.number > undone.length) {
-    return "too many rollouts have failed to tell whether a hook has started";
-  }
-  const hasStartedHooks = undone.some(({ startedHooks }) => startedHooks);
-  return hasStartedHooks
-    ? "a hook has started, and its work may not be reversible"
-    : explainNamespaceOrPathChange({ target, undone });
 }
 
 /**

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { actionsSchema } from "./actions.ts";
+import { faultSchema } from "./judgement.ts";
 import type { ReadonlyOutput } from "./schema-types.ts";
 
 const pullRequestLink = z.object({ number: z.int(), url: z.string() });
@@ -83,6 +84,10 @@ export const incidentFields = {
   rollback: rollbackSchema.exactOptional(),
   /** Set during a stall if the history has no good commit that a rollback could return to. */
   noGoodCommit: z.literal(true).exactOptional(),
+  /** Set during a stall if going back to the last good commit may not be safe: why. */
+  rollbackObstacle: z.string().exactOptional(),
+  /** Whose fault it is that workloads are stalled, or checks fail. Bounded. */
+  faults: z.array(faultSchema).exactOptional(),
   /** Set while a window holds a change. */
   window: windowHoldSchema.exactOptional(),
   /** Set while the stack stays at `revision`, because only the upgraded agent resolves its ref to `tip`. */

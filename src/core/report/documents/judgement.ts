@@ -7,9 +7,11 @@ export const periodSchema = z.object({
   /** Set while the period is paused, and once it has ended. */
   to: z.string().exactOptional(),
 });
-export type Period = ReadonlyOutput<typeof periodSchema>;
 
-/** The container of a workload's current pods that has crashed most often in a row after being Ready. */
+/**
+ * The container of a workload's current pods that has crashed most often in a row after being Ready,
+ * or its pods that have ended one after another. `container` is empty if they were evicted.
+ */
 export const crashesSchema = z.object({
   pod: z.string(),
   container: z.string(),
@@ -17,7 +19,7 @@ export const crashesSchema = z.object({
   /** When the first and the last of these crashes happened, by the node's clock. RFC 3339. */
   firstAt: z.string(),
   lastAt: z.string(),
-  /** The longest of the runs that these crashes ended. */
+  /** The longest of the runs between these crashes, or the run before a single one. */
   longestRunMs: z.int(),
   /** The container does not count as ready, even between its crashes. */
   isLoop: z.literal(true).exactOptional(),
@@ -26,6 +28,54 @@ export const crashesSchema = z.object({
   exits: z.int().exactOptional(),
 });
 export type CrashStatus = ReadonlyOutput<typeof crashesSchema>;
+
+/** The trouble that a workload's current pods have, or had in the last five minutes. Times are RFC 3339. */
+export const outageSchema = z.object({
+  /**
+   * The latest one.
+   * - `unready`: a container that was ready fails its readiness probe.
+   * - `evicted`: for the pod's own limits.
+   * - `cannot-start`: a pod that has never been ready crashes, or cannot be started.
+   */
+  symptom: z.enum(["crashes", "unready", "evicted", "cannot-start"]),
+  pod: z.string(),
+  /** Those that are down, or have crashed in the last minute. */
+  containers: z.array(z.string()),
+  /** When it began, and when a container last exited or became unready. */
+  since: z.string(),
+  lastAt: z.string(),
+  /** For how long a pod has been down in all. It has no end while one is down. */
+  down: periodSchema,
+  /** It is more than a passing fault, so the workload does not count as ready. */
+  isFailing: z.literal(true).exactOptional(),
+  /** Identifies the pods' template. A new one starts afresh. */
+  template: z.string(),
+});
+export type OutageStatus = ReadonlyOutput<typeof outageSchema>;
+
+/** Whose fault it is that a workload or check is failing. */
+export const faultSchema = z.object({
+  /** The id of the workload, or `check <name>`. */
+  id: z.string(),
+  /** `other`: something else than a commit. */
+  blame: z.enum(["commit", "other", "unknown"]),
+  /** The commit that is to blame, or that is a suspect. */
+  commit: z.string().exactOptional(),
+  /** The id of the other object that has failed or changed. */
+  object: z.string().exactOptional(),
+  evidence: z.string(),
+});
+export type FaultStatus = ReadonlyOutput<typeof faultSchema>;
+
+const watchedFaultSchema = faultSchema.extend({
+  /** The number of the rollout of `commit`. */
+  rollout: z.int().exactOptional(),
+  /** When `object` was first seen up again. */
+  recoveredAt: z.string().exactOptional(),
+  /** The part of its down time that was not the commit's fault. */
+  excusedMs: z.int().exactOptional(),
+});
+export type WatchedFault = ReadonlyOutput<typeof watchedFaultSchema>;
 
 /** A remark on a Ready workload whose pods were restarted or evicted within the last hour. */
 export const disruptionsSchema = z.object({
@@ -73,7 +123,27 @@ const watchedWorkloadSchema = z.object({
   rollout: z.int(),
   /** The change replaces its pods. */
   hasNewPods: z.literal(true).exactOptional(),
-  /** It was crashing before the change, and no rollout was to blame for that. */
+  /** When the change was about to be written. Absent if version 0.4.0 or earlier wrote it. */
+  changedAt: z.string().exactOptional(),
+  /** The containers that it changes, if it leaves others as they are. */
+  containers: z.array(z.string()).exactOptional(),
+  /** How many pods it had before the change, or is meant to have if that is fewer. */
+  replicas: z.int().exactOptional(),
+  /** Its new pods ask no more of a node than the old ones. */
+  keepsPlacement: z.literal(true).exactOptional(),
+  /** A ConfigMap or Secret that it reads, and that a rollout changed without replacing its pods. */
+  source: z
+    .object({
+      id: z.string(),
+      rollout: z.int(),
+      at: z.string(),
+      /** A container reads it only when it starts. */
+      isReadAtStart: z.literal(true).exactOptional(),
+    })
+    .exactOptional(),
+  /** Since when it has had no pods. That time does not count towards `onFailure.within`. */
+  idleSince: z.string().exactOptional(),
+  /** It was failing before the change, and no rollout was to blame for that. */
   wasCrashing: z.literal(true).exactOptional(),
   /** It has not rolled out until it has been `up` for this long. Absent if it has no such wait and no check. */
   stableForMs: z.int().exactOptional(),
@@ -99,6 +169,8 @@ const watchedCheckSchema = checkSchema.omit({ holds: true }).extend({
   upAt: z.string().exactOptional(),
   /** It failed before the change, and has not passed since. */
   failedBefore: z.literal(true).exactOptional(),
+  /** Until it has passed for five minutes: its first and last failure, and how often one has followed a pass. */
+  failures: z.object({ since: z.string(), lastAt: z.string(), relapses: z.int() }).exactOptional(),
   /** It judges a first installation. */
   isFirst: z.literal(true).exactOptional(),
 });
@@ -110,6 +182,8 @@ export const rolloutWatchSchema = z.object({
   /** It changed more workloads than are listed. */
   isTruncated: z.literal(true).exactOptional(),
   checks: z.array(watchedCheckSchema).exactOptional(),
+  /** Bounded. */
+  faults: z.array(watchedFaultSchema).exactOptional(),
   /** The checks are known to have run until this time. It is updated at growing intervals. */
   checkedAt: z.string().exactOptional(),
 });
@@ -120,7 +194,9 @@ export const stallSchema = z.object({
   id: z.string(),
   reason: z.string(),
   message: z.string(),
-  /** For how long it has been stalled since it was last ready. */
+  /** For how long it has been down in all. It has no end while it is down. */
   stalled: periodSchema,
+  /** Something else has kept it from starting, so a missed progress deadline does not end its wait. */
+  wasExcused: z.literal(true).exactOptional(),
 });
 export type Stall = ReadonlyOutput<typeof stallSchema>;

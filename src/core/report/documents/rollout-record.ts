@@ -40,6 +40,8 @@ export const rolloutRecordSchema = z.object({
   cause: z.string().exactOptional(),
   /** It had succeeded before it failed. */
   failedLate: z.literal(true).exactOptional(),
+  /** Why it is not known to have run well, so that it is not the last good rollout. `id` is a workload or check. */
+  doubt: z.object({ id: z.string(), reason: z.string() }).exactOptional(),
   /** For how long the stack's own objects have run it healthy. Absent until they do, and while they fail. */
   healthy: periodSchema.exactOptional(),
   /** What last started `healthy` again. */
@@ -60,12 +62,14 @@ export const rolloutRecordSchema = z.object({
   removedBy: z.string().exactOptional(),
   /** A hook of this rollout has started. */
   startedHooks: z.literal(true).exactOptional(),
+  /** The id of the first Job that it created or replaced, other than a hook or a harmless one. */
+  startedJob: z.string().exactOptional(),
   /** A commit trailer let it begin outside a window. */
   overrodeWindow: z.literal(true).exactOptional(),
 });
 export type RolloutRecord = ReadonlyOutput<typeof rolloutRecordSchema>;
 
-/** Whether a rollback may return to it. For a parent, that needs every child. */
+/** Whether it has succeeded, so that a person may roll back to it. For a parent, that needs every child. */
 export function isGoodRollout(record: RolloutRecord | undefined): boolean {
   return record?.outcome === "succeeded" && record.partial !== true;
 }

@@ -4,7 +4,13 @@ import type { Json } from "../../model/object/json.ts";
 import { childrenSchema } from "./children-status.ts";
 import { healthCheckSchema } from "./health-check-status.ts";
 import { incidentFields } from "./incident-status.ts";
-import { checkSchema, crashesSchema, disruptionsSchema, standstillSchema } from "./judgement.ts";
+import {
+  checkSchema,
+  crashesSchema,
+  disruptionsSchema,
+  outageSchema,
+  standstillSchema,
+} from "./judgement.ts";
 import { promotionLogSchema } from "./promotion-log.ts";
 import { type ReadonlyOutput, redactedValueSchema, unadoptedReason } from "./schema-types.ts";
 
@@ -173,6 +179,7 @@ const object = z.object({
   }),
   blockers: z.array(blockerSchema),
   crashes: crashesSchema.exactOptional(),
+  outage: outageSchema.exactOptional(),
   disruptions: disruptionsSchema.exactOptional(),
   standstill: standstillSchema.exactOptional(),
   /** The commit that was last applied to the object; empty if none was. */

@@ -1,5 +1,7 @@
 import { isSideHook } from "../../manifests/hook-annotations.ts";
-import { type JsonObject, objectAt } from "../../model/object/json.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { type JsonObject, objectAt, valueAt } from "../../model/object/json.ts";
+import { annotationOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { ObjectPlan, Plan } from "../../plan/model/plan.ts";
 import { findLive, type Snapshot } from "../../plan/model/snapshot.ts";
@@ -13,7 +15,10 @@ import type { StepResult } from "../status/summary.ts";
 import { assess } from "../verdict/assessment.ts";
 
 /** The part of a rollout's changes that comes from one plan or one child. */
-export type RolloutChanges = Pick<RolloutRecord, "versions" | "secrets" | "startedHooks">;
+export type RolloutChanges = Pick<
+  RolloutRecord,
+  "versions" | "secrets" | "startedHooks" | "startedJob"
+>;
 
 /**
  * What an object that is not ready means for a rollout.
@@ -79,7 +84,7 @@ function replacesData({ step }: ObjectPlan): boolean {
   return Object.entries(wanted).some(([key, value]) => (live[key] ?? value) !== value);
 }
 
-/** What the plan's writes change, and whether they start a hook. A held change counts once it is written. */
+/** What the plan's writes change, and whether they start a hook or Job. A held change counts once it is written. */
 export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): RolloutChanges {
   const { desired, rules } = snapshot;
   function versionOf(body: JsonObject | undefined): string | null {
@@ -111,9 +116,11 @@ export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Roll
       desired.manifests.flatMap(({ id, hook }) => (isSideHook(hook) ? objectKey(id) : [])),
   );
   // A recreate does not start a hook: it only deletes the previous run. A test or `SyncFail` hook leaves nothing to undo.
-  const startsHook = writtenPlans
-    .flatMap(({ action, ref }) => (action === "recreate" ? [] : objectKey(ref.id)))
+  const started = writtenPlans.filter((each) => each.action !== "recreate" && !isHarmless(each));
+  const startsHook = started
+    .map(({ ref }) => objectKey(ref.id))
     .some((key) => hookKeys.has(key) && !sideKeys.has(key));
+  const job = started.find((each) => startsJob(each) && !hookKeys.has(objectKey(each.ref.id)));
   // Include Secrets to be pruned: a kustomize generator replaces a Secret under another name.
   const secrets = [
     ...writtenPlans.filter((each) => isSecret(each) && replacesData(each)),
@@ -123,7 +130,20 @@ export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Roll
     versions: versions.filter(({ id }) => !hookKeys.has(id)),
     ...(secrets.length > 0 && { secrets }),
     ...(startsHook && { startedHooks: true }),
+    ...(job && { startedJob: objectKey(job.ref.id) }),
   };
+}
+
+function isHarmless({ step }: ObjectPlan): boolean {
+  return annotationOf(step?.desired ?? {}, CONTROL_KEYS.harmless) === "true";
+}
+
+function startsJob({ ref, step }: ObjectPlan): boolean {
+  if (step === undefined || kindKey(ref.id) !== "Job.batch") return false;
+  const [wasSuspended, isSuspended] = [step.live, step.expected].map(
+    (each) => valueAt(each, "spec", "suspend") === true,
+  );
+  return !isSuspended && (step.live === undefined || wasSuspended === true);
 }
 
 /**

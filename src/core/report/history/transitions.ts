@@ -95,7 +95,7 @@ export function beginRollout(
 
 /**
  * Adds changes to the newest rollout. Only the first version change of each object is kept. Once
- * the rollout is good, only `startedHooks` is updated. A `partial` one ends with the last child that
+ * the rollout is good, only `startedHooks` and `startedJob` are updated. A `partial` one ends with the last child that
  * joins it, because `end` tells a rollback which of the children's rollouts to keep.
  */
 export function addChanges(
@@ -116,6 +116,7 @@ export function addChanges(
     versions.set(id, { id, before: toVersion(before), after: toVersion(after) });
   }
   const startsHooks = !newest.startedHooks && changes.some((each) => each.startedHooks);
+  const startedJob = [newest, ...changes].find((each) => each.startedJob)?.startedJob;
   const end = [newest, ...changes]
     .flatMap((each) => each.end ?? [])
     .toSorted()
@@ -130,6 +131,7 @@ export function addChanges(
     versions: [...versions.values()],
     ...changedSecretsField([newest, ...addedChanges]),
     ...(startsHooks && { startedHooks: true }),
+    ...(startedJob && { startedJob }),
     ...(overrodeWindow && { overrodeWindow }),
   };
   return dequal(next, newest) ? records : [next, ...older];

@@ -8,6 +8,7 @@ import type {
   RollbackStatus,
   WindowHoldStatus,
 } from "../documents/incident-status.ts";
+import type { FaultStatus } from "../documents/judgement.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import {
   listAwaitedDependents,
@@ -26,7 +27,15 @@ interface CodePart {
 
 /** A line below a stack's state. */
 export interface IncidentNote {
-  readonly label: "rollback" | "window" | "hot-fix" | "revert" | "hook" | "next" | "action";
+  readonly label:
+    | "rollback"
+    | "window"
+    | "hot-fix"
+    | "revert"
+    | "hook"
+    | "cause"
+    | "next"
+    | "action";
   /** Commands and commit trailers are `code` parts, which the status page formats as code. */
   readonly parts: readonly (string | CodePart)[];
   /** What the note's command does, for which the page has a button. */
@@ -42,6 +51,7 @@ export interface IncidentNote {
 
 /** The maximum number of hot-fixes that get a note. The stack's state counts all of them. */
 const HOTFIXES_MAX = 20;
+const CAUSES_MAX = 3;
 const ACTION_NOTE_MS = 86_400_000;
 
 /**
@@ -71,6 +81,7 @@ export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly 
       parts: ["to restore the last good files in Git, merge "],
       pullRequest: revertPullRequest,
     },
+    ...(stack.faults ?? []).slice(0, CAUSES_MAX).map((each) => noteFault(each, nameOf)),
     ...noteOnFailure(stack.onFailure, nowMs),
     noteRetry(stack),
     noteStall(stack),
@@ -260,8 +271,8 @@ function noteStall(stack: StackStatus): IncidentNote | undefined {
     ({ id, phase }) => phase === "Stalled" && !explainedIds.has(id),
   );
   if (!hasStall) return undefined;
-  if (stack.noGoodCommit === true) {
-    const advice = "commit a fix; there is no good commit to roll back to";
+  const advice = adviseAgainstRollback(stack);
+  if (advice !== undefined) {
     return noteRetry(stack) === undefined ? { label: "next", parts: [advice] } : undefined;
   }
   return {
@@ -274,6 +285,37 @@ function noteStall(stack: StackStatus): IncidentNote | undefined {
     ],
     step: { verb: "rollback", stack: name },
   };
+}
+
+/** What to do about a stall that a rollback cannot end, or not safely. */
+export function adviseAgainstRollback(stack: StackStatus): string | undefined {
+  const { faults = [], noGoodCommit, objects, rollbackObstacle } = stack;
+  const excused = faults.filter(({ blame }) => blame !== "commit");
+  const isExcused = withoutReady(objects).every(
+    ({ id, phase }) => phase !== "Stalled" || excused.some((each) => each.id === id),
+  );
+  if (isExcused && excused.length > 0) {
+    const { object } = excused.find((each) => each.object !== undefined) ?? {};
+    return `look at ${object ?? "its pods and their logs"} first; a rollback is unlikely to help`;
+  }
+  if (noGoodCommit === true) return "commit a fix; there is no good commit to roll back to";
+  return rollbackObstacle && `commit a fix; a rollback may do harm, because ${rollbackObstacle}`;
+}
+
+const BLAME_TEXTS: Readonly<Record<FaultStatus["blame"], string>> = {
+  commit: "a commit",
+  other: "not a commit",
+  unknown: "unknown",
+};
+
+/** `not a commit, for Deployment/shop/api: its dependency … went down first`. */
+export function explainFault({ blame, evidence, id }: FaultStatus, name = id): string {
+  return `${BLAME_TEXTS[blame]}, for ${name}: ${evidence}`;
+}
+
+function noteFault(fault: FaultStatus, nameOf: (id: string) => string): IncidentNote {
+  const name = parseObjectId(fault.id) === undefined ? fault.id : nameOf(fault.id);
+  return { label: "cause", parts: [explainFault(fault, name)] };
 }
 
 /** The dependent's stack goes back by itself only if its own `onFailure` allows it. */

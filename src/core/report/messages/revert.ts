@@ -93,7 +93,7 @@ function summarize(failed: RevertedStack, cluster: string): string {
 }
 
 function warningsOf(failed: RevertedStack, includesStackName: boolean): string[] {
-  const { stack, downgrades = [], newData, secrets, startedHooks } = failed;
+  const { stack, downgrades = [], newData, secrets, startedHooks, startedJob } = failed;
   const where = includesStackName ? ` in ${stack}` : "";
   const hooksWarning = `- **Hooks have run${where}.** Merging does not undo their work, such as a migration, and runs the hooks of the restored version.`;
   return [
@@ -109,6 +109,11 @@ function warningsOf(failed: RevertedStack, includesStackName: boolean): string[]
         `- **Data may be deleted.** Merging removes ${markdownCode(id)} from Git. If it were pruned, ${loss}.`,
     ),
     ...(startedHooks === true ? [hooksWarning] : []),
+    ...(startedJob === undefined
+      ? []
+      : [
+          `- **A Job has run${where}.** Merging does not undo the work of ${markdownCode(startedJob)}, such as a migration.`,
+        ]),
   ];
 }
 

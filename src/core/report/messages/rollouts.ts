@@ -25,7 +25,7 @@ export function describeDuration({ end = "", start, trigger }: RolloutRecord): s
  * @param next The rollout after it.
  */
 export function listRolloutNotes(
-  { overrodeWindow, partial, startedHooks, trigger }: RolloutRecord,
+  { doubt, overrodeWindow, partial, startedHooks, startedJob, trigger }: RolloutRecord,
   next: RolloutRecord | undefined,
 ): readonly string[] {
   return [
@@ -34,6 +34,8 @@ export function listRolloutNotes(
     ...(trigger === "inputs" ? ["inputs changed"] : []),
     ...(overrodeWindow === true ? ["overrode a window"] : []),
     ...(startedHooks === true ? ["ran hooks"] : []),
+    ...(startedJob === undefined ? [] : [`ran ${startedJob}`]),
+    ...(doubt === undefined ? [] : [`in doubt, because ${doubt.reason}`]),
   ];
 }
 

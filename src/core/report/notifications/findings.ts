@@ -1,5 +1,6 @@
 import { isHotfixDrift } from "../../drift/drift.ts";
 import { countText, shortCommit } from "../../model/base/text.ts";
+import { describeStalls } from "../../release/response/advice.ts";
 import type { Change } from "../documents/notification.ts";
 import { isGoodRollout, type RolloutRecord } from "../documents/rollout-record.ts";
 import type { DriftStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
@@ -8,6 +9,7 @@ import { findFirstFailedCommit } from "../history/transitions.ts";
 import { describeStall } from "../messages/blockers.ts";
 import { explainDriftWithoutValues, explainFight } from "../messages/drift.ts";
 import { describeValidationError } from "../messages/errors.ts";
+import { adviseAgainstRollback, explainFault } from "../messages/incidents.ts";
 import { isResolvedDrift } from "../status/history.ts";
 import { findOwnLateFailure, withLateFailure } from "./late-failure.ts";
 
@@ -56,10 +58,11 @@ export function listFindingKeys(
  * @param drift The drift that this pass found, including any that earlier passes left in place.
  */
 export function findUnreportedFindings(
-  input: FindingsInput,
+  found: FindingsInput,
   drift: readonly DriftStatus[],
   markReported: MarkReported,
 ): readonly Change[] {
+  const input = withBlame(found);
   const { status } = input;
   const { name, problems, tip, revision } = status;
   const hasNewProblems = problems.length > 0 && markReported(rejectionKey(status));
@@ -79,7 +82,7 @@ export function findUnreportedFindings(
   const stall: Change = {
     event: "stalled",
     summary: `${countText(stalls.length, "object")} stalled at commit ${shortCommit(revision)}${mentionFirstFailedCommit(input)}`,
-    details: stalls.map(describeStall),
+    details: [...stalls.map(describeStall), ...listOtherCauses(stalls, status)],
     next: adviseOnStall(input),
   };
   const hasFailedLate = listLateFailureKeys(input.rollouts).some((key) => markReported(key));
@@ -107,6 +110,20 @@ export function findUnreportedFindings(
     hasFailedLate ? withLateFailure(stall, input.rollouts) : stall,
   ];
   return changes.filter(({ details }) => details.length > 0);
+}
+
+/** The status is from before the judgement of its pass, and a stall is reported only once. */
+function withBlame(input: FindingsInput): FindingsInput {
+  const { rollouts, status } = input;
+  if (rollouts[0]?.watch?.faults === undefined) return input;
+  const stalls = describeStalls(status, rollouts, status.children !== undefined);
+  return { ...input, status: { ...status, ...stalls } };
+}
+
+function listOtherCauses(stalls: readonly ObjectStatus[], { faults = [] }: StackStatus): string[] {
+  return faults
+    .filter(({ blame, id }) => blame !== "commit" && stalls.some((each) => each.id === id))
+    .map((each) => `cause: ${explainFault(each)}`);
 }
 
 /** The kubelet backs off after the second crash, but only the third makes a loop that stays stalled. */
@@ -144,6 +161,8 @@ function adviseOnStall(input: FindingsInput): string {
   const { name, rollback } = status;
   if (rollback !== undefined) return `lockstep status ${name}`;
   const [newest, ...earlier] = rollouts;
+  const advice = adviseAgainstRollback(status);
+  if (advice !== undefined) return advice;
   if (!earlier.some(isGoodRollout)) return "push a fix";
   const manualAdvice = `push a fix, or run lockstep rollback ${name}`;
   if (isAutomaticRollbackOn !== true || newest?.outcome !== "failed") return manualAdvice;

@@ -283,6 +283,7 @@ function summarizeObject(
     version: { ...plan.version, declared: plan.version.declared ?? null },
     blockers: plan.blockers.map((each) => toBlockerStatus(each, before, pass.now)),
     ...(plan.crashes && { crashes: plan.crashes }),
+    ...(plan.outage && { outage: plan.outage }),
     ...(plan.disruptions && { disruptions: plan.disruptions }),
     ...(plan.standstill && { standstill: plan.standstill }),
     ...describeHandling(plan),

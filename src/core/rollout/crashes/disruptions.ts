@@ -3,9 +3,11 @@ import { formatTime } from "../../model/base/time.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
 import { idOf, isTerminating } from "../../model/object/live-object.ts";
 import type { DisruptionStatus } from "../../report/documents/judgement.ts";
+import { allowsCleanExits } from "../pods/clean-exits.ts";
 import { describeExit } from "../pods/containers.ts";
 import { findAllOwnedPods, isPodFinished } from "../pods/owned-pods.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
+import { findFatalExit } from "./ended-pods.ts";
 import { isLongRunning, listRuns, listWorkloads, readinessChangeMsOf } from "./runs.ts";
 import { LONG_RUN_MS } from "./streak.ts";
 
@@ -18,9 +20,11 @@ export interface Disruption {
 
 /** The restarts and evictions that an object's pods still show, newest first. */
 export function listDisruptions(rollout: RolloutStatus): readonly Disruption[] {
+  const mayRest = allowsCleanExits(rollout.object);
   const restarts = listRuns(rollout).flatMap((runs): Disruption | [] => {
     const { pod, container, lastExit, lastRun } = runs;
     if (runs.restarts === 0 || lastExit === undefined || lastRun === undefined) return [];
+    if (mayRest && lastExit.code === 0) return [];
     const message = `pod ${pod}: container ${container} ${describeExit(lastExit)}`;
     return { restarts: runs.restarts, atMs: lastRun.toMs, message };
   });
@@ -31,12 +35,17 @@ export function listDisruptions(rollout: RolloutStatus): readonly Disruption[] {
 }
 
 /**
- * A long-running pod ends without being deleted only if its node stops it. One that then exits with
- * 0 may have no reason.
+ * A long-running pod ends without being deleted if its node stops it, or a container's own restart
+ * policy fails it. An evicted one that exits with 0 may have no reason.
  */
 function readEviction(pod: JsonObject): Disruption | undefined {
   if (!isPodFinished(pod) || !isLongRunning(pod) || isTerminating(pod)) return undefined;
   const atMs = readinessChangeMsOf(pod);
+  const exit = findFatalExit(pod);
+  if (exit !== undefined && atMs !== undefined) {
+    const exitText = `container ${exit.container} ${describeExit(exit.lastExit)}`;
+    return { restarts: 1, atMs, message: `pod ${idOf(pod).name} failed: ${exitText}` };
+  }
   const why = textAt(pod, "status", "message")?.trim();
   const message = `pod ${idOf(pod).name} was evicted${why ? `: ${why}` : ""}`;
   return atMs === undefined ? undefined : { restarts: 0, atMs, message };

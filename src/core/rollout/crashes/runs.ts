@@ -1,3 +1,4 @@
+import { hashOf } from "../../model/base/text.ts";
 import { parseTime } from "../../model/base/time.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
@@ -5,13 +6,16 @@ import { createdAt, idOf, isTerminating, uidOf } from "../../model/object/live-o
 import { findServingWorkload } from "../owned/primary.ts";
 import { findOwnedWorkloads, isOldReplicaSet } from "../owned/workloads.ts";
 import { type ContainerState, listContainers } from "../pods/containers.ts";
-import { findPodRevisions } from "../pods/revisions.ts";
+import { findPodRevisions, identifyRevision } from "../pods/revisions.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { conditionOf, conditionStatus } from "../status-fields.ts";
 
 /** What a pod's status says about the runs of a container that should keep running. Times are the node's. */
 export interface ContainerRuns
-  extends Pick<ContainerState, "image" | "restarts" | "lastExit" | "lastRun" | "runningSinceMs"> {
+  extends Pick<
+    ContainerState,
+    "image" | "size" | "restarts" | "lastExit" | "lastRun" | "runningSinceMs"
+  > {
   readonly pod: string;
   readonly podUid: string;
   readonly podCreatedAtMs: number;
@@ -23,11 +27,20 @@ export interface ContainerRuns
   readonly wasPodReady: boolean;
 }
 
-/**
- * The containers and sidecars of an object's current pods, also of those that a custom resource
- * owns. Pods that run to completion, have an old template or are being stopped are left out.
- */
+/** The containers and sidecars of an object's current pods. */
 export function listRuns(rollout: RolloutStatus): readonly ContainerRuns[] {
+  return listCurrentPods(rollout).flatMap((pod) =>
+    listContainers(pod)
+      .filter(({ role }) => role !== "init")
+      .map((each) => readRuns(pod, each)),
+  );
+}
+
+/**
+ * An object's pods, also those that a custom resource owns. Pods that run to completion, have an
+ * old template or are being stopped are left out.
+ */
+export function listCurrentPods(rollout: RolloutStatus): readonly JsonObject[] {
   return listWorkloads(rollout)
     .flatMap((each) => findPodRevisions(each).updated)
     .filter(
@@ -35,12 +48,20 @@ export function listRuns(rollout: RolloutStatus): readonly ContainerRuns[] {
         isLongRunning(pod) &&
         !isTerminating(pod) &&
         conditionStatus(pod, "DisruptionTarget") !== "True",
-    )
-    .flatMap((pod) =>
-      listContainers(pod)
-        .filter(({ role }) => role !== "init")
-        .map((each) => readRuns(pod, each)),
     );
+}
+
+/** When the last of an object's ready pods became ready. */
+export function findLastReadyTime(rollout: RolloutStatus): number | undefined {
+  const timesMs = listCurrentPods(rollout)
+    .filter((pod) => conditionStatus(pod, "Ready") === "True")
+    .flatMap((pod) => readinessChangeMsOf(pod) ?? []);
+  return timesMs.length === 0 ? undefined : Math.max(...timesMs);
+}
+
+/** A short text that changes with the template of any of an object's workloads. */
+export function identifyTemplate(rollout: RolloutStatus): string {
+  return hashOf(listWorkloads(rollout).map(identifyRevision).toSorted().join()).toString(36);
 }
 
 /** A workload or a Pod with any primary that serves in its place, or else the workloads that the object owns. */
@@ -66,7 +87,7 @@ export function readinessChangeMsOf(pod: JsonObject): number | undefined {
 }
 
 function readRuns(pod: JsonObject, state: ContainerState): ContainerRuns {
-  const { name, image, restarts, lastExit, lastRun, runningSinceMs, isCreated } = state;
+  const { name, image, size, restarts, lastExit, lastRun, runningSinceMs, isCreated } = state;
   const isBetweenRuns = runningSinceMs === undefined && lastRun !== undefined && !isCreated;
   const isPodReady = conditionStatus(pod, "Ready") === "True";
   const changedAtMs = readinessChangeMsOf(pod);
@@ -76,6 +97,7 @@ function readRuns(pod: JsonObject, state: ContainerState): ContainerRuns {
     podCreatedAtMs: parseTime(createdAt(pod)) ?? 0,
     container: name,
     image,
+    size,
     restarts,
     exits: restarts + Number(isBetweenRuns),
     lastExit,

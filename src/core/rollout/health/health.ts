@@ -38,6 +38,7 @@ import { findWriteTime } from "../write-times.ts";
 import { assessByConventions, readSignals } from "./conventions/conventions.ts";
 import { chooseKindRule } from "./kinds.ts";
 import { assessOwnedWorkloads } from "./owned-workloads.ts";
+import { withRestingPodsReady } from "./resting-pods.ts";
 import { findStallCause, isFailFast } from "./stall-cause.ts";
 
 /**
@@ -49,7 +50,7 @@ import { findStallCause, isFailFast } from "./stall-cause.ts";
  * that these extend
  */
 export function assessHealth(rollout: RolloutStatus): Verdict {
-  const verdict = assessOwnHealth(rollout);
+  const verdict = assessOwnHealth(withRestingPodsReady(rollout));
   const { servedBy } = rollout;
   if (servedBy === undefined || verdict.kind === "failed") return verdict;
   const servingVerdict = assessOwnHealth(servedBy);

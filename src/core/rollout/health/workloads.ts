@@ -193,6 +193,11 @@ function assessPodReadiness(
 export function isPausedByStrategy(body: JsonObject): boolean {
   if (valueAt(body, "spec", "paused") === true) return true;
   if (textAt(body, "spec", "updateStrategy", "type") === "OnDelete") return true;
+  return isPausedByPartition(body);
+}
+
+/** Whether a StatefulSet has updated all pods that its partition allows, and all its pods are ready. */
+export function isPausedByPartition(body: JsonObject): boolean {
   const partition = numberAt(body, "spec", "updateStrategy", "rollingUpdate", "partition") ?? 0;
   if (partition <= 0) return false;
   const desiredCount = numberAt(body, "spec", "replicas") ?? 1;

@@ -1,5 +1,6 @@
 import { parseTime } from "../../model/base/time.ts";
 import {
+  canonicalText,
   type Json,
   type JsonObject,
   listAt,
@@ -25,6 +26,8 @@ export const START_ERRORS: ReadonlySet<string> = new Set([
 export interface ContainerState {
   readonly name: string;
   readonly image: string;
+  /** Its resources, if a change of them restarts it. Otherwise empty. */
+  readonly size: string;
   /** The image that it last ran, as its node knows it. Empty until it has been created. */
   readonly imageId: string;
   /** `containerd` or `cri-o`. Empty until it has been created. */
@@ -62,6 +65,7 @@ function readContainer(pod: JsonObject, name: string, spec: Json | undefined): C
   return {
     name,
     image: textAt(spec, "image") ?? "",
+    size: sizeOf(spec),
     imageId: textAt(status, "imageID") ?? "",
     runtime: textAt(status, "containerID")?.split(":")[0] ?? "",
     role,
@@ -74,6 +78,17 @@ function readContainer(pod: JsonObject, name: string, spec: Json | undefined): C
     runningSinceMs: parseTime(textAt(status, "state", "running", "startedAt") ?? ""),
     isCreated: valueAt(status, "state", "waiting") !== undefined && stateOf(status) === "",
   };
+}
+
+/** @see https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/ */
+export function restartsOnResize(container: Json | undefined): boolean {
+  return listAt(container, "resizePolicy").some(
+    (each) => textAt(each, "restartPolicy") === "RestartContainer",
+  );
+}
+
+function sizeOf(container: Json | undefined): string {
+  return restartsOnResize(container) ? canonicalText(valueAt(container, "resources") ?? null) : "";
 }
 
 function runOf(exit: Json | undefined): ContainerState["lastRun"] {

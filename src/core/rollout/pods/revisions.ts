@@ -21,7 +21,13 @@ import { kindKey } from "../../model/object/object-id.ts";
 import { isGenerationObserved } from "../observed-generation.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { statusCount } from "../status-fields.ts";
-import { controllerUidOf, findLivePods, findOwnedReplicaSets } from "./owned-pods.ts";
+import {
+  controllerUidOf,
+  findAllOwnedPods,
+  findLivePods,
+  findOwnedReplicaSets,
+  isPodFinished,
+} from "./owned-pods.ts";
 
 /** A workload's live pods, split by template revision. Both lists include terminating pods. */
 export interface PodRevisions {
@@ -45,6 +51,24 @@ export function findPodRevisions(rollout: RolloutStatus): PodRevisions {
     old: pods.filter((pod) => !isUpdated(pod)),
     updatedNotTerminating: updated.filter((pod) => !isTerminating(pod)).length,
   };
+}
+
+/** The pods of a workload's current template that have ended, and are not removed yet. */
+export function findCurrentFinishedPods(rollout: RolloutStatus): readonly JsonObject[] {
+  if (!rollout.pods.some(isPodFinished)) return [];
+  const pods = findAllOwnedPods(rollout);
+  return pods.filter(isPodFinished).filter(createUpdatedPodCheck(rollout, pods));
+}
+
+/** A text that changes with a workload's pod template, once its controller has seen the change. */
+export function identifyRevision(rollout: RolloutStatus): string {
+  const { object } = rollout;
+  if (workloadFamilyOf(object) === "Deployment") return idOf(currentReplicaSet(rollout) ?? {}).name;
+  return (
+    textAt(object, "status", "updateRevision") ??
+    annotationOf(object, TEMPLATE_GENERATION_ANNOTATION) ??
+    uidOf(object)
+  );
 }
 
 /**

@@ -20,6 +20,7 @@ export interface DeploymentWorld {
   read(key: ObjectKey): JsonObject | undefined;
   store(key: ObjectKey, object: JsonObject | undefined): void;
   behaviorOf(name: string, version: number): Behavior;
+  isBroken(name: string): boolean;
   note(text: string): void;
 }
 
@@ -66,10 +67,18 @@ export class SimDeployment {
     this.#world.clock.after(DELAY_MS.controller, () => this.#sync());
   }
 
+  /** Ends the run of each pod. */
+  crash(): void {
+    for (const { isTerminating, kubelet } of this.#pods) {
+      if (kubelet.isRunning && !isTerminating) kubelet.crash();
+    }
+  }
+
   /** The replacement starts after `startMs`. */
-  evict(startMs: number): void {
+  evict(startMs: number, { stopsAtOnce = false } = {}): void {
     const pod = [...this.#pods].findLast(({ isTerminating }) => !isTerminating);
     if (pod === undefined) return;
+    if (stopsAtOnce) pod.kubelet.isReady = false;
     this.#terminate(pod);
     this.#nextStartMs = startMs;
     this.#sync();
@@ -155,6 +164,7 @@ export class SimDeployment {
       }),
     };
     this.#nextStartMs = DELAY_MS.start;
+    pod.kubelet.isBroken = () => this.#world.isBroken(this.name);
     this.#pods.add(pod);
     this.#writePod(pod);
   }

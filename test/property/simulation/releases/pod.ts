@@ -9,6 +9,9 @@ export interface Behavior {
   readonly isNeverReady?: boolean;
   readonly crash?: { readonly kind: keyof typeof EXITS; readonly afterMs: number };
   readonly servesErrors?: boolean;
+  /** It fails its readiness probe after this long, for `unreadyForMs` or for good. */
+  readonly readyForMs?: number;
+  readonly unreadyForMs?: number;
 }
 
 const EXITS = {
@@ -25,6 +28,8 @@ export class KubeletPod {
   /** The runs that have ended. */
   exits = 0;
   readonly behavior: Behavior;
+  /** While this holds, it exits as soon as it starts. */
+  isBroken: () => boolean = () => false;
   readonly #clock: ClockPort;
   readonly #onChange: () => void;
   #state: JsonObject = { waiting: { reason: "ContainerCreating" } };
@@ -61,7 +66,12 @@ export class KubeletPod {
   }
 
   get isAboutToBeReady(): boolean {
-    return "running" in this.#state && !this.isReady && this.behavior.isNeverReady !== true;
+    const isNewRun = this.#startedAtMs === this.#clock.now();
+    return this.isRunning && isNewRun && !this.isReady && this.behavior.isNeverReady !== true;
+  }
+
+  get isRunning(): boolean {
+    return "running" in this.#state;
   }
 
   crash(): void {
@@ -81,16 +91,24 @@ export class KubeletPod {
   }
 
   #start(): void {
-    const { crash, failedStarts = 0, isNeverReady } = this.behavior;
+    const { failedStarts = 0, isNeverReady } = this.behavior;
     if ("terminated" in this.#state) this.#lastState = this.#state;
     this.#starts += 1;
     this.#startedAtMs = this.#clock.now();
-    if (this.#starts <= failedStarts) return this.#exit("late-crash");
+    if (this.#starts <= failedStarts || this.isBroken()) return this.#exit("late-crash");
     this.#state = { running: { startedAt: formatTime(this.#startedAtMs) } };
     if (isNeverReady === true) return;
-    this.#after(DELAY_MS.probe, () => {
-      this.#setReady(true);
-      if (crash !== undefined) this.#after(crash.afterMs, () => this.#exit(crash.kind));
+    this.#after(DELAY_MS.probe, () => this.#serve());
+  }
+
+  #serve(): void {
+    const { crash, readyForMs, unreadyForMs } = this.behavior;
+    this.#setReady(true);
+    if (crash !== undefined) this.#after(crash.afterMs, () => this.#exit(crash.kind));
+    if (readyForMs === undefined) return;
+    this.#after(readyForMs, () => {
+      this.#setReady(false);
+      if (unreadyForMs !== undefined) this.#after(unreadyForMs, () => this.#serve());
     });
   }
 

@@ -12,12 +12,21 @@ export type Part = Workload | "flags" | "mail";
 export type Workload = "db" | "api" | "web";
 
 /** What a commit declares. The notes are changes that concern no workload. */
-export type Content = Readonly<Record<Part | "readme" | "shopNote" | "frontNote", number>>;
+export type Content = Readonly<Record<Part | "migration" | "readme" | "shopNote" | "frontNote", number>>;
+
+/** How `api` uses `db`, the ConfigMap `flags` and a Secret that is not in Git. */
+export interface Wiring {
+  /** Whether an annotation says that it needs `db`. */
+  readonly isDeclared: boolean;
+  readonly reads: "env" | "volume";
+  readonly isJobHarmless: boolean;
+}
 
 interface Layout {
   /** Those of the child `shop`. */
   readonly gates: JsonObject;
   readonly parts: readonly Part[];
+  readonly wiring?: Wiring | undefined;
 }
 
 export interface Commit {
@@ -36,7 +45,7 @@ export function versionOf(live: JsonObject | undefined): number {
   return Number.parseInt(image?.split(":")[1] ?? textAt(live, "data", "x") ?? "0", 10);
 }
 
-function deployment(name: string, version: number, after?: string): string {
+function deployment(name: string, version: number, after?: string, wiring?: Wiring): string {
   const labels = { app: name };
   // The first installation need not prove itself, which saves time.
   const stableFor = version === 1 ? "0s" : undefined;
@@ -50,25 +59,45 @@ function deployment(name: string, version: number, after?: string): string {
     },
     spec: {
       selector: { matchLabels: labels },
-      template: { metadata: { labels }, spec: { containers } },
+      template: { metadata: { labels }, spec: wiring ? wire(containers, wiring) : { containers } },
     },
   });
+}
+
+function wire([container]: readonly JsonObject[], { reads }: Wiring): JsonObject {
+  const volumes = [
+    { name: "password", secret: { secretName: "password" } },
+    ...(reads === "volume" ? [{ name: "flags", configMap: { name: "flags" } }] : []),
+  ];
+  const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }));
+  const env = reads === "env" && { envFrom: [{ configMapRef: { name: "flags" } }] };
+  return { volumes, containers: [{ ...container, volumeMounts, ...env }] };
+}
+
+function migration(version: number, isHarmless = false): string {
+  const annotations = isHarmless ? { "lockstep.dev/harmless": "true" } : {};
+  const containers = [{ name: "main", image: "example/migrate:1.0.0" }];
+  const spec = { template: { spec: { restartPolicy: "Never", containers } } };
+  const metadata = { name: `migrate-${version}`, annotations };
+  return JSON.stringify({ apiVersion: "batch/v1", kind: "Job", metadata, spec });
 }
 
 function child(name: string, settings: JsonObject = {}): string {
   return stackDocument(name, { source: { path: name }, namespace: "shop", ...settings });
 }
 
-function filesOf(content: Content, { gates, parts }: Layout): Commit["files"] {
+function filesOf(content: Content, { gates, parts, wiring }: Layout): Commit["files"] {
   const folder = hasChildren(parts) ? "shop" : "prod";
-  const after = JSON.stringify({ "lockstep.dev/after": DB });
+  const after = JSON.stringify(wiring ? {} : { "lockstep.dev/after": DB });
+  const api = deployment("api", content.api, wiring?.isDeclared === false ? undefined : DB, wiring);
   const files: readonly (readonly [isPresent: boolean, path: string, text: string])[] = [
     [true, "README.md", `${content.readme}`],
     [hasChildren(parts), "prod/shop.yaml", child("shop", { gates })],
     [parts.includes("web"), "prod/front.yaml", child("front")],
     [parts.includes("mail"), "prod/late.yaml", child("late", { dependsOn: ["shop"] })],
     [true, `${folder}/db.yaml`, deployment("db", content.db)],
-    [parts.includes("api"), `${folder}/api.yaml`, deployment("api", content.api, DB)],
+    [parts.includes("api"), `${folder}/api.yaml`, api],
+    [content.migration > 0, `${folder}/job.yaml`, migration(content.migration, wiring?.isJobHarmless)],
     [
       parts.includes("flags"),
       `${folder}/flags.yaml`,
@@ -102,7 +131,7 @@ export class Repository {
 
   get tip(): Content {
     const first = { db: 1, api: 1, web: 1, flags: 1, mail: 1 };
-    return this.commits.at(-1)?.content ?? { ...first, readme: 0, shopNote: 0, frontNote: 0 };
+    return this.commits.at(-1)?.content ?? { ...first, migration: 0, readme: 0, shopNote: 0, frontNote: 0 };
   }
 
   commit(changes: Partial<Content>): void {

@@ -1,5 +1,9 @@
+import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import type { RolloutRecord } from "../../../../src/core/report/documents/rollout-record.ts";
+import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import { withStatus } from "../../../support/agent/server-side-apply.ts";
 import { setImmediate } from "node:timers/promises";
-import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
 import type { CheckResponse } from "../../../../src/core/release/checks/response.ts";
 import { FakeExternal, series } from "../../../support/agent/fake-external.ts";
@@ -21,6 +25,7 @@ import {
   type Part,
   Repository,
   versionOf,
+  type Wiring,
   type Workload,
 } from "./repository.ts";
 
@@ -30,6 +35,7 @@ export const PROMOTE_AFTER_MS = 60_000;
 export const CHECK_EVERY_MS = 15_000;
 
 const REQUEST_MS_MAX = 20;
+const JOB_MS = 3_000;
 const STATE_PREFIX = stateKeyOf("");
 
 export interface ReleaseSettings {
@@ -39,6 +45,7 @@ export interface ReleaseSettings {
   readonly rateWindowMs: number;
   readonly replicas: number;
   readonly parts: readonly Part[];
+  readonly wiring?: Wiring;
 }
 
 interface Replica extends AgentProcess {
@@ -62,6 +69,8 @@ export class ReleaseWorld {
   /** Called before the agent changes the version of a part. */
   onWrite: (part: Part, version: number) => void = () => undefined;
   onPromoted: (commit: Commit) => void = () => undefined;
+  /** Whether something keeps the containers of a Deployment from starting. */
+  isBroken: (name: string) => boolean = () => false;
   /** Called after each change in the cluster. */
   onChange: () => void = () => undefined;
   readonly #cluster = new FamilyCluster();
@@ -76,7 +85,7 @@ export class ReleaseWorld {
   constructor(seed: number, settings: ReleaseSettings) {
     this.settings = settings;
     this.#delays = seededRandom(-seed - 2);
-    this.git = new Repository({ gates: gatesOf(settings), parts: settings.parts });
+    this.git = new Repository({ ...settings, gates: gatesOf(settings) });
     this.deployments = {
       db: new SimDeployment("db", this),
       api: new SimDeployment("api", this),
@@ -89,6 +98,15 @@ export class ReleaseWorld {
     return this.#replicas.size < this.settings.replicas;
   }
 
+  get statuses(): readonly StackStatus[] {
+    return [...this.#replicas.values()].flatMap((replica) => replica.statuses());
+  }
+
+  /** The stored rollouts of `prod`. */
+  get records(): readonly RolloutRecord[] {
+    return parseRollouts(textAt(this.read(stateKeyOf("prod")), "data", "rollouts"));
+  }
+
   note(text: string): void {
     this.trace.push(`${((this.clock.now() - this.#startMs) / 1_000).toFixed(2)}s ${text}`);
   }
@@ -96,10 +114,9 @@ export class ReleaseWorld {
   report(law: string, text: string): void {
     this.violations.push(`${law}: ${text}`);
     this.note(`VIOLATION ${law}: ${text}`);
-    const statuses = [...this.#replicas.values()].flatMap((replica) => replica.statuses());
-    for (const { name, checks, objects, onFailure, promotion, rollback } of statuses) {
-      const states = objects.map(({ id, phase, conditions }) => [id, phase, conditions]);
-      this.note(`  ${JSON.stringify({ name, states, checks, onFailure, promotion, rollback })}`);
+    for (const { name, checks, faults, objects, onFailure, promotion, rollback } of this.statuses) {
+      const states = objects.map(({ id, phase, conditions, outage }) => [id, phase, conditions, outage]);
+      this.note(`  ${JSON.stringify({ name, states, checks, faults, onFailure, promotion, rollback })}`);
     }
   }
 
@@ -199,6 +216,13 @@ export class ReleaseWorld {
     }
     this.store(key, after && withTimes(after, this.clock.now()));
     if (isChange && isWorkload(part)) this.deployments[part].onSpecChanged();
+    if (after?.["kind"] === "Job") this.clock.after(JOB_MS, () => this.#complete(key));
+  }
+
+  #complete(key: ObjectKey): void {
+    const job = this.read(key);
+    const conditions = [{ type: "Complete", status: "True" }];
+    if (job !== undefined) this.store(key, withStatus(job, { succeeded: 1, conditions }));
   }
 
   #start(id: string): void {

@@ -139,10 +139,10 @@ test.each([
     ...counts,
     message: expect.stringContaining(text),
   });
-  const before = web(stack);
+  const before = web(stack)?.disruptions;
   await stack.clock.advance(HOUR_MS - 60_000);
   await pass(stack);
-  expect(web(stack)).toEqual(before);
+  expect([web(stack)?.disruptions, web(stack)?.outage]).toEqual([before, undefined]);
   await stack.clock.advance(60_000);
   await pass(stack);
   expect([web(stack)?.disruptions, web(stack)?.crashes]).toEqual([undefined, undefined]);

@@ -57,7 +57,7 @@ test("`resumed` is sent if a rollback is ended by hand after an unrelated commit
 test.each([
   ["push a fix, or run lockstep rollback web", FILES, {}],
   ["push a fix; onFailure may roll it back first", FILES, { rollback: true }],
-  ["push a fix", {}, { rollback: true }],
+  ["commit a fix; there is no good commit to roll back to", {}, { rollback: true }],
 ])("the notification of a stall advises: %s", async (advice, files, onFailure) => {
   const agent = await runFailingParent(files, { onFailure });
   await agent.push(FAILING_CHANGE);
@@ -68,11 +68,11 @@ function lastAdvice({ notifications }: Agent): string | undefined {
   return notifications.findLast(({ event }) => event === "stalled")?.next;
 }
 
-test("a stall notification promises no automatic rollback once a hook has started", async () => {
+test("a stall notification suggests no rollback once a hook has started", async () => {
   const agent = await runFailingParent(FILES, { gates: { progressDeadline: "20s" } });
   const hook = JSON.stringify(hookJob("migrate", helmHook("pre-upgrade")));
   await agent.pushAndWait({ "apps/web/hook.yaml": hook });
-  expect(lastAdvice(agent)).toMatch(/lockstep rollback web; .*because a hook has started/);
+  expect(lastAdvice(agent)).toMatch(/^commit a fix; a rollback may do harm, because a hook/);
 });
 
 test("a stall notification promises no second automatic rollback of the same change", async () => {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { lengthOf } from "../../../../src/core/model/base/period.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { lengthOf } from "../../../../src/core/release/judgement/period.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { series } from "../../../support/agent/fake-external.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { lengthOf } from "../../../../src/core/model/base/period.ts";
 import { findLastGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
-import { lengthOf } from "../../../../src/core/release/judgement/period.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { release, runReleasingParent } from "../../../support/agent/releasing-parent.ts";
 
@@ -34,7 +34,7 @@ test("a release that crashes late succeeds at once, then fails in the child and 
 });
 
 test("a fix that crashes too goes back past the version that crashed late", async () => {
-  const agent = await start({ onFailure: { after: "3m" } });
+  const agent = await start({ onFailure: { after: "1m" } });
   agent.node.runsMs.set("db:3.0.0", 20_000);
   await agent.deploy(release({ db: "2.0.0" }), 100);
   await agent.deploy(release({ db: "3.0.0" }), 300);

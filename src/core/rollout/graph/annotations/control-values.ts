@@ -25,6 +25,8 @@ const ALLOWED_VALUES = new Map<string, AllowedValues>([
   [CONTROL_KEYS.prune, ["disabled"]],
   [CONTROL_KEYS.takeOver, "owner"],
   [CONTROL_KEYS.stableFor, "duration"],
+  [CONTROL_KEYS.cleanExit, ["allowed"]],
+  [CONTROL_KEYS.harmless, ["true"]],
 ]);
 
 /**

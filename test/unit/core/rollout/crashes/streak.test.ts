@@ -91,8 +91,8 @@ test.each([
   ["crash-at-start", [0]],
   ["slow-dependency", [0]],
   ["drain", [0]],
-  ["eviction", [0]],
-  ["graceful-eviction", [0]],
+  ["eviction", [0, 1]],
+  ["graceful-eviction", [0, 1]],
   ["job-restarts", [0]],
   ["job-sidecar-crash", [0]],
 ] as const)("the recording %s has the crashes %j", (name, counts) => {

@@ -1,4 +1,9 @@
-import type { Period } from "../../report/documents/judgement.ts";
+/** Time that counts, without the pauses: each moves `from` forward by its length. RFC 3339. */
+export interface Period {
+  readonly from: string;
+  /** Set while the period is paused, and once it has ended. */
+  readonly to?: string;
+}
 
 /** The start and the end of a period. One that goes on ends now. */
 export function boundsOf(

@@ -1,0 +1,120 @@
+import { ClusterError } from "../../core/model/base/errors.ts";
+import { type JsonObject, objectAt } from "../../core/model/object/json.ts";
+import { objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
+import { findLive, type Snapshot } from "../../core/plan/model/snapshot.ts";
+import { namespaceOf, type NearbyStack } from "../../core/release/judgement/bystanders.ts";
+import { listReadSources } from "../../core/release/judgement/changes.ts";
+import { isWithin, type JudgementRules } from "../../core/release/judgement/observation.ts";
+import type { ReadSource } from "../../core/release/judgement/source-changes.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { RolloutStatus } from "../../core/rollout/rollout-status.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { StackRegistry } from "../stacks/registry.ts";
+
+/** The most ConfigMaps and Secrets that are read for one stack's troubles. */
+const READS_MAX = 50;
+
+interface Deps {
+  readonly setup: StackSetup;
+  readonly registry: StackRegistry;
+}
+
+/** Gathers what else may explain a failing workload: other stacks, and the writes to what it reads. */
+export class ReleaseSurroundings {
+  readonly #deps: Deps;
+  /** By workload and the start of its trouble. Only earlier writes matter, so each is read once. */
+  #sources = new Map<string, readonly ReadSource[]>();
+
+  constructor(deps: Deps) {
+    this.#deps = deps;
+  }
+
+  /** The stack itself, those that it depends on, and those with workloads in its namespaces. */
+  listViews(snapshot: Snapshot, status: StackStatus, rules: JudgementRules): readonly NearbyStack[] {
+    const { registry, setup } = this.#deps;
+    const { config, stacks } = setup;
+    const { desired, nowMs, rollouts } = snapshot;
+    const namespaces = new Set([...rollouts.keys()].map(namespaceOf));
+    const dependencies = new Set(stacks.current.withDependencies([config]).map(({ name }) => name));
+    const others = stacks.current.all.flatMap((other): NearbyStack | [] => {
+      const stack = other.name === config.name ? undefined : registry.get(other.name);
+      const { rollouts: theirs } = stack?.cache ?? {};
+      if (stack === undefined || theirs === undefined) return [];
+      const isDependency = dependencies.has(other.name);
+      const isNear =
+        isDependency || [...theirs.keys()].some((id) => namespaces.has(namespaceOf(id)));
+      if (!isNear) return [];
+      if (stacks.current.withDependencies([other]).some(({ name }) => name === config.name)) {
+        return [];
+      }
+      const changed = (stack.rollouts.records[0]?.watch?.workloads ?? []).filter(
+        ({ endedAt }) => endedAt === undefined || isWithin(nowMs, endedAt, rules),
+      );
+      const { objects } = stack.ownStatus;
+      const members = new Set(objects.map(({ id }) => id));
+      return {
+        relation: isDependency ? "dependency" : "other",
+        edges: stack.source.desired?.graph.edges ?? [],
+        rollouts: new Map([...theirs].filter(([id]) => members.has(id))),
+        objects,
+        changed: new Set(changed.map(({ id }) => id)),
+      };
+    });
+    const { objects } = status;
+    const own = { edges: desired.graph.edges, rollouts, objects, changed: new Set<string>() };
+    return [...others, { ...own, relation: "own" }];
+  }
+
+  /**
+   * The ConfigMaps and Secrets of some workloads. One that cannot be read is left out.
+   * @param onsets By workload: when its trouble began.
+   */
+  async readSources(
+    onsets: ReadonlyMap<string, string>,
+    snapshot: Snapshot,
+  ): Promise<ReadonlyMap<string, readonly ReadSource[]>> {
+    const rollouts: ReadonlyMap<string, RolloutStatus> = snapshot.rollouts;
+    const [known, result] = [this.#sources, new Map<string, readonly ReadSource[]>()];
+    const reads = new Map<string, Promise<ReadSource | undefined>>();
+    const read = async (id: string): Promise<ReadSource | undefined> => {
+      if (!reads.has(id) && reads.size < READS_MAX) reads.set(id, this.#read(id, snapshot));
+      return reads.get(id);
+    };
+    this.#sources = new Map();
+    for (const [id, onset] of onsets) {
+      const rollout = rollouts.get(id);
+      const ids = rollout === undefined ? [] : [...listReadSources(rollout).keys()];
+      const sources =
+        known.get(`${id} ${onset}`) ??
+        (await Promise.all(ids.map(read))).filter((each) => each !== undefined);
+      this.#sources.set(`${id} ${onset}`, sources);
+      result.set(id, sources);
+    }
+    return result;
+  }
+
+  async #read(key: string, snapshot: Snapshot): Promise<ReadSource | undefined> {
+    const id = parseObjectId(key);
+    if (id === undefined) return undefined;
+    const { config, ports } = this.#deps.setup;
+    const cached =
+      findLive(objectKey(id), snapshot) ?? snapshot.sources?.watched.get(objectKey(id));
+    const ownManager = snapshot.members.has(objectKey(id)) ? snapshot.rules.manager : undefined;
+    if (cached !== undefined) return { object: cached, ownManager };
+    if (config.secrets.watch === "off") return undefined;
+    try {
+      const presence = await ports.cluster.read({ id, apiVersion: "v1" });
+      if (presence.kind !== "present") return undefined;
+      return { object: pickMetadata(presence.object), ownManager };
+    } catch (error) {
+      if (error instanceof ClusterError) return undefined;
+      throw error;
+    }
+  }
+}
+
+/** The values of a Secret are not needed, so they are not kept. */
+function pickMetadata({ apiVersion = "", kind = "", metadata }: JsonObject): JsonObject {
+  const { annotations: _, ...rest } = objectAt(metadata) ?? {};
+  return { apiVersion, kind, metadata: rest };
+}

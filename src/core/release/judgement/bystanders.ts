@@ -1,0 +1,132 @@
+import { findReachable } from "../../model/base/collections.ts";
+import { groupBy } from "../../model/base/group-by.ts";
+import { numberAt } from "../../model/object/json.ts";
+import { generationOf } from "../../model/object/live-object.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import type { ObjectStatus } from "../../report/documents/status-document.ts";
+import { isLongRunning, listWorkloads, readinessChangeMsOf } from "../../rollout/crashes/runs.ts";
+import type { Edge } from "../../rollout/graph/model/edge.ts";
+import { findLivePods } from "../../rollout/pods/owned-pods.ts";
+import type { RolloutStatus } from "../../rollout/rollout-status.ts";
+import { conditionStatus } from "../../rollout/status-fields.ts";
+import { findWriteTime } from "../../rollout/write-times.ts";
+import { mayRunPods } from "./kinds.ts";
+
+/** What the last pass of a stack has seen. */
+export interface NearbyStack {
+  /** `dependency`: the judged stack has it in `dependsOn`. */
+  readonly relation: "own" | "dependency" | "other";
+  readonly edges: readonly Edge[];
+  readonly rollouts: ReadonlyMap<string, RolloutStatus>;
+  readonly objects: readonly ObjectStatus[];
+  /** The workloads that its own recent rollouts have changed. */
+  readonly changed: ReadonlySet<string>;
+}
+
+export interface Trouble {
+  readonly id: string;
+  /** When it may have begun. A new leader knows only the last crash and an estimate of the first. */
+  readonly onsetsMs: readonly number[];
+  /** Absent until it has recovered. */
+  readonly upAtMs?: number;
+  /** It wants pods and has no ready one, or its operator reports a failure. */
+  readonly isOut?: boolean;
+}
+
+/** Another workload that is in trouble, or was so in the last minutes. */
+export interface Bystander extends Trouble {
+  readonly relation: "dependency" | "neighbour";
+}
+
+/**
+ * Returns a function that lists the bystanders of some workloads. Their dependents are none, because a
+ * bad release breaks them. A neighbour is in the same stack, or is an unchanged workload in the same namespace.
+ */
+export function indexBystanders(
+  views: readonly NearbyStack[],
+): (ids: readonly string[]) => readonly Bystander[] {
+  const edges = views
+    .flatMap((view) => view.edges)
+    .map((edge): { from: string; to: string } => ({
+      from: objectKey(edge.dependent),
+      to: objectKey(edge.target),
+    }));
+  const [byDependent, byTarget] = [
+    groupBy(edges, ({ from }) => from),
+    groupBy(edges, ({ to }) => to),
+  ];
+  const troubles = views.flatMap((view) =>
+    listTroubles(view).map((trouble) => ({ trouble, view })),
+  );
+  return (ids) => {
+    const targets = findReachable(ids, (id) => (byDependent.get(id) ?? []).map(({ to }) => to));
+    const dependents = findReachable(ids, (id) => (byTarget.get(id) ?? []).map(({ from }) => from));
+    const namespaces = new Set(ids.map(namespaceOf));
+    return troubles.flatMap(({ trouble, view }): Bystander | [] => {
+      const { id } = trouble;
+      if (dependents.has(id)) return [];
+      if (targets.has(id) || view.relation === "dependency") {
+        return { ...trouble, relation: "dependency" };
+      }
+      const isNear = namespaces.has(namespaceOf(id)) && !view.changed.has(id);
+      return view.relation === "own" || isNear ? { ...trouble, relation: "neighbour" } : [];
+    });
+  };
+}
+
+export function namespaceOf(id: string): string | undefined {
+  return id.split("/").at(-2);
+}
+
+/** When an object's trouble may have begun. */
+export function onsetsOf({ crashes, outage }: ObjectStatus): readonly number[] {
+  const times = [outage?.since, crashes && crashes.count > 1 ? crashes.firstAt : undefined];
+  return times.flatMap((each) => (each === undefined ? [] : Date.parse(each)));
+}
+
+function listTroubles({ objects, rollouts }: NearbyStack): readonly Trouble[] {
+  const statuses = new Map(objects.map((each) => [each.id, each]));
+  return [...rollouts].flatMap(([id, rollout]) =>
+    mayRunPods(id) ? (readTrouble(id, statuses.get(id), rollout) ?? []) : [],
+  );
+}
+
+function readTrouble(
+  id: string,
+  status: ObjectStatus | undefined,
+  rollout: RolloutStatus,
+): Trouble | undefined {
+  const workloads = listWorkloads(rollout);
+  const absence = findAbsence(workloads);
+  if (status?.outage === undefined) {
+    const isReported = workloads.length === 0 && status?.phase === "Stalled";
+    if (absence !== undefined) return { id, ...absence };
+    return isReported ? { id, onsetsMs: [], isOut: true } : undefined;
+  }
+  const { down, isFailing } = status.outage;
+  const isUp = down.to !== undefined && isFailing !== true && absence === undefined;
+  return {
+    id,
+    onsetsMs: onsetsOf(status),
+    ...(isUp && { upAtMs: Date.parse(down.to ?? "") }),
+    isOut: absence?.isOut === true,
+  };
+}
+
+/** Set if no pod is ready, as during a drain, or after the workloads were scaled to zero. */
+function findAbsence(workloads: readonly RolloutStatus[]): Omit<Trouble, "id"> | undefined {
+  const pods = workloads.flatMap((each) => findLivePods(each)).filter(isLongRunning);
+  if (pods.some((pod) => conditionStatus(pod, "Ready") === "True")) return undefined;
+  const isScaledDown =
+    workloads.length > 0 &&
+    workloads.every(({ object }) => numberAt(object, "spec", "replicas") === 0);
+  if (!isScaledDown) {
+    const onsetsMs = pods.flatMap((pod) => readinessChangeMsOf(pod) ?? []);
+    return pods.length === 0 ? undefined : { onsetsMs, isOut: true };
+  }
+  // The controller last wrote the status when the pods went.
+  const onsetsMs = workloads.flatMap(({ object }) =>
+    generationOf(object) === 1 ? [] : (findWriteTime(object, "status") ?? []),
+  );
+  return onsetsMs.length === 0 ? undefined : { onsetsMs };
+}

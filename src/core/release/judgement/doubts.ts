@@ -1,0 +1,94 @@
+import { preciseTime } from "../../model/base/period.ts";
+import type { RolloutWatch, WatchedFault } from "../../report/documents/judgement.ts";
+import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import { checkIdOf, isDoubtful, listShownFaults } from "./faults.ts";
+import type { RolloutObservation } from "./observation.ts";
+
+type Records = readonly RolloutRecord[];
+
+/** Why the rollouts `from` one number `to` another are not known to have run well. */
+interface Doubt extends NonNullable<RolloutRecord["doubt"]> {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Marks the rollouts that contain a change which is in doubt, and clears those that have recovered. */
+export function advanceDoubts(records: Records, observation: RolloutObservation): Records {
+  const [newest] = records;
+  if (newest?.watch === undefined) return records;
+  const { watch } = newest;
+  const doubts = listStalledFaults(watch, observation).flatMap(
+    (each) => findDoubt(each, newest, observation) ?? [],
+  );
+  const next = records.map((record): RolloutRecord => {
+    const { doubt, ...rest } = record;
+    const found = doubts.find(({ from, to }) => record.number >= from && record.number <= to);
+    if (found !== undefined) return { ...rest, doubt: { id: found.id, reason: found.reason } };
+    return doubt && isStillJudged(doubt.id, record, newest) ? rest : record;
+  });
+  const [first = newest, ...earlier] = next;
+  return newest.doubt === undefined || first.doubt !== undefined
+    ? next
+    : [{ ...first, watch: restartWithin(watch, newest.doubt.id, observation) }, ...earlier];
+}
+
+export function listStalledFaults(
+  watch: RolloutWatch | undefined,
+  { notable }: Pick<RolloutObservation, "notable">,
+): readonly WatchedFault[] {
+  return listShownFaults(watch, (id) => notable.get(id)?.phase === "Stalled");
+}
+
+function findDoubt(
+  fault: WatchedFault,
+  { number, trigger, watch }: RolloutRecord,
+  { notable }: RolloutObservation,
+): Doubt | undefined {
+  const { evidence, id, rollout } = fault;
+  if (rollout === undefined) return undefined;
+  const all = { id, from: rollout, to: number };
+  if (isDoubtful(fault)) return { ...all, reason: `${id} is not ready: ${evidence}` };
+  if (trigger === "rollback" && notable.get(id)?.outage !== undefined) {
+    return { ...all, reason: `${id} fails after the rollback too` };
+  }
+  const { source } = watch?.workloads.find((each) => each.id === id) ?? {};
+  if (source?.isReadAtStart !== true || source.rollout >= rollout) return undefined;
+  const reason = `no pod of ${id} had read the change of ${source.id}, and the first ones fail`;
+  return { id, from: source.rollout, to: rollout - 1, reason };
+}
+
+/** Once other pods have replaced those of a rollout, nothing can clear it. */
+function isStillJudged(id: string, record: RolloutRecord, newest: RolloutRecord): boolean {
+  const { checks = [], workloads = [] } = newest.watch ?? {};
+  const check = checks.find((each) => checkIdOf(each) === id);
+  const workload = workloads.find((each) => each.id === (check?.object ?? id));
+  if (record === newest || workload === undefined) return record === newest;
+  const { rollout, source } = workload;
+  return Math.min(rollout, source?.isReadAtStart ? source.rollout : rollout) <= record.number;
+}
+
+/** The time for which a release was in doubt has proved nothing about it. */
+function restartWithin(
+  watch: RolloutWatch,
+  id: string,
+  { nowMs }: RolloutObservation,
+): RolloutWatch {
+  const workloads = watch.workloads.map((each) =>
+    each.id === id && each.endedAt !== undefined && each.wasCrashing !== true
+      ? { ...each, endedAt: preciseTime(nowMs) }
+      : each,
+  );
+  return { ...watch, workloads };
+}
+
+/** Takes a failure back, because evidence against the commit's blame has come after it. */
+export function withoutFailure(records: Records, doubts: readonly WatchedFault[]): Records {
+  const from = Math.min(...doubts.map(({ rollout = Infinity }) => rollout));
+  return records.map((record, index): RolloutRecord => {
+    const { cause: _, failedLate, held: __, stalls: ___, ...rest } = record;
+    if (failedLate === true && record.number >= from) return { ...rest, outcome: "succeeded" };
+    if (index > 0) return record;
+    const { end: ____, ...open } = rest;
+    return { ...open, outcome: "in-progress" };
+  });
+}

@@ -1,0 +1,242 @@
+import { dequal } from "dequal";
+import type {
+  FaultStatus,
+  RolloutWatch,
+  WatchedCheck,
+  WatchedFault,
+} from "../../report/documents/judgement.ts";
+import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import type { ObjectStatus } from "../../report/documents/status-document.ts";
+import type { RolloutBlame } from "../../report/history/observation.ts";
+import { downMsOf, RELAPSE_MS } from "../../rollout/crashes/outage.ts";
+import { START_ERRORS } from "../../rollout/pods/containers.ts";
+import { CHECK_FAILED } from "../../rollout/verdict.ts";
+import { findBlame, type Incident, isStillDown, type Suspect } from "./blame.ts";
+import { onsetsOf } from "./bystanders.ts";
+import { mayRunPods } from "./kinds.ts";
+import type { RolloutObservation } from "./observation.ts";
+import { listSourceChanges } from "./source-changes.ts";
+import { findSuspect, suspectOf, type JudgedHistory } from "./suspects.ts";
+import { findWait, lacksRoom } from "./waiting.ts";
+
+/** The most workloads whose blame is kept. Further ones fail no rollout. */
+const FAULTS_MAX = 20;
+/** For how long after its recovery a dependency may still refuse requests. */
+const SETTLING_MS = 30_000;
+/** After this long, a container has had its next start whatever its back-off. */
+const RETRIED_MS = 600_000;
+
+type Records = readonly RolloutRecord[];
+
+/** Stores whose fault each trouble is. The same array is returned if nothing changes. */
+export function advanceFaults(records: Records, observation: RolloutObservation): Records {
+  const [newest, ...earlier] = records;
+  if (newest?.watch === undefined) return records;
+  const { faults: previous = [], ...rest } = newest.watch;
+  const history = { records: [newest, ...earlier], watch: newest.watch } as const;
+  const found = [
+    ...listTroubled(newest.watch, observation).flatMap(
+      (each) => judgeWorkload(each, history, observation) ?? [],
+    ),
+    ...(rest.checks ?? []).flatMap((each) => judgeCheck(each, history, observation) ?? []),
+  ];
+  // New pods may be up for a moment, and must not lose the excuse of the old ones.
+  const kept = previous.filter(
+    ({ id, object }) =>
+      object !== undefined &&
+      found.every((each) => each.id !== id) &&
+      rest.workloads.some((each) => each.id === id) &&
+      isStillDown(object, observation.bystandersOf([id])),
+  );
+  const faults = [...found, ...kept.slice(0, Math.max(0, FAULTS_MAX - found.length))];
+  if (dequal(faults, previous)) return records;
+  return [{ ...newest, watch: { ...rest, ...(faults.length > 0 && { faults }) } }, ...earlier];
+}
+
+/** The workloads whose blame is asked for, those of a recent change first. */
+export function listTroubled(
+  { workloads }: RolloutWatch,
+  { notable, status }: Pick<RolloutObservation, "notable" | "status">,
+): readonly ObjectStatus[] {
+  if (notable.size === 0) return [];
+  const watched = new Set(workloads.map(({ id }) => id));
+  const refused = new Set(status.refusals.map(({ id }) => id));
+  return [...notable.values()]
+    .filter((object) => {
+      const { cause, id, mode, outage, phase, standstill } = object;
+      if (mode === "observe" || !mayRunPods(id) || refused.has(id)) return false;
+      if (outage !== undefined) return true;
+      if (phase !== "Stalled") return standstill !== undefined && watched.has(id);
+      return cause?.reason !== CHECK_FAILED && (watched.has(id) || isAboutPods(object));
+    })
+    .toSorted((a, b) => rankOf(a, watched) - rankOf(b, watched))
+    .slice(0, FAULTS_MAX);
+}
+
+function rankOf({ id, phase }: ObjectStatus, watched: ReadonlySet<string>): number {
+  return (watched.has(id) ? 0 : 2) + (phase === "Stalled" ? 0 : 1);
+}
+
+/** Otherwise a rejected write or its operator says that it is stalled. */
+function isAboutPods(object: ObjectStatus): boolean {
+  return Boolean(object.cause?.pod) || object.crashes?.isLoop === true || lacksRoom(object);
+}
+
+function judgeWorkload(
+  object: ObjectStatus,
+  history: JudgedHistory,
+  observation: RolloutObservation,
+): WatchedFault | undefined {
+  const { id, outage, phase } = object;
+  const { bystandersOf, nowMs, rolloutOf, rules, sourcesOf } = observation;
+  const { records, watch } = history;
+  const suspect = findSuspect(object, history, rules);
+  const workload = watch.workloads.find((each) => each.id === id);
+  const wait = findWait(object, workload, rolloutOf(id));
+  if (wait !== undefined) return { id, blame: "other", evidence: wait, ...nameSuspect(suspect) };
+  const previous = watch.faults?.find((each) => each.id === id);
+  const answer = findBlame({
+    ...describeSymptoms(object, suspect?.changedAtMs ?? nowMs),
+    hasFailedSince: (atMs) => hasFailedSince(object, atMs, nowMs),
+    suspect,
+    bystanders: bystandersOf([id]),
+    sourceChanges: listSourceChanges(sourcesOf(id), suspect, records),
+    previous,
+    nowMs,
+  });
+  const excuse = answer.blame === "commit" ? findExcusedTime(object, previous, nowMs) : {};
+  // A rollout that is only slow needs no entry, unless something else may be the reason.
+  const isOnlySlow = outage === undefined && phase !== "Stalled";
+  if (isOnlySlow && (answer.object ?? excuse.excusedMs) === undefined) return undefined;
+  return { id, ...answer, ...nameSuspect(suspect), ...excuse };
+}
+
+/** @param changedAtMs Stands in for the onset of pods that have never been ready. */
+function describeSymptoms(
+  object: ObjectStatus,
+  changedAtMs: number,
+): Pick<Incident, "containers" | "exited" | "isStartError" | "onsetsMs"> {
+  const { cause: { container, reason = "" } = {}, outage } = object;
+  const onsetsMs = onsetsOf(object);
+  return {
+    onsetsMs: onsetsMs.length > 0 ? onsetsMs : [changedAtMs],
+    isStartError: START_ERRORS.has(reason),
+    containers: outage?.containers ?? (container === undefined ? [] : [container]),
+    exited: outage === undefined || outage.symptom === "unready" ? [] : outage.containers,
+  };
+}
+
+/** A container that waits out its back-off has not tried again. */
+function hasFailedSince({ crashes, outage }: ObjectStatus, atMs: number, nowMs: number): boolean {
+  const isDown = outage?.down.to === undefined;
+  if (outage === undefined || outage.symptom === "unready") {
+    return isDown && nowMs >= atMs + SETTLING_MS;
+  }
+  const startedAtMs = Date.parse(outage.lastAt) - (crashes?.longestRunMs ?? 0);
+  return startedAtMs >= atMs + SETTLING_MS || (isDown && nowMs >= atMs + RETRIED_MS);
+}
+
+function findExcusedTime(
+  { outage }: ObjectStatus,
+  previous: WatchedFault | undefined,
+  nowMs: number,
+): Pick<WatchedFault, "excusedMs"> {
+  const excusedMs =
+    previous && isDoubtful(previous) ? Math.round(downMsOf(outage, nowMs)) : previous?.excusedMs;
+  return excusedMs === undefined ? {} : { excusedMs };
+}
+
+/** A rate shows an outage for minutes after its end. */
+function judgeCheck(
+  check: WatchedCheck,
+  history: JudgedHistory,
+  { bystandersOf, nowMs, results, sourcesOf }: RolloutObservation,
+): WatchedFault | undefined {
+  const { failedBefore, failures, name, object, state } = check;
+  const hasFailed = results.some((each) => each.name === name && each.outcome === "failed");
+  if (failedBefore === true || !(hasFailed || state === "failing" || state === "failed")) {
+    return undefined;
+  }
+  const { records, watch } = history;
+  const id = checkIdOf(check);
+  const rollout = watch.workloads.find((each) => each.id === object)?.rollout;
+  const suspect = suspectOf(rollout ?? records[0].number, object ?? "the stack", history);
+  const ids = object === undefined ? [...suspect.changed] : [object];
+  const incident: Incident = {
+    onsetsMs: [failures ? Date.parse(failures.since) : nowMs],
+    isStartError: false,
+    containers: [],
+    exited: [],
+    hasFailedSince: (atMs) => nowMs >= atMs + RELAPSE_MS,
+    suspect,
+    bystanders: bystandersOf(ids),
+    sourceChanges: listSourceChanges(ids.flatMap(sourcesOf), suspect, records),
+    previous: watch.faults?.find((each) => each.id === id),
+    nowMs,
+  };
+  return { id, ...findBlame(incident), ...nameSuspect(suspect) };
+}
+
+function nameSuspect(suspect: Suspect | undefined): Pick<WatchedFault, "commit" | "rollout"> {
+  return suspect === undefined ? {} : { commit: suspect.commit, rollout: suspect.rollout };
+}
+
+export function checkIdOf({ name }: Pick<WatchedCheck, "name">): string {
+  return `check ${name}`;
+}
+
+/** Whether a commit is a suspect, but something else may be the cause. */
+export function isDoubtful({ blame, commit }: FaultStatus): boolean {
+  return commit !== undefined && blame !== "commit";
+}
+
+/** Whether a workload's pods are failing, as opposed to a passing fault. */
+export function isFailingWorkload({ crashes, outage }: ObjectStatus): boolean {
+  return outage?.isFailing === true || crashes?.isLoop === true;
+}
+
+/** What an object that is not ready means for the newest rollout. */
+export function weighForRollout(
+  object: ObjectStatus,
+  watch: RolloutWatch | undefined,
+): RolloutBlame {
+  const { cause, id, phase } = object;
+  if (watch === undefined || phase !== "Stalled" || !mayRunPods(id)) return "blamed";
+  const { checks = [], faults = [] } = watch;
+  if (cause?.reason === CHECK_FAILED) {
+    // The plan may be from before a new rollout began to ask the check again.
+    const hasFailed = checks.some((each) => each.object === id && each.state === "failed");
+    return hasFailed ? "blamed" : "excused";
+  }
+  const fault = faults.find((each) => each.id === id);
+  if (!isAboutPods(object) && !(fault && isDoubtful(fault))) return "blamed";
+  if (fault !== undefined) return weighFault(fault, object, watch);
+  return faults.length >= FAULTS_MAX ? "excused" : "blamed";
+}
+
+function weighFault(fault: WatchedFault, object: ObjectStatus, watch: RolloutWatch): RolloutBlame {
+  if (fault.commit === undefined) return "unrelated";
+  const hasEnded = watch.workloads.find(({ id }) => id === fault.id)?.endedAt !== undefined;
+  if (fault.blame !== "commit") return hasEnded ? "unrelated" : "excused";
+  return !hasEnded || isFailingWorkload(object) ? "blamed" : "unrelated";
+}
+
+/** The faults that are worth showing: those of stalled workloads and failing checks. */
+export function listShownFaults(
+  watch: RolloutWatch | undefined,
+  isStalled: (id: string) => boolean,
+): readonly WatchedFault[] {
+  const { checks = [], faults = [] } = watch ?? {};
+  return faults.filter((fault) => {
+    const check = checks.find((each) => checkIdOf(each) === fault.id);
+    if (check === undefined) return isStalled(fault.id);
+    return check.state === "failed" || (check.state === "failing" && isDoubtful(fault));
+  });
+}
+
+/** A fault as the status shows it. */
+export function describeFault(fault: WatchedFault): FaultStatus {
+  const { excusedMs: _, recoveredAt, rollout: __, ...shown } = fault;
+  const recovery = `; that has recovered, and it is judged again if it still fails`;
+  return recoveredAt === undefined ? shown : { ...shown, evidence: shown.evidence + recovery };
+}

@@ -1,0 +1,49 @@
+import { readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
+import { parseTime } from "../../model/base/time.ts";
+import { type JsonObject, valueAt } from "../../model/object/json.ts";
+import { createdAt, idOf } from "../../model/object/live-object.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import type { SourceChange, Suspect } from "./blame.ts";
+
+/** A live ConfigMap or Secret. */
+export interface ReadSource {
+  readonly object: JsonObject;
+  /** The stack's field manager, if the object is in its Git. */
+  readonly ownManager: string | undefined;
+}
+
+/** The writes of others to a workload's ConfigMaps and Secrets, as far as `managedFields` shows them. */
+export function listSourceChanges(
+  sources: readonly ReadSource[],
+  suspect: Suspect | undefined,
+  records: readonly RolloutRecord[],
+): readonly SourceChange[] {
+  return sources.flatMap(({ object, ownManager }) =>
+    readManagerEntries(object).entries.flatMap(({ manager, raw, time = "" }) => {
+      const atMs = parseTime(time);
+      const ownsData = ["f:data", "f:binaryData"].some((key) => valueAt(raw, "fieldsV1", key));
+      if (atMs === undefined || !ownsData || manager === ownManager) return [];
+      const isCreation = atMs === parseTime(createdAt(object));
+      const isNews = suspect === undefined || isApart(atMs, isCreation, suspect, records);
+      return isNews ? { id: objectKey(idOf(object)), manager, atMs } : [];
+    }),
+  );
+}
+
+/**
+ * Whether a write is no part of a release, and is too new for the earlier pods to have proved it. An
+ * operator that produces a Secret does so between the start of a rollout and the change of its readers.
+ */
+function isApart(
+  atMs: number,
+  isCreation: boolean,
+  { changedAtMs, rollout }: Suspect,
+  records: readonly RolloutRecord[],
+): boolean {
+  const start = records.find(({ number }) => number === rollout)?.start ?? "";
+  const previousEnd = records.find(({ number }) => number === rollout - 1)?.end ?? "";
+  const end = records.find(({ number }) => number === rollout)?.end ?? "";
+  if (isCreation) return atMs > Date.parse(end);
+  return atMs > changedAtMs || (atMs > Date.parse(previousEnd) && atMs < Date.parse(start) - 1_000);
+}

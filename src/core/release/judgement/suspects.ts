@@ -1,0 +1,92 @@
+import { shortCommit } from "../../model/base/text.ts";
+import type { RolloutWatch, WatchedWorkload } from "../../report/documents/judgement.ts";
+import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import type { ObjectStatus } from "../../report/documents/status-document.ts";
+import type { Suspect } from "./blame.ts";
+import { onsetsOf } from "./bystanders.ts";
+import { isWithin, type JudgementRules } from "./observation.ts";
+
+/** A stack's rollouts, newest first, and the watch of the newest. */
+export interface JudgedHistory {
+  readonly records: readonly [RolloutRecord, ...RolloutRecord[]];
+  readonly watch: RolloutWatch;
+}
+
+/** The commit that may have caused a workload's trouble. */
+export function findSuspect(
+  object: ObjectStatus,
+  history: JudgedHistory,
+  rules: JudgementRules,
+): Suspect | undefined {
+  const { records, watch } = history;
+  const workload = watch.workloads.find(({ id }) => id === object.id);
+  if (workload === undefined) {
+    return watch.isTruncated === true
+      ? suspectOf(records[0].number, "the stack", history)
+      : undefined;
+  }
+  if (!concernsRelease(object, workload, rules)) return undefined;
+  const { changedAt, containers, hasNewPods, rollout, source, wasCrashing } = workload;
+  const wasFailing = wasCrashing === true;
+  if (source !== undefined && isSourceNewer(object, workload)) {
+    const suspect = suspectOf(source.rollout, `${source.id}, which it reads`, history);
+    return { ...suspect, changedAtMs: Date.parse(source.at), wasFailing };
+  }
+  const unread =
+    source && source.rollout < rollout
+      ? `, which are the first to start with the change of ${source.id} in ${nameRollout(source.rollout, records)}`
+      : "";
+  return {
+    ...suspectOf(rollout, `${hasNewPods ? "its pods" : "it"}${unread}`, history),
+    ...(changedAt && { changedAtMs: Date.parse(changedAt) }),
+    containers: source === undefined ? containers : undefined,
+    wasFailing,
+  };
+}
+
+/** Only trouble that begins until `onFailure.within` after a rollout's end concerns it. */
+function concernsRelease(
+  object: ObjectStatus,
+  { changedAt, endedAt, hasNewPods, source }: WatchedWorkload,
+  rules: JudgementRules,
+): boolean {
+  const { crashes, outage } = object;
+  const isChanged = hasNewPods === true || source !== undefined;
+  if (endedAt === undefined) {
+    return isChanged || (outage?.symptom ?? "cannot-start") === "cannot-start";
+  }
+  // An upgrade of the agent must not fail a rollout for a symptom that the earlier agent ignored.
+  if (!isChanged || ((changedAt ?? source) === undefined && !crashes?.podUid)) return false;
+  return onsetsOf(object).some((atMs) => isWithin(atMs, endedAt, rules));
+}
+
+/** Whether the change of a ConfigMap or Secret is the last one that the running pods can have met. */
+function isSourceNewer(
+  object: ObjectStatus,
+  { hasNewPods, rollout, source }: WatchedWorkload,
+): boolean {
+  if (source === undefined || hasNewPods !== true) return source !== undefined;
+  const hasBegunLater = onsetsOf(object).every((atMs) => atMs >= Date.parse(source.at));
+  return source.rollout > rollout && source.isReadAtStart !== true && hasBegunLater;
+}
+
+/** The suspect for a check, or any other that has no details. */
+export function suspectOf(rollout: number, change: string, history: JudgedHistory): Suspect {
+  const { records, watch } = history;
+  const record = records.findLast(({ number }) => number >= rollout) ?? records[0];
+  const changed = watch.workloads.filter(
+    (each) => each.source?.rollout === rollout || (each.rollout === rollout && each.hasNewPods),
+  );
+  return {
+    commit: record.commit,
+    rollout,
+    change,
+    changedAtMs: Date.parse(record.start),
+    changed: new Set(changed.map(({ id }) => id)),
+  };
+}
+
+function nameRollout(rollout: number, records: readonly RolloutRecord[]): string {
+  const record = records.find(({ number }) => number === rollout);
+  return record === undefined ? `rollout ${rollout}` : shortCommit(record.commit);
+}

@@ -1,0 +1,50 @@
+import { countText } from "../../model/base/text.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import type { WatchedWorkload } from "../../report/documents/judgement.ts";
+import type { ObjectStatus } from "../../report/documents/status-document.ts";
+import { isPausedByStrategy } from "../../rollout/health/workloads.ts";
+import { findPodRevisions } from "../../rollout/pods/revisions.ts";
+import type { RolloutStatus } from "../../rollout/rollout-status.ts";
+import { conditionStatus } from "../../rollout/status-fields.ts";
+
+/** Whether a stall is for lack of room on the nodes or in a quota. */
+export function lacksRoom({ cause }: ObjectStatus): boolean {
+  return cause?.reason === "Unschedulable" || cause?.message.includes("exceeded quota") === true;
+}
+
+/** What a stalled workload waits for, if it is not failing. */
+export function findWait(
+  object: ObjectStatus,
+  workload: WatchedWorkload | undefined,
+  rollout: RolloutStatus | undefined,
+): string | undefined {
+  if (object.phase !== "Stalled" || !workload || !rollout) return undefined;
+  const { old, updated } = findPodRevisions(rollout);
+  const [readyCount, oldReadyCount] = [countReady(updated), countReady(old)];
+  if (object.outage !== undefined) {
+    const isOnePod = object.outage.symptom === "cannot-start" && readyCount > 0;
+    return isOnePod && workload.endedAt !== undefined
+      ? "a further pod cannot start, while others of the same template are ready"
+      : undefined;
+  }
+  if (isPausedByStrategy(rollout.object) && !object.cause?.pod) {
+    return "its update strategy waits for a person to replace the pods";
+  }
+  return lacksRoom(object) && hasEarlierCount(workload, readyCount, oldReadyCount)
+    ? `it has ${countText(readyCount + oldReadyCount, "ready pod")}, and a further one finds no room`
+    : undefined;
+}
+
+/** If no new pod is ready, the release may ask for more than any node has. */
+function hasEarlierCount(
+  { hasNewPods, keepsPlacement, replicas = Infinity }: WatchedWorkload,
+  readyCount: number,
+  oldReadyCount: number,
+): boolean {
+  const fits = readyCount > 0 || keepsPlacement === true || hasNewPods !== true;
+  return fits && readyCount + oldReadyCount >= Math.max(1, replicas);
+}
+
+function countReady(pods: readonly JsonObject[]): number {
+  return pods.filter((pod) => conditionStatus(pod, "Ready") === "True").length;
+}

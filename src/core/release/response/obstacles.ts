@@ -1,0 +1,74 @@
+import { lengthOf } from "../../model/base/period.ts";
+import { durationText, settingDurationText, shortCommit } from "../../model/base/text.ts";
+import {
+  chooseRollback,
+  explainNamespaceOrPathChange,
+} from "../../plan/inventory/rollback-target.ts";
+import type { FaultStatus } from "../../report/documents/judgement.ts";
+import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+
+export const NO_GOOD_ROLLOUT = "no earlier rollout succeeded";
+
+/** What decides whether a stack may go back from its newest rollout. */
+export interface RollbackFacts {
+  readonly stack: string;
+  readonly hasChildren: boolean;
+  /** Newest first. */
+  readonly records: readonly [RolloutRecord, ...RolloutRecord[]];
+  /** The contents that were already rolled back automatically. */
+  readonly rolledBack?: readonly string[] | undefined;
+  /** The rollouts of the stacks in its `dependsOn`, where Flux's users keep their migrations. */
+  readonly dependencies?: readonly RolloutRecord[];
+}
+
+/** Would going back help, and is it safe? Returns the first obstacle in the stack's history. */
+export function findHistoryObstacle(facts: RollbackFacts): string | undefined {
+  const { dependencies = [], hasChildren, records, rolledBack = [], stack } = facts;
+  const [failed] = records;
+  const request = { stack, records, reason: "", nowMs: 0, comparesContent: !hasChildren };
+  const choice = chooseRollback(request);
+  if (choice.kind !== "chosen") {
+    const doubted = records.slice(1).find(({ doubt }) => doubt !== undefined);
+    return doubted === undefined
+      ? NO_GOOD_ROLLOUT
+      : `no earlier rollout ran well; at ${shortCommit(doubted.commit)}, ${doubted.doubt?.reason}`;
+  }
+  const { target, undone } = choice;
+  const together = dependencies.filter((each) =>
+    undone.some(({ commit }) => commit === each.commit),
+  );
+  const job = [...undone, ...together].find(({ startedJob }) => startedJob)?.startedJob;
+  const rows: readonly (string | false | undefined)[] = [
+    rolledBack.includes(contentOf(failed)) &&
+      `${shortCommit(failed.commit)} was already rolled back once`,
+    // The stored history has dropped some of the rollouts since the target.
+    failed.number - target.number > undone.length &&
+      "too many rollouts have failed to tell whether a hook has started",
+    undone.some(({ startedHooks }) => startedHooks) &&
+      "a hook has started, and its work may not be reversible",
+    job && `${job} has started, and its work may not be reversible`,
+    explainNamespaceOrPathChange({ target, undone }),
+  ];
+  return rows.find((each) => typeof each === "string");
+}
+
+/** Why the present state of a stack's workloads does not call for a rollback, although one is in trouble. */
+export function findPresentObstacle(
+  { stalls = [] }: RolloutRecord,
+  faults: readonly FaultStatus[],
+  afterMs: number,
+): string | undefined {
+  if (stalls.some(({ stalled }) => stalled.to === undefined)) return undefined;
+  const [stall] = stalls;
+  if (stall !== undefined) {
+    const downText = durationText(lengthOf(stall.stalled, 0));
+    return `${stall.id} is not failing at this moment; it has been down for ${downText} in all, and onFailure.after is ${settingDurationText(afterMs)}`;
+  }
+  const doubtful = faults.find(({ blame, commit }) => blame !== "commit" && commit !== undefined);
+  return doubtful && `the commit may not be the cause for ${doubtful.id}`;
+}
+
+/** Identifies what a rollout applies, so that the same change is recognised at another commit. */
+export function contentOf({ commit, inputs = "", content }: RolloutRecord): string {
+  return content ?? `${commit} ${inputs}`;
+}
