@@ -46,7 +46,7 @@ const DEFAULTED_FIELDS = new Set([
 export function describePodChange({
   expected,
   live,
-}: WriteStep): Pick<WatchedWorkload, "containers" | "keepsPlacement"> {
+}: Pick<WriteStep, "expected" | "live">): Pick<WatchedWorkload, "containers" | "keepsPlacement"> {
   const [before, after] = [live, expected].map(
     (each) => each && objectAt(podTemplateOrPodOf(each), "spec"),
   );

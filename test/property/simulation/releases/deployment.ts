@@ -86,10 +86,14 @@ export class SimDeployment {
 
   /** As `kubectl scale` does, with no field manager: between one and two pods. */
   scale(startMs: number): void {
+    const replicas = replicasOf(this.#world.read(this.key) ?? {}) === 1 ? 2 : 1;
+    if (replicas === 2) this.#nextStartMs = startMs;
+    this.scaleTo(replicas);
+  }
+
+  scaleTo(replicas: number): void {
     const live = this.#world.read(this.key);
     if (live === undefined) return;
-    const replicas = replicasOf(live) === 1 ? 2 : 1;
-    if (replicas === 2) this.#nextStartMs = startMs;
     const metadata = { ...objectAt(live, "metadata"), generation: (generationOf(live) ?? 1) + 1 };
     const scaled = { ...live, metadata, spec: { ...objectAt(live, "spec"), replicas } };
     this.#world.store(this.key, withStatus(scaled, objectAt(live, "status") ?? {}));

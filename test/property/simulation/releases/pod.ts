@@ -30,6 +30,7 @@ export class KubeletPod {
   readonly behavior: Behavior;
   /** While this holds, it exits as soon as it starts. */
   isBroken: () => boolean = () => false;
+  readonly #hasRoom: boolean;
   readonly #clock: ClockPort;
   readonly #onChange: () => void;
   #state: JsonObject = { waiting: { reason: "ContainerCreating" } };
@@ -40,15 +41,21 @@ export class KubeletPod {
   #readinessChangedAtMs: number;
   #cancel: () => void = () => undefined;
 
+  /** @param startMs Infinite for a pod that cannot be scheduled. */
   constructor(behavior: Behavior, clock: ClockPort, startMs: number, onChange: () => void) {
     this.behavior = behavior;
     this.#clock = clock;
     this.#onChange = onChange;
     this.#readinessChangedAtMs = clock.now();
-    this.#after(startMs, () => this.#start());
+    this.#hasRoom = startMs < Infinity;
+    if (this.#hasRoom) this.#after(startMs, () => this.#start());
   }
 
   get status(): JsonObject {
+    if (!this.#hasRoom) {
+      const unschedulable = { type: "PodScheduled", status: "False", reason: "Unschedulable" };
+      return { phase: "Pending", conditions: [unschedulable] };
+    }
     const container = {
       name: "main",
       ready: this.isReady,

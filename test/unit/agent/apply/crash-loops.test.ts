@@ -12,8 +12,8 @@ function filesOf(name: RecordingName): Readonly<Record<string, string>> {
   return { "web.yaml": JSON.stringify(SCENARIOS[name].workload) };
 }
 
-async function deploy(name: RecordingName): Promise<FakeStack> {
-  const stack = openFakeStack();
+async function deploy(name: RecordingName, config: readonly string[] = []): Promise<FakeStack> {
+  const stack = openFakeStack({ config });
   await stack.clock.advance(RECORDING_START_MS - stack.clock.now());
   stack.source.commit(filesOf(name));
   await pass(stack);
@@ -151,5 +151,51 @@ test.each([
 test("a drain leaves no trace", async () => {
   const statuses = await play(await deploy("drain"), playRecording("drain"));
   expect(statuses.filter((each) => each?.crashes ?? each?.disruptions)).toEqual([]);
+  expect(statuses.at(-1)?.phase).toBe("Ready");
+});
+
+test("pods that keep being evicted for their own limits are a loop", async () => {
+  const statuses = await play(
+    await deploy("repeated-eviction"),
+    playRecording("repeated-eviction"),
+  );
+  expect(statuses.at(-1)).toMatchObject({
+    phase: "Stalled",
+    cause: { reason: "Evicted" },
+    outage: { symptom: "evicted", isFailing: true },
+  });
+});
+
+test("a pod that stays unready after it was ready is Stalled after a minute, also for the next agent", async () => {
+  const first = await deploy("lost-readiness");
+  const statuses = await play(first, playRecording("lost-readiness"));
+  expect(statuses.at(-1)?.phase).toBe("ApplyingChanges");
+  await storeStatus(first);
+  const stack = openFakeStack({ reuseFrom: first });
+  await stack.clock.advance(60_000);
+  await pass(stack);
+  expect(web(stack)).toMatchObject({ phase: "Stalled", cause: { reason: "LostReadiness" } });
+});
+
+test("a pod that keeps losing its readiness is Stalled from the progress deadline on, even while it is ready", async () => {
+  const stack = await deploy("flapping-readiness", ["gates: { progressDeadline: 1m }"]);
+  const statuses = await play(stack, playRecording("flapping-readiness"));
+  const phases = statuses.map((each) => each?.phase);
+  expect(phases.filter((each) => each === "Ready").length).toBeGreaterThan(1);
+  expect(new Set(phases.slice(phases.indexOf("Stalled")))).toEqual(new Set(["Stalled"]));
+  expect(statuses.at(-1)?.outage?.down.to).toBeDefined();
+});
+
+test("exits with 0 are crashes, unless the workload allows them", async () => {
+  const frames = playRecording("clean-exit");
+  expect((await play(await deploy("clean-exit"), frames)).at(-1)?.phase).toBe("Stalled");
+  const stack = await deploy("clean-exit");
+  const metadata = { name: "web", annotations: { "lockstep.dev/clean-exit": "allowed" } };
+  stack.source.commit({
+    "web.yaml": JSON.stringify({ ...SCENARIOS["clean-exit"].workload, metadata }),
+  });
+  await pass(stack);
+  const statuses = await play(stack, frames);
+  expect(statuses.filter((each) => each?.phase === "Stalled" || each?.crashes)).toEqual([]);
   expect(statuses.at(-1)?.phase).toBe("Ready");
 });

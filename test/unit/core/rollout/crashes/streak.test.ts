@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
+import { trimPod } from "../../../../../src/adapters/kubernetes/watch/cached-object.ts";
 import { formatTime } from "../../../../../src/core/model/base/time.ts";
-import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import {
   advanceCrashLog,
   type CrashLog,
@@ -112,6 +113,7 @@ test("the pods that a custom resource owns count", () => {
 describe("a streak ends", () => {
   test.each([
     ["after a minute, for a loop of short runs", [10, 20, 30], 90],
+    ["after a minute, however long it ran before the first crash", [120, 125, 130], 190],
     ["after twice the longest run, for a loop", [10, 110, 120], 320],
     ["after an hour at most", [3_000, 6_000, 9_000], 9_000 + HOUR_S],
     ["only after an hour, below three crashes", [10, 20], 20 + HOUR_S],
@@ -201,4 +203,75 @@ test("a container that is created but not yet started adds no crash, and hides n
     { count: 1, lastAt: at(20) },
     { count: 2, lastAt: at(40) },
   ]);
+});
+
+test("a restart for a resize is no crash", () => {
+  const resizePolicy = [{ resourceName: "memory", restartPolicy: "RestartContainer" }];
+  const times = [480, 2_400, 4_500];
+  const pods = [0, 1, 1, 2, 2, 3, 3].map((size, index) => {
+    const resources = { limits: { memory: `${size + 1}Gi` } };
+    const spec = { containers: [{ name: "web", image: "web:1", resizePolicy, resources }] };
+    const pod = podAfter(times.slice(0, index >> 1), { spec });
+    return { ...pod, object: trimPod(pod.object) };
+  });
+  expect(countAt(logAfter(pods), 4_501)).toBe(0);
+});
+
+test("a new leader dates the first crash by the length of the runs and the kubelet's back-off", () => {
+  const terminated = { exitCode: 1, startedAt: at(165), finishedAt: at(210) };
+  const pod = podAfter([45, 90, 145, 210], { status: { lastState: { terminated } } });
+  const log = logAfter([pod], restoreCrashLog(undefined, { atMs: START_MS + 5_000, restarts: 0 }));
+  expect(findOpenStreak(log, START_MS)?.status).toMatchObject({ count: 4, firstAt: at(45) });
+});
+
+describe("pods that have ended", () => {
+  const terminated = { exitCode: 1, reason: "Error" };
+  const init = { initContainerStatuses: [{ name: "setup", state: { terminated } }] };
+
+  function verdictOf(status: JsonObject, lives: readonly (readonly [number, number])[]) {
+    const frame = playRecording("late-crash").at(-1)?.rollout ?? podAfter([]);
+    const [{ metadata, spec } = {}] = frame.pods;
+    const pods = lives.map(([from, to]) => ({
+      kind: "Pod",
+      metadata: { ...objectAt(metadata), name: `web-${to}`, creationTimestamp: at(from) },
+      spec: spec ?? {},
+      status: {
+        phase: "Failed",
+        conditions: [{ type: "Ready", status: "False", lastTransitionTime: at(to) }],
+        ...status,
+      },
+    }));
+    return findOpenStreak(logAfter([{ ...frame, pods }]), START_MS + 31_000)?.verdict;
+  }
+
+  const IN_A_ROW = [
+    [0, 10],
+    [10, 20],
+    [20, 30],
+  ] as const;
+
+  test("by a container's own restart policy are a loop that names the container", () => {
+    expect(verdictOf(init, IN_A_ROW)).toMatchObject({
+      cause: { container: "setup", lastExit: { code: 1 } },
+    });
+  });
+
+  test.each([
+    [
+      "side by side",
+      init,
+      [
+        [0, 10],
+        [0, 20],
+        [0, 30],
+      ],
+    ],
+    [
+      "for their node's needs",
+      { reason: "Evicted", message: "The node was low on resource: memory." },
+      IN_A_ROW,
+    ],
+  ] as const)("%s are no loop", (_, status, lives) => {
+    expect(verdictOf(status, lives)).toBeUndefined();
+  });
 });

@@ -1,0 +1,63 @@
+import { expect, onTestFinished, test } from "vitest";
+import { findLastGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { series } from "../../../support/agent/fake-external.ts";
+import type { Behavior } from "./pod.ts";
+import { type ReleaseSettings, ReleaseWorld } from "./world.ts";
+
+/** Installs version 1, and commits version 2, in which `db` has this behavior. */
+async function release(behavior: Behavior, gate: ReleaseSettings["gate"] = "db") {
+  const world = new ReleaseWorld(0, { gate, parts: ["db", "flags"], rateWindowMs: 0, replicas: 1 });
+  onTestFinished(() => world.close());
+  await world.wait(10_000);
+  world.behaviors.set("db:2", behavior);
+  world.git.commit({ db: 2, flags: 2 });
+  await world.wait(12_000);
+  return world;
+}
+
+const LATE_CRASH = { crash: { kind: "late-crash", afterMs: 25_000 } } as const;
+
+test("a further pod that finds no room only pauses the rollout", async () => {
+  const world = await release({});
+  world.deployments.db.scale(Infinity);
+  await world.wait(400_000);
+  expect([world.versionOf("db"), world.records[0]?.outcome]).toEqual([2, "in-progress"]);
+  expect(world.statuses[0]?.faults).toMatchObject([
+    { blame: "other", evidence: expect.stringContaining("a further one finds no room") },
+  ]);
+});
+
+test("time without pods does not count towards stableFor", async () => {
+  const world = await release(LATE_CRASH);
+  world.deployments.db.scaleTo(0);
+  await world.wait(200_000);
+  expect([world.versionOf("flags"), world.git.promoted]).toEqual([1, -1]);
+});
+
+test("time without pods does not count towards onFailure.within", async () => {
+  const world = await release(LATE_CRASH, "none");
+  world.deployments.db.scaleTo(0);
+  await world.wait(900_000);
+  world.deployments.db.scaleTo(1);
+  expect(await world.wait(600_000, () => world.versionOf("db") === 1)).toBe(true);
+});
+
+test("a check that keeps failing between passes has failed by the progress deadline", async () => {
+  const world = await release({});
+  for (let round = 0; round < 40 && world.versionOf("db") === 2; round += 1) {
+    world.outage = round % 2 === 0 ? series(0.5) : undefined;
+    await world.wait(15_000);
+  }
+  expect([world.versionOf("db"), world.versionOf("flags")]).toEqual([1, 1]);
+});
+
+test("a rollback that fails too is not the last good rollout, and neither is its target", async () => {
+  const world = await release({}, "none");
+  await world.wait(700_000);
+  world.behaviors.set("db:2", LATE_CRASH);
+  world.behaviors.set("db:3", LATE_CRASH);
+  world.git.commit({ db: 3 });
+  await world.wait(900_000);
+  expect(world.records[0]).toMatchObject({ trigger: "rollback", outcome: "failed" });
+  expect(findLastGood(world.records)?.number).toBe(1);
+});
