@@ -15,17 +15,17 @@ export const onFailureConfig = section({
     .boolean()
     .optional()
     .describe(
-      "Roll the cluster back after a failed rollout, unless a hook has started. Off unless set or inherited.",
+      "Roll the cluster back after a failed rollout, unless a hook or Job has started. Off unless set or inherited.",
     ),
   after: text(checkDuration("0s", "24h"))
     .optional()
     .describe(
-      "How long an object must be stalled before the rollback or pull request, 0s to 24h. 2m unless set or inherited.",
+      "How long an object must be down in all before the rollback or pull request, 0s to 24h. 2m unless set or inherited.",
     ),
   within: text(checkDuration("0s", "24h"))
     .optional()
     .describe(
-      "How long after its end a crash loop or a check can still fail a rollout, 0s (never) to 24h. 10m unless set or inherited.",
+      "How long after its end failing pods or a check can still fail a rollout, 0s (never) to 24h. 10m unless set or inherited.",
     ),
 });
 

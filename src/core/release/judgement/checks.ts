@@ -173,7 +173,10 @@ function countResult(
   const { changedAt, isFirst, state, streak, upAt } = check;
   if (upAt === undefined || startedAtMs < Date.parse(upAt)) {
     const isBaseline = Math.abs(startedAtMs - Date.parse(changedAt)) <= BASELINE_MS && !isFirst;
-    return isBaseline && outcome === "failed" ? { ...check, failedBefore: true } : check;
+    if (isBaseline && outcome === "failed") return { ...check, failedBefore: true };
+    // A pass while the old pods still serve shows that the earlier failure is over.
+    const { failedBefore: _, ...cleared } = check;
+    return outcome === "passed" ? cleared : check;
   }
   // An application that has lost its pods to a drain does not answer.
   if (!isTargetUp) return check;
