@@ -29,7 +29,7 @@ import {
 } from "../../core/model/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { takeTurn } from "../runtime/turns.ts";
+import { finishInSlices, iterateInSlices, takeTurn } from "../runtime/turns.ts";
 import type { CheckOutOptions } from "../source/checkout.ts";
 import { InputSources } from "../source/input-sources.ts";
 import { StackInputs } from "../source/inputs.ts";
@@ -80,7 +80,7 @@ export class DeclarationEditor {
     if (build === undefined) return undefined;
     const outputs = await draft.renderUnparsed([build.file], undefined, build.options);
     const objects = await draft.parse(outputs, build.options);
-    const rendered = findRenderedValues(objects, request.setup.config);
+    const rendered = await findRenderedValues(objects, request.setup.config);
     if (rendered === undefined) return undefined;
     const folder = folderOf(build.file.path);
     const paths = [...new Set([build.file.path, ...outputs.accessedPaths])].toSorted(
@@ -131,14 +131,14 @@ export class DeclarationEditor {
     const files = await this.#openUnsharedFiles();
     const overlay = files.find(({ path }) => path === file.path && KUSTOMIZATION_FILE.test(path));
     const triedTexts = new Set<string>();
-    for (const edit of inlineValuesEdits(before, change, files, overlay)) {
+    for await (const edit of iterateInSlices(inlineValuesEdits(before, change, files, overlay))) {
       if (triedTexts.size === TRIALS_MAX) break;
       if (triedTexts.has(edit.text)) continue;
       triedTexts.add(edit.text);
       const objects = await this.#draft.render([file], edit, options);
-      const after = findRenderedValues(objects, this.#request.setup.config);
+      const after = await findRenderedValues(objects, this.#request.setup.config);
       if (after === undefined || !changesOnlyValues(before, after, change)) continue;
-      this.#draft.acceptEdit(edit);
+      await this.#draft.acceptEdit(edit);
       this.#rendered = after;
       return edit;
     }
@@ -217,12 +217,12 @@ async function findParentBuild(
   return file && { setup, options, file };
 }
 
-function findRenderedValues(
+async function findRenderedValues(
   objects: readonly ParsedManifest[] | undefined,
   { name, parent }: StackConfig,
-): RenderedDeclaration | undefined {
+): Promise<RenderedDeclaration | undefined> {
   if (objects === undefined || parent?.tool === undefined) return undefined;
-  const inline = findInlineValues(objects, parent.tool.id, name);
+  const inline = await finishInSlices(findInlineValues(objects, parent.tool.id, name));
   return inline && { ...inline, objects };
 }
 

@@ -21,6 +21,7 @@ import {
 import {
   lineOfEdit,
   type SourceEdit,
+  type SourceEdits,
   type SourceText,
 } from "../../core/drift/adopt/built/source-edit.ts";
 import { findUnadoptableReason, type LocatedDrift } from "../../core/drift/adopt/eligibility.ts";
@@ -35,6 +36,7 @@ import { invariant } from "../../core/model/base/invariant.ts";
 import { isJsonEqual, parseStrictJson, valueAt } from "../../core/model/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import { iterateInSlices } from "../runtime/turns.ts";
 import type { InputOptions } from "../source/inputs.ts";
 import { selectSource } from "../source/render/files.ts";
 import { valuesPath } from "../source/render/published-chart.ts";
@@ -228,7 +230,7 @@ class EditSearch<D extends AdoptableDrift> {
         edit: candidate,
         helm: draft.helm,
         accept: async () => {
-          draft.acceptEdit(candidate);
+          await draft.acceptEdit(candidate);
           return candidate;
         },
       };
@@ -244,13 +246,13 @@ class EditSearch<D extends AdoptableDrift> {
    */
   async #tryEdits(
     drift: D,
-    candidates: Iterable<SourceEdit | ValueChange>,
+    candidates: Iterable<SourceEdit | ValueChange | undefined>,
     unit: RenderUnit<D>,
   ): Promise<SourceEdit | UnadoptedReason | undefined> {
     const { draft } = this.#context;
     const triedTexts = new Set<string>();
     let reason: UnadoptedReason | undefined;
-    for (const candidate of candidates) {
+    for await (const candidate of iterateInSlices(candidates)) {
       if (triedTexts.size === TRIALS_PER_FIELD_MAX) break;
       if (this.#shouldStop()) return "search-limit";
       const text = textOf(candidate);
@@ -292,7 +294,7 @@ interface Trial {
 }
 
 /** The edits to try for a field, or why the build has no file that may be edited. */
-type CandidateEdits = Generator<SourceEdit> | UnadoptedReason;
+type CandidateEdits = SourceEdits | UnadoptedReason;
 
 interface EditContext {
   readonly draft: DraftCommit;

@@ -42,3 +42,14 @@ export async function finishInSlices<Result>(
   const slices = new TimeSlices(() => performance.now());
   return finishAsync(steps, async () => (slices.isOver ? slices.next() : undefined));
 }
+
+/** Yields the items, and takes turns if they take long. `undefined` is only a place to pause. */
+export async function* iterateInSlices<Item>(
+  items: Iterable<Item | undefined>,
+): AsyncGenerator<Item> {
+  const slices = new TimeSlices(() => performance.now());
+  for (const item of items) {
+    if (item !== undefined) yield item;
+    else if (slices.isOver) await slices.next();
+  }
+}

@@ -5,6 +5,7 @@ import type { Adoption } from "../../core/drift/adopt/adoption.ts";
 import { classifyDrifts, type LocatedDrift } from "../../core/drift/adopt/eligibility.ts";
 import { joinAdoptions, planAdoption } from "../../core/drift/adopt/plan.ts";
 import type { Drift } from "../../core/drift/drift.ts";
+import { finish } from "../../core/manifests/yaml/steps.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
@@ -95,13 +96,15 @@ async function adoptInStack(
     new Set([...plainDrifts.map(({ file }) => file), ...(renderedAdoption.files?.keys() ?? [])]),
     workTree,
   );
-  const plainAdoption = planAdoption({
-    manifests,
-    files,
-    drifts: plainDrifts.map(({ drift }) => drift),
-    includesRights,
-    profile: stack.setup.rules.profile,
-  });
+  const plainAdoption = finish(
+    planAdoption({
+      manifests,
+      files,
+      drifts: plainDrifts.map(({ drift }) => drift),
+      includesRights,
+      profile: stack.setup.rules.profile,
+    }),
+  );
   const adoption = joinAdoptions([plainAdoption, renderedAdoption, { unadopted }], selectedDrifts);
   for (const [path, text] of isDryRun ? [] : adoption.files) {
     await workTree.write(path, text);

@@ -123,7 +123,7 @@ describeParser("a YAML scalar", {
 });
 
 describeParser("YAML for editing", {
-  parse: parseEditableText,
+  parse: (text) => finish(parseEditableText(text)),
   samples: [YAML, ...jsonSamples({ a: [1, { b: "c" }] })],
   length: 256 * KIB,
   worstCases: [DEEP_LISTS, ALIAS_BOMB],
@@ -132,7 +132,7 @@ describeParser("YAML for editing", {
 
 test("parseEditableText limits aliases per document, not per file", () => {
   const document = `---\na: &a [${"1,".repeat(999)}]\nb: [${"*a ,".repeat(80)}]\n`;
-  expect(parseEditableText(document.repeat(2))?.documents).toHaveLength(2);
+  expect(finish(parseEditableText(document.repeat(2)))?.documents).toHaveLength(2);
 });
 
 describeParser("a kustomization or values file for editing", {

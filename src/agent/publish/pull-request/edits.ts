@@ -31,6 +31,7 @@ import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import type { PullRequestStatus } from "../../../core/report/documents/status-document.ts";
 import { readEditable } from "../../adopt/draft-commit.ts";
 import { adoptRenderedDrift } from "../../adopt/rendered-adoption.ts";
+import { finishInSlices } from "../../runtime/turns.ts";
 import type { PublisherContext } from "../context.ts";
 import type { ReportPublisher } from "../reports.ts";
 import type { ProposalExchange } from "./exchange.ts";
@@ -219,16 +220,18 @@ async function planFiles(
     const text = entry?.kind === "file" ? await readEditable(source, entry.oid) : undefined;
     const files = new Map(text === undefined ? [] : [[file, text]]);
     budget.remaining -= text?.length ?? 0;
-    const part = planNewestAdoption(
-      {
-        manifests: manifestsByFile.get(file) ?? [],
-        files,
-        drifts: fileDrifts.map(({ drift }) => drift).toReversed(),
-        includesRights,
-        budget,
-        profile: setup.rules.profile,
-      },
-      proposalBudget,
+    const part = await finishInSlices(
+      planNewestAdoption(
+        {
+          manifests: manifestsByFile.get(file) ?? [],
+          files,
+          drifts: fileDrifts.map(({ drift }) => drift).toReversed(),
+          includesRights,
+          budget,
+          profile: setup.rules.profile,
+        },
+        proposalBudget,
+      ),
     );
     proposalBudget = spendProposalBudget(
       proposalBudget,

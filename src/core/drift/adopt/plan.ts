@@ -1,5 +1,6 @@
 import type { Manifest, ParsedManifest } from "../../manifests/manifest.ts";
-import { parseFile } from "../../manifests/parsing/file.ts";
+import { parseFileInSteps } from "../../manifests/parsing/file.ts";
+import type { Steps } from "../../manifests/yaml/steps.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { parsePath } from "../ownership/fields/path.ts";
@@ -23,13 +24,16 @@ const FILE_LENGTH_MAX = 1024 * 1024;
  * Plans the smallest file edits that make Git match the live values of drifts. Each edited text is
  * parsed again, to verify that it has the live values and that nothing else changed.
  */
-export function planAdoption<D extends AdoptableDrift>(request: AdoptionRequest<D>): Adoption<D> {
+export function* planAdoption<D extends AdoptableDrift>(
+  request: AdoptionRequest<D>,
+): Steps<Adoption<D>> {
   const manifests = new Map(request.manifests.map((each) => [objectKey(each.id), each]));
   const editsOrUnadopted = request.drifts.map((drift) => driftEditOf(drift, request, manifests));
   const driftEdits = editsOrUnadopted.flatMap((each) => ("edit" in each ? each : []));
   const unadopted = editsOrUnadopted.flatMap((each) => ("reason" in each ? each : []));
   const byFile = groupBy(driftEdits, ({ manifest }) => manifest.location.file);
-  const adoptions = [...byFile].map(([file, edits]) => adoptInFile(file, edits, request));
+  const adoptions: Partial<Adoption<D>>[] = [];
+  for (const [file, edits] of byFile) adoptions.push(yield* adoptInFile(file, edits, request));
   return joinAdoptions([{ unadopted }, ...adoptions], request.drifts);
 }
 
@@ -83,18 +87,18 @@ function asUnadopted<D extends AdoptableDrift>(
   return { drift, reason, file: manifest.location.file, line: manifest.location.line };
 }
 
-function adoptInFile<D extends AdoptableDrift>(
+function* adoptInFile<D extends AdoptableDrift>(
   file: string,
   driftEdits: readonly DriftEdit<D>[],
   { files, budget: sharedBudget, profile }: AdoptionRequest<D>,
-): Partial<Adoption<D>> {
+): Steps<Partial<Adoption<D>>> {
   function refuseAll(reason: UnadoptedReason): Partial<Adoption<D>> {
     return { unadopted: driftEdits.map((each) => asUnadopted(each, reason)) };
   }
   const original = files.get(file);
   if (original === undefined) return refuseAll("no-file");
   if (original.length > FILE_LENGTH_MAX) return refuseAll("too-large");
-  const parsed = parseFile({ path: file, text: original, profile });
+  const parsed = yield* parseFileInSteps({ path: file, text: original, profile });
   if (!parsed.ok) return refuseAll("no-safe-edit");
   const { manifests } = parsed.value;
   const byName = groupBy(manifests, ({ id }) => keyWithoutNamespace(id));
@@ -106,7 +110,11 @@ function adoptInFile<D extends AdoptableDrift>(
   });
   const parseLimit = Math.min(PARSE_BUDGET_MAX, sharedBudget?.remaining ?? PARSE_BUDGET_MAX);
   const budget = { remaining: parseLimit, profile };
-  const { text, outcomes } = editByDocument(file, { text: original, manifests }, { edits, budget });
+  const { text, outcomes } = yield* editByDocument(
+    file,
+    { text: original, manifests },
+    { edits, budget },
+  );
   if (sharedBudget !== undefined) sharedBudget.remaining -= parseLimit - budget.remaining;
   const edited: AdoptedDrift<D>[] = [];
   for (const [index, { drift }] of edits.entries()) {

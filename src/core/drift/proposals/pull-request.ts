@@ -1,3 +1,4 @@
+import type { Steps } from "../../manifests/yaml/steps.ts";
 import { takeFitting } from "../../model/base/encoding.ts";
 import { countText, listText } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
@@ -240,11 +241,11 @@ export interface AdoptionWithinLimits {
  * Plans the edits for the newest adoptable drifts that fit into the budget. `request.drifts` must
  * be sorted oldest first.
  */
-export function planNewestAdoption(
+export function* planNewestAdoption(
   request: AdoptionRequest<ProposedDrift>,
   budget: ProposalBudget,
-): AdoptionWithinLimits {
-  const fullAdoption = planAdoption(request);
+): Steps<AdoptionWithinLimits> {
+  const fullAdoption = yield* planAdoption(request);
   const newestFirst = fullAdoption.edited.map(({ drift }) => drift).toReversed();
   const deferredCount =
     fullAdoption.edited.length -
@@ -252,7 +253,7 @@ export function planNewestAdoption(
   if (deferredCount === 0) return { adoption: fullAdoption, deferredCount };
   const chosenDrifts = new Set(fullAdoption.edited.slice(deferredCount).map(({ drift }) => drift));
   const drifts = request.drifts.filter((drift) => chosenDrifts.has(drift));
-  const adoption = planAdoption({ ...request, drifts });
+  const adoption = yield* planAdoption({ ...request, drifts });
   return {
     adoption: { ...adoption, unadopted: [...fullAdoption.unadopted, ...adoption.unadopted] },
     deferredCount,

@@ -33,10 +33,7 @@ export function parseFile(file: SourceFile, variables?: Variables): ParsedFile {
 }
 
 /** Like `parseFile`, but yields after each document, and within a large one. */
-export function* parseFileInSteps(
-  file: SourceFile,
-  variables?: Variables,
-): Generator<void, ParsedFile, void> {
+export function* parseFileInSteps(file: SourceFile, variables?: Variables): Steps<ParsedFile> {
   const lfsError = findLfsPointer(file.path, file.text);
   if (lfsError !== undefined) return { ok: false, problems: [lfsError], readableManifests: [] };
   const { path, text } = file;

@@ -31,7 +31,11 @@ interface ComposerInternals {
 
 /** A composer of the `yaml` package that can do most of the work for a document in steps. */
 export class SlicingComposer {
-  readonly #itemsByToken = new WeakMap<CST.Token, unknown[]>();
+  /** What was taken out of an emptied collection: its composed items, and their tokens. */
+  readonly #contentByToken = new WeakMap<
+    CST.Token,
+    { items: unknown[]; tokens: Collection["items"] }
+  >();
   /** The errors in an emptied collection, by the token that stands for its items. */
   readonly #errorsByPlaceholder = new WeakMap<object, readonly YAMLError[]>();
   readonly #options: ComposerOptions;
@@ -112,14 +116,12 @@ export class SlicingComposer {
   #empty(token: Collection, slices: readonly Slice[]): void {
     const offset = slices.at(-1)?.range[2] ?? token.offset;
     const placeholder = { type: "directive-line", offset, indent: 0, source: "" } as const;
+    const items = slices.flatMap((slice) => slice.items);
+    this.#contentByToken.set(token, { items, tokens: token.items });
     token.items = [{ start: [placeholder] }];
     this.#errorsByPlaceholder.set(
       placeholder,
       slices.flatMap(({ errors }) => errors),
-    );
-    this.#itemsByToken.set(
-      token,
-      slices.flatMap(({ items }) => items),
     );
     this.#hasSlices = true;
   }
@@ -128,9 +130,11 @@ export class SlicingComposer {
     if (!this.#hasSlices) return document;
     visit(document, {
       Collection: (_, node) => {
-        const items = node.srcToken && this.#itemsByToken.get(node.srcToken);
-        if (items === undefined) return undefined;
-        node.items = items;
+        const { srcToken } = node;
+        const content = srcToken && this.#contentByToken.get(srcToken);
+        if (srcToken === undefined || content === undefined) return undefined;
+        node.items = content.items;
+        Object.assign(srcToken, { items: content.tokens });
         return visit.SKIP;
       },
     });

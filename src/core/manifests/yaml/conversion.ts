@@ -76,12 +76,8 @@ const UNFINISHED_ANCHOR: AnchorEntry = { value: undefined, valueCount: 0, length
  * @param root - A node parsed with the `yaml` package's failsafe schema. Its depth must already be
  * checked.
  */
-export function convertYaml(
-  root: unknown,
-  aliasedLengthMax: number = Number.POSITIVE_INFINITY,
-  dialect: YamlDialect = "kubectl",
-): Conversion {
-  const { value, problems } = finish(convertYamlInSteps(root, aliasedLengthMax, dialect));
+export function convertYaml(root: unknown, aliasedLengthMax: number): Conversion {
+  const { value, problems } = finish(convertYamlInSteps(root, aliasedLengthMax, "kubectl"));
   return { value, problems };
 }
 

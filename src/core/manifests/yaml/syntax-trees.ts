@@ -1,6 +1,5 @@
 import {
   type Alias,
-  Composer,
   type CST,
   Document,
   type DocumentOptions,
@@ -45,6 +44,25 @@ export function* parseSyntaxTreesInSteps(
   options: Options = {},
   lexemesMax: number = Number.POSITIVE_INFINITY,
 ): Steps<readonly Document[]> {
+  const { documents, lexemeCount } = yield* parseSyntaxTreesWithoutAliasLimit(
+    text,
+    options,
+    lexemesMax,
+  );
+  return limitAliases(documents, lexemeCount);
+}
+
+interface SyntaxTrees {
+  readonly documents: readonly Document[];
+  readonly lexemeCount: number;
+}
+
+/** For a caller that has its own limit on aliases. */
+export function* parseSyntaxTreesWithoutAliasLimit(
+  text: string,
+  options: Options,
+  lexemesMax: number = Number.POSITIVE_INFINITY,
+): Steps<SyntaxTrees> {
   const parser = new Parser(options.lineCounter?.addNewLine);
   options.lineCounter?.addNewLine(0);
   const composer = new SlicingComposer({ resolveKnownTags: true, ...options });
@@ -68,7 +86,7 @@ export function* parseSyntaxTreesInSteps(
   }
   yield* compose(parser.end());
   documents.push(...composer.next(undefined));
-  return limitAliases(documents, lexemeCount);
+  return { documents, lexemeCount };
 }
 
 function limitAliases(documents: readonly Document[], lexemeCount: number): readonly Document[] {
@@ -103,31 +121,8 @@ function linkAliases(document: Document): void {
   });
 }
 
-/** For a caller that edits the text, so needs all of its tokens, and has its own limits on length and aliases. */
-export function parseSyntaxTreesWithoutAliasLimit(
-  text: string,
-  options: Options,
-): readonly Document[] {
-  const parser = new Parser(options.lineCounter?.addNewLine);
-  options.lineCounter?.addNewLine(0);
-  const composer = new Composer({
-    schema: "failsafe",
-    logLevel: "silent",
-    uniqueKeys: false,
-    ...options,
-  });
-  const documents: Document[] = [];
-  for (const lexeme of new Lexer().lex(text)) {
-    for (const token of parser.next(lexeme)) documents.push(...composer.next(token));
-    if (parser.stack.length > DEPTH_MAX) return refuse(parser, TOO_DEEP);
-  }
-  for (const token of parser.end()) documents.push(...composer.next(token));
-  documents.push(...composer.end());
-  return documents;
-}
-
-function refuse({ offset }: Parser, what: string): readonly Document[] {
-  return [addError(new Document(), offset, what)];
+function refuse({ offset }: Parser, what: string): SyntaxTrees {
+  return { documents: [addError(new Document(), offset, what)], lexemeCount: 0 };
 }
 
 function addError(document: Document, offset: number, what: string): Document {

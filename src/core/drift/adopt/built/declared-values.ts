@@ -1,6 +1,7 @@
 import { sourcesOf, splitIntoStacks } from "../../../config/tools/argocd/sources.ts";
-import { parseValues } from "../../../manifests/inputs/values/merge.ts";
+import { parseValuesInSteps } from "../../../manifests/inputs/values/merge.ts";
 import type { ParsedManifest } from "../../../manifests/manifest.ts";
+import type { Steps } from "../../../manifests/yaml/steps.ts";
 import {
   isJsonEqual,
   isJsonObject,
@@ -16,7 +17,7 @@ import type { ObjectId } from "../../../model/object/object-id.ts";
 import { type ValueChange, withChange } from "../text/text-change.ts";
 import { toValuesFileChanges } from "./helm-values.ts";
 import { newPatchEdits, patchEdits } from "./overlay.ts";
-import { editSource, parseSourceText, type SourceEdit, type SourceText } from "./source-edit.ts";
+import { editSource, parseSourceText, type SourceEdits, type SourceText } from "./source-edit.ts";
 
 /** The Helm values in a rendered HelmRelease or Application. */
 export interface InlineValues {
@@ -33,11 +34,11 @@ export interface InlineValues {
  * @param stack The name of the child stack. It selects the source in an Application with several
  * sources, each of which becomes its own stack.
  */
-export function findInlineValues(
+export function* findInlineValues(
   objects: readonly ParsedManifest[],
   id: ObjectId,
   stack: string,
-): InlineValues | undefined {
+): Steps<InlineValues | undefined> {
   const object = objects.find(
     ({ id: each }) =>
       each.group === id.group &&
@@ -48,7 +49,8 @@ export function findInlineValues(
   if (object === undefined) return undefined;
   const steps = id.kind === "HelmRelease" ? ["spec", "values"] : locateInApplication(object, stack);
   const renderedValues = valueAt(object.body, ...steps) ?? {};
-  const values = typeof renderedValues === "string" ? parseValues(renderedValues) : renderedValues;
+  const values =
+    typeof renderedValues === "string" ? yield* parseValuesInSteps(renderedValues) : renderedValues;
   return isJsonObject(values) ? { object, steps, values } : undefined;
 }
 
@@ -89,7 +91,7 @@ export function* inlineValuesEdits(
   change: ValueChange,
   files: readonly SourceText[],
   overlay: SourceText | undefined,
-): Generator<SourceEdit> {
+): SourceEdits {
   const { object, steps } = inline;
   for (const alreadySetsValue of [true, false]) {
     for (const file of files) {
@@ -105,7 +107,8 @@ export function* inlineValuesEdits(
   const { kind, name } = object.id;
   const emptyPatch = { apiVersion: object.apiVersion, kind, metadata: { name } };
   for (const each of documentChanges(inline, change, emptyPatch)) {
-    yield* newPatchEdits(overlay, { kind, name }, withChange(emptyPatch, each));
+    if (each === undefined) yield;
+    else yield* newPatchEdits(overlay, { kind, name }, withChange(emptyPatch, each));
   }
 }
 
@@ -118,30 +121,32 @@ function mayDefine(document: Json, { kind, name }: ObjectId): boolean {
   return textAt(document, "kind") === kind && parts?.every((part) => name.includes(part)) === true;
 }
 
-/** Translates a change of the rendered values into candidate changes of a manifest or patch. */
-function documentChanges(
+/** Translates a change of the rendered values into candidate changes of a manifest or patch, and pauses. */
+function* documentChanges(
   inline: InlineValues,
   change: ValueChange,
   document: Json,
-): readonly ValueChange[] {
+): Generator<ValueChange | undefined, void, void> {
   const { object, steps, values } = inline;
   const listDepth = steps.findIndex((step) => typeof step === "number");
   if (listDepth >= 0 && valueAt(document, ...steps.slice(0, listDepth + 1)) === undefined) {
-    return [];
+    return;
   }
   const valuesInFile = valueAt(document, ...steps);
   if (typeof valueAt(object.body, ...steps) === "string") {
-    const yaml = typeof valuesInFile === "string" ? parseSourceText("", valuesInFile) : undefined;
+    const yaml =
+      typeof valuesInFile === "string" ? yield* parseSourceText("", valuesInFile) : undefined;
     const parsedValues = yaml?.documents[0]?.value ?? {};
     const edits = yaml && isJsonEqual(parsedValues, values) ? editSource(yaml, change) : [];
-    return edits.map((edit) => ({ kind: "set", steps, value: edit.text }));
+    for (const edit of edits) yield edit && { kind: "set", steps, value: edit.text };
+    return;
   }
   const hasSecrets = object.rendering?.isSensitive === true;
   // Like a values file, a patch replaces a list as a whole, so `toValuesFileChanges` fits both.
   const changes = haveSameListLengths(valuesInFile, values, change.steps)
     ? [change]
     : toValuesFileChanges(change, valuesInFile ?? null, { merged: values, hasSecrets });
-  return changes
+  yield* changes
     .filter((each) => !overlapsVariable(inline, each))
     .map((each) => ({ ...each, steps: [...steps, ...each.steps] }));
 }

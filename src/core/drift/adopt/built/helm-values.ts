@@ -13,7 +13,7 @@ import { planDocumentChange } from "../changes.ts";
 import { followPath } from "../paths.ts";
 import { type ValueChange, withChange } from "../text/text-change.ts";
 import { imageChangeOf, type RenderedField } from "./render-comparison.ts";
-import { editSource, type SourceEdit, type SourceText } from "./source-edit.ts";
+import { editSource, type SourceEdits, type SourceText } from "./source-edit.ts";
 
 const DEPTH_MAX = 12;
 
@@ -37,7 +37,7 @@ export function* valuesEdits(
   driftedField: RenderedField,
   file: SourceText,
   values: ChartValues,
-): Generator<SourceEdit> {
+): SourceEdits {
   for (const change of valuesChanges(driftedField, file.documents[0]?.value ?? null, values)) {
     yield* editSource(file, change);
   }

@@ -1,4 +1,5 @@
 import { folderOf, normalizeFolder } from "../../../manifests/files/source-tree.ts";
+import type { Steps } from "../../../manifests/yaml/steps.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -18,7 +19,7 @@ import {
   editSource,
   parseSourceText,
   renderYaml,
-  type SourceEdit,
+  type SourceEdits,
   type SourceText,
 } from "./source-edit.ts";
 
@@ -48,7 +49,7 @@ export function* overlayEdits(
   driftedField: RenderedField,
   overlay: SourceText,
   localFiles: readonly SourceText[],
-): Generator<SourceEdit> {
+): SourceEdits {
   const root = rootOf(overlay);
   for (const change of existingEntryChanges(driftedField, root)) yield* editSource(overlay, change);
   yield* patchEdits(overlay, localFiles, (document) =>
@@ -65,7 +66,7 @@ export function* overlayEdits(
 export function* manifestEdits(
   driftedField: RenderedField,
   files: readonly SourceText[],
-): Generator<SourceEdit> {
+): SourceEdits {
   for (const file of files) {
     yield* documentEdits(file, (document) =>
       documentChanges(driftedField, document, driftedField.live),
@@ -136,31 +137,33 @@ function isReplicaCount({ change, live }: RenderedField): boolean {
   return pointerOf(change.steps) === "/spec/replicas" && typeof live === "number";
 }
 
+/** Candidate changes of a document, with `undefined` as a place to pause. */
+type ChangesOf = (document: Json) => Iterable<ValueChange | undefined>;
+
 /** Candidate edits of the overlay's inline patches, patch files and local resources. */
 export function* patchEdits(
   overlay: SourceText,
   localFiles: readonly SourceText[],
-  changesOf: (document: Json) => readonly ValueChange[],
-): Generator<SourceEdit> {
+  changesOf: ChangesOf,
+): SourceEdits {
   for (const [index, entry] of [...listAt(rootOf(overlay), "patches").entries()].toReversed()) {
-    const inline = parseSourceText(overlay.path, textAt(entry, "patch"));
-    for (const { text } of inline === undefined ? [] : documentEdits(inline, changesOf)) {
-      yield* editSource(overlay, {
-        kind: "set",
-        steps: ["patches", index, "patch"],
-        value: inlinePatch(text),
-      });
+    const inline = yield* parseSourceText(overlay.path, textAt(entry, "patch"));
+    for (const edit of inline === undefined ? [] : documentEdits(inline, changesOf)) {
+      yield;
+      if (edit === undefined) continue;
+      const value = yield* inlinePatch(edit.text);
+      yield* editSource(overlay, { kind: "set", steps: ["patches", index, "patch"], value });
     }
   }
   for (const file of localFiles) yield* documentEdits(file, changesOf);
 }
 
-function* documentEdits(
-  file: SourceText,
-  changesOf: (document: Json) => readonly ValueChange[],
-): Generator<SourceEdit> {
+function* documentEdits(file: SourceText, changesOf: ChangesOf): SourceEdits {
   for (const [index, { value }] of file.documents.entries()) {
-    for (const change of changesOf(value)) yield* editSource(file, change, index);
+    for (const change of changesOf(value)) {
+      if (change === undefined) yield;
+      else yield* editSource(file, change, index);
+    }
   }
 }
 
@@ -199,7 +202,7 @@ function documentChanges(
  * Candidate new patches: a merge patch, then a JSON patch. Some fields need a JSON patch, because
  * kustomize moves a list item to the front if a merge patch names it.
  */
-function* fieldPatchEdits(driftedField: RenderedField, overlay: SourceText): Generator<SourceEdit> {
+function* fieldPatchEdits(driftedField: RenderedField, overlay: SourceText): SourceEdits {
   const { kind, namespace } = driftedField.object.id;
   const name = nameBeforeOverlayOf(driftedField, rootOf(overlay));
   const patches = [mergePatchOf(driftedField, name), jsonPatchOf(driftedField)];
@@ -230,13 +233,9 @@ function mayReferTo({ object }: RenderedField, name: string | undefined): boolea
 }
 
 /** The edit that adds a patch to an overlay. */
-export function newPatchEdits(
-  overlay: SourceText,
-  target: Json,
-  patch: Json,
-): readonly SourceEdit[] {
-  const entry = { target, patch: inlinePatch(renderYaml(patch)) };
-  return editSource(overlay, appendChange(rootOf(overlay), "patches", entry));
+export function* newPatchEdits(overlay: SourceText, target: Json, patch: Json): SourceEdits {
+  const entry = { target, patch: yield* inlinePatch(renderYaml(patch)) };
+  yield* editSource(overlay, appendChange(rootOf(overlay), "patches", entry));
 }
 
 function appendChange(root: Json, field: string, entry: Json): ValueChange {
@@ -294,9 +293,9 @@ function jsonPatchOf({ object: { body }, path, change }: RenderedField): readonl
  * Prepares YAML for use as an inline patch. kustomize trims the patch, so a trailing comment is
  * added to protect the final line break of a block scalar.
  */
-function inlinePatch(text: string): string {
-  const losesLineBreak =
-    endsInLineBreak(parseEditableText(text)?.documents.at(-1)?.value) && !/\n#.*\n$/.test(text);
+function* inlinePatch(text: string): Steps<string> {
+  const patch = yield* parseEditableText(text);
+  const losesLineBreak = endsInLineBreak(patch?.documents.at(-1)?.value) && !/\n#.*\n$/.test(text);
   return losesLineBreak
     ? `${text}# kustomize needs this line to keep the final line break.\n`
     : text;

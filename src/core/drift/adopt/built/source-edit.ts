@@ -1,5 +1,6 @@
 import { CIPHERTEXT } from "../../../manifests/files/ciphertext.ts";
 import { locateNode } from "../../../manifests/yaml/document.ts";
+import type { Steps } from "../../../manifests/yaml/steps.ts";
 import { isJsonEqual, type Json, type PathSegment } from "../../../model/object/json.ts";
 import { applyOneByOne } from "../file-edits.ts";
 import { type EditableText, parseEditableText } from "../text/document.ts";
@@ -29,38 +30,45 @@ export interface SourceEdit {
  * Parses a build input. Returns `undefined` if it is missing, too large, encrypted or not valid
  * YAML.
  */
-export function parseSourceText(path: string, text: string | undefined): SourceText | undefined {
+export function* parseSourceText(
+  path: string,
+  text: string | undefined,
+): Steps<SourceText | undefined> {
   if (text === undefined || text.length > TEXT_LENGTH_MAX || CIPHERTEXT.test(text)) {
     return undefined;
   }
-  const editable = parseEditableText(text);
+  const editable = yield* parseEditableText(text);
   return editable && { ...editable, path };
 }
 
+/** Candidate edits, with `undefined` as a place to pause. */
+export type SourceEdits = Generator<SourceEdit | undefined, void, void>;
+
 /**
- * Applies a change to a file. Returns one edit, or none if the text cannot be edited or other
+ * Applies a change to a file. Yields one edit, or none if the text cannot be edited or other
  * values of the document would change too.
  */
-export function editSource(
-  file: SourceText,
-  change: ValueChange,
-  document = 0,
-): readonly SourceEdit[] {
+export function* editSource(file: SourceText, change: ValueChange, document = 0): SourceEdits {
   const before = file.documents[document]?.value ?? null;
   const expected = withChange(before, change);
   const edited =
     before === null
-      ? appendDocument(file, expected)
-      : applyOneByOne(file, document, splitChange(before, change), { remaining: Infinity });
-  return typeof edited === "object" && isJsonEqual(edited.documents[document]?.value, expected)
-    ? [{ path: file.path, text: edited.text, document, steps: change.steps }]
-    : [];
+      ? yield* appendDocument(file, expected)
+      : yield* applyOneByOne(file, document, splitChange(before, change), { remaining: Infinity });
+  if (typeof edited === "object" && isJsonEqual(edited.documents[document]?.value, expected)) {
+    yield { path: file.path, text: edited.text, document, steps: change.steps };
+  }
 }
 
 /** Appends a value to a file that is empty or has only comments, as a values file may. */
-function appendDocument({ text, style }: EditableText, value: Json): EditableText | undefined {
+function* appendDocument(
+  { text, style }: EditableText,
+  value: Json,
+): Steps<EditableText | undefined> {
   const separator = text === "" || text.endsWith("\n") ? "" : "\n";
-  return parseEditableText(text + `${separator}${renderYaml(value)}`.replaceAll("\n", style.eol));
+  return yield* parseEditableText(
+    text + `${separator}${renderYaml(value)}`.replaceAll("\n", style.eol),
+  );
 }
 
 export function renderYaml(value: Json): string {

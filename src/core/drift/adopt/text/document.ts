@@ -1,6 +1,7 @@
 import { isMap, isPair, isSeq, LineCounter, type YAMLMap } from "yaml";
-import { convertYaml } from "../../../manifests/yaml/conversion.ts";
+import { convertYamlInSteps } from "../../../manifests/yaml/conversion.ts";
 import type { YamlDialect } from "../../../manifests/yaml/scalars.ts";
+import type { Steps } from "../../../manifests/yaml/steps.ts";
 import { parseSyntaxTreesWithoutAliasLimit } from "../../../manifests/yaml/syntax-trees.ts";
 import type { Json } from "../../../model/object/json.ts";
 import { columnOfMembers, isBlockCollection } from "./nodes.ts";
@@ -28,23 +29,26 @@ export interface EditableText {
  * Parses YAML or JSON and keeps the offset of every token.
  * @returns `undefined` if a document is invalid or uses unsupported YAML.
  */
-export function parseEditableText(text: string, dialect?: YamlDialect): EditableText | undefined {
+export function* parseEditableText(
+  text: string,
+  dialect: YamlDialect = "kubectl",
+): Steps<EditableText | undefined> {
   const lines = new LineCounter();
-  // Aliases need no limit here, because `convertYaml` limits them in each document.
-  const parsed = parseSyntaxTreesWithoutAliasLimit(text, {
+  // Aliases need no limit here, because the conversion limits them in each document.
+  const { documents: trees } = yield* parseSyntaxTreesWithoutAliasLimit(text, {
     merge: false,
     resolveKnownTags: false,
     keepSourceTokens: true,
     lineCounter: lines,
   });
-  const documents = parsed.map(({ contents }) => ({
-    root: contents,
-    ...convertYaml(contents, undefined, dialect),
-  }));
-  const isValid =
-    parsed.every(({ errors }) => errors.length === 0) &&
-    documents.every(({ problems }) => problems.length === 0);
-  if (!isValid) return undefined;
+  const documents: EditableDocument[] = [];
+  for (const { contents: root, errors } of trees) {
+    if (errors.length > 0) return undefined;
+    const { value, problems } = yield* convertYamlInSteps(root, Number.POSITIVE_INFINITY, dialect);
+    if (problems.length > 0) return undefined;
+    documents.push({ root, value });
+    yield;
+  }
   const roots = documents.map(({ root }) => root);
   return {
     text,

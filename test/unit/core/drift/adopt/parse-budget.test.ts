@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { editByDocument } from "../../../../../src/core/drift/adopt/document-edits.ts";
 import { PARSE_BUDGET_MAX } from "../../../../../src/core/drift/adopt/parse-budget.ts";
 import { planAdoption } from "../../../../../src/core/drift/adopt/plan.ts";
+import { finish } from "../../../../../src/core/manifests/yaml/steps.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
 import { FILE, MANIFEST_HEADER, manifestsOf } from "../../../../support/adopt/adopt-text.ts";
 
@@ -40,7 +41,7 @@ function editFile(
       location: manifests[object]?.location ?? { file: FILE, line: 1, column: 1 },
     };
   });
-  const edited = editByDocument(FILE, { text, manifests }, { edits, budget });
+  const edited = finish(editByDocument(FILE, { text, manifests }, { edits, budget }));
   const editedCount = edited.outcomes.filter(({ outcome }) => outcome === "edited").length;
   return { ...edited, parsedChars: budgetMax - budget.remaining, editedCount };
 }
@@ -119,8 +120,8 @@ test("charges every file to the shared parse budget", () => {
   const drifts = [{ id, class: "changed", path: "/a", desired: "old", live: "new" }] as const;
   const request = { manifests: [manifest], files: new Map([[FILE, text]]), drifts };
   const budget = { remaining: 10 * text.length };
-  expect(planAdoption({ ...request, budget }).edited).toHaveLength(1);
+  expect(finish(planAdoption({ ...request, budget })).edited).toHaveLength(1);
   expect(budget.remaining).toBeLessThan(10 * text.length);
-  const planWithoutBudget = planAdoption({ ...request, budget: { remaining: 0 } });
+  const planWithoutBudget = finish(planAdoption({ ...request, budget: { remaining: 0 } }));
   expect(planWithoutBudget.unadopted.map(({ reason }) => reason)).toEqual(["too-large"]);
 });
