@@ -6,10 +6,11 @@ import { utf8Size } from "../../model/base/encoding.ts";
 import { type Json, objectAt, type PathSegment, valueAt } from "../../model/object/json.ts";
 import { isSchemaBound, type Path } from "./conversion.ts";
 import { DOCUMENT_BYTES_MAX, LEXEMES_MAX, locatorOf, type YamlDocument } from "./document.ts";
+import { SCALAR_LINES_MAX } from "./long-scalars.ts";
 import { NodePositions } from "./node-positions.ts";
 import { findUnusualSpaces, type Range } from "./pasted-text.ts";
 import { keyText, resolveScalar, type YamlDialect } from "./scalars.ts";
-import { Pace, type Steps } from "./steps.ts";
+import { Pace, type Steps, weightOf } from "./steps.ts";
 import { compactString } from "./strings.ts";
 import {
   endOfLine,
@@ -58,7 +59,7 @@ export function* readCommonSubset(
   if (isTooLarge || UNSUPPORTED_TEXT.test(text)) return undefined;
   const lines = new LineCounter();
   for (let start = 0; start <= text.length; start = endOfLine(text, start) + 1) {
-    if (lines.addNewLine(start) * LEXEMES_PER_LINE > LEXEMES_MAX) return undefined;
+    if (lines.addNewLine(start) > SCALAR_LINES_MAX) return undefined;
   }
   const lineCount = lines.lineStarts.length - 1;
   const entriesMax = (LEXEMES_MAX - (lineCount + 4) * LEXEMES_PER_LINE) / LEXEMES_PER_ENTRY;
@@ -97,6 +98,8 @@ class SubsetReader {
   /** The compact copy of each string so far. Looking one up is cheaper than making it. */
   readonly #strings = new Map<string, string>();
   #offset = 0;
+  /** The offset up to which the text is counted in `#pace`. */
+  #countedOffset = 0;
   /** The column of the next key or dash, counted from 0, or -1 at the end of the text. */
   #indent = 0;
   #depth = 0;
@@ -151,7 +154,7 @@ class SubsetReader {
 
   /** Reads what follows the colon of a key. */
   *#readValue(indent: number, path: Path): Steps<Json> {
-    if (this.#pace.advance()) yield;
+    if (this.#isStepOver()) yield;
     const keyEnd = this.#offset;
     if (!this.#skipLineEnd(keyEnd)) {
       return this.#isAt(BRACKET) ? yield* this.#readBrackets(path) : this.#readScalar(indent, path);
@@ -162,7 +165,7 @@ class SubsetReader {
 
   /** Reads a value at a place where an indented map or list may start. */
   *#readNode(parentIndent: number, path: Path, parentOffset: number): Steps<Json> {
-    if (this.#pace.advance()) yield;
+    if (this.#isStepOver()) yield;
     this.#descend();
     let value: Json;
     if (this.#isAt(DASH)) value = yield* this.#readList(path);
@@ -204,7 +207,7 @@ class SubsetReader {
 
   /** Reads a quoted scalar, a plain scalar without spaces, or a collection in brackets on one line. */
   *#readInBrackets(path: Path): Steps<Json> {
-    if (this.#pace.advance()) yield;
+    if (this.#isStepOver()) yield;
     const text = this.#text;
     const first = text[this.#offset];
     if (first === '"' || first === "'") return this.#takeVerbatim(readQuoted(text, this.#offset));
@@ -279,6 +282,12 @@ class SubsetReader {
   #open(step: PathSegment): number {
     if (this.outline.size >= this.#entriesMax) throw UNSUPPORTED;
     return this.outline.open(step, this.#offset);
+  }
+
+  #isStepOver(): boolean {
+    const length = this.#offset - this.#countedOffset;
+    this.#countedOffset = this.#offset;
+    return this.#pace.advance(weightOf(length));
   }
 
   #descend(): void {

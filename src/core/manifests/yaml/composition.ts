@@ -4,7 +4,8 @@
 
 import { Composer, type CST, type Document, isCollection, visit, type YAMLError } from "yaml";
 import { isTolerated } from "./dialect.ts";
-import type { Steps } from "./steps.ts";
+import { extractQuoted, isLongQuoted } from "./long-scalars.ts";
+import { type Steps, weightOf } from "./steps.ts";
 
 /** The most syntax errors reported for one document. Later ones often follow from the first. */
 export const ERRORS_MAX = 20;
@@ -36,6 +37,7 @@ export class SlicingComposer {
     CST.Token,
     { items: unknown[]; tokens: Collection["items"] }
   >();
+  readonly #valueByToken = new WeakMap<CST.Token, string>();
   /** The errors in an emptied collection, by the token that stands for its items. */
   readonly #errorsByPlaceholder = new WeakMap<object, readonly YAMLError[]>();
   readonly #options: ComposerOptions;
@@ -73,7 +75,13 @@ export class SlicingComposer {
   /** Returns the number of tokens that are left in the token, and its depth. */
   *#extract(token: CST.Token | null | undefined): Steps<{ size: number; depth: number }> {
     if (token === null || token === undefined) return { size: 0, depth: 0 };
-    if (!("items" in token)) return { size: 1, depth: 1 };
+    if (isLongQuoted(token)) {
+      this.#valueByToken.set(token, yield* extractQuoted(token));
+      this.#hasSlices = true;
+    }
+    if (!("items" in token)) {
+      return { size: weightOf("source" in token ? token.source.length : 0), depth: 1 };
+    }
     const slices: Slice[] = [];
     let size = 1;
     let depth = 1;
@@ -129,6 +137,14 @@ export class SlicingComposer {
   #fill(document: Document.Parsed): Document.Parsed {
     if (!this.#hasSlices) return document;
     visit(document, {
+      Scalar: (_, node) => {
+        const value = node.srcToken && this.#valueByToken.get(node.srcToken);
+        if (value === undefined) return;
+        // A tag such as `!!binary` has converted the spaces, so the value stays text instead.
+        if (typeof node.value !== "string") delete node.tag;
+        node.value = value;
+        node.source = value;
+      },
       Collection: (_, node) => {
         const { srcToken } = node;
         const content = srcToken && this.#contentByToken.get(srcToken);

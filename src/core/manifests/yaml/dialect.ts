@@ -91,9 +91,7 @@ function* unescapeApostrophes(lexemes: Iterable<string>): Generator<string, void
   for (const lexeme of lexemes) {
     const hasEscapedApostrophe =
       previous !== CST.SCALAR && lexeme.startsWith('"') && lexeme.includes("\\'");
-    const unescaped = hasEscapedApostrophe
-      ? lexeme.replaceAll(/\\./g, (pair) => (pair === "\\'" ? "'" : pair))
-      : lexeme;
+    const unescaped = hasEscapedApostrophe ? lexeme.replaceAll(/(\\\\)|\\(?=')/g, "$1") : lexeme;
     yield unescaped;
     if (unescaped !== lexeme) yield " ".repeat(lexeme.length - unescaped.length);
     previous = lexeme;

@@ -15,9 +15,10 @@ import {
   type YamlIssue,
   type YamlProblem,
 } from "./document.ts";
+import { hasTooManyLines, SCALAR_LINES_MAX } from "./long-scalars.ts";
 import { explainPastedLine, findUnusualSpaces, findVerbatimRanges } from "./pasted-text.ts";
 import type { YamlDialect } from "./scalars.ts";
-import { Pace, STEP_SIZE, type Steps } from "./steps.ts";
+import { Pace, STEP_SIZE, type Steps, weightOf } from "./steps.ts";
 
 /** The deepest nesting of maps and lists. */
 const DEPTH_MAX = 256;
@@ -31,6 +32,10 @@ const TOO_DEEP: YamlIssue = {
 const TOO_LARGE: YamlIssue = {
   what: "the document is larger than 4 MiB",
   expected: "smaller documents separated by `---`, or the file listed in .lockstepignore",
+};
+const TOO_MANY_LINES: YamlIssue = {
+  what: "a value has too many lines",
+  expected: `at most ${SCALAR_LINES_MAX} lines in one value`,
 };
 const DROPPED_DOCUMENT: YamlIssue = {
   what: "a document after `...`, which kubectl drops",
@@ -113,7 +118,7 @@ function* tokensOf(
   lines.addNewLine(0);
   let documentSize = { start: 0, lexemes: 0, bytes: 0 };
   for (const lexeme of lexAsKubectl(yield* normalizeLineBreaks(text))) {
-    if (pace.advance()) {
+    if (pace.advance(lexeme === NEXT_JSON_OBJECT ? 1 : weightOf(lexeme.length))) {
       settleListItems(parser);
       yield;
     }
@@ -129,6 +134,7 @@ function* tokensOf(
     if (lexeme !== CST.SCALAR && lexeme !== CST.DOCUMENT) documentSize.bytes += utf8Size(lexeme);
     let issue: YamlIssue | undefined;
     if (documentSize.bytes > DOCUMENT_BYTES_MAX) issue = TOO_LARGE;
+    else if (hasTooManyLines(lexeme)) issue = TOO_MANY_LINES;
     else if (parser.stack.length > STACK_MAX) issue = TOO_DEEP;
     else if (documentSize.lexemes > LEXEMES_MAX || totalLexemes > lexemesMax) {
       const expected = `at most ${Math.min(LEXEMES_MAX, lexemesMax)} YAML tokens`;

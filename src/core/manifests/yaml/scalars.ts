@@ -1,4 +1,5 @@
 import { Scalar } from "yaml";
+import { UNINTERRUPTED_LENGTH_MAX } from "./steps.ts";
 import { normalizeTimestamp } from "./timestamps.ts";
 
 /** An unquoted scalar as kubectl reads it. */
@@ -77,6 +78,11 @@ export function resolveScalar(
 }
 
 function numberOrText(text: string): PlainScalar {
+  // Dropping millions of underscores would take seconds.
+  if (text.length > UNINTERRUPTED_LENGTH_MAX && text.includes("_")) {
+    if (/[^-+.\d_a-fox]/i.test(text)) return { kind: "text", value: text };
+    return { kind: "refused", what: "the number is too long", expected: "quotes around the text" };
+  }
   // kubectl drops every underscore of a number. If the text starts with a point, it does so only
   // if each underscore is between two digits.
   const keepsUnderscores = text.startsWith(".") && /(?<![0-9])_|_(?![0-9])/.test(text);

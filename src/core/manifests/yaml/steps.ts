@@ -25,13 +25,20 @@ export const UNINTERRUPTED_LENGTH_MAX: number = 64 * 1024;
 /** The number of lexemes, nodes or lines in one step. That is a few milliseconds of work. */
 export const STEP_SIZE = 2048;
 
+/** How many lexemes take as long to read as a scalar of this length. */
+export function weightOf(length: number): number {
+  return 1 + Math.floor(length / 32);
+}
+
 /** Says when a step has done enough work. */
 export class Pace {
   #count = 0;
 
-  /** Counts one lexeme, node or line, and returns whether to pause. */
-  advance(): boolean {
-    this.#count += 1;
-    return this.#count % STEP_SIZE === 0;
+  /** Counts one lexeme, node or line, or work of that `weight`, and returns whether to pause. */
+  advance(weight = 1): boolean {
+    this.#count += weight;
+    if (this.#count < STEP_SIZE) return false;
+    this.#count = 0;
+    return true;
   }
 }

@@ -12,6 +12,9 @@ export interface ScalarText {
   readonly end: number;
 }
 
+/** The full parser unescapes a longer scalar in steps. */
+const ESCAPED_LENGTH_MAX = 256 * 1024;
+
 const SPACES = / */y;
 const BLOCK_HEADER = /([|>](?:[-+][1-9]?|[1-9][-+]?)?)(?: +#.*| *)\n/y;
 
@@ -55,11 +58,15 @@ export function readQuoted(source: string, start: number): ScalarText {
   const delimiter = isSingle ? /''?/g : /\\.|"/gs;
   delimiter.lastIndex = start + 1;
   let match = delimiter.exec(source);
-  while (match?.[0].length === 2) match = delimiter.exec(source);
+  while (match?.[0].length === 2) {
+    if (match.index - start > ESCAPED_LENGTH_MAX) throw UNSUPPORTED;
+    match = delimiter.exec(source);
+  }
   if (match === null) throw UNSUPPORTED;
   const end = match.index + 1;
   const content = source.slice(start + 1, end - 1);
   if (!/['\\\n]/.test(content)) return { text: content, end };
+  if (content.length > ESCAPED_LENGTH_MAX) throw UNSUPPORTED;
   // A document marker ends even a quoted scalar.
   if (/\n(?:---|\.\.\.)/.test(content)) throw UNSUPPORTED;
   const type = isSingle ? "single-quoted-scalar" : "double-quoted-scalar";

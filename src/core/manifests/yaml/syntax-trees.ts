@@ -17,10 +17,12 @@ import {
 import { SlicingComposer } from "./composition.ts";
 import { forEachNode, UNINTERRUPTED_LEXEMES_MAX } from "./document.ts";
 import { settleListItems } from "./full-parser.ts";
-import { finish, STEP_SIZE, type Steps } from "./steps.ts";
+import { hasTooManyLines, SCALAR_LINES_MAX } from "./long-scalars.ts";
+import { finish, Pace, type Steps, weightOf } from "./steps.ts";
 
 const DEPTH_MAX = 256;
 const TOO_DEEP = `more than ${DEPTH_MAX} levels of nesting`;
+const TOO_MANY_LINES = `more than ${SCALAR_LINES_MAX} lines in one value`;
 const ALIASED_VALUES_MAX = 100_000;
 
 /** The code of the error that marks a document as unsafe to convert. */
@@ -73,11 +75,13 @@ export function* parseSyntaxTreesWithoutAliasLimit(
       documents.push(...composer.next(token));
     }
   }
+  const pace = new Pace();
   let lexemeCount = 0;
   for (const lexeme of new Lexer().lex(text)) {
     lexemeCount += 1;
     if (lexemeCount > lexemesMax) return refuse(parser, `more than ${lexemesMax} YAML tokens`);
-    if (lexemeCount % STEP_SIZE === 0) {
+    if (hasTooManyLines(lexeme)) return refuse(parser, TOO_MANY_LINES);
+    if (pace.advance(weightOf(lexeme.length))) {
       settleListItems(parser);
       yield;
     }
