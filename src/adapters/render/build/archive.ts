@@ -1,10 +1,11 @@
 import { promisify } from "node:util";
-import { constants, gunzip, gzipSync } from "node:zlib";
+import { constants, gunzip, gzip } from "node:zlib";
 import { LRUCache } from "lru-cache";
 import { Header } from "tar/header";
 import { Parser } from "tar/parse";
 import { Pax } from "tar/pax";
 import { RenderError } from "../../../core/manifests/render/error.ts";
+import { finishAsync, Pace, type Steps } from "../../../core/manifests/yaml/steps.ts";
 import { takeTurn } from "../../clock/system-clock.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 
@@ -83,25 +84,33 @@ export async function replaceChartFiles(
         replace,
         { depth: depth + 1, total },
       );
-      result.set(path, packChart(content));
+      result.set(path, await packChart(content));
     }
   }
   return result;
 }
 
 /** The inverse of `unpackChart`. */
-export function packChart(files: ReadonlyMap<string, Buffer>): Buffer {
-  const blocks = [...files].flatMap(([name, bytes]) => {
+export async function packChart(files: ReadonlyMap<string, Buffer>): Promise<Buffer> {
+  const blocks = await finishAsync(toBlocks(files), takeTurn);
+  return promisify(gzip)(Buffer.concat([...blocks, Buffer.alloc(2 * BLOCK_BYTES)]));
+}
+
+function* toBlocks(files: ReadonlyMap<string, Buffer>): Steps<readonly Buffer[]> {
+  const blocks: Buffer[] = [];
+  const pace = new Pace();
+  for (const [name, bytes] of files) {
     const path = `chart/${name}`;
     const header = new Header({ path, type: "File", mode: 0o644, size: bytes.length });
     const block = Buffer.alloc(BLOCK_BYTES);
-    const needsPaxHeader = header.encode(block);
+    if (header.encode(block)) blocks.push(new Pax({ path }).encode());
     const padding = Buffer.alloc(
       Math.ceil(bytes.length / BLOCK_BYTES) * BLOCK_BYTES - bytes.length,
     );
-    return [...(needsPaxHeader ? [new Pax({ path }).encode()] : []), block, bytes, padding];
-  });
-  return gzipSync(Buffer.concat([...blocks, Buffer.alloc(2 * BLOCK_BYTES)]));
+    blocks.push(block, bytes, padding);
+    if (pace.advance()) yield;
+  }
+  return blocks;
 }
 
 /** By the archive's digest, so a stack gets only what it could download itself. An idle agent keeps none. */

@@ -14,7 +14,9 @@ import { labelOf } from "../../../core/model/object/live-object.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import { parseFileAsync } from "../render/documents.ts";
 
-const UNPACKED_BYTES_MAX = 64 * 2 ** 20;
+/** A record is read without a pause. A real one that fills its Secret is far below both limits. */
+const UNPACKED_BYTES_MAX = 32 * 2 ** 20;
+const VALUES_MAX = 250_000;
 /** A longer release is compressed in another thread. */
 const BLOCKING_LENGTH_MAX = 256 * 1024;
 
@@ -103,17 +105,38 @@ export function originLabelOf(
 
 /**
  * Helm stores a release as gzipped JSON in base64, and the Secret's `data` adds a second layer of
- * base64. Returns `undefined` for a damaged record.
+ * base64. Returns `undefined` for a damaged or oversized record.
  */
 export function decodeRelease({ secret }: Pick<ReleaseSecret, "secret">): JsonObject | undefined {
   const encoded = Buffer.from(textAt(secret, "data", "release") ?? "", "base64").toString();
   try {
     const options = { maxOutputLength: UNPACKED_BYTES_MAX };
-    const release = parseJson(String(gunzipSync(Buffer.from(encoded, "base64"), options)));
+    const text = String(gunzipSync(Buffer.from(encoded, "base64"), options));
+    const release = hasTooManyValues(text) ? undefined : parseJson(text);
     return isJsonObject(release) ? release : undefined;
   } catch {
     return undefined;
   }
+}
+
+/** Counts the commas and opening brackets of a JSON text, outside its strings. */
+function hasTooManyValues(text: string): boolean {
+  let count = 0;
+  for (let index = 0; index < text.length && count <= VALUES_MAX; index += 1) {
+    const character = text[index];
+    if (character === '"') index = findClosingQuote(text, index);
+    else if (character === "," || character === "[" || character === "{") count += 1;
+  }
+  return count > VALUES_MAX;
+}
+
+function findClosingQuote(text: string, start: number): number {
+  for (let end = text.indexOf('"', start + 1); end >= 0; end = text.indexOf('"', end + 1)) {
+    let backslashes = 0;
+    while (text[end - backslashes - 1] === "\\") backslashes += 1;
+    if (backslashes % 2 === 0) return end;
+  }
+  return text.length;
 }
 
 export async function encodeRelease(release: JsonObject): Promise<string> {

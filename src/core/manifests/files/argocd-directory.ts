@@ -28,7 +28,7 @@ const BUILD_FILE_BY_TOOL = { helm: CHART_FILE, kustomize: KUSTOMIZATION_FILE };
 export function argoDirectoryFilter(settings: DirectorySettings): FolderFilter {
   const { recurse = false, include, exclude, build } = settings;
   const forcesPlainManifests = recurse || (include ?? exclude) !== undefined;
-  return (entries, folder, textOf) => {
+  return function* filter(entries, folder, textOf) {
     const directEntries = entries.filter(({ path }) => folderOf(path) === folder);
     const tool = (["kustomize", "helm"] as const).find(
       (candidate) =>
@@ -51,13 +51,17 @@ export function argoDirectoryFilter(settings: DirectorySettings): FolderFilter {
       const what = `the folder cannot be built with ${build}`;
       return { entries: overrides, problems: [{ where: folder, what, expected }] };
     }
-    const entriesToRead = entries.filter(
-      ({ path, target }) =>
+    const entriesToRead: (typeof entries)[number][] = [];
+    for (const entry of entries) {
+      const { path, target } = entry;
+      const isRead =
         isWithin(path, folder) &&
         !(KUSTOMIZATION_FILE.test(path) && isSkippedByArgoCd(textOf(path) ?? "")) &&
         ((target.kind === "submodule" && recurse) ||
-          isSelectedManifest(folder === "." ? path : path.slice(folder.length + 1), settings)),
-    );
+          isSelectedManifest(folder === "." ? path : path.slice(folder.length + 1), settings));
+      if (isRead) entriesToRead.push(entry);
+      yield;
+    }
     const problems = entriesToRead.flatMap(({ path }) => findUnsupportedFileProblem(path) ?? []);
     if (problems.length > 0) return { entries: overrides, problems };
     return { entries: [...overrides, ...entriesToRead], problems };

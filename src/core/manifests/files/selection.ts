@@ -2,7 +2,7 @@ import { findReachable, mapValues } from "../../model/base/collections.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { textsAt } from "../../model/object/json.ts";
 import type { SkippedInput } from "../manifest.ts";
-import { parseShortYaml } from "../yaml/parser.ts";
+import { listDocumentsInSteps } from "../yaml/parser.ts";
 import type { Steps } from "../yaml/steps.ts";
 import { OVERRIDE_FILE } from "./argocd-files.ts";
 import type { ToolName } from "./conventions.ts";
@@ -51,7 +51,7 @@ export type FolderFilter = (
   entries: readonly WalkedEntry[],
   folder: string,
   textOf: SelectOptions["textOf"],
-) => { readonly entries: readonly WalkedEntry[]; readonly problems: readonly Problem[] };
+) => Steps<{ readonly entries: readonly WalkedEntry[]; readonly problems: readonly Problem[] }>;
 
 /**
  * How each entry of a stack is used. Paths are relative to the repository's root, with folder links
@@ -158,7 +158,7 @@ function* selectFolder(
 ): Steps<FileSelection> {
   const { walked, ignoreProblems } = walk(folder, tree, options);
   const { entries = walked, problems = [] } =
-    options.filter?.(walked, folder, options.textOf) ?? {};
+    options.filter === undefined ? {} : yield* options.filter(walked, folder, options.textOf);
   const files = entries.flatMap(({ path, target }) =>
     target.kind === "file" ? [{ path, entry: target.entry }] : [],
   );
@@ -459,7 +459,7 @@ function* chooseKustomizeRoots(
   for (const [folder, text] of kustomizations) {
     references.set(
       folder,
-      referencesOf(folder, text, tree).filter((each) => kustomizations.has(each)),
+      (yield* referencesOf(folder, text, tree)).filter((each) => kustomizations.has(each)),
     );
     yield;
   }
@@ -498,8 +498,8 @@ function isPartOf(folder: string, referrer: string, reachable: ReachableFolders)
  * The repository folders that a kustomization refers to. Invalid YAML gives none, and kustomize
  * reports the error.
  */
-function referencesOf(folder: string, text: string, tree: SourceTree): readonly string[] {
-  const [document] = parseShortYaml(text);
+function* referencesOf(folder: string, text: string, tree: SourceTree): Steps<readonly string[]> {
+  const [document] = yield* listDocumentsInSteps(text, 1);
   return REFERENCE_FIELDS.flatMap((field) => textsAt(document?.value, field)).flatMap((target) => {
     const found = tree.resolve(`${folder}/${target}`);
     return found.kind === "folder" ? [found.path] : [];

@@ -58,10 +58,10 @@ const CALLS = [
 /** A `block` makes each render take a process of its own. */
 const SEPARATELY = { "app/templates/_block.tpl": '{{ block "unused" . }}{{ end }}' };
 
-function archiveOf(name: string, files: Readonly<Record<string, string>>): Files {
+async function archiveOf(name: string, files: Readonly<Record<string, string>>): Promise<Files> {
   const all = { "Chart.yaml": `{ apiVersion: v2, name: ${name}, version: 1.0.0 }`, ...files };
   const entries = Object.entries(all).map(([path, text]) => [path, Buffer.from(text)] as const);
-  return { [`app/charts/${name}-1.0.0.tgz`]: packChart(new Map(entries)) };
+  return { [`app/charts/${name}-1.0.0.tgz`]: await packChart(new Map(entries)) };
 }
 
 /** Renders an upgrade, and counts the processes of `helm template`. */
@@ -85,7 +85,7 @@ const VARIED_CHART: Files = {
     "cat .Template.Name .Release.Revision",
     'tpl "{{ include `password` . }}" .',
   ),
-  ...archiveOf("library", { "templates/_names.tpl": LIBRARY }),
+  ...(await archiveOf("library", { "templates/_names.tpl": LIBRARY })),
   "app/crds/widget.yaml": "kind: CustomResourceDefinition\n\n",
   "app/templates/.hidden": "{{ fail now }}",
   "app/templates/NOTES.txt": "{{ now }}",
@@ -103,7 +103,7 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
       {
         ...chartPrinting(...expressions),
         "app/files/templates/a": "{{ randAlpha 2 }}",
-        ...archiveOf("db", { "templates/map.yaml": templatePrinting(["randAlpha 4"]) }),
+        ...(await archiveOf("db", { "templates/map.yaml": templatePrinting(["randAlpha 4"]) })),
       },
       { variables, config: { helm: { values: { greeting } } } },
     );
@@ -179,7 +179,7 @@ test.each<[string, string, Files]>([
     "overrides a library's random template",
     'include "password" .',
     {
-      ...archiveOf("library", { "templates/_names.tpl": LIBRARY.replace("3", "5") }),
+      ...(await archiveOf("library", { "templates/_names.tpl": LIBRARY.replace("3", "5") })),
       "app/templates/_names.tpl": LIBRARY,
     },
   ],

@@ -1,21 +1,21 @@
 import { expect, test } from "vitest";
 import { packChart, unpackChart } from "../../../../../src/adapters/render/build/archive.ts";
 
-function archiveOf(name: string): Buffer {
+async function archiveOf(name: string): Promise<Buffer> {
   return packChart(new Map([["Chart.yaml", Buffer.from(`name: ${name}`)]]));
 }
 
 test("stacks share an unpacked chart only if their archives are equal", async () => {
-  const files = await unpackChart(archiveOf("web"), "chart.tgz");
-  expect(await unpackChart(archiveOf("web"), "other.tgz")).toBe(files);
-  expect(String((await unpackChart(archiveOf("db"), "chart.tgz")).get("Chart.yaml"))).toBe(
+  const files = await unpackChart(await archiveOf("web"), "chart.tgz");
+  expect(await unpackChart(await archiveOf("web"), "other.tgz")).toBe(files);
+  expect(String((await unpackChart(await archiveOf("db"), "chart.tgz")).get("Chart.yaml"))).toBe(
     "name: db",
   );
 });
 
 test("a file that spans several steps is read whole, and without a copy", async () => {
   const large = Buffer.alloc(3_000_000, "abcdefg");
-  const archive = packChart(
+  const archive = await packChart(
     new Map([
       ["large", large],
       ["Chart.yaml", Buffer.from("name: web")],
@@ -24,4 +24,15 @@ test("a file that spans several steps is read whole, and without a copy", async 
   const files = await unpackChart(archive, "chart.tgz");
   expect(files.get("large")?.equals(large)).toBe(true);
   expect(files.get("large")?.buffer === files.get("Chart.yaml")?.buffer).toBe(true);
+});
+
+test("packing a chart lets other work run", async () => {
+  let hasRun = false;
+  setImmediate(() => {
+    hasRun = true;
+  });
+  await packChart(
+    new Map(Array.from({ length: 2048 }, (_, index) => [`${index}`, Buffer.alloc(0)])),
+  );
+  expect(hasRun).toBe(true);
 });

@@ -31,7 +31,7 @@ function has(name: string): string {
 
 test("the search covers arguments and archived dependencies", async () => {
   const dependency = new Map([["Chart.yaml", Buffer.from(has("a/v1"))]]);
-  const files = new Map([["chart/charts/db.tgz", packChart(dependency)]]);
+  const files = new Map([["chart/charts/db.tgz", await packChart(dependency)]]);
   const { askedApis } = await searchTemplates(files, [`--set=text=${has("b/v1")}`]);
   expect(askedApis).toEqual(["a/v1", "b/v1"]);
 });

@@ -8,6 +8,7 @@ import {
   normalizeFolder,
   type TreeEntry,
 } from "../../../../manifests/files/source-tree.ts";
+import { finish, Pace, type Steps, weightOf } from "../../../../manifests/yaml/steps.ts";
 import { GLOB_LENGTH_MAX, joinWithStars } from "../../../../model/base/glob.ts";
 import { once } from "../../../../model/base/memoize.ts";
 import { isJsonList, isJsonObject, type JsonObject } from "../../../../model/object/json.ts";
@@ -37,6 +38,8 @@ export interface GeneratorCommit {
     | ((isWanted: (path: string) => boolean) => Promise<readonly TreeEntry[]>)
     | undefined;
   readonly readText: (entry: TreeEntry) => Promise<string>;
+  /** Runs long work, and lets other work run meanwhile. By default, nothing pauses. */
+  readonly finish?: <Result>(steps: Steps<Result>) => Promise<Result>;
   /** Whether a generator's repository and revision are those of the commit. */
   readonly matchesSource: (url: string, revision: string) => boolean;
 }
@@ -63,17 +66,19 @@ export class GitGenerators {
       );
     }
     if ((git.directories?.length ?? 0) > 0) {
-      const isSelected = this.#compile(git.directories, compileFolderPattern);
-      return (await this.#foldersFor(git.directories ?? []))
-        .filter(isSelected)
-        .map((folder) => this.#pathParameters(prefix, folder));
+      this.#addToFootprint(git.directories);
+      const folders = await this.#foldersFor(git.directories ?? []);
+      const selected = await this.#select(folders, git.directories, compileFolderPattern);
+      return [...selected].map((folder) => this.#pathParameters(prefix, folder));
     }
     if ((git.files?.length ?? 0) === 0) {
       throw new GeneratorError("a Git generator selects nothing", "directories or files");
     }
-    const isSelected = this.#compile(git.files, compileFilePattern);
+    this.#addToFootprint(git.files);
+    const paths = this.#commit.entries.map(({ path }) => path);
+    const selected = await this.#select(paths, git.files, compileFilePattern);
     const files = this.#commit.entries
-      .filter(({ path }) => isSelected(path))
+      .filter(({ path }) => selected.has(path))
       .toSorted((a, b) => (a.path < b.path ? -1 : 1));
     const results: Parameters[] = [];
     for (const file of files) {
@@ -101,19 +106,20 @@ export class GitGenerators {
       : this.#folders();
   }
 
-  /** Compiles path patterns to a predicate, and adds them to `footprint`. Exclusions always win. */
-  #compile(
-    items: GitGeneratorSpec["files"],
-    compile: (pattern: string) => (path: string) => boolean,
-  ): (path: string) => boolean {
-    const matchers = (items ?? []).map(({ path, exclude }) => {
+  #addToFootprint(patterns: GitGeneratorSpec["files"]): void {
+    for (const { path } of patterns ?? []) {
       this.footprint.add(normalizeFolder(path.replace(/[^/]*[*?[\\].*/s, "")));
-      return { matches: compile(path), isExcluded: exclude === true };
-    });
-    return (path) => {
-      const matching = matchers.filter(({ matches }) => matches(path));
-      return matching.length > 0 && matching.every(({ isExcluded }) => !isExcluded);
-    };
+    }
+  }
+
+  /** The paths that the patterns select, in their order. */
+  async #select(
+    paths: readonly string[],
+    patterns: GitGeneratorSpec["files"],
+    compile: CompilePattern,
+  ): Promise<ReadonlySet<string>> {
+    const steps = selectPaths(paths, patterns ?? [], compile);
+    return this.#commit.finish?.(steps) ?? finish(steps);
   }
 
   async #readParameterFile(file: TreeEntry): Promise<readonly JsonObject[]> {
@@ -151,6 +157,28 @@ export class GitGenerators {
       ...Object.fromEntries(segments.map((each, index) => [`${key}[${index}]`, each])),
     };
   }
+}
+
+type CompilePattern = (pattern: string) => (path: string) => boolean;
+
+/** Exclusions always win. */
+function* selectPaths(
+  paths: readonly string[],
+  patterns: PathPatterns,
+  compile: CompilePattern,
+): Steps<ReadonlySet<string>> {
+  const included = new Set<string>();
+  const excluded = new Set<string>();
+  const pace = new Pace();
+  for (const { path: pattern, exclude } of patterns) {
+    const matches = compile(pattern);
+    yield;
+    for (const path of paths) {
+      if (matches(path)) (exclude === true ? excluded : included).add(path);
+      if (pace.advance(weightOf(pattern.length + path.length))) yield;
+    }
+  }
+  return new Set(paths.filter((path) => included.has(path) && !excluded.has(path)));
 }
 
 /** All folders, except hidden ones, which Argo CD skips. */
