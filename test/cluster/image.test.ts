@@ -53,8 +53,10 @@ test("the agent syncs a chart with encrypted values, and stops on SIGTERM", asyn
     "values.yaml": encrypted,
     "templates/map.yaml": configMap("app", "{{ .Values.greeting }}"),
   });
+  // The script runs in a worker thread, which has its own file in the image.
+  const health = [{ kind: "ConfigMap", lua: 'return { status = "Healthy" }' }];
   await scenario.install({
-    stacks: [{ name: "shop", source, decryption: { ageKeyFile: "age.key" } }],
+    stacks: [{ name: "shop", source, decryption: { ageKeyFile: "age.key" }, health }],
     files: { "age.key": ageKey },
   });
   await scenario.inSync("shop", commit);

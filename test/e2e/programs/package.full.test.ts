@@ -130,14 +130,16 @@ test.runIf(IS_SOAK).concurrent.each([["tarball", "current"] as const, ...OTHER_N
 );
 
 test.concurrent.each([...INSTALLS.map((name) => [name, "current"] as const), ...OTHER_NODES])(
-  "the %s install syncs a stack (Node: %s)",
+  "the %s install syncs a stack with a health script (Node: %s)",
   async (name, node) => {
     const cwd = await mkdtemp(join(folder, "work-"));
     const url = await makeRepository(join(cwd, "repository"));
     await commitFiles(url, { files: manifestFiles(configMapManifest("colours", { sky: "blue" })) });
+    // The script runs in a worker thread, which has its own file in the package.
+    const health = [{ kind: "ConfigMap", lua: 'return { status = "Healthy" }' }];
     const config = {
       cluster: { name: "test", connect: "embedded" },
-      stacks: [{ name: "shop", namespace: "default", source: { url } }],
+      stacks: [{ name: "shop", namespace: "default", source: { url }, health }],
     };
     await writeFile(join(cwd, "agent.config.yaml"), JSON.stringify(config));
     const sync = await runInstalled(name, node, cwd, ["sync", "--output", "json"]);
