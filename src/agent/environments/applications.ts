@@ -19,6 +19,7 @@ import { findUrlReadAtPullRequest } from "../../core/config/tools/argocd/set-map
 import { isSameRepository } from "../../core/config/tools/repositories.ts";
 import { uniqueBy } from "../../core/model/base/collections.ts";
 import { canonicalText, type Json, parseJson } from "../../core/model/object/json.ts";
+import { finishInSlices } from "../runtime/turns.ts";
 import { type ApplicationSetStack, generateAtCommit } from "../source/render/application-set.ts";
 import { parseFileAsync } from "../source/render/documents.ts";
 import {
@@ -86,7 +87,10 @@ export async function findApplicationCandidates(
   async function declare(pull: ListedPullRequest): Promise<readonly Declaration[]> {
     const applications = await generate(pull);
     const plain = withPlainTexts(pull, JSON.stringify(stack.applicationSet.spec));
-    if (plain !== undefined && !haveSameShape(applications, await generate(pull, plain))) {
+    if (
+      plain !== undefined &&
+      !(await finishInSlices(haveSameShape(applications, await generate(pull, plain))))
+    ) {
       throw new RefusedPullRequest(TEXT_IS_SYNTAX);
     }
     const text = applications.map((each) => JSON.stringify(each)).join("\n---\n");

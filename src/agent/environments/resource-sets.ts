@@ -20,7 +20,7 @@ import { toStackName } from "../../core/config/tools/stack-name.ts";
 import { listDocumentsInSteps } from "../../core/manifests/yaml/parser.ts";
 import { finishAsync } from "../../core/manifests/yaml/steps.ts";
 import type { Json, JsonObject } from "../../core/model/object/json.ts";
-import { takeTurn } from "../runtime/turns.ts";
+import { finishInSlices, takeTurn } from "../runtime/turns.ts";
 import { runTemplates } from "../source/render/application-set.ts";
 import {
   type CandidatePullRequest,
@@ -61,7 +61,9 @@ export async function findResourceSetCandidates(
     const plain = withPlainTexts(pull, templates.join("\n"));
     if (
       plain !== undefined &&
-      !haveSameShape(await render(inputs), await render(inputsOf(provider, plain, isGitLab)))
+      !(await finishInSlices(
+        haveSameShape(await render(inputs), await render(inputsOf(provider, plain, isGitLab))),
+      ))
     ) {
       throw new RefusedPullRequest(TEXT_IS_SYNTAX);
     }

@@ -5,10 +5,12 @@ import {
   isSameDataObject,
 } from "../../core/manifests/inputs/data-objects.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
+import type { Steps } from "../../core/manifests/yaml/steps.ts";
 import type { ObjectRef } from "../../core/model/object/object-id.ts";
 import type { ClusterPort, ResourceWatch } from "../../ports/cluster-port.ts";
 import { readOrUnreadable } from "../runtime/reads.ts";
 import { namedSelection } from "../runtime/selections.ts";
+import { finishInSlices } from "../runtime/turns.ts";
 import {
   type InputSettings,
   type ResolvedInputs,
@@ -30,8 +32,8 @@ export function clusterSourcesOf(config: InputSettings): readonly DataObjectId[]
 }
 
 /** The inputs that are known without a cluster. */
-export function resolveOffline(config: InputSettings): ResolvedInputs {
-  return resolveInputs(config, () => ({ state: "unknown" }));
+export function* resolveOffline(config: InputSettings): Steps<ResolvedInputs> {
+  return yield* resolveInputs(config, () => ({ state: "unknown" }));
 }
 
 interface CachedInputs {
@@ -104,7 +106,7 @@ export class InputSources {
   ): Promise<ResolvedInputs> {
     const states: SourceState[] = [];
     for (const id of this.#sources) states.push(await this.#readSource(id));
-    return resolveInputs(
+    const steps = resolveInputs(
       { ...this.#config, helm },
       (id) =>
         states[this.#sources.findIndex((each) => isSameDataObject(each, id))] ?? {
@@ -112,6 +114,7 @@ export class InputSources {
         },
       trustedConfigMaps && { trustedConfigMaps },
     );
+    return finishInSlices(steps);
   }
 
   async #readSource(id: DataObjectId): Promise<SourceState> {

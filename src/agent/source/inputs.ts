@@ -14,6 +14,7 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import { memoizeScan } from "../../core/model/base/memoize.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
+import { finishInSlices } from "../runtime/turns.ts";
 import type { CheckOutOptions, Checkout } from "./checkout.ts";
 import {
   InputHistory,
@@ -169,7 +170,7 @@ export class StackInputs {
   async idOfDeclared(): Promise<string> {
     const { config, ports } = this.#setup;
     const { kustomize, commonMetadata } = config;
-    const offline = resolveOffline(config);
+    const offline = await finishInSlices(resolveOffline(config));
     const id = await this.idOf({
       ...this.#current,
       ...offline,

@@ -19,6 +19,7 @@ import {
 import { VARIABLE_NAME } from "../../core/manifests/inputs/variables/expansion.ts";
 import type { Variables } from "../../core/manifests/inputs/variables/substitution.ts";
 import type { HelmSettings, ValuesReference } from "../../core/manifests/render/settings.ts";
+import type { Steps } from "../../core/manifests/yaml/steps.ts";
 import type { Parsed, Problem } from "../../core/model/base/problem.ts";
 import { type JsonObject, objectAt } from "../../core/model/object/json.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
@@ -34,7 +35,7 @@ export type SourceState =
       readonly state: "present";
       readonly isIncomplete?: true;
       readonly object?: JsonObject;
-    } & Pick<DataObject, "data" | "secrets">)
+    } & Pick<DataObject, "data" | "secrets" | "hasUnreadSecret">)
   | { readonly state: "absent" | "unknown" }
   | { readonly state: "unreadable"; readonly reason: string };
 
@@ -67,11 +68,11 @@ interface Source {
  * Resolves `substitute` and `helm.valuesFrom` into variables and Helm values.
  * @param stateOf Looks up a ConfigMap or Secret. Not called for one that an ancestor's Git determines.
  */
-export function resolveInputs(
+export function* resolveInputs(
   config: InputSettings,
   stateOf: (id: DataObjectId) => SourceState,
   preview?: PreviewLimits,
-): ResolvedInputs {
+): Steps<ResolvedInputs> {
   const { parent, substitute } = config;
   const secrets = new Set(parent?.secrets);
   const helm = withCopies(config, stateOf, secrets, preview);
@@ -102,7 +103,9 @@ export function resolveInputs(
   ];
   const texts = valueSources.flatMap((each) => readText(each, secrets, preview) ?? []);
   const merged: Parsed<HelmSettings> =
-    helm.valuesFrom === undefined ? { ok: true, value: helm } : mergeReferencedValues(helm, texts);
+    helm.valuesFrom === undefined
+      ? { ok: true, value: helm }
+      : yield* mergeReferencedValues(helm, texts);
   if (!merged.ok) problems.push(...merged.problems);
   secrets.delete("");
   return {
@@ -226,7 +229,9 @@ function readText(
     secrets.add(String(effectiveValue));
     return effectiveValue;
   }
-  if (isSecretSource(source, preview)) return { ...reference, text, onValue };
+  if (isSecretSource(source, preview) || sourceState.hasUnreadSecret === true) {
+    return { ...reference, text, onValue };
+  }
   for (const secret of embeddedSecrets) onValue(secret);
   return { ...reference, text: preview === undefined ? text : hideSecrets(text, embeddedSecrets) };
 }
@@ -261,7 +266,8 @@ function collectVariables(
   }
   for (const { id, sourceState } of sources) {
     if (sourceState.state === "present") {
-      add(sourceState.data, id.kind === "Secret" ? "all" : sourceState.secrets);
+      const isSecret = id.kind === "Secret" || sourceState.hasUnreadSecret === true;
+      add(sourceState.data, isSecret ? "all" : sourceState.secrets);
     }
   }
   add(substitute.vars, parent?.secrets);

@@ -2,6 +2,7 @@ import type { AccessPolicy } from "../../core/config/access/policy.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { withPlaceholders } from "../../core/manifests/inputs/placeholders.ts";
 import type { Manifest, ScopeOf } from "../../core/manifests/manifest.ts";
+import { finish } from "../../core/manifests/yaml/steps.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
 import { kindKey, type ObjectId, objectKey, parseKind } from "../../core/model/object/object-id.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
@@ -133,7 +134,7 @@ function optionsOf(
     ownObjects: new Set(stateId && [objectKey(stateId)]),
     findScopes: async (manifests, targetKinds) =>
       findScopes(cluster, new Set([...manifests.map(({ id }) => kindKey(id)), ...targetKinds])),
-    ...(purpose.kind === "offline" ? resolveOffline(config) : purpose.inputs),
+    ...(purpose.kind === "offline" ? finish(resolveOffline(config)) : purpose.inputs),
   };
   if (purpose.kind === "live") return options;
   if (purpose.kind === "offline") {

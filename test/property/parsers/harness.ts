@@ -29,7 +29,7 @@ interface Parser<Value> {
    */
   readonly length?: number;
   /** Inputs that are likely to make the parser slow or crash it. */
-  readonly worstCases?: readonly (Repetition | string | (() => string))[];
+  readonly worstCases?: readonly (Repetition | string | (() => string | Promise<string>))[];
   /** Worst cases that take a second or more even in linear time, and so run only under `test:full`. */
   readonly soakCases?: Parser<Value>["worstCases"];
 }
@@ -126,7 +126,7 @@ export function describeParser<Value>(name: string, parser: Parser<Value>): void
       "finishes worst case %#",
       async ({ shape }) => {
         await expect(
-          runLong(parser, typeof shape === "function" ? shape() : shape),
+          runLong(parser, typeof shape === "function" ? await shape() : shape),
         ).resolves.toBeUndefined();
       },
     );

@@ -14,7 +14,7 @@ import { buildIgnoreMatcher } from "../../../src/core/manifests/files/selection.
 import { decodeManifest, decodeText } from "../../../src/core/manifests/files/text-encoding.ts";
 import {
   mergeReferencedValues,
-  parseValues,
+  parseValuesInSteps,
 } from "../../../src/core/manifests/inputs/values/merge.ts";
 import { parseAssignments } from "../../../src/core/manifests/inputs/values/set-syntax.ts";
 import { expand } from "../../../src/core/manifests/inputs/variables/expansion.ts";
@@ -154,7 +154,7 @@ describeParser("the encoding of a file", {
 });
 
 describeParser("Helm values", {
-  parse: parseValues,
+  parse: (text) => finish(parseValuesInSteps(text)),
   samples: ["a: &a {b: [1, c]}\nd: *a\n"],
   length: 256 * KIB,
   worstCases: [DEEP_LISTS, ALIAS_BOMB],
@@ -172,9 +172,11 @@ describeParser("the syntax of helm --set", {
 
 describeParser("values at a targetPath", {
   parse: (text) =>
-    mergeReferencedValues({ releaseName: "a", valuesFiles: [], values: { a: { b: 1 } } }, [
-      { where: "Secret", targetPath: "a.c[1]", text },
-    ]),
+    finish(
+      mergeReferencedValues({ releaseName: "a", valuesFiles: [], values: { a: { b: 1 } } }, [
+        { where: "Secret", targetPath: "a.c[1]", text },
+      ]),
+    ),
   samples: ["1,a.d[0][1].e={x,y}", "'a b'"],
   worstCases: [
     ["'a", "'", "a'"],

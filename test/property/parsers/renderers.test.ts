@@ -29,7 +29,9 @@ import { SOPS_PLACEHOLDERS } from "../../../src/adapters/render/sops/placeholder
 import { readHelmRecord } from "../../../src/agent/source/release/helm-records.ts";
 import { parseGitmodules } from "../../../src/core/config/git/submodules.ts";
 import { RenderError } from "../../../src/core/manifests/render/error.ts";
+import { finish } from "../../../src/core/manifests/yaml/steps.ts";
 import { invariant } from "../../../src/core/model/base/invariant.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { MINIMAL_CONFIG, readConfig } from "../../support/cli/config-text.ts";
 import { describeParser, fromBytes, jsonSamples, KIB, MIB } from "./harness.ts";
 import { ALIAS_BOMB, DEEP_LISTS, LONG_NAME, lines, MANY_STARS } from "./inputs.ts";
@@ -45,8 +47,8 @@ describeParser("Chart.yaml and other files of a build", {
   worstCases: YAML_CASES,
 });
 
-describeParser<ReturnType<typeof readCanonical>>("a kustomization", {
-  parse: (text) => readCanonical("kustomization.yaml", text),
+describeParser<readonly JsonObject[]>("a kustomization", {
+  parse: (text) => finish(readCanonical("kustomization.yaml", text)),
   errors,
   write: serializeCanonical,
   samples: [
@@ -115,18 +117,19 @@ describeParser("the values that a chart may have hashed", {
 });
 
 const CHART_FILES = new Map([["Chart.yaml", Buffer.from("name: web\n")]]);
-const CHART = packChart(CHART_FILES);
+const CHART = await packChart(CHART_FILES);
 
-function chartWith(files: readonly (readonly [string, Buffer])[]): Buffer {
+async function chartWith(files: readonly (readonly [string, Buffer])[]): Promise<Buffer> {
   return packChart(new Map([...CHART_FILES, ...files]));
 }
 
 /** A small archive with 64 dependencies of 90 MiB each. */
-function nestedBomb(): string {
-  const dependency = chartWith([["zeros", Buffer.alloc(90 * MIB)]]);
-  return chartWith(
+async function nestedBomb(): Promise<string> {
+  const dependency = await chartWith([["zeros", Buffer.alloc(90 * MIB)]]);
+  const chart = await chartWith(
     Array.from({ length: 64 }, (_, index) => [`charts/${index}.tgz`, dependency]),
-  ).toString("latin1");
+  );
+  return chart.toString("latin1");
 }
 
 /** Gzip members may follow each other, so this is one stream of 64 GiB. */
@@ -140,7 +143,9 @@ describeParser("a chart's archive", {
     unpackDependencyArchives(new Map([["web/charts/db.tgz", bytes]])),
   ),
   errors,
-  samples: [CHART, chartWith([["charts/a.tgz", CHART]])].map((bytes) => bytes.toString("latin1")),
+  samples: [CHART, await chartWith([["charts/a.tgz", CHART]])].map((bytes) =>
+    bytes.toString("latin1"),
+  ),
   soakCases: [
     nestedBomb,
     () => gzipBomb().toString("latin1"),
@@ -155,7 +160,7 @@ describeParser("the tar stream of a chart or artifact", {
   ]),
   errors,
   samples: [
-    gunzipSync(chartWith([[`templates/${LONG_NAME}`, Buffer.from("a")]])).toString("latin1"),
+    gunzipSync(await chartWith([[`templates/${LONG_NAME}`, Buffer.from("a")]])).toString("latin1"),
   ],
 });
 

@@ -1,6 +1,9 @@
 import { type Document, LineCounter } from "yaml";
 import { RenderError } from "../../../core/manifests/render/error.ts";
-import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
+import { UNINTERRUPTED_LEXEMES_MAX } from "../../../core/manifests/yaml/document.ts";
+import type { Steps } from "../../../core/manifests/yaml/steps.ts";
+import { finish } from "../../../core/manifests/yaml/steps.ts";
+import { parseSyntaxTreesInSteps } from "../../../core/manifests/yaml/syntax-trees.ts";
 import { isJsonObject, type JsonObject } from "../../../core/model/object/json.ts";
 
 /**
@@ -8,16 +11,23 @@ import { isJsonObject, type JsonObject } from "../../../core/model/object/json.t
  * are mappings. Scalars stay text, so that version `1.10` keeps its zero.
  */
 export function readMappings(path: string, text: string): readonly JsonObject[] {
-  return readMappingDocuments(path, text).map(({ value }) => value);
+  return finish(readMappingDocuments(path, text, UNINTERRUPTED_LEXEMES_MAX)).map(
+    ({ value }) => value,
+  );
 }
 
-/** Like `readMappings`, but also returns the syntax tree of each mapping. */
-export function readMappingDocuments(
+/** Like `readMappings`, but pauses, and also returns the syntax tree of each mapping. */
+export function* readMappingDocuments(
   path: string,
   text: string,
-): readonly { readonly value: JsonObject; readonly document: Document }[] {
+  lexemesMax: number,
+): Steps<readonly { readonly value: JsonObject; readonly document: Document }[]> {
   const lineCounter = new LineCounter();
-  const documents = parseSyntaxTrees(text, { customTags: ["null"], merge: true, lineCounter });
+  const documents = yield* parseSyntaxTreesInSteps(
+    text,
+    { customTags: ["null"], merge: true, lineCounter },
+    lexemesMax,
+  );
   return documents.flatMap((document) => {
     const [syntaxError] = document.errors;
     try {

@@ -4,6 +4,7 @@
 
 import { type Document, isAlias, isMap, isScalar, isSeq, type Scalar } from "yaml";
 import { RenderError } from "../../../core/manifests/render/error.ts";
+import type { Steps } from "../../../core/manifests/yaml/steps.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -28,9 +29,16 @@ const CHARACTERS_TO_ESCAPE = /[/\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/g;
 /** Inline configurations are padded to this length, which is too long for a file name. */
 const INLINE_LENGTH_MIN = 256;
 
+/** The syntax trees are converted without a pause. */
+const LEXEMES_MAX = 100_000;
+
 /** The mappings of a file, with aliases and merge keys resolved. Read their strings with `withoutUnquotedMark`. */
-export function readCanonical(path: string, text: string): readonly JsonObject[] {
-  return readMappingDocuments(path, text)
+export function* readCanonical(
+  path: string,
+  text: string,
+  lexemesMax: number = LEXEMES_MAX,
+): Steps<readonly JsonObject[]> {
+  return (yield* readMappingDocuments(path, text, lexemesMax))
     .map(({ document }) => valueOf(document.contents, { document, path, depth: 0 }))
     .filter(isJsonObject);
 }

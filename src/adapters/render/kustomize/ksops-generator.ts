@@ -2,6 +2,8 @@
 
 import { posix } from "node:path";
 import { RenderError } from "../../../core/manifests/render/error.ts";
+import { UNINTERRUPTED_LEXEMES_MAX } from "../../../core/manifests/yaml/document.ts";
+import { finish } from "../../../core/manifests/yaml/steps.ts";
 import { isJsonObject, type Json, type JsonObject } from "../../../core/model/object/json.ts";
 import { readCanonical } from "./canonical.ts";
 import { parseDotenv } from "./ksops-dotenv.ts";
@@ -62,7 +64,7 @@ export function generate({ config }: Generator, read: ReadFile): readonly JsonOb
 function readObjects({ path, bytes }: ReturnType<ReadFile>): readonly JsonObject[] {
   let objects: readonly JsonObject[] = [];
   try {
-    objects = readCanonical(path, String(bytes));
+    objects = finish(readCanonical(path, String(bytes), UNINTERRUPTED_LEXEMES_MAX));
   } catch (error) {
     // The parser's message may quote a decrypted value.
     if (!(error instanceof RenderError)) throw error;

@@ -1,4 +1,5 @@
 import { CIPHERTEXT, isDecryptedInCluster } from "../../../core/manifests/files/ciphertext.ts";
+import { hasTooManyLines } from "../../../core/manifests/yaml/long-scalars.ts";
 import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
 import {
   BEYOND_LIMITS,
@@ -45,7 +46,10 @@ export async function findSecrets(
   const [stored, decrypted] = [encrypted.toString(), plaintext.toString()];
   if (format === "binary") return wholeFileSecrets(plaintext);
   if (format === "yaml" || format === "json") {
-    return decryptedLeaves(await documentsOf(stored), await documentsOf(decrypted));
+    const documents = await documentsOf(decrypted);
+    // The limit on the lines of a value does not apply to its ciphertext, which is one line.
+    if (documents.includes(null) && hasTooManyLines(decrypted)) return wholeFileSecrets(plaintext);
+    return decryptedLeaves(await documentsOf(stored), documents);
   }
   const encryptedFileLines = new Set(stored.split("\n"));
   const lines = decrypted.split("\n").filter((line) => !encryptedFileLines.has(line));

@@ -1,10 +1,15 @@
-import { type Document, visit } from "yaml";
+import { type Document, isAlias, visit } from "yaml";
 import { placeholderOf } from "../../../core/manifests/inputs/placeholders.ts";
-import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
+import { RenderError } from "../../../core/manifests/render/error.ts";
+import { forEachNode } from "../../../core/manifests/yaml/document.ts";
+import { finishAsync, UNINTERRUPTED_LENGTH_MAX } from "../../../core/manifests/yaml/steps.ts";
 import { parseSyntaxTreesInSteps } from "../../../core/manifests/yaml/syntax-trees.ts";
 import { takeTurn } from "../../clock/system-clock.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import { type Decrypted, detectFormat } from "./format.ts";
+
+/** A document is written without a pause. */
+const NODES_MAX = 30_000;
 
 const ENCRYPTED = /ENC\[AES256_GCM,[^[\]\s]*\]/g;
 
@@ -51,7 +56,7 @@ async function replaceInDocuments(
   // Leave the file unchanged if it is invalid or has an alias, which sops never writes. The
   // manifest parser then reports the ciphertext.
   if (documents.some((each) => each.errors.length > 0 || hasAlias(each))) return text;
-  const texts = documents.map((document, index) => {
+  function replaceInDocument(document: Document, index: number): string {
     if (document.has("sops")) document.delete("sops");
     const identityFields = [["apiVersion"], ["kind"], ["metadata", "name"]].map((fieldPath) =>
       document.getIn(fieldPath),
@@ -77,18 +82,33 @@ async function replaceInDocuments(
     return format === "json"
       ? JSON.stringify(document)
       : document.toString({ directives: false }).replaceAll(ENCRYPTED, "");
-  });
+  }
+  const texts: string[] = [];
+  for (const document of documents) {
+    checkSize(document, path);
+    texts.push(replaceInDocument(document, texts.length));
+    if (text.length > UNINTERRUPTED_LENGTH_MAX) await takeTurn();
+  }
   return texts.join("---\n");
 }
 
 function hasAlias(document: Document): boolean {
   let isFound = false;
-  visit(document, {
-    Alias() {
-      isFound = true;
-    },
+  forEachNode(document.contents, (node) => {
+    isFound ||= isAlias(node);
   });
   return isFound;
+}
+
+function checkSize(document: Document, where: string): void {
+  let count = 0;
+  forEachNode(document.contents, () => {
+    count += 1;
+  });
+  if (count <= NODES_MAX) return;
+  const what = "the SOPS file is too long to read without decrypting it";
+  const expected = `at most ${NODES_MAX} keys and values in a document`;
+  throw new RenderError({ where, what, expected });
 }
 
 function isEncrypted(value: unknown): value is string {

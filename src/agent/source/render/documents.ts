@@ -8,7 +8,7 @@ import {
   finishAsync,
   UNINTERRUPTED_LENGTH_MAX,
 } from "../../../core/manifests/yaml/steps.ts";
-import { takeTurn } from "../../runtime/turns.ts";
+import { finishInSlices, takeTurn } from "../../runtime/turns.ts";
 
 const SEPARATOR = "\n---\n";
 const CONTENT_LINE = /^(?!---$)[ \t]*[^\s#]/m;
@@ -106,7 +106,9 @@ export async function parseFileAsync(
 ): Promise<ParsedFile> {
   const steps = parseFileInSteps(...input);
   const isLarge = input[0].text.length > UNINTERRUPTED_LENGTH_MAX;
-  return isLarge ? finishAsync(steps, takeTurn) : finish(steps);
+  if (isLarge) return finishAsync(steps, takeTurn);
+  // Variables can make a small file large.
+  return input[1] === undefined ? finish(steps) : finishInSlices(steps);
 }
 
 /** In YAML, a line of `---` ends a document even inside a string. Each part keeps the line that starts it. */

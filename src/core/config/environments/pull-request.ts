@@ -1,7 +1,8 @@
 import { z } from "zod";
-import { parseYaml } from "../../manifests/yaml/parser.ts";
+import { parseYamlInSteps } from "../../manifests/yaml/parser.ts";
+import type { Steps } from "../../manifests/yaml/steps.ts";
 import { findRe2Error } from "../../model/base/regex.ts";
-import { isJsonEqual, isJsonList, isJsonObject, type Json } from "../../model/object/json.ts";
+import { isJsonEqual, isJsonList, type Json, membersOf } from "../../model/object/json.ts";
 import type { PullRequestOrigin } from "../agent-config.ts";
 
 /** An open pull request from a branch of its own repository. Its texts are untrusted. */
@@ -53,22 +54,25 @@ export function withPlainTexts(
  * Whether two results of a template differ only in their strings. If the result for `withPlainTexts` does
  * not, a text has added or removed fields.
  */
-export function haveSameShape(a: Json, b: Json): boolean {
-  return isJsonEqual(shapeOf(a), shapeOf(b));
+export function* haveSameShape(a: Json, b: Json): Steps<boolean> {
+  return isJsonEqual(yield* shapeOf(a), yield* shapeOf(b));
 }
 
 /** The fields of Flux and Argo CD whose strings are parsed as YAML later. */
 const YAML_FIELDS: ReadonlySet<string> = new Set(["patch", "values"]);
 
-function shapeOf(value: Json, field = ""): Json {
-  if (isJsonList(value)) return value.map((each) => shapeOf(each));
-  // A text may be part of a key, so only the order of the keys counts.
-  if (isJsonObject(value)) {
-    return { fields: Object.entries(value).map(([key, each]) => shapeOf(each, key)) };
+function* shapeOf(value: Json, field = ""): Steps<Json> {
+  const shapes: Json[] = [];
+  if (typeof value === "object" && value !== null) {
+    // A text may be part of a key, so only the order of the keys counts.
+    for (const [step, each] of membersOf(value)) shapes.push(yield* shapeOf(each, String(step)));
+    return isJsonList(value) ? shapes : { fields: shapes };
   }
   if (typeof value !== "string" || !YAML_FIELDS.has(field)) return value !== null;
-  return Array.from(
-    parseYaml(value),
-    (each) => each.problems.length === 0 && shapeOf(each.value ?? null),
-  );
+  for (const document of parseYamlInSteps(value)) {
+    yield;
+    if (document === undefined) continue;
+    shapes.push(document.problems.length === 0 && (yield* shapeOf(document.value)));
+  }
+  return shapes;
 }

@@ -1,6 +1,7 @@
 import { findSecretFields, secretsIn } from "../../manifests/inputs/secret-fields.ts";
 import { SecretValues } from "../../manifests/inputs/secret-values.ts";
 import { formatLocation, type ParsedManifest } from "../../manifests/manifest.ts";
+import { UNINTERRUPTED_LEXEMES_MAX } from "../../manifests/yaml/document.ts";
 import type { PathSegment } from "../../model/object/json.ts";
 import type { FieldTable } from "./fields.ts";
 import type { Mapping, ToolObject } from "./tool.ts";
@@ -71,11 +72,18 @@ export function findSecretsAndProblems(
   // In a Kustomization, skip values that may equal a secret by coincidence, such as `postgres`.
   // If such a variable counted as secret, so would every object that it is substituted into.
   const isKustomization = id.kind === "Kustomization";
-  const secrets = secretsIn(
+  const { secrets, hasUnreadSecret } = secretsIn(
     fields.filter(
       ({ path, mayBeCoincidence }) => isInput(path) && !(isKustomization && mayBeCoincidence),
     ),
   );
+  if (hasUnreadSecret) {
+    problems.push({
+      where,
+      what: `the secret values in ${id.kind} ${id.name} are too long to mask`,
+      expected: `at most ${UNINTERRUPTED_LEXEMES_MAX} YAML tokens in all, or the values in a Secret that it refers to`,
+    });
+  }
   // If there are errors, drop the findings about unsupported fields. They quote keys, and a key may
   // contain the secret.
   return {

@@ -13,6 +13,8 @@ export interface DataObject extends DataObjectId {
   readonly data: Readonly<Record<string, string>>;
   /** For a ConfigMap from Git: the secret values that went into it. */
   readonly secrets?: readonly string[];
+  /** `secrets` may be incomplete, so all of the content counts as secret. */
+  readonly hasUnreadSecret?: true;
   /**
    * Set if Git alone does not determine the content. The live object then `adds` keys to those in
    * Git, or `replaces` them all.
@@ -58,20 +60,24 @@ export function readDataObject(
     annotationOf(body, FLUX_APPLY_POLICY)?.toLowerCase() ?? (isCopy ? "merge" : "override");
   const data = dataOf(body, id.kind);
   if (Object.values(data).every((each) => each === "")) return undefined;
-  const fields = id.kind === "Secret" ? [] : findSecretFields(manifest);
-  const secrets = secretsIn(
-    fields.filter((each) => each.path[0] === "data" && !each.mayBeCoincidence),
-  );
   const namespace = id.namespace || defaultNamespace;
   return {
     kind: id.kind,
     namespace,
     name: id.name,
     data,
-    ...(id.kind === "Secret" && { stored: toStoredSecret(body) }),
-    ...(secrets.length > 0 && { secrets }),
+    ...(id.kind === "Secret" ? { stored: toStoredSecret(body) } : findSecretsInData(manifest)),
     ...(policy !== "override" && { live: policy === "merge" ? "adds" : "replaces" }),
   };
+}
+
+function findSecretsInData(
+  manifest: ParsedManifest,
+): Pick<DataObject, "secrets" | "hasUnreadSecret"> {
+  const { secrets, hasUnreadSecret } = secretsIn(
+    findSecretFields(manifest).filter((each) => each.path[0] === "data" && !each.mayBeCoincidence),
+  );
+  return { ...(secrets.length > 0 && { secrets }), ...(hasUnreadSecret && { hasUnreadSecret }) };
 }
 
 function toStoredSecret(body: JsonObject): JsonObject {

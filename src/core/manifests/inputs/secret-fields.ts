@@ -1,7 +1,9 @@
 import { type Json, membersOf, type PathSegment } from "../../model/object/json.ts";
 import type { ParsedManifest, SecretField } from "../manifest.ts";
+import { TOO_LONG } from "../yaml/document.ts";
+import { parseShortYaml } from "../yaml/parser.ts";
 import { scalarStringsOf } from "./secret-values.ts";
-import { parseValues } from "./values/merge.ts";
+import { valuesOf } from "./values/merge.ts";
 
 /** The shortest decrypted value that is searched for inside a longer text. */
 const SUBSTRING_LENGTH_MIN = 4;
@@ -29,13 +31,25 @@ export function findSecretFields({ body, rendering }: ParsedManifest): readonly 
   return [...(rendering.secretFields ?? []), ...visit(body, [])];
 }
 
+interface FoundSecrets {
+  readonly secrets: readonly string[];
+  /** A secret was too long to read as YAML, so `secrets` may lack its values. */
+  readonly hasUnreadSecret: boolean;
+}
+
 /** The secrets in the fields. If a secret is a YAML mapping, its values count as secrets too. */
-export function secretsIn(fields: readonly SecretField[]): readonly string[] {
-  const texts = fields.flatMap(({ secrets }) => secrets);
-  const parts = texts.flatMap((text) =>
-    text.includes(":") ? scalarStringsOf(parseValues(text)) : [],
-  );
-  return [...new Set([...texts, ...parts])].filter((each) => each !== "");
+export function secretsIn(fields: readonly SecretField[]): FoundSecrets {
+  const texts = new Set(fields.flatMap(({ secrets }) => secrets));
+  const count = { total: 0 };
+  const documents = [...texts].map((text) => {
+    const [document] = text.includes(":") ? parseShortYaml(text, count) : [];
+    return document;
+  });
+  const parts = documents.flatMap((each) => scalarStringsOf(valuesOf(each)));
+  return {
+    secrets: [...new Set([...texts, ...parts])].filter((each) => each !== ""),
+    hasUnreadSecret: documents.some((each) => each?.problems.some(({ what }) => what === TOO_LONG)),
+  };
 }
 
 export function holdsSecret(text: string, secret: string): boolean {

@@ -122,7 +122,7 @@ export function describeObject(value: Json): string {
 
 function* parseObjectOrList(value: JsonObject, context: ParseContext): Steps<ParsedObjects> {
   const items = itemsOf(value);
-  if (items === undefined) return parseSingle(value, context);
+  if (items === undefined) return yield* parseSingle(value, context);
   if (!isJsonList(items)) return listError(context, ["items"], "items is not a list");
   const error = Object.hasOwn(value, "items") ? undefined : findMisplacedItems(value, context);
   if (error !== undefined) return error;
@@ -179,9 +179,9 @@ function* parseItem(item: Json, list: JsonObject, context: ParseContext): Steps<
 }
 
 /** An error in a hook that no rollout runs must not stop the rollouts. */
-function parseSingle(written: JsonObject, context: ParseContext): ParsedObjects {
+function* parseSingle(written: JsonObject, context: ParseContext): Steps<ParsedObjects> {
   if (isTurnedOff(written, context.profile)) return NO_OBJECTS;
-  const parsed = substituteAndParse(written, context);
+  const parsed = yield* substituteAndParse(written, context);
   if (parsed.problems.length === 0 || !isTriggeredOnly(written, context.profile)) return parsed;
   const warnings = parsed.problems.map(({ where, what }) => ({
     where,
@@ -190,14 +190,14 @@ function parseSingle(written: JsonObject, context: ParseContext): ParsedObjects 
   return { ...NO_OBJECTS, warnings };
 }
 
-function substituteAndParse(written: JsonObject, context: ParseContext): ParsedObjects {
+function* substituteAndParse(written: JsonObject, context: ParseContext): Steps<ParsedObjects> {
   if (
     context.variables === undefined ||
     explainExcludedHook(written, context.profile) !== undefined
   ) {
     return toManifest(written, context);
   }
-  const { value, errors, warnings, isChanged, usesSecret, ...affectedFields } = substitute(
+  const { value, errors, warnings, isChanged, usesSecret, ...affectedFields } = yield* substitute(
     written,
     context.variables,
     context.profile,

@@ -13,8 +13,8 @@ import type { NodePositions } from "./node-positions.ts";
 
 /** The most lexemes in one document. Each takes about a kilobyte in the full parser. */
 export const LEXEMES_MAX = 1_000_000;
-/** The most lexemes in a text that is parsed without a pause. */
-export const UNINTERRUPTED_LEXEMES_MAX = 100_000;
+/** The most lexemes in a text that is parsed without a pause. They take about 0.2 s. */
+export const UNINTERRUPTED_LEXEMES_MAX = 30_000;
 export const TOO_LONG = "the document is too long";
 /** The size limit of one document. The API server accepts requests of up to 3 MiB. */
 export const DOCUMENT_BYTES_MAX: number = 4 * 1024 * 1024;

@@ -34,7 +34,7 @@ const TOO_LARGE: YamlIssue = {
   expected: "smaller documents separated by `---`, or the file listed in .lockstepignore",
 };
 const TOO_MANY_LINES: YamlIssue = {
-  what: "a value has too many lines",
+  what: TOO_LONG,
   expected: `at most ${SCALAR_LINES_MAX} lines in one value`,
 };
 const DROPPED_DOCUMENT: YamlIssue = {
@@ -46,14 +46,20 @@ const UNSUPPORTED_DIRECTIVE: YamlIssue = {
   expected: "no line that begins with `%` before a document",
 };
 
+/** Texts that share one count share the limit on lexemes. */
+export interface LexemeCount {
+  total: number;
+}
+
 interface Options {
+  readonly count: LexemeCount;
   readonly dialect: YamlDialect;
   readonly linesBefore: number;
   readonly lexemesMax: number;
   readonly aliasedLengthMax: number;
 }
 
-const DEFAULTS: Options = {
+const DEFAULTS: Omit<Options, "count"> = {
   dialect: "kubectl",
   linesBefore: 0,
   lexemesMax: Number.POSITIVE_INFINITY,
@@ -65,7 +71,7 @@ export function* parseFullYaml(
   text: string,
   options: Partial<Options> = {},
 ): Generator<YamlDocument | undefined, void, void> {
-  const context = { ...DEFAULTS, ...options, text, lines: new LineCounter() };
+  const context = { ...DEFAULTS, count: { total: 0 }, ...options, text, lines: new LineCounter() };
   const composer = new SlicingComposer();
   const isJson = isJsonStream(text);
   let documentCount = 0;
@@ -111,8 +117,7 @@ function* tokensOf(
   text: string,
   context: TextLines & Options,
 ): Generator<CST.Token | YamlProblem | undefined, void, undefined> {
-  const { lines, lexemesMax } = context;
-  let totalLexemes = 0;
+  const { lines, count } = context;
   const pace = new Pace();
   const parser = new Parser(lines.addNewLine);
   lines.addNewLine(0);
@@ -129,21 +134,27 @@ function* tokensOf(
     }
     const start = parser.stack[0]?.offset ?? 0;
     if (start !== documentSize.start) documentSize = { start, lexemes: 0, bytes: 0 };
-    totalLexemes += 1;
+    count.total += 1;
     documentSize.lexemes += 1;
     if (lexeme !== CST.SCALAR && lexeme !== CST.DOCUMENT) documentSize.bytes += utf8Size(lexeme);
-    let issue: YamlIssue | undefined;
-    if (documentSize.bytes > DOCUMENT_BYTES_MAX) issue = TOO_LARGE;
-    else if (hasTooManyLines(lexeme)) issue = TOO_MANY_LINES;
-    else if (parser.stack.length > STACK_MAX) issue = TOO_DEEP;
-    else if (documentSize.lexemes > LEXEMES_MAX || totalLexemes > lexemesMax) {
-      const expected = `at most ${Math.min(LEXEMES_MAX, lexemesMax)} YAML tokens`;
-      issue = { what: TOO_LONG, expected };
-    }
+    const issue = findExcess(lexeme, documentSize, parser, context);
     if (issue !== undefined) return yield { ...positionAt(context, start), ...issue };
     yield* parser.next(lexeme);
   }
   yield* parser.end();
+}
+
+function findExcess(
+  lexeme: string,
+  { lexemes, bytes }: Readonly<Record<"lexemes" | "bytes", number>>,
+  parser: Parser,
+  { count, lexemesMax }: Options,
+): YamlIssue | undefined {
+  if (bytes > DOCUMENT_BYTES_MAX) return TOO_LARGE;
+  if (hasTooManyLines(lexeme)) return TOO_MANY_LINES;
+  if (parser.stack.length > STACK_MAX) return TOO_DEEP;
+  if (lexemes <= LEXEMES_MAX && count.total <= lexemesMax) return undefined;
+  return { what: TOO_LONG, expected: `at most ${Math.min(LEXEMES_MAX, lexemesMax)} YAML tokens` };
 }
 
 /**

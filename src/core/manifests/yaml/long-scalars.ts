@@ -12,9 +12,14 @@ const PIECE_LENGTH = 32 * 1024;
 
 const HEX_DIGITS_BY_ESCAPE: Readonly<Record<string, number>> = { x: 2, u: 4, U: 8 };
 
-export function hasTooManyLines(lexeme: string): boolean {
-  if (lexeme.length <= SCALAR_LINES_MAX) return false;
-  return lexeme.split("\n", SCALAR_LINES_MAX + 2).length > SCALAR_LINES_MAX + 1;
+export function hasTooManyLines(text: string): boolean {
+  if (text.length <= SCALAR_LINES_MAX) return false;
+  let count = 0;
+  for (let at = text.indexOf("\n"); at >= 0; at = text.indexOf("\n", at + 1)) {
+    count += 1;
+    if (count > SCALAR_LINES_MAX) return true;
+  }
+  return false;
 }
 
 export function isLongQuoted(token: CST.Token): token is CST.FlowScalar {

@@ -1,8 +1,11 @@
 import { readCommonSubset } from "./common-subset.ts";
 import { DOCUMENT_BYTES_MAX, UNINTERRUPTED_LEXEMES_MAX, type YamlDocument } from "./document.ts";
-import { parseFullYaml } from "./full-parser.ts";
+import { type LexemeCount, parseFullYaml } from "./full-parser.ts";
 import type { YamlDialect } from "./scalars.ts";
 import { finish, type Steps, UNINTERRUPTED_LENGTH_MAX } from "./steps.ts";
+
+/** The longest text that the fast reader gets without a pause. It counts no lexemes. */
+const SHORT_LENGTH_MAX = 256 * 1024;
 
 /**
  * Parses YAML or JSON as kubectl does, one document at a time to bound memory. Never throws. Input
@@ -31,11 +34,20 @@ export function* parseYaml(
  * `parseYaml` for a caller that cannot pause. A text that would take long gives a broken document, so
  * the caller must treat that as an error or as unknown.
  */
-export function parseShortYaml(text: string): Iterable<YamlDocument> {
-  // The fast reader limits its work for one document, but not the number of documents.
-  const result = text.includes("\n---") ? undefined : finish(readCommonSubset(text, 0, "kubectl"));
-  if (result === undefined) return parseYaml(text, UNINTERRUPTED_LEXEMES_MAX);
-  return result.document === undefined ? [] : [result.document];
+export function* parseShortYaml(
+  text: string,
+  count: LexemeCount = { total: 0 },
+): Generator<YamlDocument> {
+  // The fast reader takes one document at a time.
+  const mayBeFast = text.length <= SHORT_LENGTH_MAX && !text.includes("\n---");
+  const result = mayBeFast ? finish(readCommonSubset(text, 0, "kubectl")) : undefined;
+  const documents =
+    result === undefined
+      ? parseFullYaml(text, { lexemesMax: UNINTERRUPTED_LEXEMES_MAX, count })
+      : [result.document];
+  for (const document of documents) {
+    if (document !== undefined) yield document;
+  }
 }
 
 /** The first `countMax` documents of `parseYaml`. A small text has no pause. */

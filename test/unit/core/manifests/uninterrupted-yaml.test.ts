@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { isAlias, parse } from "yaml";
+import { readCanonical } from "../../../../src/adapters/render/kustomize/canonical.ts";
 import {
   listDocumentsInSteps,
   parseShortYaml,
@@ -24,21 +25,27 @@ async function run<Result>(steps: Steps<Result>): Promise<{ result: Result; paus
 }
 
 describe("a parse that cannot pause", () => {
-  it("gives values for up to 100,000 tokens", () => {
-    expect([...parseShortYaml(listOf(33_000))]).toMatchObject([{ problems: [] }]);
-    expect([...parseShortYaml(listOf(34_000))].flatMap(({ problems }) => problems)).toMatchObject([
-      { expected: "at most 100000 YAML tokens" },
+  it("gives values for up to 30,000 tokens", () => {
+    expect([...parseShortYaml(listOf(9_900))]).toMatchObject([{ problems: [] }]);
+    expect([...parseShortYaml(listOf(10_100))].flatMap(({ problems }) => problems)).toMatchObject([
+      { expected: "at most 30000 YAML tokens" },
     ]);
   });
 
   it("counts the tokens of all documents together", () => {
-    expect([...parseShortYaml("---\na: b\n".repeat(15_000))].at(-1)?.isBroken).toBe(true);
+    expect([...parseShortYaml("---\na: b\n".repeat(4_500))].at(-1)?.isBroken).toBe(true);
   });
 
-  it("gives a syntax tree for up to 100,000 tokens", () => {
-    expect(parseSyntaxTrees(listOf(33_000))[0]?.errors).toEqual([]);
-    expect(parseSyntaxTrees(listOf(34_000))[0]?.errors[0]?.message).toBe(
-      "more than 100000 YAML tokens",
+  it("gives values for more tokens of simple YAML, up to 256 KiB", () => {
+    const [shorter, longer] = [60_000, 70_000].map((count) => `list:\n${"- a\n".repeat(count)}`);
+    expect([...parseShortYaml(shorter ?? "")][0]?.isBroken).toBe(false);
+    expect([...parseShortYaml(longer ?? "")][0]?.isBroken).toBe(true);
+  });
+
+  it("gives a syntax tree for up to 30,000 tokens", () => {
+    expect(parseSyntaxTrees(listOf(9_900))[0]?.errors).toEqual([]);
+    expect(parseSyntaxTrees(listOf(10_100))[0]?.errors[0]?.message).toBe(
+      "more than 30000 YAML tokens",
     );
   });
 
@@ -66,4 +73,10 @@ describe("a parse in steps", () => {
     expect((await run(listDocumentsInSteps("---\na: b\n".repeat(10)))).pauses).toBe(0);
     expect((await run(listDocumentsInSteps("---\na: b\n".repeat(8000)))).pauses).toBe(8000);
   });
+});
+
+it("reads a kustomization of more than 30,000 tokens in steps", async () => {
+  const { result, pauses } = await run(readCanonical("kustomization.yaml", listOf(10_100)));
+  expect(result[0]?.["list"]).toHaveLength(10_100);
+  expect(pauses).toBeGreaterThan(10);
 });

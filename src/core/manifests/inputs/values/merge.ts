@@ -10,9 +10,9 @@ import {
   type PathSegment,
 } from "../../../model/object/json.ts";
 import type { HelmSettings, ValuesReference } from "../../render/settings.ts";
-import { TOO_LONG, type YamlDocument } from "../../yaml/document.ts";
-import { listDocumentsInSteps, parseShortYaml } from "../../yaml/parser.ts";
-import { finish, type Steps } from "../../yaml/steps.ts";
+import type { YamlDocument } from "../../yaml/document.ts";
+import { listDocumentsInSteps } from "../../yaml/parser.ts";
+import type { Steps } from "../../yaml/steps.ts";
 import { type Assignment, formatSetPath, parseAssignments } from "./set-syntax.ts";
 
 /** The text that an entry of `helm.valuesFrom` refers to. */
@@ -36,20 +36,18 @@ type Mapping = Map<string, Node>;
  * The settings with the texts merged into `values`. Errors never quote a text, because it may be
  * secret.
  */
-export function mergeReferencedValues(
+export function* mergeReferencedValues(
   settings: HelmSettings,
   texts: readonly ReferencedText[],
-): Parsed<HelmSettings> {
+): Steps<Parsed<HelmSettings>> {
   const { valuesFrom: _, ...helm } = settings;
   const inlineValues = toMapping(helm.values);
   let result: Mapping = new Map();
   for (const referenced of texts) {
     const { where, text, targetPath, onValue } = referenced;
+    yield;
     if (targetPath === undefined) {
-      const [document] = parseShortYaml(text);
-      const excess = document?.problems.find(({ what }) => what === TOO_LONG);
-      if (excess !== undefined) return invalid(where, "is too long", excess.expected);
-      const values = valuesOf(document);
+      const values = yield* parseValuesInSteps(text);
       if (values === undefined) return invalid(where, "is not valid", "a YAML mapping");
       result = merge(result, toMapping(values, onValue));
       continue;
@@ -92,16 +90,13 @@ export function mergeValues(
  * Parses Helm values from the first YAML document only, as Flux does. Returns `undefined` unless
  * that document is empty or a valid mapping.
  */
-export function parseValues(text: string): JsonObject | undefined {
-  return finish(parseValuesInSteps(text));
-}
-
 export function* parseValuesInSteps(text: string): Steps<JsonObject | undefined> {
   const [document] = yield* listDocumentsInSteps(text, 1);
   return valuesOf(document);
 }
 
-function valuesOf(document: YamlDocument | undefined): JsonObject | undefined {
+/** The values in a document, or `undefined` unless it is empty or a valid mapping. */
+export function valuesOf(document: YamlDocument | undefined): JsonObject | undefined {
   const isValid = (document?.problems ?? []).every(
     ({ isHarmless, repeatedKey }) => isHarmless === true || repeatedKey !== undefined,
   );

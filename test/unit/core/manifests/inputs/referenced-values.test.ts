@@ -3,13 +3,17 @@ import {
   mergeReferencedValues,
   type ReferencedText,
 } from "../../../../../src/core/manifests/inputs/values/merge.ts";
+import { finish } from "../../../../../src/core/manifests/yaml/steps.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { countPauses, slowList } from "../../../../support/manifests/steps.ts";
 
 function merge(values: JsonObject, ...texts: readonly Omit<ReferencedText, "where">[]) {
   const helm = { releaseName: "db", valuesFiles: [], values };
-  return mergeReferencedValues(
-    helm,
-    texts.map((each) => ({ ...each, where: "Secret/shop/db" })),
+  return finish(
+    mergeReferencedValues(
+      helm,
+      texts.map((each) => ({ ...each, where: "Secret/shop/db" })),
+    ),
   );
 }
 
@@ -102,10 +106,10 @@ test.each([
   expect(JSON.stringify(result)).not.toContain("hunter2");
 });
 
-test("a text that would block the agent for long is an error that names the limit", () => {
-  expect(merge({}, { text: `a: &a [${"a,".repeat(34_000)}]` })).toMatchObject({
-    problems: [
-      { what: "the text for helm.valuesFrom is too long", expected: "at most 100000 YAML tokens" },
-    ],
-  });
+test("a long text is read in steps", () => {
+  const helm = { releaseName: "db", valuesFiles: [], values: {} };
+  const texts = [{ where: "Secret/shop/db", text: `a: ${slowList(4000)}` }];
+  const { result, pauses } = countPauses(mergeReferencedValues(helm, texts));
+  expect(result.ok && result.value.values["a"]).toHaveLength(4000);
+  expect(pauses).toBeGreaterThan(5);
 });

@@ -7,7 +7,9 @@ import {
   substitute,
 } from "../../../../../src/core/manifests/inputs/variables/substitution.ts";
 import { parseFile } from "../../../../../src/core/manifests/parsing/file.ts";
+import { finish } from "../../../../../src/core/manifests/yaml/steps.ts";
 import { type Json, type JsonObject, valueAt } from "../../../../../src/core/model/object/json.ts";
+import { countPauses, slowList } from "../../../../support/manifests/steps.ts";
 
 const VARIABLES = {
   values: {
@@ -43,7 +45,7 @@ test.each([
   ["${LIST}", ["a", "b"]],
   ['{"n": ${N}}', '{"n": 3}'],
 ])("%s becomes %j", (template, field) => {
-  expect(substitute({ spec: { field: template } }, VARIABLES)).toEqual({
+  expect(finish(substitute({ spec: { field: template } }, VARIABLES))).toEqual({
     value: { spec: { field } },
     isChanged: true,
     usesSecret: false,
@@ -61,7 +63,7 @@ test.each([
   [`${"${A:=".repeat(50)}${"}".repeat(50)}`, "nested more than 16"],
 ])("%s is rejected", (field, message) => {
   expect(
-    substitute({ field }, VARIABLES)
+    finish(substitute({ field }, VARIABLES))
       .errors.map(({ what }) => what)
       .join(),
   ).toContain(message);
@@ -104,7 +106,7 @@ test.each([
   ["example.org/v1 Release", "spec.values.nodeSelector.max", 3],
   ["argoproj.io/v1alpha1 Application", "spec.source.helm.valuesObject.annotations.max", 3],
 ])("in %s, a variable with the value 3 at %s becomes %j", (type, path, expected) => {
-  expect(substitute(objectWith(type, path, "${N}"), VARIABLES).value).toEqual(
+  expect(finish(substitute(objectWith(type, path, "${N}"), VARIABLES)).value).toEqual(
     objectWith(type, path, expected),
   );
 });
@@ -114,7 +116,7 @@ test("a variable can fill a whole map of strings", () => {
     metadata: { labels: "${MAP}" },
     spec: { selector: { matchLabels: "${MAP}" } },
   };
-  const { value } = substitute(template, { values: { MAP: "{a: b}" }, secretNames: [] });
+  const { value } = finish(substitute(template, { values: { MAP: "{a: b}" }, secretNames: [] }));
   expect(value).toEqual({
     metadata: { labels: { a: "b" } },
     spec: { selector: { matchLabels: { a: "b" } } },
@@ -123,7 +125,7 @@ test("a variable can fill a whole map of strings", () => {
 
 test("a ConfigMap inside chart values keeps its strings", () => {
   const extra = objectWith("v1 ConfigMap", "data.port", "${N}");
-  const { value } = substitute({ spec: { values: { extra: [extra] } } }, VARIABLES);
+  const { value } = finish(substitute({ spec: { values: { extra: [extra] } } }, VARIABLES));
   expect(valueAt(value, "spec", "values", "extra", 0, "data", "port")).toBe("3");
 });
 
@@ -150,7 +152,7 @@ test.each([
       secretNames: [],
       multilineNames: ["PEM"],
     };
-    const texts = substitute(objectWith(type, path, template), variables).warnings.map(
+    const texts = finish(substitute(objectWith(type, path, template), variables)).warnings.map(
       ({ what }) => what,
     );
     expect(texts).toEqual(
@@ -168,7 +170,7 @@ test.each([
   ["$${A:-$$b}", "${A:-$b}", 1],
 ])("under a Kustomization, %j becomes %j with %i warnings about $$", (template, text, count) => {
   const object = objectWith("v1 ConfigMap", "data.text", template);
-  const { value, warnings } = substitute(object, VARIABLES, PROFILES.Kustomization);
+  const { value, warnings } = finish(substitute(object, VARIABLES, PROFILES.Kustomization));
   expect([valueAt(value, "data", "text"), warnings.length]).toEqual([text, count]);
 });
 
@@ -177,7 +179,7 @@ test.each(["labels", "annotations"])("Flux's opt-out is respected in %s", (field
     metadata: { [field]: { "kustomize.toolkit.fluxcd.io/substitute": "disabled" } },
     a: "${UNSET}",
   };
-  expect(substitute(object, VARIABLES)).toMatchObject({ value: object, errors: [] });
+  expect(finish(substitute(object, VARIABLES))).toMatchObject({ value: object, errors: [] });
 });
 
 const SECRET_FILE = {
@@ -258,7 +260,7 @@ test.each([
   ["${HOST/a}", "error", "error"],
 ])("%j becomes %j as in Flux, and %j in a plain stack", (field, ...expected) => {
   const results = [PROFILES.Kustomization, PROFILES.Lockstep].map((profile) => {
-    const { value, errors } = substitute({ field }, FLUX_VARIABLES, profile);
+    const { value, errors } = finish(substitute({ field }, FLUX_VARIABLES, profile));
     return errors.length > 0 ? "error" : value["field"];
   });
   expect(results).toEqual(expected);
@@ -266,23 +268,34 @@ test.each([
 
 test("a pattern with many stars does not backtrack", () => {
   const variables = { values: { A: "a".repeat(100_000) }, secretNames: [] };
-  const { value } = substitute({ field: `\${A##${"*a".repeat(400)}b}` }, variables);
+  const { value } = finish(substitute({ field: `\${A##${"*a".repeat(400)}b}` }, variables));
   expect(value["field"]).toHaveLength(100_000);
 });
 
 test("a value that loses its end as a comment gets a warning, and a trimmed one does not", () => {
   const object = { note: "${NOTE}", padded: "${PADDED}" };
-  expect(substitute(object, FLUX_VARIABLES, PROFILES.Kustomization).warnings).toEqual([
+  expect(finish(substitute(object, FLUX_VARIABLES, PROFILES.Kustomization)).warnings).toEqual([
     { path: ["note"], what: expect.stringContaining("in note, as a YAML comment") },
   ]);
 });
 
 test("with children.allowUnsetVariables, an unset variable is empty, with a warning", () => {
   const profile = profileOf({ children: { allowUnsetVariables: true } });
-  const result = substitute({ data: { a: "x${UNSET}${UNSET:=y}" } }, VARIABLES, profile);
+  const result = finish(substitute({ data: { a: "x${UNSET}${UNSET:=y}" } }, VARIABLES, profile));
   expect(result).toMatchObject({
     value: { data: { a: "xy" } },
     errors: [],
     warnings: [{ what: expect.stringContaining("drops a variable that is not set from data.a") }],
   });
+});
+
+test.each([
+  ["one long list", 4000, 1],
+  ["many short lists", 2, 20],
+])("substitution pauses while it reads %s", (_, length, count) => {
+  const object = { fields: Array.from({ length: count }, () => "${LIST}") };
+  const variables = { values: { LIST: slowList(length) }, secretNames: [] };
+  const { result, pauses } = countPauses(substitute(object, variables));
+  expect(result.value).toEqual({ fields: object.fields.map(() => "a".repeat(length).split("")) });
+  expect(pauses).toBeGreaterThan(5);
 });
