@@ -136,7 +136,7 @@ test("parseEditableText limits aliases per document, not per file", () => {
 });
 
 describeParser("a kustomization or values file for editing", {
-  parse: (text) => parseSourceText("values.yaml", text)?.text,
+  parse: (text) => finish(parseSourceText("values.yaml", text))?.text,
   samples: ["a: {b: [1]}\n"],
   length: 256 * KIB,
 });
