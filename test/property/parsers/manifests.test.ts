@@ -14,7 +14,7 @@ import { buildIgnoreMatcher } from "../../../src/core/manifests/files/selection.
 import { decodeManifest, decodeText } from "../../../src/core/manifests/files/text-encoding.ts";
 import {
   mergeReferencedValues,
-  parseValues,
+  parseValuesInSteps,
 } from "../../../src/core/manifests/inputs/values/merge.ts";
 import { parseAssignments } from "../../../src/core/manifests/inputs/values/set-syntax.ts";
 import { expand } from "../../../src/core/manifests/inputs/variables/expansion.ts";
@@ -123,7 +123,7 @@ describeParser("a YAML scalar", {
 });
 
 describeParser("YAML for editing", {
-  parse: parseEditableText,
+  parse: (text) => finish(parseEditableText(text)),
   samples: [YAML, ...jsonSamples({ a: [1, { b: "c" }] })],
   length: 256 * KIB,
   worstCases: [DEEP_LISTS, ALIAS_BOMB],
@@ -132,11 +132,11 @@ describeParser("YAML for editing", {
 
 test("parseEditableText limits aliases per document, not per file", () => {
   const document = `---\na: &a [${"1,".repeat(999)}]\nb: [${"*a ,".repeat(80)}]\n`;
-  expect(parseEditableText(document.repeat(2))?.documents).toHaveLength(2);
+  expect(finish(parseEditableText(document.repeat(2)))?.documents).toHaveLength(2);
 });
 
 describeParser("a kustomization or values file for editing", {
-  parse: (text) => parseSourceText("values.yaml", text)?.text,
+  parse: (text) => finish(parseSourceText("values.yaml", text))?.text,
   samples: ["a: {b: [1]}\n"],
   length: 256 * KIB,
 });
@@ -154,7 +154,7 @@ describeParser("the encoding of a file", {
 });
 
 describeParser("Helm values", {
-  parse: parseValues,
+  parse: (text) => finish(parseValuesInSteps(text)),
   samples: ["a: &a {b: [1, c]}\nd: *a\n"],
   length: 256 * KIB,
   worstCases: [DEEP_LISTS, ALIAS_BOMB],
@@ -172,9 +172,11 @@ describeParser("the syntax of helm --set", {
 
 describeParser("values at a targetPath", {
   parse: (text) =>
-    mergeReferencedValues({ releaseName: "a", valuesFiles: [], values: { a: { b: 1 } } }, [
-      { where: "Secret", targetPath: "a.c[1]", text },
-    ]),
+    finish(
+      mergeReferencedValues({ releaseName: "a", valuesFiles: [], values: { a: { b: 1 } } }, [
+        { where: "Secret", targetPath: "a.c[1]", text },
+      ]),
+    ),
   samples: ["1,a.d[0][1].e={x,y}", "'a b'"],
   worstCases: [
     ["'a", "'", "a'"],

@@ -1,6 +1,5 @@
 import {
   type Alias,
-  Composer,
   type CST,
   Document,
   type DocumentOptions,
@@ -18,10 +17,12 @@ import {
 import { SlicingComposer } from "./composition.ts";
 import { forEachNode, UNINTERRUPTED_LEXEMES_MAX } from "./document.ts";
 import { settleListItems } from "./full-parser.ts";
-import { finish, STEP_SIZE, type Steps } from "./steps.ts";
+import { hasTooManyLines, SCALAR_LINES_MAX } from "./long-scalars.ts";
+import { finish, Pace, type Steps, weightOf } from "./steps.ts";
 
 const DEPTH_MAX = 256;
 const TOO_DEEP = `more than ${DEPTH_MAX} levels of nesting`;
+const TOO_MANY_LINES = `more than ${SCALAR_LINES_MAX} lines in one value`;
 const ALIASED_VALUES_MAX = 100_000;
 
 /** The code of the error that marks a document as unsafe to convert. */
@@ -45,6 +46,25 @@ export function* parseSyntaxTreesInSteps(
   options: Options = {},
   lexemesMax: number = Number.POSITIVE_INFINITY,
 ): Steps<readonly Document[]> {
+  const { documents, lexemeCount } = yield* parseSyntaxTreesWithoutAliasLimit(
+    text,
+    options,
+    lexemesMax,
+  );
+  return limitAliases(documents, lexemeCount);
+}
+
+interface SyntaxTrees {
+  readonly documents: readonly Document[];
+  readonly lexemeCount: number;
+}
+
+/** For a caller that has its own limit on aliases. */
+export function* parseSyntaxTreesWithoutAliasLimit(
+  text: string,
+  options: Options,
+  lexemesMax: number = Number.POSITIVE_INFINITY,
+): Steps<SyntaxTrees> {
   const parser = new Parser(options.lineCounter?.addNewLine);
   options.lineCounter?.addNewLine(0);
   const composer = new SlicingComposer({ resolveKnownTags: true, ...options });
@@ -55,11 +75,13 @@ export function* parseSyntaxTreesInSteps(
       documents.push(...composer.next(token));
     }
   }
+  const pace = new Pace();
   let lexemeCount = 0;
   for (const lexeme of new Lexer().lex(text)) {
     lexemeCount += 1;
     if (lexemeCount > lexemesMax) return refuse(parser, `more than ${lexemesMax} YAML tokens`);
-    if (lexemeCount % STEP_SIZE === 0) {
+    if (hasTooManyLines(lexeme)) return refuse(parser, TOO_MANY_LINES);
+    if (pace.advance(weightOf(lexeme.length))) {
       settleListItems(parser);
       yield;
     }
@@ -68,7 +90,7 @@ export function* parseSyntaxTreesInSteps(
   }
   yield* compose(parser.end());
   documents.push(...composer.next(undefined));
-  return limitAliases(documents, lexemeCount);
+  return { documents, lexemeCount };
 }
 
 function limitAliases(documents: readonly Document[], lexemeCount: number): readonly Document[] {
@@ -103,31 +125,8 @@ function linkAliases(document: Document): void {
   });
 }
 
-/** For a caller that edits the text, so needs all of its tokens, and has its own limits on length and aliases. */
-export function parseSyntaxTreesWithoutAliasLimit(
-  text: string,
-  options: Options,
-): readonly Document[] {
-  const parser = new Parser(options.lineCounter?.addNewLine);
-  options.lineCounter?.addNewLine(0);
-  const composer = new Composer({
-    schema: "failsafe",
-    logLevel: "silent",
-    uniqueKeys: false,
-    ...options,
-  });
-  const documents: Document[] = [];
-  for (const lexeme of new Lexer().lex(text)) {
-    for (const token of parser.next(lexeme)) documents.push(...composer.next(token));
-    if (parser.stack.length > DEPTH_MAX) return refuse(parser, TOO_DEEP);
-  }
-  for (const token of parser.end()) documents.push(...composer.next(token));
-  documents.push(...composer.end());
-  return documents;
-}
-
-function refuse({ offset }: Parser, what: string): readonly Document[] {
-  return [addError(new Document(), offset, what)];
+function refuse({ offset }: Parser, what: string): SyntaxTrees {
+  return { documents: [addError(new Document(), offset, what)], lexemeCount: 0 };
 }
 
 function addError(document: Document, offset: number, what: string): Document {
