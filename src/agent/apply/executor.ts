@@ -1,12 +1,14 @@
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import { type ApplySetScope, scopeOf, unionScopes } from "../../core/plan/inventory/apply-set.ts";
-import type {
-  AcknowledgeStep,
-  ObjectPlan,
-  OrphanPlan,
-  Plan,
-  WriteStep,
+import {
+  type AcknowledgeStep,
+  listMemberOrphans,
+  type ObjectPlan,
+  type OrphanPlan,
+  type Plan,
+  type WriteStep,
 } from "../../core/plan/model/plan.ts";
+import type { JobResults } from "../../core/plan/model/snapshot.ts";
 import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -164,7 +166,7 @@ export class Executor {
     await source.inputs.storeActive(steps.length > 0);
     await source.storeRevision(plan, steps.length > 0);
     const plannedScope = scopeOf(
-      [...steps.filter((step) => step.isOnlyIfAbsent !== true), ...plan.orphans].map(
+      [...steps.filter((step) => step.isOnlyIfAbsent !== true), ...listMemberOrphans(plan)].map(
         ({ ref }) => ref.id,
       ),
       this.#setup.stateId.namespace,
@@ -174,6 +176,7 @@ export class Executor {
         revision: plan.revision,
         scope: steps.length > 0 ? unionScopes(context.scope, plannedScope) : undefined,
         hooks: plan.hookState,
+        jobs: listJobResults(plan),
         release: source.inputs.storedRelease?.revision.toString(),
         rollouts: onlyReverts ? undefined : await context.rollouts?.(),
       },
@@ -261,6 +264,14 @@ export function listSteps({ active }: Plan, onlyReverts: boolean): readonly Writ
 /** Whether the object's step only undoes an edit or a deletion. */
 function isRevert({ step, drifts }: ObjectPlan): boolean {
   return step?.why === "revert" || (step?.why === "create" && drifts.length > 0);
+}
+
+function listJobResults({ orphans }: Plan): ReadonlyMap<ObjectKey, JobResults> {
+  return new Map(
+    orphans.flatMap(({ jobResults, step }) =>
+      jobResults && step ? [[objectKey(step.ref.id), jobResults] as const] : [],
+    ),
+  );
 }
 
 function hasSteps({ active, orphans }: Plan): boolean {

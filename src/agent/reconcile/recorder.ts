@@ -6,6 +6,7 @@ import {
   withRevision,
 } from "../../core/plan/inventory/state-config-map.ts";
 import { renderStatusText } from "../../core/plan/inventory/stored-status.ts";
+import { listMemberOrphans } from "../../core/plan/model/plan.ts";
 import { listConfirmedOrphans } from "../../core/plan/policy/confirmation.ts";
 import type { DriftStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
@@ -141,6 +142,7 @@ export class Recorder {
     const urgentFields = pass && {
       ...(await this.#computeInventory(pass, content)),
       endedJobs: history.endedJobs,
+      undoneJobs: history.undoneJobs,
       confirmedOrphans: listConfirmedOrphans(pass.plan, pass.snapshot),
     };
     const fights = pass && history.fightsToStore;
@@ -243,7 +245,7 @@ export class Recorder {
     const currentScope = unionScopes(
       index.scope,
       scopeOf(
-        plan.orphans.map(({ ref }) => ref.id),
+        listMemberOrphans(plan).map(({ ref }) => ref.id),
         setup.stateId.namespace,
       ),
     );

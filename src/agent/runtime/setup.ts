@@ -321,6 +321,7 @@ function compileRules(
     autoscalers: stack.ownership.autoscalers,
     isForced: stack.apply.force,
     selfHeals: stack.apply.selfHeal,
+    ...(stack.onFailure?.deletePods === true && { deletesStuckPods: true }),
     neverRecreate: stack.apply.neverRecreate,
     skipsCrds:
       stack.helm.skipCrds === true || Object.values(stack.helm.crds ?? {}).includes("skip"),

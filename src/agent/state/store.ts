@@ -1,5 +1,6 @@
 import { describeSourcePath } from "../../core/config/agent-config.ts";
 import { appliedSettingsKey, chooseRecord } from "../../core/config/children/record.ts";
+import { setOrDelete } from "../../core/model/base/collections.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { intern } from "../../core/model/base/text.ts";
 import { type JsonObject, textAt } from "../../core/model/object/json.ts";
@@ -37,6 +38,7 @@ import {
 } from "../../core/plan/inventory/state-config-map.ts";
 import { markRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
+import type { JobResults } from "../../core/plan/model/snapshot.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { ClusterPort, WatchState } from "../../ports/cluster-port.ts";
@@ -54,6 +56,8 @@ interface WriteAhead {
   readonly hooks?: string | undefined;
   readonly release?: string | undefined;
   readonly rollouts?: string | undefined;
+  /** The outcomes of the Jobs that are about to be deleted, by object key. */
+  readonly jobs?: ReadonlyMap<string, JobResults>;
 }
 
 export type StateChange = (newest: StoredState) => Partial<StoredState>;
@@ -229,7 +233,7 @@ export class StateStore {
    * @returns false if a write was needed but not allowed.
    */
   async writeAhead(
-    { revision, scope, hooks, release, rollouts }: WriteAhead,
+    { revision, scope, hooks, release, rollouts, jobs = new Map() }: WriteAhead,
     mayWrite: () => boolean,
   ): Promise<boolean> {
     const { content } = await this.read();
@@ -238,7 +242,9 @@ export class StateStore {
     const areOtherFieldsStored =
       (hooks ?? content.hooks) === content.hooks &&
       (release ?? content.release) === content.release &&
-      (rollouts ?? content.rollouts) === content.rollouts;
+      (rollouts ?? content.rollouts) === content.rollouts &&
+      (jobs.size === 0 ||
+        isSameStoredState(content, { ...content, ...withJobResults(content, jobs) }));
     if (areScopeAndRevisionStored && areOtherFieldsStored) return true;
     let isAllowed = false;
     await this.write((newest) => {
@@ -246,6 +252,7 @@ export class StateStore {
       if (!isAllowed) return {};
       return {
         ...withRevision(newest, revision),
+        ...withJobResults(newest, jobs),
         hooks: hooks ?? newest.hooks,
         release: release ?? newest.release,
         rollouts: rollouts ?? newest.rollouts,
@@ -480,4 +487,16 @@ function findUnmigratedUpgrade(
 ): string | undefined {
   const isFromPass = (hooks ?? revision ?? status ?? upgrade) !== undefined;
   return isFromPass || live === undefined ? undefined : (textAt(live, "data", "upgrade") ?? "");
+}
+
+function withJobResults(
+  stored: StoredState,
+  jobs: ReadonlyMap<string, JobResults>,
+): Pick<StoredState, "endedJobs" | "undoneJobs"> {
+  const [endedJobs, undoneJobs] = [new Map(stored.endedJobs), new Map(stored.undoneJobs)];
+  for (const [key, { ended, undone }] of jobs) {
+    setOrDelete(endedJobs, key, ended);
+    setOrDelete(undoneJobs, key, undone);
+  }
+  return { endedJobs, undoneJobs };
 }

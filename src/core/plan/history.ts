@@ -84,20 +84,25 @@ export function findHistoryUpdates(
  * Updates an orphan's history. An attempted delete resets it, and a rejected one starts a backoff.
  */
 function recordDelete(
-  { ref, step }: OrphanPlan,
+  { cleanup, jobResults, ref, step }: OrphanPlan,
   outcomes: ReadonlyMap<ObjectKey, StepResult>,
   snapshot: Snapshot,
 ): readonly (readonly [ObjectKey, ObjectHistory])[] {
   const key = objectKey(ref.id);
   const previousHistory = snapshot.history.get(key);
   const outcome = outcomes.get(key);
+  // An expired Job is still in Git, so its last apply stays known.
+  const remaining =
+    cleanup === "expired-job" ? previousHistory : historyAfterDelete(previousHistory);
+  const afterDelete = { ...NO_HISTORY, ...remaining, refused: undefined, ...jobResults };
   if (outcome?.kind === "refused") {
     const refused = { desiredHash: DELETE_HASH, error: outcome.error };
-    return [[key, { ...historyAfterDelete(previousHistory), ...backOff(ref, refused, snapshot) }]];
+    return [[key, { ...afterDelete, ...backOff(ref, refused, snapshot) }]];
   }
   const wasNotAttempted = step === undefined || outcome?.kind === "skipped";
-  if (previousHistory === undefined) return [];
-  return [[key, wasNotAttempted ? previousHistory : historyAfterDelete(previousHistory)]];
+  if (previousHistory === undefined && jobResults === undefined) return [];
+  if (!wasNotAttempted) return [[key, afterDelete]];
+  return [[key, { ...(previousHistory ?? NO_HISTORY), ...jobResults }]];
 }
 
 /** The history that is kept after a delete: the object's mode and its fights. */

@@ -6,6 +6,8 @@ import {
   warnOfUnwatchedSources,
   warnOfWatchLabelMismatch,
 } from "../rollout/restart/warnings.ts";
+import { planExpiredJobDeletes } from "./cleanup/expired-jobs.ts";
+import { planStuckPodDeletes } from "./cleanup/stuck-pods.ts";
 import { type PlanContext, requestQueries, selectOrphan } from "./context/plan-context.ts";
 import { decidePrune } from "./decisions/prune.ts";
 import { type Deadlocks, findDeadlocks } from "./gates/deadlocks.ts";
@@ -18,6 +20,7 @@ import { earliest, type ObjectPlan, type OrphanPlan, type Plan, type Query } fro
 import { findLive, type Snapshot } from "./model/snapshot.ts";
 import { findDataLoss } from "./policy/data-loss.ts";
 import { warnOfDeleteHooks } from "./prune/delete-hooks.ts";
+import { keepsJobResult } from "./prune/job-results.ts";
 import { findUnmatchedRules } from "./result/unmatched-rules.ts";
 
 /** The maximum number of warnings in a plan. One rule can produce a warning for every object. */
@@ -102,12 +105,17 @@ const UNDECIDED: PlanDecisions = { objects: [], active: [], orphans: [], forgott
 function decideAll(state: PlanState): PlanDecisions {
   const { context } = state;
   const { objects, active } = state.readDecisions();
-  const orphans = [...decidePrune(context), ...planHookDeletes(context)].map((each) =>
-    withDataLoss(each, context),
-  );
+  const stuckPods = planStuckPodDeletes(context);
+  requestQueries(context, stuckPods.queries);
+  const orphans = [
+    ...decidePrune(context),
+    ...planHookDeletes(context),
+    ...planExpiredJobDeletes(context),
+    ...stuckPods.value,
+  ].map((each) => withDataLoss(each, context));
   const orphanKeys = new Set(orphans.map(({ ref }) => objectKey(ref.id)));
   const forgotten = [...context.select(selectStaleHistory).keys()].filter(
-    (key) => !orphanKeys.has(key),
+    (key) => !orphanKeys.has(key) && !keepsJobResult(key, context.snapshot),
   );
   const deadlocks = findDeadlocks(context, orphans);
   // These are workloads that lack quota or nodes while an orphan exists.

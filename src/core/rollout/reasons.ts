@@ -117,6 +117,16 @@ export const REASONS = {
     isPublic: true,
     message: () => "the new selector matches no ready pod yet, so the old one stays",
   },
+  SharedService: {
+    cause: "A rollback would put a database behind the same Service as one that it keeps.",
+    nextStep: "Save the kept one's data and scale it to zero, or end the rollback.",
+    endsBy: "user",
+    failsPreview: "always",
+    becomesStalled: false,
+    failureTitle: "Two databases behind one Service",
+    message: ({ have }) =>
+      `the rollback keeps it for its data, and ${have}, which would split the writes; to go on, save its data and scale it to zero or delete it, or end the rollback with a fix or lockstep resume`,
+  },
   VersionUnknown: {
     cause: "The target's running version is unknown, or the held object's version is invalid.",
     nextStep: "Declare a version, or set `gates.unknownVersion: allow`.",

@@ -124,6 +124,7 @@ function permissionsOfManifests(
     ...desired.manifests.flatMap((each) => [
       ...objectAccess(each, stack),
       ...workloadAccess(each, stack),
+      ...stuckPodAccess(each, stack),
       ...roleGrantAccess(each),
     ]),
     ...configSourceRules,
@@ -133,6 +134,7 @@ function permissionsOfManifests(
     ...dependencyAccess(content),
     ...unreadyResourceAccess(content),
     ...pruneCheckAccess(content),
+    ...claimCheckAccess(content),
     ...downgradeAccess(content),
     ...tenantDependentAccess(content, otherStacks),
     ...policyParameterAccess(content),
@@ -246,6 +248,13 @@ function deleteVerbs(kind: Kind, { mode, prune }: StackConfig): readonly string[
 function workloadAccess({ id, body }: Manifest, { ownership }: StackConfig): AccessRules {
   const autoscalerKinds = autoscalerKindsOf(id, body, ownership.autoscalers);
   return [...podAccess(id, body), ...watchAccess(id, autoscalerKinds)];
+}
+
+/** For `onFailure.deletePods`. Without this access, the status says that the delete was refused. */
+function stuckPodAccess({ id, body }: Manifest, stack: StackConfig): AccessRules {
+  if (stack.onFailure?.deletePods !== true || kindKey(id) !== "StatefulSet.apps") return [];
+  if (modeInStack(id, modeInManifest(body), stack) !== "enforce") return [];
+  return [{ ...POD, namespace: id.namespace, verbs: ["delete"], isOptional: true }];
 }
 
 function podAccess(id: ObjectId, body = stubObjectOf(id)): AccessRules {
@@ -415,6 +424,17 @@ function pruneCheckAccess({ stack, desired, orphans }: StackContent): AccessRule
   return [...new Set(idsUsableByPods.map(({ namespace }) => namespace))].flatMap((namespace) =>
     kinds.map((kind) => ({ ...kind, namespace, verbs: ["list"], isOptional: true })),
   );
+}
+
+/** Access to claims, to check before a prune that none is deleted with its owner. */
+function claimCheckAccess({ stack, desired, orphans }: StackContent): AccessRules {
+  if (!stack.prune.isEnabled) return [];
+  const ids = [...desired.manifests.map(({ id }) => id), ...orphans];
+  const rule = { ...parseKind("PersistentVolumeClaim"), verbs: ["list"], isOptional: true };
+  return namespacesOf(ids.filter(({ namespace }) => namespace !== "")).map((namespace) => ({
+    ...rule,
+    namespace,
+  }));
 }
 
 /**

@@ -13,6 +13,7 @@ import type {
   DryRunResult,
   EarlierManifest,
   FoundDependents,
+  ListedClaims,
   ListedPods,
 } from "../../../core/plan/model/snapshot.ts";
 import type { VersionPaths } from "../../../core/rollout/graph/declared-version.ts";
@@ -32,6 +33,7 @@ import type { OwnedLists } from "../../cache/owned-lists.ts";
 import { listRelated } from "../../cache/related-objects.ts";
 import { namedSelection, podSelection, warningSelection } from "../../runtime/selections.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
+import { listClaimsAndOwners } from "./claim-lists.ts";
 import { listPodsAndControllers } from "./pod-users.ts";
 
 /**
@@ -45,6 +47,7 @@ export type QueryResult = { readonly object: ObjectKey } & (
   | { readonly type: "dependents"; readonly value: FoundDependents }
   | { readonly type: "other-stacks" }
   | { readonly type: "pods"; readonly key: string; readonly value: ListedPods }
+  | { readonly type: "claims"; readonly key: string; readonly value: ListedClaims }
   | { readonly type: "warning"; readonly key: string; readonly value: WarningEvent | null }
   | { readonly type: "at-version"; readonly key: string; readonly value: Observation }
   | { readonly type: "dry-run"; readonly key: string; readonly value: DryRunResult }
@@ -61,6 +64,7 @@ export type ClusterQuery = QueryOf<
   | "config-source"
   | "rollout"
   | "pods"
+  | "claims"
   | "warning"
   | "dry-run"
   | "dry-run-create"
@@ -110,6 +114,8 @@ export async function queryCluster(
         key: query.key,
         value: await listPodsAndControllers(query, cluster),
       };
+    case "claims":
+      return { type, object, key: query.key, value: await listClaimsAndOwners(query.key, cluster) };
     case "warning":
       return { type, object, key: query.key, value: await readWarning(query, cluster, scope) };
     case "dry-run":

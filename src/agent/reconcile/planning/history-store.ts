@@ -37,6 +37,10 @@ export class ObjectHistoryStore {
     return this.#collect(({ ended }) => ended);
   }
 
+  get undoneJobs(): StoredState["undoneJobs"] {
+    return this.#collect(({ undone }) => undone);
+  }
+
   get retryTimesMs(): Iterable<number> {
     return this.#collect(({ refused }) => refused?.retryAtMs).values();
   }
@@ -84,7 +88,7 @@ export class ObjectHistoryStore {
 
   /** Restores the history that an earlier run or another leader stored, last at `storedAtMs`. */
   restore(status: StackStatus | undefined, stored: StoredState, storedAtMs?: number): void {
-    const { endedJobs, rollouts } = stored;
+    const { endedJobs, rollouts, undoneJobs } = stored;
     if (status !== undefined) {
       const proving = listProving(parseRollouts(rollouts)[0]);
       for (const object of status.objects) {
@@ -102,6 +106,7 @@ export class ObjectHistoryStore {
       }
     }
     for (const [id, ended] of endedJobs) this.#update(id, { ended });
+    for (const [id, undone] of undoneJobs) this.#update(id, { undone });
     for (const part of ["fights", "restarts"] as const) {
       for (const [id, each] of readFights(stored[part])) this.#update(id, { [part]: each });
     }

@@ -12,6 +12,8 @@ import { withLookupValues } from "../../../core/plan/desired/live-release.ts";
 import { ownedDigest } from "../../../core/plan/drift/detection.ts";
 import { findHistoryUpdates } from "../../../core/plan/history.ts";
 import { Receipts } from "../../../core/plan/inventory/receipts.ts";
+import { listUndoneRollouts } from "../../../core/plan/inventory/rollback-target.ts";
+import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import { confirmsPrune, type StoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import { wasUpgraded } from "../../../core/plan/inventory/stored-upgrade.ts";
 import type { Plan } from "../../../core/plan/model/plan.ts";
@@ -351,7 +353,7 @@ export class PlannerState {
   ): Promise<Snapshot & Pick<PlannedPass, "index">> {
     const { cache, family, otherStacks, requests, state } = this.#deps;
     const { ports } = this.#setup;
-    const { isRollback, mayPrune, pin } = this.#deps.source.target;
+    const { freshness, isRollback, mayPrune, pin } = this.#deps.source.target;
     const path = this.#sourcePath;
     const rules = await this.otherAgent.beginPass();
     const { unknownKinds } = active;
@@ -399,6 +401,11 @@ export class PlannerState {
       isSuspended: state.suspension !== undefined,
       hotfixes: this.#deps.hotfixes.beginPlan(liveOrphans.filter((each) => each !== undefined)),
       isRollback,
+      mayBeBehind: freshness !== "newest",
+      undoneRollouts:
+        isRollback && rules.deletesStuckPods
+          ? listUndoneRollouts(parseRollouts(content.rollouts), desired.revision)
+          : [],
       isManualRollback: pin.rollback !== undefined && pin.rollback.automatic !== true,
       upgrade: this.#deps.source.pins.upgradeHold.forPlanner,
       earlierDigests,

@@ -7,6 +7,7 @@ import {
   type EarlierManifest,
   type FoundDependents,
   isPreflightKey,
+  type ListedClaims,
   type ListedPods,
   RECREATE_KEY_PREFIX,
   type Snapshot,
@@ -43,6 +44,7 @@ type KeyedParts = Pick<
   | "dryRunCreates"
   | "versions"
   | "pods"
+  | "claims"
   | "warnings"
   | "history"
 >;
@@ -73,6 +75,7 @@ export class SnapshotBuilder {
   ];
   readonly #dependents = new Map<ObjectKey, FoundDependents>();
   readonly #pods = new Map<string, ListedPods>();
+  readonly #claims = new Map<string, ListedClaims>();
   readonly #stackChecks = new Map<ObjectKey, StackCheck>();
   readonly #observations = new Map<ObjectKey, Observation>();
   readonly #rolloutStatuses = new Map<ObjectKey, RolloutStatus>();
@@ -94,6 +97,7 @@ export class SnapshotBuilder {
       dryRunCreates: this.#dryRunCreates.values,
       versions: this.#readsAtVersion.values,
       pods: this.#pods,
+      claims: this.#claims,
       warnings: this.#warnings.values,
       history: this.history.entries,
     };
@@ -124,6 +128,7 @@ export class SnapshotBuilder {
       this.#slowKeys,
       this.#dependents,
       this.#pods,
+      this.#claims,
     ]) {
       perPassCollection.clear();
     }
@@ -175,6 +180,9 @@ export class SnapshotBuilder {
         break;
       case "pods":
         this.#pods.set(result.key, result.value);
+        break;
+      case "claims":
+        this.#claims.set(result.key, result.value);
         break;
       case "config-source":
         break;

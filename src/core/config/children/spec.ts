@@ -51,7 +51,7 @@ const CHILD_KEYS: ReadonlyMap<string, readonly string[] | "all"> = new Map<
   ["mode", "all"],
   ["dependsOn", "all"],
   ["windows", "all"],
-  ["onFailure", ["rollback", "after", "within"]],
+  ["onFailure", ["rollback", "deletePods", "after", "within"]],
   ["apply", ["force", "selfHeal", "manual"]],
   ["gates", ["progressDeadline", "healthChecks", "stableFor", "analysis"]],
   ["prune", ["enabled"]],

@@ -17,6 +17,12 @@ export const onFailureConfig = section({
     .describe(
       "Roll the cluster back after a failed rollout, unless a hook has started. Off unless set or inherited.",
     ),
+  deletePods: z
+    .boolean()
+    .optional()
+    .describe(
+      "Let a rollback delete a StatefulSet's pod of the failed release that never became ready. Off unless set or inherited.",
+    ),
   after: text(checkDuration("0s", "24h"))
     .optional()
     .describe(

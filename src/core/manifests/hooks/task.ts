@@ -12,7 +12,7 @@ import type { Run } from "./state.ts";
 const RUN_ID_ANNOTATION = "lockstep.dev/hook-run";
 
 /**
- * The lowest TTL that is sent for a hook Job. A finished Job must outlive an agent outage, or its
+ * The lowest TTL that is sent for a Job. A finished Job must outlive an agent outage, or its
  * outcome is lost. The agent enforces shorter TTLs itself.
  */
 const TTL_SECONDS_MIN = 7 * 24 * 60 * 60;
@@ -20,8 +20,13 @@ const TTL_SECONDS_MIN = 7 * 24 * 60 * 60;
 /** The Job or Pod to create for a run. */
 export function buildRunTask(body: JsonObject, run: Run): JsonObject {
   const annotated = setField(body, ["metadata", "annotations", RUN_ID_ANNOTATION], run.id);
-  if (shortTtlMsOf(body) === undefined) return annotated;
-  return setField(annotated, ["spec", "ttlSecondsAfterFinished"], TTL_SECONDS_MIN);
+  return withLongTtl(annotated);
+}
+
+/** Raises a Job's TTL to `TTL_SECONDS_MIN`. */
+export function withLongTtl(body: JsonObject): JsonObject {
+  if (shortTtlMsOf(body) === undefined) return body;
+  return setField(body, ["spec", "ttlSecondsAfterFinished"], TTL_SECONDS_MIN);
 }
 
 /** The Job's `ttlSecondsAfterFinished` in milliseconds, if it is below `TTL_SECONDS_MIN`. */

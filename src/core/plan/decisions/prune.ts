@@ -13,6 +13,7 @@ import { findSkip } from "../model/skip.ts";
 import type { OrphanCycle } from "../prune/cycles.ts";
 import type { Orphan } from "../prune/dependents.ts";
 import { buildPruneInputs, type PruneInputs } from "../prune/inputs.ts";
+import { withJobResult } from "../prune/job-results.ts";
 import { keepNeeded } from "../prune/kept-dependents.ts";
 import { findOrphans, selectUnreadable } from "../prune/orphans.ts";
 import { findSecretSuccessor } from "../prune/secret-successors.ts";
@@ -59,9 +60,12 @@ function decideOrphans(
     requestQueries(context, pruneInputs.queries);
     return pruneInputs;
   });
-  return orphans.map(
-    (orphan) => decideKeptOrTerminating(orphan, context) ?? decideDelete(orphan, getInputs()),
-  );
+  return orphans.map((orphan) => {
+    const plan = decideKeptOrTerminating(orphan, context) ?? decideDelete(orphan, getInputs());
+    const { value, queries } = withJobResult(plan, context);
+    requestQueries(context, queries);
+    return value;
+  });
 }
 
 /** The plan of an orphan that is already terminating or is kept; `undefined` for any other. */

@@ -5,13 +5,15 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { uidOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 import { conditionStatus } from "../../rollout/status-fields.ts";
-import type { ObjectHistory, StackRules } from "../model/snapshot.ts";
+import type { JobResults, ObjectHistory, StackRules } from "../model/snapshot.ts";
 import { type DesiredObject, hashBody } from "./desired-object.ts";
 
 /** The length of the stored hash prefix. It is enough to distinguish the versions of one Job. */
 const HASH_LENGTH = 16;
 
 const JOB = "Job.batch";
+
+const NO_RESULTS: JobResults = { ended: undefined, undone: undefined };
 
 /** The part of an `ObjectState` that the outcome of a live Job depends on. */
 interface JobState {
@@ -38,7 +40,8 @@ export function findDeletedJobOutcome(
 
 /**
  * Records the outcome of a Job that finished and was deleted between two passes. The Job must have
- * the uid in the history, and its manifest must be unchanged.
+ * the uid in the history, and its manifest must be unchanged. A run that a rollback undid counts again once its
+ * manifest is back.
  * @param job `isManifestUnchanged`: the last applied manifest is the current one. `finalState`: the
  * Job as its delete event showed it.
  */
@@ -55,12 +58,17 @@ export function withDeletedJobResult(
 ): ObjectHistory {
   const { isGone, isManifestUnchanged, finalState } = job;
   const desiredHash = createdHash.slice(0, HASH_LENGTH);
+  if (isGone && history.undone?.desiredHash === desiredHash) {
+    return { ...history, ended: history.undone, undone: undefined };
+  }
   if (isGone && job.hasEarlierDigest === true && history.ended !== undefined) {
     return { ...history, ended: { ...history.ended, desiredHash } };
   }
   if (!isGone || !isManifestUnchanged || finalState === undefined) return history;
   const outcome = uidOf(finalState) === history.uid ? outcomeOf(finalState) : undefined;
-  return outcome === undefined ? history : { ...history, ended: { desiredHash, outcome } };
+  return outcome === undefined
+    ? history
+    : { ...history, ended: { desiredHash, outcome }, undone: undefined };
 }
 
 /**
@@ -68,16 +76,17 @@ export function withDeletedJobResult(
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#terminal-job-conditions
  */
-export function findJobResultToStore(item: JobState): JobResult | undefined {
+export function findJobResultsToStore(item: JobState): JobResults {
   const { manifest, live, isPending, jobOutcome, wanted, history } = item;
-  if (kindKey(manifest.id) !== JOB) return undefined;
+  if (kindKey(manifest.id) !== JOB) return NO_RESULTS;
   const matchesGit = live !== undefined && !isPending && jobOutcome === undefined;
   const outcome = matchesGit ? outcomeOf(live) : undefined;
-  return outcome === undefined ? history.ended : asJobResult(wanted, outcome);
+  if (outcome === undefined) return { ended: history.ended, undone: history.undone };
+  return { ended: asJobResult(wanted, outcome), undone: undefined };
 }
 
 export function asJobResult(
-  { createdHash }: DesiredObject,
+  { createdHash }: Pick<DesiredObject, "createdHash">,
   outcome: JobResult["outcome"],
 ): JobResult {
   return { desiredHash: createdHash.slice(0, HASH_LENGTH), outcome };
@@ -104,7 +113,7 @@ export function translateJobResult(
   return result.desiredHash === hashFor(from) ? { ...result, desiredHash: hashFor(to) } : undefined;
 }
 
-function outcomeOf(job: JsonObject): JobResult["outcome"] | undefined {
+export function outcomeOf(job: JsonObject): JobResult["outcome"] | undefined {
   if (conditionStatus(job, "Complete") === "True") return "complete";
   return conditionStatus(job, "Failed") === "True" ? "failed" : undefined;
 }

@@ -55,6 +55,7 @@ import {
 import { findFormerRules, isRevertibleInMove } from "./former-name.ts";
 import type { HookProgress } from "./hook-progress.ts";
 import { findDeletedJobOutcome, withDeletedJobResult } from "./job-result.ts";
+import { withRaisedTtl } from "./job-ttl.ts";
 import { wasAppliedFromOtherPath, withSourcePath } from "./source-path.ts";
 import { type DesiredWithoutUnmanaged, withoutUnmanagedPaths } from "./unmanaged-paths.ts";
 
@@ -341,7 +342,7 @@ function buildDesiredObjects(
     of: Manifest,
     writers: readonly string[],
   ): DesiredObject {
-    const withPath = withSourcePath(desired, of, snapshot);
+    const withPath = withSourcePath(withRaisedTtl(desired, of, live), of, snapshot);
     return withSharedMark(withDataWriters(withPath, writers), sharing?.isMarked === true);
   }
   const current = { rules, revision, digest, memos };

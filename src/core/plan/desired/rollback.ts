@@ -1,3 +1,4 @@
+import type { JobResult } from "../../model/object/job-result.ts";
 import { uidOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 import type { ObjectPlan } from "../model/plan.ts";
@@ -6,7 +7,7 @@ import { describeDowngrade, findDatabaseDowngrade, warnOfDowngrade } from "../po
 import { isProtectedKind } from "../policy/keep.ts";
 import { isSparedByRollback } from "../policy/rollback.ts";
 import { findLossyScaleDown, type SpecChange } from "../policy/scale-down.ts";
-import { asJobResult, isPlainJob } from "./job-result.ts";
+import { asJobResult, isPlainJob, outcomeOf } from "./job-result.ts";
 import type { ObjectState } from "./object-state.ts";
 
 /**
@@ -20,13 +21,31 @@ export function withoutRollbackChange(item: ObjectState, snapshot: Snapshot): Ob
   if (isPlainJob(manifest) && (live !== undefined || observation?.kind === "absent")) {
     // Record the Job as complete, so that it does not run when Git returns to the same manifest.
     const ended = asJobResult(wanted, "complete");
-    return { ...item, isPending: false, jobOutcome: "complete", history: { ...history, ended } };
+    const results = { ended, undone: findUndoneRun(item, ended) };
+    return {
+      ...item,
+      isPending: false,
+      jobOutcome: "complete",
+      history: { ...history, ...results },
+    };
   }
   if (live === undefined) return withKeptVersion(item, snapshot);
   const marked: ObjectState = isSparedByRollback(live, snapshot)
     ? { ...item, isProtectedInRollback: true }
     : item;
   return item.mode.mode === "enforce" ? protectData(marked, snapshot) : marked;
+}
+
+/** The outcome of the Job's newer manifest, which must not run again when the rollback ends. */
+function findUndoneRun(
+  { history: { ended, undone }, lastApplied, live }: ObjectState,
+  restored: JobResult,
+): JobResult | undefined {
+  const outcome = live && outcomeOf(live);
+  if (outcome !== undefined && lastApplied.kind === "known") {
+    return asJobResult(lastApplied.desired, outcome);
+  }
+  return undone ?? (ended?.desiredHash === restored.desiredHash ? undefined : ended);
 }
 
 /** A kept database that was deleted returns as it was, because its volumes may still have the newer data. */

@@ -189,3 +189,19 @@ export function reverseVersions(undone: readonly RolloutRecord[]): RolloutRecord
   }
   return [...byId.values()].filter(({ before, after }) => before !== after);
 }
+
+/**
+ * The rollouts that a rollback to `commit` undoes, newest first. A child that follows its parent may have no
+ * rollout of that commit. Its rollouts since the last good one count then.
+ */
+export function listUndoneRollouts(
+  records: readonly RolloutRecord[],
+  commit: string,
+): readonly Pick<RolloutRecord, "commit" | "start">[] {
+  const rollouts = records.filter(({ trigger }) => trigger !== "rollback");
+  const earlier = rollouts.slice(1);
+  const target = earlier.find((each) => each.commit === commit) ?? earlier.find(isGoodRollout);
+  return rollouts
+    .slice(0, target === undefined ? 1 : rollouts.indexOf(target))
+    .map((each) => ({ commit: each.commit, start: each.start }));
+}

@@ -63,6 +63,8 @@ export interface StoredState {
   readonly pruneOffUnder?: string | undefined;
   /** The outcomes of finished Jobs, by object key. */
   readonly endedJobs: ReadonlyMap<string, JobResult>;
+  /** The outcomes of Jobs that a rollback returned to another manifest, by object key. */
+  readonly undoneJobs: ReadonlyMap<string, JobResult>;
   /** The revert history, from `renderFights`. It is empty if there is none. */
   readonly fights: string;
   /** The live changes that a pull request proposes for Git, serialized. Empty if there are none. */
@@ -198,6 +200,10 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
       ...jobResults("endedJobs"),
       damage: { key: "endedJobs", isIntact: areJobResults, risk: "may run finished Jobs again" },
     },
+    undoneJobs: {
+      ...jobResults("undoneJobs"),
+      damage: { key: "undoneJobs", isIntact: areJobResults, risk: "may run finished Jobs again" },
+    },
     hooks: {
       ...text("hooks"),
       damage: {
@@ -279,6 +285,7 @@ export const EMPTY_STORED_STATE: StoredState = {
   confirmedPrune: "",
   suspension: undefined,
   endedJobs: new Map(),
+  undoneJobs: new Map(),
   fights: "",
   offers: "",
   queue: "",

@@ -16,6 +16,7 @@ import type {
 import type {
   ConditionStatus,
   ObjectAction,
+  OrphanStatus,
   Phase,
   PlannedWrite,
 } from "../../report/documents/status-document.ts";
@@ -26,7 +27,7 @@ import type { VersionChange } from "./announcement.ts";
 import type { AnnotatedRequest } from "./hotfix.ts";
 import type { ChosenMode } from "./mode.ts";
 import type { Skip } from "./skip.ts";
-import type { ObjectHistory, PodUser, WriteError } from "./snapshot.ts";
+import type { JobResults, ObjectHistory, PodUser, WriteError } from "./snapshot.ts";
 
 /** A read that the planner needs before it can finish the plan. Its result is stored under `key`, if it has one. */
 export type Query =
@@ -50,6 +51,8 @@ export type Query =
       /** Lists this namespace instead, and no controllers. */
       readonly podsOnlyIn?: string;
     }
+  /** A fresh LIST of the claims in the namespace `key`, and of the kinds that own them. */
+  | { readonly type: "claims"; readonly ref: ObjectRef; readonly key: string }
   /** The last Warning Event about a stalled custom resource, or about a failing pod of `ref`. */
   | {
       readonly type: "warning";
@@ -312,8 +315,11 @@ export interface OrphanPlan {
   readonly trailerRequest?: string;
   /** The orphan has a deletion timestamp. */
   readonly terminating?: true;
-  /** The object is a hook that is still in Git. Its delete policy or TTL removes it. */
+  /** Git has not removed the object. Without `cleanup`, it is a hook that its delete policy or TTL removes. */
   readonly hook?: true;
+  readonly cleanup?: NonNullable<OrphanStatus["cleanup"]>;
+  /** The outcomes of a Job that must outlive it. They are stored before the delete. */
+  readonly jobResults?: JobResults;
   /** Describes the data that deleting the orphan destroys. Not set if the orphan is kept. */
   readonly dataLoss?: string;
   /**
@@ -394,4 +400,9 @@ export function listWrites(step: WriteStep | DeleteStep): readonly PlannedWrite[
 export function earliest(timesMs: readonly (number | undefined)[]): number | undefined {
   const definedTimes = timesMs.filter((each) => each !== undefined);
   return definedTimes.length === 0 ? undefined : definedTimes.reduce((a, b) => Math.min(a, b));
+}
+
+/** The orphans whose kinds belong in the inventory. A StatefulSet's pod is no member of the stack. */
+export function listMemberOrphans({ orphans }: Pick<Plan, "orphans">): readonly OrphanPlan[] {
+  return orphans.filter(({ cleanup }) => cleanup !== "stuck-pod");
 }

@@ -76,6 +76,8 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly isForced?: boolean | undefined;
   /** `apply.selfHeal`. If `false`, drift is reported and not reverted. */
   readonly selfHeals?: boolean | undefined;
+  /** `onFailure.deletePods`: a rollback deletes the pods that keep a StatefulSet from going back. */
+  readonly deletesStuckPods?: true;
   readonly neverRecreate?: readonly NeverRecreateEntry[] | undefined;
   /** `helm.skipCrds`: the charts' CRDs are not rendered, so a CRD that is gone from Git is kept. */
   readonly skipsCrds?: boolean | undefined;
@@ -234,6 +236,8 @@ export interface Snapshot {
   readonly edits?: ReadonlyMap<ObjectKey, WatchedHistory>;
   /** Results of `pods` queries, by key. */
   readonly pods?: ReadonlyMap<string, ListedPods>;
+  /** Results of `claims` queries, by namespace. Without this field no claims are listed. */
+  readonly claims?: ReadonlyMap<string, ListedClaims>;
   /** For each orphan, a pod or workload that used it in an earlier pass and still exists. */
   readonly podUsers?: ReadonlyMap<ObjectKey, PodUser>;
   /**
@@ -281,6 +285,10 @@ export interface Snapshot {
   readonly isSuspended?: boolean;
   /** The revision is a rollback: it runs no hooks, and deletes nothing that holds data. */
   readonly isRollback?: boolean;
+  /** The revision may not be the newest, which may have Jobs that this one lacks. */
+  readonly mayBeBehind?: boolean;
+  /** The rollouts that the rollback undoes. Empty unless `rules.deletesStuckPods` is set. */
+  readonly undoneRollouts?: readonly { readonly commit: string; readonly start: string }[];
   /** A person asked for the rollback and it has not ended, so it may downgrade a database. */
   readonly isManualRollback?: boolean;
   /** Set from an upgrade of the agent until the stack is in sync. See `StoredHold`. */
@@ -478,6 +486,8 @@ export interface ObjectHistory {
   };
   /** How a Job ended, and for which manifest. */
   readonly ended: JobResult | undefined;
+  /** How the Job ended before a rollback returned to another manifest of it. */
+  readonly undone?: JobResult | undefined;
   /**
    * The mode annotation of its last manifest in Git. `none`: it had no such annotation.
    * `undefined`: unknown.
@@ -511,6 +521,8 @@ export interface ObjectHistory {
   readonly restarts: RestartRateLimit;
 }
 
+export type JobResults = Pick<ObjectHistory, "ended" | "undone">;
+
 /**
  * Conflicts are reported once this many have happened in a row. Single ones are normal, because
  * controllers write too.
@@ -528,6 +540,7 @@ export const NO_HISTORY: ObjectHistory = {
   progress: undefined,
   crashes: undefined,
   ended: undefined,
+  undone: undefined,
   ownMode: undefined,
   unappliedMark: undefined,
   sourcesChangedAtMs: undefined,
@@ -598,6 +611,12 @@ export function wasOrphanRemovedSince(
 
 /** The pods of a namespace, followed by the workloads that create pods there. */
 export type ListedPods = readonly JsonObject[] | "unreadable" | "forbidden";
+
+/** The claims of a namespace, and those of their direct and indirect owners that could be listed, by uid. */
+export type ListedClaims =
+  | { readonly claims: readonly JsonObject[]; readonly owners: ReadonlyMap<string, JsonObject> }
+  | "unreadable"
+  | "forbidden";
 
 /** A pod that uses an orphan, or a workload whose next pod will. */
 export interface PodUser {

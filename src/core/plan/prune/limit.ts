@@ -49,7 +49,11 @@ export function findConfirmationRequest(
   return requestFor(cause, hasOtherOrphans ? family.confirmingStack : rules.name, snapshot);
 }
 
-function requestFor(cause: string, stack: string, { isRollback }: Snapshot): ConfirmationRequest {
+export function requestFor(
+  cause: string,
+  stack: string,
+  { isRollback }: Snapshot,
+): ConfirmationRequest {
   if (isRollback === true) return { text: cause, stack };
   const text = `${cause}: to confirm pruning, add the commit trailer "${PRUNE_TRAILER}: ${stack}"`;
   return { text, stack };

@@ -2,6 +2,8 @@ import { findStallCause } from "../../rollout/health/stall-cause.ts";
 import { findUnreplacedPods } from "../../rollout/pods/replacement.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import type { StallCause } from "../../rollout/verdict.ts";
+import { findRefusedDelete } from "../cleanup/deletion.ts";
+import { findStuckPods } from "../cleanup/stuck-pods.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { explainOutdatedClaims } from "../statefulsets/claims.ts";
@@ -26,7 +28,7 @@ export function findManualSteps(
     steps.push({ message: claimsMessage, cause });
   }
   const unreplaced = findUnreplacedPods(rollout);
-  if (unreplaced !== undefined) {
+  if (unreplaced !== undefined && !isDeletingPods(item, context)) {
     const { message, blocking: blockingPods } = unreplaced;
     const [podStallCause] = blockingPods.flatMap(
       (object) => findStallCause({ ...rollout, object, pods: [] }) ?? [],
@@ -34,4 +36,11 @@ export function findManualSteps(
     steps.push({ message, cause: podStallCause && { ...podStallCause, message } });
   }
   return steps;
+}
+
+/** Whether `onFailure.deletePods` takes the step. */
+function isDeletingPods(item: ObjectState, context: PlanContext): boolean {
+  return findStuckPods(item, context).value.some(
+    (pod) => findRefusedDelete(pod, context.snapshot) === undefined,
+  );
 }

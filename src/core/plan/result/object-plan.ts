@@ -12,7 +12,8 @@ import {
   type VersionStatus,
 } from "../../rollout/versions/running.ts";
 import type { PlanContext, Queried } from "../context/plan-context.ts";
-import { findJobResultToStore } from "../desired/job-result.ts";
+import { findJobResultsToStore } from "../desired/job-result.ts";
+import { findJobExpiryMs } from "../desired/job-ttl.ts";
 import {
   equalsLastApplied,
   holdsSecrets,
@@ -120,7 +121,7 @@ export function buildObjectPlan(
     unenforced: fight.unenforced,
     waitsForNextPass: decision.waitsForNextPass && isWritable(item),
     isDriftUnknown: decision.drift.isDriftUnknown,
-    requeueAtMs: findRequeueTime(item, decision, timers),
+    requeueAtMs: findRequeueTime(item, decision, timers, context.snapshot),
     nextHistory: updateHistory(item, decision, nextHistory, context.snapshot),
   };
   return { value: plan, queries: [phase, failingPod].flatMap(({ queries = [] }) => queries) };
@@ -152,13 +153,17 @@ function markSensitive(planned: PlannedDrift, item: ObjectState): PlannedDrift {
 }
 
 function findRequeueTime(
-  { restart, skipStatus }: ObjectState,
+  item: ObjectState,
   { untilMs }: Decision,
   parts: readonly Pick<ObjectPlan, "requeueAtMs">[],
+  { nowMs }: Snapshot,
 ): number | undefined {
+  const { restart, skipStatus } = item;
+  const expiryMs = findJobExpiryMs(item) ?? 0;
+  const expiresAtMs = expiryMs > nowMs ? expiryMs : undefined;
   const restartAtMs = restart.isDue ? undefined : restart.dueAtMs;
   const timesMs = parts.map(({ requeueAtMs }) => requeueAtMs);
-  return earliest([untilMs, ...timesMs, skipStatus.skip?.endsAtMs, restartAtMs]);
+  return earliest([untilMs, ...timesMs, skipStatus.skip?.endsAtMs, restartAtMs, expiresAtMs]);
 }
 
 function versionsOf(item: ObjectState, { snapshot }: PlanContext): VersionStatus | undefined {
@@ -184,7 +189,7 @@ function updateHistory(
     appliedDigest: readAppliedDigest(ownLive, item.history, rules),
     appliedRevision: appliedRevisionOf(item, rules),
     preflight: decision.preflight ?? item.history.preflight,
-    ended: findJobResultToStore(item),
+    ...findJobResultsToStore(item),
     ownMode: modeInManifest(item.manifest.body) ?? "none",
     // A protection against deletion that is in Git, but not on the live object yet.
     unappliedMark: item.live && findUnappliedProtection(item.manifest.body, item.live),

@@ -313,8 +313,10 @@ export const orphanSchema = z.object({
   reason: z.string(),
   /** It has a deletion timestamp. */
   terminating: z.literal(true).exactOptional(),
-  /** Set for a hook that is still in Git, but is deleted because of its delete policy or TTL. */
+  /** Set for a hook that is still in Git, but is deleted because of its delete policy or TTL. Also set with `cleanup`. */
   hook: z.literal(true).exactOptional(),
+  /** It is deleted although Git has not removed it: a Job for its TTL, or a pod for `onFailure.deletePods`. */
+  cleanup: z.enum(["expired-job", "stuck-pod"]).exactOptional(),
   /** The data that a prune deletes. Absent if the orphan is kept, or no loss is known. */
   dataLoss: z.string().exactOptional(),
   /**

@@ -65,14 +65,20 @@ function explainPendingRevert(
     : explainHeld(blocker, createObjectNamer(stack));
 }
 
+const CLEANUP_ORIGINS = {
+  hook: "finished hook",
+  "expired-job": "finished Job",
+  "stuck-pod": "pod of the failed release that never became ready",
+} as const;
+
 /** Describes what happens to an orphan: `no longer in Git, kept: pruning is off`. */
 export function explainOrphan(
-  orphan: Pick<OrphanStatus, "hook" | "action" | "reason" | "terminating" | "dataLoss">,
+  orphan: Pick<OrphanStatus, "hook" | "cleanup" | "action" | "reason" | "terminating" | "dataLoss">,
   { rollback }: Pick<StackStatus, "rollback"> = {},
   tense: "done" | "planned" = "done",
 ): string {
   const absence = rollback === undefined ? "no longer in Git" : "not in the commit rolled back to";
-  const origin = orphan.hook === true ? "finished hook" : absence;
+  const origin = orphan.hook === true ? CLEANUP_ORIGINS[orphan.cleanup ?? "hook"] : absence;
   return `${origin}, ${explainOrphanAction(orphan, tense)}${explainDataLoss(orphan)}`;
 }
 

@@ -207,6 +207,7 @@ function summarizeOrphan(orphan: OrphanPlan, pass: PassSummaryInput): OrphanStat
     ...(ownMode !== undefined && ownMode !== "none" && { mode: ownMode }),
     ...(orphan.unproven && { unproven: orphan.unproven }),
     ...(orphan.hook === true && { hook: orphan.hook }),
+    ...(orphan.cleanup && { cleanup: orphan.cleanup }),
     ...(dataLoss !== undefined && { dataLoss }),
   };
   const result = pass.results.get(id);

@@ -1,11 +1,12 @@
 import { listText } from "../../model/base/text.ts";
+import { parseTime } from "../../model/base/time.ts";
 import { ordinalsOf } from "../../model/object/claim-templates.ts";
 import { type JsonObject, numberAt, textAt } from "../../model/object/json.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
-import { idOf, isTerminating } from "../../model/object/live-object.ts";
+import { createdAt, idOf, isTerminating } from "../../model/object/live-object.ts";
 import { isGenerationObserved } from "../observed-generation.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
-import { conditionStatus } from "../status-fields.ts";
+import { conditionOf, conditionStatus } from "../status-fields.ts";
 import { findPodRevisions } from "./revisions.ts";
 
 /** The maximum number of pods that one message names. */
@@ -47,6 +48,18 @@ export function findUnreplacedPods(rollout: RolloutStatus): UnreplacedPods | und
   const why =
     "a StatefulSet does not replace a pod that is not ready; unless it recovers, delete it";
   return describeUnreplaced(blocking, why, blocking);
+}
+
+/**
+ * Whether the pod's Ready condition is still the one of its first status. The kubelet writes that together with
+ * `startTime`, and moves `lastTransitionTime` only when the condition changes.
+ */
+export function wasNeverReady(pod: JsonObject): boolean {
+  const ready = conditionOf(pod, "Ready");
+  if (ready === undefined) return true;
+  const changedAtMs = parseTime(textAt(ready, "lastTransitionTime") ?? "") ?? Infinity;
+  const startedAtMs = parseTime(textAt(pod, "status", "startTime") ?? createdAt(pod)) ?? 0;
+  return conditionStatus(pod, "Ready") === "False" && changedAtMs <= startedAtMs;
 }
 
 function isInUpdatedOrdinalRange(pod: JsonObject, statefulSet: JsonObject): boolean {

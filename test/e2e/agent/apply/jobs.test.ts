@@ -85,7 +85,10 @@ describeReal("Jobs", () => {
     await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
     expect(await admin().find(addressIn(stack.namespace, DEPENDENT))).toBeDefined();
 
-    await untilGone(stack, job);
+    await eventually("the agent has deleted the Job", async () => {
+      await stack.pass();
+      return (await admin().find(addressIn(stack.namespace, job))) === undefined;
+    });
     await passUntil(stack, "the Job is Done", () => phaseOf(stack, job) === "Done");
     await runPasses(stack, 3);
     expect([
@@ -93,7 +96,7 @@ describeReal("Jobs", () => {
       stack.reconciler.status.inSync,
       stack.reconciler.status.drift,
     ]).toEqual(["Done", true, []]);
-    expect(await writesOfJob(stack, mark)).toEqual(["patch 201"]);
+    expect(await writesOfJob(stack, mark)).toEqual(["patch 201", "delete 200"]);
 
     const restarted = await openTestStack({ reuseFrom: stack });
     await restarted.commit(
@@ -109,10 +112,10 @@ describeReal("Jobs", () => {
     );
     expect(await restarted.sync()).toMatchObject({ inSync: true });
     expect(phaseOf(restarted, job)).toBe("Done");
-    expect(await writesOfJob(stack, mark)).toEqual(["patch 201"]);
+    expect(await writesOfJob(stack, mark)).toEqual(["patch 201", "delete 200"]);
   });
 
-  test("a Job that is deleted as it completes counts as Done, and does not run again", async () => {
+  test("a Job with a TTL of 0 that completes between passes counts as Done, and does not run again", async () => {
     const job = migrationJob(
       "1",
       { ttlSecondsAfterFinished: 0 },
@@ -122,11 +125,14 @@ describeReal("Jobs", () => {
     const mark = await auditMark();
     await stack.commit(manifestFiles(job, DEPENDENT));
     await stack.pass();
-    await untilGone(stack, job);
+    await eventually("the Job has completed", async () => {
+      const live = await admin().get(addressIn(stack.namespace, job));
+      return conditionStatus(live, "Complete") === "True";
+    });
     await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
     await runPasses(stack, 3);
     expect([phaseOf(stack, job), stack.reconciler.status.drift]).toEqual(["Done", []]);
-    expect(await writesOfJob(stack, mark)).toEqual(["patch 201"]);
+    expect(await writesOfJob(stack, mark)).toEqual(["patch 201", "delete 200"]);
     expect(await admin().find(addressIn(stack.namespace, DEPENDENT))).toBeDefined();
   });
 

@@ -1,7 +1,10 @@
-import { assert, expect, test } from "vitest";
+import { assert, describe, expect, test } from "vitest";
 import { followRollback } from "../../../../src/agent/operations/rollback.ts";
 import { describeChoice, renderOutcome } from "../../../../src/cli/commands/rollback/output.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import { formatTime } from "../../../../src/core/model/base/time.ts";
+import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { generationOf } from "../../../../src/core/model/object/live-object.ts";
 import { parseRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
 import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
@@ -49,3 +52,75 @@ test.each(["web", "prod"])(
     ).toContain("kubectl delete pod db-0 -n web");
   },
 );
+
+describe("onFailure.deletePods", () => {
+  const POD = "Pod/web/db-0";
+
+  interface Case {
+    readonly deletePods?: boolean;
+    readonly isForbidden?: boolean;
+    readonly wasReady?: boolean;
+    readonly ageMs?: number;
+    readonly spec?: JsonObject;
+  }
+
+  /** Rolls back a child, which inherits the setting. The pod of the failed release is not ready. */
+  async function rollBack({ deletePods = true, isForbidden, wasReady, ageMs = 0, spec }: Case) {
+    const agent = await runParentWithStatefulSets(
+      { "apps/web/a.yaml": workload("db", "1.0.0") },
+      { onFailure: { deletePods } },
+    );
+    const { clock, cluster } = agent;
+    const startTime = formatTime(clock.now() - ageMs);
+    agent.commit({ "apps/web/a.yaml": workload("db", "1.0.9") });
+    await agent.wait(10_000);
+    const pod = cluster.objects.get(keyFrom(POD)) ?? {};
+    const lastTransitionTime = wasReady ? formatTime(clock.now()) : startTime;
+    cluster.put({
+      ...pod,
+      ...(spec && { spec }),
+      metadata: { ...objectAt(pod, "metadata"), creationTimestamp: startTime },
+      status: { startTime, conditions: [{ type: "Ready", status: "False", lastTransitionTime }] },
+    });
+    cluster.onRequest = (line) => {
+      if (isForbidden && line === `delete ${POD}`)
+        throw new ClusterError("forbidden", "cannot delete pods");
+    };
+    requestRollback(cluster, "web", clock.now());
+    await clock.advance(5_000);
+    const live = agent.find("web/db");
+    const status = { observedGeneration: generationOf(live) ?? 1, replicas: 1 };
+    cluster.put(withStatus(live, { ...status, updateRevision: "db-1.0.0" }));
+    await clock.advance(5_000);
+    return agent;
+  }
+
+  test("deletes the pod of the failed release that never became ready, and nothing else", async () => {
+    const agent = await rollBack({});
+    await agent.wait(5_000);
+    expect(agent.deletes()).toEqual([POD]);
+    expect(agent.statusOf("web")).toMatchObject({ orphans: [], rollout: "complete" });
+  });
+
+  test.each<[string, Case]>([
+    ["while it is off", { deletePods: false }],
+    ["that was ready", { wasReady: true }],
+    ["that is older than the release", { ageMs: 60_000 }],
+    [
+      "of another template",
+      { spec: { containers: [{ name: "main", image: "example/db:debug" }] } },
+    ],
+  ])("keeps a pod %s", async (_, each) => {
+    expect((await rollBack(each)).deletes()).toEqual([]);
+  });
+
+  test("reports a missing right, and names the command again", async () => {
+    const agent = await rollBack({ isForbidden: true });
+    const status = agent.statusOf("web");
+    expect(status?.orphans).toMatchObject([
+      { id: POD, action: "hold", reason: "cannot delete pods" },
+    ]);
+    expect(JSON.stringify(status?.objects)).toContain("kubectl delete pod db-0 -n web");
+    expect(agent.deletes()).toEqual([POD]);
+  });
+});

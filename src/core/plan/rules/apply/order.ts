@@ -6,6 +6,7 @@ import { checkCycleAcrossStacks } from "./cycle.ts";
 import { checkDependencyGates } from "./dependency-gates.ts";
 import { checkDependentsRolledBack, recheckDependentsRolledBack } from "./dependents-first.ts";
 import { checkEarlierRuns } from "./earlier-runs.ts";
+import { checkExpiredJob } from "./expired-job.ts";
 import { checkFreshReads } from "./fresh-reads.ts";
 import { checkHookName } from "./hook-name.ts";
 import { checkHookSkipped } from "./hook-skipped.ts";
@@ -21,6 +22,7 @@ import { checkRestartLimit } from "./restart-limit.ts";
 import { checkRevertibleDrift } from "./revertible-drift.ts";
 import { checkServiceSelector } from "./service-selector.ts";
 import { checkCrdRevert, checkSharedObject } from "./shared-object.ts";
+import { checkSharedService } from "./shared-service.ts";
 import { checkStackDependencies } from "./stack-dependencies.ts";
 import { checkStaleState, checkStaleWrite } from "./stale-state.ts";
 import type {
@@ -48,6 +50,8 @@ export const OBJECT_RULES: RuleList<ObjectSubject, ApplyHold> = {
     checkSharedObject,
     checkOwner,
     checkTerminating,
+    checkExpiredJob,
+    checkSharedService,
   ],
 };
 

@@ -12,6 +12,7 @@ import {
   findBackendsInOtherStacks,
   needsServiceFirst,
 } from "../../apply/service-backends.ts";
+import { findSharedServices, isStopped } from "../../apply/shared-service.ts";
 import type { PlanContext } from "../../context/plan-context.ts";
 import type { ObjectState } from "../../desired/object-state.ts";
 import type { ListedPods } from "../../model/snapshot.ts";
@@ -28,7 +29,9 @@ export function checkServiceSelector({ item, write, context }: GateSubject): App
   if (write.kind !== "change" || live === undefined || !changesSelector(item)) return PASS;
   const own = findBackends(item, context);
   const foreign = findBackendsInOtherStacks(item, context);
-  const awaited = own.filter((each) => !needsServiceFirst(each, item, context));
+  const awaited = own.filter(
+    (each) => !needsServiceFirst(each, item, context) && !waitsForSelector(each, item, context),
+  );
   const to = chooseBackend(awaited, context)?.ref.id ?? foreign[0];
   const all = [...own.map((each) => each.ref.id), ...foreign];
   if (to === undefined || hasExistsGate(item, all, context)) return PASS;
@@ -41,6 +44,20 @@ export function checkServiceSelector({ item, write, context }: GateSubject): App
   return blockWith(
     cause ? [{ ...gate, ...cause }] : [],
     context.snapshot.nowMs + POD_USE_RECHECK_MS,
+  );
+}
+
+/** A database that a rollback restores starts only once the Service has left the one that is kept. */
+function waitsForSelector(
+  backend: ObjectState,
+  service: ObjectState,
+  context: PlanContext,
+): boolean {
+  if (!isStopped(backend)) return false;
+  const shared = findSharedServices(backend, context);
+  return (
+    shared.every(({ isSharedAfter }) => !isSharedAfter) &&
+    shared.some((each) => objectKey(each.service) === service.key)
   );
 }
 

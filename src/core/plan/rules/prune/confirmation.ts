@@ -1,19 +1,26 @@
 import type { ObjectKey } from "../../../model/object/object-id.ts";
 import { findMissingConfirmation, isConfirmed } from "../../policy/confirmation.ts";
 import { findCycleMembers, type PruneInputs } from "../../prune/inputs.ts";
-import { holdWith, PASS } from "../rule.ts";
+import { holdWith, PASS, type Until } from "../rule.ts";
 import type { PruneCheck, PruneSubject } from "./subject.ts";
 
 /**
  * Holds a prune until the commit is confirmed, if that is needed: for example, if the prune limit
  * is exceeded or the orphan asks for confirmation.
  */
-export function checkConfirmation({ orphan, inputs, context }: PruneSubject): PruneCheck {
-  const { key, ref } = orphan;
-  // Why confirmation is needed, and which commit trailer gives it.
-  const trailerRequest =
-    inputs.confirmationRequest?.text ?? explainMissingConfirmation(key, inputs);
-  if (trailerRequest === undefined) return PASS;
+export function checkConfirmation(subject: PruneSubject): PruneCheck {
+  const { orphan, inputs } = subject;
+  const request =
+    inputs.confirmationRequest?.text ?? explainMissingConfirmation(orphan.key, inputs);
+  return request === undefined ? PASS : holdUntilConfirmed(subject, request, "event");
+}
+
+/** @param trailerRequest Why confirmation is needed, and which commit trailer gives it. */
+export function holdUntilConfirmed(
+  { orphan: { key, ref }, inputs, context }: PruneSubject,
+  trailerRequest: string,
+  until: Until,
+): PruneCheck {
   const prunedTogether = findCycleMembers(key, inputs);
   if (prunedTogether.every(({ object }) => isConfirmed(object, context.snapshot))) return PASS;
   const { otherStacks, stackChecks, desired, family, isRollback, rules } = context.snapshot;
@@ -32,7 +39,7 @@ export function checkConfirmation({ orphan, inputs, context }: PruneSubject): Pr
     : "";
   const reason = `${hookNote}${trailerRequest}${textBeforeCommand} run: ${command}`;
   const hold = { reason, trailerRequest, confirm: desired.revision };
-  return holdWith(hold, "event", needsStackCheck ? [{ type: "other-stacks", ref }] : []);
+  return holdWith(hold, until, needsStackCheck ? [{ type: "other-stacks", ref }] : []);
 }
 
 /**

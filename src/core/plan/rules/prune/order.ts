@@ -8,6 +8,7 @@ import { checkChildRemoval, checkFamilyPlans, checkReplacingStack } from "./fami
 import { checkForbiddenLists } from "./forbidden-lists.ts";
 import { checkInvalidOrder } from "./invalid-order.ts";
 import { checkOtherStacks } from "./other-stacks.ts";
+import { checkOwnedClaims, checkUsualClaimOwner } from "./owned-claims.ts";
 import { checkPendingHooks } from "./pending-hooks.ts";
 import { checkPodUse } from "./pod-use.ts";
 import { checkRollouts } from "./rollouts.ts";
@@ -39,6 +40,7 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
     checkRunningJob,
     checkFamilyPlans,
     checkConfirmation,
+    checkUsualClaimOwner,
     checkChildRemoval,
     checkReplacingStack,
     checkDependents,
@@ -48,6 +50,7 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
     checkStackRollouts,
     checkPodUse,
     checkRollouts,
+    checkOwnedClaims,
     checkOtherStacks,
     checkDeleteHooks,
   ],

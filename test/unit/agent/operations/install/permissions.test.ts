@@ -11,6 +11,7 @@ const KIBANA = "Kibana.kibana.k8s.elastic.co";
 const ELASTICSEARCH = ["Elasticsearch.elasticsearch.k8s.elastic.co/shop/logs"];
 const KINDS =
   "ConfigMap Secret Pod PersistentVolumeClaim Namespace Deployment.apps ReplicaSet.apps Pod.* " +
+  "StatefulSet.apps " +
   `${CRD} ${KIBANA}`;
 const RESOURCES = new Map(
   KINDS.split(" ").map((key) => [
@@ -68,6 +69,16 @@ function grantedPermissions({ settings = {}, inGit = [], targets = [], orphans =
 const CLAIM = ["PersistentVolumeClaim/shop/data"];
 
 test.each([
+  [
+    { inGit: ["StatefulSet.apps/shop/db"] },
+    "list shop/persistentvolumeclaims/?",
+    "delete shop/pods/?",
+  ],
+  [
+    { inGit: ["StatefulSet.apps/shop/db"], settings: { onFailure: { deletePods: true } } },
+    "delete shop/pods/?",
+    "delete /pods/?",
+  ],
   [{ recordedHooks: ["Pod/shop/backup"] }, "create shop/pods/?", "create /pods/"],
   [
     { inGit: ["Secret/shop/db", "ConfigMap/kube-system/a"] },

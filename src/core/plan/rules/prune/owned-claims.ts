@@ -1,0 +1,55 @@
+import { listText } from "../../../model/base/text.ts";
+import { idOf } from "../../../model/object/live-object.ts";
+import { explainSplitTraffic } from "../../apply/shared-service.ts";
+import { isConfirmed } from "../../policy/confirmation.ts";
+import { findCycleMembers } from "../../prune/inputs.ts";
+import { requestFor } from "../../prune/limit.ts";
+import { type ClaimLoss, findClaimLoss, isUsualClaimOwner } from "../../prune/owned-claims.ts";
+import { POD_USE_RECHECK_MS } from "../../prune/pod-use.ts";
+import { holdWith, needs, PASS } from "../rule.ts";
+import { holdUntilConfirmed } from "./confirmation.ts";
+import type { PruneCheck, PruneSubject } from "./subject.ts";
+
+/** The maximum number of claims that one message names. */
+const NAMES_MAX = 3;
+
+/** No watch reports that a claim has lost its owner. */
+const CLAIMS_RECHECK_MS = 60_000;
+
+/** Asks early for the kinds that commonly own claims, so that a plan shows the request before any other wait. */
+export function checkUsualClaimOwner(subject: PruneSubject): PruneCheck {
+  return isUsualClaimOwner(subject.orphan) ? checkOwnedClaims(subject) : PASS;
+}
+
+/**
+ * Holds a prune that would delete a claim, until it is confirmed. Orphans in a dependency cycle are deleted
+ * together, so one holds them all.
+ */
+export function checkOwnedClaims(subject: PruneSubject): PruneCheck {
+  const { orphan, inputs, context } = subject;
+  const { snapshot } = context;
+  const losses = findCycleMembers(orphan.key, inputs)
+    .filter(({ object }) => !isConfirmed(object, snapshot))
+    .map((each) => ({ key: each.key, ...findClaimLoss(each, inputs) }));
+  const queries = losses.flatMap((each) => each.queries);
+  if (queries.length > 0) return needs(queries);
+  for (const { key, value: loss } of losses) {
+    if (loss.kind === "none") continue;
+    if (loss.kind === "unreadable") {
+      const reason = `the claims in namespace ${loss.namespace} cannot be listed, and it may own some`;
+      return holdWith({ reason }, snapshot.nowMs + POD_USE_RECHECK_MS);
+    }
+    const cause = `${describeClaims(loss)} would be deleted with ${key === orphan.key ? "it" : key}`;
+    const split = explainSplitTraffic(orphan.object, context);
+    const warning = split === undefined ? "" : `, and until then ${split}`;
+    const { text } = requestFor(`${cause}${warning}`, snapshot.rules.name, snapshot);
+    return holdUntilConfirmed(subject, text, snapshot.nowMs + CLAIMS_RECHECK_MS);
+  }
+  return PASS;
+}
+
+function describeClaims(loss: Extract<ClaimLoss, { kind: "claims" | "expected" }>): string {
+  if (loss.kind === "expected") return "claims, which the agent may not list,";
+  const names = loss.claims.map((each) => idOf(each).name).toSorted();
+  return `the ${names.length === 1 ? "claim" : "claims"} ${listText(names, NAMES_MAX)}`;
+}

@@ -1,0 +1,142 @@
+import { describe, expect, test } from "vitest";
+import { formatTime } from "../../../../src/core/model/base/time.ts";
+import { numberAt } from "../../../../src/core/model/object/json.ts";
+import { uidOf } from "../../../../src/core/model/object/live-object.ts";
+import { runParent } from "../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { requestRollback, setStateText, stateText } from "../../../support/agent/pins.ts";
+import { withStatus } from "../../../support/agent/server-side-apply.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+const ID = "Job.batch/web/migrate";
+const FILE = "apps/web/job.yaml";
+
+function job(tag: string, ttlSecondsAfterFinished?: number): Record<string, string> {
+  const template = { spec: { containers: [{ name: "run", image: `run:${tag}` }] } };
+  const spec = { ttlSecondsAfterFinished, template };
+  return {
+    [FILE]: JSON.stringify({
+      apiVersion: "batch/v1",
+      kind: "Job",
+      metadata: { name: "migrate" },
+      spec,
+    }),
+  };
+}
+
+function version(value: string): Record<string, string> {
+  return { "apps/web/version.yaml": configMapText("version", value) };
+}
+
+async function run(files: Record<string, string> = {}) {
+  const agent = await runParent({ ...version("1"), ...files });
+  const { clock, cluster } = agent;
+  function live() {
+    return cluster.objects.get(keyFrom(ID));
+  }
+  return {
+    ...agent,
+    live,
+    phase: () => agent.statusOf("web")?.objects.find(({ id }) => id === ID)?.phase,
+    async finish(type = "Complete"): Promise<void> {
+      const conditions = [{ type, status: "True", lastTransitionTime: formatTime(clock.now()) }];
+      cluster.put(withStatus(live() ?? {}, { succeeded: 1, conditions }));
+      await clock.advance(5_000);
+    },
+    async rollBack(): Promise<void> {
+      requestRollback(cluster, "web", clock.now());
+      await clock.advance(5_000);
+    },
+    async resume(): Promise<void> {
+      setStateText(cluster, "web", "rollback", "");
+      await clock.advance(5_000);
+    },
+  };
+}
+
+describe("a Job with a short TTL", () => {
+  test.each([
+    ["Complete", "Done"],
+    ["Failed", "Stalled"],
+  ])(
+    "that ends as %s while no agent runs is deleted only once that is stored",
+    async (type, phase) => {
+      const agent = await run(job("1", 0));
+      expect(numberAt(agent.live(), "spec", "ttlSecondsAfterFinished")).toBe(604_800);
+      await agent.uninstall();
+      await agent.finish(type);
+      let storedAtDelete = "";
+      agent.cluster.onRequest = (line) => {
+        if (line === `delete ${ID}`) storedAtDelete = stateText(agent.cluster, "web", "endedJobs");
+      };
+      await agent.restart();
+      expect(storedAtDelete).toContain(`${ID} ${type.toLowerCase()}`);
+      await agent.restart();
+      expect([agent.live(), agent.phase()]).toEqual([undefined, phase]);
+    },
+  );
+
+  test("stays without drift until its TTL ends", async () => {
+    const agent = await run(job("1", 60));
+    await agent.finish();
+    await agent.clock.advance(50_000);
+    expect([agent.has(ID), agent.statusOf("web")?.drift]).toEqual([true, []]);
+    await agent.clock.advance(10_000);
+    expect([agent.has(ID), agent.statusOf("web")?.inSync]).toEqual([false, true]);
+  });
+
+  test("runs again if its manifest changed after it expired", async () => {
+    const agent = await run(job("1", 0));
+    const uid = uidOf(agent.live() ?? {});
+    await agent.uninstall();
+    await agent.finish();
+    await agent.restart(job("2", 0));
+    expect(agent.phase()).toBe("ApplyingChanges");
+    expect(uidOf(agent.live() ?? {})).not.toBe(uid);
+  });
+});
+
+describe("a Job of a release that was rolled back", () => {
+  test.each([
+    { title: "that the rollback pruned", earlier: {}, ttl: undefined, type: "Complete" },
+    { title: "that failed", earlier: {}, ttl: undefined, type: "Failed" },
+    { title: "that its TTL removed", earlier: {}, ttl: 0, type: "Complete" },
+    { title: "that replaced an earlier one", earlier: job("1", 0), ttl: 0, type: "Complete" },
+  ])("does not run again after resume: one $title", async ({ earlier, ttl, type }) => {
+    const agent = await run(earlier);
+    if (agent.has(ID)) await agent.finish();
+    await agent.push(job("2", ttl));
+    await agent.finish(type);
+    await agent.rollBack();
+    expect(agent.has(ID)).toBe(false);
+    await agent.restart();
+    await agent.resume();
+    expect([agent.has(ID), agent.phase()]).toEqual([false, type === "Failed" ? "Stalled" : "Done"]);
+  });
+
+  test.each([
+    ["2", false],
+    ["3", true],
+  ])(
+    "finishes during the rollback; with tag %s in the fix, it runs again: %s",
+    async (tag, runs) => {
+      const agent = await run();
+      await agent.push(job("2"));
+      agent.cluster.put(withStatus(agent.live() ?? {}, { active: 1 }));
+      await agent.rollBack();
+      await agent.finish();
+      expect(agent.has(ID)).toBe(false);
+      await agent.push({ ...version("3"), ...job(tag) });
+      expect([agent.has(ID), agent.statusOf("web")?.rollback]).toEqual([runs, undefined]);
+    },
+  );
+
+  test("is forgotten once a fix has removed it", async () => {
+    const agent = await run();
+    await agent.push(job("2"));
+    await agent.finish();
+    await agent.rollBack();
+    await agent.push({ ...version("3"), [FILE]: null });
+    expect(stateText(agent.cluster, "web", "endedJobs")).toBe("");
+  });
+});
