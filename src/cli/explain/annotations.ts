@@ -174,6 +174,11 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
     meaning: "The run that it belongs to.",
   },
   {
+    key: "lockstep.dev/ttl-seconds",
+    on: "a Job",
+    meaning: "The TTL from Git, which [Lockstep enforces](../concepts/health.md#built-in-rules).",
+  },
+  {
     key: `${CONTROL_PREFIXES.seen}…`,
     on: "a workload",
     meaning: "The baseline digest of a watched Secret or ConfigMap.",

@@ -51,7 +51,8 @@ async function listOwners(
 
 /** An owner of a forbidden or removed kind stays unknown. To wait for it would hold every prune for good. */
 function emptyIfLasting(error: unknown): readonly JsonObject[] {
-  if (error instanceof ClusterError && ["forbidden", "unknown-kind"].includes(error.code))
+  if (error instanceof ClusterError && ["forbidden", "unknown-kind"].includes(error.code)) {
     return [];
+  }
   throw error;
 }

@@ -353,7 +353,8 @@ export class PlannerState {
   ): Promise<Snapshot & Pick<PlannedPass, "index">> {
     const { cache, family, otherStacks, requests, state } = this.#deps;
     const { ports } = this.#setup;
-    const { freshness, isRollback, mayPrune, pin } = this.#deps.source.target;
+    const { target } = this.#deps.source;
+    const { isRollback, mayPrune } = target;
     const path = this.#sourcePath;
     const rules = await this.otherAgent.beginPass();
     const { unknownKinds } = active;
@@ -400,13 +401,7 @@ export class PlannerState {
       isSinglePass: options.isSinglePass,
       isSuspended: state.suspension !== undefined,
       hotfixes: this.#deps.hotfixes.beginPlan(liveOrphans.filter((each) => each !== undefined)),
-      isRollback,
-      mayBeBehind: freshness !== "newest",
-      undoneRollouts:
-        isRollback && rules.deletesStuckPods
-          ? listUndoneRollouts(parseRollouts(content.rollouts), desired.revision)
-          : [],
-      isManualRollback: pin.rollback !== undefined && pin.rollback.automatic !== true,
+      ...describeTarget(target, rules, content),
       upgrade: this.#deps.source.pins.upgradeHold.forPlanner,
       earlierDigests,
       sourcePaths: { first: content.firstPath ?? path, current: path },
@@ -552,6 +547,20 @@ function findIncompleteLists(
         [kindAndNamespaceOf(key).kind, `a write to ${key} has not been answered yet`] as const,
     );
   return new Map([...listFailed, ...pendingCreates]);
+}
+
+function describeTarget(
+  { commit, freshness, isRollback, pin }: SourceTracker["target"],
+  { deletesStuckPods }: Snapshot["rules"],
+  { rollouts }: StoredState,
+): Pick<Snapshot, "isManualRollback" | "isRollback" | "mayBeBehind" | "undoneRollouts"> {
+  return {
+    isRollback,
+    isManualRollback: pin.rollback !== undefined && pin.rollback.automatic !== true,
+    mayBeBehind: freshness !== "newest",
+    undoneRollouts:
+      isRollback && deletesStuckPods ? listUndoneRollouts(parseRollouts(rollouts), commit) : [],
+  };
 }
 
 function withQueries(plan: Plan, added: Plan["queries"]): Plan {

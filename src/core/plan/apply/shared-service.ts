@@ -48,8 +48,9 @@ export function findSharedServices(
 ): readonly SharedService[] {
   const body = restored.wanted.expected;
   if (context.snapshot.isRollback !== true || !storesData(body, context)) return [];
-  if (restored.manifest.hook?.isTask === true || numberAt(body, "spec", "replicas") === 0)
+  if (restored.manifest.hook?.isTask === true || numberAt(body, "spec", "replicas") === 0) {
     return [];
+  }
   return [...context.select(selectKeptDatabase).values()]
     .filter((kept) => idOf(kept).namespace === restored.ref.id.namespace)
     .flatMap((kept) =>

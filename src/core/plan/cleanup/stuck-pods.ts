@@ -27,8 +27,9 @@ const CAUSE = {
 /** Plans the deletes of `onFailure.deletePods`. Each follows a fresh read of the StatefulSet and its pods. */
 export function planStuckPodDeletes(context: PlanContext): Queried<readonly OrphanPlan[]> {
   const { snapshot, states } = context;
-  if (snapshot.isRollback !== true || snapshot.rules.deletesStuckPods !== true)
+  if (snapshot.isRollback !== true || snapshot.rules.deletesStuckPods !== true) {
     return withoutQueries([]);
+  }
   return joinQueried(
     [...context.select(selectStatefulSet).keys()].flatMap((key) => {
       const item = states.get(key);

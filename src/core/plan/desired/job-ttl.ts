@@ -40,8 +40,9 @@ function raise(body: JsonObject): JsonObject {
 export function findJobExpiryMs(item: ObjectState): number | undefined {
   const { isMember, live, manifest, mode, skipStatus } = item;
   if (live === undefined || !isMember || !isPlainJob(manifest)) return undefined;
-  if (mode.mode === "observe" || mode.mode === "off" || skipStatus.skip !== undefined)
+  if (mode.mode === "observe" || mode.mode === "off" || skipStatus.skip !== undefined) {
     return undefined;
+  }
   const seconds = annotationOf(live, TTL_ANNOTATION) ?? "";
   const type = ["Complete", "Failed"].find((each) => conditionStatus(live, each) === "True");
   if (type === undefined || !/^\d+$/.test(seconds)) return undefined;

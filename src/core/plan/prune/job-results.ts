@@ -24,8 +24,9 @@ export function keepsJobResult(key: ObjectKey, snapshot: Snapshot): boolean {
 /** Adds the outcome of a finished Job that a rollback removes, so that the Job does not run again afterwards. */
 export function withJobResult(plan: OrphanPlan, context: PlanContext): Queried<OrphanPlan> {
   const { snapshot } = context;
-  if (snapshot.isRollback !== true || kindKey(plan.ref.id) !== "Job.batch")
+  if (snapshot.isRollback !== true || kindKey(plan.ref.id) !== "Job.batch") {
     return withoutQueries(plan);
+  }
   const job = findLive(objectKey(plan.ref.id), snapshot);
   const outcome = job && outcomeOf(job);
   if (job === undefined || outcome === undefined || isHookTask(job, snapshot.rules.profile)) {

@@ -83,8 +83,9 @@ describe("onFailure.deletePods", () => {
       status: { startTime, conditions: [{ type: "Ready", status: "False", lastTransitionTime }] },
     });
     cluster.onRequest = (line) => {
-      if (isForbidden && line === `delete ${POD}`)
+      if (isForbidden && line === `delete ${POD}`) {
         throw new ClusterError("forbidden", "cannot delete pods");
+      }
     };
     requestRollback(cluster, "web", clock.now());
     await clock.advance(5_000);

@@ -26,6 +26,7 @@ describe("the state ConfigMap", () => {
       status: "{}",
       confirmedPrune: "",
       endedJobs: new Map(),
+      undoneJobs: new Map(),
       fights: "",
       // `offers`: changes proposed in a pull request. `queue`: entries not yet pushed to the report
       // branch. `receipts`: objects that need no dry run after a restart.
@@ -75,6 +76,9 @@ describe("the state ConfigMap", () => {
       receipts: fc.string(),
       upgrade: fc.constant(EMPTY_STORED_STATE.upgrade),
       restarts: fc.string(),
+      undoneJobs: fc.constant(
+        new Map([["Job.batch/a/b", { outcome: "failed", desiredHash: "0".repeat(16) }]]),
+      ),
       endedJobs: fc
         .dictionary(
           fc.stringMatching(/^Job\.batch\/[a-z]{1,9}\/[a-z]{1,9}$/),
