@@ -1,7 +1,7 @@
 import type { ObjectKey } from "../../model/object/object-id.ts";
 import type { PlanContext } from "../context/plan-context.ts";
+import { findJobExpiryMs } from "../desired/job-expiry.ts";
 import { findJobResultsToStore } from "../desired/job-result.ts";
-import { findJobExpiryMs } from "../desired/job-ttl.ts";
 import type { OrphanPlan } from "../model/plan.ts";
 import { planCleanup } from "./deletion.ts";
 

@@ -12,8 +12,8 @@ import {
   type VersionStatus,
 } from "../../rollout/versions/running.ts";
 import type { PlanContext, Queried } from "../context/plan-context.ts";
+import { findJobExpiryMs } from "../desired/job-expiry.ts";
 import { findJobResultsToStore } from "../desired/job-result.ts";
-import { findJobExpiryMs } from "../desired/job-ttl.ts";
 import {
   equalsLastApplied,
   holdsSecrets,

@@ -1,4 +1,4 @@
-import { findJobExpiryMs } from "../../desired/job-ttl.ts";
+import { findJobExpiryMs } from "../../desired/job-expiry.ts";
 import { PASS } from "../rule.ts";
 import { type ApplyCheck, blockSelf, type ObjectSubject } from "./subject.ts";
 
