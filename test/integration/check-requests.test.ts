@@ -66,7 +66,9 @@ test("credentials come from the Secret, and go only to a trusted server", async 
     { bearerToken: "t0ken\n", ...ca },
     { username: "x", password: "y", ...ca },
     { bearerToken: "t0ken" },
-    { token: "t0ken" },
+    { other: "t0ken" },
+    { token: "account", namespace: "shop", ...ca },
+    { token: "openshift", "service-ca.crt": server.ca },
   ];
   const results = [];
   for (const secretValues of secrets) results.push(await askOnce({ http }, { secretValues }));
@@ -75,8 +77,15 @@ test("credentials come from the Secret, and go only to a trusted server", async 
     "passed: HTTP 204",
     expect.stringMatching(/^unknown: .* not trusted/),
     expect.stringMatching(/^unknown: .* needs bearerToken/),
+    "passed: HTTP 204",
+    "passed: HTTP 204",
   ]);
-  expect(server.requests).toEqual(["/ Bearer t0ken", "/ Basic eDp5"]);
+  expect(server.requests).toEqual([
+    "/ Bearer t0ken",
+    "/ Basic eDp5",
+    "/ Bearer account",
+    "/ Bearer openshift",
+  ]);
 });
 
 test("a query goes below the URL's path, and its response is limited", async () => {
@@ -87,5 +96,53 @@ test("a query goes below the URL's path, and its response is limited", async () 
   });
   const prometheus = { url: `http://${host}/prom/`, query: "a + b", max: 1 };
   expect(await askOnce({ prometheus })).toMatch(/^unknown: .* more than 1 MiB/);
-  expect(paths).toEqual(["/prom/api/v1/query?query=a+%2B+b&timeout=10s"]);
+  expect(paths).toEqual([
+    "/prom/api/v1/query?query=a+%2B+b&timeout=10s&partial_response=false&deny_partial_response=1",
+  ]);
+});
+
+const ZERO = JSON.stringify({
+  status: "success",
+  data: { resultType: "scalar", result: [0, "0"] },
+});
+
+test("a server that wants a tenant says so, and gets it from headers", async () => {
+  const { host } = await serve(({ headers }, response) => {
+    if (headers["x-scope-orgid"] === "a|b") response.end(ZERO);
+    else response.writeHead(401).end("no org id\n");
+  });
+  const prometheus = { url: `http://${host}`, query: "up", max: 1 };
+  expect(await askOnce({ prometheus })).toMatch(/^unknown: .*401: it needs a tenant; add X-Scope/);
+  const headers = [{ name: "X-Scope-OrgID", value: "a|b" }];
+  expect(await askOnce({ prometheus: { ...prometheus, headers } })).toMatch(/^passed/);
+});
+
+test("a header's value comes from the Secret, and is masked from then on", async () => {
+  const server = await startVersionServer();
+  server.handle = ({ headers }, response) =>
+    response.writeHead(headers["x-team"] === "s3cret" ? 204 : 403).end();
+  const http = {
+    url: `https://127.0.0.1:${server.port}/`,
+    headers: [{ name: "X-Team", secretKey: "team" }],
+  };
+  const masked: string[] = [];
+  const options = {
+    secretValues: { team: "s3cret\n", "ca.crt": server.ca },
+    recordCredentials: (values: readonly string[]) => void masked.push(...values),
+  };
+  expect([await askOnce({ http }, options), masked]).toEqual(["passed: HTTP 204", ["s3cret"]]);
+  expect(await askOnce({ http }, { secretValues: { "ca.crt": server.ca } })).toMatch(
+    /^unknown: .* for each secretKey/,
+  );
+  expect(server.requests).toHaveLength(1);
+});
+
+test("a server that rejects the parameters against partial answers is asked without them", async () => {
+  const { host } = await serve(({ url = "" }, response) => {
+    if (url.includes("partial_response"))
+      response.writeHead(400).end('Unknown name "partial_response"');
+    else response.end(ZERO);
+  });
+  const prometheus = { url: `http://${host}`, query: "up", max: 1 };
+  expect(await askOnce({ prometheus })).toBe("passed: 0 is at most 1");
 });

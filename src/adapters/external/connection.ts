@@ -64,11 +64,13 @@ async function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal): 
   return Promise.race([work, aborted.then(async () => Promise.reject(signal.reason))]);
 }
 
-interface PinnedRequest {
+export interface PinnedRequest {
   readonly url: URL;
   readonly rawPath?: string;
   readonly accept: string;
   readonly authorization?: string | undefined;
+  /** By name, in lower case. They replace `accept` and `authorization`. */
+  readonly headers?: Readonly<Record<string, string>>;
   readonly ca?: string | undefined;
   /** The result of `findAddresses`. */
   readonly addresses: readonly PinnedAddress[];
@@ -93,7 +95,7 @@ export async function sendPinned<Result>(
     tls: { rejectUnauthorized: true, ...(ca !== undefined && { ca }) },
   });
   try {
-    const headers = { accept, authorization };
+    const headers = { accept, authorization, ...request.headers };
     return await read(await client.send({ ...request, method: "GET", headers }));
   } finally {
     // Not awaited: the rest of the response is not needed.

@@ -42,22 +42,8 @@ export function parseExternalTargetSecret(secret: JsonObject): ParsedAccess {
   return { ok: true, access: { url: parsedUrl, authorization, ca } };
 }
 
-/** Reads the Secret of a check. The keys are those of a source's `secretRef`. */
-export function parseCheckSecret(
-  secret: JsonObject,
-):
-  | { readonly authorization?: string | undefined; readonly ca?: string | undefined }
-  | { readonly error: "no-credentials" | "bad-ca" } {
-  const token = secretValue(secret, "bearerToken")?.trim();
-  if (token !== undefined && !HEADER_VALUE.test(token)) return { error: "no-credentials" };
-  const authorization = token === undefined ? basicAuthorizationOf(secret) : `Bearer ${token}`;
-  const ca = secretValue(secret, "ca.crt");
-  if ((authorization ?? ca) === undefined) return { error: "no-credentials" };
-  return ca === undefined || isCertificate(ca) ? { authorization, ca } : { error: "bad-ca" };
-}
-
 /** The decoded value of a key. An empty value counts as missing. */
-function secretValue(secret: JsonObject, key: string): string | undefined {
+export function secretValue(secret: JsonObject, key: string): string | undefined {
   const text = Buffer.from(textAt(secret, "data", key) ?? "", "base64").toString("utf8");
   return text === "" ? undefined : text;
 }
@@ -68,7 +54,7 @@ function authorizationOf(secret: JsonObject): string | undefined {
   return basicAuthorizationOf(secret);
 }
 
-function basicAuthorizationOf(secret: JsonObject): string | undefined {
+export function basicAuthorizationOf(secret: JsonObject): string | undefined {
   const username = secretValue(secret, "username");
   const password = secretValue(secret, "password");
   if (username === undefined || password === undefined) return undefined;
@@ -83,7 +69,7 @@ function parseUrl(text: string): URL | undefined {
   return url.protocol === "https:" && hasOnlyOriginAndPath ? url : undefined;
 }
 
-function isCertificate(pem: string): boolean {
+export function isCertificate(pem: string): boolean {
   try {
     return new X509Certificate(pem).subject !== undefined;
   } catch (error) {

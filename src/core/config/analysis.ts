@@ -13,11 +13,10 @@ export function objectKeyOfCheck(
   return id && objectKey({ ...id, namespace: id.namespace || stack.namespace });
 }
 
-/** The URL that a check asks, and the Secret with its credentials. */
-export function endpointOfCheck({
-  prometheus,
-  http,
-}: AnalysisCheck): NonNullable<AnalysisCheck["http"]> {
+/** The URL that a check asks, its headers, and the Secret with its credentials. */
+export type CheckEndpoint = NonNullable<AnalysisCheck["http"]>;
+
+export function endpointOfCheck({ prometheus, http }: AnalysisCheck): CheckEndpoint {
   return prometheus ?? http ?? { url: "" };
 }
 

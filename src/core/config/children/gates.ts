@@ -1,5 +1,6 @@
 import { matchesGlob } from "../../model/base/glob.ts";
 import type { AnalysisCheck, ChildInfo, StackConfig } from "../agent-config.ts";
+import type { CheckEndpoint } from "../analysis.ts";
 import { type ChildNames, fillPlaceholders } from "../values/placeholders.ts";
 
 interface Child {
@@ -62,10 +63,17 @@ function fillCheck(check: AnalysisCheck, names: ChildNames): AnalysisCheck {
     ...(prometheus && {
       prometheus: {
         ...prometheus,
-        url: fillPlaceholders(prometheus.url, names),
+        ...fillEndpoint(prometheus, names),
         query: fillPlaceholders(prometheus.query, names),
       },
     }),
-    ...(http && { http: { ...http, url: fillPlaceholders(http.url, names) } }),
+    ...(http && { http: { ...http, ...fillEndpoint(http, names) } }),
   };
+}
+
+function fillEndpoint({ headers, url }: CheckEndpoint, names: ChildNames): CheckEndpoint {
+  const filled = headers?.map((each) =>
+    each.value === undefined ? each : { ...each, value: fillPlaceholders(each.value, names) },
+  );
+  return { url: fillPlaceholders(url, names), ...(filled && { headers: filled }) };
 }

@@ -232,6 +232,19 @@ function checkOwnAnalysis({ parent, child, declared }: ChildRequest): Denial | u
         "the checks in children.gates, or children.allow.analysis: true, in the agent's configuration",
     };
   }
+  const allowedHeaders = new Set(
+    parent.children?.allow.checkHeaders?.map((each) => each.toLowerCase()),
+  );
+  const deniedHeader = analysis
+    .flatMap((check) => endpointOfCheck(check).headers ?? [])
+    .find(({ name }) => !allowedHeaders.has(name.toLowerCase()));
+  if (deniedHeader !== undefined) {
+    return {
+      what: `spec.gates.analysis may not set the header ${deniedHeader.name}`,
+      expected:
+        "the check in children.gates, or the header in children.allow.checkHeaders, in the agent's configuration",
+    };
+  }
   const deniedRef = analysis
     .flatMap((check) => endpointOfCheck(check).secretRef ?? [])
     .find(({ namespace }) => !isInAllow(child.allow, "Secret", namespace));

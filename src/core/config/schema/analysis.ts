@@ -1,14 +1,25 @@
 import { z } from "zod";
+import { isCredentialName } from "../../model/base/credential-names.ts";
 import { parseObjectId } from "../../model/object/object-id.ts";
+import { checkHeaderName, checkHeaderValue, checkSecretKey } from "../values/check-headers.ts";
 import { checkHttpUrl, checkPrometheusUrl } from "../values/check-url.ts";
 import { type Checked, invalid } from "../values/checked.ts";
 import { checkDuration } from "../values/duration.ts";
 import { fillPlaceholders } from "../values/placeholders.ts";
-import { boundedList, dnsLabel, encodeIssueData, section, text, wholeNumber } from "./fields.ts";
+import {
+  boundedList,
+  dnsLabel,
+  encodeIssueData,
+  optionalFlag,
+  section,
+  text,
+  wholeNumber,
+} from "./fields.ts";
 import { secretRefConfig } from "./secret-refs.ts";
 
 export const ANALYSIS_CHECKS_MAX = 20;
 const CHILD_GATES_MAX = 50;
+const HEADERS_MAX = 10;
 const QUERY_LENGTH_MAX = 4096;
 
 type TextCheck = (value: string) => Checked<string>;
@@ -17,7 +28,9 @@ const bound = z.number({ error: () => encodeIssueData("a number, such as 0.01") 
 
 const secretRef = secretRefConfig
   .optional()
-  .describe("Secret with `bearerToken`, or `username` and `password`, or `ca.crt`. Needs HTTPS.");
+  .describe(
+    "Secret with `bearerToken`, `token`, or `username` and `password`, and perhaps `ca.crt`. Needs HTTPS.",
+  );
 
 function hasNoPlainCredentials(server: { url: string; secretRef?: unknown }): boolean {
   return server.secretRef === undefined || !server.url.startsWith("http:");
@@ -27,6 +40,44 @@ const PLAIN_CREDENTIALS = {
   message: "would send credentials over plain HTTP",
   params: { expected: "an https:// URL, or no secretRef" },
 };
+
+function hasSecretForHeaders(server: {
+  headers?: readonly { secretKey?: unknown }[] | undefined;
+  secretRef?: unknown;
+}): boolean {
+  const { headers = [] } = server;
+  return server.secretRef !== undefined || headers.every((each) => each.secretKey === undefined);
+}
+
+const NO_SECRET_FOR_HEADERS = {
+  message: "has a header with a secretKey, but no Secret",
+  params: { expected: "a secretRef" },
+};
+
+const header = section({
+  name: text(checkHeaderName).describe(
+    "Name of a header to send, such as `X-Scope-OrgID`. Up to 10.",
+  ),
+  value: text(checkHeaderValue).optional().describe("Its value, unless that is secret."),
+  secretKey: text(checkSecretKey)
+    .optional()
+    .describe("The key in `secretRef` that holds its value."),
+})
+  .refine((each) => (each.value === undefined) !== (each.secretKey === undefined), {
+    message: "does not have exactly one value",
+    params: { expected: "either value or secretKey" },
+  })
+  .refine((each) => each.value === undefined || !isCredentialName(each.name), {
+    message: "has a credential in plain text",
+    params: { expected: "secretKey instead of value" },
+  });
+
+const headers = boundedList(header, HEADERS_MAX, `at most ${HEADERS_MAX} headers`)
+  .refine((list) => new Set(list.map(({ name }) => name.toLowerCase())).size === list.length, {
+    message: "has two headers with the same name",
+    params: { expected: "unique names" },
+  })
+  .optional();
 
 /** @param adapt Wraps the check of each key that may hold placeholders. */
 function analysisOf(adapt: (check: TextCheck) => TextCheck) {
@@ -39,6 +90,10 @@ function analysisOf(adapt: (check: TextCheck) => TextCheck) {
     ),
     min: bound.describe("Lowest value that passes, for every series."),
     max: bound.describe("Highest value that passes, for every series."),
+    ignoreWarnings: optionalFlag.describe(
+      "If `true`, an answer with warnings is judged. Otherwise it is unknown, because data may be missing.",
+    ),
+    headers,
     secretRef,
   })
     .refine(({ min, max }) => (min ?? max) !== undefined, {
@@ -49,13 +104,17 @@ function analysisOf(adapt: (check: TextCheck) => TextCheck) {
       message: "has a min above its max",
       params: { expected: "bounds that a value can meet" },
     })
-    .refine(hasNoPlainCredentials, PLAIN_CREDENTIALS);
+    .refine(hasNoPlainCredentials, PLAIN_CREDENTIALS)
+    .refine(hasSecretForHeaders, NO_SECRET_FOR_HEADERS);
   const http = section({
     url: text(adapt(checkHttpUrl)).describe(
       "URL that must answer a GET with 2xx within 10 seconds. Its host must be in `external.allow`.",
     ),
+    headers,
     secretRef,
-  }).refine(hasNoPlainCredentials, PLAIN_CREDENTIALS);
+  })
+    .refine(hasNoPlainCredentials, PLAIN_CREDENTIALS)
+    .refine(hasSecretForHeaders, NO_SECRET_FOR_HEADERS);
   const check = section({
     name: dnsLabel.describe("Unique name of the check. A stack may have 20 checks."),
     object: text(adapt(checkObject))

@@ -5,6 +5,7 @@ import {
   SOURCE_KINDS,
 } from "../../catalogue/delivery/automation.ts";
 import { CONVENTIONS } from "../../manifests/files/conventions.ts";
+import { checkHeaderName } from "../values/check-headers.ts";
 import { type Checked, invalid } from "../values/checked.ts";
 import { kindOfEntry } from "../values/entries.ts";
 import { STRING_CHECKS } from "../values/text.ts";
@@ -100,6 +101,12 @@ export const childrenConfig = section({
     analysis: optionalFlag.describe(
       "If `true`, a declaration in Git may set `gates.analysis`. Its queries can read any metric.",
     ),
+    checkHeaders: z
+      .array(text(checkHeaderName))
+      .optional()
+      .describe(
+        "Headers that such a check may set, to any value. A tenant's header opens every tenant.",
+      ),
   }).prefault({}),
   gates: childGatesConfig.optional(),
   pullRequests: environmentsConfig.optional(),

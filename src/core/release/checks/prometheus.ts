@@ -1,6 +1,6 @@
 // The format is that of https://github.com/prometheus/prometheus/blob/main/docs/querying/api.md.
 
-import { type Json, listAt, parseJson, textAt } from "../../model/object/json.ts";
+import { type Json, listAt, parseJson, textAt, valueAt } from "../../model/object/json.ts";
 import type { CheckResult } from "../judgement/check-result.ts";
 
 type Verdict = Pick<CheckResult, "outcome" | "message">;
@@ -8,6 +8,10 @@ type Verdict = Pick<CheckResult, "outcome" | "message">;
 interface Bounds {
   readonly min?: number | undefined;
   readonly max?: number | undefined;
+}
+
+interface Settings extends Bounds {
+  readonly ignoreWarnings?: boolean | undefined;
 }
 
 /** Prometheus's own text is not shown, because it may quote the labels of any series. */
@@ -21,23 +25,43 @@ const HINTS_BY_STATUS: ReadonlyMap<number, string> = new Map([
 ]);
 
 /** Judges the response to an instant query. One series out of bounds fails it, even if others are NaN. */
-export function judgePrometheusResponse(bounds: Bounds, status: number, body: string): Verdict {
+export function judgePrometheusResponse(settings: Settings, status: number, body: string): Verdict {
   if (status < 200 || status >= 300) {
-    const hint = HINTS_BY_STATUS.get(status);
+    const hint = findHint(status, body);
     return unknown(`Prometheus answered HTTP ${status}${hint === undefined ? "" : `: ${hint}`}`);
   }
   const json = parseJson(body);
   if (textAt(json, "status") !== "success") return unknown("the response is not a query's result");
+  const gap = explainPartialAnswer(json, settings);
+  if (gap !== undefined) return unknown(gap);
   const values = readValues(json);
   if (values === undefined) return unknown("the query must return an instant vector or a scalar");
   if (values.length === 0) return unknown("the query returned no data");
   const numbers = values.filter((value) => !Number.isNaN(value));
-  const failure = findFailure(numbers, bounds, values.length);
+  const failure = findFailure(numbers, settings, values.length);
   if (failure !== undefined) return { outcome: "failed", message: failure };
   if (numbers.length < values.length) {
     return unknown(`the query returned NaN${share(values.length - numbers.length, values.length)}`);
   }
-  return { outcome: "passed", message: describePass(numbers, bounds) };
+  return { outcome: "passed", message: describePass(numbers, settings) };
+}
+
+function findHint(status: number, body: string): string | undefined {
+  // The text is `ErrNoOrgID` of github.com/grafana/dskit/user, which Mimir uses.
+  return status === 401 && body.includes("no org id")
+    ? "it needs a tenant; add X-Scope-OrgID to the check's headers"
+    : HINTS_BY_STATUS.get(status);
+}
+
+/**
+ * Missing series can move a value to either side of its bound, so a partial answer neither passes nor
+ * fails. VictoriaMetrics marks one with `isPartial`. Prometheus and Thanos only add `warnings`.
+ */
+function explainPartialAnswer(json: Json | undefined, settings: Settings): string | undefined {
+  if (valueAt(json, "isPartial") === true) return "the answer is partial";
+  return listAt(json, "warnings").length > 0 && settings.ignoreWarnings !== true
+    ? "the answer has warnings, so it may be partial; run the query to read them"
+    : undefined;
 }
 
 function unknown(message: string): Verdict {

@@ -13,7 +13,10 @@ const CHECK_ERRORS = {
   "tls-failed": "has a certificate that is not trusted, or TLS failed",
   "timed-out": "did not answer within 10s",
   "too-large": "sent more than 1 MiB; aggregate the query, for example with max()",
-  "no-credentials": "needs bearerToken, or username and password, or ca.crt in the check's Secret",
+  "no-credentials":
+    "needs bearerToken, token, username and password, or ca.crt in the check's Secret",
+  "no-header-value":
+    "needs one line of text in the check's Secret for each secretKey of its headers",
   "bad-ca": "needs a valid PEM certificate in ca.crt of the check's Secret",
 } as const;
 

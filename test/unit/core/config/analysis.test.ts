@@ -6,6 +6,10 @@ const http = { url: "http://shop.example/health?deep=1" };
 const prometheus = { url: "http://prometheus.monitoring:9090", query: "up", max: 0.01 };
 const secretRef = { name: "login", namespace: "shop" };
 
+function withHeaders(...headers: readonly object[]): object {
+  return { prometheus: { ...prometheus, headers } };
+}
+
 function parse(settings: object) {
   const stacks = [{ name: "shop", source: { url: "./repository" }, ...settings }];
   const text = JSON.stringify({ cluster: { name: "a", connect: "kubeconfig" }, stacks });
@@ -47,6 +51,12 @@ test.each([
   [{ prometheus: { ...prometheus, max: undefined } }, "has no bound"],
   [{ prometheus: { ...prometheus, max: "1%" } }, "max has the wrong type"],
   [{ prometheus: { ...prometheus, min: 1 } }, "has a min above its max"],
+  [withHeaders({ name: "HOST", value: "other" }), "name is a header that a check cannot set"],
+  [withHeaders({ name: "a", value: "b\r\nc: d" }), "value is not a valid header value"],
+  [withHeaders({ name: "a" }), "does not have exactly one value"],
+  [withHeaders({ name: "Authorization", value: "b" }), "has a credential in plain text"],
+  [withHeaders({ name: "a", secretKey: "b" }), "has a header with a secretKey, but no Secret"],
+  [withHeaders({ name: "a", value: "b" }, { name: "A", value: "c" }), "two headers with the same"],
   [{ prometheus: { ...prometheus, query: " " } }, "query is empty or too long"],
 ])("the check %j is rejected", (check, error) => {
   const gates = { analysis: [{ name: "a", ...check }] };

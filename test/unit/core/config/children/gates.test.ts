@@ -72,10 +72,28 @@ test("a later entry replaces a check of the same name", () => {
 });
 
 const allow = { analysis: true };
+const headers = [{ name: "X-Scope-OrgID", value: "{namespace}" }];
+const OF_TENANT = { ...LOGIN, http: { ...LOGIN.http, headers } };
+
+test("a header from children.gates names the child, and needs no permission", () => {
+  const children = { gates: [{ analysis: [OF_TENANT] }] };
+  const { child, errors } = childOf({ children }, { namespace: "team-a" });
+  expect([errors, child.gates.analysis?.[0]?.http?.headers?.[0]?.value]).toEqual([[], "team-a"]);
+});
 
 test.each<[JsonObject, JsonObject, readonly string[]]>([
   [{}, { gates: { analysis: [LOGIN] } }, ["spec.gates.analysis is not allowed"]],
   [{ allow }, { gates: { analysis: [LOGIN] } }, []],
+  [
+    { allow },
+    { gates: { analysis: [OF_TENANT] } },
+    ["spec.gates.analysis may not set the header X-Scope-OrgID"],
+  ],
+  [
+    { allow: { ...allow, checkHeaders: ["x-scope-orgid"] } },
+    { gates: { analysis: [OF_TENANT] } },
+    [],
+  ],
   [{}, { children: { allow } }, ['a child stack cannot set "spec.children.allow"']],
   [{ allow }, { children: { gates: [] } }, ['a child stack cannot set "spec.children.gates"']],
   [

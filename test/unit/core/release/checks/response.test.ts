@@ -12,7 +12,14 @@ function result(resultType: string, value: unknown): CheckResponse {
   return { status: 200, body: JSON.stringify({ status: "success", data }) };
 }
 
-test.each<[{ min?: number; max?: number }, CheckResponse, string]>([
+function answer(value: string, fields: object): CheckResponse {
+  const data = { resultType: "scalar", result: [0, value] };
+  return { status: 200, body: JSON.stringify({ status: "success", data, ...fields }) };
+}
+
+const WARNED = "unknown: the answer has warnings, so it may be partial; run the query to read them";
+
+test.each<[{ min?: number; max?: number; ignoreWarnings?: true }, CheckResponse, string]>([
   [{ max: 0.01 }, series(0.01), "passed: 0.01 is at most 0.01"],
   [{ max: 0.01 }, series(0.010_000_1), "failed: 0.0100001 is above the maximum of 0.01"],
   [{ max: 0 }, series(0, 0.123_456), "failed: 0.123 is above the maximum of 0 (1 of 2 series)"],
@@ -32,6 +39,24 @@ test.each<[{ min?: number; max?: number }, CheckResponse, string]>([
   ],
   [{ max: 1 }, { status: 200, body: "<html>" }, "unknown: the response is not a query's result"],
   [{ max: 1 }, { status: 502, body: "private" }, "unknown: Prometheus answered HTTP 502"],
+  [{ max: 1 }, answer("0", { warnings: ["private"] }), WARNED],
+  [{ max: 1 }, answer("2", { warnings: ["private"] }), WARNED],
+  [
+    { max: 1 },
+    answer("0", { warnings: [], infos: ["a"], isPartial: false }),
+    "passed: 0 is at most 1",
+  ],
+  [{ max: 1, ignoreWarnings: true }, answer("0", { warnings: ["a"] }), "passed: 0 is at most 1"],
+  [
+    { max: 1, ignoreWarnings: true },
+    answer("0", { isPartial: true }),
+    "unknown: the answer is partial",
+  ],
+  [
+    { max: 1 },
+    { status: 401, body: "private" },
+    "unknown: Prometheus answered HTTP 401: it needs valid credentials",
+  ],
   [{ max: 1 }, { error: "not-connected" }, "unknown: p:80 refused or dropped the connection"],
   [{ max: 1 }, { error: "timed-out" }, "unknown: p:80 did not answer within 10s"],
 ])("with %j, Prometheus's %j is %s", (bounds, response, expected) => {
