@@ -42,6 +42,8 @@ export interface ActionResult {
   readonly commit?: string;
   /** The commit that a `sync` has approved. */
   readonly approved?: string | undefined;
+  /** The commit that last changed the stack, if `approved` did not. */
+  readonly approvedChange?: string | undefined;
   /** For a `command`, in place of `message`. */
   readonly document?: Parsed<unknown>;
 }

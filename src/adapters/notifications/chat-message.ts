@@ -10,11 +10,15 @@ export interface ChatMessage {
 }
 
 export function chatMessageOf(notification: Notification, cluster: string): ChatMessage {
-  const { stack, summary, commit, subject, details, next, url, pageUrl } = notification;
+  const { stack, summary, details, next, url, pageUrl } = notification;
+  const { commit, subject } = notification.change ?? notification;
   const pageLabel = notification.approval === undefined ? "Status page" : "Review the plan";
   return {
     title: `${stack} on ${cluster}: ${summary}`,
-    lines: subject === undefined ? details : [`${shortCommit(commit)} ${subject}`, ...details],
+    lines:
+      subject === undefined || subject === ""
+        ? details
+        : [`${shortCommit(commit)} ${subject}`, ...details],
     next: next === undefined ? undefined : `Next: ${next}`,
     links: Object.entries({
       "Pull request": url,

@@ -9,6 +9,7 @@ import {
   updateFailure,
 } from "../../core/plan/inventory/stored-failure.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import { findRecordedChange, recordedCommit } from "../../core/report/messages/named-commit.ts";
 import {
   describeRevertPullRequest,
   RECOVERY_COMMENT,
@@ -216,6 +217,21 @@ export class RevertPublisher {
     return this.#pullRequest;
   }
 
+  /** The texts name the commits that changed the stack, whose files are the same. */
+  #withNamedCommits(reverted: RevertedStack): RevertedStack {
+    const { commit, good, rolledBackTo, stack } = reverted;
+    const records = this.#deps.registry.get(stack)?.rollouts.records ?? [];
+    const { author, commit: failed, subject } = findRecordedChange(records, commit) ?? reverted;
+    return {
+      ...reverted,
+      commit: failed,
+      subject,
+      author,
+      good: recordedCommit(records, good),
+      rolledBackTo: rolledBackTo && recordedCommit(records, rolledBackTo),
+    };
+  }
+
   async #buildProposal(
     tip: string,
     failedStacks: readonly FailedStack[],
@@ -228,7 +244,7 @@ export class RevertPublisher {
       const limitReason =
         index < STACKS_MAX ? undefined : `more than ${STACKS_MAX} stacks have failed`;
       const reason = obstacle ?? limitReason ?? (await draft.restore(each.stack, good));
-      if (reason === undefined) restoredStacks.push({ ...each, good });
+      if (reason === undefined) restoredStacks.push(this.#withNamedCommits({ ...each, good }));
       else omitted.push({ stack: each.stack, reason });
     }
     const [first, ...others] = restoredStacks;

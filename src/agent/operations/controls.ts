@@ -9,6 +9,8 @@ import {
   parseActions,
   type StackAction,
 } from "../../core/report/documents/actions.ts";
+import type { ChangedStack } from "../../core/report/messages/named-commit.ts";
+import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /** The result of an action that needs no plan. Only `done` has changed anything. */
@@ -98,6 +100,21 @@ export async function requestSync(
     approvedContent: contents?.slice(0, APPROVED_STACKS_MAX),
   }));
   return requestedSync;
+}
+
+/**
+ * The commits that changed the stack up to the fetched tip. The tip is rendered only if the agent has
+ * not reported on it yet.
+ * @throws {ClusterError}
+ */
+export async function readChanges(stack: Reconciler): Promise<ChangedStack> {
+  const { rollouts, setup, source, state } = stack;
+  const stored = (await state.readStatus()) ?? emptyStatus(setup.config.name);
+  if (stored.tip === source.tip) return stored;
+  await stack.restore();
+  await source.activate();
+  await rollouts.namedChanges.update();
+  return rollouts.namedChanges.addTo(stored);
 }
 
 /**

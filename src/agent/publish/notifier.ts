@@ -14,6 +14,7 @@ import {
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { DriftStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import type { ChildRollout } from "../../core/report/history/children.ts";
+import { findChange, findRecordedChange } from "../../core/report/messages/named-commit.ts";
 import { limitDetails, limitLine } from "../../core/report/notifications/details.ts";
 import { parseNotified, serializeNotified } from "../../core/report/notifications/notified.ts";
 import { type StackView, StateChanges } from "../../core/report/notifications/state-changes.ts";
@@ -202,11 +203,18 @@ export class Notifier {
 
   #toNotification({ event, commit: eventCommit, details, ...otherFields }: Change): Notification {
     const { currentStatus, rollouts, setup, source } = this.#deps;
-    const commit = eventCommit ?? currentStatus().revision;
+    const status = currentStatus();
+    const commit = eventCommit ?? status.revision;
     const { subject = "" } =
       [...rollouts.records, this.#rejectedTip].find((each) => each?.commit === commit) ?? {};
     const { secrets } = source.inputs;
     const hasSubject = subject !== "" && EVENTS_WITH_SUBJECT.includes(event);
+    const ownChange =
+      event === "stalled" && eventCommit === undefined ? status.ownChange : undefined;
+    const change =
+      ownChange ?? findRecordedChange(rollouts.records, commit) ?? findChange(status, commit);
+    const hasOtherChange =
+      change !== undefined && change.commit !== commit && !otherFields.unchanged;
     return {
       time: new Date(setup.ports.clock.now()).toISOString(),
       event,
@@ -215,6 +223,13 @@ export class Notifier {
       ...otherFields,
       details: limitDetails(details, (text) => secrets.mask(text)),
       ...(hasSubject && { subject: limitLine(secrets.mask(subject)) }),
+      ...(hasOtherChange && {
+        change: {
+          commit: change.commit,
+          subject: secrets.mask(change.subject),
+          author: change.author,
+        },
+      }),
     };
   }
 

@@ -99,7 +99,9 @@ export class Outbox {
     const { approval, stack } = notification;
     const stackUrl = setup.linkTo(approval ?? stack);
     const pageUrl = stackUrl && (approval === undefined ? stackUrl : `${stackUrl}/sync`);
-    const commitPage = setup.publicUrl && commitPageUrl(setup.publicUrl, notification.commit);
+    const commitPage =
+      setup.publicUrl &&
+      commitPageUrl(setup.publicUrl, (notification.change ?? notification).commit);
     // The next leader finds it in the stored outbox. It does not know of an outage that ends.
     function isLeftToNextLeader(): boolean {
       return setup.term?.hasEnded === true && notification.event !== "recovered";

@@ -455,6 +455,7 @@ export class Reconciler {
       await source.activate();
       if (mayWrite && (await source.reviewRollback())) await source.activate();
       await this.rollouts.lastChange.update();
+      await this.rollouts.namedChanges.update();
       if (source.active === undefined) return undefined;
       const planned = await planning.plan(source.active, {
         mayWrite: mayWrite && state.allowsWrites,

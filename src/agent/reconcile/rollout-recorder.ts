@@ -59,6 +59,7 @@ import type { SourceTracker } from "../source/tracker.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import { listChildRollouts } from "./child-rollouts.ts";
 import { LastChange } from "./last-change.ts";
+import { NamedChanges } from "./named-changes.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
 import type { StateAge } from "./planning/state-age.ts";
 import { type ObserverDeps, RolloutObserver } from "./rollout-observer.ts";
@@ -89,6 +90,7 @@ interface Deps extends ObserverDeps {
  */
 export class RolloutRecorder {
   readonly lastChange: LastChange;
+  readonly namedChanges: NamedChanges;
   /** When the judgement may change without any event. */
   retryAtMs = 0;
   readonly #deps: Deps;
@@ -104,6 +106,7 @@ export class RolloutRecorder {
   constructor(deps: Deps) {
     this.#deps = deps;
     this.lastChange = new LastChange(deps);
+    this.namedChanges = new NamedChanges(deps, () => this.records);
     this.#observer = new RolloutObserver(deps, () => this.records[0]);
   }
 
@@ -130,6 +133,7 @@ export class RolloutRecorder {
 
   restore(status: StackStatus | undefined): void {
     this.lastChange.restore(status);
+    this.namedChanges.restore(status);
     this.#rolledOutCommit = status && rolloutOf(status) === "complete" ? status.revision : "";
   }
 
@@ -431,7 +435,8 @@ export class RolloutRecorder {
             };
           });
     const rollback = origin.trigger === "rollback" ? source.target.pin.rollback : undefined;
-    const details = { ...origin, message, author, rollback, now: this.#now };
+    const change = await this.namedChanges.describeRollout(origin);
+    const details = { ...origin, ...change, message, author, rollback, now: this.#now };
     return beginWatch(beginRollout(records, details, this.#mask), this.#judgementContext);
   }
 

@@ -50,7 +50,10 @@ interface Deps {
     "history" | "hasSlowObjects" | "otherAgent" | "overrideWarnings"
   >;
   readonly hotfixes: Pick<HotfixTracker, "status">;
-  readonly rollouts: Pick<RolloutRecorder, "lastChange" | "records" | "withManualRepairs">;
+  readonly rollouts: Pick<
+    RolloutRecorder,
+    "lastChange" | "namedChanges" | "records" | "withManualRepairs"
+  >;
   readonly readers: Pick<RolloutReaders, "failures" | "helmRecords" | "promoter" | "pullRequests">;
 }
 
@@ -173,7 +176,7 @@ export class StatusTracker {
   /** Clears `inSync` while there is no complete plan. The objects keep their last known state. */
   markUnknown(details: Partial<StackStatus> = {}): void {
     const { rollout: _, reconciling: __, approval, suspended, ...lastKnown } = this.#own;
-    const { state } = this.#deps;
+    const { rollouts, state } = this.#deps;
     const keepsSuspension =
       suspended !== undefined && (suspended.manual !== true || state.awaitsSync);
     const lastKnownWithPins = this.#withPins({
@@ -181,7 +184,10 @@ export class StatusTracker {
       ...(keepsSuspension && { suspended }),
       ...(keepsSuspension && approval && { approval }),
     });
-    const next = withVerdict({ ...lastKnownWithPins, ...details }, false);
+    const next = withVerdict(
+      rollouts.namedChanges.addTo({ ...lastKnownWithPins, ...details }),
+      false,
+    );
     this.#own = reuseIfEqual(
       this.#own,
       state.current === undefined
@@ -205,7 +211,7 @@ export class StatusTracker {
     execution: Execution,
     isPreview: boolean,
   ): Omit<PassSummary, "status"> {
-    const { cache, errors, planning, readers, setup, source } = this.#deps;
+    const { cache, errors, planning, readers, rollouts, setup, source } = this.#deps;
     const { pullRequestState } = readers.pullRequests;
     const { plan } = execution;
     const nowMs = setup.ports.clock.now();
@@ -277,7 +283,7 @@ export class StatusTracker {
       ...(promotion && !isOutdatedHold(promotion, { ...status, rollout }) && { promotion }),
     };
     const isVerified = status.inSync && hasCompleteLists && this.#isUpToDate(plan.revision);
-    this.#own = reuseIfEqual(this.#own, withVerdict(next, isVerified));
+    this.#own = reuseIfEqual(this.#own, withVerdict(rollouts.namedChanges.addTo(next), isVerified));
     this.#updateWithFamily();
     return summary;
   }

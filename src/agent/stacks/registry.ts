@@ -19,6 +19,7 @@ import type { RunningStack } from "../children/running-stack.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { pause } from "../runtime/timers.ts";
+import { CommitWalker } from "../source/commit-walker.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { AgentActivity } from "./agent-activity.ts";
 import { ObjectIndex } from "./object-index.ts";
@@ -81,6 +82,7 @@ const POLL_MS = 50;
 
 /** The stacks that run in this process. A stack that waits for another is requeued when that one makes progress. */
 export class StackRegistry {
+  readonly commitWalker = new CommitWalker();
   /** Caches values that every stack needs about the others, such as their object keys. */
   readonly memos = new Memos();
   readonly secrets = new SecretCollector();

@@ -29,6 +29,12 @@ import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { HOTFIX_MS_MAX } from "../../core/plan/policy/hotfix-request.ts";
 import { describeActor, findConfirmation } from "../../core/report/documents/actions.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { describeApproval, listApprovedCommits } from "../../core/report/messages/approval.ts";
+import {
+  nameChange,
+  nameRollout,
+  recordedCommit,
+} from "../../core/report/messages/named-commit.ts";
 import type {
   ActionRequest,
   ActionResult,
@@ -93,6 +99,7 @@ export async function openStackActions(
           object,
           end,
           approved: result.approved,
+          approvedChange: result.approvedChange,
           at: formatTime(context.now()),
         }).catch((error: unknown) => {
           if (!(error instanceof ClusterError)) throw error;
@@ -153,7 +160,10 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
     }
     // This may deploy a bad commit again, so a repeated request must not be enough.
     const { cause } = stack.state.rollouts.find(({ commit }) => commit === rollback.from) ?? {};
-    const text = `ends the rollback to ${shortCommit(rollback.to)}, and deploys the change of ${shortCommit(rollback.from)} again${cause === undefined ? "" : `\nwarning: it failed: ${cause}`}`;
+    const [to, from] = [rollback.to, rollback.from].map((at) =>
+      shortCommit(recordedCommit(stack.state.rollouts, at)),
+    );
+    const text = `ends the rollback to ${to}, and deploys the change of ${from} again${cause === undefined ? "" : `\nwarning: it failed: ${cause}`}`;
     return ifPlanIsSeen(run, { text, content: [rollback.since, rollback.to] }, act);
   },
 
@@ -210,7 +220,7 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
     ];
     return ifPlanIsSeen(run, { text, content }, async () => {
       await requestRollback(stack, prepared.value.request, choice.rollback);
-      return done(`${request.stack}: rolling back to ${shortCommit(choice.rollback.to)}`);
+      return done(`${request.stack}: rolling back to ${nameRollout(choice.target)}`);
     });
   },
 
@@ -221,9 +231,10 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
       return refuse(`the stack is ${rollback ? "rolled back" : "suspended"}; resume it first`);
     }
     if (window !== undefined) return refuse("a deployment window holds the newest commit");
-    return withPlan(run, async ({ tip }, contents) => {
-      const approved = await requestSync(stack, tip, contents);
-      return { ...done(`${request.stack}: syncing ${shortCommit(tip)}`), approved };
+    return withPlan(run, async (plan, contents) => {
+      const approved = await requestSync(stack, plan.tip, contents);
+      const message = `${request.stack}: syncing ${nameChange(plan, plan.tip)}`;
+      return { ...done(message), ...describeApproval(plan, approved) };
     });
   },
 
@@ -401,7 +412,9 @@ async function withPlan(
   // An automatic stack may apply the commit between the two requests.
   const isAutomatic = run.request.verb === "sync" && config.apply.manual !== true;
   const content = isAutomatic ? contents[0] : [heading, contents[0], changesOf(plan), changes];
-  return ifPlanIsSeen(run, { text, content }, async () => act(plan, contents));
+  const isApproval = run.request.verb === "sync" && !isAutomatic;
+  const commits = isApproval ? listApprovedCommits(plans, stack.state.rollouts[0]) : "";
+  return ifPlanIsSeen(run, { text: commits + text, content }, async () => act(plan, contents));
 }
 
 /** Acts only if the request has the digest of this plan's content. */

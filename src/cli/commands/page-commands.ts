@@ -3,6 +3,7 @@ import {
   confirmPrune,
   confirmReset,
   isTipReviewed,
+  readChanges,
   requestSync,
   suspendStack,
 } from "../../agent/operations/controls.ts";
@@ -17,6 +18,7 @@ import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { HOTFIX_MS_MAX } from "../../core/plan/policy/hotfix-request.ts";
 import { describeActor, findConfirmation } from "../../core/report/documents/actions.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { describeApproval } from "../../core/report/messages/approval.ts";
 import type { ActionRequest, ActionResult, CommandRequest } from "../../ports/stack-actions.ts";
 import { invalid, unreviewedTipProblem } from "../arguments/problems.ts";
 import { isEndTime } from "../arguments/validation.ts";
@@ -161,9 +163,11 @@ const ACTIONS: Record<keyof CommandResults, (action: CommandAction) => Promise<A
       return reject({ ok: false, problems });
     }
     // Only a stack that the user has named is approved.
-    const approved = options.isForAll === true ? undefined : await requestSync(stack, tip);
+    const mayApprove = options.isForAll !== true && stack.setup.config.apply.manual === true;
+    const changes = mayApprove ? await readChanges(stack) : undefined;
+    const approved = mayApprove ? await requestSync(stack, tip) : undefined;
     replica.requestFetch(stack.setup.config, tip);
-    return { ...answer(null), approved };
+    return { ...answer(null), ...(changes && describeApproval(changes, approved)) };
   },
 
   async confirm({ stack, options: { confirmedPrune, confirmedReset }, checkReach }) {

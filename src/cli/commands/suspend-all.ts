@@ -2,6 +2,7 @@ import { suspendStack } from "../../agent/operations/controls.ts";
 import { identityOfStack, requireStackInCluster } from "../../agent/operations/stack-identity.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
+import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import {
   activeSuspension,
   readStoredState,
@@ -9,6 +10,7 @@ import {
   type Suspension,
 } from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import { recordedCommit } from "../../core/report/messages/named-commit.ts";
 import type { ChildStateConfigMap } from "../context/children/recorded.ts";
 import type { CommandRun, InvocationOf } from "../invocation/invocation.ts";
 import { showDocument } from "../output/document.ts";
@@ -134,7 +136,8 @@ function resultOf(
   const suspended = suspension ? { reason: suspension.reason, until: suspension.until } : null;
   const rolledBackTo = parseRollback(state?.rollback)?.to;
   if (rolledBackTo === undefined) return { name, suspended, text };
-  const note = `stays rolled back to ${shortCommit(rolledBackTo)} (to end that: lockstep resume ${name})`;
+  const named = recordedCommit(parseRollouts(state?.rollouts), rolledBackTo);
+  const note = `stays rolled back to ${shortCommit(named)} (to end that: lockstep resume ${name})`;
   return { name, suspended, rolledBackTo, text: text === "" ? note : `${text}; ${note}` };
 }
 

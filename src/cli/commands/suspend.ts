@@ -12,6 +12,7 @@ import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { RollbackStatus } from "../../core/report/documents/incident-status.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
+import { recordedCommit } from "../../core/report/messages/named-commit.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import type { InvocationOf } from "../invocation/invocation.ts";
 import { renderJson } from "../output/document.ts";
@@ -61,7 +62,10 @@ export async function resume(
   const isEnded = ownRollback !== undefined && !wasSuspended;
   if (isEnded) await endRollback(stack);
   if (ownRollback !== undefined) {
-    const undoneRollout = parseRollouts(content.rollouts).find(
+    const records = parseRollouts(content.rollouts);
+    const { from, to } = ownRollback;
+    const [toChange, fromChange] = [recordedCommit(records, to), recordedCommit(records, from)];
+    const undoneRollout = records.find(
       ({ commit, inputs }) => commit === ownRollback.from && inputs === ownRollback.fromInputs,
     );
     const failure = isEnded ? undoneRollout?.cause : undefined;
@@ -70,12 +74,12 @@ export async function resume(
     const { closedWindow = window } = findClosedWindow(stack.setup, new WindowCalendar());
     return {
       inherited,
-      rollback: { to: ownRollback.to, from: ownRollback.from, isEnded, failure, closedWindow },
+      rollback: { to, from, toChange, fromChange, isEnded, failure, closedWindow },
     };
   }
   if (statusRollback?.inheritedFrom === undefined) return { inherited };
-  const { to, from, inheritedFrom } = statusRollback;
-  return { inherited, rollback: { to, from, inheritedFrom, isEnded } };
+  const { to, from, inheritedFrom, toChange = to, fromChange = from } = statusRollback;
+  return { inherited, rollback: { to, from, toChange, fromChange, inheritedFrom, isEnded } };
 }
 
 /** The suspension that `suspend` asks for; `undefined` for `resume`. */
@@ -102,7 +106,10 @@ export interface SuspensionResult {
    */
   readonly inherited?: SuspensionResult["suspension"];
   /** The rollback that was active when `resume` ran. `isEnded` says whether `resume` ended it. */
-  readonly rollback?: Pick<RollbackStatus, "to" | "from" | "inheritedFrom"> & {
+  readonly rollback?: Pick<
+    RollbackStatus,
+    "to" | "from" | "toChange" | "fromChange" | "inheritedFrom"
+  > & {
     readonly isEnded: boolean;
     /** Why the rolled-back rollout failed, if it did. Set only if `isEnded`. */
     readonly failure?: string | undefined;
@@ -142,11 +149,13 @@ function explainRollback(
     isEnded,
     failure,
     closedWindow,
+    toChange = to,
+    fromChange = from,
   }: NonNullable<SuspensionResult["rollback"]>,
   stack: string,
   isStillSuspended: boolean,
 ): readonly string[] {
-  const [target, origin] = [shortCommit(to), shortCommit(from)];
+  const [target, origin] = [shortCommit(toChange), shortCommit(fromChange)];
   if (isEnded) {
     const cause = closedWindow ? "unless a held commit fixes it, the next rollout" : "that";
     const warning = `warning: ${cause} deploys the change of ${origin} again, which failed: ${failure}`;

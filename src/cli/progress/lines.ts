@@ -23,6 +23,7 @@ import {
   listIncidentNotes,
   noteText,
 } from "../../core/report/messages/incidents.ts";
+import { nameChange } from "../../core/report/messages/named-commit.ts";
 import {
   createObjectNamer,
   describePhase,
@@ -159,9 +160,9 @@ function commitLines({ previous, next }: StatusTransition): readonly string[] {
   if (next.rollback !== undefined) return [explainRollback(next.rollback, false)];
   // A process starts at the stored revision while it renders the tip.
   if (previousRevision === "" && next.reconciling && next.tip !== next.revision) return [];
-  const previousSuffix =
-    previousRevision === "" ? "" : ` (previously ${shortCommit(previousRevision)})`;
-  return [`syncing commit ${shortCommit(next.revision)}${previousSuffix}`];
+  const [before, name] = [previous ? nameChange(previous) : "", nameChange(next)];
+  const previousSuffix = before === "" || before === name ? "" : ` (previously ${before})`;
+  return [`syncing commit ${name}${previousSuffix}`];
 }
 
 function chartLines({ previous, next: { chart } }: StatusTransition): readonly string[] {

@@ -5,6 +5,7 @@ import type {
   ListedRollout,
   StackHistory,
 } from "../../core/report/documents/history-document.ts";
+import { changeOf, describeCommit, nameRollout } from "../../core/report/messages/named-commit.ts";
 import {
   authorOf,
   describeDuration,
@@ -49,7 +50,9 @@ function listSummary({ lastGood, name, rollouts }: StackHistory, nowMs: number):
   const title = { text: name, tone: "strong" } as const;
   if (newest === undefined) return [[title, ": no rollout is recorded yet"]];
   function describe(label: string, rollout: ListedRollout): readonly Line[] {
-    const { commit, end, outcome, start, subject, url } = rollout;
+    const { end, outcome, start } = rollout;
+    const { commit, subject } = changeOf(rollout);
+    const url = rollout.url?.replace(rollout.commit, commit);
     const age = durationText(nowMs - Date.parse(end ?? start));
     return [
       [
@@ -114,9 +117,9 @@ function cellsOf(rollout: ListedRollout): readonly string[] {
     new Date(rollout.start).toISOString().slice(0, 16).replace("T", " "),
     describeOutcome(rollout),
     describeDuration(rollout),
-    shortCommit(rollout.commit),
+    nameRollout(rollout),
     truncate(authorOf(rollout), AUTHOR_LENGTH_MAX),
-    rollout.subject,
+    changeOf(rollout).subject,
   ];
 }
 
@@ -125,6 +128,7 @@ function listDetails(rollout: ListedRollout): readonly Line[] {
   const changes = truncateList(versions.map((each) => `${each.id} ${describeVersionChange(each)}`));
   const lines: readonly (Line | false)[] = [
     requestedBy.length > AUTHOR_LENGTH_MAX && [`requested by: ${requestedBy}`],
+    ...(rollout.change?.earlier ?? []).map((each): Line => [`with ${describeCommit(each)}`]),
     reason !== undefined && [`reason: ${reason}`],
     ...changes.map((text): Line => [{ text, tone: "faint" }]),
     cause !== undefined && [{ text: "cause", tone: "bad" }, `: ${cause}`],

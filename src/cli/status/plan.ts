@@ -9,6 +9,7 @@ import type {
 import { isStackOff, isTipRejected } from "../../core/report/documents/status-predicates.ts";
 import { explainFailedRequests, explainSkippedFiles } from "../../core/report/messages/errors.ts";
 import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
+import { nameChange } from "../../core/report/messages/named-commit.ts";
 import {
   createObjectNamer,
   describeVersion,
@@ -163,13 +164,13 @@ function headlineOf(stack: StackStatus): string {
   const { problems, revision, tip } = stack;
   if (isTipRejected(stack)) {
     const count = countText(problems.length, "validation error");
-    const fallbackSuffix = revision === "" ? "" : `; showing the plan for ${shortCommit(revision)}`;
-    return `${shortCommit(tip)} would not be applied, it has ${count}${fallbackSuffix}`;
+    const fallbackSuffix = revision === "" ? "" : `; showing the plan for ${nameChange(stack)}`;
+    return `${nameChange(stack, tip)} would not be applied, it has ${count}${fallbackSuffix}`;
   }
   if (!hasPlan(stack)) return `no plan, because ${explainFailedRequests(stack.refusals)}`;
-  if (isStackOff(stack)) return `a sync of ${shortCommit(revision)} would do nothing, mode: off`;
+  if (isStackOff(stack)) return `a sync of ${nameChange(stack)} would do nothing, mode: off`;
   const subject = stack.rollback === undefined ? "a sync of" : "the rollback to";
-  return `what ${subject} ${shortCommit(revision)} would do${headlineCondition(stack)}`;
+  return `what ${subject} ${nameChange(stack)} would do${headlineCondition(stack)}`;
 }
 
 const TONES: Readonly<Record<Verb, Tone>> = {

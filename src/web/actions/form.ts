@@ -1,9 +1,9 @@
 import { stackPath } from "../../agent/runtime/page-paths.ts";
 import type { Action } from "../../core/config/access/verbs.ts";
-import { shortCommit } from "../../core/model/base/text.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { isGoodRollout } from "../../core/report/documents/rollout-record.ts";
 import { listFailedHooks } from "../../core/report/documents/status-predicates.ts";
+import { changeOf, nameRollout } from "../../core/report/messages/named-commit.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import type { ActionRequest, ActionResult } from "../../ports/stack-actions.ts";
 import { renderPlanText } from "../html/diff.ts";
@@ -159,8 +159,13 @@ function renderTargets(
 ): ElementContent {
   const links = parseRollouts(stack?.rollouts)
     .filter((each) => isGoodRollout(each) && ![stack?.status.revision, to].includes(each.commit))
-    .map(({ commit, subject }) =>
-      html.li(html.a({ href: `${path}?to=${commit}` }, `${shortCommit(commit)} ${subject}`)),
+    .map((each) =>
+      html.li(
+        html.a(
+          { href: `${path}?to=${each.commit}` },
+          `${nameRollout(each)} ${changeOf(each).subject}`,
+        ),
+      ),
     );
   // Without `to`, the first is the one that the plan shows.
   return links.length <= (to === undefined ? 1 : 0)

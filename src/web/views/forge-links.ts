@@ -20,11 +20,16 @@ export function commitLink(commit: string, text = shortCommit(commit)): PageNode
 /** A sentence about a stack, in which the ids of its commits are links. */
 export function linkCommits(
   sentence: string,
-  { revision, rollback, tip }: StackStatus,
+  { change, ownChange, revision, rollback, tip, tipChange }: StackStatus,
 ): ElementContent {
-  const commits = [revision, tip, rollback?.from ?? "", rollback?.to ?? ""];
+  const commits = [
+    revision,
+    tip,
+    ...[change, ownChange, tipChange].map((each) => each?.commit),
+    ...(rollback ? [rollback.from, rollback.to, rollback.fromChange, rollback.toChange] : []),
+  ];
   return sentence.split(/(?<![\w:/-])([0-9a-f]{7})(?![\w-])/).map((part) => {
-    const commit = commits.find((each) => each !== "" && shortCommit(each) === part);
+    const commit = commits.find((each) => each !== undefined && shortCommit(each) === part);
     return commit === undefined ? part : commitLink(commit);
   });
 }

@@ -5,6 +5,7 @@ import {
   type RolloutRecord,
 } from "../../core/report/documents/rollout-record.ts";
 import { compareUrl, pullRequestUrl } from "../../core/report/messages/forge-urls.ts";
+import { changeOf } from "../../core/report/messages/named-commit.ts";
 import {
   authorOf,
   describeDuration,
@@ -92,7 +93,8 @@ export function renderRollouts(context: StackContext): PageNode {
 
 function renderEntry(entry: Entry, context: StackContext): PageNode {
   const { record, next, isLastGood } = entry;
-  const { cause, commit, held = [], number, outcome, start, subject, trigger } = record;
+  const { cause, held = [], number, outcome, start, trigger } = record;
+  const { commit, earlier = [], subject } = changeOf(record);
   const isRollback = trigger === "rollback";
   const style: IconStyle =
     isRollback && outcome === "succeeded" ? { iconName: "undo", tone: "held" } : STYLES[outcome];
@@ -109,6 +111,16 @@ function renderEntry(entry: Entry, context: StackContext): PageNode {
       ),
     ),
     renderFacts(entry, context.stack),
+    earlier.map((each) =>
+      html.p(
+        joinWithSpaces(
+          "with",
+          commitLink(each.commit),
+          each.subject,
+          each.author && `by ${each.author}`,
+        ),
+      ),
+    ),
     cause !== undefined && html.p({ class: "rollout-cause" }, cause),
     renderHeldObjects(held, context),
     renderVersions(record, context),

@@ -90,8 +90,18 @@ function findStacks(stacks: readonly PageStack[], words: readonly string[]): rea
 
 function stackText(stack: PageStack): string {
   const { group, state, cause } = describeStack(stack);
-  const { name, parent = "", revision, tip } = stack.status;
-  return [name, parent, stack.source.path, revision, tip, GROUP_NAMES[group], state, cause]
+  const { change, name, parent = "", revision, tip } = stack.status;
+  return [
+    name,
+    parent,
+    stack.source.path,
+    revision,
+    tip,
+    change?.commit ?? "",
+    GROUP_NAMES[group],
+    state,
+    cause,
+  ]
     .join(" ")
     .toLowerCase();
 }

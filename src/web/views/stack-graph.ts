@@ -1,9 +1,10 @@
 import { stackPath } from "../../agent/runtime/page-paths.ts";
 import { findReachable, sortedUnique } from "../../core/model/base/collections.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
-import { compareText, countText, shortCommit } from "../../core/model/base/text.ts";
+import { compareText, countText } from "../../core/model/base/text.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { explainBlocker } from "../../core/report/messages/blockers.ts";
+import { nameChange } from "../../core/report/messages/named-commit.ts";
 import { describeStack } from "../../core/report/messages/overview.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { STACK_ORIGIN } from "../../core/rollout/verdict.ts";
@@ -117,7 +118,7 @@ function statesOf(relations: Relations): States {
 }
 
 function describe(stack: PageStack): Look {
-  const { name, objects, children, revision } = stack.status;
+  const { name, objects, children } = stack.status;
   const { label, iconName, tone } = appearanceOf(stack);
   const { cause, state } = describeStack(stack);
   const sizes = [
@@ -132,7 +133,7 @@ function describe(stack: PageStack): Look {
     state: label,
     iconName,
     version: listVersions(stack)[0] ?? "",
-    count: shortCommit(revision),
+    count: nameChange(stack.status),
     hint: withoutReady(objects).find((each) => each.cause)?.cause?.reason ?? "",
     reason: tone === "good" ? "" : cause || state,
   };

@@ -1,4 +1,5 @@
 import { Memos } from "../../core/model/base/memoize.ts";
+import { changeOf, changingCommit } from "../../core/report/messages/named-commit.ts";
 import { describeStack } from "../../core/report/messages/overview.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId, hint } from "../html/elements.ts";
@@ -22,10 +23,11 @@ export function renderStackRows(stacks: readonly PageStack[], memos = new Memos(
 }
 
 function renderRow(stack: PageStack): PageNode {
-  const { name, revision } = stack.status;
+  const { name } = stack.status;
   const { group, cause } = describeStack(stack);
   const rollout = findLastRollout(stack);
-  const commit = rollout?.commit ?? revision;
+  const change = rollout && changeOf(rollout);
+  const commit = change?.commit ?? changingCommit(stack.status);
   return html.tr(
     // Releases up to 0.3.0 had a section with this id on the home page, which links may name.
     { id: elementId("stack", name) },
@@ -44,7 +46,7 @@ function renderRow(stack: PageStack): PageNode {
         joinWithSpaces(
           rollout && html.span(renderRolloutAge(rollout)),
           commit !== "" && commitLink(commit),
-          rollout && html.span({ class: "subject", title: rollout.subject }, rollout.subject),
+          change && html.span({ class: "subject", title: change.subject }, change.subject),
         ),
       ),
     ),

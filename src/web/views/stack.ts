@@ -3,6 +3,7 @@ import { countText, truncate } from "../../core/model/base/text.ts";
 import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
 import { describeChart } from "../../core/report/messages/chart.ts";
 import { describeApiErrors, describeValidationError } from "../../core/report/messages/errors.ts";
+import { changeOf, changingCommit } from "../../core/report/messages/named-commit.ts";
 import { describeStack } from "../../core/report/messages/overview.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId, hint, labelledItem } from "../html/elements.ts";
@@ -78,16 +79,18 @@ function listFacts(stack: PageStack): readonly ElementContent[] {
   return [
     versions && fact("Version", versions),
     pods && fact("Pods ready", pods),
-    fact("Commit", commitLink(revision)),
-    tip !== revision && tip !== "" && fact("Latest", commitLink(tip), " (not active)"),
+    fact("Commit", commitLink(changingCommit(status))),
+    tip !== revision &&
+      tip !== "" &&
+      fact("Latest", commitLink(changingCommit(status, tip)), " (not active)"),
     rollout &&
       fact(
         "Last rollout",
         renderRolloutAge(rollout),
         " ",
         html.span(
-          { class: "hint", title: rollout.subject },
-          truncate(rollout.subject, SUBJECT_MAX),
+          { class: "hint", title: changeOf(rollout).subject },
+          truncate(changeOf(rollout).subject, SUBJECT_MAX),
         ),
       ),
     status.chart && fact("Chart", describeChart(status.chart)),

@@ -21,6 +21,8 @@ export class FakeSource implements SourcePort {
   error: SourceError | undefined;
   /** The relation reported for any two commits. */
   relation: CommitRelation = "unknown";
+  /** Whether `readCommit` gives a commit's parent, as Git does and an artifact does not. */
+  hasParents = false;
   readonly requests: string[] = [];
   onRequest: (line: string) => void | Promise<void> = () => undefined;
   readonly #trees = new Map<string, readonly TreeEntry[]>();
@@ -93,9 +95,12 @@ export class FakeSource implements SourcePort {
     return this.#blobs.get(blob) ?? Buffer.alloc(0);
   }
 
-  async readCommit(commit: string): Promise<{ readonly message: string; readonly author: string }> {
+  async readCommit(commit: string): ReturnType<SourcePort["readCommit"]> {
     if (!this.#trees.has(commit)) throw new SourceError("lost-commit", `${commit} is lost`);
-    return Promise.resolve({ message: this.#messages.get(commit) ?? "", author: "someone" });
+    const ids = this.hasParents ? [...this.#trees.keys()] : undefined;
+    const parents = ids?.slice(0, ids.indexOf(commit)).slice(-1);
+    const message = this.#messages.get(commit) ?? "";
+    return Promise.resolve({ message, author: "someone", ...(parents && { parents }) });
   }
 
   async relate(commit: string, other: string): Promise<CommitRelation> {

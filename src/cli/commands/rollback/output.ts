@@ -14,6 +14,7 @@ import {
   noteText,
   warnOfSecrets,
 } from "../../../core/report/messages/incidents.ts";
+import { changeOf, nameRollout } from "../../../core/report/messages/named-commit.ts";
 import { describeOutcome, describeVersionChange } from "../../../core/report/messages/rollouts.ts";
 import { renderPlan } from "../../status/plan.ts";
 import { renderStatus } from "../../status/report.ts";
@@ -64,7 +65,7 @@ function warnOfActiveHooks(
 function warnOfUnappliedCommit({ unappliedCommit, undone }: RollbackDocument): readonly Line[] {
   const [newest] = undone;
   if (unappliedCommit === undefined || newest === undefined) return [];
-  const text = `the newest commit, ${shortCommit(unappliedCommit)}, is invalid and was never applied, so it needs no rollback; this undoes the earlier rollout of ${shortCommit(newest.commit)} (${newest.subject})`;
+  const text = `the newest commit, ${shortCommit(unappliedCommit)}, is invalid and was never applied, so it needs no rollback; this undoes the earlier rollout of ${nameRollout(newest)} (${changeOf(newest).subject})`;
   return [findingLine("warning", text, "wait")];
 }
 
@@ -92,9 +93,7 @@ export function renderPreview(document: RollbackDocument, view: View): string {
     );
   }
   const rolloutsWithHooks = undone.filter(({ startedHooks }) => startedHooks === true);
-  const commitsWithHooks = [
-    ...new Set(rolloutsWithHooks.map(({ commit }) => shortCommit(commit))),
-  ].join(", ");
+  const commitsWithHooks = [...new Set(rolloutsWithHooks.map(nameRollout))].join(", ");
   const warning = `hooks started for ${commitsWithHooks}, and a rollback does not undo their work, such as a migration`;
   const lines: readonly Line[] = [
     [...head, `roll back to ${describeRollout(target)}`],
@@ -145,8 +144,8 @@ function listObstacles({ name, obstacles = [] }: RollbackDocument): readonly Lin
 }
 
 function describeRollout(record: RolloutRecord): string {
-  const { author, commit, start, subject } = record;
-  const details = [author, start, describeOutcome(record)].filter((each) => each !== "");
+  const { author, commit, subject } = changeOf(record);
+  const details = [author, record.start, describeOutcome(record)].filter((each) => each !== "");
   return `${shortCommit(commit)} ${subject} (${details.join(", ")})`;
 }
 
@@ -230,8 +229,8 @@ function describeCause({ from, to }: RollbackDocument["rollback"]): string {
 }
 
 function explainOutcome(document: RollbackDocument): string {
-  const { name, outcome, rollback, stacks, unappliedCommit } = document;
-  const subject = `the rollback to ${shortCommit(rollback.to)}`;
+  const { name, outcome, rollback, stacks, target, unappliedCommit } = document;
+  const subject = `the rollback to ${target ? nameRollout(target) : shortCommit(rollback.to)}`;
   switch (outcome) {
     case "rolled-back":
       if (unappliedCommit !== undefined) {

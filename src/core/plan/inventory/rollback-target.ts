@@ -5,6 +5,7 @@ import {
   isGoodRollout,
   type RolloutRecord,
 } from "../../report/documents/rollout-record.ts";
+import { nameRollout, recordedCommit } from "../../report/messages/named-commit.ts";
 import { findLastGood, type Revision } from "./rollout-history.ts";
 import type { StoredRollback } from "./stored-rollback.ts";
 
@@ -72,7 +73,7 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
   if (target === undefined) {
     return refuse(
       "no-earlier-commit",
-      `stack ${stack} has no good commit before ${shortCommit(from.commit)} in its history; fix or revert the commit in Git`,
+      `stack ${stack} has no good commit before ${shortCommit(recordedCommit(records, from.commit))} in its history; fix or revert the commit in Git`,
     );
   }
   if ("kind" in target) return target;
@@ -111,7 +112,7 @@ export function explainNamespaceOrPathChange(
   const setting = key === "path" ? "source.path" : key;
   return (
     key &&
-    `its ${setting} has changed from ${before[key]} to ${now[key]} since ${shortCommit(target.commit)}`
+    `its ${setting} has changed from ${before[key]} to ${now[key]} since ${nameRollout(target)}`
   );
 }
 
@@ -127,10 +128,16 @@ function findRolloutOfCommit(
     ? `the cluster stores only ${records.length} of its ${total} rollouts, which "lockstep history ${stack}" lists. To return to an older commit, revert to it in Git`
     : `"lockstep history ${stack}" lists its commits`;
   const exactMatches = records.filter(({ commit }) => commit === to);
-  const matches =
-    exactMatches.length > 0
-      ? exactMatches
-      : records.filter(({ commit }) => commit.startsWith(to.toLowerCase()));
+  const prefix = to.toLowerCase();
+  // The history shows the commit that changed the stack. Several rollouts may have the same one.
+  const named = records.filter(({ change }) => change?.commit.startsWith(prefix));
+  const shown = named.find(isGoodRollout) ?? named[0];
+  const isUnique = new Set(named.map(({ change }) => change?.commit)).size === 1;
+  const [matches = []] = [
+    exactMatches,
+    records.filter(({ commit }) => commit.startsWith(prefix)),
+    isUnique ? named.filter(({ commit }) => commit === shown?.commit) : named,
+  ].filter(({ length }) => length > 0);
   const commits = [...new Set(matches.map(({ commit }) => commit))];
   const [commit] = commits;
   if (commit === undefined) {
@@ -143,7 +150,7 @@ function findRolloutOfCommit(
     const names = commits.map((each) => each.slice(0, to.length + 7)).join(", ");
     return refuse("ambiguous-commit", `${quoted(to)} matches several commits: ${names}`);
   }
-  const name = shortCommit(commit);
+  const name = shortCommit(matches[0]?.change?.commit ?? commit);
   const goodMatches = matches.filter(isGoodRollout);
   const target = goodMatches.find((each) => !isSameRevision(each, from));
   if (target !== undefined) return target;

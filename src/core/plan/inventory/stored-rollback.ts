@@ -22,29 +22,31 @@ const baselineSchema = z.object({
 });
 export type InputsBaseline = Readonly<z.output<typeof baselineSchema>>;
 
-const storedRollbackSchema = rollbackSchema.omit({ inheritedFrom: true }).extend({
-  /** The ids of the inputs with which the commits `to` and `from` were rolled out. */
-  toInputs: z.string().exactOptional(),
-  fromInputs: z.string().exactOptional(),
-  /** The stack whose automatic rollback waited for this one. This rollback ends when that one does. */
-  follows: z.string().exactOptional(),
-  /**
-   * The tip and its inputs when the leader first saw the rollback. They may be newer than `from`.
-   * Later checks update only `baseline` and `isHeld`.
-   */
-  seen: z
-    .object({
-      commit: z.string(),
-      inputs: z.string().exactOptional(),
-      baseline: baselineSchema.exactOptional(),
-      /**
-       * Whether the newest commit would end the rollback, but a deployment window holds it. Absent
-       * until that commit has been compared with `from`.
-       */
-      isHeld: z.boolean().exactOptional(),
-    })
-    .exactOptional(),
-});
+const storedRollbackSchema = rollbackSchema
+  .omit({ inheritedFrom: true, toChange: true, fromChange: true })
+  .extend({
+    /** The ids of the inputs with which the commits `to` and `from` were rolled out. */
+    toInputs: z.string().exactOptional(),
+    fromInputs: z.string().exactOptional(),
+    /** The stack whose automatic rollback waited for this one. This rollback ends when that one does. */
+    follows: z.string().exactOptional(),
+    /**
+     * The tip and its inputs when the leader first saw the rollback. They may be newer than `from`.
+     * Later checks update only `baseline` and `isHeld`.
+     */
+    seen: z
+      .object({
+        commit: z.string(),
+        inputs: z.string().exactOptional(),
+        baseline: baselineSchema.exactOptional(),
+        /**
+         * Whether the newest commit would end the rollback, but a deployment window holds it. Absent
+         * until that commit has been compared with `from`.
+         */
+        isHeld: z.boolean().exactOptional(),
+      })
+      .exactOptional(),
+  });
 
 /** What `lockstep rollback` or `onFailure.rollback` stores for the leader. */
 export type StoredRollback = Readonly<z.output<typeof storedRollbackSchema>>;

@@ -1,10 +1,10 @@
 import { findReachable } from "../../model/base/collections.ts";
 import { addTo } from "../../model/base/group-by.ts";
-import { shortCommit } from "../../model/base/text.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import type { StackStatus } from "../../report/documents/status-document.ts";
 import { isSettled } from "../../report/documents/status-predicates.ts";
 import { CHECK_STATES, findFailedCheck, findHoldingCheck } from "../../report/messages/checks.ts";
+import { nameChange } from "../../report/messages/named-commit.ts";
 import { createObjectNamer } from "../../report/messages/objects.ts";
 import { assess } from "../../report/verdict/assessment.ts";
 import type { Graph } from "../../rollout/graph/model/edge.ts";
@@ -82,7 +82,7 @@ const WINDOW_EXPLANATION: Explanation = [
 ];
 
 function explainNotStarted({ status, tip, hasAgent }: Dependency): Explanation {
-  const commit = shortCommit(tip);
+  const commit = nameChange(status, tip);
   if (status.tip === tip && status.problems.length > 0) {
     return ["Refused", `its commit ${commit} is invalid`];
   }
@@ -98,7 +98,7 @@ function explainNotStarted({ status, tip, hasAgent }: Dependency): Explanation {
 }
 
 function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Explanation {
-  const commit = shortCommit(tip);
+  const commit = nameChange(status, tip);
   if (status.suspended !== undefined) {
     const state = status.suspended.manual === true ? "waits for approval" : "is suspended";
     return ["Stalled", `it ${state}, and has not rolled out ${commit}`];

@@ -17,6 +17,8 @@ export const actionsSchema = z.array(
     end: z.boolean().optional(),
     /** The commit that a sync of a manual stack has approved. */
     approved: z.string().optional(),
+    /** The commit that last changed the stack, if `approved` did not. */
+    approvedChange: z.string().optional(),
     /** RFC 3339. */
     at: z.string(),
   }),
@@ -34,8 +36,8 @@ export function describeActor({ user, reason }: Pick<StackAction, "user" | "reas
 }
 
 /** `suspend`, or `end of hotfix Deployment.apps/shop/web`. */
-export function nameAction({ approved, end, object, verb }: StackAction): string {
-  if (approved !== undefined) return `approval of ${shortCommit(approved)}`;
+export function nameAction({ approved, approvedChange, end, object, verb }: StackAction): string {
+  if (approved !== undefined) return `approval of ${shortCommit(approvedChange ?? approved)}`;
   return `${end === true ? "end of " : ""}${verb}${object === undefined ? "" : ` ${object}`}`;
 }
 

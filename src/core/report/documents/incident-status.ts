@@ -10,6 +10,9 @@ export const rollbackSchema = z.object({
   to: z.string(),
   /** The commit that was rolled back. */
   from: z.string(),
+  /** The commits that last changed the stack up to `to` and `from`, if those did not. */
+  toChange: z.string().exactOptional(),
+  fromChange: z.string().exactOptional(),
   /** RFC 3339. */
   since: z.string(),
   reason: z.string(),

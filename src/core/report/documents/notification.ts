@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { matchesGlob } from "../../model/base/glob.ts";
+import { commitSummarySchema } from "./stack-change.ts";
 
 export const NOTIFICATION_EVENTS = [
   "rolled-out",
@@ -35,6 +36,8 @@ export const notificationSchema = z.object({
   details: z.array(z.string()).readonly(),
   /** Untrusted text: the commit's subject. */
   subject: z.string().optional(),
+  /** Untrusted text: the commit that changed the stack, if that is not `commit`. */
+  change: commitSummarySchema.optional(),
   /** The id of the object that a hot-fix is for. */
   object: z.string().optional(),
   /** The suggested next step for the reader. */
@@ -45,7 +48,7 @@ export const notificationSchema = z.object({
   pageUrl: z.string().optional(),
   /** With `held`: the stack whose sync the change waits for. `pageUrl` is then its plan. */
   approval: z.string().optional(),
-  /** The page of `commit`, if `agent.pageUrl` is set. */
+  /** The page of `change` or else of `commit`, if `agent.pageUrl` is set. */
   commitPageUrl: z.string().optional(),
   /** A child's share of what an ancestor reports. Only receivers that leave out the top-level stack get it. */
   inherited: z.literal(true).optional(),
@@ -62,7 +65,7 @@ export const notificationSchema = z.object({
 export type Notification = Readonly<z.output<typeof notificationSchema>>;
 
 /** A notification without the fields that the notifier fills in. `commit` defaults to the active revision. */
-export type Change = Omit<Notification, "time" | "stack" | "commit" | "subject"> & {
+export type Change = Omit<Notification, "time" | "stack" | "commit" | "subject" | "change"> & {
   readonly commit?: string;
 };
 

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { periodSchema, rolloutWatchSchema, stallSchema } from "./judgement.ts";
 import type { ReadonlyOutput } from "./schema-types.ts";
+import { stackChangeSchema } from "./stack-change.ts";
 
 /** In a record's `held` ids, the prefix of a child stack's name. */
 export const HELD_STACK_PREFIX = "Stack/";
@@ -25,6 +26,8 @@ export const rolloutRecordSchema = z.object({
   declarations: z.string().exactOptional(),
   subject: z.string(),
   author: z.string(),
+  /** Set unless `commit` alone changed the stack. Texts name it instead. */
+  change: stackChangeSchema.exactOptional(),
   /** For a rollback: the Kubernetes user who asked for it, or `onFailure`. Absent if unknown. */
   requestedBy: z.string().exactOptional(),
   /** For a rollback: why it was asked for. */

@@ -7,6 +7,7 @@ import { incidentFields } from "./incident-status.ts";
 import { checkSchema, crashesSchema, disruptionsSchema, standstillSchema } from "./judgement.ts";
 import { promotionLogSchema } from "./promotion-log.ts";
 import { type ReadonlyOutput, redactedValueSchema, unadoptedReason } from "./schema-types.ts";
+import { changeFields } from "./stack-change.ts";
 
 /** How many reverted drifts `StackStatus.drift` keeps. */
 export const DRIFTS_KEPT_MAX = 100;
@@ -507,6 +508,7 @@ export const stackSchema = z.object({
    * lists its errors.
    */
   tip: z.string(),
+  ...changeFields,
   inSync: z.boolean(),
   /**
    * The progress of `revision`. `pruning`: all objects are ready, but orphans remain. Absent while

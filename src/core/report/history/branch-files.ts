@@ -4,6 +4,7 @@ import { parseRollouts } from "../../plan/inventory/rollout-history.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import { commitUrl, type LinkedStack } from "../messages/forge-urls.ts";
 import { markdownCode, markdownRow, sanitizeForCommitMessage } from "../messages/markdown.ts";
+import { changeOf, describeCommit, nameRollout } from "../messages/named-commit.ts";
 import {
   authorOf,
   describeDuration,
@@ -158,12 +159,14 @@ function renderHeader({ cluster, stack }: HistoryLocation, number: number): stri
 }
 
 function renderRow(record: RolloutRecord, links: LinkedStack): string {
-  const { cause, commit, held = [], number, reason, start, subject, versions } = record;
+  const { cause, held = [], number, reason, start, versions } = record;
+  const { commit, earlier = [], subject } = changeOf(record);
   const url = commitUrl(links, commit);
   const name = markdownCode(shortCommit(commit));
   const duration = record.failedLate === true ? "" : describeDuration(record);
   const outcome = describeOutcome(record) + (duration === "" ? "" : ` after ${duration}`);
   const details = [
+    ...earlier.map((each) => `with ${markdownCode(describeCommit(each))}`),
     ...versions.map((each) => markdownCode(`${each.id} ${describeVersionChange(each)}`)),
     ...(reason === undefined ? [] : [`reason: ${markdownCode(reason)}`]),
     ...(cause === undefined ? [] : [`cause: ${markdownCode(cause)}`]),
@@ -191,7 +194,7 @@ function renderMessage(
 ): string {
   return [
     `Record ${countText(count, "rollout")} of ${stack} on ${cluster}`,
-    `Newest: ${sanitizeForCommitMessage(shortCommit(newest.commit))}, ${describeOutcome(newest)}.`,
+    `Newest: ${sanitizeForCommitMessage(nameRollout(newest))}, ${describeOutcome(newest)}.`,
     `Lockstep-Report: ${cluster}/${stack}\n`,
   ].join("\n\n");
 }

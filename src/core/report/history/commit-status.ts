@@ -52,7 +52,7 @@ export function describeCommitStatuses(
   if (revision !== "") verdicts.set(revision, describeCommit(stack, revision, changed, records));
   if (rollback !== undefined) {
     const reason = rollback.reason === "" ? "" : `: ${rollback.reason}`;
-    const target = shortCommit(rollback.to);
+    const target = shortCommit(rollback.toChange ?? rollback.to);
     if (tip !== revision) {
       const text = `not applied: the stack is rolled back to ${target}${reason}`;
       verdicts.set(tip, { state: "failure", text });

@@ -31,6 +31,7 @@ export type RolloutOrigin = Pick<
   | "declarations"
   | "overrodeWindow"
   | "removedBy"
+  | "change"
 >;
 
 /** Whether the record is of this commit, rendered with these inputs at this location. */
@@ -79,9 +80,7 @@ export function beginRollout(
   const record: RolloutRecord = {
     number: (previous?.number ?? 0) + 1,
     ...origin,
-    subject: toMaskedLine(message.trim().split(/\r?\n/, 1)[0] ?? "", LENGTHS_MAX.subject, mask),
-    // The pattern removes the email address.
-    author: toMaskedLine(author.replace(/(?<=\S)\s*<[^<>]*>$/, ""), LENGTHS_MAX.author, mask),
+    ...summarizeCommit({ message, author }, mask),
     ...(requestedBy && { requestedBy: toMaskedLine(requestedBy, LENGTHS_MAX.author, mask) }),
     ...(rollback?.reason && { reason: toMaskedLine(rollback.reason, LENGTHS_MAX.cause, mask) }),
     start,
@@ -91,6 +90,17 @@ export function beginRollout(
   return previous?.outcome === "in-progress"
     ? [record, { ...previous, outcome: "superseded", end: start }, ...older]
     : [record, ...records];
+}
+
+export function summarizeCommit(
+  { message, author }: { readonly message: string; readonly author: string },
+  mask: Mask,
+): Pick<RolloutRecord, "subject" | "author"> {
+  return {
+    subject: toMaskedLine(message.trim().split(/\r?\n/, 1)[0] ?? "", LENGTHS_MAX.subject, mask),
+    // The pattern removes the email address.
+    author: toMaskedLine(author.replace(/(?<=\S)\s*<[^<>]*>$/, ""), LENGTHS_MAX.author, mask),
+  };
 }
 
 /**
@@ -223,5 +233,5 @@ export function findFirstFailedCommit(
   if (first === undefined || first.commit === newest?.commit) return undefined;
   // If that commit changed none of the stack's own objects, a child may have caused its failure.
   const changedOwnObjects = earlier[earlier.indexOf(first) + 1]?.content !== first.content;
-  return hasChildren && !changedOwnObjects ? undefined : first.commit;
+  return hasChildren && !changedOwnObjects ? undefined : (first.change ?? first).commit;
 }

@@ -14,6 +14,7 @@ import {
   listFailedHooks,
   withoutReady,
 } from "../documents/status-predicates.ts";
+import { type ChangedStack, nameChange } from "./named-commit.ts";
 import { createObjectNamer } from "./objects.ts";
 
 interface CodePart {
@@ -295,7 +296,8 @@ function noteDependentAhead(stack: StackStatus): IncidentNote | undefined {
  * `rolled back to 1a2b3c4 from 5d6e7f8`. The commits are the same if only the inputs (settings,
  * variables or chart version) differ.
  */
-export function explainRollback({ from, to }: RollbackStatus, isFinished: boolean): string {
+export function explainRollback(rollback: RollbackStatus, isFinished: boolean): string {
+  const { fromChange: from = rollback.from, toChange: to = rollback.to } = rollback;
   const verb = isFinished ? "rolled" : "rolling";
   return from === to
     ? `${verb} back to earlier inputs of ${shortCommit(to)}`
@@ -308,9 +310,10 @@ export function explainRollback({ from, to }: RollbackStatus, isFinished: boolea
  */
 export function explainWindow(
   { inheritedFrom, opensAt }: WindowHoldStatus,
-  { revision, tip }: Pick<StackStatus, "revision" | "tip">,
+  stack: ChangedStack & Pick<StackStatus, "tip">,
 ): string {
-  const ownChange = tip === revision ? "a change of inputs" : shortCommit(tip);
+  const { revision, tip } = stack;
+  const ownChange = tip === revision ? "a change of inputs" : nameChange(stack, tip);
   const subject = inheritedFrom === undefined ? ownChange : `a change from stack ${inheritedFrom}`;
   return opensAt === ""
     ? `${subject} waits for a deployment window, but none opens within a year`

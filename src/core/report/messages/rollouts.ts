@@ -1,5 +1,6 @@
 import { durationText } from "../../model/base/text.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
+import { changeOf } from "./named-commit.ts";
 
 /** `failed`, `rollback in progress`, and so on. */
 export function describeOutcome({ failedLate, outcome, trigger }: RolloutRecord): string {
@@ -9,8 +10,8 @@ export function describeOutcome({ failedLate, outcome, trigger }: RolloutRecord)
 }
 
 /** Who caused a rollout. The author of a rollback's commit did not. */
-export function authorOf({ author, requestedBy = "", trigger }: RolloutRecord): string {
-  return trigger === "rollback" ? requestedBy : author;
+export function authorOf(record: RolloutRecord): string {
+  return record.trigger === "rollback" ? (record.requestedBy ?? "") : changeOf(record).author;
 }
 
 /** How long a rollout took. Empty if it is in progress, or was only `found` already in sync. */
@@ -60,7 +61,8 @@ export function findCommitRange(
 }
 
 /** The pull request number in the subject of a GitHub or Gitea merge or squash commit. */
-export function pullRequestNumberOf({ subject }: RolloutRecord): number | undefined {
+export function pullRequestNumberOf(record: RolloutRecord): number | undefined {
+  const { subject } = changeOf(record);
   const match = /^Merge pull request #(\d{1,9}) |\(#(\d{1,9})\)(?: from \S+ into \S+)?$/.exec(
     subject,
   );

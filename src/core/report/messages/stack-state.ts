@@ -23,6 +23,7 @@ import {
   hotfixCountText,
   onHoldCountsSuffix,
 } from "./incidents.ts";
+import { nameChange, nameOwnChange } from "./named-commit.ts";
 import { createObjectNamer } from "./objects.ts";
 
 export interface StateSummary {
@@ -34,7 +35,7 @@ export interface StateSummary {
 export function describeState(stack: StackStatus, verdict = assess(stack)): StateSummary {
   const severeState = explainSevereState(stack, verdict);
   const { approval, hotfixes = [], rollback, suspended, window } = stack;
-  const approvalText = approval && `${shortCommit(stack.revision)} ${explainApproval(approval)}`;
+  const approvalText = approval && `${nameChange(stack)} ${explainApproval(approval)}`;
   const text = severeState ?? withMode(approvalText ?? explainProgress(stack, verdict), stack);
   // Unlike `explainProgress`, the severe states do not mention a rollback, so add it here.
   const rollbackText =
@@ -66,13 +67,13 @@ function explainSevereState(stack: StackStatus, verdict: StackVerdict): string |
 }
 
 function explainHoldAfterUpgrade(stack: StackStatus): string | undefined {
-  const { heldAfterUpgrade, objects, revision, tip } = stack;
+  const { heldAfterUpgrade, objects, tip } = stack;
   const count = withoutReady(objects).filter(hasUpgradeHold).length;
   if (heldAfterUpgrade !== true && count === 0) return undefined;
   const action = heldAfterUpgrade
     ? `move it to ${shortCommit(tip)}`
     : `apply ${countText(count, "object")} differently`;
-  return `on hold at ${shortCommit(revision)}: ${explainUpgradeHold(action)}`;
+  return `on hold at ${nameChange(stack)}: ${explainUpgradeHold(action)}`;
 }
 
 /**
@@ -100,14 +101,14 @@ export function explainManualRepair(name: string): string {
 function explainRepairedRollout(stack: StackStatus): string | undefined {
   const [first] = stack.manualRepairs ?? [];
   if (first === undefined || !withoutReady(stack.objects).every(isSettled)) return undefined;
-  return `${shortCommit(stack.revision)} has not succeeded: ${explainManualRepair(createObjectNamer(stack)(first))}`;
+  return `${nameOwnChange(stack)} has not succeeded: ${explainManualRepair(createObjectNamer(stack)(first))}`;
 }
 
 function explainFailedCheck(stack: StackStatus): string | undefined {
   const check = findFailedCheck(stack);
   return (
     check &&
-    `failed at ${shortCommit(stack.revision)}, the check ${explainCheck(check, createObjectNamer(stack))}`
+    `failed at ${nameOwnChange(stack)}, the check ${explainCheck(check, createObjectNamer(stack))}`
   );
 }
 
@@ -115,14 +116,15 @@ function explainHoldingCheck(stack: StackStatus): string | undefined {
   const check = findHoldingCheck(stack);
   return (
     check &&
-    `${shortCommit(stack.revision)} has not rolled out, the check ${explainCheck(check, createObjectNamer(stack))}`
+    `${nameChange(stack)} has not rolled out, the check ${explainCheck(check, createObjectNamer(stack))}`
   );
 }
 
-function explainUnmetHealthCheck({ healthChecks = [], revision }: StackStatus): string | undefined {
+function explainUnmetHealthCheck(stack: StackStatus): string | undefined {
+  const { healthChecks = [] } = stack;
   const first = healthChecks.find(({ isProgressing }) => !isProgressing) ?? healthChecks[0];
   if (first === undefined) return undefined;
-  return `${shortCommit(revision)} waits for the health check of ${first.target}: ${first.message}`;
+  return `${nameChange(stack)} waits for the health check of ${first.target}: ${first.message}`;
 }
 
 /**
@@ -135,7 +137,7 @@ function explainOutage(stack: StackStatus): string | undefined {
   if (notEnforcing === undefined && failureText === "") return undefined;
   const shouldNameRevision =
     notEnforcing === undefined && revision !== "" && !isRollbackInOutage(stack);
-  const revisionText = shouldNameRevision ? `the active revision is ${shortCommit(revision)}` : "";
+  const revisionText = shouldNameRevision ? `the active revision is ${nameChange(stack)}` : "";
   const parts = [
     notEnforcing === undefined ? "" : explainNotEnforcing(notEnforcing),
     failureText || (explainRejectedTip(stack) ?? ""),
@@ -150,19 +152,20 @@ export function explainNotEnforcing({
   return `not enforcing; last seen at ${lastSeenAt || "an unknown time"}`;
 }
 
-function explainSuspension({ suspended, revision }: StackStatus): string | undefined {
+function explainSuspension(stack: StackStatus): string | undefined {
+  const { suspended } = stack;
   // A `manual` suspension only means that the stack waits for `lockstep sync` (`apply.manual`).
   if (suspended === undefined || suspended.manual === true) return undefined;
   const { reason, until } = suspended;
   const why = reason === "" ? "" : `: ${reason}`;
   const end = until === "" ? "until resumed" : `until ${until}`;
-  return `suspended ${end} at revision ${shortCommit(revision)}, no changes are applied${why}`;
+  return `suspended ${end} at revision ${nameChange(stack)}, no changes are applied${why}`;
 }
 
 function explainGitSuspension(stack: StackStatus, { reasons }: StackVerdict): string | undefined {
-  const { revision, suspendedInGit } = stack;
+  const { suspendedInGit } = stack;
   if (suspendedInGit === undefined) return undefined;
-  return `${reasons.length === 0 ? "in" : "out of"} sync at ${shortCommit(revision)}; suspended in Git: ${suspendedInGit}`;
+  return `${reasons.length === 0 ? "in" : "out of"} sync at ${nameChange(stack)}; suspended in Git: ${suspendedInGit}`;
 }
 
 function explainRejectedTip(stack: StackStatus): string | undefined {
@@ -174,8 +177,8 @@ function explainRejectedTip(stack: StackStatus): string | undefined {
   const revisionText =
     revision === ""
       ? "no active revision yet"
-      : `the active revision is still ${shortCommit(revision)}`;
-  return `${shortCommit(tip)} is not applied, it has ${count}; ${revisionText}`;
+      : `the active revision is still ${nameChange(stack)}`;
+  return `${nameChange(stack, tip)} is not applied, it has ${count}; ${revisionText}`;
 }
 
 function explainStall(stack: StackStatus): string | undefined {
@@ -184,15 +187,11 @@ function explainStall(stack: StackStatus): string | undefined {
   const name = createObjectNamer(stack)(first.id);
   const subject =
     more.length === 0 ? `${name} is making` : `${name} and ${more.length} more are making`;
-  return `stalled at ${shortCommit(stack.revision)}, ${subject} no progress`;
+  return `stalled at ${nameOwnChange(stack)}, ${subject} no progress`;
 }
 
-function explainErrors({
-  children,
-  refusals,
-  problems,
-  revision,
-}: StackStatus): string | undefined {
+function explainErrors(stack: StackStatus): string | undefined {
+  const { children, refusals, problems } = stack;
   const counts = {
     error: refusals.length,
     "validation error": problems.length,
@@ -200,7 +199,7 @@ function explainErrors({
   };
   const parts = Object.entries(counts).flatMap(([noun, n]) => (n === 0 ? [] : countText(n, noun)));
   if (parts.length === 0) return undefined;
-  return `${shortCommit(revision)} is active with ${parts.join(" and ")}`;
+  return `${nameChange(stack)} is active with ${parts.join(" and ")}`;
 }
 
 /**
@@ -220,7 +219,7 @@ function explainProgress(stack: StackStatus, verdict: StackVerdict): string {
   const [reason] = verdict.reasons;
   if (revision === "") return "no active revision yet";
   if (isStackOff(stack)) return "off (mode: off in the configuration), not checked or synced";
-  const commit = shortCommit(revision);
+  const commit = nameChange(stack);
   if (reason === undefined) {
     return `in sync at ${commit} (${countText(objects.length, "object")}${skippedText(objects)})`;
   }
@@ -243,10 +242,10 @@ function explainProgress(stack: StackStatus, verdict: StackVerdict): string {
 }
 
 function explainUnfinishedObjects(stack: StackStatus, verdict: StackVerdict): string {
-  const { objects, revision } = stack;
+  const { objects } = stack;
   const unsettled = withoutReady(objects).filter((each) => !isSettled(each));
   if (verdict.reasons.includes("ChangeObserved")) {
-    return `out of sync at ${shortCommit(revision)}, ${countText(unsettled.length, "object")} only observed${skippedText(objects)}`;
+    return `out of sync at ${nameChange(stack)}, ${countText(unsettled.length, "object")} only observed${skippedText(objects)}`;
   }
   const heldCount = unsettled.filter(({ blockers }) => blockers.length > 0).length;
   const heldText = heldCount === 0 ? "" : `, ${heldCount} held`;
@@ -255,7 +254,7 @@ function explainUnfinishedObjects(stack: StackStatus, verdict: StackVerdict): st
 }
 
 function describeUnfinished(stack: StackStatus, { reasons }: StackVerdict): string {
-  const commit = shortCommit(stack.revision);
+  const commit = nameChange(stack);
   if (stack.rollback !== undefined) return explainRollback(stack.rollback, false);
   if (withoutReady(stack.objects).some(isDeadlocked)) return `${commit} is blocked`;
   if (reasons.includes("HeldByDependencyWindow")) {
@@ -266,12 +265,13 @@ function describeUnfinished(stack: StackStatus, { reasons }: StackVerdict): stri
   return `${commit} ${isAllHeld(stack) ? "is held" : "is rolling out"}`;
 }
 
-function explainOwnHold({ children, revision, rollback, window }: StackStatus): string {
+function explainOwnHold(stack: StackStatus): string {
+  const { children, rollback, window } = stack;
   if (rollback !== undefined) return explainRollback(rollback, true);
   const childHolds = children === undefined ? "" : onHoldCountsSuffix(children);
   const suffix = childHolds === "" ? "" : `; children: ${childHolds.slice(", ".length)}`;
   // Only a change that waits for a window is shown as "on hold". A hot-fix is "out of sync".
-  return `${window === undefined ? "out of sync" : "on hold"} at ${shortCommit(revision)}${suffix}`;
+  return `${window === undefined ? "out of sync" : "on hold"} at ${nameChange(stack)}${suffix}`;
 }
 
 /** `, 2 skipped, 1 off`. Empty if no object is skipped. */

@@ -68,7 +68,9 @@ export function mergeNotifications(
     };
   }
   const state = last.approval === undefined ? SUMMARIES[last.event] : "wait for approval";
-  const isOneCommit = group.every(({ commit }) => commit === last.commit);
+  const isOneCommit = group.every(
+    ({ change, commit }) => commit === last.commit && change?.commit === last.change?.commit,
+  );
   return {
     ...last,
     stack: rootName,
@@ -76,6 +78,7 @@ export function mergeNotifications(
     details,
     object: undefined,
     approval: undefined,
+    change: isOneCommit ? last.change : undefined,
     subject: isOneCommit ? last.subject : undefined,
     commitPageUrl: isOneCommit ? last.commitPageUrl : undefined,
     next: last.next && `lockstep status ${rootName}`,

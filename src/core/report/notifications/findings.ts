@@ -8,6 +8,7 @@ import { findFirstFailedCommit } from "../history/transitions.ts";
 import { describeStall } from "../messages/blockers.ts";
 import { explainDriftWithoutValues, explainFight } from "../messages/drift.ts";
 import { describeValidationError } from "../messages/errors.ts";
+import { nameChange, nameOwnChange } from "../messages/named-commit.ts";
 import { isResolvedDrift } from "../status/history.ts";
 import { findOwnLateFailure, withLateFailure } from "./late-failure.ts";
 
@@ -61,7 +62,7 @@ export function findUnreportedFindings(
   markReported: MarkReported,
 ): readonly Change[] {
   const { status } = input;
-  const { name, problems, tip, revision } = status;
+  const { name, problems, tip } = status;
   const hasNewProblems = problems.length > 0 && markReported(rejectionKey(status));
   // A rejected declaration creates no child stack, so the parent has to report it.
   const rejectedDeclarations = (status.children?.rejected ?? []).filter(({ what }) =>
@@ -78,7 +79,7 @@ export function findUnreportedFindings(
   );
   const stall: Change = {
     event: "stalled",
-    summary: `${countText(stalls.length, "object")} stalled at commit ${shortCommit(revision)}${mentionFirstFailedCommit(input)}`,
+    summary: `${countText(stalls.length, "object")} stalled at commit ${nameOwnChange(status)}${mentionFirstFailedCommit(input)}`,
     details: stalls.map(describeStall),
     next: adviseOnStall(input),
   };
@@ -87,14 +88,14 @@ export function findUnreportedFindings(
     {
       event: "commit-rejected",
       commit: tip,
-      summary: `rejected commit ${shortCommit(tip)}`,
+      summary: `rejected commit ${nameChange(status, tip)}`,
       details: hasNewProblems ? problems.map(describeValidationError) : [],
       next: "push a commit that fixes it; lockstep validate checks one beforehand",
     },
     {
       event: "commit-rejected",
       commit: tip,
-      summary: `rejected ${countText(rejectedDeclarations.length, "declaration")} of commit ${shortCommit(tip)}`,
+      summary: `rejected ${countText(rejectedDeclarations.length, "declaration")} of commit ${nameChange(status, tip)}`,
       details: rejectedDeclarations.map(describeValidationError),
     },
     describeDrift(status, drift, markReported),
@@ -134,7 +135,7 @@ function rejectionKey({ lastChange, tip }: StackStatus): string {
 
 function mentionFirstFailedCommit({ status, rollouts }: FindingsInput): string {
   const firstFailedCommit = findFirstFailedCommit(rollouts, status.children !== undefined);
-  return firstFailedCommit === undefined
+  return firstFailedCommit === undefined || shortCommit(firstFailedCommit) === nameOwnChange(status)
     ? ""
     : `, which still has the change of ${shortCommit(firstFailedCommit)}`;
 }

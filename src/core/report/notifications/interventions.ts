@@ -4,6 +4,7 @@ import type { HotfixStatus } from "../documents/incident-status.ts";
 import type { Change } from "../documents/notification.ts";
 import type { StackStatus, SuspensionStatus } from "../documents/status-document.ts";
 import { explainWindow, warnOfSecrets } from "../messages/incidents.ts";
+import { nameChange } from "../messages/named-commit.ts";
 import type { Notified } from "./notified.ts";
 
 /** The states that people, or `onFailure`, put a stack in. */
@@ -87,7 +88,9 @@ export function findSuspensionChange(
     const { rollback, window } = status;
     const summary = withoutEmpty(
       hasExpired ? "resumed, because its suspension has expired" : "resumed",
-      rollback === undefined ? "" : `it stays rolled back to ${shortCommit(rollback.to)}`,
+      rollback === undefined
+        ? ""
+        : `it stays rolled back to ${shortCommit(rollback.toChange ?? rollback.to)}`,
       window === undefined ? "" : explainWindow(window, status),
     ).join("; ");
     return [{ event: "resumed", summary, details: [] }];
@@ -106,22 +109,22 @@ export function findRollbackChange(
   if (rollback === undefined) {
     const [commit, summary] =
       windowHoldText === undefined
-        ? [tip, `is no longer rolled back, and continues with commit ${shortCommit(tip)}`]
+        ? [tip, `is no longer rolled back, and continues with commit ${nameChange(status, tip)}`]
         : [
             revision,
-            `is no longer rolled back, but stays at ${shortCommit(revision)}: ${windowHoldText}`,
+            `is no longer rolled back, but stays at ${nameChange(status)}: ${windowHoldText}`,
           ];
     // If a new commit ended the rollback, its `rolled-out` notification is enough.
     return before?.tip === tip ? [{ event: "resumed", commit, summary, details: [] }] : [];
   }
-  const { automatic, from, inheritedFrom, reason, since, to } = rollback;
+  const { automatic, from, fromChange, inheritedFrom, reason, since, to, toChange } = rollback;
   if (inheritedFrom !== undefined || since === before?.since) return [];
   const how = automatic === true ? " automatically" : "";
   return [
     {
       event: "rollback",
       commit: to,
-      summary: `is rolling back${how} from commit ${shortCommit(from)} to ${shortCommit(to)}`,
+      summary: `is rolling back${how} from commit ${shortCommit(fromChange ?? from)} to ${shortCommit(toChange ?? to)}`,
       details: withoutEmpty(reason, ...warnOfSecrets(rollback)),
       next:
         windowHoldText === undefined

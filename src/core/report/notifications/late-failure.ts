@@ -1,6 +1,6 @@
-import { shortCommit } from "../../model/base/text.ts";
 import type { Change } from "../documents/notification.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
+import { nameRollout } from "../messages/named-commit.ts";
 
 type Records = readonly RolloutRecord[];
 
@@ -21,7 +21,7 @@ export function withLateFailure(stall: Change, records: Records): Change {
   return {
     ...stall,
     commit: first.commit,
-    summary: `commit ${shortCommit(first.commit)} has failed after its rollout`,
+    summary: `commit ${nameRollout(first)} has failed after its rollout`,
     details: stall.details.length > 0 ? stall.details : [records[0]?.cause ?? ""],
   };
 }

@@ -1,6 +1,6 @@
-import { shortCommit } from "../../model/base/text.ts";
 import type { Change } from "../documents/notification.ts";
 import type { StackStatus } from "../documents/status-document.ts";
+import { nameChange } from "../messages/named-commit.ts";
 import type { Outage } from "./notified.ts";
 import type { Obstacle, ObstacleAssessment } from "./obstacles.ts";
 
@@ -83,9 +83,9 @@ export function findBlockedEventTime(
   return sinceMs === undefined ? undefined : sinceMs + deadlineMs;
 }
 
-export function describeRecovery({ revision, rollback }: StackStatus, lastedMs: number): Change {
-  const state = rollback === undefined ? "is at" : "is rolled back to";
-  const summary = `recovered after ${durationText(lastedMs)}, and ${state} commit ${shortCommit(revision)}`;
+export function describeRecovery(status: StackStatus, lastedMs: number): Change {
+  const state = status.rollback === undefined ? "is at" : "is rolled back to";
+  const summary = `recovered after ${durationText(lastedMs)}, and ${state} commit ${nameChange(status)}`;
   return { event: "recovered", summary, details: [] };
 }
 

@@ -11,6 +11,7 @@ import {
   listDescendants,
   listSameSourceRollouts,
 } from "../history/children.ts";
+import { changingCommit, findRecordedChange, nameRollout } from "../messages/named-commit.ts";
 import { describeVersionChange } from "../messages/rollouts.ts";
 import { assess } from "../verdict/assessment.ts";
 import {
@@ -153,7 +154,7 @@ export class StateChanges {
       findings.length > 0 &&
       findings.includes(this.#digest(lateFailureKey(newest)));
     if (!hasRecovered || otherChanges.some(({ event }) => event === "recovered")) return [];
-    const summary = `recovered: commit ${shortCommit(newest.commit)} runs healthy again`;
+    const summary = `recovered: commit ${nameRollout(newest)} runs healthy again`;
     return [{ event: "recovered", commit: newest.commit, summary, details: [] }];
   }
 
@@ -318,10 +319,14 @@ function describeRollout(
     completesPartialRollout ||
     rollouts.some(({ number, trigger }) => trigger !== "found" && number > before.rollout);
   const exception = isPartial ? ", except for the children that wait for a deployment window" : "";
+  // Without a change, the notification only says that the stack has reached the commit.
+  const named = hasChangedObjects
+    ? (findRecordedChange(rollouts, commit)?.commit ?? changingCommit(status, commit))
+    : commit;
   return {
     event: "rolled-out",
     commit,
-    summary: `rolled out commit ${shortCommit(commit)}${exception}`,
+    summary: `rolled out commit ${shortCommit(named)}${exception}`,
     details: [
       ...(hasChangedObjects ? listChanges(rollouts, listChildren?.()) : []),
       ...(isPartial ? (status.children?.notInSync ?? []) : []).map(

@@ -1,7 +1,7 @@
-import { shortCommit } from "../../model/base/text.ts";
 import type { Change } from "../documents/notification.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { approveCommand, explainApproval, explainWindow } from "../messages/incidents.ts";
+import { nameChange } from "../messages/named-commit.ts";
 
 /** A wait is reported again when the `value` of its `key` changes. */
 interface Wait {
@@ -25,11 +25,11 @@ function findWindowWait(status: StackStatus): readonly Wait[] {
 }
 
 function findApprovalWait(status: StackStatus): readonly Wait[] {
-  const { approval, revision } = status;
+  const { approval } = status;
   if (approval === undefined) return [];
   const change: Change = {
     event: "held",
-    summary: `commit ${shortCommit(revision)} ${explainApproval(approval)}`,
+    summary: `commit ${nameChange(status)} ${explainApproval(approval)}`,
     details: [],
     approval: approval.stack,
     next: approveCommand(status),

@@ -1,0 +1,81 @@
+import type { Footprint } from "../../core/manifests/files/footprint.ts";
+import { SourceError, tolerate } from "../../core/model/base/errors.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import { withDeadline } from "../runtime/timers.ts";
+import type { CommitWalker, HistoryCommit } from "../source/commit-walker.ts";
+import { type Comparer, isKnownUnchanged } from "../source/comparer.ts";
+
+/** The search only serves texts, so a slow Git server must not delay a rollout for longer. */
+const SEARCH_MS = 5_000;
+
+/** How many commits are rendered to see whether they changed more than a comment or a README. */
+const RENDERS_MAX = 3;
+
+export interface ChangeQuery {
+  /** The newest commit at which the stack is known to be as before. */
+  readonly base: string;
+  readonly head: string;
+  /** Whether the stack is known to differ. Otherwise only `paths` can tell. */
+  readonly isChanged: boolean;
+  readonly paths: Footprint;
+  /** Set if a render shows all that a commit changes. */
+  readonly comparer: Pick<Comparer, "compareCommits"> | undefined;
+}
+
+export interface FoundCommits {
+  /** Newest first. Empty if nothing changed the stack. */
+  readonly commits: readonly HistoryCommit[];
+  /** The history could not be searched, so `head` stands for the whole range. */
+  readonly isIncomplete: boolean;
+}
+
+/** Finds the commits of a range that changed a stack. One new commit needs no history. */
+export async function searchChanges(
+  { config, ports }: Pick<StackSetup, "config" | "ports">,
+  walker: CommitWalker,
+  query: ChangeQuery,
+): Promise<FoundCommits> {
+  const { base, head, isChanged, paths } = query;
+  const range = [base, head] as const;
+  let found: FoundCommits = {
+    commits: [{ id: head, message: "", author: "" }],
+    isIncomplete: true,
+  };
+  async function search(signal: AbortSignal): Promise<void> {
+    if (!isChanged && !(await walker.differ(ports.source, range, paths))) {
+      found = { commits: [], isIncomplete: false };
+      return;
+    }
+    const { author, message, parents } = await ports.source.readCommit(head);
+    // An artifact or a local folder has no parents.
+    const isOnlyCommit = base === head || (parents?.includes(base) ?? true);
+    found = { commits: [{ id: head, message, author }], isIncomplete: !isOnlyCommit };
+    const steps = isOnlyCommit ? undefined : await walker.walk(ports.source, range);
+    if (steps === undefined) return;
+    // A file may declare several children, so it counts only if no file of this one has changed.
+    const declaredIn = config.parent?.sharesCommit === true ? [config.parent.file] : [];
+    const [commits = found.commits] = [paths, declaredIn]
+      .map((each) => steps.filter(({ files }) => files.touches(each)))
+      .filter(({ length }) => length > 0);
+    found = { commits, isIncomplete: false };
+    found = { ...found, commits: await dropIneffective(commits, query, signal) };
+  }
+  const limit = { timeoutMs: SEARCH_MS, signal: new AbortController().signal };
+  await withDeadline(ports.clock, limit, search).catch(tolerate(SourceError));
+  return found;
+}
+
+/** Drops the newest commits while the one before them renders to the same objects. */
+async function dropIneffective(
+  commits: readonly HistoryCommit[],
+  { comparer, head }: ChangeQuery,
+  signal: AbortSignal,
+): Promise<readonly HistoryCommit[]> {
+  let count = 0;
+  for (const { id } of commits.slice(1, RENDERS_MAX + 1)) {
+    const difference = signal.aborted ? undefined : await comparer?.compareCommits(id, head, {});
+    if (difference === undefined || !isKnownUnchanged(difference)) break;
+    count += 1;
+  }
+  return commits.slice(count);
+}

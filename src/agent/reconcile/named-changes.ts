@@ -1,0 +1,227 @@
+import { declaresChildren } from "../../core/config/children/tree.ts";
+import type { Footprint } from "../../core/manifests/files/footprint.ts";
+import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import {
+  EARLIER_COMMITS_MAX,
+  type StackChange,
+  type TrackedChange,
+} from "../../core/report/documents/stack-change.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { summarizeCommit } from "../../core/report/history/transitions.ts";
+import { changeOf, findRecordedChange } from "../../core/report/messages/named-commit.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import { digestApprovedContent } from "../source/approved-content.ts";
+import { digestDeclarations, mayContainSecret } from "../source/revision-content.ts";
+import type { ActiveRevision, SourceTracker } from "../source/tracker.ts";
+import type { StackRegistry } from "../stacks/registry.ts";
+import { searchChanges } from "./change-search.ts";
+
+interface Deps {
+  readonly setup: StackSetup;
+  readonly source: SourceTracker;
+  readonly registry: StackRegistry;
+}
+
+/** A stack at one commit. */
+interface Subject {
+  readonly commit: string;
+  /** Absent if the commit is invalid. */
+  readonly checkout: ActiveRevision | undefined;
+  readonly hasChildren: boolean;
+}
+
+/**
+ * Tracks the commits that a stack's texts name. Unlike `LastChange`, it looks between the commits that
+ * were fetched, and no decision depends on it. The status stores it, so a restart needs no history.
+ */
+export class NamedChanges {
+  readonly #deps: Deps;
+  readonly #records: () => readonly RolloutRecord[];
+  #active: TrackedChange | undefined;
+  #own: TrackedChange | undefined;
+  #tip: TrackedChange | undefined;
+  #updating = Promise.resolve();
+
+  constructor(deps: Deps, records: () => readonly RolloutRecord[]) {
+    this.#deps = deps;
+    this.#records = records;
+  }
+
+  restore(status: StackStatus | undefined): void {
+    this.#active = status?.change;
+    this.#own = status?.ownChange;
+    this.#tip = status?.tipChange;
+  }
+
+  /** Call it after each activation. Calls are serialized. */
+  async update(): Promise<void> {
+    this.#updating = this.#updating.catch(() => undefined).then(async () => this.#update());
+    await this.#updating;
+  }
+
+  addTo(status: StackStatus): StackStatus {
+    const { change: _, ownChange: __, tipChange: ___, ...others } = status;
+    const { rollback } = status;
+    const [toChange, fromChange] = [rollback?.to, rollback?.from].map((at) => {
+      const commit = at && findRecordedChange(this.#records(), at)?.commit;
+      return commit === at ? undefined : commit;
+    });
+    return {
+      ...others,
+      ...(this.#active && { change: this.#active }),
+      ...(this.#own && { ownChange: this.#own }),
+      ...(this.#tip && { tipChange: this.#tip }),
+      ...(rollback && {
+        rollback: { ...rollback, ...(toChange && { toChange }), ...(fromChange && { fromChange }) },
+      }),
+    };
+  }
+
+  /** The field for a new rollout's record. It is absent if it would only repeat the record's commit. */
+  async describeRollout(
+    rollout: Pick<RolloutRecord, "commit" | "trigger">,
+  ): Promise<Pick<RolloutRecord, "change">> {
+    await this.update();
+    if (this.#active?.through !== rollout.commit) return {};
+    const { digest: _, through, ...tracked } = this.#active;
+    const { author, commit, subject } = tracked;
+    const change: StackChange =
+      rollout.trigger === "commit" ? tracked : { commit, subject, author };
+    return commit === through && change.earlier === undefined ? {} : { change };
+  }
+
+  async #update(): Promise<void> {
+    const { setup, source } = this.#deps;
+    const { active, problems, target, tip, tipRevision } = source;
+    const hasChildren = declaresChildren(setup.config);
+    const before = this.#active;
+    if (active !== undefined) {
+      const subject = { commit: active.desired.revision, checkout: active, hasChildren };
+      const isTipActivated = this.#tip?.through === subject.commit && this.#tip.digest !== "";
+      this.#active = await this.#follow(isTipActivated ? this.#tip : before, subject);
+      this.#own = hasChildren
+        ? await this.#follow(this.#own, { ...subject, hasChildren: false })
+        : undefined;
+    }
+    if (tip === this.#active?.through) this.#tip = undefined;
+    else if (problems.length > 0 ? target.tip.state === "invalid" : tipRevision !== undefined) {
+      const checkout = problems.length > 0 ? undefined : tipRevision;
+      this.#tip = await this.#follow(this.#tip ?? before, { commit: tip, checkout, hasChildren });
+    } else if (before !== undefined && target.isRollback) this.#tip ??= before;
+  }
+
+  async #follow(known: TrackedChange | undefined, subject: Subject): Promise<TrackedChange> {
+    const { registry, setup, source } = this.#deps;
+    const { checkout, commit: through } = subject;
+    const digest = checkout === undefined ? "" : this.#digest(checkout);
+    if (known?.through === through) return known.digest === digest ? known : { ...known, digest };
+    const previous = this.#findRecorded(known, subject) ?? known;
+    if (previous?.through === through) return { ...previous, digest };
+    const isChanged =
+      previous === undefined ||
+      (checkout !== undefined && !digest.startsWith(previous.digest || "invalid"));
+    const hiddenPaths = this.#listHiddenPaths(subject);
+    if (previous && !isChanged && hiddenPaths.length === 0) return { ...previous, through, digest };
+    // A removed child is at its parent's commit, which its own repository may not have.
+    if (setup.config.parent?.isRemoved === true) {
+      return { commit: through, subject: "", author: "", through, digest };
+    }
+    const { commits, isIncomplete } = await searchChanges(setup, registry.commitWalker, {
+      base: previous === undefined ? through : this.#findUnchangedThrough(previous.through),
+      head: through,
+      isChanged,
+      paths: isChanged ? [...this.#listOwnPaths(checkout), ...hiddenPaths] : hiddenPaths,
+      comparer: checkout && !declaresChildren(setup.config) ? source.pins.comparer : undefined,
+    });
+    const found = commits.map((each) => ({
+      commit: each.id,
+      ...summarizeCommit(each, this.#mask),
+    }));
+    const [newest, ...others] = found;
+    if (newest === undefined) {
+      return { ...(previous ?? { commit: through, subject: "", author: "" }), through, digest };
+    }
+    const waiting = previous && !this.#wasRolledOut(previous) ? previous : undefined;
+    const earlier = [...others, ...(waiting ? [waiting, ...(waiting.earlier ?? [])] : [])]
+      .filter(({ commit }) => commit !== newest.commit)
+      .map(({ author, commit, subject: line }) => ({ commit, subject: line, author }));
+    const isCut =
+      isIncomplete || waiting?.incomplete === true || earlier.length > EARLIER_COMMITS_MAX;
+    return {
+      ...newest,
+      ...(earlier.length > 0 && { earlier: earlier.slice(0, EARLIER_COMMITS_MAX) }),
+      ...(isCut && { incomplete: true }),
+      through,
+      digest,
+    };
+  }
+
+  /** A rollback returns to a recorded rollout. The newest one stands in for a status without a change. */
+  #findRecorded(known: TrackedChange | undefined, { commit }: Subject): TrackedChange | undefined {
+    const records = this.#records();
+    const record =
+      records.find((each) => each.commit === commit) ?? (known ? undefined : records[0]);
+    if (record === undefined) return undefined;
+    const digest = `${record.content ?? ""};${record.declarations ?? ""};`;
+    return { ...changeOf(record), through: record.commit, digest };
+  }
+
+  #wasRolledOut({ commit }: StackChange): boolean {
+    return this.#records().some((each) => [each.commit, each.change?.commit].includes(commit));
+  }
+
+  /** It begins with the digests that a record has. An approval also covers the stack's settings. */
+  #digest(checkout: ActiveRevision): string {
+    const { config, ports, workingSet } = this.#deps.setup;
+    const { declarations, desired } = checkout;
+    return [
+      this.#deps.source.loader.digestContent(desired),
+      declarations && workingSet.call(digestDeclarations, declarations, ports.digest),
+      config.apply.manual === true
+        ? workingSet.call(digestApprovedContent, checkout, config, ports.digest)
+        : undefined,
+    ]
+      .map((each = "") => `${each};`)
+      .join("");
+  }
+
+  /** A child does not get the commits that leave it alone. */
+  #findUnchangedThrough(commit: string): string {
+    const { name, parent } = this.#deps.setup.config;
+    if (parent?.sharesCommit !== true) return commit;
+    return this.#deps.registry.children.feedOf(parent.name).findUnchangedThrough(name, commit);
+  }
+
+  #listOwnPaths(checkout: ActiveRevision | undefined): Footprint {
+    const { setup, source } = this.#deps;
+    const folder = normalizeFolder(setup.config.source.path);
+    return checkout?.footprint ?? [folder, ...(source.active?.footprint ?? [])];
+  }
+
+  /** The paths whose changes the digest does not show. */
+  #listHiddenPaths({ checkout, hasChildren }: Subject): Footprint {
+    const { name, parent } = this.#deps.setup.config;
+    const isOpaque =
+      checkout === undefined || checkout.declarations?.toolObjects?.some(mayContainSecret);
+    return [
+      ...(isOpaque === true ? this.#listOwnPaths(checkout) : []),
+      ...(checkout === undefined && parent?.sharesCommit === true ? [parent.file] : []),
+      ...(hasChildren ? this.#listPathsBelow(name) : []),
+    ];
+  }
+
+  /** Until a child has rendered, it may read any file. */
+  #listPathsBelow(parent: string): Footprint {
+    const { registry } = this.#deps;
+    return (registry.children.tree.children.get(parent)?.stacks ?? [])
+      .filter((each) => each.parent.sharesCommit)
+      .flatMap(({ name }) => [
+        ...(registry.get(name)?.source.active?.footprint ?? ["."]),
+        ...this.#listPathsBelow(name),
+      ]);
+  }
+
+  readonly #mask = (text: string): string =>
+    this.#deps.source.inputs.secrets.mask(this.#deps.setup.mask.apply(text));
+}
