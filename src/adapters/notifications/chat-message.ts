@@ -1,5 +1,8 @@
 import { shortCommit } from "../../core/model/base/text.ts";
-import type { Notification } from "../../core/report/documents/notification.ts";
+import {
+  EVENTS_WITH_SUBJECT,
+  type Notification,
+} from "../../core/report/documents/notification.ts";
 
 /** A notification as people read it. Its texts are unescaped, and must not become markup. */
 export interface ChatMessage {
@@ -11,7 +14,8 @@ export interface ChatMessage {
 
 export function chatMessageOf(notification: Notification, cluster: string): ChatMessage {
   const { stack, summary, details, next, url, pageUrl } = notification;
-  const { commit, subject } = notification.change ?? notification;
+  const change = EVENTS_WITH_SUBJECT.includes(notification.event) ? notification.change : undefined;
+  const { commit, subject } = change ?? notification;
   const pageLabel = notification.approval === undefined ? "Status page" : "Review the plan";
   return {
     title: `${stack} on ${cluster}: ${summary}`,

@@ -8,6 +8,7 @@ import {
 import { parseFailure } from "../../core/plan/inventory/stored-failure.ts";
 import {
   type Change,
+  EVENTS_WITH_SUBJECT,
   type Notification,
   selectsStack,
 } from "../../core/report/documents/notification.ts";
@@ -24,18 +25,6 @@ import type { StackRegistry } from "../stacks/registry.ts";
 import type { StateStore } from "../state/store.ts";
 import type { PublisherContext } from "./context.ts";
 import { Outbox } from "./outbox.ts";
-
-/** The events whose message names the commit's subject. */
-const EVENTS_WITH_SUBJECT: readonly Notification["event"][] = [
-  "rolled-out",
-  "stalled",
-  "commit-rejected",
-  "blocked",
-  "recovered",
-  "rollback",
-  "promotion-proposed",
-  "promoted",
-];
 
 interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "queue"> {
   readonly state: Pick<StateStore, "current" | "read" | "write">;

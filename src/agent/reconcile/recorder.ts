@@ -187,10 +187,18 @@ export class Recorder {
     if (status.revision !== this.#firstInSyncRevision || status.revision === revision) {
       return changes;
     }
+    const { change, ownChange } = status;
+    const statusAtStoredCommit = {
+      ...status,
+      revision,
+      tip: revision,
+      ...(change && { change: { ...change, through: revision } }),
+      ...(ownChange && { ownChange: { ...ownChange, through: revision } }),
+    };
     const changesAtStoredCommit = {
       ...changes,
       revision,
-      status: renderStatusText(this.#deps.setup.mask.apply({ ...status, revision, tip: revision })),
+      status: renderStatusText(this.#deps.setup.mask.apply(statusAtStoredCommit)),
     };
     return isSameStoredState({ ...stored, ...changesAtStoredCommit }, stored)
       ? changesAtStoredCommit

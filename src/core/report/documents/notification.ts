@@ -24,6 +24,18 @@ export const NOTIFICATION_EVENTS = [
 
 export type NotificationEvent = (typeof NOTIFICATION_EVENTS)[number];
 
+/** The events whose message names the commit's subject. */
+export const EVENTS_WITH_SUBJECT: readonly NotificationEvent[] = [
+  "rolled-out",
+  "stalled",
+  "commit-rejected",
+  "blocked",
+  "recovered",
+  "rollback",
+  "promotion-proposed",
+  "promoted",
+];
+
 export const notificationSchema = z.object({
   /** RFC 3339: when the change was seen. */
   time: z.string().optional(),

@@ -155,7 +155,7 @@ test("a failure after `lockstep resume` names the commit that introduced the cha
   await agent.editState("web", { rollback: "" });
   await agent.clock.advance(40_000);
   const stall = agent.notifications.findLast(({ event }) => event === "stalled");
-  expect(stall?.summary).toContain(`the change of ${failingCommit}`);
+  expect(stall?.summary).toContain(`stalled at commit ${failingCommit}`);
   expect(agent.stackOf("web")?.rollouts.records[0]?.cause).toContain(
     `the change of ${failingCommit}`,
   );
