@@ -139,9 +139,10 @@ test("a header's value comes from the Secret, and is masked from then on", async
 
 test("a server that rejects the parameters against partial answers is asked without them", async () => {
   const { host } = await serve(({ url = "" }, response) => {
-    if (url.includes("partial_response"))
-      response.writeHead(400).end('Unknown name "partial_response"');
-    else response.end(ZERO);
+    const isRejected = url.includes("partial_response");
+    response
+      .writeHead(isRejected ? 400 : 200)
+      .end(isRejected ? 'Unknown name "partial_response"' : ZERO);
   });
   const prometheus = { url: `http://${host}`, query: "up", max: 1 };
   expect(await askOnce({ prometheus })).toBe("passed: 0 is at most 1");

@@ -9,7 +9,7 @@ import {
   updateFailure,
 } from "../../core/plan/inventory/stored-failure.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
-import { findRecordedChange, recordedCommit } from "../../core/report/messages/named-commit.ts";
+import { findRecordedChange, recordedCommit } from "../../core/report/documents/named-commit.ts";
 import {
   describeRevertPullRequest,
   RECOVERY_COMMENT,

@@ -9,7 +9,7 @@ import {
   parseActions,
   type StackAction,
 } from "../../core/report/documents/actions.ts";
-import type { ChangedStack } from "../../core/report/messages/named-commit.ts";
+import type { ChangedStack } from "../../core/report/documents/named-commit.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 

@@ -6,6 +6,7 @@ import {
   type StoredState,
 } from "../../core/plan/inventory/state-config-map.ts";
 import { parseFailure } from "../../core/plan/inventory/stored-failure.ts";
+import { findChange, findRecordedChange } from "../../core/report/documents/named-commit.ts";
 import {
   type Change,
   EVENTS_WITH_SUBJECT,
@@ -15,7 +16,6 @@ import {
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { DriftStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import type { ChildRollout } from "../../core/report/history/children.ts";
-import { findChange, findRecordedChange } from "../../core/report/messages/named-commit.ts";
 import { limitDetails, limitLine } from "../../core/report/notifications/details.ts";
 import { parseNotified, serializeNotified } from "../../core/report/notifications/notified.ts";
 import { type StackView, StateChanges } from "../../core/report/notifications/state-changes.ts";

@@ -25,7 +25,7 @@ export interface ChangeQuery {
 export interface FoundCommits {
   /** Newest first. Empty if nothing changed the stack. */
   readonly commits: readonly HistoryCommit[];
-  /** The history could not be searched, so `head` stands for the whole range. */
+  /** Other commits of the range may have changed it too. */
   readonly isIncomplete: boolean;
 }
 
@@ -52,13 +52,18 @@ export async function searchChanges(
     found = { commits: [{ id: head, message, author }], isIncomplete: !isOnlyCommit };
     const steps = isOnlyCommit ? undefined : await walker.walk(ports.source, range);
     if (steps === undefined) return;
+    const { parent } = config;
+    const own = steps.filter(({ files }) => files.touches(paths));
+    const declaring = steps.filter(
+      ({ files }) => parent?.sharesCommit === true && files.touches([parent.file]),
+    );
     // A file may declare several children, so it counts only if no file of this one has changed.
-    const declaredIn = config.parent?.sharesCommit === true ? [config.parent.file] : [];
-    const [commits = found.commits] = [paths, declaredIn]
-      .map((each) => steps.filter(({ files }) => files.touches(each)))
-      .filter(({ length }) => length > 0);
-    found = { commits, isIncomplete: false };
-    found = { ...found, commits: await dropIneffective(commits, query, signal) };
+    if (own.length === 0) {
+      found = { commits: declaring.length > 0 ? declaring : found.commits, isIncomplete: false };
+      return;
+    }
+    found = { commits: own, isIncomplete: declaring.some((each) => !own.includes(each)) };
+    found = { ...found, commits: await dropIneffective(own, query, signal) };
   }
   const limit = { timeoutMs: SEARCH_MS, signal: new AbortController().signal };
   await withDeadline(ports.clock, limit, search).catch(tolerate(SourceError));

@@ -1,21 +1,18 @@
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import type { Footprint } from "../../core/manifests/files/footprint.ts";
 import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
+import { changeOf, findRecordedChange } from "../../core/report/documents/named-commit.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
-import {
-  EARLIER_COMMITS_MAX,
-  type StackChange,
-  type TrackedChange,
-} from "../../core/report/documents/stack-change.ts";
+import { type StackChange, type TrackedChange } from "../../core/report/documents/stack-change.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { summarizeCommit } from "../../core/report/history/transitions.ts";
-import { changeOf, findRecordedChange } from "../../core/report/messages/named-commit.ts";
+import { addCommits } from "../../core/report/history/waiting-commits.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { digestApprovedContent } from "../source/approved-content.ts";
 import { digestDeclarations, mayContainSecret } from "../source/revision-content.ts";
 import type { ActiveRevision, SourceTracker } from "../source/tracker.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
-import { searchChanges } from "./change-search.ts";
+import { type FoundCommits, searchChanges } from "./change-search.ts";
 
 interface Deps {
   readonly setup: StackSetup;
@@ -97,64 +94,62 @@ export class NamedChanges {
     const hasChildren = declaresChildren(setup.config);
     const before = this.#active;
     if (active !== undefined) {
-      const subject = { commit: active.desired.revision, checkout: active, hasChildren };
-      const isTipActivated = this.#tip?.through === subject.commit && this.#tip.digest !== "";
-      this.#active = await this.#follow(isTipActivated ? this.#tip : before, subject);
-      this.#own = hasChildren
-        ? await this.#follow(this.#own, { ...subject, hasChildren: false })
-        : undefined;
+      await this.#followActive({ commit: active.desired.revision, checkout: active, hasChildren });
     }
+    const checkout = problems.length > 0 ? undefined : tipRevision;
     if (tip === this.#active?.through) this.#tip = undefined;
-    else if (problems.length > 0 ? target.tip.state === "invalid" : tipRevision !== undefined) {
-      const checkout = problems.length > 0 ? undefined : tipRevision;
+    else if (checkout !== undefined || target.tip.state === "invalid") {
       this.#tip = await this.#follow(this.#tip ?? before, { commit: tip, checkout, hasChildren });
-    } else if (before !== undefined && target.isRollback) this.#tip ??= before;
+    }
+  }
+
+  async #followActive(subject: Subject): Promise<void> {
+    const wasHeld = this.#tip?.through === subject.commit && this.#tip.digest !== "";
+    this.#active = await this.#follow(wasHeld ? this.#tip : this.#active, subject);
+    this.#own = subject.hasChildren
+      ? await this.#follow(this.#own, { ...subject, hasChildren: false })
+      : undefined;
   }
 
   async #follow(known: TrackedChange | undefined, subject: Subject): Promise<TrackedChange> {
-    const { registry, setup, source } = this.#deps;
     const { checkout, commit: through } = subject;
     const digest = checkout === undefined ? "" : this.#digest(checkout);
     if (known?.through === through) return known.digest === digest ? known : { ...known, digest };
     const previous = this.#findRecorded(known, subject) ?? known;
-    if (previous?.through === through) return { ...previous, digest };
     const isChanged =
       previous === undefined ||
-      (checkout !== undefined && !digest.startsWith(previous.digest || "invalid"));
+      (checkout !== undefined && (previous.digest === "" || !digest.startsWith(previous.digest)));
+    const { commits, isIncomplete } = await this.#search(previous?.through, subject, isChanged);
+    const summaries = commits.map((each) => ({
+      commit: each.id,
+      ...summarizeCommit(each, this.#mask),
+    }));
+    const change = addCommits(previous, { commits: summaries, isIncomplete }, this.#records());
+    return { ...(change ?? { commit: through, subject: "", author: "" }), through, digest };
+  }
+
+  async #search(
+    base: string | undefined,
+    subject: Subject,
+    isChanged: boolean,
+  ): Promise<FoundCommits> {
+    const { registry, setup, source } = this.#deps;
+    const { checkout, commit: head } = subject;
     const hiddenPaths = this.#listHiddenPaths(subject);
-    if (previous && !isChanged && hiddenPaths.length === 0) return { ...previous, through, digest };
+    if (base === head || (!isChanged && hiddenPaths.length === 0)) {
+      return { commits: [], isIncomplete: false };
+    }
     // A removed child is at its parent's commit, which its own repository may not have.
     if (setup.config.parent?.isRemoved === true) {
-      return { commit: through, subject: "", author: "", through, digest };
+      return { commits: [{ id: head, message: "", author: "" }], isIncomplete: false };
     }
-    const { commits, isIncomplete } = await searchChanges(setup, registry.commitWalker, {
-      base: previous === undefined ? through : this.#findUnchangedThrough(previous.through),
-      head: through,
+    return searchChanges(setup, registry.commitWalker, {
+      base: base === undefined ? head : this.#findUnchangedThrough(base),
+      head,
       isChanged,
       paths: isChanged ? [...this.#listOwnPaths(checkout), ...hiddenPaths] : hiddenPaths,
       comparer: checkout && !declaresChildren(setup.config) ? source.pins.comparer : undefined,
     });
-    const found = commits.map((each) => ({
-      commit: each.id,
-      ...summarizeCommit(each, this.#mask),
-    }));
-    const [newest, ...others] = found;
-    if (newest === undefined) {
-      return { ...(previous ?? { commit: through, subject: "", author: "" }), through, digest };
-    }
-    const waiting = previous && !this.#wasRolledOut(previous) ? previous : undefined;
-    const earlier = [...others, ...(waiting ? [waiting, ...(waiting.earlier ?? [])] : [])]
-      .filter(({ commit }) => commit !== newest.commit)
-      .map(({ author, commit, subject: line }) => ({ commit, subject: line, author }));
-    const isCut =
-      isIncomplete || waiting?.incomplete === true || earlier.length > EARLIER_COMMITS_MAX;
-    return {
-      ...newest,
-      ...(earlier.length > 0 && { earlier: earlier.slice(0, EARLIER_COMMITS_MAX) }),
-      ...(isCut && { incomplete: true }),
-      through,
-      digest,
-    };
   }
 
   /** A rollback returns to a recorded rollout. The newest one stands in for a status without a change. */
@@ -165,10 +160,6 @@ export class NamedChanges {
     if (record === undefined) return undefined;
     const digest = `${record.content ?? ""};${record.declarations ?? ""};`;
     return { ...changeOf(record), through: record.commit, digest };
-  }
-
-  #wasRolledOut({ commit }: StackChange): boolean {
-    return this.#records().some((each) => [each.commit, each.change?.commit].includes(commit));
   }
 
   /** It begins with the digests that a record has. An approval also covers the stack's settings. */

@@ -28,13 +28,13 @@ import { activeSuspension } from "../../core/plan/inventory/state-config-map.ts"
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { HOTFIX_MS_MAX } from "../../core/plan/policy/hotfix-request.ts";
 import { describeActor, findConfirmation } from "../../core/report/documents/actions.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { describeApproval, listApprovedCommits } from "../../core/report/messages/approval.ts";
 import {
   nameChange,
   nameRollout,
   recordedCommit,
-} from "../../core/report/messages/named-commit.ts";
+} from "../../core/report/documents/named-commit.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { describeApproval, listApprovedCommits } from "../../core/report/messages/approval.ts";
 import type {
   ActionRequest,
   ActionResult,

@@ -10,7 +10,7 @@ import {
   type Suspension,
 } from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
-import { recordedCommit } from "../../core/report/messages/named-commit.ts";
+import { recordedCommit } from "../../core/report/documents/named-commit.ts";
 import type { ChildStateConfigMap } from "../context/children/recorded.ts";
 import type { CommandRun, InvocationOf } from "../invocation/invocation.ts";
 import { showDocument } from "../output/document.ts";

@@ -2,6 +2,7 @@ import type { PassStep } from "../../agent/apply/executor.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { isBlocked } from "../../core/plan/model/plan.ts";
+import { nameChange } from "../../core/report/documents/named-commit.ts";
 import type {
   DriftStatus,
   ObjectStatus,
@@ -23,7 +24,6 @@ import {
   listIncidentNotes,
   noteText,
 } from "../../core/report/messages/incidents.ts";
-import { nameChange } from "../../core/report/messages/named-commit.ts";
 import {
   createObjectNamer,
   describePhase,

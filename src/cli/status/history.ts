@@ -5,7 +5,7 @@ import type {
   ListedRollout,
   StackHistory,
 } from "../../core/report/documents/history-document.ts";
-import { changeOf, describeCommit, nameRollout } from "../../core/report/messages/named-commit.ts";
+import { changeOf, describeCommit, nameRollout } from "../../core/report/documents/named-commit.ts";
 import {
   authorOf,
   describeDuration,

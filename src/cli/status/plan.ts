@@ -1,6 +1,7 @@
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import { diffLines } from "../../core/report/diff/lines.ts";
+import { nameChange } from "../../core/report/documents/named-commit.ts";
 import type {
   ObjectStatus,
   StackStatus,
@@ -9,7 +10,6 @@ import type {
 import { isStackOff, isTipRejected } from "../../core/report/documents/status-predicates.ts";
 import { explainFailedRequests, explainSkippedFiles } from "../../core/report/messages/errors.ts";
 import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
-import { nameChange } from "../../core/report/messages/named-commit.ts";
 import {
   createObjectNamer,
   describeVersion,

@@ -1,9 +1,9 @@
 import { stackPath } from "../../agent/runtime/page-paths.ts";
 import type { Action } from "../../core/config/access/verbs.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import { changeOf, nameRollout } from "../../core/report/documents/named-commit.ts";
 import { isGoodRollout } from "../../core/report/documents/rollout-record.ts";
 import { listFailedHooks } from "../../core/report/documents/status-predicates.ts";
-import { changeOf, nameRollout } from "../../core/report/messages/named-commit.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import type { ActionRequest, ActionResult } from "../../ports/stack-actions.ts";
 import { renderPlanText } from "../html/diff.ts";

@@ -1,11 +1,11 @@
 import { countText } from "../../core/model/base/text.ts";
 import { findLastGood, parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import { changeOf } from "../../core/report/documents/named-commit.ts";
 import {
   HELD_STACK_PREFIX,
   type RolloutRecord,
 } from "../../core/report/documents/rollout-record.ts";
 import { compareUrl, pullRequestUrl } from "../../core/report/messages/forge-urls.ts";
-import { changeOf } from "../../core/report/messages/named-commit.ts";
 import {
   authorOf,
   describeDuration,

@@ -1,5 +1,5 @@
 import { Memos } from "../../core/model/base/memoize.ts";
-import { changeOf, changingCommit } from "../../core/report/messages/named-commit.ts";
+import { changeOf, changingCommit } from "../../core/report/documents/named-commit.ts";
 import { describeStack } from "../../core/report/messages/overview.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId, hint } from "../html/elements.ts";

@@ -1,9 +1,9 @@
 import { describeRef } from "../../core/config/git/ref.ts";
 import { countText, truncate } from "../../core/model/base/text.ts";
+import { changeOf, changingCommit } from "../../core/report/documents/named-commit.ts";
 import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
 import { describeChart } from "../../core/report/messages/chart.ts";
 import { describeApiErrors, describeValidationError } from "../../core/report/messages/errors.ts";
-import { changeOf, changingCommit } from "../../core/report/messages/named-commit.ts";
 import { describeStack } from "../../core/report/messages/overview.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId, hint, labelledItem } from "../html/elements.ts";

@@ -262,7 +262,8 @@ describeReal("init, check and install", () => {
     await writeFile(join(pod.folder, "GIT_TOKEN"), gitOptions.token);
     const commit = await workspace.commit({ "README.md": "after" });
     await waitUntilInSyncAt(commit);
-    expect((await run("status")).stdout).toContain(`in sync at ${commit.slice(0, 7)}`);
+    const { stacks } = JSON.parse((await run("status --output json")).stdout);
+    expect(stacks).toMatchObject([{ revision: commit, inSync: true }]);
   });
 
   test("the API server accepts the options for a platform, and install names an empty credential", async () => {

@@ -4,6 +4,7 @@ import {
   reverseVersions,
 } from "../../../core/plan/inventory/rollback-target.ts";
 import { isDatabaseDowngrade, warnOfDowngrade } from "../../../core/plan/policy/downgrade.ts";
+import { changeOf, nameRollout } from "../../../core/report/documents/named-commit.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
@@ -14,7 +15,6 @@ import {
   noteText,
   warnOfSecrets,
 } from "../../../core/report/messages/incidents.ts";
-import { changeOf, nameRollout } from "../../../core/report/messages/named-commit.ts";
 import { describeOutcome, describeVersionChange } from "../../../core/report/messages/rollouts.ts";
 import { renderPlan } from "../../status/plan.ts";
 import { renderStatus } from "../../status/report.ts";
@@ -228,9 +228,13 @@ function describeCause({ from, to }: RollbackDocument["rollback"]): string {
     : `the stack's changes in ${shortCommit(to)}..${shortCommit(from)}`;
 }
 
+function nameTarget({ rollback, target }: RollbackDocument): string {
+  return target ? nameRollout(target) : shortCommit(rollback.to);
+}
+
 function explainOutcome(document: RollbackDocument): string {
-  const { name, outcome, rollback, stacks, target, unappliedCommit } = document;
-  const subject = `the rollback to ${target ? nameRollout(target) : shortCommit(rollback.to)}`;
+  const { name, outcome, rollback, stacks, unappliedCommit } = document;
+  const subject = `the rollback to ${nameTarget(document)}`;
   switch (outcome) {
     case "rolled-back":
       if (unappliedCommit !== undefined) {

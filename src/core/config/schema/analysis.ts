@@ -58,10 +58,10 @@ const header = section({
   name: text(checkHeaderName).describe(
     "Name of a header to send, such as `X-Scope-OrgID`. Up to 10.",
   ),
-  value: text(checkHeaderValue).optional().describe("Its value, unless that is secret."),
+  value: text(checkHeaderValue).optional().describe("Value of the header, unless it is secret."),
   secretKey: text(checkSecretKey)
     .optional()
-    .describe("The key in `secretRef` that holds its value."),
+    .describe("The key in `secretRef` that holds the header's value."),
 })
   .refine((each) => (each.value === undefined) !== (each.secretKey === undefined), {
     message: "does not have exactly one value",

@@ -1,11 +1,11 @@
 import { quoted, shortCommit } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
+import { nameRollout, recordedCommit } from "../../report/documents/named-commit.ts";
 import {
   changedSecretsField,
   isGoodRollout,
   type RolloutRecord,
 } from "../../report/documents/rollout-record.ts";
-import { nameRollout, recordedCommit } from "../../report/messages/named-commit.ts";
 import { findLastGood, type Revision } from "./rollout-history.ts";
 import type { StoredRollback } from "./stored-rollback.ts";
 
@@ -116,6 +116,22 @@ export function explainNamespaceOrPathChange(
   );
 }
 
+/** The rollouts at a commit, or else those that the history shows under it. */
+function listMatches(records: readonly RolloutRecord[], to: string): readonly RolloutRecord[] {
+  const exactMatches = records.filter(({ commit }) => commit === to);
+  const prefix = to.toLowerCase();
+  // Rollouts at several commits may have the same change.
+  const named = records.filter(({ change }) => change?.commit.startsWith(prefix));
+  const shown = named.find(isGoodRollout) ?? named[0];
+  const isUnique = new Set(named.map(({ change }) => change?.commit)).size === 1;
+  const [matches = []] = [
+    exactMatches,
+    records.filter(({ commit }) => commit.startsWith(prefix)),
+    isUnique ? named.filter(({ commit }) => commit === shown?.commit) : named,
+  ].filter(({ length }) => length > 0);
+  return matches;
+}
+
 function findRolloutOfCommit(
   request: RollbackRequest,
   to: string,
@@ -127,17 +143,7 @@ function findRolloutOfCommit(
   const hint = isHistoryTruncated
     ? `the cluster stores only ${records.length} of its ${total} rollouts, which "lockstep history ${stack}" lists. To return to an older commit, revert to it in Git`
     : `"lockstep history ${stack}" lists its commits`;
-  const exactMatches = records.filter(({ commit }) => commit === to);
-  const prefix = to.toLowerCase();
-  // The history shows the commit that changed the stack. Several rollouts may have the same one.
-  const named = records.filter(({ change }) => change?.commit.startsWith(prefix));
-  const shown = named.find(isGoodRollout) ?? named[0];
-  const isUnique = new Set(named.map(({ change }) => change?.commit)).size === 1;
-  const [matches = []] = [
-    exactMatches,
-    records.filter(({ commit }) => commit.startsWith(prefix)),
-    isUnique ? named.filter(({ commit }) => commit === shown?.commit) : named,
-  ].filter(({ length }) => length > 0);
+  const matches = listMatches(records, to);
   const commits = [...new Set(matches.map(({ commit }) => commit))];
   const [commit] = commits;
   if (commit === undefined) {
@@ -150,7 +156,7 @@ function findRolloutOfCommit(
     const names = commits.map((each) => each.slice(0, to.length + 7)).join(", ");
     return refuse("ambiguous-commit", `${quoted(to)} matches several commits: ${names}`);
   }
-  const name = shortCommit(matches[0]?.change?.commit ?? commit);
+  const name = shortCommit(recordedCommit(records, commit));
   const goodMatches = matches.filter(isGoodRollout);
   const target = goodMatches.find((each) => !isSameRevision(each, from));
   if (target !== undefined) return target;

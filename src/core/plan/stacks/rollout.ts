@@ -1,10 +1,10 @@
 import { findReachable } from "../../model/base/collections.ts";
 import { addTo } from "../../model/base/group-by.ts";
 import { objectKey } from "../../model/object/object-id.ts";
+import { nameChange } from "../../report/documents/named-commit.ts";
 import type { StackStatus } from "../../report/documents/status-document.ts";
 import { isSettled } from "../../report/documents/status-predicates.ts";
 import { CHECK_STATES, findFailedCheck, findHoldingCheck } from "../../report/messages/checks.ts";
-import { nameChange } from "../../report/messages/named-commit.ts";
 import { createObjectNamer } from "../../report/messages/objects.ts";
 import { assess } from "../../report/verdict/assessment.ts";
 import type { Graph } from "../../rollout/graph/model/edge.ts";

@@ -1,10 +1,10 @@
 import { countText, shortCommit } from "../../model/base/text.ts";
 import { numberAt, parseJson } from "../../model/object/json.ts";
 import { parseRollouts } from "../../plan/inventory/rollout-history.ts";
+import { changeOf, describeCommit, nameRollout } from "../documents/named-commit.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import { commitUrl, type LinkedStack } from "../messages/forge-urls.ts";
 import { markdownCode, markdownRow, sanitizeForCommitMessage } from "../messages/markdown.ts";
-import { changeOf, describeCommit, nameRollout } from "../messages/named-commit.ts";
 import {
   authorOf,
   describeDuration,

@@ -1,14 +1,14 @@
 import type { StackAction } from "../documents/actions.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
-import type { StackChange } from "../documents/stack-change.ts";
-import type { StackStatus } from "../documents/status-document.ts";
 import {
   type ChangedStack,
   changeOf,
   changingCommit,
   describeCommit,
   findChange,
-} from "./named-commit.ts";
+} from "../documents/named-commit.ts";
+import type { RolloutRecord } from "../documents/rollout-record.ts";
+import type { StackChange } from "../documents/stack-change.ts";
+import type { StackStatus } from "../documents/status-document.ts";
 
 const COMMITS_MAX = 50;
 

@@ -8,13 +8,13 @@ import type {
   RollbackStatus,
   WindowHoldStatus,
 } from "../documents/incident-status.ts";
+import { type ChangedStack, nameChange } from "../documents/named-commit.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import {
   listAwaitedDependents,
   listFailedHooks,
   withoutReady,
 } from "../documents/status-predicates.ts";
-import { type ChangedStack, nameChange } from "./named-commit.ts";
 import { createObjectNamer } from "./objects.ts";
 
 interface CodePart {

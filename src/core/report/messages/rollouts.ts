@@ -1,6 +1,6 @@
 import { durationText } from "../../model/base/text.ts";
+import { changeOf } from "../documents/named-commit.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
-import { changeOf } from "./named-commit.ts";
 
 /** `failed`, `rollback in progress`, and so on. */
 export function describeOutcome({ failedLate, outcome, trigger }: RolloutRecord): string {

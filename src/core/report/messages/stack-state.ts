@@ -1,6 +1,7 @@
 import { countText, shortCommit } from "../../model/base/text.ts";
 import { explainUpgradeHold } from "../../rollout/reasons.ts";
 import { countOnHold } from "../documents/children-status.ts";
+import { nameChange, nameOwnChange } from "../documents/named-commit.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
   hasUpgradeHold,
@@ -23,7 +24,6 @@ import {
   hotfixCountText,
   onHoldCountsSuffix,
 } from "./incidents.ts";
-import { nameChange, nameOwnChange } from "./named-commit.ts";
 import { createObjectNamer } from "./objects.ts";
 
 export interface StateSummary {

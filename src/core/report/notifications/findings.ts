@@ -1,5 +1,6 @@
 import { isHotfixDrift } from "../../drift/drift.ts";
 import { countText, shortCommit } from "../../model/base/text.ts";
+import { nameChange, nameOwnChange } from "../documents/named-commit.ts";
 import type { Change } from "../documents/notification.ts";
 import { isGoodRollout, type RolloutRecord } from "../documents/rollout-record.ts";
 import type { DriftStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
@@ -8,7 +9,6 @@ import { findFirstFailedCommit } from "../history/transitions.ts";
 import { describeStall } from "../messages/blockers.ts";
 import { explainDriftWithoutValues, explainFight } from "../messages/drift.ts";
 import { describeValidationError } from "../messages/errors.ts";
-import { nameChange, nameOwnChange } from "../messages/named-commit.ts";
 import { isResolvedDrift } from "../status/history.ts";
 import { findOwnLateFailure, withLateFailure } from "./late-failure.ts";
 

@@ -1,10 +1,10 @@
 import { shortCommit } from "../../model/base/text.ts";
 import { describeAction, describeActor } from "../documents/actions.ts";
 import type { HotfixStatus } from "../documents/incident-status.ts";
+import { nameChange } from "../documents/named-commit.ts";
 import type { Change } from "../documents/notification.ts";
 import type { StackStatus, SuspensionStatus } from "../documents/status-document.ts";
 import { explainWindow, warnOfSecrets } from "../messages/incidents.ts";
-import { nameChange } from "../messages/named-commit.ts";
 import type { Notified } from "./notified.ts";
 
 /** The states that people, or `onFailure`, put a stack in. */

@@ -1,6 +1,6 @@
+import { nameRollout } from "../documents/named-commit.ts";
 import type { Change } from "../documents/notification.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
-import { nameRollout } from "../messages/named-commit.ts";
 
 type Records = readonly RolloutRecord[];
 

@@ -1,6 +1,6 @@
+import { nameChange } from "../documents/named-commit.ts";
 import type { Change } from "../documents/notification.ts";
 import type { StackStatus } from "../documents/status-document.ts";
-import { nameChange } from "../messages/named-commit.ts";
 import type { Outage } from "./notified.ts";
 import type { Obstacle, ObstacleAssessment } from "./obstacles.ts";
 

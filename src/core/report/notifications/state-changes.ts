@@ -1,5 +1,6 @@
 import type { Digest } from "../../model/base/digest.ts";
 import { shortCommit } from "../../model/base/text.ts";
+import { findChange, findRecordedChange, nameRollout } from "../documents/named-commit.ts";
 import type { Change } from "../documents/notification.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { DriftStatus, StackStatus, SuspensionStatus } from "../documents/status-document.ts";
@@ -11,7 +12,6 @@ import {
   listDescendants,
   listSameSourceRollouts,
 } from "../history/children.ts";
-import { changingCommit, findRecordedChange, nameRollout } from "../messages/named-commit.ts";
 import { describeVersionChange } from "../messages/rollouts.ts";
 import { assess } from "../verdict/assessment.ts";
 import {
@@ -305,6 +305,16 @@ function waitsOnlyForChildWindows(status: StackStatus): boolean {
   );
 }
 
+/** Without a change, the notification only says that the stack has reached the commit. */
+function nameRolledOut(
+  { status, rollouts }: Pick<StackView, "status" | "rollouts">,
+  commit: string,
+  hasChanged: boolean,
+): string {
+  const change = findRecordedChange(rollouts, commit) ?? findChange(status, commit);
+  return shortCommit(hasChanged && change ? change.commit : commit);
+}
+
 /** The `rolled-out` notification, or `undefined` if it would repeat the one about `before`. */
 function describeRollout(
   { commit, isPartial, rollout }: RolledOut,
@@ -319,14 +329,10 @@ function describeRollout(
     completesPartialRollout ||
     rollouts.some(({ number, trigger }) => trigger !== "found" && number > before.rollout);
   const exception = isPartial ? ", except for the children that wait for a deployment window" : "";
-  // Without a change, the notification only says that the stack has reached the commit.
-  const named = hasChangedObjects
-    ? (findRecordedChange(rollouts, commit)?.commit ?? changingCommit(status, commit))
-    : commit;
   return {
     event: "rolled-out",
     commit,
-    summary: `rolled out commit ${shortCommit(named)}${exception}`,
+    summary: `rolled out commit ${nameRolledOut({ status, rollouts }, commit, hasChangedObjects)}${exception}`,
     details: [
       ...(hasChangedObjects ? listChanges(rollouts, listChildren?.()) : []),
       ...(isPartial ? (status.children?.notInSync ?? []) : []).map(

@@ -1,7 +1,7 @@
+import { nameChange } from "../documents/named-commit.ts";
 import type { Change } from "../documents/notification.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { approveCommand, explainApproval, explainWindow } from "../messages/incidents.ts";
-import { nameChange } from "../messages/named-commit.ts";
 
 /** A wait is reported again when the `value` of its `key` changes. */
 interface Wait {

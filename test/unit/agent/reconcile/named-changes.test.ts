@@ -105,6 +105,14 @@ test("an invalid stack names the commit that broke it", async () => {
   expect(agent.stateOf("web")).toContain(`${shortCommit(broken)} is not applied`);
 });
 
+test("a window names the commit that it holds", async () => {
+  const agent = await run({ windows: [{ kind: "deny", schedule: "20 0 * * *", duration: "5m" }] });
+  await agent.clock.advance(20 * 60_000 - agent.clock.now());
+  const held = agent.commit(GOOD);
+  await agent.push(other("2"));
+  expect(agent.stateOf("web")).toContain(`${shortCommit(held)} waits for the deployment window`);
+});
+
 describe("the tip is named and rolled out if the history", () => {
   test.each([
     ["fails", async () => Promise.reject(new SourceError("unreachable", "down"))],

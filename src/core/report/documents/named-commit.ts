@@ -1,7 +1,7 @@
 import { shortCommit } from "../../model/base/text.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
-import type { CommitSummary, StackChange } from "../documents/stack-change.ts";
-import type { StackStatus } from "../documents/status-document.ts";
+import type { RolloutRecord } from "./rollout-record.ts";
+import type { CommitSummary, StackChange } from "./stack-change.ts";
+import type { StackStatus } from "./status-document.ts";
 
 // A stack runs the branch's tip, which may be another team's commit. Texts name the commit that
 // changed the stack instead, and take it from here.
