@@ -5,6 +5,7 @@ import type { AgentError } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import { memoize, once } from "../../core/model/base/memoize.ts";
 import type { Masked, OutputMask } from "../../core/model/masking/output-mask.ts";
+import { atCommit } from "../../core/report/documents/named-commit.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { linksOf } from "../../core/report/messages/forge-urls.ts";
@@ -170,10 +171,6 @@ function shownStatusOf({ setup, state, status }: Reconciler): Masked<StackStatus
     status.inSync &&
     ![status.revision, ""].includes(revision);
   return isKept ? setup.mask.apply(setup.workingSet.call(atCommit, status, revision)) : status;
-}
-
-function atCommit(status: StackStatus, revision: string): StackStatus {
-  return { ...status, revision, tip: revision };
 }
 
 /** Returns a function that keeps the page of a stack the same object until the stack changes. */

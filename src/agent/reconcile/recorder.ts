@@ -7,6 +7,7 @@ import {
 } from "../../core/plan/inventory/state-config-map.ts";
 import { renderStatusText } from "../../core/plan/inventory/stored-status.ts";
 import { listConfirmedOrphans } from "../../core/plan/policy/confirmation.ts";
+import { atCommit } from "../../core/report/documents/named-commit.ts";
 import type { DriftStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import type { Announcer } from "../apply/announcer.ts";
@@ -187,18 +188,10 @@ export class Recorder {
     if (status.revision !== this.#firstInSyncRevision || status.revision === revision) {
       return changes;
     }
-    const { change, ownChange } = status;
-    const statusAtStoredCommit = {
-      ...status,
-      revision,
-      tip: revision,
-      ...(change && { change: { ...change, through: revision } }),
-      ...(ownChange && { ownChange: { ...ownChange, through: revision } }),
-    };
     const changesAtStoredCommit = {
       ...changes,
       revision,
-      status: renderStatusText(this.#deps.setup.mask.apply(statusAtStoredCommit)),
+      status: renderStatusText(this.#deps.setup.mask.apply(atCommit(status, revision))),
     };
     return isSameStoredState({ ...stored, ...changesAtStoredCommit }, stored)
       ? changesAtStoredCommit

@@ -58,3 +58,15 @@ export function describeCommit({ author, commit, subject }: CommitSummary): stri
 export function recordedCommit(records: readonly Rollout[], at: string): string {
   return findRecordedChange(records, at)?.commit ?? at;
 }
+
+/** The status of a stack that is in sync, as it reads at another commit with the same content. */
+export function atCommit(status: StackStatus, revision: string): StackStatus {
+  const { change, ownChange } = status;
+  return {
+    ...status,
+    revision,
+    tip: revision,
+    ...(change && { change: { ...change, through: revision } }),
+    ...(ownChange && { ownChange: { ...ownChange, through: revision } }),
+  };
+}
