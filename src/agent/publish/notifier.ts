@@ -6,8 +6,10 @@ import {
   type StoredState,
 } from "../../core/plan/inventory/state-config-map.ts";
 import { parseFailure } from "../../core/plan/inventory/stored-failure.ts";
+import { findChange, findRecordedChange } from "../../core/report/documents/named-commit.ts";
 import {
   type Change,
+  EVENTS_WITH_SUBJECT,
   type Notification,
   selectsStack,
 } from "../../core/report/documents/notification.ts";
@@ -23,18 +25,6 @@ import type { StackRegistry } from "../stacks/registry.ts";
 import type { StateStore } from "../state/store.ts";
 import type { PublisherContext } from "./context.ts";
 import { Outbox } from "./outbox.ts";
-
-/** The events whose message names the commit's subject. */
-const EVENTS_WITH_SUBJECT: readonly Notification["event"][] = [
-  "rolled-out",
-  "stalled",
-  "commit-rejected",
-  "blocked",
-  "recovered",
-  "rollback",
-  "promotion-proposed",
-  "promoted",
-];
 
 interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "queue"> {
   readonly state: Pick<StateStore, "current" | "read" | "write">;
@@ -202,11 +192,18 @@ export class Notifier {
 
   #toNotification({ event, commit: eventCommit, details, ...otherFields }: Change): Notification {
     const { currentStatus, rollouts, setup, source } = this.#deps;
-    const commit = eventCommit ?? currentStatus().revision;
+    const status = currentStatus();
+    const commit = eventCommit ?? status.revision;
     const { subject = "" } =
       [...rollouts.records, this.#rejectedTip].find((each) => each?.commit === commit) ?? {};
     const { secrets } = source.inputs;
     const hasSubject = subject !== "" && EVENTS_WITH_SUBJECT.includes(event);
+    const ownChange =
+      event === "stalled" && eventCommit === undefined ? status.ownChange : undefined;
+    const change =
+      ownChange ?? findRecordedChange(rollouts.records, commit) ?? findChange(status, commit);
+    const hasOtherChange =
+      change !== undefined && change.commit !== commit && !otherFields.unchanged;
     return {
       time: new Date(setup.ports.clock.now()).toISOString(),
       event,
@@ -215,6 +212,13 @@ export class Notifier {
       ...otherFields,
       details: limitDetails(details, (text) => secrets.mask(text)),
       ...(hasSubject && { subject: limitLine(secrets.mask(subject)) }),
+      ...(hasOtherChange && {
+        change: {
+          commit: change.commit,
+          subject: secrets.mask(change.subject),
+          author: change.author,
+        },
+      }),
     };
   }
 

@@ -8,6 +8,7 @@ import {
 import { renderStatusText } from "../../core/plan/inventory/stored-status.ts";
 import { listMemberOrphans } from "../../core/plan/model/plan.ts";
 import { listConfirmedOrphans } from "../../core/plan/policy/confirmation.ts";
+import { atCommit } from "../../core/report/documents/named-commit.ts";
 import type { DriftStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import type { Announcer } from "../apply/announcer.ts";
@@ -192,7 +193,7 @@ export class Recorder {
     const changesAtStoredCommit = {
       ...changes,
       revision,
-      status: renderStatusText(this.#deps.setup.mask.apply({ ...status, revision, tip: revision })),
+      status: renderStatusText(this.#deps.setup.mask.apply(atCommit(status, revision))),
     };
     return isSameStoredState({ ...stored, ...changesAtStoredCommit }, stored)
       ? changesAtStoredCommit

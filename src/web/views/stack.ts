@@ -1,5 +1,6 @@
 import { describeRef } from "../../core/config/git/ref.ts";
 import { countText, truncate } from "../../core/model/base/text.ts";
+import { changeOf, changingCommit } from "../../core/report/documents/named-commit.ts";
 import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
 import { describeChart } from "../../core/report/messages/chart.ts";
 import { describeApiErrors, describeValidationError } from "../../core/report/messages/errors.ts";
@@ -78,16 +79,18 @@ function listFacts(stack: PageStack): readonly ElementContent[] {
   return [
     versions && fact("Version", versions),
     pods && fact("Pods ready", pods),
-    fact("Commit", commitLink(revision)),
-    tip !== revision && tip !== "" && fact("Latest", commitLink(tip), " (not active)"),
+    fact("Commit", commitLink(changingCommit(status))),
+    tip !== revision &&
+      tip !== "" &&
+      fact("Latest", commitLink(changingCommit(status, tip)), " (not active)"),
     rollout &&
       fact(
         "Last rollout",
         renderRolloutAge(rollout),
         " ",
         html.span(
-          { class: "hint", title: rollout.subject },
-          truncate(rollout.subject, SUBJECT_MAX),
+          { class: "hint", title: changeOf(rollout).subject },
+          truncate(changeOf(rollout).subject, SUBJECT_MAX),
         ),
       ),
     status.chart && fact("Chart", describeChart(status.chart)),

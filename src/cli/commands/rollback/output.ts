@@ -4,6 +4,7 @@ import {
   reverseVersions,
 } from "../../../core/plan/inventory/rollback-target.ts";
 import { isDatabaseDowngrade, warnOfDowngrade } from "../../../core/plan/policy/downgrade.ts";
+import { changeOf, nameRollout } from "../../../core/report/documents/named-commit.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
@@ -64,7 +65,7 @@ function warnOfActiveHooks(
 function warnOfUnappliedCommit({ unappliedCommit, undone }: RollbackDocument): readonly Line[] {
   const [newest] = undone;
   if (unappliedCommit === undefined || newest === undefined) return [];
-  const text = `the newest commit, ${shortCommit(unappliedCommit)}, is invalid and was never applied, so it needs no rollback; this undoes the earlier rollout of ${shortCommit(newest.commit)} (${newest.subject})`;
+  const text = `the newest commit, ${shortCommit(unappliedCommit)}, is invalid and was never applied, so it needs no rollback; this undoes the earlier rollout of ${nameRollout(newest)} (${changeOf(newest).subject})`;
   return [findingLine("warning", text, "wait")];
 }
 
@@ -94,9 +95,7 @@ export function renderPreview(document: RollbackDocument, view: View): string {
   const rolloutsWithHooks = undone.filter(
     ({ startedHooks, startedJob }) => startedHooks ?? startedJob,
   );
-  const commitsWithHooks = [
-    ...new Set(rolloutsWithHooks.map(({ commit }) => shortCommit(commit))),
-  ].join(", ");
+  const commitsWithHooks = [...new Set(rolloutsWithHooks.map(nameRollout))].join(", ");
   const work = undone.some(({ startedJob }) => startedJob) ? "Jobs" : "hooks";
   const warning = `${work} started for ${commitsWithHooks}, and a rollback does not undo their work, such as a migration`;
   const lines: readonly Line[] = [
@@ -148,8 +147,8 @@ function listObstacles({ name, obstacles = [] }: RollbackDocument): readonly Lin
 }
 
 function describeRollout(record: RolloutRecord): string {
-  const { author, commit, start, subject } = record;
-  const details = [author, start, describeOutcome(record)].filter((each) => each !== "");
+  const { author, commit, subject } = changeOf(record);
+  const details = [author, record.start, describeOutcome(record)].filter((each) => each !== "");
   return `${shortCommit(commit)} ${subject} (${details.join(", ")})`;
 }
 
@@ -232,9 +231,13 @@ function describeCause({ from, to }: RollbackDocument["rollback"]): string {
     : `the stack's changes in ${shortCommit(to)}..${shortCommit(from)}`;
 }
 
+function nameTarget({ rollback, target }: RollbackDocument): string {
+  return target ? nameRollout(target) : shortCommit(rollback.to);
+}
+
 function explainOutcome(document: RollbackDocument): string {
   const { name, outcome, rollback, stacks, unappliedCommit } = document;
-  const subject = `the rollback to ${shortCommit(rollback.to)}`;
+  const subject = `the rollback to ${nameTarget(document)}`;
   switch (outcome) {
     case "rolled-back":
       if (unappliedCommit !== undefined) {

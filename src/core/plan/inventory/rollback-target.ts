@@ -1,5 +1,6 @@
 import { quoted, shortCommit } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
+import { nameRollout, recordedCommit } from "../../report/documents/named-commit.ts";
 import {
   changedSecretsField,
   isGoodRollout,
@@ -72,7 +73,7 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
   if (target === undefined) {
     return refuse(
       "no-earlier-commit",
-      `stack ${stack} has no good commit before ${shortCommit(from.commit)} in its history; fix or revert the commit in Git`,
+      `stack ${stack} has no good commit before ${shortCommit(recordedCommit(records, from.commit))} in its history; fix or revert the commit in Git`,
     );
   }
   if ("kind" in target) return target;
@@ -111,8 +112,24 @@ export function explainNamespaceOrPathChange(
   const setting = key === "path" ? "source.path" : key;
   return (
     key &&
-    `its ${setting} has changed from ${before[key]} to ${now[key]} since ${shortCommit(target.commit)}`
+    `its ${setting} has changed from ${before[key]} to ${now[key]} since ${nameRollout(target)}`
   );
+}
+
+/** The rollouts at a commit, or else those that the history shows under it. */
+function listMatches(records: readonly RolloutRecord[], to: string): readonly RolloutRecord[] {
+  const exactMatches = records.filter(({ commit }) => commit === to);
+  const prefix = to.toLowerCase();
+  // Rollouts at several commits may have the same change.
+  const named = records.filter(({ change }) => change?.commit.startsWith(prefix));
+  const shown = named.find(isGoodRollout) ?? named[0];
+  const isUnique = new Set(named.map(({ change }) => change?.commit)).size === 1;
+  const [matches = []] = [
+    exactMatches,
+    records.filter(({ commit }) => commit.startsWith(prefix)),
+    isUnique ? named.filter(({ commit }) => commit === shown?.commit) : named,
+  ].filter(({ length }) => length > 0);
+  return matches;
 }
 
 function findRolloutOfCommit(
@@ -126,11 +143,7 @@ function findRolloutOfCommit(
   const hint = isHistoryTruncated
     ? `the cluster stores only ${records.length} of its ${total} rollouts, which "lockstep history ${stack}" lists. To return to an older commit, revert to it in Git`
     : `"lockstep history ${stack}" lists its commits`;
-  const exactMatches = records.filter(({ commit }) => commit === to);
-  const matches =
-    exactMatches.length > 0
-      ? exactMatches
-      : records.filter(({ commit }) => commit.startsWith(to.toLowerCase()));
+  const matches = listMatches(records, to);
   const commits = [...new Set(matches.map(({ commit }) => commit))];
   const [commit] = commits;
   if (commit === undefined) {
@@ -143,7 +156,7 @@ function findRolloutOfCommit(
     const names = commits.map((each) => each.slice(0, to.length + 7)).join(", ");
     return refuse("ambiguous-commit", `${quoted(to)} matches several commits: ${names}`);
   }
-  const name = shortCommit(commit);
+  const name = shortCommit(recordedCommit(records, commit));
   const goodMatches = matches.filter(isGoodRollout);
   const target = goodMatches.find((each) => !isSameRevision(each, from));
   if (target !== undefined) return target;

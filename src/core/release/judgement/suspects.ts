@@ -1,5 +1,5 @@
-import { shortCommit } from "../../model/base/text.ts";
 import type { RolloutWatch, WatchedWorkload } from "../../report/documents/judgement.ts";
+import { changeOf, nameRollout } from "../../report/documents/named-commit.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import type { Suspect } from "./blame.ts";
@@ -34,7 +34,7 @@ export function findSuspect(
   }
   const unread =
     source && source.rollout < rollout
-      ? `, which are the first to start with the change of ${source.id} in ${nameRollout(source.rollout, records)}`
+      ? `, which are the first to start with the change of ${source.id} in ${nameByNumber(source.rollout, records)}`
       : "";
   return {
     ...suspectOf(rollout, `${hasNewPods ? "its pods" : "it"}${unread}`, history),
@@ -78,7 +78,7 @@ export function suspectOf(rollout: number, change: string, history: JudgedHistor
     (each) => each.source?.rollout === rollout || (each.rollout === rollout && each.hasNewPods),
   );
   return {
-    commit: record.commit,
+    commit: changeOf(record).commit,
     rollout,
     change,
     changedAtMs: Date.parse(record.start),
@@ -86,7 +86,7 @@ export function suspectOf(rollout: number, change: string, history: JudgedHistor
   };
 }
 
-function nameRollout(rollout: number, records: readonly RolloutRecord[]): string {
+function nameByNumber(rollout: number, records: readonly RolloutRecord[]): string {
   const record = records.find(({ number }) => number === rollout);
-  return record === undefined ? `rollout ${rollout}` : shortCommit(record.commit);
+  return record === undefined ? `rollout ${rollout}` : nameRollout(record);
 }

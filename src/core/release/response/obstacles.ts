@@ -1,10 +1,11 @@
 import { lengthOf } from "../../model/base/period.ts";
-import { durationText, settingDurationText, shortCommit } from "../../model/base/text.ts";
+import { durationText, settingDurationText } from "../../model/base/text.ts";
 import {
   chooseRollback,
   explainNamespaceOrPathChange,
 } from "../../plan/inventory/rollback-target.ts";
 import type { FaultStatus } from "../../report/documents/judgement.ts";
+import { nameRollout } from "../../report/documents/named-commit.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 
 export const NO_GOOD_ROLLOUT = "no earlier rollout succeeded";
@@ -31,7 +32,7 @@ export function findHistoryObstacle(facts: RollbackFacts): string | undefined {
     const doubted = records.slice(1).find(({ doubt }) => doubt !== undefined);
     return doubted === undefined
       ? NO_GOOD_ROLLOUT
-      : `no earlier rollout ran well; at ${shortCommit(doubted.commit)}, ${doubted.doubt?.reason}`;
+      : `no earlier rollout ran well; at ${nameRollout(doubted)}, ${doubted.doubt?.reason}`;
   }
   const { target, undone } = choice;
   const together = dependencies.filter((each) =>
@@ -39,8 +40,7 @@ export function findHistoryObstacle(facts: RollbackFacts): string | undefined {
   );
   const job = [...undone, ...together].find(({ startedJob }) => startedJob)?.startedJob;
   const rows: readonly (string | false | undefined)[] = [
-    rolledBack.includes(contentOf(failed)) &&
-      `${shortCommit(failed.commit)} was already rolled back once`,
+    rolledBack.includes(contentOf(failed)) && `${nameRollout(failed)} was already rolled back once`,
     // The stored history has dropped some of the rollouts since the target.
     failed.number - target.number > undone.length &&
       "too many rollouts have failed to tell whether a hook has started",

@@ -1,6 +1,7 @@
 import { isHotfixDrift } from "../../drift/drift.ts";
 import { countText, shortCommit } from "../../model/base/text.ts";
 import { describeStalls } from "../../release/response/advice.ts";
+import { nameChange, nameOwnChange } from "../documents/named-commit.ts";
 import type { Change } from "../documents/notification.ts";
 import { isGoodRollout, type RolloutRecord } from "../documents/rollout-record.ts";
 import type { DriftStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
@@ -64,7 +65,7 @@ export function findUnreportedFindings(
 ): readonly Change[] {
   const input = withBlame(found);
   const { status } = input;
-  const { name, problems, tip, revision } = status;
+  const { name, problems, tip } = status;
   const hasNewProblems = problems.length > 0 && markReported(rejectionKey(status));
   // A rejected declaration creates no child stack, so the parent has to report it.
   const rejectedDeclarations = (status.children?.rejected ?? []).filter(({ what }) =>
@@ -81,7 +82,7 @@ export function findUnreportedFindings(
   );
   const stall: Change = {
     event: "stalled",
-    summary: `${countText(stalls.length, "object")} stalled at commit ${shortCommit(revision)}${mentionFirstFailedCommit(input)}`,
+    summary: `${countText(stalls.length, "object")} stalled at commit ${nameOwnChange(status)}${mentionFirstFailedCommit(input)}`,
     details: [...stalls.map(describeStall), ...listOtherCauses(stalls, status)],
     next: adviseOnStall(input),
   };
@@ -90,14 +91,14 @@ export function findUnreportedFindings(
     {
       event: "commit-rejected",
       commit: tip,
-      summary: `rejected commit ${shortCommit(tip)}`,
+      summary: `rejected commit ${nameChange(status, tip)}`,
       details: hasNewProblems ? problems.map(describeValidationError) : [],
       next: "push a commit that fixes it; lockstep validate checks one beforehand",
     },
     {
       event: "commit-rejected",
       commit: tip,
-      summary: `rejected ${countText(rejectedDeclarations.length, "declaration")} of commit ${shortCommit(tip)}`,
+      summary: `rejected ${countText(rejectedDeclarations.length, "declaration")} of commit ${nameChange(status, tip)}`,
       details: rejectedDeclarations.map(describeValidationError),
     },
     describeDrift(status, drift, markReported),
@@ -151,7 +152,7 @@ function rejectionKey({ lastChange, tip }: StackStatus): string {
 
 function mentionFirstFailedCommit({ status, rollouts }: FindingsInput): string {
   const firstFailedCommit = findFirstFailedCommit(rollouts, status.children !== undefined);
-  return firstFailedCommit === undefined
+  return firstFailedCommit === undefined || shortCommit(firstFailedCommit) === nameOwnChange(status)
     ? ""
     : `, which still has the change of ${shortCommit(firstFailedCommit)}`;
 }

@@ -1,5 +1,6 @@
 import type { Digest } from "../../model/base/digest.ts";
 import { shortCommit } from "../../model/base/text.ts";
+import { findChange, findRecordedChange, nameRollout } from "../documents/named-commit.ts";
 import type { Change } from "../documents/notification.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { DriftStatus, StackStatus, SuspensionStatus } from "../documents/status-document.ts";
@@ -153,7 +154,7 @@ export class StateChanges {
       findings.length > 0 &&
       findings.includes(this.#digest(lateFailureKey(newest)));
     if (!hasRecovered || otherChanges.some(({ event }) => event === "recovered")) return [];
-    const summary = `recovered: commit ${shortCommit(newest.commit)} runs healthy again`;
+    const summary = `recovered: commit ${nameRollout(newest)} runs healthy again`;
     return [{ event: "recovered", commit: newest.commit, summary, details: [] }];
   }
 
@@ -304,6 +305,16 @@ function waitsOnlyForChildWindows(status: StackStatus): boolean {
   );
 }
 
+/** Without a change, the notification only says that the stack has reached the commit. */
+function nameRolledOut(
+  { status, rollouts }: Pick<StackView, "status" | "rollouts">,
+  commit: string,
+  hasChanged: boolean,
+): string {
+  const change = findRecordedChange(rollouts, commit) ?? findChange(status, commit);
+  return shortCommit(hasChanged && change ? change.commit : commit);
+}
+
 /** The `rolled-out` notification, or `undefined` if it would repeat the one about `before`. */
 function describeRollout(
   { commit, isPartial, rollout }: RolledOut,
@@ -321,7 +332,7 @@ function describeRollout(
   return {
     event: "rolled-out",
     commit,
-    summary: `rolled out commit ${shortCommit(commit)}${exception}`,
+    summary: `rolled out commit ${nameRolledOut({ status, rollouts }, commit, hasChangedObjects)}${exception}`,
     details: [
       ...(hasChangedObjects ? listChanges(rollouts, listChildren?.()) : []),
       ...(isPartial ? (status.children?.notInSync ?? []) : []).map(

@@ -1,4 +1,4 @@
-import { shortCommit } from "../../model/base/text.ts";
+import { nameChange } from "../documents/named-commit.ts";
 import type { Change } from "../documents/notification.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { approveCommand, explainApproval, explainWindow } from "../messages/incidents.ts";
@@ -25,11 +25,11 @@ function findWindowWait(status: StackStatus): readonly Wait[] {
 }
 
 function findApprovalWait(status: StackStatus): readonly Wait[] {
-  const { approval, revision } = status;
+  const { approval } = status;
   if (approval === undefined) return [];
   const change: Change = {
     event: "held",
-    summary: `commit ${shortCommit(revision)} ${explainApproval(approval)}`,
+    summary: `commit ${nameChange(status)} ${explainApproval(approval)}`,
     details: [],
     approval: approval.stack,
     next: approveCommand(status),
