@@ -110,7 +110,7 @@ export class ClusterCache {
   readonly #ownedObjects: OwnedObjects;
   readonly #associations: AssociationIndex;
   readonly #responses = new ResponseCache();
-  readonly #podIndex = new PodIndex();
+  readonly #podIndex: PodIndex;
   readonly #observations = new Map<ObjectKey, Observation>();
   readonly #statuses: RolloutStatuses;
   readonly #referringKeys = new Set<ObjectKey>();
@@ -139,6 +139,7 @@ export class ClusterCache {
     this.#agentWatches = new Watches({ ...setup.ports, cluster: setup.ports.agentCluster }, queue);
     this.kinds = new MemberKinds(setup.ports, state, this.watches);
     const { kinds, watches } = this;
+    this.#podIndex = new PodIndex(watches);
     const known = { members: this.#members, copies: this.#copies, responses: this.#responses };
     this.remainingMembers = new RemainingMembers({ setup, watches, kinds, ...known });
     this.#autoscalers = new Autoscalers(setup.ports.cluster, this.watches, setup.rules.autoscalers);
@@ -487,7 +488,7 @@ export class ClusterCache {
     this.#dirtyKeys.clear();
     this.#needsFullRefresh = false;
     for (const key of keys) {
-      for (const workload of this.#podIndex.update(key, this.watches)) keys.add(workload);
+      for (const workload of this.#podIndex.update(key)) keys.add(workload);
       for (const dependent of this.#relatedObjects.dependentsOf(key)) keys.add(dependent);
       for (const dependent of this.#copiedSources.dependentsOf(key)) keys.add(dependent);
     }
@@ -592,7 +593,7 @@ export class ClusterCache {
     const live = this.#findLive(key);
     this.#operators.track(key, live);
     const object = live ?? this.#operators.findServingResource(key);
-    const { pods, replicaSets } = this.#podIndex.track(key, object, this.#setup.rules.versionPaths);
+    const pods = this.#podIndex.track(key, object, this.#setup.rules.versionPaths);
     const related = this.#relatedObjects.track(key, object && this.relatedReadsOf(key, object));
     const resource = object && { object, namespaces: this.#namespacesOf(object) };
     const owned = this.#ownedObjects.track(key, resource, this.#findLive);
@@ -603,7 +604,7 @@ export class ClusterCache {
       key,
       live !== undefined && mayHaveReferences(live, this.#associations),
     );
-    const parts = { pods, replicaSets, related, owned, copiedSources };
+    const parts = { ...pods, related, owned, copiedSources };
     // An orphan does not serve for a workload, because its prune waits for that workload.
     return this.#statuses.update(
       key,

@@ -2,7 +2,7 @@ import { Index, setOrDelete } from "../../core/model/base/collections.ts";
 import { compareText } from "../../core/model/base/text.ts";
 import { type JsonObject, objectAt } from "../../core/model/object/json.ts";
 import { matchesLabelSelector } from "../../core/model/object/label-index.ts";
-import { idOf } from "../../core/model/object/live-object.ts";
+import { idOf, uidOf } from "../../core/model/object/live-object.ts";
 import type { ObjectKey, ObjectRef } from "../../core/model/object/object-id.ts";
 import type { VersionPaths } from "../../core/rollout/graph/declared-version.ts";
 import { podSelectionOf } from "../../core/rollout/pods/selector.ts";
@@ -11,7 +11,7 @@ import type { ObjectSelection } from "../../ports/cluster-port.ts";
 import { kindAndNamespaceOf, podSelection } from "../runtime/selections.ts";
 import type { Watches } from "./watches.ts";
 
-type Pods = Pick<RolloutStatus, "pods" | "replicaSets">;
+type Pods = Pick<RolloutStatus, "pods" | "replicaSets" | "endedPod">;
 
 const NO_PODS: Pods = { pods: [], replicaSets: [] };
 
@@ -45,6 +45,12 @@ export class PodIndex {
   >();
   readonly #workloadsByLabel = new Index<ObjectKey>();
 
+  readonly #watches: Watches;
+
+  constructor(watches: Watches) {
+    this.#watches = watches;
+  }
+
   get keys(): Iterable<ObjectKey> {
     return this.#objects.keys();
   }
@@ -53,11 +59,11 @@ export class PodIndex {
    * Updates a pod or ReplicaSet from its watch. @returns the workloads that select it, or did so
    * before.
    */
-  update(key: ObjectKey, watches: Watches): readonly ObjectKey[] {
+  update(key: ObjectKey): readonly ObjectKey[] {
     const isPod = key.startsWith("Pod/");
     if (!isPod && !key.startsWith("ReplicaSet.apps/")) return [];
     const { namespace } = kindAndNamespaceOf(key);
-    const object = watches
+    const object = this.#watches
       .stateOf(podSelection(isPod ? "Pod" : "ReplicaSet", namespace))
       ?.objects.get(key);
     const previous = this.#objects.get(key);
@@ -87,7 +93,7 @@ export class PodIndex {
     if (previous !== undefined) this.#workloadsByLabel.delete(previous.label, key);
     this.#workloads.delete(key);
     const selection = workload && podSelectionOf(workload, paths);
-    if (selection === undefined) return NO_PODS;
+    if (workload === undefined || selection === undefined) return NO_PODS;
     const { selector, hasReplicaSets } = selection;
     const label = indexKeys(
       kindAndNamespaceOf(key).namespace,
@@ -97,7 +103,10 @@ export class PodIndex {
     );
     this.#workloads.set(key, { label, selector });
     this.#workloadsByLabel.add(label, key);
-    const selectedObjects: Record<keyof Pods, JsonObject[]> = { pods: [], replicaSets: [] };
+    const selectedObjects: Record<"pods" | "replicaSets", JsonObject[]> = {
+      pods: [],
+      replicaSets: [],
+    };
     for (const each of [...this.#objectsByLabel.get(label)].toSorted(compareText)) {
       const object = this.#objects.get(each);
       if (
@@ -109,7 +118,8 @@ export class PodIndex {
       if (each.startsWith("Pod/")) selectedObjects.pods.push(object);
       else if (hasReplicaSets) selectedObjects.replicaSets.push(object);
     }
-    return selectedObjects;
+    const endedPod = this.#watches.endedPods.get(uidOf(workload));
+    return endedPod === undefined ? selectedObjects : { ...selectedObjects, endedPod };
   }
 
   #countWithLabel(label: string): number {

@@ -179,12 +179,12 @@ function keyOf({ object }: RolloutStatus): ObjectKey {
   return objectKey(idOf(object));
 }
 
+const SINGLE_PARTS = ["object", "facts", "endedPod", "scriptVerdict"] as const;
+
 function haveSameObjects(a: StatusObjects | undefined, b: StatusObjects | undefined): boolean {
   if (a === undefined || b === undefined) return a === b;
   return (
-    a.object === b.object &&
-    a.facts === b.facts &&
-    a.scriptVerdict === b.scriptVerdict &&
+    SINGLE_PARTS.every((part) => a[part] === b[part]) &&
     isSameOwned(a.owned, b.owned) &&
     haveSameItems(a.pods, b.pods) &&
     haveSameItems(a.related ?? [], b.related ?? []) &&

@@ -1,7 +1,9 @@
 import { Index } from "../../core/model/base/collections.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { idOfSelection, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
+import { hasEndedByItself } from "../../core/rollout/crashes/ended-pods.ts";
 import { isStatusWrite } from "../../core/rollout/gates/status-update.ts";
+import { controllerUidOf } from "../../core/rollout/pods/owned-pods.ts";
 import type {
   ClusterPort,
   ObjectSelection,
@@ -17,12 +19,16 @@ import type { WorkQueue } from "../runtime/work-queue.ts";
 /** How long a pass waits for the initial list of a new watch before it treats the objects as unreadable. */
 const INITIAL_LIST_WAIT_MS = 20_000;
 
+const ENDED_PODS_MAX = 100;
+
 interface Ports extends Pick<StackPorts, "clock"> {
   readonly cluster: ClusterPort;
 }
 
 /** The watches of one stack. Their events enqueue object keys. */
 export class Watches {
+  /** By the uid of its controller: the last pod that has ended by itself, which may be gone before the next pass. */
+  readonly endedPods = new Map<string, JsonObject>();
   readonly #ports: Ports;
   readonly #queue: Pick<WorkQueue, "add" | "requestPass">;
   readonly #watches = new Map<string, ResourceWatch>();
@@ -132,8 +138,17 @@ export class Watches {
   #onObjectChange(selection: ObjectSelection, key: ObjectKey, previous?: JsonObject): void {
     const object = this.stateOf(selection)?.objects.get(key);
     if (object !== undefined) this.#onObject?.(object);
+    if (object?.["kind"] === "Pod" && hasEndedByItself(object)) this.#keepEndedPod(object);
     const isStatusOnly = object && previous && isStatusWrite(previous, object);
     this.#queue.add(key, isStatusOnly === true ? "status" : "object");
+  }
+
+  #keepEndedPod(pod: JsonObject): void {
+    const [oldest] = this.endedPods.keys();
+    if (oldest !== undefined && this.endedPods.size >= ENDED_PODS_MAX) {
+      this.endedPods.delete(oldest);
+    }
+    this.endedPods.set(controllerUidOf(pod), pod);
   }
 }
 

@@ -1,9 +1,11 @@
+import { sortedUnique } from "../../core/model/base/collections.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../core/model/object/json.ts";
 import { objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
-import { findLive, type Snapshot } from "../../core/plan/model/snapshot.ts";
-import { namespaceOf, type NearbyStack } from "../../core/release/judgement/bystanders.ts";
+import { type DesiredState, findLive, type Snapshot } from "../../core/plan/model/snapshot.ts";
+import { type NearbyStack } from "../../core/release/judgement/bystanders.ts";
 import { listReadSources } from "../../core/release/judgement/changes.ts";
+import { mayRunPods } from "../../core/release/judgement/kinds.ts";
 import { isWithin, type JudgementRules } from "../../core/release/judgement/observation.ts";
 import type { ReadSource } from "../../core/release/judgement/source-changes.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -30,19 +32,24 @@ export class ReleaseSurroundings {
   }
 
   /** The stack itself, those that it depends on, and those with workloads in its namespaces. */
-  listViews(snapshot: Snapshot, status: StackStatus, rules: JudgementRules): readonly NearbyStack[] {
+  listViews(
+    snapshot: Snapshot,
+    status: StackStatus,
+    rules: JudgementRules,
+  ): readonly NearbyStack[] {
     const { registry, setup } = this.#deps;
     const { config, stacks } = setup;
     const { desired, nowMs, rollouts } = snapshot;
-    const namespaces = new Set([...rollouts.keys()].map(namespaceOf));
+    const namespaces = registry.memos.call(listWorkloadNamespaces, desired);
     const dependencies = new Set(stacks.current.withDependencies([config]).map(({ name }) => name));
     const others = stacks.current.all.flatMap((other): NearbyStack | [] => {
       const stack = other.name === config.name ? undefined : registry.get(other.name);
       const { rollouts: theirs } = stack?.cache ?? {};
-      if (stack === undefined || theirs === undefined) return [];
+      const theirDesired = stack?.source.desired;
+      if (stack === undefined || theirs === undefined || theirDesired === undefined) return [];
       const isDependency = dependencies.has(other.name);
-      const isNear =
-        isDependency || [...theirs.keys()].some((id) => namespaces.has(namespaceOf(id)));
+      const theirNamespaces = registry.memos.call(listWorkloadNamespaces, theirDesired);
+      const isNear = isDependency || theirNamespaces.some((each) => namespaces.includes(each));
       if (!isNear) return [];
       if (stacks.current.withDependencies([other]).some(({ name }) => name === config.name)) {
         return [];
@@ -54,7 +61,7 @@ export class ReleaseSurroundings {
       const members = new Set(objects.map(({ id }) => id));
       return {
         relation: isDependency ? "dependency" : "other",
-        edges: stack.source.desired?.graph.edges ?? [],
+        edges: theirDesired.graph.edges,
         rollouts: new Map([...theirs].filter(([id]) => members.has(id))),
         objects,
         changed: new Set(changed.map(({ id }) => id)),
@@ -111,6 +118,12 @@ export class ReleaseSurroundings {
       throw error;
     }
   }
+}
+
+function listWorkloadNamespaces({ manifests }: DesiredState): readonly string[] {
+  return sortedUnique(
+    manifests.flatMap(({ id }) => (mayRunPods(objectKey(id)) && id.namespace) || []),
+  );
 }
 
 /** The values of a Secret are not needed, so they are not kept. */

@@ -1,6 +1,7 @@
 import { formatTime } from "../../../src/core/model/base/time.ts";
 import { type JsonObject, objectAt, textAt } from "../../../src/core/model/object/json.ts";
 import { generationOf, idOf, uidOf } from "../../../src/core/model/object/live-object.ts";
+import { keyFrom } from "../plan/snapshot-builder.ts";
 import type { FakeCluster } from "./fake-cluster.ts";
 import { withStatus } from "./server-side-apply.ts";
 
@@ -37,6 +38,17 @@ export class FakeNode {
   /** Replaces a pod with one that starts after `downMs`. */
   evict(name: string, downMs: number): void {
     this.#create(name, this.#pods.get(name)?.revision ?? "", downMs);
+  }
+
+  /** Evicts a pod for its own limits. Its StatefulSet replaces it before any pass can see that. */
+  overfill(name: string): void {
+    const pod = this.#cluster.objects.get(keyFrom(`Pod/shop/${name}-0`)) ?? {};
+    const ready = { type: "Ready", status: "False", lastTransitionTime: formatTime(this.#nowMs) };
+    const message = 'Usage of EmptyDir volume "scratch" exceeds the limit "1Mi". ';
+    const status = { phase: "Failed", reason: "Evicted", message, conditions: [ready] };
+    this.#cluster.put({ ...pod, status });
+    this.evict(name, START_MS);
+    this.tick(this.#nowMs);
   }
 
   crash(name: string): void {

@@ -8,6 +8,8 @@ import {
   textAt,
 } from "../../../core/model/object/json.ts";
 import { restartsOnResize } from "../../../core/rollout/pods/containers.ts";
+import { controllerOf } from "../../../core/rollout/pods/owned-pods.ts";
+import { conditionStatus } from "../../../core/rollout/status-fields.ts";
 import type { ObjectSelection } from "../../../ports/cluster-port.ts";
 
 /**
@@ -99,9 +101,16 @@ const KEPT_POD_STATUS_FIELDS = [
  * because pods are numerous and most of their size is in the spec.
  */
 export function trimPod(pod: JsonObject): JsonObject {
-  const containers = listAt(pod, "spec", "containers").map(trimContainer);
+  // `onFailure.deletePods` tells by these which release a stuck pod is of.
+  const mayBeStuck =
+    textAt(controllerOf(pod), "kind") === "StatefulSet" && conditionStatus(pod, "Ready") !== "True";
+  const more = mayBeStuck ? ["command", "args", "env"] : [];
+  const containers = listAt(pod, "spec", "containers").map((each) => ({
+    ...trimContainer(each),
+    ...pick(each, more),
+  }));
   const initContainers = listAt(pod, "spec", "initContainers").map((each) =>
-    pick(each, ["name", "image", "restartPolicy", ...resizeFieldsOf(each)]),
+    pick(each, ["name", "image", "restartPolicy", ...resizeFieldsOf(each), ...more]),
   );
   return {
     apiVersion: "v1",

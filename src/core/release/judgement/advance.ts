@@ -1,7 +1,12 @@
 import { dequal } from "dequal";
 import { preciseTime } from "../../model/base/period.ts";
 import { mayHaveFailed } from "../../plan/inventory/rollout-history.ts";
-import type { RolloutWatch, Stall, WatchedCheck } from "../../report/documents/judgement.ts";
+import type {
+  RolloutWatch,
+  Stall,
+  WatchedCheck,
+  WatchedFault,
+} from "../../report/documents/judgement.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import { isSettled } from "../../report/documents/status-predicates.ts";
@@ -10,6 +15,7 @@ import type { RolloutProgress } from "../../report/history/observation.ts";
 import { endRolloutIfDoneOrFailed, toCauseLine } from "../../report/history/transitions.ts";
 import { recoveryMsOf } from "../../rollout/crashes/streak.ts";
 import { CHECK_FAILED } from "../../rollout/verdict.ts";
+import { isConfigSource } from "./blame.ts";
 import { advanceChecks, describeChecks, findUnobservedSince } from "./checks.ts";
 import { advanceDoubts, listStalledFaults, withoutFailure } from "./doubts.ts";
 import { checkIdOf, isDoubtful, weighForRollout } from "./faults.ts";
@@ -227,11 +233,15 @@ export function findNextJudgementTime(
   );
   const timesMs = [
     ...listStableTimes(record.watch),
-    ...(faults.some(({ object }) => object) ? [nowMs + DOUBT_POLL_MS] : []),
+    ...(faults.some(awaitsOtherWorkload) ? [nowMs + DOUBT_POLL_MS] : []),
     ...listCrashPauses(record, observation),
     ...endTimes.map((end = "") => Date.parse(end) + rules.withinMs + 1),
   ].filter((atMs) => atMs > nowMs);
   return timesMs.length === 0 ? undefined : Math.min(...timesMs);
+}
+
+function awaitsOtherWorkload({ commit, object }: WatchedFault): boolean {
+  return commit !== undefined && object !== undefined && !isConfigSource(object);
 }
 
 /** Whether the planner and the status read the same from both records. */

@@ -1,10 +1,14 @@
 import { findReachable } from "../../model/base/collections.ts";
 import { groupBy } from "../../model/base/group-by.ts";
-import { numberAt } from "../../model/object/json.ts";
 import { generationOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
-import { isLongRunning, listWorkloads, readinessChangeMsOf } from "../../rollout/crashes/runs.ts";
+import {
+  isLongRunning,
+  isScaledToZero,
+  listWorkloads,
+  readinessChangeMsOf,
+} from "../../rollout/crashes/runs.ts";
 import type { Edge } from "../../rollout/graph/model/edge.ts";
 import { findLivePods } from "../../rollout/pods/owned-pods.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
@@ -74,7 +78,7 @@ export function indexBystanders(
   };
 }
 
-export function namespaceOf(id: string): string | undefined {
+function namespaceOf(id: string): string | undefined {
   return id.split("/").at(-2);
 }
 
@@ -96,10 +100,9 @@ function readTrouble(
   status: ObjectStatus | undefined,
   rollout: RolloutStatus,
 ): Trouble | undefined {
-  const workloads = listWorkloads(rollout);
-  const absence = findAbsence(workloads);
+  const absence = findAbsence(rollout);
   if (status?.outage === undefined) {
-    const isReported = workloads.length === 0 && status?.phase === "Stalled";
+    const isReported = status?.phase === "Stalled" && listWorkloads(rollout).length === 0;
     if (absence !== undefined) return { id, ...absence };
     return isReported ? { id, onsetsMs: [], isOut: true } : undefined;
   }
@@ -114,13 +117,11 @@ function readTrouble(
 }
 
 /** Set if no pod is ready, as during a drain, or after the workloads were scaled to zero. */
-function findAbsence(workloads: readonly RolloutStatus[]): Omit<Trouble, "id"> | undefined {
+function findAbsence(rollout: RolloutStatus): Omit<Trouble, "id"> | undefined {
+  const workloads = listWorkloads(rollout);
   const pods = workloads.flatMap((each) => findLivePods(each)).filter(isLongRunning);
   if (pods.some((pod) => conditionStatus(pod, "Ready") === "True")) return undefined;
-  const isScaledDown =
-    workloads.length > 0 &&
-    workloads.every(({ object }) => numberAt(object, "spec", "replicas") === 0);
-  if (!isScaledDown) {
+  if (!isScaledToZero(rollout)) {
     const onsetsMs = pods.flatMap((pod) => readinessChangeMsOf(pod) ?? []);
     return pods.length === 0 ? undefined : { onsetsMs, isOut: true };
   }

@@ -73,7 +73,9 @@ export function countEarlierPods({ expected, live }: WriteStep): Pick<WatchedWor
   const family = workloadFamilyOf(expected);
   if (family !== "Deployment" && family !== "StatefulSet") return {};
   const counts = [live, expected].flatMap((each) => numberAt(each, "spec", "replicas") ?? []);
-  return { replicas: counts.length === 0 ? 1 : Math.min(...counts) };
+  // An autoscaler may never give a new workload a pod.
+  const unstated = live === undefined ? 0 : 1;
+  return { replicas: counts.length === 0 ? unstated : Math.min(...counts) };
 }
 
 function containersOf(podSpec: JsonObject): readonly JsonObject[] {

@@ -34,7 +34,7 @@ export function advanceHealthyTime(
 function provesNothing(record: RolloutRecord, observation: RolloutObservation): boolean {
   const { workloads = [] } = record.watch ?? {};
   return (
-    workloads.some((each) => each.idleSince !== undefined && isIdle(each, observation)) ||
+    workloads.some(isIdle) ||
     listCrashPauses(record, observation).some((atMs) => atMs > observation.nowMs)
   );
 }

@@ -1,5 +1,4 @@
 import type { AnalysisCheck } from "../../config/agent-config.ts";
-import { numberAt } from "../../model/object/json.ts";
 import type { WatchedWorkload } from "../../report/documents/judgement.ts";
 import type { ObjectStatus, StackStatus } from "../../report/documents/status-document.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
@@ -57,15 +56,8 @@ export function isUp(id: string, { notable, unproven }: RolloutObservation): boo
 }
 
 /** Whether a workload that had pods before its change has been scaled to zero since. */
-export function isIdle(
-  { id, replicas = 0 }: WatchedWorkload,
-  observation: RolloutObservation,
-): boolean {
-  return replicas > 0 && isScaledToZero(id, observation);
-}
-
-export function isScaledToZero(id: string, { rolloutOf }: RolloutObservation): boolean {
-  return numberAt(rolloutOf(id)?.object, "spec", "replicas") === 0;
+export function isIdle({ idleSince, replicas = 0 }: WatchedWorkload): boolean {
+  return replicas > 0 && idleSince !== undefined;
 }
 
 /** Whether a time is at most `onFailure.within` after a rollout's end. */

@@ -1,8 +1,10 @@
 import { countText } from "../../model/base/text.ts";
 import type { JsonObject } from "../../model/object/json.ts";
+import { idOf } from "../../model/object/live-object.ts";
 import type { WatchedWorkload } from "../../report/documents/judgement.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import { isPausedByStrategy } from "../../rollout/health/workloads.ts";
+import { findUnreplacedPods } from "../../rollout/pods/replacement.ts";
 import { findPodRevisions } from "../../rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { conditionStatus } from "../../rollout/status-fields.ts";
@@ -27,9 +29,28 @@ export function findWait(
       ? "a further pod cannot start, while others of the same template are ready"
       : undefined;
   }
-  if (isPausedByStrategy(rollout.object) && !object.cause?.pod) {
+  return (
+    findWaitForPerson(object, rollout) ??
+    findWaitForRoom(object, workload, readyCount, oldReadyCount)
+  );
+}
+
+function findWaitForPerson({ cause }: ObjectStatus, rollout: RolloutStatus): string | undefined {
+  if (findUnreplacedPods(rollout)?.blocking.some((pod) => idOf(pod).name === cause?.pod)) {
+    return `pod ${cause?.pod} of an earlier release is in the way`;
+  }
+  if (isPausedByStrategy(rollout.object) && !cause?.pod) {
     return "its update strategy waits for a person to replace the pods";
   }
+  return undefined;
+}
+
+function findWaitForRoom(
+  object: ObjectStatus,
+  workload: WatchedWorkload,
+  readyCount: number,
+  oldReadyCount: number,
+): string | undefined {
   return lacksRoom(object) && hasEarlierCount(workload, readyCount, oldReadyCount)
     ? `it has ${countText(readyCount + oldReadyCount, "ready pod")}, and a further one finds no room`
     : undefined;

@@ -116,7 +116,9 @@ export function watchReactions(
     const isMoving =
       podsOf(id) === "replaced" || (isCustomResource(id) && podsOf(id) === "current");
     const known = watch.workloads.find((each) => each.id === id);
-    return isMoving && (known?.hasNewPods !== true || known.endedAt !== undefined) ? id : [];
+    const isReader = known?.source?.rollout === number && known.rollout !== number;
+    const isNew = isReader || known?.hasNewPods !== true || known.endedAt !== undefined;
+    return isMoving && isNew ? id : [];
   });
   if (ids.length === 0) return watch;
   const isGated = trigger !== "rollback";

@@ -9,12 +9,13 @@ import type {
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import { CHECK_STATES } from "../../report/messages/checks.ts";
+import { isScaledToZero } from "../../rollout/crashes/runs.ts";
 import { CHECK_FAILED, failed, type Verdict, waiting } from "../../rollout/verdict.ts";
 import { holdsRollout } from "./checks.ts";
 import { isCustomResource } from "./kinds.ts";
-import { isIdle, isScaledToZero, isUp, isWithin, type RolloutObservation } from "./observation.ts";
+import { isIdle, isUp, isWithin, type RolloutObservation } from "./observation.ts";
 
-/** The longest that a workload without pods keeps `onFailure.within` from running. */
+/** The longest that a workload without pods keeps its times from running. */
 const IDLE_MS_MAX = 86_400_000;
 
 /** Measures for how long each changed workload has stayed up with its checks passing. */
@@ -54,7 +55,7 @@ function followIdleTime(
   const { nowMs, rules } = observation;
   if (changedAt === undefined) return workload;
   const isTooOld = nowMs > Date.parse(changedAt) + IDLE_MS_MAX;
-  const isZero = isScaledToZero(id, observation);
+  const isZero = isScaledToZero(observation.rolloutOf(id));
   if (workload.idleSince === undefined) {
     const begins =
       isZero && (endedAt === undefined || isWithin(nowMs, endedAt, rules)) && !isTooOld;
@@ -97,7 +98,7 @@ function measure(
   const workload = { ...stored, ...(hasCrashed && { crashedAt: lastAt }) };
   const isBroken = hasCrashed || checks.some(({ state }) => state === "failing");
   const kept = isBroken ? undefined : previous;
-  if (!isUp(id, observation) || isIdle(stored, observation) || checks.some(holdsRollout)) {
+  if (!isUp(id, observation) || isIdle(stored) || checks.some(holdsRollout)) {
     const up = pausePeriod(kept, nowMs);
     return { ...workload, ...(up && { up }) };
   }

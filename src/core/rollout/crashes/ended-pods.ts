@@ -2,6 +2,7 @@ import { parseTime } from "../../model/base/time.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
 import { createdAt, idOf, isTerminating } from "../../model/object/live-object.ts";
 import { listContainers } from "../pods/containers.ts";
+import { isPodFinished } from "../pods/owned-pods.ts";
 import { findCurrentFinishedPods } from "../pods/revisions.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { conditionStatus } from "../status-fields.ts";
@@ -40,7 +41,8 @@ function readEndedPod(pod: JsonObject): EndedPod | undefined {
  * A node that rejects, preempts or evicts a pod for its own needs gives a reason or marks the pod as
  * disrupted. A pod that exits with 0 when it is evicted for its own limits has neither.
  */
-function hasEndedByItself(pod: JsonObject): boolean {
+export function hasEndedByItself(pod: JsonObject): boolean {
+  if (!isPodFinished(pod)) return false;
   if (!isLongRunning(pod) || conditionStatus(pod, "DisruptionTarget") === "True") return false;
   const reason = textAt(pod, "status", "reason");
   if (reason === undefined) return !isTerminating(pod);

@@ -1,6 +1,6 @@
 import { hashOf } from "../../model/base/text.ts";
 import { parseTime } from "../../model/base/time.ts";
-import { type JsonObject, textAt } from "../../model/object/json.ts";
+import { type JsonObject, numberAt, textAt } from "../../model/object/json.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { createdAt, idOf, isTerminating, uidOf } from "../../model/object/live-object.ts";
 import { findServingWorkload } from "../owned/primary.ts";
@@ -70,6 +70,17 @@ export function listWorkloads(rollout: RolloutStatus): readonly RolloutStatus[] 
     return [rollout, findServingWorkload(rollout)].filter((each) => each !== undefined);
   }
   return findOwnedWorkloads(rollout).filter((each) => !isOldReplicaSet(each));
+}
+
+/** A workload for which a primary or a custom resource runs the pods is not, whatever its own count. */
+export function isScaledToZero(rollout: RolloutStatus | undefined): boolean {
+  if (rollout === undefined || rollout.servedBy !== undefined) return false;
+  const workloads =
+    numberAt(rollout.object, "spec", "replicas") === 0 ? [rollout] : listWorkloads(rollout);
+  return (
+    workloads.length > 0 &&
+    workloads.every(({ object }) => numberAt(object, "spec", "replicas") === 0)
+  );
 }
 
 /** A quick check that spares most objects the search for their pods. */

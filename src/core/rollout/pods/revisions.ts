@@ -53,10 +53,11 @@ export function findPodRevisions(rollout: RolloutStatus): PodRevisions {
   };
 }
 
-/** The pods of a workload's current template that have ended, and are not removed yet. */
+/** The pods of a workload's current template that have ended. One may be listed twice. */
 export function findCurrentFinishedPods(rollout: RolloutStatus): readonly JsonObject[] {
-  if (!rollout.pods.some(isPodFinished)) return [];
-  const pods = findAllOwnedPods(rollout);
+  const { endedPod } = rollout;
+  if (endedPod === undefined && !rollout.pods.some(isPodFinished)) return [];
+  const pods = [...findAllOwnedPods(rollout), ...(endedPod ? [endedPod] : [])];
   return pods.filter(isPodFinished).filter(createUpdatedPodCheck(rollout, pods));
 }
 

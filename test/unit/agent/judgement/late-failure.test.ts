@@ -172,3 +172,17 @@ test("deleting the looping pod is no recovery, until its successor has stayed up
   await agent.wait(80);
   expect(agent.records()[0]?.outcome).toBe("succeeded");
 });
+
+test("a StatefulSet whose pod keeps being evicted for its own limits fails late", async () => {
+  const agent = await start(NO_ROLLBACK);
+  await agent.deploy(release({ db: "1.1.0" }), 5);
+  for (let round = 0; round < 3; round += 1) {
+    await agent.wait(5);
+    agent.node.overfill("db");
+  }
+  await agent.wait(5);
+  expect(agent.records()[0]).toMatchObject({
+    failedLate: true,
+    cause: expect.stringContaining("Evicted"),
+  });
+});

@@ -220,7 +220,8 @@ test("a parent's change that a window held belongs to the commit that deploys it
 
 test("onFailure still rolls back a parent that stalls after the release of a child", async () => {
   const prod = await runProd({}, { onFailure: { rollback: true, after: "10s" } });
-  await prod.push({ "clusters/prod/job.yaml": JOB });
+  const metadata = { name: "migrate", annotations: { "lockstep.dev/harmless": "true" } };
+  await prod.push({ "clusters/prod/job.yaml": JSON.stringify({ ...JSON.parse(JOB), metadata }) });
   await prod.push(release("mail", "2"));
   await prod.endJob("Failed");
   expect(prod.statusOf("prod")?.rollback?.to).toBe(prod.firstCommit);

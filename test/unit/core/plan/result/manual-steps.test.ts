@@ -72,3 +72,23 @@ test.each([
     podToDelete,
   ]);
 });
+
+test("a StatefulSet that has reached its partition waits without a deadline, and names it", () => {
+  const db = manifest("StatefulSet.apps/shop/db", {
+    spec: "{replicas: 2, selector: {matchLabels: {app: db}}, updateStrategy: {rollingUpdate: {partition: 1}}}",
+  });
+  const status = {
+    observedGeneration: 1,
+    updateRevision: "new",
+    updatedReplicas: 1,
+    readyReplicas: 2,
+  };
+  const snapshot = snapshotOf({
+    git: [db],
+    before: [db],
+    live: [withStatus(appliedAt(db), status)],
+  });
+  const [plan] = planWithQueryResults(snapshot).plan.objects;
+  expect([plan?.phase, plan?.requeueAtMs]).toEqual(["ApplyingChanges", undefined]);
+  expect(plan?.conditions[0]?.message).toContain("(partition 1)");
+});
