@@ -12,6 +12,8 @@ import { withLookupValues } from "../../../core/plan/desired/live-release.ts";
 import { ownedDigest } from "../../../core/plan/drift/detection.ts";
 import { findHistoryUpdates } from "../../../core/plan/history.ts";
 import { Receipts } from "../../../core/plan/inventory/receipts.ts";
+import { listUndoneRollouts } from "../../../core/plan/inventory/rollback-target.ts";
+import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import { confirmsPrune, type StoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import { wasUpgraded } from "../../../core/plan/inventory/stored-upgrade.ts";
 import type { Plan } from "../../../core/plan/model/plan.ts";
@@ -351,7 +353,8 @@ export class PlannerState {
   ): Promise<Snapshot & Pick<PlannedPass, "index">> {
     const { cache, family, otherStacks, requests, state } = this.#deps;
     const { ports } = this.#setup;
-    const { isRollback, mayPrune, pin } = this.#deps.source.target;
+    const { target } = this.#deps.source;
+    const { isRollback, mayPrune } = target;
     const path = this.#sourcePath;
     const rules = await this.otherAgent.beginPass();
     const { unknownKinds } = active;
@@ -398,8 +401,7 @@ export class PlannerState {
       isSinglePass: options.isSinglePass,
       isSuspended: state.suspension !== undefined,
       hotfixes: this.#deps.hotfixes.beginPlan(liveOrphans.filter((each) => each !== undefined)),
-      isRollback,
-      isManualRollback: pin.rollback !== undefined && pin.rollback.automatic !== true,
+      ...describeTarget(target, rules, content),
       upgrade: this.#deps.source.pins.upgradeHold.forPlanner,
       earlierDigests,
       sourcePaths: { first: content.firstPath ?? path, current: path },
@@ -545,6 +547,20 @@ function findIncompleteLists(
         [kindAndNamespaceOf(key).kind, `a write to ${key} has not been answered yet`] as const,
     );
   return new Map([...listFailed, ...pendingCreates]);
+}
+
+function describeTarget(
+  { commit, freshness, isRollback, pin }: SourceTracker["target"],
+  { deletesStuckPods }: Snapshot["rules"],
+  { rollouts }: StoredState,
+): Pick<Snapshot, "isManualRollback" | "isRollback" | "mayBeBehind" | "undoneRollouts"> {
+  return {
+    isRollback,
+    isManualRollback: pin.rollback !== undefined && pin.rollback.automatic !== true,
+    mayBeBehind: freshness !== "newest",
+    undoneRollouts:
+      isRollback && deletesStuckPods ? listUndoneRollouts(parseRollouts(rollouts), commit) : [],
+  };
 }
 
 function withQueries(plan: Plan, added: Plan["queries"]): Plan {
