@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { copyFile, mkdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
+import { copyFile, mkdir, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { goProgramPath } from "../../support/real/go-programs.ts";
 import { installPrograms, programPath } from "../../support/real/programs.ts";
@@ -44,28 +44,41 @@ export async function nodeImages(busybox: string): Promise<string> {
   return archive("busybox", busybox, configs, applets);
 }
 
-/** Writes images of one static program, `/bin/<name>`, in the format of `docker save`. */
+/** Writes images of one static program, `/bin/<name>`. */
 async function archive(name: string, program: string, configs: Configs, links: string[] = []) {
-  return cached(name, [await readFile(program), JSON.stringify(configs)], async (path) => {
-    const cwd = `${path}-parts`;
-    await mkdir(join(cwd, "bin"), { recursive: true });
-    await copyFile(program, join(cwd, "bin", name));
-    for (const link of links) if (link !== name) await symlink(name, join(cwd, "bin", link));
-    await run(["tar", "--mode=a+rX", "-cf", "layer.tar", "bin"], { cwd });
-    const layer = createHash("sha256").update(await readFile(join(cwd, "layer.tar")));
-    const shared = {
-      architecture: ARCHITECTURE,
-      os: "linux",
-      rootfs: { type: "layers", diff_ids: [`sha256:${layer.digest("hex")}`] },
-    };
-    const manifest = [];
-    for (const [index, [tag, config]] of Object.entries(configs).entries()) {
-      await writeFile(join(cwd, `${index}.json`), JSON.stringify({ ...shared, config }));
-      manifest.push({ Config: `${index}.json`, RepoTags: [tag], Layers: ["layer.tar"] });
-    }
-    await writeFile(join(cwd, "manifest.json"), JSON.stringify(manifest));
-    const files = ["manifest.json", "layer.tar", ...manifest.map((each) => each.Config)];
-    await run(["tar", "-cf", path, ...files], { cwd });
-    await rm(cwd, { recursive: true });
-  });
+  return cached(name, [await readFile(program), JSON.stringify(configs)], async (path) =>
+    writeArchive(path, configs, async (root) => {
+      await mkdir(join(root, "bin"));
+      await copyFile(program, join(root, "bin", name));
+      for (const link of links) if (link !== name) await symlink(name, join(root, "bin", link));
+    }),
+  );
+}
+
+/** Writes images in the format of `docker save`. They share one layer, with what `fill` puts in a folder. */
+export async function writeArchive(
+  path: string,
+  configs: Configs,
+  fill: (root: string) => Promise<void>,
+): Promise<void> {
+  const cwd = `${path}-parts`;
+  const root = join(cwd, "root");
+  await mkdir(root, { recursive: true });
+  await fill(root);
+  await run(["tar", "--mode=a+rX", "-cf", "../layer.tar", ...(await readdir(root))], { cwd: root });
+  const layer = createHash("sha256").update(await readFile(join(cwd, "layer.tar")));
+  const shared = {
+    architecture: ARCHITECTURE,
+    os: "linux",
+    rootfs: { type: "layers", diff_ids: [`sha256:${layer.digest("hex")}`] },
+  };
+  const manifest = [];
+  for (const [index, [tag, config]] of Object.entries(configs).entries()) {
+    await writeFile(join(cwd, `${index}.json`), JSON.stringify({ ...shared, config }));
+    manifest.push({ Config: `${index}.json`, RepoTags: [tag], Layers: ["layer.tar"] });
+  }
+  await writeFile(join(cwd, "manifest.json"), JSON.stringify(manifest));
+  const files = ["manifest.json", "layer.tar", ...manifest.map((each) => each.Config)];
+  await run(["tar", "-cf", path, ...files], { cwd });
+  await rm(cwd, { recursive: true });
 }

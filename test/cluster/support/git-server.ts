@@ -5,7 +5,6 @@ import type { Cluster, PodAddress } from "./cluster.ts";
 /** Text by path. */
 export type Files = Readonly<Record<string, string>>;
 
-const COMMIT_HEAD = "committer developer <developer@example.com> now\ndata 7\nChange\n";
 const IMPORT = "git fast-import --quiet --force --date-format=now";
 
 /** The Git server of a run, which is a pod. */
@@ -36,6 +35,11 @@ export async function startGitServer(cluster: Cluster): Promise<GitServer> {
   return { pod, address, files };
 }
 
+function commitHead(message: string): string {
+  const bytes = Buffer.byteLength(message) + 1;
+  return `committer developer <developer@example.com> now\ndata ${bytes}\n${message}\n`;
+}
+
 /** Creates an empty repository, with a token of its own. */
 export async function createRepository(cluster: Cluster, server: GitServer, name: string) {
   const folder = `/repositories/${name}.git`;
@@ -52,10 +56,10 @@ export async function createRepository(cluster: Cluster, server: GitServer, name
     /** Runs a script in the bare repository. */
     shell,
     /** Adds or replaces files, and returns the commit. A new branch starts from `main`. */
-    async commit(files: Files, branch = "main"): Promise<string> {
+    async commit(files: Files, branch = "main", message = "Change"): Promise<string> {
       const parent = [branch, "main"].find((each) => branches.has(each));
       const stream = [
-        `commit refs/heads/${branch}\n${COMMIT_HEAD}`,
+        `commit refs/heads/${branch}\n${commitHead(message)}`,
         parent === undefined ? "" : `from refs/heads/${parent}^0\n`,
         ...Object.entries(files).map(
           ([path, text]) => `M 644 inline ${path}\ndata ${Buffer.byteLength(text)}\n${text}\n`,
@@ -72,7 +76,7 @@ export async function createRepository(cluster: Cluster, server: GitServer, name
         { cat; for n in $(seq ${count}); do
           printf 'M 644 inline assets/%s.bin\\ndata ${fileBytes}\\n' $n; head -c ${fileBytes} /dev/urandom
         done; } | ${IMPORT}`;
-      await shell(script, `commit refs/heads/main\n${COMMIT_HEAD}`);
+      await shell(script, `commit refs/heads/main\n${commitHead("Change")}`);
     },
   };
 }

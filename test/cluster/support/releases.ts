@@ -3,11 +3,11 @@ import type { TestContext } from "vitest";
 import { stringify } from "yaml";
 import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
 import { shopImage } from "../images/small-images.ts";
-import { addressOf, isReady, until } from "./cluster.ts";
+import { addressOf, type Cluster, isReady, until } from "./cluster.ts";
 import { startPrometheus } from "./prometheus.ts";
-import { openScenario } from "./scenario.ts";
+import { openScenario, type Scenario } from "./scenario.ts";
 
-const VERSION_LABEL = "app.kubernetes.io/version";
+export const VERSION_LABEL = "app.kubernetes.io/version";
 const REVISION = "deployment.kubernetes.io/revision";
 /** One image plays every release, because its arguments select the fault. */
 const IMAGE = shopImage("1.4.0");
@@ -40,15 +40,8 @@ export async function openReleases(name: string, apps: readonly string[], contex
     return cluster.pods(namespace, `app=${app}`);
   }
 
-  /** Like `until`, and a timeout also gives the stack's own account. */
   async function waitFor(app: string, description: string, check: () => Promise<boolean>) {
-    try {
-      await until(`${app}: ${description}`, async () => (await check()) || delay(POLL_MS, false));
-    } catch (error) {
-      const account = [await scenario.status(app), await scenario.rollouts(app)];
-      process.stderr.write(`${JSON.stringify(account)}\n`);
-      throw error;
-    }
+    await waitForStack(scenario, app, description, check);
   }
 
   return {
@@ -98,17 +91,8 @@ export async function openReleases(name: string, apps: readonly string[], contex
       });
     },
 
-    /** Each version that a Deployment was ever set to, in order, as its ReplicaSets record it. */
     async versionsOf(deployment: string): Promise<string[]> {
-      const kind = { apiVersion: "apps/v1", kind: "ReplicaSet", namespace };
-      const versions: string[] = [];
-      for (const set of await cluster.api.list(kind, `app=${deployment}`)) {
-        const revisions = [REVISION, `${REVISION}-history`].flatMap(
-          (key) => textAt(set, "metadata", "annotations", key)?.split(",") ?? [],
-        );
-        for (const revision of revisions) versions[Number(revision) - 1] = versionOf(set);
-      }
-      return versions;
+      return listVersions(cluster, namespace, deployment);
     },
 
     /** Waits until the commit is promoted. Returns each commit that was ever promoted, in order. */
@@ -125,6 +109,42 @@ export async function openReleases(name: string, apps: readonly string[], contex
       return commits;
     },
   };
+}
+
+/** Like `until`, and a timeout also gives the stack's own account. */
+export async function waitForStack<Value>(
+  scenario: Scenario,
+  stack: string,
+  description: string,
+  check: () => Promise<Value | undefined | false>,
+): Promise<Value> {
+  try {
+    return await until<Value>(
+      `${stack}: ${description}`,
+      async () => (await check()) || delay(POLL_MS, undefined),
+    );
+  } catch (error) {
+    const account = [await scenario.status(stack), await scenario.rollouts(stack)];
+    process.stderr.write(`${JSON.stringify(account)}\n`);
+    throw error;
+  }
+}
+
+/** Each version that a Deployment was ever set to, in order, as its ReplicaSets record it. */
+export async function listVersions(
+  cluster: Cluster,
+  namespace: string,
+  deployment: string,
+): Promise<string[]> {
+  const kind = { apiVersion: "apps/v1", kind: "ReplicaSet", namespace };
+  const versions: string[] = [];
+  for (const set of await cluster.api.list(kind, `app=${deployment}`)) {
+    const revisions = [REVISION, `${REVISION}-history`].flatMap(
+      (key) => textAt(set, "metadata", "annotations", key)?.split(",") ?? [],
+    );
+    for (const revision of revisions) versions[Number(revision) - 1] = versionOf(set);
+  }
+  return versions;
 }
 
 export function versionOf(podOrReplicaSet: JsonObject): string {

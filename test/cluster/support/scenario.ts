@@ -33,6 +33,8 @@ interface Installation {
   readonly chart?: string;
 }
 
+export type Scenario = Awaited<ReturnType<typeof openScenario>>;
+
 /** Gives a test a repository, a namespace for its workloads, and another for its own agent. */
 export async function openScenario(name: string, context: TestContext) {
   const { access, admin, git } = inject("testBed");
@@ -62,9 +64,10 @@ export async function openScenario(name: string, context: TestContext) {
 
   context.onTestFinished(async ({ task }) => {
     if (task.result?.state === "fail") await printState(cluster, namespaces, agentNamespace);
-    // This leaves the machine to the scenarios that still run.
-    for (const each of namespaces.toReversed()) {
-      await cluster.kubectl(["-n", each, "delete", "deployments,pods", "--all", "--wait=false"]);
+    // This leaves the machine to the scenarios that still run. The agent goes first, or it would heal the rest.
+    for (const each of new Set([agentNamespace, ...namespaces])) {
+      const kinds = "deployments,statefulsets,pods";
+      await cluster.kubectl(["-n", each, "delete", kinds, "--all", "--wait=false"]);
     }
     await cluster.api.close();
   });

@@ -54,6 +54,9 @@ const PROGRAMS = {
   "node-26": { file: "node", conda: "nodejs=26.10.0", isSoakOnly: true },
   // For an image of `npm run test:cluster`. Debian's Prometheus cannot discover pods, and this one has no Arm build.
   "static-prometheus": { file: "prometheus", conda: "prometheus=2.34.0", isSoakOnly: true },
+  // For images of `npm run test:cluster`. The second cannot read the data of the first.
+  "postgres-15": { file: "postgres", conda: "postgresql=15.18", isSoakOnly: true },
+  "postgres-16": { file: "postgres", conda: "postgresql=16.14", isSoakOnly: true },
   "age-keygen": { debian: "age" },
   chromium: { debian: "chromium" },
   "docker-registry": { debian: "docker-registry" },
