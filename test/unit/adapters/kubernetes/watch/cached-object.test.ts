@@ -61,3 +61,9 @@ test("equal subtrees share one object", () => {
   const first = { name: "a", spec: { ports: [{ port: 80 }] } };
   expect(shareEqualParts({ ...structuredClone(first), name: "b" }, first)["spec"]).toBe(first.spec);
 });
+
+test("an unready pod of a StatefulSet keeps what tells its release", () => {
+  const metadata = { ownerReferences: [{ kind: "StatefulSet", name: "db", controller: true }] };
+  const containers = [{ name: "db", args: ["-v"], env: [{ name: "MODE", value: "new" }] }];
+  expect(trimPod({ metadata, spec: { containers } })["spec"]).toEqual({ containers });
+});
