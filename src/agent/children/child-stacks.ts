@@ -1,6 +1,7 @@
 import { dequal } from "dequal";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { listConversionWarnings } from "../../core/config/children/conversion.ts";
+import { preloadEmbeddedYaml } from "../../core/config/children/embedded-yaml.ts";
 import { withEnvironments } from "../../core/config/children/environments.ts";
 import { isLeaf, withLeaf } from "../../core/config/children/leaves.ts";
 import {
@@ -30,6 +31,7 @@ import type { ClockPort } from "../../ports/clock-port.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import { finishInSlices } from "../runtime/turns.ts";
 import type { SourceLink } from "../source/tracker.ts";
 import { listFollowers } from "./affected-children.ts";
 import { ArgoWatch } from "./argo-watch.ts";
@@ -300,7 +302,7 @@ export class ChildStacks {
         if (!declaresChildren(config) || config.parent?.invalid?.isParentUnread) return;
         if (this.#lookup.running(config.name) === stack) {
           await this.#watchStates({ agentNamespace, ports });
-          if (this.runsChildren) await this.#watchInputs(config, stack, ports);
+          if (this.runsChildren) await this.#prepareInputs(config, stack, ports);
           this.#updateStates([config.name]);
         }
         const isUpgradeAwaited = this.#stateWatch?.mayAwaitUpgrade !== false;
@@ -309,8 +311,11 @@ export class ChildStacks {
     };
   }
 
-  /** Starts following what a parent's children depend on outside Git: pull requests, and Argo CD's settings. */
-  async #watchInputs(
+  /**
+   * Starts following what a parent's children depend on outside Git: pull requests, and Argo CD's settings.
+   * Then it reads the YAML that the next `expand` needs.
+   */
+  async #prepareInputs(
     config: StackConfig,
     { environments, source: { active } }: RunningStack,
     ports: StackSetup["ports"],
@@ -318,6 +323,8 @@ export class ChildStacks {
     if (active !== undefined) await environments?.follow(active.desired.revision);
     const declarations = withEnvironments(active?.declarations, environments?.current);
     await this.argo.watch(config, declarations, ports);
+    if (declarations === undefined) return;
+    await finishInSlices(preloadEmbeddedYaml(declarations, this.#memos));
   }
 
   /** Lists the recorded children of a parent whose first fetch hangs. */

@@ -1,6 +1,7 @@
 import pLimit from "p-limit";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Declarations } from "../../core/config/children/declarations.ts";
+import { preloadEmbeddedYaml } from "../../core/config/children/embedded-yaml.ts";
 import {
   buildStackTree,
   declaresChildren,
@@ -8,6 +9,7 @@ import {
   type TreeInput,
 } from "../../core/config/children/tree.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
+import { shareSlices } from "../runtime/turns.ts";
 
 export interface TreeWalk
   extends Pick<TreeInput, "configured" | "agentNamespace" | "states" | "previous" | "liveArgoOf">,
@@ -32,6 +34,7 @@ export async function resolveTree(
   const { isWanted = isActiveParent, memos = new Memos(), concurrency = 1 } = walk;
   const results = new Map<string, Declarations | undefined>();
   const readKeys = new Set<string>();
+  const finish = shareSlices();
   const input: TreeInput = {
     ...walk,
     memos,
@@ -43,7 +46,9 @@ export async function resolveTree(
     const treeSoFar = tree;
     await pLimit(concurrency).map(level, async (stack) => {
       readKeys.add(keyOf(stack));
-      results.set(stack.name, await read(stack, treeSoFar));
+      const declarations = await read(stack, treeSoFar);
+      results.set(stack.name, declarations);
+      if (declarations !== undefined) await finish(preloadEmbeddedYaml(declarations, memos));
     });
     if (level.some(({ name }) => results.get(name) !== undefined)) tree = buildStackTree(input);
     const unread = tree.stacks.filter(

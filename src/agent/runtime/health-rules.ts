@@ -12,6 +12,7 @@ import {
   indexHealthRules,
 } from "../../core/rollout/health-rule.ts";
 import type { ScriptPort } from "../../ports/script-port.ts";
+import { shareSlices } from "./turns.ts";
 
 /** A stack's health rules: its entries of `health`, and the scripts of `argocd-cm`. */
 export class StackHealthRules implements HealthRules {
@@ -63,11 +64,14 @@ export async function findScriptWarnings(
   objects: readonly ArgoObject[] | undefined,
   port: ScriptPort,
 ): Promise<readonly Warning[]> {
-  const scripts = (objects ?? [])
+  const finish = shareSlices();
+  const scriptsByObject = (objects ?? [])
     .filter(({ type }) => type === "settings")
-    .flatMap((object) =>
-      (readSettings(object, "").healthScripts ?? []).map((each) => ({ ...each, object })),
-    );
+    .map(async (object) => {
+      const { healthScripts = [] } = await finish(readSettings(object));
+      return healthScripts.map((each) => ({ ...each, object }));
+    });
+  const scripts = (await Promise.all(scriptsByObject)).flat();
   return (await findScriptErrors(scripts, port)).map(({ object, pattern, error }) => ({
     where: object.where,
     what: `argocd-cm: the health script of ${pattern} does not compile (${error}), so no such object becomes ready`,

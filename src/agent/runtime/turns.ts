@@ -38,9 +38,21 @@ export class TimeSlices {
 /** Runs all steps, and takes turns if they take long. */
 export async function finishInSlices<Result>(
   steps: Generator<void, Result, void>,
+  slices: TimeSlices = new TimeSlices(() => performance.now()),
 ): Promise<Result> {
-  const slices = new TimeSlices(() => performance.now());
   return finishAsync(steps, async () => (slices.isOver ? slices.next() : undefined));
+}
+
+/**
+ * A `finishInSlices` for many pieces of work, which may each be too short to take a turn. They share their
+ * slices, and run one at a time to bound memory.
+ */
+export function shareSlices(
+  now: () => number = () => performance.now(),
+): <Result>(steps: Generator<void, Result, void>) => Promise<Result> {
+  const slices = new TimeSlices(now);
+  const inOrder = pLimit(1);
+  return async (steps) => inOrder(async () => finishInSlices(steps, slices));
 }
 
 /** Yields the items, and takes turns if they take long. `undefined` is only a place to pause. */

@@ -17,7 +17,7 @@ import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
 import { indexPodTemplatePaths } from "../../core/rollout/restart/rules.ts";
 import type { ScriptPort } from "../../ports/script-port.ts";
 import { findHealthProblems, findScriptWarnings } from "../runtime/health-rules.ts";
-import { TimeSlices } from "../runtime/turns.ts";
+import { finishInSlices, TimeSlices } from "../runtime/turns.ts";
 import { readArgoObjects, withoutExcluded } from "./render/argo-content.ts";
 import {
   type ContentOptions,
@@ -131,9 +131,10 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const unknownKinds = unknownObjects.map(({ id }) => parseKind(kindKey(id)));
   const unreadable = findUnreadableInputs(skippedInputs, unknownObjects, options);
   const { unparsed } = content.children;
-  const declarations = options.cache.declarations.reuse({
-    ...options.cache.declarations.read(content.children, options, secretValues),
-    ...options.cache.declarations.readDataObjects(content.objects, options),
+  const cache = options.cache.declarations;
+  const declarations = cache.reuse({
+    ...(await finishInSlices(cache.read(content.children, options, secretValues))),
+    ...(await finishInSlices(cache.readDataObjects(content.objects, options))),
     ...secretValues.maskMessages({ automation: content.automation }),
     ...argo,
     generatedFor: content.children.generatedFor,

@@ -8,6 +8,7 @@ import {
   type TreeEntry,
 } from "../../core/manifests/files/source-tree.ts";
 import { parseShortYaml } from "../../core/manifests/yaml/parser.ts";
+import type { Steps } from "../../core/manifests/yaml/steps.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { isJsonObject, textsAt } from "../../core/model/object/json.ts";
 import {
@@ -16,6 +17,7 @@ import {
   wordsOf,
 } from "../../core/plan/stacks/possible-scope.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
+import { finishInSlices } from "../runtime/turns.ts";
 import { decodeEditableText } from "../source/editable-text.ts";
 
 /** The limits of one search. Further files count as unread. */
@@ -163,30 +165,31 @@ async function readFiles(input: SearchInput, openSource: () => SourcePort): Prom
       for (const each of referencesOf(entry.path, text)) pending.add(each);
     }
   }
-  return { texts, hasUnknownNames: isUnread || hidesNames(input, texts, tree), isUnread };
+  const hasUnknownNames = isUnread || (await finishInSlices(hidesNames(input, texts, tree)));
+  return { texts, hasUnknownNames, isUnread };
 }
 
 /** Whether a render of these files may yield a name that none of them spells out. */
-function hidesNames(
+function* hidesNames(
   { hasUnknownNames, paths }: SearchInput,
   texts: Files["texts"],
   tree: SourceTree,
-): boolean {
+): Steps<boolean> {
   function isMissing(path: string): boolean {
     return entriesAt(tree, normalizeFolder(path)).length === 0;
   }
-  function hides([file, text]: readonly [string, string]): boolean {
+  if (hasUnknownNames || texts.size === 0 || paths.some(isMissing)) return true;
+  for (const [file, text] of texts) {
     if (PROGRAM_FILE.test(file) || UNKNOWN_NAME.test(text)) return true;
-    if (!KUSTOMIZATION_FILE.test(file)) return false;
-    const resources = listPlainResources(text);
-    return resources?.some((each) => isMissing(posix.join(folderOf(file), each))) ?? true;
+    const resources = KUSTOMIZATION_FILE.test(file) ? yield* listPlainResources(text) : [];
+    if (resources?.some((each) => isMissing(posix.join(folderOf(file), each))) ?? true) return true;
   }
-  return hasUnknownNames || texts.size === 0 || paths.some(isMissing) || [...texts].some(hides);
+  return false;
 }
 
 /** What a kustomization includes. `undefined` if it does not parse, or may invent or change names. */
-function listPlainResources(text: string): readonly string[] | undefined {
-  const [document] = parseShortYaml(text);
+function* listPlainResources(text: string): Steps<readonly string[] | undefined> {
+  const [document] = yield* parseShortYaml(text, 1);
   const value = document?.problems.length === 0 ? document.value : undefined;
   if (!isJsonObject(value) || Object.keys(value).some((key) => RENAMING_KEY.test(key))) {
     return undefined;

@@ -6,6 +6,8 @@ import { ancestorsOf, isWithin } from "../../../core/manifests/files/source-tree
 import { isNonManifestFile } from "../../../core/manifests/files/unread-input.ts";
 import { hideSecrets } from "../../../core/manifests/inputs/placeholders.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
+import { finishAsync, type Steps } from "../../../core/manifests/yaml/steps.ts";
+import { takeTurn } from "../../clock/system-clock.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import type { Sops } from "../sops/sops.ts";
 import { unpackChart } from "./archive.ts";
@@ -66,7 +68,7 @@ export class BuildInputs {
   readonly #decryptedRepositoryPaths = new Set<string>();
   readonly #symlinks = new Map<string, string>();
   readonly #generatedTextPaths = new Set<string>();
-  readonly #derivations = new Map<string, (files: Files) => Files>();
+  readonly #derivations = new Map<string, (files: Files) => Steps<Files>>();
   readonly #settingsSecrets: readonly string[];
 
   /**
@@ -102,7 +104,7 @@ export class BuildInputs {
    * Adds files that are made from the other inputs, once those are decrypted.
    * @param id Identifies all that `derive` depends on besides them.
    */
-  addDerived(id: string, derive: (files: Files) => Files): void {
+  addDerived(id: string, derive: (files: Files) => Steps<Files>): void {
     this.#derivations.set(id, derive);
   }
 
@@ -186,18 +188,19 @@ export class BuildInputs {
       decrypted.set(path, bytes);
       files.set(path, Buffer.from(this.withoutSecrets(String(bytes))));
     }
-    this.#derive(files, decrypted);
+    await finishAsync(this.#derive(files, decrypted), takeTurn);
     return { files, decrypted, secrets, lfsPointers };
   }
 
-  #derive(files: Map<string, Buffer>, decrypted: Map<string, Buffer>): void {
+  *#derive(files: Map<string, Buffer>, decrypted: Map<string, Buffer>): Steps<void> {
     if (this.#derivations.size === 0) return;
     const plaintext = new Map([...files, ...decrypted]);
     const hasPlaintext = decrypted.size > 0;
     for (const derive of this.#derivations.values()) {
-      for (const [path, bytes] of hasPlaintext ? derive(plaintext) : []) decrypted.set(path, bytes);
+      for (const [path, bytes] of hasPlaintext ? yield* derive(plaintext) : [])
+        decrypted.set(path, bytes);
       try {
-        for (const [path, bytes] of derive(files)) files.set(path, bytes);
+        for (const [path, bytes] of yield* derive(files)) files.set(path, bytes);
       } catch (error) {
         // Ciphertext need not be valid input. It only serves to check an error message for secrets.
         if (!hasPlaintext || !(error instanceof RenderError)) throw error;

@@ -6,11 +6,12 @@
 
 import { posix } from "node:path";
 import { RenderError } from "../../../core/manifests/render/error.ts";
+import { Pace, type Steps, weightOf } from "../../../core/manifests/yaml/steps.ts";
 import { isJsonObject, type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import type { BuildInputs, Files } from "../build/inputs.ts";
 import type { TreeFile } from "../build/tree.ts";
 import { serializeCanonical, withoutUnquotedMark } from "./canonical.ts";
-import { type Generator, generate, listFiles } from "./ksops-generator.ts";
+import { type Generator, generate, listFiles, type ReadFile } from "./ksops-generator.ts";
 import { stringsAt } from "./references.ts";
 
 const BEHAVIOR = "kustomize.config.k8s.io/behavior";
@@ -46,15 +47,26 @@ export async function addKsopsComponent(
       sources.set(entry, { path: file.path, buildPath });
     }
   }
-  inputs.addDerived(JSON.stringify([folder, generators]), (files) => {
-    const outputs = generators.flatMap((generator) =>
-      generate(generator, (entry) => {
-        const { path = entry, buildPath = "" } = sources.get(entry) ?? {};
-        return { path, bytes: files.get(buildPath) ?? Buffer.alloc(0) };
-      }).map((object) => readOptions(object, generator.where)),
-    );
-    return writeComponent(folder, outputs);
-  });
+  inputs.addDerived(JSON.stringify([folder, generators]), (files) =>
+    deriveComponent(folder, generators, (entry) => {
+      const { path = entry, buildPath = "" } = sources.get(entry) ?? {};
+      return { path, bytes: files.get(buildPath) ?? Buffer.alloc(0) };
+    }),
+  );
+}
+
+function* deriveComponent(
+  folder: string,
+  generators: readonly Generator[],
+  read: ReadFile,
+): Steps<Files> {
+  const outputs: Output[] = [];
+  for (const generator of generators) {
+    for (const object of yield* generate(generator, read)) {
+      outputs.push(readOptions(object, generator.where));
+    }
+  }
+  return yield* writeComponent(folder, outputs);
 }
 
 function readOptions(object: JsonObject, where: string): Output {
@@ -74,9 +86,9 @@ function readOptions(object: JsonObject, where: string): Output {
  * Only a generator can merge, replace or ask for a hash. So an object with such an option gets an empty
  * built-in generator, and a patch that fills it.
  */
-function writeComponent(folder: string, outputs: readonly Output[]): Files {
-  const withOptions = outputs.filter((each) => each.needsHash || each.behavior !== "create");
-  const plain = outputs.filter((each) => !withOptions.includes(each));
+function* writeComponent(folder: string, outputs: readonly Output[]): Steps<Files> {
+  const withOptions = outputs.filter(hasOptions);
+  const plain = outputs.filter((each) => !hasOptions(each));
   const unsupported = withOptions.find(({ object }) => !isKind(object, "Secret", "ConfigMap"));
   if (unsupported !== undefined) {
     const what = `the KSOPS generator has an object of another kind with ${BEHAVIOR} or ${NEEDS_HASH}`;
@@ -99,12 +111,22 @@ function writeComponent(folder: string, outputs: readonly Output[]): Files {
     ["objects.yaml", plain.map(({ object }) => object)],
     ...withOptions.map((each, index) => [`patch-${index}.yaml`, [patchOf(each)]] as const),
   ];
-  return new Map(
-    documentsByName.map(([name, documents]) => [
-      posix.join(folder, name),
-      Buffer.from(serializeCanonical(documents)),
-    ]),
-  );
+  const files = new Map<string, Buffer>();
+  const pace = new Pace();
+  for (const [name, documents] of documentsByName) {
+    const texts: string[] = [];
+    for (const document of documents) {
+      const text = serializeCanonical([document]);
+      texts.push(text);
+      if (pace.advance(weightOf(text.length))) yield;
+    }
+    files.set(posix.join(folder, name), Buffer.from(texts.join("\n---\n")));
+  }
+  return files;
+}
+
+function hasOptions({ behavior, needsHash }: Output): boolean {
+  return needsHash || behavior !== "create";
 }
 
 function emptyGeneratorOf({ object, behavior, needsHash }: Output): JsonObject {

@@ -3,7 +3,7 @@
 import { posix } from "node:path";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { UNINTERRUPTED_LEXEMES_MAX } from "../../../core/manifests/yaml/document.ts";
-import { finish } from "../../../core/manifests/yaml/steps.ts";
+import type { Steps } from "../../../core/manifests/yaml/steps.ts";
 import { isJsonObject, type Json, type JsonObject } from "../../../core/model/object/json.ts";
 import { readCanonical } from "./canonical.ts";
 import { parseDotenv } from "./ksops-dotenv.ts";
@@ -51,20 +51,23 @@ export function listFiles({ config, where }: Generator): readonly string[] {
   ];
 }
 
-/** The objects that KSOPS would print. */
-export function generate({ config }: Generator, read: ReadFile): readonly JsonObject[] {
-  return [
-    ...stringsAt(config, "files").flatMap((entry) => readObjects(read(entry))),
-    ...valuesAt(config, "secretFrom")
-      .filter(isJsonObject)
-      .map((each) => buildSecret(each, read)),
-  ];
+/** The objects that KSOPS would print. It pauses after each file. */
+export function* generate({ config }: Generator, read: ReadFile): Steps<readonly JsonObject[]> {
+  const objects: JsonObject[] = [];
+  for (const entry of stringsAt(config, "files")) {
+    objects.push(...(yield* readObjects(read(entry))));
+    yield;
+  }
+  for (const source of valuesAt(config, "secretFrom").filter(isJsonObject)) {
+    objects.push(yield* buildSecret(source, read));
+  }
+  return objects;
 }
 
-function readObjects({ path, bytes }: ReturnType<ReadFile>): readonly JsonObject[] {
+function* readObjects({ path, bytes }: ReturnType<ReadFile>): Steps<readonly JsonObject[]> {
   let objects: readonly JsonObject[] = [];
   try {
-    objects = finish(readCanonical(path, String(bytes), UNINTERRUPTED_LEXEMES_MAX));
+    objects = yield* readCanonical(path, String(bytes), UNINTERRUPTED_LEXEMES_MAX);
   } catch (error) {
     // The parser's message may quote a decrypted value.
     if (!(error instanceof RenderError)) throw error;
@@ -74,18 +77,17 @@ function readObjects({ path, bytes }: ReturnType<ReadFile>): readonly JsonObject
   throw new RenderError({ where: path, what, expected: "YAML objects, or the file in secretFrom" });
 }
 
-function buildSecret(source: JsonObject, read: ReadFile): JsonObject {
+function* buildSecret(source: JsonObject, read: ReadFile): Steps<JsonObject> {
   function readKeys(field: string, encoding: BufferEncoding): readonly [string, string][] {
     return stringsAt(source, field)
       .map(splitKey)
       .map(({ key, path }) => [key, read(path).bytes.toString(encoding)]);
   }
-  const texts = [
-    ...readKeys("files", "utf8"),
-    ...stringsAt(source, "envs")
-      .map(read)
-      .flatMap(({ path, bytes }) => [...parseDotenv(path, String(bytes))]),
-  ];
+  const texts = [...readKeys("files", "utf8")];
+  for (const { path, bytes } of stringsAt(source, "envs").map(read)) {
+    for (const entry of parseDotenv(path, String(bytes))) texts.push(entry);
+    yield;
+  }
   const binaries = readKeys("binaryFiles", "base64");
   const [type] = stringsAt(source, "type");
   return {

@@ -20,7 +20,7 @@ import { RenderError } from "../../../core/manifests/render/error.ts";
 import { invariant } from "../../../core/model/base/invariant.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { type JsonObject, listAt, textAt } from "../../../core/model/object/json.ts";
-import { finishInSlices } from "../../runtime/turns.ts";
+import { shareSlices } from "../../runtime/turns.ts";
 import type { RenderOptions } from "./outputs.ts";
 import { parseRendered } from "./parsing.ts";
 import { attachesSubmodules, readWithSubmodules } from "./submodules.ts";
@@ -95,7 +95,7 @@ export async function generateAtCommit(
           : undefined,
         matchesSource:
           matchesSource ?? ((url, revision) => matchesGeneratorSource(stack, url, revision)),
-        finish: finishInSlices,
+        finish: shareSlices(),
         async readText({ oid }) {
           checkDeadline();
           return decodeText(await source.readBytes(oid)).text;

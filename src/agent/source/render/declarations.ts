@@ -24,25 +24,31 @@ import { findRefusedKeys } from "../../../core/config/children/spec.ts";
 import {
   belongsToTool,
   declareToolObject,
-  readToolObject,
+  readToolObjectInSteps,
   toolsNamed,
 } from "../../../core/config/children/tools.ts";
 import type { ToolObject } from "../../../core/config/tools/tool.ts";
 import { findDeclarationDenial } from "../../../core/config/values/project-limits.ts";
 import { isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
-import { type DataObject, readDataObject } from "../../../core/manifests/inputs/data-objects.ts";
+import {
+  type DataObject,
+  isDataObject,
+  readDataObject,
+} from "../../../core/manifests/inputs/data-objects.ts";
 import type { SecretValues } from "../../../core/manifests/inputs/secret-values.ts";
 import {
   formatLocation,
   type ParsedManifest,
   type SkippedInput,
 } from "../../../core/manifests/manifest.ts";
-import { memoize } from "../../../core/model/base/memoize.ts";
+import type { Steps } from "../../../core/manifests/yaml/steps.ts";
+import { Memos, memoize } from "../../../core/model/base/memoize.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import { kindKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { reuseIfEqual } from "../../runtime/reuse.ts";
+import { finishInSlices } from "../../runtime/turns.ts";
 import { FieldLocations } from "./field-locations.ts";
 
 export interface ChildOptions extends Partial<Pick<StackConfig, "children" | "allow">> {
@@ -237,11 +243,7 @@ export class DeclarationCache {
     },
   );
 
-  readonly #readToolObject = memoize(
-    (document: ParsedManifest, from: readonly string[] | undefined, namespace: string) =>
-      readToolObject(document, toolsNamed(from), namespace),
-  );
-
+  readonly #memos = new Memos();
   readonly #declareToolObject = memoize(declareToolObject);
   readonly #locations = new FieldLocations();
 
@@ -253,40 +255,50 @@ export class DeclarationCache {
     commit: string,
     documents: readonly ParsedManifest[],
     buildPaths: readonly string[],
-    { children, defaultNamespace, source }: ChildOptions,
+    options: ChildOptions,
   ): Promise<void> {
-    const objects = documents.flatMap(
-      (each) => this.#readToolObject(each, children?.from, defaultNamespace) ?? [],
-    );
-    await this.#locations.search(objects, buildPaths, commit, source);
+    const objects = await finishInSlices(this.#readToolObjects(documents, options));
+    await this.#locations.search(objects, buildPaths, commit, options.source);
   }
 
-  readonly #readDataObject = memoize(readDataObject);
-
-  readonly #readDataObjects = memoize((objects: readonly ParsedManifest[], namespace: string) =>
-    objects.flatMap((each) => this.#readDataObject(each, namespace) ?? []),
-  );
+  *#readToolObjects(
+    documents: readonly ParsedManifest[],
+    { children, defaultNamespace }: ChildOptions,
+  ): Steps<readonly ToolObject[]> {
+    const objects: ToolObject[] = [];
+    for (const each of documents) {
+      const object = yield* this.#memos.callInSteps(
+        readToolDocument,
+        each,
+        children?.from,
+        defaultNamespace,
+      );
+      if (object !== undefined) objects.push(object);
+    }
+    return objects;
+  }
 
   /** The ConfigMaps and Secrets in `files`, which children may take inputs from. */
-  readDataObjects(
+  *readDataObjects(
     files: readonly (readonly ParsedManifest[])[],
     { children, defaultNamespace }: ChildOptions,
-  ): { readonly dataObjects?: readonly DataObject[] } {
+  ): Steps<{ readonly dataObjects?: readonly DataObject[] }> {
     if ((children?.from.length ?? 0) === 0) return {};
-    return { dataObjects: files.flatMap((each) => this.#readDataObjects(each, defaultNamespace)) };
+    const dataObjects: DataObject[] = [];
+    for (const each of files.flatMap((file) => this.#memos.call(findDataManifests, file))) {
+      const object = yield* this.#memos.callInSteps(readDataObject, each, defaultNamespace);
+      if (object !== undefined) dataObjects.push(object);
+    }
+    return { dataObjects };
   }
 
-  read(
+  *read(
     content: ChildContent,
     options: ChildOptions,
     secrets: SecretValues,
-  ): Pick<Declarations, "children" | "toolObjects"> {
-    const toolObjects: readonly ToolObject[] = content.toolDocuments
-      .flatMap(
-        (each) =>
-          this.#readToolObject(each, options.children?.from, options.defaultNamespace) ?? [],
-      )
-      .map((each) => this.#locations.withLocations(each));
+  ): Steps<Pick<Declarations, "children" | "toolObjects">> {
+    const unlocated = yield* this.#readToolObjects(content.toolDocuments, options);
+    const toolObjects = unlocated.map((each) => this.#locations.withLocations(each));
     const children = [
       ...this.#readDocumentsAndFolders(content, options, secrets),
       ...toolObjects.flatMap((each) => this.#declareToolObject(each)),
@@ -328,4 +340,16 @@ export class DeclarationCache {
     );
     return [...merged, ...folderDeclarations];
   }
+}
+
+function readToolDocument(
+  document: ParsedManifest,
+  from: readonly string[] | undefined,
+  namespace: string,
+): Steps<ToolObject | undefined> {
+  return readToolObjectInSteps(document, toolsNamed(from), namespace);
+}
+
+function findDataManifests(file: readonly ParsedManifest[]): readonly ParsedManifest[] {
+  return file.filter(isDataObject);
 }

@@ -11,6 +11,7 @@ import {
 } from "../../../core/manifests/files/selection.ts";
 import { normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
+import { finishInSlices } from "../../runtime/turns.ts";
 import type { FileToRender } from "./outputs.ts";
 import type { SelectionOptions } from "./selection-options.ts";
 
@@ -37,7 +38,9 @@ export async function selectDirectory(
     const file = initialSelection.overrides.find((each) => each.path === path);
     if (file === undefined) continue;
     const { text } = decodeText(await source.readBytes(file.entry.oid));
-    const result = applyOverrideFile(settings, { path, text }, defaultNamespace);
+    const result = await finishInSlices(
+      applyOverrideFile(settings, { path, text }, defaultNamespace),
+    );
     if (!result.ok) {
       return { selection: { ...EMPTY_SELECTION, problems: result.problems }, kustomize };
     }

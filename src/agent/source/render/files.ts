@@ -33,7 +33,7 @@ import { explainUnreadFile } from "../../../core/manifests/files/unread-input.ts
 import type { SkippedInput, Warning } from "../../../core/manifests/manifest.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
-import { finishInSlices } from "../../runtime/turns.ts";
+import { finishInSlices, shareSlices } from "../../runtime/turns.ts";
 import { selectDirectory } from "./directory.ts";
 import { withOverlay } from "./overlay.ts";
 import { withPublishedChart } from "./published-chart.ts";
@@ -114,9 +114,10 @@ async function selectIn(commit: string, options: SourceOptions): Promise<SourceS
   const skippedInputs = await limit.map(selection.unrecognized, async (file) =>
     inspectUnrenderedFile(file, options),
   );
+  const finish = shareSlices();
   const overrideProblems = await limit.map(
     isFlux ? [] : selection.overrides,
-    async ({ path, entry }) => checkOverrideFile(path, await readText(entry, source)),
+    async ({ path, entry }) => finish(checkOverrideFile(path, await readText(entry, source))),
   );
   const builds = await limit.map(selection.builds, async (file) =>
     (await isSkippedBuild(file, options)) ? [] : [file],

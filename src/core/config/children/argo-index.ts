@@ -103,7 +103,7 @@ export class ArgoIndex {
       each.root === root && each.object.id.namespace === namespace ? each.object : [],
     );
     const found = { inGit, live: this.#liveArgoOf?.(namespace), family: this.ageOf(stack) };
-    const result = combineSurroundings(stack, namespace, found);
+    const result = combineSurroundings(stack, namespace, found, this.#memos);
     this.#surroundings.set(`${root}/${namespace}`, result);
     return result;
   }

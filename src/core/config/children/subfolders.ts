@@ -51,7 +51,10 @@ function readSubfolder(
   stack: StackConfig,
 ): Subfolder | undefined {
   function read(manifest: ParsedManifest | undefined): ToolObject | undefined {
-    return manifest && readToolObject(manifest, [FLUX], stack.namespace);
+    if (manifest === undefined) return undefined;
+    // The folder does not depend on the object's secrets, which can take long to read.
+    const { rendering: _, ...withoutSecrets } = manifest;
+    return readToolObject(withoutSecrets, [FLUX], stack.namespace);
   }
   function find(wanted: ObjectId): ToolObject | undefined {
     const inGit = toolDocuments.find(

@@ -1,5 +1,6 @@
 import type { ToolName } from "../../manifests/files/conventions.ts";
 import { formatLocation, type ParsedManifest } from "../../manifests/manifest.ts";
+import { finish, type Steps } from "../../manifests/yaml/steps.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 import type { StackConfig } from "../agent-config.ts";
 import { ARGO_CD } from "../tools/argocd/argocd.ts";
@@ -41,6 +42,15 @@ export function readToolObject(
   tools: readonly Tool[],
   defaultNamespace: string,
 ): ToolObject | undefined {
+  return finish(readToolObjectInSteps(manifest, tools, defaultNamespace));
+}
+
+/** Like `readToolObject`, but pauses while it reads secret values as YAML. */
+export function* readToolObjectInSteps(
+  manifest: ParsedManifest,
+  tools: readonly Tool[],
+  defaultNamespace: string,
+): Steps<ToolObject | undefined> {
   const { id, body, location } = manifest;
   const tool = tools.find(({ fieldTables }) => fieldTables.has(kindKey(id)));
   const table = tool?.fieldTables.get(kindKey(id));
@@ -53,7 +63,7 @@ export function readToolObject(
     where: formatLocation(location),
     ...(location.object !== undefined && { isBuilt: true }),
     findings: checkFields(id.kind, body, table),
-    ...findSecretsAndProblems(manifest, table),
+    ...(yield* findSecretsAndProblems(manifest, table)),
   };
 }
 

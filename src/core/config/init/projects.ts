@@ -1,5 +1,6 @@
 import type { SourceFile } from "../../manifests/manifest.ts";
 import { parseFile } from "../../manifests/parsing/file.ts";
+import { finish } from "../../manifests/yaml/steps.ts";
 import { isJsonEqual, type JsonObject, objectAt } from "../../model/object/json.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 import type { StackTree } from "../children/tree.ts";
@@ -50,7 +51,7 @@ export function copyLiveProjects(
   const [[namespace, live] = []] = liveArgo;
   const usedNames = findUndeclaredProjects(tree);
   const configMap = live?.objects.find(({ type }) => type === "settings");
-  const settings = configMap ? readSettings(configMap, "") : withoutSettings();
+  const settings = configMap ? finish(readSettings(configMap)) : withoutSettings();
   const projects = [...(live?.projects ?? [])]
     .filter(([name]) => usedNames.includes(name))
     .map(([name, project]) => {

@@ -1,7 +1,8 @@
 import { type Json, membersOf, type PathSegment } from "../../model/object/json.ts";
 import type { ParsedManifest, SecretField } from "../manifest.ts";
-import { TOO_LONG } from "../yaml/document.ts";
+import { TOO_LONG, type YamlDocument } from "../yaml/document.ts";
 import { parseShortYaml } from "../yaml/parser.ts";
+import type { Steps } from "../yaml/steps.ts";
 import { scalarStringsOf } from "./secret-values.ts";
 import { valuesOf } from "./values/merge.ts";
 
@@ -38,17 +39,17 @@ interface FoundSecrets {
 }
 
 /** The secrets in the fields. If a secret is a YAML mapping, its values count as secrets too. */
-export function secretsIn(fields: readonly SecretField[]): FoundSecrets {
+export function* secretsIn(fields: readonly SecretField[]): Steps<FoundSecrets> {
   const texts = new Set(fields.flatMap(({ secrets }) => secrets));
   const count = { total: 0 };
-  const documents = [...texts].map((text) => {
-    const [document] = text.includes(":") ? parseShortYaml(text, count) : [];
-    return document;
-  });
+  const documents: YamlDocument[] = [];
+  for (const text of texts) {
+    if (text.includes(":")) documents.push(...(yield* parseShortYaml(text, 1, count)));
+  }
   const parts = documents.flatMap((each) => scalarStringsOf(valuesOf(each)));
   return {
     secrets: [...new Set([...texts, ...parts])].filter((each) => each !== ""),
-    hasUnreadSecret: documents.some((each) => each?.problems.some(({ what }) => what === TOO_LONG)),
+    hasUnreadSecret: documents.some((each) => each.problems.some(({ what }) => what === TOO_LONG)),
   };
 }
 

@@ -1,26 +1,20 @@
 import { WITHHELD } from "../../model/base/credential-names.ts";
 import { base64Of, decodeBase64Bytes } from "../../model/base/encoding.ts";
+import { once } from "../../model/base/memoize.ts";
 import { KnownCredentials } from "../../model/masking/known-credentials.ts";
 import { type Masked, OutputMask } from "../../model/masking/output-mask.ts";
 import { isJsonList, isJsonObject, type Json } from "../../model/object/json.ts";
 import { pointerSegments } from "../../model/object/pointer.ts";
 import { maskSetItem, redactStored } from "../../report/documents/redaction.ts";
 import type { DriftStatus } from "../../report/documents/status-document.ts";
+import { Fragments } from "./fragments.ts";
 import type { KnownSecrets } from "./known-secrets.ts";
-
-/**
- * Any part of a secret with this length counts as a match, because templates split values and
- * servers truncate what they quote.
- */
-const FRAGMENT_LENGTH = 12;
 
 /**
  * The shortest secret that is matched as a substring. Shorter ones occur inside ordinary words, so
  * `occursIn` matches them only as whole words, and `mask` ignores them.
  */
 const SUBSTRING_LENGTH_MIN = 4;
-
-const NOT_ASCII = -1;
 
 /** Matches a checksum. It is treated as secret, because a reader could use it to test guesses. */
 const CHECKSUM = /^[0-9a-f]{40,128}$/;
@@ -48,10 +42,9 @@ export interface StackSecrets {
 
 /** Recognizes decrypted values, and variables from Secrets, in objects and messages. */
 export class SecretValues {
-  readonly #fragments = new Set<string>();
-  readonly #fragmentLengths = new Set<number>();
-  /** The `prefixAt` of each fragment. Most positions of a text match none, and need no substring. */
-  readonly #prefixes = new Set<number>();
+  readonly #longSecrets: string[] = [];
+  /** Built at the first search, because most instances never have a text to search. */
+  readonly #fragments = once(() => new Fragments(this.#longSecrets.flatMap(encodingsOf)));
   readonly #shortSecrets = new Set<string>();
   readonly #processSecrets: StackSecrets | undefined;
   readonly #output: OutputMask;
@@ -65,9 +58,8 @@ export class SecretValues {
     );
     for (const secret of new Set(secrets)) {
       const trimmed = secret.trim();
-      if (trimmed.length >= SUBSTRING_LENGTH_MIN) {
-        for (const encoding of encodingsOf(trimmed)) this.#addFragments(encoding);
-      } else if (trimmed !== "") this.#shortSecrets.add(trimmed);
+      if (trimmed.length >= SUBSTRING_LENGTH_MIN) this.#longSecrets.push(trimmed);
+      else if (trimmed !== "") this.#shortSecrets.add(trimmed);
     }
   }
 
@@ -149,11 +141,11 @@ export class SecretValues {
   }
 
   mask(text: string): string {
-    if (this.#fragments.size === 0) return text;
+    if (this.#longSecrets.length === 0) return text;
     let masked = "";
     let hiddenUntil = 0;
     for (let index = 0; index < text.length; index += 1) {
-      const length = this.#matchLengthAt(text, index);
+      const length = this.#fragments().matchLengthAt(text, index);
       if (index >= hiddenUntil) masked += length > 0 ? WITHHELD : text.charAt(index);
       hiddenUntil = Math.max(hiddenUntil, index + length);
     }
@@ -172,44 +164,13 @@ export class SecretValues {
 
   #containsSecret(text: string): boolean {
     for (let index = 0; index < text.length; index += 1) {
-      if (this.#matchLengthAt(text, index) > 0) return true;
+      if (this.#fragments().matchLengthAt(text, index) > 0) return true;
     }
     return (
       this.#shortSecrets.size > 0 &&
       [text, ...text.split(/\W/)].some((word) => this.#shortSecrets.has(word))
     );
   }
-
-  #addFragments(encoding: string): void {
-    const length = Math.min(encoding.length, FRAGMENT_LENGTH);
-    this.#fragmentLengths.add(length);
-    for (let start = 0; start + length <= encoding.length; start += 1) {
-      const fragment = encoding.slice(start, start + length).toLowerCase();
-      this.#fragments.add(fragment);
-      this.#prefixes.add(prefixAt(fragment, 0));
-    }
-  }
-
-  #matchLengthAt(text: string, index: number): number {
-    const prefix = prefixAt(text, index);
-    if (prefix !== NOT_ASCII && !this.#prefixes.has(prefix)) return 0;
-    let longest = 0;
-    for (const length of this.#fragmentLengths) {
-      if (length <= longest) continue;
-      if (this.#fragments.has(text.slice(index, index + length).toLowerCase())) longest = length;
-    }
-    return longest;
-  }
-}
-
-/** Three characters as a number that ignores their case. */
-function prefixAt(text: string, index: number): number {
-  const first = text.charCodeAt(index);
-  const second = text.charCodeAt(index + 1);
-  const third = text.charCodeAt(index + 2);
-  return (first | second | third) > 0x7f
-    ? NOT_ASCII
-    : (first << 16) | (second << 8) | third | 0x20_20_20;
 }
 
 /** The strings and numbers in a value. */
@@ -226,12 +187,13 @@ function keysOf(value: Json | undefined): readonly string[] {
   return Object.entries(value).flatMap(([key, member]) => [key, ...keysOf(member)]);
 }
 
-function encodingsOf(secret: string): ReadonlySet<string> {
+function encodingsOf(secret: string): readonly string[] {
   const encoded = base64Of(secret);
   const bytes = decodeBase64Bytes(encoded) ?? "";
-  const inUrl = bytes.replace(
-    /[^\w.~-]/g,
-    (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, "0")}`,
+  // `encodeURIComponent` rejects lone surrogates, and leaves five reserved characters as they are.
+  const inUrl = encodeURIComponent(secret.replaceAll(/\p{Surrogate}/gu, "\uFFFD")).replaceAll(
+    /[!'()*]/g,
+    (character) => `%${character.charCodeAt(0).toString(16)}`,
   );
   const encodings = [
     secret,
@@ -242,5 +204,5 @@ function encodingsOf(secret: string): ReadonlySet<string> {
     JSON.stringify(secret).slice(1, -1),
     decodeBase64Bytes(secret) ?? "",
   ];
-  return new Set(encodings.filter(({ length }) => length >= SUBSTRING_LENGTH_MIN));
+  return [...new Set(encodings)].filter(({ length }) => length >= SUBSTRING_LENGTH_MIN);
 }

@@ -2,9 +2,9 @@ import { readCommonSubset } from "./common-subset.ts";
 import { DOCUMENT_BYTES_MAX, UNINTERRUPTED_LEXEMES_MAX, type YamlDocument } from "./document.ts";
 import { type LexemeCount, parseFullYaml } from "./full-parser.ts";
 import type { YamlDialect } from "./scalars.ts";
-import { finish, type Steps, UNINTERRUPTED_LENGTH_MAX } from "./steps.ts";
+import { type Steps, UNINTERRUPTED_LENGTH_MAX } from "./steps.ts";
 
-/** The longest text that the fast reader gets without a pause. It counts no lexemes. */
+/** The longest text that `parseShortYaml` gives to the fast reader, which counts no lexemes. */
 const SHORT_LENGTH_MAX = 256 * 1024;
 
 /**
@@ -31,23 +31,29 @@ export function* parseYaml(
 }
 
 /**
- * `parseYaml` for a caller that cannot pause. A text that would take long gives a broken document, so
- * the caller must treat that as an error or as unknown.
+ * The first `countMax` documents of a text that holds settings. A longer text gives a broken document, so
+ * the caller must treat that as an error or as unknown. It pauses after the text too, so that many short
+ * texts do not add up to one long step.
  */
 export function* parseShortYaml(
   text: string,
+  countMax: number = Number.POSITIVE_INFINITY,
   count: LexemeCount = { total: 0 },
-): Generator<YamlDocument> {
+): Steps<readonly YamlDocument[]> {
   // The fast reader takes one document at a time.
   const mayBeFast = text.length <= SHORT_LENGTH_MAX && !text.includes("\n---");
-  const result = mayBeFast ? finish(readCommonSubset(text, 0, "kubectl")) : undefined;
-  const documents =
+  const result = mayBeFast ? yield* readCommonSubset(text, 0, "kubectl") : undefined;
+  const items =
     result === undefined
       ? parseFullYaml(text, { lexemesMax: UNINTERRUPTED_LEXEMES_MAX, count })
       : [result.document];
-  for (const document of documents) {
-    if (document !== undefined) yield document;
+  const documents: YamlDocument[] = [];
+  for (const item of items) {
+    if (item === undefined) yield;
+    else if (documents.push(item) === countMax) break;
   }
+  yield;
+  return documents;
 }
 
 /** The first `countMax` documents of `parseYaml`. A small text has no pause. */

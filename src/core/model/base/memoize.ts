@@ -33,9 +33,36 @@ export class Memos {
     return memoized(subject, ...rest);
   }
 
+  /** Like `call`, for work in steps. It pauses after new work, and never for a cached result. */
+  *callInSteps<Subject extends object, Rest extends readonly unknown[], Result>(
+    compute: (subject: Subject, ...rest: Rest) => Generator<undefined, Result, void>,
+    subject: Subject,
+    ...rest: NoInfer<Rest>
+  ): Generator<undefined, Result, void> {
+    const createCell = this.call(cellFactoryOf<Result>, compute);
+    const cell = this.call<Subject, Rest, Cell<Result>>(createCell, subject, ...rest);
+    if (cell.done === undefined) {
+      const result = yield* compute(subject, ...rest);
+      // Another caller may have finished during a pause. Both get the same object.
+      cell.done ??= { result };
+      yield;
+    }
+    return cell.done.result;
+  }
+
   clear(): void {
     this.#memoized = new WeakMap();
   }
+}
+
+/** Holds the result of work in steps, once that has finished. */
+interface Cell<Result> {
+  done?: { readonly result: Result };
+}
+
+/** A new function for each kind of work, so that each kind has cells of its own. */
+function cellFactoryOf<Result>(_compute: object): () => Cell<Result> {
+  return () => ({});
 }
 
 /** A value that is computed at its first use. */

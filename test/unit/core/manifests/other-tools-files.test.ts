@@ -31,7 +31,9 @@ test.each([
 ])(
   "for the Argo CD override file %j, the error, if any, advises using: %s",
   (text, destination) => {
-    expect(checkOverrideFile(".argocd-source.yaml", text).map(({ expected }) => expected)).toEqual(
+    expect(
+      finish(checkOverrideFile(".argocd-source.yaml", text)).map(({ expected }) => expected),
+    ).toEqual(
       [destination]
         .filter((each) => each !== undefined)
         .map((each): unknown => expect.stringContaining(each)),

@@ -1,11 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { isAlias, parse } from "yaml";
 import { readCanonical } from "../../../../src/adapters/render/kustomize/canonical.ts";
+import { generate } from "../../../../src/adapters/render/kustomize/ksops-generator.ts";
 import {
   listDocumentsInSteps,
   parseShortYaml,
 } from "../../../../src/core/manifests/yaml/parser.ts";
-import { finishAsync, type Steps } from "../../../../src/core/manifests/yaml/steps.ts";
+import { finish, finishAsync, type Steps } from "../../../../src/core/manifests/yaml/steps.ts";
 import {
   parseSyntaxTrees,
   parseSyntaxTreesInSteps,
@@ -24,22 +25,27 @@ async function run<Result>(steps: Steps<Result>): Promise<{ result: Result; paus
   return { result, pauses };
 }
 
-describe("a parse that cannot pause", () => {
+describe("a short parse", () => {
   it("gives values for up to 30,000 tokens", () => {
-    expect([...parseShortYaml(listOf(9_900))]).toMatchObject([{ problems: [] }]);
-    expect([...parseShortYaml(listOf(10_100))].flatMap(({ problems }) => problems)).toMatchObject([
-      { expected: "at most 30000 YAML tokens" },
-    ]);
+    expect(finish(parseShortYaml(listOf(9_900)))).toMatchObject([{ problems: [] }]);
+    expect(
+      finish(parseShortYaml(listOf(10_100))).flatMap(({ problems }) => problems),
+    ).toMatchObject([{ expected: "at most 30000 YAML tokens" }]);
   });
 
   it("counts the tokens of all documents together", () => {
-    expect([...parseShortYaml("---\na: b\n".repeat(4_500))].at(-1)?.isBroken).toBe(true);
+    expect(finish(parseShortYaml("---\na: b\n".repeat(4_500))).at(-1)?.isBroken).toBe(true);
   });
 
   it("gives values for more tokens of simple YAML, up to 256 KiB", () => {
     const [shorter, longer] = [60_000, 70_000].map((count) => `list:\n${"- a\n".repeat(count)}`);
-    expect([...parseShortYaml(shorter ?? "")][0]?.isBroken).toBe(false);
-    expect([...parseShortYaml(longer ?? "")][0]?.isBroken).toBe(true);
+    expect(finish(parseShortYaml(shorter ?? ""))[0]?.isBroken).toBe(false);
+    expect(finish(parseShortYaml(longer ?? ""))[0]?.isBroken).toBe(true);
+  });
+
+  it("pauses within a long scalar, and once after a short text", async () => {
+    expect((await run(parseShortYaml(`a: "${"\\n".repeat(140_000)}"`))).pauses).toBeGreaterThan(8);
+    expect((await run(parseShortYaml("a: b"))).pauses).toBe(1);
   });
 
   it("gives a syntax tree for up to 30,000 tokens", () => {
@@ -79,4 +85,12 @@ it("reads a kustomization of more than 30,000 tokens in steps", async () => {
   const { result, pauses } = await run(readCanonical("kustomization.yaml", listOf(10_100)));
   expect(result[0]?.["list"]).toHaveLength(10_100);
   expect(pauses).toBeGreaterThan(10);
+});
+
+it("pauses after each file of a KSOPS generator", async () => {
+  const config = { files: ["a", "b"], secretFrom: [{ envs: ["c"] }] };
+  const { result, pauses } = await run(
+    generate({ config, where: "" }, (path) => ({ path, bytes: Buffer.from("a: b") })),
+  );
+  expect([result.length, pauses]).toEqual([3, 3]);
 });

@@ -80,6 +80,7 @@ export function mapApplication(
     ...mapSources(stack, {
       application,
       instanceName,
+      memos: context.memos,
       toSourceSettings: context.toSourceSettings,
       addCredentials: credentialsFor(projectNameOf(application), context, diagnostics),
       diagnostics,

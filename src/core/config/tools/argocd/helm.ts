@@ -2,8 +2,11 @@
 // github.com/argoproj/argo-cd.
 
 import { OPTIONAL_PREFIX } from "../../../manifests/render/settings.ts";
+import type { YamlProblem } from "../../../manifests/yaml/document.ts";
 import { parseShortYaml } from "../../../manifests/yaml/parser.ts";
+import { finish, type Steps } from "../../../manifests/yaml/steps.ts";
 import { uniqueBy } from "../../../model/base/collections.ts";
+import type { Memos } from "../../../model/base/memoize.ts";
 import {
   isJsonObject,
   type Json,
@@ -24,6 +27,7 @@ import { flagAt, nonEmptyAt } from "./values.ts";
 interface Context {
   readonly expand: Expand;
   readonly diagnostics: Diagnostics;
+  readonly memos: Memos;
   /** Converts a path in `valueFiles` or `fileParameters` to a stack's path, before `expand`. */
   readonly locateFile: (path: string) => string;
 }
@@ -50,8 +54,7 @@ export function mapHelm(helm: Json | undefined, context: Context): JsonObject {
   return withoutUnset({
     releaseName: nonEmptyAt(helm, "releaseName"),
     valuesFiles: [...new Set(textsAt(helm, "valueFiles").map(resolveFile))],
-    values:
-      objectAt(helm, "valuesObject") ?? parseValues(valueAt(helm, "values") ?? "", diagnostics),
+    values: isJsonObject(helm) ? valuesOf(helm, context) : {},
     // Of parameters with the same name and `forceString`, only the last is passed to Helm.
     parameters: uniqueBy(parameters, ({ name, forceString }) => `${forceString} ${name}`),
     fileParameters: listAt(helm, "fileParameters").map((each) => ({
@@ -78,20 +81,39 @@ function escapeCommas(value: string): string {
   return /^\{.*\}$/s.test(value) ? value : value.replaceAll(/(?<!\\),/g, String.raw`\,`);
 }
 
-function parseValues(text: Json, diagnostics: Diagnostics): JsonObject | undefined {
-  const documents = typeof text === "string" ? [...parseShortYaml(text)] : undefined;
-  const values = (documents ?? []).flatMap(({ value }) => (value === null ? [] : [value]));
-  // A repeated key is not an error, because Helm uses the last value.
-  const problem = documents
-    ?.flatMap(({ problems }) => problems)
-    .find(({ isHarmless, repeatedKey }) => isHarmless !== true && repeatedKey === undefined);
+function valuesOf(helm: JsonObject, { diagnostics, memos }: Context): JsonObject | undefined {
+  const { values, problem } = finish(memos.callInSteps(readHelmValues, helm));
   if (problem !== undefined) {
     diagnostics.fail(
       `has an error in line ${problem.line} of helm.values: ${problem.what}`,
       problem.expected,
     );
-  } else if (documents !== undefined && values.every(isJsonObject)) {
-    return values.reduce((merged, each) => mergeDeeply(merged, each), {});
-  } else diagnostics.fail("has invalid helm.values", "a text with a YAML mapping");
-  return undefined;
+  } else if (values === undefined) {
+    diagnostics.fail("has invalid helm.values", "a text with a YAML mapping");
+  }
+  return values;
+}
+
+/** Reads `valuesObject`, or else `values`. The result has no `values` if they are invalid. */
+export function* readHelmValues(
+  helm: JsonObject,
+): Steps<{ readonly values?: JsonObject; readonly problem?: YamlProblem }> {
+  const valuesObject = objectAt(helm, "valuesObject");
+  if (valuesObject !== undefined) return { values: valuesObject };
+  const text = valueAt(helm, "values") ?? "";
+  if (typeof text !== "string") return {};
+  const documents = yield* parseShortYaml(text);
+  // A repeated key is not an error, because Helm uses the last value.
+  const problem = documents
+    .flatMap(({ problems }) => problems)
+    .find(({ isHarmless, repeatedKey }) => isHarmless !== true && repeatedKey === undefined);
+  if (problem !== undefined) return { problem };
+  const mappings = documents.flatMap(({ value }) => (value === null ? [] : [value]));
+  if (!mappings.every(isJsonObject)) return {};
+  let values: JsonObject = {};
+  for (const mapping of mappings) {
+    values = mergeDeeply(values, mapping);
+    yield;
+  }
+  return { values };
 }

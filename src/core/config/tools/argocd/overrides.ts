@@ -7,6 +7,8 @@ import { IGNORED_OVERRIDE_KEYS } from "../../../manifests/files/argocd-files.ts"
 import type { KustomizeSettings } from "../../../manifests/files/overlay.ts";
 import type { HelmSettings } from "../../../manifests/render/settings.ts";
 import { parseShortYaml } from "../../../manifests/yaml/parser.ts";
+import type { Steps } from "../../../manifests/yaml/steps.ts";
+import { Memos } from "../../../model/base/memoize.ts";
 import type { Parsed } from "../../../model/base/problem.ts";
 import {
   isJsonList,
@@ -23,7 +25,7 @@ import { checkFields } from "../fields.ts";
 import { Diagnostics } from "./diagnostics.ts";
 import { createExpander } from "./environment.ts";
 import { APPLICATION_FIELDS } from "./fields.ts";
-import { mapHelm } from "./helm.ts";
+import { mapHelm, readHelmValues } from "./helm.ts";
 import { mapKustomize } from "./kustomize.ts";
 import { isUnsetOrEmpty } from "./values.ts";
 
@@ -76,14 +78,14 @@ const overridableSchema = z.object({
 });
 
 /** Applies one `.argocd-source*.yaml`. As in a JSON merge patch, a list replaces the Application's list. */
-export function applyOverrideFile(
+export function* applyOverrideFile(
   settings: OverridableSettings,
   file: { readonly path: string; readonly text: string },
   namespace: string,
-): Parsed<OverridableSettings> {
+): Steps<Parsed<OverridableSettings>> {
   const diagnostics = new Diagnostics(file.path, "the override file");
-  const patch = readPatch(file.text, diagnostics);
-  const mapped = mapPatch(patch, settings, namespace, diagnostics);
+  const patch = yield* readPatch(file.text, diagnostics);
+  const mapped = yield* mapPatch(patch, settings, namespace, diagnostics);
   const buildTool = ["helm", "kustomize"].find((key) => !isUnsetOrEmpty(patch[key]));
   function merge(section: string, current: object = {}): object {
     const replacedKeys = Object.keys(objectAt(patch, section) ?? {}).map((field) =>
@@ -116,8 +118,8 @@ export function applyOverrideFile(
   };
 }
 
-function readPatch(text: string, diagnostics: Diagnostics): JsonObject {
-  const [document] = parseShortYaml(text);
+function* readPatch(text: string, diagnostics: Diagnostics): Steps<JsonObject> {
+  const [document] = yield* parseShortYaml(text, 1);
   const patch = document?.value ?? {};
   if (!isJsonObject(patch) || document?.problems.some((each) => each.isHarmless !== true)) {
     diagnostics.fail(
@@ -151,12 +153,12 @@ function withCanonicalKeyCase(object: JsonObject, path: string): JsonObject {
   );
 }
 
-function mapPatch(
+function* mapPatch(
   patch: JsonObject,
   { directory, helm }: OverridableSettings,
   namespace: string,
   diagnostics: Diagnostics,
-): JsonObject {
+): Steps<JsonObject> {
   const fields = Object.entries(patch).flatMap(([section, value]) =>
     isJsonObject(value) ? Object.keys(value).map((key) => `${section}.${key}`) : section,
   );
@@ -189,9 +191,11 @@ function mapPatch(
     if (path.startsWith("$")) diagnostics.fail(`reads ${path}`, "a path in the chart's repository");
     return path;
   }
+  const memos = new Memos();
+  if (isJsonObject(patch["helm"])) yield* memos.callInSteps(readHelmValues, patch["helm"]);
   return {
     directory: withoutUnset(objectAt(patch, "directory") ?? {}),
-    helm: mapHelm(patch["helm"], { expand, diagnostics, locateFile }),
+    helm: mapHelm(patch["helm"], { expand, diagnostics, locateFile, memos }),
     kustomize: mapKustomize(patch["kustomize"], expand, diagnostics),
   };
 }

@@ -1,6 +1,7 @@
 // Source: GetResourceOverrides and IsExcludedResource in util/settings of github.com/argoproj/argo-cd.
 
 import { z } from "zod";
+import type { Steps } from "../../../manifests/yaml/steps.ts";
 import { matchesGlob } from "../../../model/base/glob.ts";
 import type { Json, JsonObject } from "../../../model/object/json.ts";
 import type { ArgoSettings, HealthScript } from "../../surroundings/model.ts";
@@ -41,20 +42,42 @@ export function withoutSettings(
 const UNREAD_KEY =
   /^(?:resource\.(?:compareoptions|customizations\.knownTypeFields\.)|kustomize\.)/;
 
+type KindRules = z.output<typeof kindRulesSchema>;
+
+/** The settings for all clusters. `settingsFor` makes the `kindFilter` of one. */
+interface SharedSettings extends Omit<ArgoSettings, "kindFilter"> {
+  readonly exclusions?: KindRules;
+  readonly inclusions?: KindRules;
+}
+
 /** @param server This cluster's address. */
-export function readSettings({ data, where }: ArgoObject, server: string): ArgoSettings {
-  function parse<Value>(schema: z.ZodType<Value>, key: string, fallback: JsonObject | []): Value {
-    return validateOrThrow(schema, readYaml(data[key] ?? "", key) ?? fallback, key);
+export function settingsFor(
+  { exclusions = [], inclusions = [], ...settings }: SharedSettings,
+  server: string,
+): ArgoSettings {
+  const [excluded = [], included = []] = [exclusions, inclusions].map((rules) =>
+    rules.flatMap(({ clusters, ...rule }) =>
+      clusters.length === 0 || clusters.some((each) => matchesGlob(each, server)) ? rule : [],
+    ),
+  );
+  const reason = "argocd-cm excludes its kind";
+  const hasRules = excluded.length + included.length > 0;
+  return { ...settings, kindFilter: hasRules ? { excluded, included, reason } : undefined };
+}
+
+export function* readSettings({ data, where }: ArgoObject): Steps<SharedSettings> {
+  function* parse<Value>(
+    schema: z.ZodType<Value>,
+    key: string,
+    fallback: JsonObject | [],
+  ): Steps<Value> {
+    return validateOrThrow(schema, (yield* readYaml(data[key] ?? "", key)) ?? fallback, key);
   }
   try {
-    const [excluded = [], included = []] = ["exclusions", "inclusions"].map((key) =>
-      parse(kindRulesSchema, `resource.${key}`, []).flatMap(({ clusters, ...rule }) =>
-        clusters.length === 0 || clusters.some((each) => matchesGlob(each, server)) ? rule : [],
-      ),
-    );
-    const customizations = parse(customizationsSchema, "resource.customizations", {});
-    const ignoreDifferences = readIgnoreDifferences(data, customizations);
-    const reason = "argocd-cm excludes its kind";
+    const exclusions = yield* parse(kindRulesSchema, "resource.exclusions", []);
+    const inclusions = yield* parse(kindRulesSchema, "resource.inclusions", []);
+    const customizations = yield* parse(customizationsSchema, "resource.customizations", {});
+    const ignoreDifferences = yield* readIgnoreDifferences(data, customizations);
     const diagnostics = new Diagnostics(where, "argocd-cm");
     for (const each of ignoreDifferences) mapIgnoreDifferences(each, false, diagnostics);
     const unreadKeys = Object.keys(data).filter((key) => UNREAD_KEY.test(key));
@@ -66,9 +89,9 @@ export function readSettings({ data, where }: ArgoObject, server: string): ArgoS
     return {
       ignoreDifferences,
       healthScripts: healthScripts.length > 0 ? healthScripts : undefined,
-      globalProjects: parse(globalProjectsSchema, "globalProjects", []),
-      kindFilter:
-        excluded.length + included.length > 0 ? { excluded, included, reason } : undefined,
+      globalProjects: yield* parse(globalProjectsSchema, "globalProjects", []),
+      exclusions,
+      inclusions,
       warnings: notes.map((what) => ({ where, what })),
     };
   } catch (error) {
@@ -116,15 +139,17 @@ function readHealthScripts(
 }
 
 /** @throws {GeneratorError} */
-function readIgnoreDifferences(
+function* readIgnoreDifferences(
   data: ArgoObject["data"],
   customizations: Customizations,
-): readonly JsonObject[] {
+): Steps<readonly JsonObject[]> {
   const textsByKind = readByKind(data, customizations, { type: "ignoreDifferences" });
-  return Array.from(textsByKind, ([groupAndKind, text]) => {
+  const rules: JsonObject[] = [];
+  for (const [groupAndKind, text] of textsByKind) {
     const subject = `ignoreDifferences of ${groupAndKind}`;
-    const value = readYaml(validateOrThrow(z.string(), text, subject), subject) ?? {};
+    const value = (yield* readYaml(validateOrThrow(z.string(), text, subject), subject)) ?? {};
     const [kind = "", group = ""] = groupAndKind.split("/").toReversed();
-    return { group, kind, ...validateOrThrow(ignoreSchema, value, subject) };
-  });
+    rules.push({ group, kind, ...validateOrThrow(ignoreSchema, value, subject) });
+  }
+  return rules;
 }

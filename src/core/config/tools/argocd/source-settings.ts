@@ -22,7 +22,7 @@ import {
 } from "./sources.ts";
 import { flagAt, isUnsetOrEmpty, nonEmptyAt } from "./values.ts";
 
-interface Context extends Pick<MappingContext, "toSourceSettings"> {
+interface Context extends Pick<MappingContext, "memos" | "toSourceSettings"> {
   readonly application: ToolObject;
   /** The name, after the namespace and `_` if that is not Argo CD's own. */
   readonly instanceName: string;
@@ -32,7 +32,7 @@ interface Context extends Pick<MappingContext, "toSourceSettings"> {
 
 /** Converts the sources of one stack to its `source`, `helm` and `kustomize`. */
 export function mapSources(stackSources: StackSources, context: Context): JsonObject {
-  const { application, diagnostics } = context;
+  const { application, diagnostics, memos } = context;
   const { source } = stackSources;
   const sources = sourcesOf(application.body);
   const areValuesElsewhere = hasValuesElsewhere(source, context);
@@ -50,7 +50,7 @@ export function mapSources(stackSources: StackSources, context: Context): JsonOb
     }
     return isChartFetchedSeparately ? `chart:${path.replace(/^\/+/, "")}` : path;
   }
-  const helm = mapHelm(source["helm"], { expand, diagnostics, locateFile });
+  const helm = mapHelm(source["helm"], { expand, diagnostics, locateFile, memos });
   return withoutUnset({
     source: {
       ...stackSourceOf(source, isChartFetchedSeparately ? stackSources.folder : source, context),

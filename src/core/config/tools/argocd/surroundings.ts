@@ -1,10 +1,12 @@
+import { finish } from "../../../manifests/yaml/steps.ts";
+import { Memos } from "../../../model/base/memoize.ts";
 import { type JsonObject, textAt } from "../../../model/object/json.ts";
 import { type StackConfig, toolChildDefaultsOf } from "../../agent-config.ts";
 import { identifyCluster } from "../../surroundings/cluster.ts";
 import type { Surroundings } from "../../surroundings/model.ts";
 import type { ArgoObject } from "../../surroundings/objects.ts";
 import type { ToolObject } from "../tool.ts";
-import { readSettings, withoutSettings } from "./settings.ts";
+import { readSettings, settingsFor, withoutSettings } from "./settings.ts";
 
 const DEFAULT_NAMESPACE = "argocd";
 
@@ -57,6 +59,7 @@ export function combineSurroundings(
   stack: StackConfig,
   namespace: string,
   found: Pick<Surroundings, "family" | "live"> & { readonly inGit: readonly ArgoObject[] },
+  memos: Memos = new Memos(),
 ): Surroundings {
   const { inGit, family } = found;
   const { objects: liveObjects = [], unreadable: failures = {}, isForbidden } = found.live ?? {};
@@ -72,7 +75,7 @@ export function combineSurroundings(
   const cluster = identifyCluster(stack, clusters, unreadable.Secret);
   const configMap = objects.find(({ type }) => type === "settings");
   const settings = configMap
-    ? readSettings(configMap, cluster.servers[0] ?? "")
+    ? settingsFor(finish(memos.callInSteps(readSettings, configMap)), cluster.servers[0] ?? "")
     : withoutSettings(unreadable.ConfigMap);
   const reasons = Object.values(failures);
   const what = `run lockstep install again to use Argo CD's projects and settings, because ${reasons[0]}`;

@@ -119,7 +119,7 @@ test("all values of a ConfigMap are secret if its secrets are too long to read",
   });
   const parsed = parseFile({ path: "a.yaml", text }, LONG_SECRETS);
   const [manifest] = parsed.ok ? parsed.value.manifests : [];
-  const object = manifest && readDataObject(manifest, "shop");
+  const object = manifest && finish(readDataObject(manifest, "shop"));
   const source = { kind: "ConfigMap", name: "a" } as const;
   const valuesFrom = [{ ...source, valuesKey: "OTHER" }];
   const { secrets, variables } = finish(

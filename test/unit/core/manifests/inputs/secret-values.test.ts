@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { Fragments } from "../../../../../src/core/manifests/inputs/fragments.ts";
 import { SecretValues } from "../../../../../src/core/manifests/inputs/secret-values.ts";
 
 const LONG_SECRET = "correct-horse-battery-staple";
@@ -31,4 +32,26 @@ test("maskMessages returns an item without secrets as it is, and caches its resu
   expect(masked[0]).toBe(items[0]);
   expect(values.maskMessages(items)).toBe(masked);
   expect(values.maskMessages([...items])[1]).toBe(masked[1]);
+});
+
+test("finds every fragment of a long secret, and keeps almost none as a string", () => {
+  // Just under a power of two, so that the table is as full as it gets.
+  const text = Array.from({ length: 4000 }, (_, index) => (index + 1000).toString()).join("");
+  const fragments = new Fragments([text]);
+  const lengths = Array.from({ length: text.length - 11 }, (_, index) =>
+    fragments.matchLengthAt(text, index),
+  );
+  expect(new Set(lengths)).toEqual(new Set([12]));
+  expect(fragments.stringCount).toBeGreaterThan(0);
+  expect(fragments.stringCount).toBeLessThan(100);
+});
+
+test.each([
+  ["İstanbul-Ankara-Izmir", "İSTANBUL-ANKARA"],
+  ["ΚΩΔΙΚΟΣ-ΠΡΟΣΒΑΣΗΣ", "κωδικΟΣ-προΣβαΣηΣ"],
+  ["key-🔑-of-the-house", "KEY-🔑-OF-THE"],
+  ["it's (a) secret!", "it%27s+%28a%29+secret%21"],
+  ["lone-\uD800-surrogate", "lone-%EF%BF%BD-surrogate"],
+])("the secret %j is masked in %j", (secret, text) => {
+  expect(new SecretValues([secret]).mask(text)).toBe("(secret)");
 });

@@ -19,7 +19,7 @@ import {
   splitEntry,
   templateOf,
 } from "./generators.ts";
-import type { GeneratorCommit } from "./git.ts";
+import { type GeneratorCommit, runSteps } from "./git.ts";
 import {
   GeneratorError,
   mergeDeeply,
@@ -89,7 +89,10 @@ export async function generateApplications(
     results
       .flat()
       .map(async ({ template, parameters }) =>
-        toApplication(await fillTemplate(template, parameters, spec, templates), set.namespace),
+        toApplication(
+          await fillTemplate(template, parameters, spec, templates, repository),
+          set.namespace,
+        ),
       ),
   );
   const misnamed = applications.find((each) => !hasValidName(each));
@@ -115,16 +118,15 @@ async function fillTemplate(
   parameters: Parameters,
   { templatePatch, syncPolicy }: Spec,
   templates: Templates,
+  repository: GeneratorCommit,
 ): Promise<JsonObject> {
   const [filled, patchText] = await Promise.all([
     templates.fill(template, parameters),
     templates.fillText(templatePatch ?? "", parameters),
   ]);
-  const patch = validateOrThrow(
-    mappingListSchema.element,
-    readYaml(patchText, "templatePatch") ?? {},
-    "templatePatch",
-  );
+  const parsed =
+    patchText === "" ? null : await runSteps(repository, readYaml(patchText, "templatePatch"));
+  const patch = validateOrThrow(mappingListSchema.element, parsed ?? {}, "templatePatch");
   const templateFinalizers = textsAt(filled, "metadata", "finalizers");
   // Argo CD adds no finalizer for an empty set of parameters.
   const omitsFinalizer =

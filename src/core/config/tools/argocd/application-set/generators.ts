@@ -1,4 +1,5 @@
 import { z } from "zod";
+import type { Steps } from "../../../../manifests/yaml/steps.ts";
 import {
   canonicalText,
   isJsonObject,
@@ -10,7 +11,7 @@ import {
 import { matchesLabelSelector } from "../../../../model/object/label-index.ts";
 import { type ArgoCluster, LOCAL_CLUSTER } from "../../../surroundings/cluster.ts";
 import { SECRET_TYPE_LABEL, UNREADABLE_ADVICE } from "../../../surroundings/objects.ts";
-import { type GeneratorCommit, GitGenerators, gitSchema } from "./git.ts";
+import { type GeneratorCommit, GitGenerators, gitSchema, runSteps } from "./git.ts";
 import {
   flatten,
   GeneratorError,
@@ -101,6 +102,7 @@ export class Generators {
   /** The names for which a merge overrides the parameters of a cluster generator. */
   readonly listedClusters = new Set<string>();
   readonly #templates: Templates;
+  readonly #repository: GeneratorCommit;
   readonly #cluster: ArgoCluster;
   readonly #pullRequests: PullRequestSelection | undefined;
   #parameterSetCount = 0;
@@ -114,6 +116,7 @@ export class Generators {
     this.#pullRequests = pullRequests;
     this.git = new GitGenerators(repository, templates.isGo);
     this.#templates = templates;
+    this.#repository = repository;
     this.#cluster = cluster;
   }
 
@@ -154,7 +157,7 @@ export class Generators {
     depth: number,
   ): Promise<readonly Parameters[]> {
     if (kind === "list") {
-      return this.#countAgainstLimit(this.#list(validateOrThrow(listSchema, generator, kind)));
+      return runSteps(this.#repository, this.#list(validateOrThrow(listSchema, generator, kind)));
     }
     if (kind === "clusters") {
       return this.#clusters(validateOrThrow(clustersSchema, generator, kind));
@@ -181,7 +184,7 @@ export class Generators {
       : this.#merge(validateOrThrow(mergeSchema, generator, kind), depth + 1);
   }
 
-  #list({ elements, elementsYaml }: z.output<typeof listSchema>): readonly Parameters[] {
+  *#list({ elements, elementsYaml }: z.output<typeof listSchema>): Steps<readonly Parameters[]> {
     const inlineElements = (elements ?? []).map((element) => {
       if (this.#templates.isGo) return element;
       const { values = {}, ...keys } = element;
@@ -192,10 +195,11 @@ export class Generators {
       });
     });
     const path = "list.elementsYaml";
-    return [
+    const parsed = (yield* readYaml(elementsYaml ?? "", path)) ?? [];
+    return this.#countAgainstLimit([
       ...inlineElements,
-      ...validateOrThrow(mappingListSchema, readYaml(elementsYaml ?? "", path) ?? [], path),
-    ];
+      ...validateOrThrow(mappingListSchema, parsed, path),
+    ]);
   }
 
   /** The cluster generator. It yields at most this cluster. */

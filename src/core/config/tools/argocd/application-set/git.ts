@@ -44,6 +44,13 @@ export interface GeneratorCommit {
   readonly matchesSource: (url: string, revision: string) => boolean;
 }
 
+export async function runSteps<Result>(
+  commit: GeneratorCommit,
+  steps: Steps<Result>,
+): Promise<Result> {
+  return commit.finish?.(steps) ?? finish(steps);
+}
+
 /** Runs Git generators, and records the paths that they depend on. */
 export class GitGenerators {
   /** The paths that the generators read: each pattern up to its first wildcard segment. */
@@ -118,8 +125,7 @@ export class GitGenerators {
     patterns: GitGeneratorSpec["files"],
     compile: CompilePattern,
   ): Promise<ReadonlySet<string>> {
-    const steps = selectPaths(paths, patterns ?? [], compile);
-    return this.#commit.finish?.(steps) ?? finish(steps);
+    return runSteps(this.#commit, selectPaths(paths, patterns ?? [], compile));
   }
 
   async #readParameterFile(file: TreeEntry): Promise<readonly JsonObject[]> {
@@ -129,7 +135,8 @@ export class GitGenerators {
         "a regular file",
       );
     }
-    const content = readYaml(await this.#commit.readText(file), file.path) ?? {};
+    const text = await this.#commit.readText(file);
+    const content = (await runSteps(this.#commit, readYaml(text, file.path))) ?? {};
     const items = isJsonList(content) ? content : [content];
     if (items.every(isJsonObject)) return items;
     throw new GeneratorError(

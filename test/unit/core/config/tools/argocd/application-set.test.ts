@@ -2,6 +2,8 @@ import { describe, expect, test } from "vitest";
 import type { ClusterMetadata } from "../../../../../../src/core/config/surroundings/cluster.ts";
 import { identifyCluster } from "../../../../../../src/core/config/surroundings/cluster.ts";
 import { generateApplications } from "../../../../../../src/core/config/tools/argocd/application-set/applications.ts";
+import type { GeneratorCommit } from "../../../../../../src/core/config/tools/argocd/application-set/git.ts";
+import { finish, type Steps } from "../../../../../../src/core/manifests/yaml/steps.ts";
 import { type JsonObject, textAt, valueAt } from "../../../../../../src/core/model/object/json.ts";
 import {
   folders,
@@ -21,8 +23,13 @@ const FILES: Readonly<Record<string, string>> = {
   "bad/syntax.yaml": "a: [",
 };
 
-async function generate(spec: JsonObject, cluster?: ClusterMetadata) {
+async function generate(
+  spec: JsonObject,
+  cluster?: ClusterMetadata,
+  runner: Pick<GeneratorCommit, "finish"> = {},
+) {
   const repository = {
+    ...runner,
     entries: Object.keys(FILES).map((path) => ({ path, kind: "file" as const, oid: path })),
     readText: async ({ path }: { path: string }) => FILES[path] ?? "",
     matchesSource: (url: string, revision: string) => url === REPOSITORY_URL && revision === "HEAD",
@@ -299,4 +306,22 @@ describe("the template", () => {
   ])("is refused with %j", async (spec, message) => {
     await expect(generate(spec)).rejects.toThrow(message);
   });
+});
+
+test("reads files of parameters, elementsYaml and templatePatch as work that can pause", async () => {
+  const results: unknown[] = [];
+  async function record<Result>(steps: Steps<Result>): Promise<Result> {
+    const result = finish(steps);
+    results.push(result);
+    return result;
+  }
+  const files = [{ path: "apps/My_Db/config.yaml" }];
+  const generators = [
+    { git: { repoURL: REPOSITORY_URL, files } },
+    { list: { elementsYaml: "- a: b" } },
+  ];
+  await generate({ generators, templatePatch: "spec: {}" }, undefined, { finish: record });
+  expect(results).toEqual(
+    expect.arrayContaining([{ port: 5432, tls: true }, [{ a: "b" }], { spec: {} }]),
+  );
 });

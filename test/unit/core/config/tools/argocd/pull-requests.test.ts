@@ -17,7 +17,10 @@ async function generate(generator, text = "{{number}}", forge = {}) {
   const template = { metadata: { name: "a" }, spec: { project: text } };
   const { applications } = await generateApplications(
     { namespace: "argocd", spec: { generators: [generator], template } },
-    { pullRequests: { stack: { environments }, select: (_, matches) => PULLS.filter(matches) } },
+    {
+      repository: {},
+      pullRequests: { stack: { environments }, select: (_, matches) => PULLS.filter(matches) },
+    },
   );
   return applications.map(({ spec }) => spec.project);
 }

@@ -1,0 +1,25 @@
+import type { Steps } from "../../manifests/yaml/steps.ts";
+import type { Memos } from "../../model/base/memoize.ts";
+import { isJsonObject } from "../../model/object/json.ts";
+import { readHelmValues } from "../tools/argocd/helm.ts";
+import { readSettings } from "../tools/argocd/settings.ts";
+import { sourcesOf } from "../tools/argocd/sources.ts";
+import type { Declarations } from "./declarations.ts";
+
+/**
+ * Reads the YAML in the strings of Argo CD's objects into `memos`. Run it before `buildStackTree`, which
+ * cannot pause, and would otherwise read all of that YAML in one step.
+ */
+export function* preloadEmbeddedYaml(
+  { argoObjects = [], toolObjects = [] }: Declarations,
+  memos: Memos,
+): Steps<void> {
+  for (const object of argoObjects) {
+    if (object.type === "settings") yield* memos.callInSteps(readSettings, object);
+  }
+  for (const { id, body } of toolObjects) {
+    for (const { helm } of id.kind === "Application" ? sourcesOf(body) : []) {
+      if (isJsonObject(helm)) yield* memos.callInSteps(readHelmValues, helm);
+    }
+  }
+}
