@@ -197,8 +197,8 @@ export class BuildInputs {
     const plaintext = new Map([...files, ...decrypted]);
     const hasPlaintext = decrypted.size > 0;
     for (const derive of this.#derivations.values()) {
-      for (const [path, bytes] of hasPlaintext ? yield* derive(plaintext) : [])
-        decrypted.set(path, bytes);
+      const derived = hasPlaintext ? yield* derive(plaintext) : [];
+      for (const [path, bytes] of derived) decrypted.set(path, bytes);
       try {
         for (const [path, bytes] of yield* derive(files)) files.set(path, bytes);
       } catch (error) {

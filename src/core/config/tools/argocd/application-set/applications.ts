@@ -88,11 +88,8 @@ export async function generateApplications(
   const applications = await Promise.all(
     results
       .flat()
-      .map(async ({ template, parameters }) =>
-        toApplication(
-          await fillTemplate(template, parameters, spec, templates, repository),
-          set.namespace,
-        ),
+      .map(async (each) =>
+        toApplication(await fillTemplate(each, spec, templates, repository), set.namespace),
       ),
   );
   const misnamed = applications.find((each) => !hasValidName(each));
@@ -114,8 +111,7 @@ function isEmpty(value: Json): boolean {
 }
 
 async function fillTemplate(
-  template: JsonObject,
-  parameters: Parameters,
+  { template, parameters }: { readonly template: JsonObject; readonly parameters: Parameters },
   { templatePatch, syncPolicy }: Spec,
   templates: Templates,
   repository: GeneratorCommit,
