@@ -27,7 +27,7 @@ export interface NearbyStack {
   readonly changed: ReadonlySet<string>;
 }
 
-export interface Trouble {
+interface Trouble {
   readonly id: string;
   /** When it may have begun. A new leader knows only the last crash and an estimate of the first. */
   readonly onsetsMs: readonly number[];
