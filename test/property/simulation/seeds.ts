@@ -1,6 +1,6 @@
-import { playCauses } from "./releases/causes.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 import { FamilyScenario } from "./family/scenario.ts";
+import { playCauses } from "./releases/causes.ts";
 import { playReleases } from "./releases/scenario.ts";
 import { Scenario } from "./scenario.ts";
 import { playWave } from "./wave.ts";

@@ -16,7 +16,7 @@ import { onsetsOf } from "./bystanders.ts";
 import { mayRunPods } from "./kinds.ts";
 import type { RolloutObservation } from "./observation.ts";
 import { listSourceChanges } from "./source-changes.ts";
-import { findSuspect, suspectOf, type JudgedHistory } from "./suspects.ts";
+import { findSuspect, type JudgedHistory, suspectOf } from "./suspects.ts";
 import { findWait, lacksRoom } from "./waiting.ts";
 
 /** The most workloads whose blame is kept. Further ones fail no rollout. */

@@ -124,7 +124,11 @@ class CauseScenario {
 
   async expectRollback(versions: readonly number[]): Promise<void> {
     const { api } = this.world.deployments;
-    await this.expect("Rollback", versions, () => this.#written.length >= versions.length && api.isUp);
+    await this.expect(
+      "Rollback",
+      versions,
+      () => this.#written.length >= versions.length && api.isUp,
+    );
   }
 
   /** It must also stay once it has recovered, although it was in doubt. */
@@ -262,5 +266,8 @@ async function playStory(
 /** The stories take turns, so that any eight seeds in a row play all of them. */
 export async function playCauses(seed: number): ReturnType<typeof playStory> {
   const stories = Object.values(STORIES);
-  return playStory(stories[seed % stories.length] ?? STORIES["no rollback crosses a migration"], seed);
+  return playStory(
+    stories[seed % stories.length] ?? STORIES["no rollback crosses a migration"],
+    seed,
+  );
 }

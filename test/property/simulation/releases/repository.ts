@@ -12,7 +12,9 @@ export type Part = Workload | "flags" | "mail";
 export type Workload = "db" | "api" | "web";
 
 /** What a commit declares. The notes are changes that concern no workload. */
-export type Content = Readonly<Record<Part | "migration" | "readme" | "shopNote" | "frontNote", number>>;
+export type Content = Readonly<
+  Record<Part | "migration" | "readme" | "shopNote" | "frontNote", number>
+>;
 
 /** How `api` uses `db`, the ConfigMap `flags` and a Secret that is not in Git. */
 export interface Wiring {
@@ -97,7 +99,11 @@ function filesOf(content: Content, { gates, parts, wiring }: Layout): Commit["fi
     [parts.includes("mail"), "prod/late.yaml", child("late", { dependsOn: ["shop"] })],
     [true, `${folder}/db.yaml`, deployment("db", content.db)],
     [parts.includes("api"), `${folder}/api.yaml`, api],
-    [content.migration > 0, `${folder}/job.yaml`, migration(content.migration, wiring?.isJobHarmless)],
+    [
+      content.migration > 0,
+      `${folder}/job.yaml`,
+      migration(content.migration, wiring?.isJobHarmless),
+    ],
     [
       parts.includes("flags"),
       `${folder}/flags.yaml`,
@@ -131,7 +137,15 @@ export class Repository {
 
   get tip(): Content {
     const first = { db: 1, api: 1, web: 1, flags: 1, mail: 1 };
-    return this.commits.at(-1)?.content ?? { ...first, migration: 0, readme: 0, shopNote: 0, frontNote: 0 };
+    return (
+      this.commits.at(-1)?.content ?? {
+        ...first,
+        migration: 0,
+        readme: 0,
+        shopNote: 0,
+        frontNote: 0,
+      }
+    );
   }
 
   commit(changes: Partial<Content>): void {

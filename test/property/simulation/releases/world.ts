@@ -1,15 +1,15 @@
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
-import type { RolloutRecord } from "../../../../src/core/report/documents/rollout-record.ts";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
-import { withStatus } from "../../../support/agent/server-side-apply.ts";
 import { setImmediate } from "node:timers/promises";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
+import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import type { CheckResponse } from "../../../../src/core/release/checks/response.ts";
+import type { RolloutRecord } from "../../../../src/core/report/documents/rollout-record.ts";
+import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { FakeExternal, series } from "../../../support/agent/fake-external.ts";
 import { FakeLeases } from "../../../support/agent/fake-leases.ts";
 import type { FakeSource } from "../../../support/agent/fake-source.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
+import { withStatus } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 import { type AgentProcess, startProcess } from "../family/agent-process.ts";
 import { FamilyCluster, stateKeyOf, withTimes } from "../family/cluster.ts";
@@ -115,8 +115,15 @@ export class ReleaseWorld {
     this.violations.push(`${law}: ${text}`);
     this.note(`VIOLATION ${law}: ${text}`);
     for (const { name, checks, faults, objects, onFailure, promotion, rollback } of this.statuses) {
-      const states = objects.map(({ id, phase, conditions, outage }) => [id, phase, conditions, outage]);
-      this.note(`  ${JSON.stringify({ name, states, checks, faults, onFailure, promotion, rollback })}`);
+      const states = objects.map(({ id, phase, conditions, outage }) => [
+        id,
+        phase,
+        conditions,
+        outage,
+      ]);
+      this.note(
+        `  ${JSON.stringify({ name, states, checks, faults, onFailure, promotion, rollback })}`,
+      );
     }
   }
 
