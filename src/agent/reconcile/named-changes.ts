@@ -61,7 +61,9 @@ export class NamedChanges {
     const { change: _, ownChange: __, tipChange: ___, ...others } = status;
     const { rollback } = status;
     const [toChange, fromChange] = [rollback?.to, rollback?.from].map((at) => {
-      const commit = at && findRecordedChange(this.#records(), at)?.commit;
+      const commit =
+        at &&
+        (findLateFailure(this.#records(), at) ?? findRecordedChange(this.#records(), at))?.commit;
       return commit === at ? undefined : commit;
     });
     return {
@@ -115,7 +117,7 @@ export class NamedChanges {
     const { checkout, commit: through } = subject;
     const digest = checkout === undefined ? "" : this.#digest(checkout);
     if (known?.through === through) return known.digest === digest ? known : { ...known, digest };
-    const previous = this.#findRecorded(known, subject) ?? known;
+    const previous = this.#findRecorded(known, through, digest) ?? known;
     const isChanged =
       previous === undefined ||
       (checkout !== undefined && (previous.digest === "" || !digest.startsWith(previous.digest)));
@@ -152,14 +154,22 @@ export class NamedChanges {
     });
   }
 
-  /** A rollback returns to a recorded rollout. The newest one stands in for a status without a change. */
-  #findRecorded(known: TrackedChange | undefined, { commit }: Subject): TrackedChange | undefined {
+  /**
+   * A rollback returns to a recorded rollout, and `resume` to the content of the one that it undid. The
+   * newest one stands in for a status without a change.
+   */
+  #findRecorded(
+    known: TrackedChange | undefined,
+    commit: string,
+    digest: string,
+  ): TrackedChange | undefined {
     const records = this.#records();
+    const undone = records[0]?.trigger === "rollback" ? records[1] : undefined;
     const record =
-      records.find((each) => each.commit === commit) ?? (known ? undefined : records[0]);
-    if (record === undefined) return undefined;
-    const digest = `${record.content ?? ""};${record.declarations ?? ""};`;
-    return { ...changeOf(record), through: record.commit, digest };
+      records.find((each) => each.commit === commit) ??
+      (undone && digest.startsWith(digestOf(undone)) ? undone : undefined) ??
+      (known ? undefined : records[0]);
+    return record && { ...changeOf(record), through: record.commit, digest: digestOf(record) };
   }
 
   /** It begins with the digests that a record has. An approval also covers the stack's settings. */
@@ -215,4 +225,17 @@ export class NamedChanges {
 
   readonly #mask = (text: string): string =>
     this.#deps.source.inputs.secrets.mask(this.#deps.setup.mask.apply(text));
+}
+
+function digestOf({ content = "", declarations = "" }: RolloutRecord): string {
+  return `${content};${declarations};`;
+}
+
+/** The earlier change whose late failure has also failed the rollout at a commit. */
+function findLateFailure(records: readonly RolloutRecord[], at: string): StackChange | undefined {
+  const index = records.findIndex(({ commit }) => commit === at);
+  const { cause, outcome } = records[index] ?? {};
+  if (outcome !== "failed") return undefined;
+  const first = records.slice(index).findLast((each) => each.failedLate && each.cause === cause);
+  return first && changeOf(first);
 }

@@ -9,12 +9,16 @@ import { mayRunPods } from "../../core/release/judgement/kinds.ts";
 import { isWithin, type JudgementRules } from "../../core/release/judgement/observation.ts";
 import type { ReadSource } from "../../core/release/judgement/source-changes.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import type { RolloutStatus } from "../../core/rollout/rollout-status.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
 
 /** The most ConfigMaps and Secrets that are read for one stack's troubles. */
 const READS_MAX = 50;
+
+/** The most further stacks in which a Service that a workload names is looked for. */
+const TROUBLED_STACKS_MAX = 100;
 
 interface Deps {
   readonly setup: StackSetup;
@@ -31,7 +35,7 @@ export class ReleaseSurroundings {
     this.#deps = deps;
   }
 
-  /** The stack itself, those that it depends on, and those with workloads in its namespaces. */
+  /** The stack itself, those that it depends on, those with workloads in its namespaces, and some with a workload in trouble. */
   listViews(
     snapshot: Snapshot,
     status: StackStatus,
@@ -42,15 +46,20 @@ export class ReleaseSurroundings {
     const { desired, nowMs, rollouts } = snapshot;
     const namespaces = registry.memos.call(listWorkloadNamespaces, desired);
     const dependencies = new Set(stacks.current.withDependencies([config]).map(({ name }) => name));
+    const troubled = new Set(
+      stacks.current.all
+        .flatMap(({ name }) => (hasTrouble(registry.get(name)?.ownStatus) ? name : []))
+        .slice(0, TROUBLED_STACKS_MAX),
+    );
     const others = stacks.current.all.flatMap((other): NearbyStack | [] => {
       const stack = other.name === config.name ? undefined : registry.get(other.name);
-      const { rollouts: theirs } = stack?.cache ?? {};
-      const theirDesired = stack?.source.desired;
-      if (stack === undefined || theirs === undefined || theirDesired === undefined) return [];
+      if (stack === undefined) return [];
+      const [theirs, theirDesired] = [stack.cache.rollouts, stack.source.desired];
+      if (theirs === undefined || theirDesired === undefined) return [];
       const isDependency = dependencies.has(other.name);
       const theirNamespaces = registry.memos.call(listWorkloadNamespaces, theirDesired);
       const isNear = isDependency || theirNamespaces.some((each) => namespaces.includes(each));
-      if (!isNear) return [];
+      if (!isNear && !troubled.has(other.name)) return [];
       if (stacks.current.withDependencies([other]).some(({ name }) => name === config.name)) {
         return [];
       }
@@ -118,6 +127,10 @@ export class ReleaseSurroundings {
       throw error;
     }
   }
+}
+
+function hasTrouble(status: StackStatus | undefined): boolean {
+  return status !== undefined && withoutReady(status.objects).some(({ id }) => mayRunPods(id));
 }
 
 function listWorkloadNamespaces({ manifests }: DesiredState): readonly string[] {

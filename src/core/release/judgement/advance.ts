@@ -28,6 +28,7 @@ import {
 } from "./late-failure.ts";
 import type { RolloutObservation } from "./observation.ts";
 import { advanceStalls, type UnreadyPart } from "./stalls.ts";
+import { findDeadline } from "./waiting.ts";
 import { watchReactions } from "./watch.ts";
 import {
   advanceWorkloads,
@@ -234,6 +235,9 @@ export function findNextJudgementTime(
   const timesMs = [
     ...listStableTimes(record.watch),
     ...(faults.some(awaitsOtherWorkload) ? [nowMs + DOUBT_POLL_MS] : []),
+    ...workloads.flatMap((each) =>
+      faults.some(({ id }) => id === each.id) ? findDeadline(each, rules) : [],
+    ),
     ...listCrashPauses(record, observation),
     ...endTimes.map((end = "") => Date.parse(end) + rules.withinMs + 1),
   ].filter((atMs) => atMs > nowMs);

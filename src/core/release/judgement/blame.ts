@@ -22,6 +22,7 @@ export interface Suspect {
   /** The containers that it changed. Absent if it may have changed any. */
   readonly containers?: readonly string[] | undefined;
   readonly wasFailing?: boolean;
+  readonly isRollback?: boolean;
 }
 
 /** A write to a ConfigMap or Secret that is not from a commit of the stack. */
@@ -34,6 +35,7 @@ export interface SourceChange {
 /** A workload or check that is failing, and what else has happened. */
 export interface Incident {
   readonly onsetsMs: readonly number[];
+  readonly isDown: boolean;
   /** No other program can cause it, as with a wrong image name. */
   readonly isStartError: boolean;
   readonly containers: readonly string[];
@@ -59,6 +61,7 @@ const ROWS: readonly ((incident: Incident) => Answer | undefined)[] = [
   awaitsRecovery,
   failedBefore,
   sidecarFailed,
+  isUpAgain,
 ];
 
 /** Whose fault is it? */
@@ -97,13 +100,14 @@ function dependencyFailed(incident: Incident): Answer | undefined {
   return withRecovery(answer, found);
 }
 
-function sourceChanged({ onsetsMs, sourceChanges }: Incident): Answer | undefined {
+function sourceChanged({ onsetsMs, sourceChanges, suspect }: Incident): Answer | undefined {
   const found = sourceChanges.find(({ atMs }) =>
     onsetsMs.some((beganMs) => atMs <= beganMs + SKEW_MS && atMs >= beganMs - JUST_BEFORE_MS),
   );
   return (
     found && {
-      blame: "other",
+      // The pods of the release are the first that may have read it, so either may be wrong.
+      blame: suspect && found.atMs < suspect.changedAtMs ? "unknown" : "other",
       object: found.id,
       evidence: `it reads ${found.id}, which ${found.manager} changed just before, at ${formatTime(found.atMs)}`,
     }
@@ -141,7 +145,8 @@ function awaitsRecovery(incident: Incident): Answer | undefined {
 
 function failedBefore({ isStartError, suspect }: Incident): Answer | undefined {
   if (suspect?.wasFailing !== true || isStartError) return undefined;
-  return { blame: "other", evidence: `it was failing before ${shortCommit(suspect.commit)}` };
+  const change = suspect.isRollback === true ? "the rollback" : shortCommit(suspect.commit);
+  return { blame: "other", evidence: `it was failing before ${change}` };
 }
 
 /** A sidecar that is only unready may just be passing on the state of the changed container. */
@@ -157,6 +162,12 @@ function sidecarFailed(incident: Incident): Answer | undefined {
         blame: "unknown",
         evidence: `container ${name} fails, though the commit did not change it`,
       };
+}
+
+/** The evidence may run out before a workload counts as recovered. Only a new failure changes the answer. */
+function isUpAgain({ isDown, previous }: Incident): Answer | undefined {
+  if (isDown || previous?.commit === undefined || previous.blame === "commit") return undefined;
+  return { blame: previous.blame, evidence: previous.evidence };
 }
 
 function stillMatters({ upAtMs }: Bystander, { hasFailedSince, onsetsMs }: Incident): boolean {

@@ -14,6 +14,7 @@ import { findLivePods } from "../../rollout/pods/owned-pods.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { conditionStatus } from "../../rollout/status-fields.ts";
 import { findWriteTime } from "../../rollout/write-times.ts";
+import { indexCallees } from "./callers.ts";
 import { mayRunPods } from "./kinds.ts";
 
 /** What the last pass of a stack has seen. */
@@ -62,18 +63,27 @@ export function indexBystanders(
   const troubles = views.flatMap((view) =>
     listTroubles(view).map((trouble) => ({ trouble, view })),
   );
+  const listCallees = indexCallees(new Map(views.flatMap((view) => [...view.rollouts])));
+  const callees = new Map<string, readonly string[]>();
+  function listNeeded(id: string): readonly string[] {
+    const called = callees.get(id) ?? listCallees(id);
+    callees.set(id, called);
+    return [...(byDependent.get(id) ?? []).map(({ to }) => to), ...called];
+  }
   return (ids) => {
-    const targets = findReachable(ids, (id) => (byDependent.get(id) ?? []).map(({ to }) => to));
+    const targets = findReachable(ids, listNeeded);
     const dependents = findReachable(ids, (id) => (byTarget.get(id) ?? []).map(({ from }) => from));
     const namespaces = new Set(ids.map(namespaceOf));
     return troubles.flatMap(({ trouble, view }): Bystander | [] => {
       const { id } = trouble;
-      if (dependents.has(id)) return [];
-      if (targets.has(id) || view.relation === "dependency") {
-        return { ...trouble, relation: "dependency" };
-      }
+      const isTarget = targets.has(id) || view.relation === "dependency";
       const isNear = namespaces.has(namespaceOf(id)) && !view.changed.has(id);
-      return view.relation === "own" || isNear ? { ...trouble, relation: "neighbour" } : [];
+      if (dependents.has(id) || !(isTarget || isNear || view.relation === "own")) return [];
+      const needed = findReachable([id], listNeeded);
+      const isCaller = ids.some((each) => needed.has(each));
+      if (isCaller && !isTarget) return [];
+      // If each names the other, either may have broken the other.
+      return { ...trouble, relation: isTarget && !isCaller ? "dependency" : "neighbour" };
     });
   };
 }

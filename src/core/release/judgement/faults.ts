@@ -88,11 +88,11 @@ function judgeWorkload(
   observation: RolloutObservation,
 ): WatchedFault | undefined {
   const { id, outage, phase } = object;
-  const { bystandersOf, nowMs, rolloutOf, rules, sourcesOf } = observation;
+  const { bystandersOf, nowMs, rules, sourcesOf } = observation;
   const { records, watch } = history;
   const suspect = findSuspect(object, history, rules);
   const workload = watch.workloads.find((each) => each.id === id);
-  const wait = findWait(object, workload, rolloutOf(id));
+  const wait = findWait(object, workload, observation);
   if (wait !== undefined) return { id, blame: "other", evidence: wait, ...nameSuspect(suspect) };
   const previous = watch.faults?.find((each) => each.id === id);
   const answer = findBlame({
@@ -115,11 +115,12 @@ function judgeWorkload(
 function describeSymptoms(
   object: ObjectStatus,
   changedAtMs: number,
-): Pick<Incident, "containers" | "exited" | "isStartError" | "onsetsMs"> {
+): Pick<Incident, "containers" | "exited" | "isDown" | "isStartError" | "onsetsMs"> {
   const { cause: { container, reason = "" } = {}, outage } = object;
   const onsetsMs = onsetsOf(object);
   return {
     onsetsMs: onsetsMs.length > 0 ? onsetsMs : [changedAtMs],
+    isDown: outage?.down.to === undefined,
     isStartError: START_ERRORS.has(reason),
     containers: outage?.containers ?? (container === undefined ? [] : [container]),
     exited: outage === undefined || outage.symptom === "unready" ? [] : outage.containers,
@@ -164,6 +165,7 @@ function judgeCheck(
   const ids = object === undefined ? [...suspect.changed] : [object];
   const incident: Incident = {
     onsetsMs: [failures ? Date.parse(failures.since) : nowMs],
+    isDown: true,
     isStartError: false,
     containers: [],
     exited: [],

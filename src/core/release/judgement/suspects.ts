@@ -27,7 +27,7 @@ export function findSuspect(
   }
   if (!concernsRelease(object, workload, rules)) return undefined;
   const { changedAt, containers, hasNewPods, rollout, source, wasCrashing } = workload;
-  const wasFailing = wasCrashing === true;
+  const wasFailing = wasCrashing === true || precedesRollback(object, records[0]);
   if (source !== undefined && isSourceNewer(object, workload)) {
     const suspect = suspectOf(source.rollout, `${source.id}, which it reads`, history);
     return { ...suspect, changedAtMs: Date.parse(source.at), wasFailing };
@@ -42,6 +42,14 @@ export function findSuspect(
     containers: source === undefined ? containers : undefined,
     wasFailing,
   };
+}
+
+/** Pods that a rollback does not replace may take a while to recover. */
+function precedesRollback(object: ObjectStatus, { start, trigger }: RolloutRecord): boolean {
+  // The node's times are rounded down to seconds.
+  return (
+    trigger === "rollback" && onsetsOf(object).some((atMs) => atMs < Date.parse(start) - 1_000)
+  );
 }
 
 /** Only trouble that begins until `onFailure.within` after a rollout's end concerns it. */
@@ -80,6 +88,7 @@ export function suspectOf(rollout: number, change: string, history: JudgedHistor
   return {
     commit: changeOf(record).commit,
     rollout,
+    isRollback: record.trigger === "rollback",
     change,
     changedAtMs: Date.parse(record.start),
     changed: new Set(changed.map(({ id }) => id)),

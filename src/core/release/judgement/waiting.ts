@@ -8,19 +8,34 @@ import { findUnreplacedPods } from "../../rollout/pods/replacement.ts";
 import { findPodRevisions } from "../../rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { conditionStatus } from "../../rollout/status-fields.ts";
+import type { JudgementRules, RolloutObservation } from "./observation.ts";
 
 /** Whether a stall is for lack of room on the nodes or in a quota. */
 export function lacksRoom({ cause }: ObjectStatus): boolean {
   return cause?.reason === "Unschedulable" || cause?.message.includes("exceeded quota") === true;
 }
 
+/** An operator may be about to create it. For a volume, the kubelet waits without an error. */
+function lacksSource({ cause }: ObjectStatus): boolean {
+  return cause?.reason === "CreateContainerConfigError" && / not found\b/.test(cause.message);
+}
+
+/** The progress deadline of a workload whose new pods have never started. */
+export function findDeadline({ changedAt }: WatchedWorkload, rules: JudgementRules): number {
+  return changedAt === undefined ? 0 : Date.parse(changedAt) + rules.progressDeadlineMs;
+}
+
 /** What a stalled workload waits for, if it is not failing. */
 export function findWait(
   object: ObjectStatus,
   workload: WatchedWorkload | undefined,
-  rollout: RolloutStatus | undefined,
+  { nowMs, rolloutOf, rules }: RolloutObservation,
 ): string | undefined {
+  const rollout = rolloutOf(object.id);
   if (object.phase !== "Stalled" || !workload || !rollout) return undefined;
+  if (lacksSource(object) && nowMs < findDeadline(workload, rules)) {
+    return "a Secret or ConfigMap that it needs does not exist yet; it may come until the progress deadline";
+  }
   const { old, updated } = findPodRevisions(rollout);
   const [readyCount, oldReadyCount] = [countReady(updated), countReady(old)];
   if (object.outage !== undefined) {

@@ -20,7 +20,8 @@ export function describeStalls(
     return { ...shown, noGoodCommit: true };
   }
   const facts = { stack: name, hasChildren, records: [newest, ...earlier] } as const;
-  const hasFailed = newest.outcome !== "succeeded" && newest.trigger !== "rollback";
-  const rollbackObstacle = hasFailed ? findHistoryObstacle(facts) : undefined;
+  const isGood = newest.outcome === "succeeded" && newest.doubt === undefined;
+  const rollbackObstacle =
+    isGood || newest.trigger === "rollback" ? undefined : findHistoryObstacle(facts);
   return { ...shown, ...(rollbackObstacle && { rollbackObstacle }) };
 }

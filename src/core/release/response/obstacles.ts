@@ -62,7 +62,7 @@ export function findPresentObstacle(
   const [stall] = stalls;
   if (stall !== undefined) {
     const downText = durationText(lengthOf(stall.stalled, 0));
-    return `${stall.id} is not failing at this moment; it has been down for ${downText} in all, and onFailure.after is ${settingDurationText(afterMs)}`;
+    return `${stall.id} is up or starting at this moment; it has been down for ${downText} in all, and onFailure.after is ${settingDurationText(afterMs)}`;
   }
   const doubtful = faults.find(({ blame, commit }) => blame !== "commit" && commit !== undefined);
   return doubtful && `the commit may not be the cause for ${doubtful.id}`;

@@ -288,7 +288,7 @@ function noteStall(stack: StackStatus): IncidentNote | undefined {
   };
 }
 
-/** What to do about a stall that a rollback cannot end, or not safely. */
+/** What to do about a stall that a rollback may not end, or not safely. */
 export function adviseAgainstRollback(stack: StackStatus): string | undefined {
   const { faults = [], noGoodCommit, objects, rollbackObstacle } = stack;
   const excused = faults.filter(({ blame }) => blame !== "commit");
@@ -297,7 +297,12 @@ export function adviseAgainstRollback(stack: StackStatus): string | undefined {
   );
   if (isExcused && excused.length > 0) {
     const { object } = excused.find((each) => each.object !== undefined) ?? {};
-    return `look at ${object ?? "its pods and their logs"} first; a rollback is unlikely to help`;
+    const first = object === undefined ? "find and remove the cause" : `look at ${object} first`;
+    const isOpen = excused.some(({ blame, commit }) => blame === "unknown" && commit !== undefined);
+    const mayHelp = isOpen && noGoodCommit !== true && rollbackObstacle === undefined;
+    return mayHelp
+      ? `read the logs of the failing pods; if they point to the release, run lockstep rollback ${stack.name}`
+      : `${first}; a rollback is unlikely to help`;
   }
   if (noGoodCommit === true) return "commit a fix; there is no good commit to roll back to";
   return rollbackObstacle && `commit a fix; a rollback may do harm, because ${rollbackObstacle}`;

@@ -9,6 +9,8 @@ export interface Behavior {
   readonly isNeverReady?: boolean;
   readonly crash?: { readonly kind: keyof typeof EXITS; readonly afterMs: number };
   readonly servesErrors?: boolean;
+  /** It cannot be created for this long, because a Secret is missing. */
+  readonly lacksSecretForMs?: number;
   /** It fails its readiness probe after this long, for `unreadyForMs` or for good. */
   readonly readyForMs?: number;
   readonly unreadyForMs?: number;
@@ -48,7 +50,10 @@ export class KubeletPod {
     this.#onChange = onChange;
     this.#readinessChangedAtMs = clock.now();
     this.#hasRoom = startMs < Infinity;
-    if (this.#hasRoom) this.#after(startMs, () => this.#start());
+    const { lacksSecretForMs = 0 } = behavior;
+    const missing = { reason: "CreateContainerConfigError", message: 'secret "db" not found' };
+    if (lacksSecretForMs > 0) this.#state = { waiting: missing };
+    if (this.#hasRoom) this.#after(startMs + lacksSecretForMs, () => this.#start());
   }
 
   get status(): JsonObject {

@@ -61,3 +61,15 @@ test("a rollback that fails too is not the last good rollout, and neither is its
   expect(world.records[0]).toMatchObject({ trigger: "rollback", outcome: "failed" });
   expect(findLastGood(world.records)?.number).toBe(1);
 });
+
+test.each([
+  [100_000, 2],
+  [900_000, 1],
+])(
+  "a Secret that comes after %i ms leaves version %i running",
+  async (lacksSecretForMs, version) => {
+    const world = await release({ lacksSecretForMs }, "none");
+    await world.wait(300_000);
+    expect(world.versionOf("db")).toBe(version);
+  },
+);

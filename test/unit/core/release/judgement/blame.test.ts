@@ -13,6 +13,7 @@ const SUSPECT = {
 };
 const INCIDENT: Incident = {
   onsetsMs: [BEGAN_MS],
+  isDown: true,
   isStartError: false,
   containers: ["main"],
   exited: ["main"],
@@ -60,7 +61,13 @@ test.each<[string, Partial<Incident>, string]>([
   ["a neighbour failed with it", beside("neighbour", 80), "unknown"],
   ["a neighbour failed long before", beside("neighbour", -100), "commit"],
   ["the commit changed that neighbour too", beside("neighbour", 0, { id: "changed" }), "commit"],
-  ["its Secret changed just before", edited(-290), "other"],
+  ["its Secret changed just before", edited(-60), "other"],
+  ["its Secret changed just before the commit", edited(-290), "unknown"],
+  [
+    "it is up again after a doubt",
+    { isDown: false, previous: { id: "api", blame: "unknown", commit: "a", evidence: "" } },
+    "unknown",
+  ],
   ["its Secret changed long before", edited(-310), "commit"],
   ["its Secret changed afterwards", edited(10), "commit"],
   ["it failed before the commit", { suspect: { ...SUSPECT, wasFailing: true } }, "other"],
