@@ -87,7 +87,9 @@ export class NamedChanges {
     const { author, commit, subject } = tracked;
     const change: StackChange =
       rollout.trigger === "commit" ? tracked : { commit, subject, author };
-    return commit === through && change.earlier === undefined ? {} : { change };
+    return commit === through && (change.earlier ?? change.incomplete) === undefined
+      ? {}
+      : { change };
   }
 
   async #update(): Promise<void> {

@@ -64,10 +64,10 @@ export async function openIncidents(name: string, context: TestContext) {
 
 /** Prepares a stack with a branch and a namespace of its own, so that no other stack is its neighbour. */
 export async function openStack(incidents: Incidents, name: string) {
-  const { agentNamespace, cluster, outsideAddress, sql } = incidents;
+  const { agentNamespace, cluster, outsideAddress } = incidents;
   const namespace = `${incidents.namespace}-${name}`;
   await incidents.createNamespace(namespace);
-  await sql("127.0.0.1", `drop database if exists ${name}`, `create database ${name}`);
+  await incidents.sql("127.0.0.1", `drop database if exists ${name}`, `create database ${name}`);
 
   async function waitFor<Value>(
     description: string,
@@ -105,7 +105,10 @@ export async function openStack(incidents: Incidents, name: string) {
 
     /** Nothing in the cluster shows this outage, because the server stays ready. */
     async setOutside(state: "up" | "down"): Promise<void> {
-      await sql("127.0.0.1", `alter database ${name} allow_connections ${state === "up"}`);
+      await incidents.sql(
+        "127.0.0.1",
+        `alter database ${name} allow_connections ${state === "up"}`,
+      );
     },
 
     /** Returns the name of a storage class with free volumes. */

@@ -13,6 +13,8 @@ const SKEW_MS = 2_000;
 /** A commit that changed a workload, or something that it reads. */
 export interface Suspect {
   readonly commit: string;
+  /** Set if the commits before it could not be searched. */
+  readonly isInexact?: boolean;
   readonly rollout: number;
   /** What it changed: `its pods`. */
   readonly change: string;
@@ -75,7 +77,7 @@ export function findBlame(incident: Incident): Answer {
     ? { blame: "unknown", evidence: "no commit changed it or what it reads shortly before" }
     : {
         blame: "commit",
-        evidence: `${shortCommit(suspect.commit)} changed ${suspect.change}, and nothing else in the cluster explains it`,
+        evidence: `${shortCommit(suspect.commit)}${suspect.isInexact ? " or an earlier commit" : ""} changed ${suspect.change}, and nothing else in the cluster explains it`,
       };
 }
 

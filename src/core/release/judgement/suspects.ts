@@ -87,6 +87,7 @@ export function suspectOf(rollout: number, change: string, history: JudgedHistor
   );
   return {
     commit: changeOf(record).commit,
+    isInexact: record.change?.incomplete === true,
     rollout,
     isRollback: record.trigger === "rollback",
     change,

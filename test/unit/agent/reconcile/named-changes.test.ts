@@ -98,16 +98,14 @@ test("a rollback names both changes, and accepts the commit that the history sho
   expect(agent.stateOf("web")).toContain(`back to ${shortCommit(good)} from ${shortCommit(bad)}`);
 });
 
-test("after a restart, a resumed stack names the change that was rolled back", async () => {
+test("a resumed stack names the change that was rolled back, even without the history", async () => {
   const agent = await run();
   const bad = await agent.deploy(BAD);
   requestRollback(agent.cluster, "web", agent.clock.now());
   await agent.wait();
-  await agent.deploy(other("2"));
   await agent.uninstall();
-  await agent.install({ prod: agent.prod });
-  await agent.deploy(other("3"));
-  await agent.uninstall();
+  agent.commit(other("2"));
+  agent.source.readHistory = async () => Promise.reject(new SourceError("unreachable", "down"));
   await agent.editState("web", { rollback: "" });
   await agent.install({ prod: agent.prod });
   await agent.wait();

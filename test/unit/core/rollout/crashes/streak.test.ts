@@ -224,25 +224,25 @@ test("a new leader dates the first crash by the length of the runs and the kubel
   expect(findOpenStreak(log, START_MS)?.status).toMatchObject({ count: 4, firstAt: at(45) });
 });
 
+function verdictOf(status: JsonObject, lives: readonly (readonly [number, number])[]) {
+  const frame = playRecording("late-crash").at(-1)?.rollout ?? podAfter([]);
+  const [{ metadata, spec } = {}] = frame.pods;
+  const pods = lives.map(([from, to]) => ({
+    kind: "Pod",
+    metadata: { ...objectAt(metadata), name: `web-${to}`, creationTimestamp: at(from) },
+    spec: spec ?? {},
+    status: {
+      phase: "Failed",
+      conditions: [{ type: "Ready", status: "False", lastTransitionTime: at(to) }],
+      ...status,
+    },
+  }));
+  return findOpenStreak(logAfter([{ ...frame, pods }]), START_MS + 31_000)?.verdict;
+}
+
 describe("pods that have ended", () => {
   const terminated = { exitCode: 1, reason: "Error" };
   const init = { initContainerStatuses: [{ name: "setup", state: { terminated } }] };
-
-  function verdictOf(status: JsonObject, lives: readonly (readonly [number, number])[]) {
-    const frame = playRecording("late-crash").at(-1)?.rollout ?? podAfter([]);
-    const [{ metadata, spec } = {}] = frame.pods;
-    const pods = lives.map(([from, to]) => ({
-      kind: "Pod",
-      metadata: { ...objectAt(metadata), name: `web-${to}`, creationTimestamp: at(from) },
-      spec: spec ?? {},
-      status: {
-        phase: "Failed",
-        conditions: [{ type: "Ready", status: "False", lastTransitionTime: at(to) }],
-        ...status,
-      },
-    }));
-    return findOpenStreak(logAfter([{ ...frame, pods }]), START_MS + 31_000)?.verdict;
-  }
 
   const IN_A_ROW = [
     [0, 10],
