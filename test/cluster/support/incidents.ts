@@ -94,7 +94,7 @@ export async function openStack(incidents: Incidents, name: string) {
     namespace,
     cluster,
     agentNamespace,
-    sql,
+    sql: async (...query: Parameters<Incidents["sql"]>) => incidents.sql(...query),
     waitFor,
     podsOf,
     status,
