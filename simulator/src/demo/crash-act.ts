@@ -6,7 +6,7 @@ import { printHistory, storedRollouts } from "./rollback-act.ts";
 
 const COMMIT_MESSAGE = "Let web prefetch";
 const NEW_LINE = "args: [--prefetch]";
-const ON_FAILURE = { rollback: true, after: "1s" };
+const ON_FAILURE = { rollback: true, after: "0s" };
 /** This many crashes in a row are a loop. */
 const CRASH_COUNT = 3;
 const CRASH_INTERVAL_MS = 400;

@@ -10,10 +10,8 @@ import { join } from "node:path";
 import { afterAll } from "vitest";
 import { createCertificate } from "../../../simulator/src/api/credentials/certificate.ts";
 import { createCryptography } from "../../../src/adapters/cryptography/cryptography.ts";
-import {
-  parseCheckSecret,
-  parseExternalTargetSecret,
-} from "../../../src/adapters/external/target-secret.ts";
+import { findCheckAccess } from "../../../src/adapters/external/check-access.ts";
+import { parseExternalTargetSecret } from "../../../src/adapters/external/target-secret.ts";
 import { parsePrivateKey } from "../../../src/adapters/git/keys/private-key.ts";
 import { sshString } from "../../../src/adapters/git/keys/ssh-wire.ts";
 import { readRef } from "../../../src/adapters/git/local/ref-files.ts";
@@ -188,7 +186,7 @@ function toSecret(data: JsonObject): JsonObject {
 }
 
 describeParser("the Secret of a check", {
-  parse: fromJson((data) => parseCheckSecret(toSecret(data))),
+  parse: fromJson((data) => findCheckAccess({ url: "https://prometheus" }, toSecret(data))),
   isRejection: (value) => value !== undefined && "error" in value,
   samples: jsonSamples({ bearerToken: "a" }, { username: "a", password: "b", "ca.crt": cert }),
 });

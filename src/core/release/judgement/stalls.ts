@@ -48,10 +48,11 @@ export function advanceStalls(
 /**
  * When `onFailure` acts if the stalls continue; `undefined` while nothing is stalled. An object that
  * has missed its progress deadline has waited long enough. A failed test acts at once too, as in Flux.
+ * With no wait at all, a workload need not be down between its crashes.
  */
 export function findActionTime(stalls: readonly Stall[], afterMs: number): number | undefined {
   const timesMs = stalls.flatMap(({ reason, stalled: { from, to }, wasExcused }) =>
-    to === undefined
+    to === undefined || afterMs === 0
       ? Date.parse(from) + (FINAL_REASONS.has(reason) && !wasExcused ? 0 : afterMs)
       : [],
   );
