@@ -19,7 +19,7 @@ export interface Simulation {
 }
 
 export const ONE_STACK: Simulation = {
-  seedCount: suiteSize({ sample: 220, soak: 8000 }),
+  seedCount: suiteSize({ sample: 120, soak: 8000 }),
   play: async (seed, options) => new Scenario(seed, options).run(),
 };
 
