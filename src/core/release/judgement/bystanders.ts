@@ -1,6 +1,6 @@
 import { findReachable } from "../../model/base/collections.ts";
 import { groupBy } from "../../model/base/group-by.ts";
-import { generationOf } from "../../model/object/live-object.ts";
+import { generationOf, idOf, isTerminating } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import {
@@ -11,6 +11,7 @@ import {
 } from "../../rollout/crashes/runs.ts";
 import type { Edge } from "../../rollout/graph/model/edge.ts";
 import { findLivePods } from "../../rollout/pods/owned-pods.ts";
+import { findPodRevisions } from "../../rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { conditionStatus } from "../../rollout/status-fields.ts";
 import { findWriteTime } from "../../rollout/write-times.ts";
@@ -86,6 +87,22 @@ export function indexBystanders(
       return { ...trouble, relation: isTarget && !isCaller ? "dependency" : "neighbour" };
     });
   };
+}
+
+/** The pods of a workload's earlier template that have stopped being ready since a time. */
+export function listFailingOldPods(
+  rollout: RolloutStatus | undefined,
+  sinceMs: number,
+): readonly Bystander[] {
+  const pods = (rollout ? listWorkloads(rollout) : []).flatMap(
+    (each) => findPodRevisions(each).old,
+  );
+  return pods.flatMap((pod): Bystander | [] => {
+    const atMs = readinessChangeMsOf(pod) ?? 0;
+    const isDown = conditionStatus(pod, "Ready") === "False" && !isTerminating(pod);
+    const id = objectKey(idOf(pod));
+    return isDown && atMs >= sinceMs ? { id, relation: "neighbour", onsetsMs: [atMs] } : [];
+  });
 }
 
 function namespaceOf(id: string): string | undefined {

@@ -4,6 +4,7 @@ import type {
   RolloutWatch,
   WatchedCheck,
   WatchedFault,
+  WatchedWorkload,
 } from "../../report/documents/judgement.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
@@ -12,7 +13,7 @@ import { downMsOf, RELAPSE_MS } from "../../rollout/crashes/outage.ts";
 import { START_ERRORS } from "../../rollout/pods/containers.ts";
 import { CHECK_FAILED } from "../../rollout/verdict.ts";
 import { findBlame, type Incident, isStillDown, type Suspect } from "./blame.ts";
-import { onsetsOf } from "./bystanders.ts";
+import { type Bystander, listFailingOldPods, onsetsOf } from "./bystanders.ts";
 import { mayRunPods } from "./kinds.ts";
 import type { RolloutObservation } from "./observation.ts";
 import { listSourceChanges } from "./source-changes.ts";
@@ -99,7 +100,7 @@ function judgeWorkload(
     ...describeSymptoms(object, suspect?.changedAtMs ?? nowMs),
     hasFailedSince: (atMs) => hasFailedSince(object, atMs, nowMs),
     suspect,
-    bystanders: bystandersOf([id]),
+    bystanders: [...bystandersOf([id]), ...listOldPodsAsEvidence(workload, records, observation)],
     sourceChanges: listSourceChanges(sourcesOf(id), suspect, records),
     previous,
     nowMs,
@@ -109,6 +110,18 @@ function judgeWorkload(
   const isOnlySlow = outage === undefined && phase !== "Stalled";
   if (isOnlySlow && (answer.object ?? excuse.excusedMs) === undefined) return undefined;
   return { id, ...answer, ...nameSuspect(suspect), ...excuse };
+}
+
+/** Old pods are evidence only if their release ran well, and nothing that they read has changed. */
+function listOldPodsAsEvidence(
+  workload: WatchedWorkload | undefined,
+  records: Records,
+  { rolloutOf }: RolloutObservation,
+): readonly Bystander[] {
+  if (workload?.changedAt === undefined || workload.source !== undefined) return [];
+  const previous = records.find(({ number }) => number === workload.rollout - 1);
+  if (previous?.outcome !== "succeeded" || previous.doubt !== undefined) return [];
+  return listFailingOldPods(rolloutOf(workload.id), Date.parse(workload.changedAt));
 }
 
 /** @param changedAtMs Stands in for the onset of pods that have never been ready. */

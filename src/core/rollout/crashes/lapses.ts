@@ -44,9 +44,10 @@ export function listLapses(
 /** It goes by the container, because a pod is also marked as unready when its node is lost. */
 function readLapse(
   pod: JsonObject,
-  { name, lastRun, restarts, runningSinceMs, state }: ContainerState,
+  state: ContainerState,
   log: CrashLog | undefined,
 ): Lapse | undefined {
+  const { lastRun, name } = state;
   const sinceMs = readinessChangeMsOf(pod) ?? parseTime(createdAt(pod));
   if (sinceMs === undefined) return undefined;
   const lapse = { pod: idOf(pod).name, container: name, sinceMs };
@@ -54,15 +55,24 @@ function readLapse(
   const known = log?.containers.find(
     (each) => each.podUid === uidOf(pod) && each.container === name,
   );
+  if (wasRunReady(state, sinceMs, known !== undefined))
+    return { ...lapse, symptom: "unready", lastAtMs: sinceMs };
   if (known === undefined) {
-    const hasFailed = lastRun !== undefined || START_ERRORS.has(state);
+    const hasFailed = lastRun !== undefined || START_ERRORS.has(state.state);
     return hasFailed ? { ...lapse, symptom: "cannot-start", lastAtMs } : undefined;
   }
-  const wasRunReady =
-    runningSinceMs !== undefined && (restarts === 0 || sinceMs > runningSinceMs + REPORT_DELAY_MS);
-  if (wasRunReady) return { ...lapse, symptom: "unready", lastAtMs: sinceMs };
   const hasCrashed = lastRun !== undefined && known.streak?.lastAtMs === lastRun.toMs;
   return hasCrashed ? { ...lapse, symptom: "crashes", lastAtMs: lastRun.toMs } : undefined;
+}
+
+/** The Ready condition of a pod that has never been ready is older than the runs of its containers. */
+function wasRunReady(
+  { restarts, runningSinceMs }: ContainerState,
+  unreadySinceMs: number,
+  wasPodReady: boolean,
+): boolean {
+  if (runningSinceMs === undefined) return false;
+  return unreadySinceMs > runningSinceMs + REPORT_DELAY_MS || (wasPodReady && restarts === 0);
 }
 
 /** A pod that has ended is down until its successor is ready. */

@@ -36,6 +36,8 @@ interface Pod {
 export class SimDeployment {
   readonly name: string;
   readonly key: ObjectKey;
+  /** As the real controller does while it has no ready pod to spare. */
+  keepsOldPods = false;
   readonly #world: DeploymentWorld;
   readonly #pods = new Set<Pod>();
   readonly #replicaSets = new Map<number, JsonObject>();
@@ -114,7 +116,7 @@ export class SimDeployment {
     const isComplete = updated().every(({ kubelet }) => kubelet.isReady);
     if (isComplete) this.#completedVersion = version;
     for (const pod of running()) {
-      const isSpare = isComplete || !pod.kubelet.isReady;
+      const isSpare = isComplete || (!pod.kubelet.isReady && !this.keepsOldPods);
       if (pod.version !== version && isSpare) this.#terminate(pod);
     }
     for (const each of this.#replicaSets.keys()) {

@@ -73,3 +73,18 @@ test.each([
     expect(world.versionOf("db")).toBe(version);
   },
 );
+
+test("a release is not blamed while the old pods fail too", async () => {
+  const world = await release({}, "none");
+  await world.wait(700_000);
+  world.isBroken = () => true;
+  world.git.commit({ db: 3 });
+  await world.wait(60_000, () => world.versionOf("db") === 3);
+  world.deployments.db.keepsOldPods = true;
+  await world.wait(5_000);
+  world.deployments.db.crash();
+  await world.wait(200_000);
+  world.isBroken = () => false;
+  await world.wait(400_000);
+  expect([world.versionOf("db"), world.records[0]?.outcome]).toEqual([3, "succeeded"]);
+});

@@ -199,3 +199,11 @@ test("exits with 0 are crashes, unless the workload allows them", async () => {
   expect(statuses.filter((each) => each?.phase === "Stalled" || each?.crashes)).toEqual([]);
   expect(statuses.at(-1)?.phase).toBe("Ready");
 });
+
+test("a pod that has lost its readiness while no agent saw it is Stalled too", async () => {
+  const stack = await deploy("lost-readiness");
+  await play(stack, playRecording("lost-readiness").slice(-1));
+  await stack.clock.advance(60_000);
+  await pass(stack);
+  expect(web(stack)).toMatchObject({ phase: "Stalled", cause: { reason: "LostReadiness" } });
+});
