@@ -55,8 +55,9 @@ function readLapse(
   const known = log?.containers.find(
     (each) => each.podUid === uidOf(pod) && each.container === name,
   );
-  if (wasRunReady(state, sinceMs, known !== undefined))
+  if (wasRunReady(state, sinceMs, known !== undefined)) {
     return { ...lapse, symptom: "unready", lastAtMs: sinceMs };
+  }
   if (known === undefined) {
     const hasFailed = lastRun !== undefined || START_ERRORS.has(state.state);
     return hasFailed ? { ...lapse, symptom: "cannot-start", lastAtMs } : undefined;
