@@ -11,6 +11,7 @@ import { useGitea } from "../../support/forge/use-gitea.ts";
 import { pathWith } from "../../support/real/programs.ts";
 import { RELEASES } from "../../support/real/release-builds.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { sampleRows } from "../../support/runner/soak.ts";
 
 /** Returns the path of a file in a checkout of a release, by default the program's entry point. */
 const fileOf = useReleases();
@@ -155,10 +156,16 @@ async function observe(namespace: string) {
   };
 }
 
+/** The oldest and the newest release. `npm run test:full` adds those between them. */
+const TESTED_RELEASES = sampleRows(
+  RELEASES,
+  (each) => each === RELEASES[0] || each === RELEASES.at(-1),
+);
+
 describeReal("an upgrade of a running agent, under the roles of its release", () => {
   const fixture = useGitea();
 
-  test.concurrent.for(RELEASES)(
+  test.concurrent.for(TESTED_RELEASES)(
     "%s: keeps pods, hook runs, generated passwords, the open pull request and the reports",
     { timeout: 400_000 },
     async (release, { onTestFinished }) => {
