@@ -1,4 +1,5 @@
 import { dequal } from "dequal";
+import { lengthOf } from "../../model/base/period.ts";
 import type {
   FaultStatus,
   RolloutWatch,
@@ -9,7 +10,7 @@ import type {
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import type { RolloutBlame } from "../../report/history/observation.ts";
-import { downMsOf, RELAPSE_MS } from "../../rollout/crashes/outage.ts";
+import { RELAPSE_MS } from "../../rollout/crashes/outage.ts";
 import { START_ERRORS } from "../../rollout/pods/containers.ts";
 import { CHECK_FAILED } from "../../rollout/verdict.ts";
 import { findBlame, type Incident, isStillDown, type Suspect } from "./blame.ts";
@@ -156,7 +157,9 @@ function findExcusedTime(
   nowMs: number,
 ): Pick<WatchedFault, "excusedMs"> {
   const excusedMs =
-    previous && isDoubtful(previous) ? Math.round(downMsOf(outage, nowMs)) : previous?.excusedMs;
+    previous && isDoubtful(previous)
+      ? Math.round(lengthOf(outage?.down, nowMs))
+      : previous?.excusedMs;
   return excusedMs === undefined ? {} : { excusedMs };
 }
 

@@ -164,7 +164,7 @@ function findUnreadSource(
   return hasStartedSince(rollouts.get(known.id), known.source.at) ? undefined : known.source;
 }
 
-/** New pods are judged afresh, unless something else that is still in trouble excuses them. */
+/** New pods get a judgement of their own, unless something else that is still in trouble excuses them. */
 function withoutBlame(
   { faults = [], ...watch }: RolloutWatch,
   ids: readonly string[],

@@ -48,7 +48,7 @@ export const outageSchema = z.object({
   down: periodSchema,
   /** It is more than a passing fault, so the workload does not count as ready. */
   isFailing: z.literal(true).exactOptional(),
-  /** Identifies the pods' template. A new one starts afresh. */
+  /** Identifies the pods' template. A new template ends the outage. */
   template: z.string(),
 });
 export type OutageStatus = ReadonlyOutput<typeof outageSchema>;

@@ -82,11 +82,16 @@ function findUnreplaced(
   streak: OpenStreak | undefined,
 ): readonly Lapse[] {
   if (streak === undefined || streak.status.podUid !== undefined) return [];
-  const { container, lastAt, pod } = streak.status;
-  const sinceMs = Date.parse(lastAt);
+  const lapse = lastLapseOf(streak);
   const isStarting = unready.some(
-    (each) => (parseTime(createdAt(each)) ?? 0) >= sinceMs - REPORT_DELAY_MS,
+    (each) => (parseTime(createdAt(each)) ?? 0) >= lapse.sinceMs - REPORT_DELAY_MS,
   );
+  return isStarting ? [lapse] : [];
+}
+
+/** The lapse that began with the last crash or eviction of a streak. */
+export function lastLapseOf({ status: { container, lastAt, pod } }: OpenStreak): Lapse {
+  const atMs = Date.parse(lastAt);
   const symptom = container === "" ? "evicted" : "crashes";
-  return isStarting ? [{ symptom, pod, container, sinceMs, lastAtMs: sinceMs }] : [];
+  return { symptom, pod, container, sinceMs: atMs, lastAtMs: atMs };
 }

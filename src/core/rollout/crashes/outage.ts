@@ -1,9 +1,9 @@
-import { boundsOf, lengthOf, pausePeriod, runPeriod } from "../../model/base/period.ts";
+import { boundsOf, pausePeriod, runPeriod } from "../../model/base/period.ts";
 import { settingDurationText } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
 import type { OutageStatus } from "../../report/documents/judgement.ts";
 import { failed, type Verdict } from "../verdict.ts";
-import type { Lapse } from "./lapses.ts";
+import { type Lapse, lastLapseOf } from "./lapses.ts";
 import type { OpenStreak } from "./streak.ts";
 
 /** The `reason` of a stall whose pods were ready, and fail their readiness probe. */
@@ -145,11 +145,10 @@ function findUnseenLapse(
   { streak }: PodFacts,
 ): Lapse | undefined {
   if (streak === undefined) return undefined;
-  const { container, lastAt, pod } = streak.status;
-  const atMs = Date.parse(lastAt);
-  if (previous !== undefined && atMs <= Date.parse(previous.lastAt)) return undefined;
-  const symptom = container === "" ? "evicted" : "crashes";
-  return { symptom, pod, container, sinceMs: atMs, lastAtMs: atMs };
+  const lapse = lastLapseOf(streak);
+  return previous !== undefined && lapse.lastAtMs <= Date.parse(previous.lastAt)
+    ? undefined
+    : lapse;
 }
 
 function unreadyVerdict(outage: OutageStatus): Verdict {
@@ -161,9 +160,4 @@ function unreadyVerdict(outage: OutageStatus): Verdict {
     : `${subject} was ready, and has failed its readiness probe since ${lastAt}`;
   const cause = { pod, reason: LOST_READINESS, message, ...(container && { container }) };
   return failed(`pod ${pod}: ${cause.reason}: ${message}`, cause);
-}
-
-/** For how long a workload has been down in all during its outage. */
-export function downMsOf(outage: OutageStatus | undefined, nowMs: number): number {
-  return lengthOf(outage?.down, nowMs);
 }
