@@ -32,7 +32,7 @@ const SECRET_ID = [
   "<id>",
   "an object ID, such as Secret/shop/db or ConfigMap/shop/settings",
 ] as const;
-const PAGE_URL = ["[url]", "the address of the page (default: LOCKSTEP_SERVER)"] as const;
+const PAGE_URL = ["[url]", "the address of the status page (default: LOCKSTEP_SERVER)"] as const;
 const TOKEN_ENV: OptionDefinition = [
   "--token-env <name>",
   "the environment variable with the token for the URL",
@@ -64,8 +64,12 @@ const SSH_OPTIONS: readonly OptionDefinition[] = [
 const ROOT_OPTIONS: readonly OptionDefinition[] = [
   ["--values <file>", "with --from, values for a root chart; may be repeated", REPEATED],
   ["--cluster-name <name>", "with --from, Argo CD's name for the cluster"],
-  ["--cluster-server <url>", "with --from, its address; may be repeated", REPEATED],
-  ["--cluster-label <key=value>", "with --from, its label; may be repeated", REPEATED],
+  [
+    "--cluster-server <url>",
+    "with --from, Argo CD's address for the cluster; may be repeated",
+    REPEATED,
+  ],
+  ["--cluster-label <key=value>", "with --from, a label of the cluster; may be repeated", REPEATED],
 ];
 
 /** The object's id as typed. */
@@ -343,7 +347,7 @@ export const COMMANDS = {
     read: (line) => ({ reason: line.text("reason") ?? "" }),
   },
   login: {
-    description: "log in to the page of an agent with a browser, for commands with --server",
+    description: "log in to an agent's status page with a browser, for commands with --server",
     argument: PAGE_URL,
     options: [
       ["--no-browser", "only print the address to open"],
@@ -356,12 +360,12 @@ export const COMMANDS = {
       timeoutMs: line.timeoutMs,
     }),
   },
-  logout: { description: "end the login to the page of an agent", argument: PAGE_URL },
+  logout: { description: "end the login to an agent's status page", argument: PAGE_URL },
   release: {
     description: "stop managing an object or a stack, without deleting it",
     argument: ["<id>", "an object such as Deployment.apps/shop/web, or the name of a stack"],
     options: [
-      ["--dry-run", "only show what would be released"],
+      ["--dry-run", "only show what Lockstep would stop managing"],
       ["--timeout <duration>", "maximum time to wait for a running agent", "1m"],
     ],
     read: (line) => ({

@@ -72,7 +72,7 @@ export function buildProgram(version: string, captured: CapturedOutput): Program
       "--agent <namespace>",
       "use the agent installed there, or namespace/name, instead of a file",
     )
-    .option("--server <url>", "use the page of a running agent, instead of a file and a kubeconfig")
+    .option("--server <url>", "use an agent's status page, instead of a file and a kubeconfig")
     .option("--ca-file <file>", "more CA certificates, for --server or init")
     .configureHelp({ showGlobalOptions: true, formatHelp })
     .configureOutput({

@@ -2,38 +2,16 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { z } from "zod";
-import {
-  describeDefault,
-  flattenKeys,
-  readConfigKeys,
-  writtenDefault,
-} from "../../../src/cli/explain/keys.ts";
+import { flattenKeys, readConfigKeys, writtenDefault } from "../../../src/cli/explain/keys.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { configFileSchema } from "../../../src/core/config/schema/schema.ts";
 import { formatJson } from "../../support/documents/format-json.ts";
-import { table, withGeneratedParts } from "./generated-parts.ts";
+import { configurationTables } from "./configuration-tables.ts";
+import { withGeneratedParts } from "./generated-parts.ts";
 import { codeBlocks, PAGES, ROOT, read } from "./manual.ts";
 
 const PAGE = "docs/reference/configuration.md";
 
-/**
- * The tables of the reference, each with a pattern for its keys. A key is matched without its
- * `stacks[].` prefix, and goes into the first table that matches.
- */
-const TABLES = Object.entries({
-  agent: /^(cluster|agent)\./,
-  rendering:
-    /^(helm|kustomize|decryption|substitute|commonMetadata|source\.(allowHosts|credentials|allowUnpinned|trustedRootFile))\b/,
-  source: /^source\./,
-  children: /^(children|applicationSet)\./,
-  ordering: /^(dependsOn|onFailure|windows|promote|gates|associations|health|external)\b/,
-  drift: /^(ownership|ignore|fights|prune)\b/,
-  restarts: /^secrets\./,
-  notifications: /^notifications\b/,
-  previews: /^previews\./,
-  reports: /^reports\./,
-  stack: /^/,
-});
 /** The keys that hold values, as in `stacks[].source.url`, and the sections that have a description. */
 const FIELDS = flattenKeys(readConfigKeys())
   .filter(({ keys, schema }) => keys.length === 0 || schema.description !== undefined)
@@ -69,15 +47,7 @@ test("every default is valid as the reference prints it", () => {
 });
 
 test("the reference is up to date (npm run docs)", async () => {
-  const parts = TABLES.map(([name]) => {
-    const rows = FIELDS.filter(([key]) => tableOf(key) === name).map(([key, field]) => [
-      `\`${key}\``,
-      describeDefault(field),
-      field.description ?? "",
-    ]);
-    return [name, table(["Key", "Default", "Description"], rows)] as const;
-  });
-  await expect(withGeneratedParts(PAGE, Object.fromEntries(parts))).toMatchFileSnapshot(
+  await expect(withGeneratedParts(PAGE, { keys: configurationTables() })).toMatchFileSnapshot(
     join(ROOT, PAGE),
   );
 });
@@ -125,8 +95,4 @@ function completeExample(code: string): object {
       source: { url: "https://git.example/team/shop.git", ...mapping.parse(stack["source"] ?? {}) },
     }));
   return { cluster: { name: "demo", connect: "embedded" }, ...config, stacks };
-}
-
-function tableOf(key: string): string | undefined {
-  return TABLES.find(([, keys]) => keys.test(key.replace("stacks[].", "")))?.[0];
 }

@@ -1,41 +1,48 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { Document, isScalar, visit } from "yaml";
 import { CATALOGUE } from "../../../src/core/catalogue/catalogue.ts";
 import type { Integration } from "../../../src/core/catalogue/schema/integration.ts";
-import { ROOT } from "./manual.ts";
+import { table, withGeneratedParts } from "./generated-parts.ts";
+import { listFiles, ROOT, read } from "./manual.ts";
 
-const INTRODUCTION = `# Integrations
-
-<!-- Generated from src/core/catalogue by npm run docs. -->
-
-Lockstep applies these settings to every stack. They use the keys of the [configuration](configuration.md), so you can
-copy an entry into a stack and change it. [Health](../concepts/health.md#your-own-rules) explains how your rules combine
-with these, and how other kinds are judged.`;
+const PAGE = "docs/reference/integrations.md";
+const FILES = listFiles("src/core/catalogue")
+  .filter((path) => path.endsWith(".ts"))
+  .map((path) => ({ path, text: read(path) }))
+  .filter(({ text }) => text.includes(": Integration ="));
 
 test("the integrations page is up to date (npm run docs)", async () => {
-  const sorted = CATALOGUE.toSorted((a, b) => a.name.localeCompare(b.name, "en"));
-  const contents = sorted.map(({ name }) => `[${name}](#${anchorOf(name)})`).join(",\n");
-  await expect(
-    `${[INTRODUCTION, contents, ...sorted.map(section)].join("\n\n")}\n`,
-  ).toMatchFileSnapshot(join(ROOT, "docs/reference/integrations.md"));
+  const rows = CATALOGUE.toSorted((a, b) => a.name.localeCompare(b.name, "en")).map((entry) => [
+    `[${entry.name}](../../${fileOf(entry)})`,
+    listRules(entry),
+    listKinds(entry),
+  ]);
+  const projects = table(["Project", "Rules", "Kinds with a health rule"], rows);
+  await expect(withGeneratedParts(PAGE, { projects })).toMatchFileSnapshot(join(ROOT, PAGE));
 });
 
-function anchorOf(name: string): string {
-  return name
-    .toLowerCase()
-    .replaceAll(/[^\w -]/g, "")
-    .replaceAll(" ", "-");
+function fileOf({ name }: Integration): string {
+  const file = FILES.find(({ text }) => text.includes(`\n  name: "${name}",`));
+  if (file === undefined) throw new Error(`no file in the catalogue declares ${name}`);
+  return file.path;
 }
 
-function section({ name, sources, ...keys }: Integration): string {
-  const document = new Document(keys, { aliasDuplicateObjects: false });
-  visit(document, {
-    Seq(_key, list) {
-      list.flow = list.items.every(isScalar);
-    },
-  });
-  const yaml = document.toString({ lineWidth: 120, flowCollectionPadding: false });
-  const links = sources.map((url) => `- <${url}>`).join("\n");
-  return `## ${name}\n\n\`\`\`yaml\n${yaml}\`\`\`\n\nSources:\n\n${links}`;
+function listRules(entry: Integration): string {
+  const rules = {
+    health: entry.health,
+    versions: entry.health?.filter(({ version }) => version !== undefined),
+    order: entry.associations,
+    fields: entry.ownership?.allow,
+    secrets: entry.secrets?.references,
+    data: entry.apply?.neverRecreate,
+  };
+  return Object.entries(rules)
+    .flatMap(([name, list = []]) => (list.length > 0 ? name : []))
+    .join(", ");
+}
+
+/** A kind is shown without its group, unless it is a pattern. */
+function listKinds({ health = [] }: Integration): string {
+  const kinds = health.map(({ kind }) => (kind.includes("*") ? `\`${kind}\`` : kind.split(".")[0]));
+  return [...new Set(kinds)].join(", ");
 }

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { Command } from "commander";
+import type { Command, Option } from "commander";
 import { expect, test } from "vitest";
 import { createMetrics } from "../../../src/adapters/metrics/metrics.ts";
 import { buildProgram } from "../../../src/cli/arguments/program.ts";
@@ -13,6 +13,7 @@ import { listErrorTexts, listUnadoptedTexts } from "../../../src/cli/explain/err
 import { CONDITION_TEXTS, listReasonTexts, PHASE_TEXTS } from "../../../src/cli/explain/states.ts";
 import type { CodeText } from "../../../src/cli/explain/topic.ts";
 import { EXIT_CODES } from "../../../src/cli/output/exit-code.ts";
+import { groupBy } from "../../../src/core/model/base/group-by.ts";
 import { stackSchema } from "../../../src/core/report/documents/status-document.ts";
 import { PHASE_NAMES } from "../../../src/core/report/messages/objects.ts";
 import { table, withGeneratedParts } from "./generated-parts.ts";
@@ -23,19 +24,22 @@ const ANNOTATIONS_PAGE = "docs/reference/annotations.md";
 const CLI_PAGE = "docs/reference/cli.md";
 const METRICS_PAGE = "docs/reference/metrics.md";
 const REASON_CODES_PAGE = "docs/reference/reason-codes.md";
+const CODE_COLUMNS = { "Shown as": "label", Cause: "cause", "Next step": "nextStep" } as const;
+const FROM_FLAGS = /^--(?:values|cluster-(?:name|server|label)) /;
 const OBJECT_STATUS_FIELDS = stackSchema.shape.objects.element.shape;
 
 test("the command line reference is up to date (npm run docs)", async () => {
   const program = buildProgram("0.0.0", { command: undefined, text: "" });
+  const fromOptions = program.commands
+    .find((each) => each.name() === "init")
+    ?.options.filter(isFromOption);
   const sections = [
     "## Global options",
-    ...optionTable(program),
+    ...optionTable(program, program.createHelp().visibleOptions(program)),
+    "## Options for Flux and Argo CD",
+    ...optionTable(program, fromOptions ?? []),
     "## Commands",
-    ...program.commands.flatMap((command) => [
-      `### ${command.name()}`,
-      `\`lockstep ${command.name()} ${command.usage()}\`: ${command.description()}.`,
-      ...optionTable(command),
-    ]),
+    ...program.commands.flatMap(commandSection),
   ];
   await expect(withGeneratedSection(CLI_PAGE, sections.join("\n\n"))).toMatchFileSnapshot(
     join(ROOT, CLI_PAGE),
@@ -59,25 +63,18 @@ test("the metrics reference is up to date (npm run docs)", async () => {
 
 test("the reason codes are up to date (npm run docs)", async () => {
   const page = withGeneratedParts(REASON_CODES_PAGE, {
-    reasons: table(
-      ["Code", "Shown as", "Cause", "Next step"],
-      listReasonTexts().map(([code, { label = "", cause, nextStep }]) => [
-        `\`${code}\``,
-        label,
-        cause,
-        nextStep,
+    reasons: codeTable(["Shown as", "Cause", "Next step"], listReasonTexts()),
+    errors: codeTable(["Cause"], listErrorTexts()),
+    conditions: codeTable(["Cause", "Next step"], Object.entries(CONDITION_TEXTS)),
+    phases: table(
+      ["JSON and metrics", "Shown as", "Meaning"],
+      OBJECT_STATUS_FIELDS.phase.options.map((phase) => [
+        `\`${phase}\``,
+        PHASE_NAMES[phase],
+        PHASE_TEXTS[phase].cause,
       ]),
     ),
-    errors: codeTable(listErrorTexts()),
-    conditions: codeTable(Object.entries(CONDITION_TEXTS)),
-    phases: table(
-      ["JSON and metrics", "Shown as", "Meaning", "Next step"],
-      OBJECT_STATUS_FIELDS.phase.options.map((phase) => {
-        const { cause, nextStep } = PHASE_TEXTS[phase];
-        return [`\`${phase}\``, PHASE_NAMES[phase], cause, nextStep];
-      }),
-    ),
-    unadopted: codeTable(listUnadoptedTexts()),
+    unadopted: codeTable(["Cause"], listUnadoptedTexts()),
   });
   await expect(page).toMatchFileSnapshot(join(ROOT, REASON_CODES_PAGE));
 });
@@ -125,21 +122,55 @@ function settingTable(settings: typeof GIT_ANNOTATIONS): string {
   return table(["Key", "Value", "Without it", "Effect"], rows);
 }
 
-function codeTable(texts: readonly (readonly [string, CodeText])[]): string {
-  const rows = texts.map(([code, { cause, nextStep }]) => [`\`${code}\``, cause, nextStep]);
-  return table(["Code", "Cause", "Next step"], rows);
+/** Codes with the same texts share a row. */
+function codeTable(
+  columns: readonly (keyof typeof CODE_COLUMNS)[],
+  texts: readonly (readonly [string, CodeText])[],
+): string {
+  const groups = groupBy(texts, ([, text]) =>
+    columns.map((column) => text[CODE_COLUMNS[column]]).join("\n"),
+  );
+  const rows = [...groups].map(([cells, codes]) => [
+    codes.map(([code]) => `\`${code}\``).join(", "),
+    ...cells.split("\n"),
+  ]);
+  return table(["Code", ...columns], rows);
 }
 
 function withGeneratedSection(page: string, generated: string): string {
   return `${read(page).split(MARKER)[0]}${MARKER}\n\n${generated}\n`;
 }
 
-function optionTable(command: Command): string[] {
+function isFromOption({ flags }: Option): boolean {
+  return FROM_FLAGS.test(flags);
+}
+
+function commandSection(command: Command): string[] {
+  const usage = `lockstep ${command.name()} ${command.usage()}`.replace(" [options]", "");
+  return [
+    `### ${command.name()}`,
+    `\`${usage}\`: ${command.description()}.`,
+    ...optionTable(
+      command,
+      command.options.filter((each) => !isFromOption(each)),
+    ),
+    ...(command.options.some(isFromOption)
+      ? ["`--from` has [more options](#options-for-flux-and-argo-cd)."]
+      : []),
+  ];
+}
+
+/** The page explains the argument `stack` once, for all commands. */
+function optionTable(command: Command, options: readonly Option[]): string[] {
   const help = command.createHelp();
-  const options = command.parent === null ? help.visibleOptions(command) : command.options;
   const rows = [
-    ...command.registeredArguments.map((each) => [`\`${each.name()}\``, each.description]),
-    ...options.map((each) => [`\`${each.flags}\``, help.optionDescription(each)]),
+    ...command.registeredArguments
+      .filter((each) => each.name() !== "stack")
+      .map((each) => [`\`${each.name()}\``, each.description]),
+    ...options.map((each) => [
+      `\`${each.flags}\``,
+      help.optionDescription(each).replace(' (default: "")', ""),
+    ]),
   ];
   return rows.length === 0 ? [] : [table(["Argument", "Description"], rows)];
 }

@@ -10,9 +10,9 @@ const INTRODUCTION = `# Flux and Argo CD fields
 
 <!-- Generated from src/core/compat by npm run docs. -->
 
-What Lockstep does with each field of \`spec\`, and the [setting](configuration.md) that it becomes. An unsupported or unknown
-field holds the children that use it. To ignore one, list it in \`children.accept\`, as in \`GitRepository.spec.verify\`.
-The fields of an Application's \`source\` apply to each entry of \`sources\` too.`;
+These tables say what Lockstep does with each field of \`spec\`, and which [setting](configuration.md) it becomes. A child
+stack with an unsupported or unknown field is held. To ignore such a field, list it in \`children.accept\`, as in
+\`GitRepository.spec.verify\`. The fields of an Application's \`source\` apply to each entry of \`sources\` too.`;
 
 const STATUSES = {
   honoured: "Honoured",

@@ -35,7 +35,11 @@ export const ignoreConfig = section({
     namespace: regex.describe("Regular expression for the whole namespace."),
     labelSelector: selector.describe("Selector for the labels in Git."),
     annotationSelector: selector.describe("Selector for the annotations in Git."),
-  }).optional(),
+  })
+    .optional()
+    .describe(
+      "Selects objects as they are in Git. Apart from the selectors, each key is a regular expression for the whole value.",
+    ),
   path: text(checkPath)
     .optional()
     .describe("Path to set only on create. With `manager`, `/*` is any."),

@@ -25,7 +25,9 @@ export const patch = section({
     namespace: optionalString.describe("Namespace of the objects to patch."),
     labelSelector: optionalString.describe("Label selector for the objects to patch."),
     annotationSelector: optionalString.describe("Annotation selector for the objects to patch."),
-  }).optional(),
+  })
+    .optional()
+    .describe("Selects the objects to patch. `name` is a regular expression."),
 });
 
 export const image = section({
@@ -64,7 +66,7 @@ export const kustomizeConfig = section({
     .default([])
     .describe("Folders of components, relative to `source.path`."),
   patches: entries(section({ ...patch.shape, options: patchOptions.optional() })).default([]),
-  images: entries(image).default([]),
+  images: entries(image).default([]).describe("Images to replace, as in a kustomization."),
   ignoreMissingComponents: optionalFlag.describe("If true, skips components that do not exist."),
   namePrefix: optionalString.describe("Prefix of every name."),
   nameSuffix: optionalString.describe("Suffix of every name."),
@@ -72,7 +74,7 @@ export const kustomizeConfig = section({
   commonAnnotations: stringMap
     .optional()
     .describe("Annotations for every object and pod template."),
-  replicas: entries(replicas).optional(),
+  replicas: entries(replicas).optional().describe("Replica counts to set on workloads."),
 });
 
 function checkPatch(value: string): Checked<string> {

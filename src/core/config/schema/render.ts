@@ -27,7 +27,7 @@ export const helmRenderKeys = {
     "If true, the values files replace the chart's `values.yaml`, as in Flux.",
   ),
   versionCounter: optionalFlag.describe(
-    "If true, ends the chart's version with the counter of Helm's last release, or 1, as in Flux.",
+    "If true, ends the chart's version with the counter of the last Helm release, or 1, as in Flux.",
   ),
   /** Helm's `--set` and `--set-string`. */
   parameters: entries(
@@ -99,12 +99,12 @@ export const helmConfig = section({
     .describe("`digest` or `commit`: add 12 digits of it to the chart's version, as Flux does."),
   releaseName: text(checkReleaseName)
     .optional()
-    .describe("Release name. If unset, the stack's name."),
+    .describe("Name of the Helm release. If unset, the stack's name."),
   storageNamespace: dnsLabel
     .optional()
-    .describe("Namespace of Helm's records of the release. If unset, the stack's."),
+    .describe("Namespace of the Helm release's records. If unset, the stack's."),
   record: optionalFlag.describe(
-    "If true, each rollout writes a Helm record. If unset, only for a HelmRelease or a release that has records.",
+    "If true, each rollout writes a Helm record. If unset, only for a HelmRelease or a Helm release that has records.",
   ),
   maxHistory: z
     .int()

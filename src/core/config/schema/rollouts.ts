@@ -21,7 +21,7 @@ export const onFailureConfig = section({
     .boolean()
     .optional()
     .describe(
-      "Let a rollback delete a StatefulSet's pod of the failed release that never became ready. Off unless set or inherited.",
+      "Let a rollback delete a StatefulSet's pod of the failed rollout that never became ready. Off unless set or inherited.",
     ),
   after: text(checkDuration("0s", "24h"))
     .optional()

@@ -307,9 +307,9 @@ Set up:
   check [options] [stack]     test the cluster, Git, the forge token, rendering and permissions
   install [options]           print the manifests and roles that run the agent in the cluster
   run [options] [stack]       run the agent until it is stopped
-  login [options] [url]       log in to the page of an agent with a browser, for commands with
+  login [options] [url]       log in to an agent's status page with a browser, for commands with
                               --server
-  logout [url]                end the login to the page of an agent
+  logout [url]                end the login to an agent's status page
   completion <shell>          print a shell completion script
 
 Try it without a cluster:
@@ -331,7 +331,7 @@ Options:
   --context <name>            the kubeconfig context to use
   --kubeconfig <file>         the kubeconfig file to use
   --agent <namespace>         use the agent installed there, or namespace/name, instead of a file
-  --server <url>              use the page of a running agent, instead of a file and a kubeconfig
+  --server <url>              use an agent's status page, instead of a file and a kubeconfig
   --ca-file <file>            more CA certificates, for --server or init
   -h, --help                  print this help
 `;
@@ -365,6 +365,6 @@ Global Options:
   --context <name>          the kubeconfig context to use
   --kubeconfig <file>       the kubeconfig file to use
   --agent <namespace>       use the agent installed there, or namespace/name, instead of a file
-  --server <url>            use the page of a running agent, instead of a file and a kubeconfig
+  --server <url>            use an agent's status page, instead of a file and a kubeconfig
   --ca-file <file>          more CA certificates, for --server or init
 `;
