@@ -117,6 +117,8 @@ export interface ClaimSample extends ReplicaProcess {
 export interface ResourceSample extends ReplicaProcess {
   readonly atMs: number;
   readonly rssBytes: number;
+  /** Objects and buffers that survived the last full collection. */
+  readonly liveHeapBytes: number;
   readonly openFiles: number;
   readonly sockets: number;
   readonly childProcesses: number;

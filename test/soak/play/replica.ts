@@ -11,6 +11,8 @@ import type { Installation } from "./installation.ts";
 import type { Recorder } from "./recorder.ts";
 import { WorkDisk } from "./work-disk.ts";
 
+const HEAP_PROBE = join(import.meta.dirname, "../heap-probe.js");
+
 /** A replica of the agent across its restarts, with the files and variables that its pod would have. */
 export class Replica {
   readonly name: string;
@@ -19,6 +21,8 @@ export class Replica {
   readonly crashes: string[] = [];
   pageUrl = "";
   probesUrl = "";
+  /** The last report of `heap-probe.js`, or 0 before the first. */
+  liveHeapBytes = 0;
   readonly #installation: Installation;
   readonly #cluster: Cluster;
   readonly #recorder: Recorder;
@@ -57,12 +61,13 @@ export class Replica {
     await this.rotateToken();
     const { program, variables } = this.#installation;
     const { hostname, port } = new URL(this.#cluster.plane.address.url);
-    const command = [process.execPath, program, "run", "--log-format", "json"];
+    const node = [process.execPath, "--expose-gc", "--import", HEAP_PROBE];
+    const command = [...node, program, "run", "--log-format", "json"];
     this.#recorder.append("journal", { type: "start", atMs: Date.now(), ...this.life });
     // `setpriv` ends the replica if this process is killed.
     const child = spawn("setpriv", ["--pdeathsig", "KILL", ...command], {
       cwd: this.#folder,
-      stdio: ["ignore", "pipe", "pipe"],
+      stdio: ["ignore", "pipe", "pipe", "ipc"],
       env: {
         ...variables,
         TMPDIR: join(this.disk.folder, "tmp"),
@@ -73,8 +78,12 @@ export class Replica {
     });
     const log = `${this.name}-${this.#life}.log`;
     for (const stream of [child.stdout, child.stderr]) {
-      stream.on("data", (chunk: Buffer) => this.#recorder.appendOutput(log, chunk));
+      stream?.on("data", (chunk: Buffer) => this.#recorder.appendOutput(log, chunk));
     }
+    this.liveHeapBytes = 0;
+    child.on("message", (bytes) => {
+      this.liveHeapBytes = Number(bytes);
+    });
     child.once("exit", (code, signal) => {
       if (this.#process !== child) return;
       this.#process = undefined;

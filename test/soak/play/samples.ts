@@ -58,6 +58,7 @@ export async function sampleResources(replica: Replica, recorder: Recorder): Pro
     ...life,
     atMs: Date.now(),
     rssBytes: Number(residentKib[1]) * 1024,
+    liveHeapBytes: replica.liveHeapBytes,
     openFiles: files.length,
     sockets: files.filter((each) => each.startsWith("socket:")).length,
     childProcesses: children.match(/\d+/g)?.length ?? 0,

@@ -6,6 +6,7 @@ import type { ResourceSample } from "../../soak/recording.ts";
 const MIB = 1024 * 1024;
 const BASELINE = {
   rssBytes: 200 * MIB,
+  liveHeapBytes: 100 * MIB,
   openFiles: 40,
   sockets: 20,
   childProcesses: 0,
@@ -34,6 +35,7 @@ function checkRun(
 
 test.each([
   ["rssBytes", 20 * MIB],
+  ["liveHeapBytes", 5 * MIB],
   ["openFiles", 8],
   ["sockets", 8],
   ["childProcesses", 1],

@@ -19,6 +19,7 @@ const MIB = 1024 * 1024;
 const RESOURCES = [
   // V8 sizes its heap by recent load, and returns memory in large steps.
   { field: "rssBytes", name: "memory in MiB", unit: MIB, share: 0.1, amount: 0 },
+  { field: "liveHeapBytes", name: "live heap in MiB", unit: MIB, share: 0.05, amount: 0 },
   // Connection pools grow and shrink with the load, and a leader has more than a standby.
   { field: "openFiles", name: "open files", unit: 1, share: 0, amount: 8 },
   { field: "sockets", name: "sockets", unit: 1, share: 0, amount: 8 },
