@@ -36,12 +36,6 @@ describe.each(PAGES)("%s", (page) => {
   });
 });
 
-test("the manual's index links every page", () => {
-  const index = "docs/README.md";
-  const linked = new Set([index, ...localLinks(index).map(({ path }) => path)]);
-  expect(PAGES.filter((page) => page.startsWith("docs/") && !linked.has(page))).toEqual([]);
-});
-
 function localLinks(page: string): Link[] {
   return captures(prose(page), /\]\((?!https?:)([^)]+)\)/g).map((target) => {
     const [file = "", anchor] = target.split("#");

@@ -1,0 +1,28 @@
+import { expect, test } from "vitest";
+import { readSidebar, resolveLink } from "../../../site/.vitepress/pages.ts";
+import { PAGES } from "./manual.ts";
+
+const FILES = "https://git.example/team/lockstep/blob/main";
+
+test("the sidebar has every page of the manual once, under at most twelve entries", () => {
+  const sidebar = readSidebar();
+  const links = sidebar.flatMap((entry) => ("items" in entry ? entry.items : [entry]));
+  const pages = PAGES.filter((page) => page.startsWith("docs/") && page !== "docs/README.md");
+  expect(links.map(({ link }) => link.slice(1)).toSorted()).toEqual(pages.toSorted());
+  expect(sidebar.length).toBeLessThanOrEqual(12);
+});
+
+test.each([
+  ["../install.md#uninstall", "../install.md#uninstall"],
+  ["../../README.md#limits", "../../index.md#limits"],
+  ["#values", "#values"],
+  ["https://helm.example/README.md", "https://helm.example/README.md"],
+  ["../../src/agent/README.md#children", `${FILES}/src/agent/README.md#children`],
+  ["../reference/configuration.schema.json", `${FILES}/docs/reference/configuration.schema.json`],
+])("on the site, a guide's link to %s leads to %s", (href, expected) => {
+  expect(resolveLink(href, "docs/guides/helm.md", FILES)).toBe(expected);
+});
+
+test("a source file gets no link if the repository's address is unknown", () => {
+  expect(resolveLink("../src/main.ts", "docs/install.md", undefined)).toBeUndefined();
+});
