@@ -2,7 +2,7 @@ import type { Problem } from "../../core/model/base/problem.ts";
 import type { PageAddress } from "../../ports/page-client.ts";
 import type { CommandLine } from "./command-line.ts";
 
-/** The commands that `--server` sends to the page of a running agent. */
+/** The commands that `--server` sends to the status page of a running agent. */
 export const SERVER_COMMANDS = [
   "status",
   "history",
@@ -107,7 +107,7 @@ function checkAddress({ text, where }: NamedServer): readonly Problem[] {
   const url = URL.parse(text);
   if (url === null || !/^https?:$/.test(url.protocol) || url.href !== `${url.origin}/`) {
     const expected = "a URL without a user or a path, such as https://lockstep.example";
-    return [{ where, what: "is not the address of a page", expected }];
+    return [{ where, what: "is not the address of a status page", expected }];
   }
   if (url.protocol === "https:" || LOOPBACK.test(url.hostname)) return [];
   return [{ where, what: "would send the token unencrypted", expected: "https://, or loopback" }];

@@ -98,7 +98,7 @@ const AGENT_ERRORS: Readonly<Record<AgentErrorCode, ErrorText>> = {
     "Wait; Lockstep will retry. If it recurs, give the agent a token of its own.",
   ],
   "bad-answer": [
-    "The response of a forge or a page is not what its API would send.",
+    "The response of a forge or the status page is not what its API would send.",
     "Check the forge's `api` or the address of `--server`, and any proxy before it.",
   ],
   refused: ["The forge rejected a valid request.", "Fix what the forge's message names."],
@@ -136,11 +136,11 @@ const OTHER_ERRORS: Readonly<Record<string, ErrorText>> = {
   ],
   unreadable: ["`blame` cannot read the object.", "Check your permissions and the API server."],
   "not-logged-in": [
-    "The page has no valid session or token for the command.",
+    "The status page has no valid session or token for the command.",
     "Run `lockstep login`, or set `LOCKSTEP_TOKEN`.",
   ],
   untrusted: [
-    "The page's certificate is not trusted.",
+    "The status page's certificate is not trusted.",
     "Name its CA with `--ca-file` or `LOCKSTEP_CA_FILE`.",
   ],
   "bad-request": [
@@ -160,7 +160,7 @@ const OTHER_ERRORS: Readonly<Record<string, ErrorText>> = {
     "Log out in the browser, or let the session expire.",
   ],
   stopped: [
-    "The command was interrupted while it waited for the page.",
+    "The command was interrupted while it waited for the status page.",
     "Run `lockstep status` to see whether it took effect.",
   ],
   "in-use": [

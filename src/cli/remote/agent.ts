@@ -22,7 +22,7 @@ export type RemoteRun<Name extends Command["name"]> = CommandRun<Name> & {
 
 type QueryParameters = Readonly<Record<string, string | number | boolean | undefined>>;
 
-/** The agent behind a page's API. No request relies on an earlier one's replica. Methods throw `ServerError`. */
+/** The agent behind a status page's API. No request relies on an earlier one's replica. Methods throw `ServerError`. */
 export class RemoteAgent {
   readonly url: string;
   readonly client: PageClient;
@@ -152,7 +152,7 @@ export class RemoteAgent {
     const advice =
       status >= 300 && status < 400
         ? "redirects, and the token follows no redirect"
-        : "is not the page of an agent that supports --server";
+        : "is not the status page of an agent that supports --server";
     return new ServerError("bad-answer", `${url} ${advice}: ${message}; name its agent.pageUrl`);
   }
 }

@@ -17,7 +17,7 @@ export function explainLocalOnly(
   const page = url + (stack === undefined ? "/" : stackPath(stack, tab));
   return {
     where: "LOCKSTEP_SERVER",
-    what: `${name} does not work with a server, and there is no ${config}; the page is at ${page}`,
+    what: `${name} does not work with a server, and there is no ${config}; the status page is at ${page}`,
     expected: ON_CALL_COMMANDS.includes(name) ? "--config, or --context" : "--config",
   };
 }

@@ -62,6 +62,7 @@ export async function measurePlatform(run: PlatformRun): Promise<void> {
       if (isCommitted) await measureCommit(active, agent);
       report("anonymous", mebibytes(agent.memory.peakMiB));
       await agent.stop();
+      // The commit has stored a revision with the current APIs, which `restart` meets. For `new-api`, it is outdated.
       for (const name of ["restart", "new-api"] as const) {
         if (!wants(`${name}-revert`, `${name}-cpu`, `${name}-helm`)) continue;
         if (name === "new-api") await addUnrelatedApi(cluster);

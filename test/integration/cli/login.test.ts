@@ -212,8 +212,12 @@ describe("the token", () => {
 test.each([
   ["status --server http://lockstep.example", "", "would send the token unencrypted"],
   ["status", "http://127.0.0.1.example", "would send the token unencrypted"],
-  ["status --server https://ada:secret@lockstep.example", "", "is not the address of a page"],
-  ["status --server https://lockstep.example/stacks", "", "is not the address of a page"],
+  [
+    "status --server https://ada:secret@lockstep.example",
+    "",
+    "is not the address of a status page",
+  ],
+  ["status --server https://lockstep.example/stacks", "", "is not the address of a status page"],
   ["status --context production", "https://a.example", "cannot be combined with LOCKSTEP_SERVER"],
   ["sync --one-pass --server https://a.example", "", "cannot be combined with --server"],
   ["sync ./deploy", "https://a.example", "a URL or folder cannot be combined with LOCKSTEP_SERVER"],

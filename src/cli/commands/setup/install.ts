@@ -75,7 +75,7 @@ export async function printInstall(
     ...(config.agent.auth || isLoopback(config.agent.page.host)
       ? []
       : [
-          "Without agent.auth, the page listens only on the pod's loopback: use kubectl port-forward.",
+          "Without agent.auth, the status page listens only on the pod's loopback: use kubectl port-forward.",
         ]),
     ...roles.value.notes,
     ...(command.format === "helm-values"

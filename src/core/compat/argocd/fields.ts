@@ -35,7 +35,7 @@ const SOURCE_FIELDS: FieldTable = {
   "helm.skipTests": noEffect("an Application's tests never run"),
   "helm.valueFiles": honoured("helm.valuesFiles, also with secrets://; no URLs or globs"),
   ...sameRuleFor("helm", "values valuesObject", honoured("helm.values")),
-  "helm.version": { ...honoured("only v3 or v4"), values: ["v3", "v4"] },
+  "helm.version": { ...honoured("Lockstep does not run Helm 2"), values: ["v3", "v4"] },
   "kustomize.apiVersions": honoured("helm.apiVersions"),
   "kustomize.kubeVersion": honoured("helm.kubeVersion"),
   ...sameRuleFor(

@@ -66,7 +66,7 @@ export function ingressSettingsOf(
   if (className === undefined) return { ok: true, value: undefined };
   const host = /^https:\/\/([\w.-]+)/.exec(agent.pageUrl ?? "")?.[1]?.toLowerCase();
   if (agent.auth && host) return { ok: true, value: { host, className } };
-  const what = "would expose the page without a login or TLS";
+  const what = "would expose the status page without a login or TLS";
   const expected = "agent.auth and an https:// agent.pageUrl in the configuration";
   return { ok: false, problems: [{ where: "--ingress", what, expected }] };
 }

@@ -390,7 +390,9 @@ const stack = section({
   allowSkip: z
     .boolean()
     .default(true)
-    .describe("Honour the skip label on live objects. If false, the label is reported as denied."),
+    .describe(
+      "If `false`, forbids skip labels, hot-fixes, and a child's own `ignore` or `selfHeal: false`.",
+    ),
   schedule: text(checkSchedule)
     .optional()
     .describe(
@@ -420,7 +422,7 @@ const stack = section({
     ),
     selfHeal: optionalFlag.describe("If `false`, report drift without reverting it."),
     manual: optionalFlag.describe(
-      "If `true`, only `lockstep sync --stack` writes to the stack and its children.",
+      "If `true`, changes to the stack and its children wait for approval, on the status page or with `lockstep sync --stack`.",
     ),
   }).prefault({}),
   gates: section({

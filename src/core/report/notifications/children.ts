@@ -13,7 +13,7 @@ const SUMMARIES: Readonly<Record<Notification["event"], string>> = {
   recovered: "have recovered",
   suspended: "are suspended",
   resumed: "are resumed",
-  action: "were acted on from the page",
+  action: "were acted on from the status page",
   hotfix: "have a hot-fix",
   "hotfix-ended": "no longer have a hot-fix",
   rollback: "are rolling back",
