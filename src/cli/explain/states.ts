@@ -50,7 +50,8 @@ export const CONDITION_TEXTS: Readonly<Record<ConditionType, CodeText>> = {
   HealthUnknown: {
     cause:
       "It has no status, or one that says nothing about its health, and its kind has no `ready` rule.",
-    nextStep: "It counts as ready. To wait for more, add a rule to `health`.",
+    nextStep:
+      "Add a rule to `health`. It is shown as ready, but objects that wait for it stay held.",
   },
   HealthIgnored: {
     cause: "It is not ready, and has `argocd.argoproj.io/ignore-healthcheck`.",
