@@ -100,6 +100,7 @@ function computeVersions(
 
 function readFromPods(rollout: RolloutStatus, options: VersionOptions): VersionStatus {
   const { object } = rollout;
+  // Flagger's primary serves in place of this workload, so its pods count for version gates too.
   const primary = findServingWorkload(rollout);
   const pods = [...findLivePods(rollout), ...(primary === undefined ? [] : findLivePods(primary))];
   const podTemplate = podTemplateOrPodOf(object);
