@@ -274,6 +274,7 @@ function findDueTime(
   if (trackedCommit.rejectedStates.has(desiredStatus.state)) return undefined;
   if (postedStatus === "unknown") return retryAtMs;
   if (desiredStatus.state === "superseded") {
+    // This only ends a pending status. So with `commitStatuses: final`, such a commit gets none.
     return postedStatus !== "none" && postedStatus.state === "pending" ? retryAtMs : undefined;
   }
   if (postedStatus === "none") return retryAtMs;

@@ -106,6 +106,7 @@ export class Provenance {
       case "lost":
         return "copy";
       case "unreachable":
+        // An object that was created after its marks were written is a copy. Any other is held.
         return this.#isRestored(live) ? "copy" : "unknown";
       case undefined:
         return "unknown";
