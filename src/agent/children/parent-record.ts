@@ -5,6 +5,7 @@ import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import { explainUnreadTip } from "../../core/report/messages/errors.ts";
 import type { PinForChildren } from "../../core/target/facts.ts";
 import { hasTipFailed, type Target } from "../../core/target/target.ts";
 
@@ -149,7 +150,7 @@ export function isNewCommit(record: ParentRecord, { commit, state, tip }: Parent
 /** Why a parent has no commit to give. */
 export function explainHold({ kind, tip }: ParentTarget): string {
   if (kind === "pinned") return "has no revision that it may apply";
-  if (tip.state === "unreadable") return "cannot read its repository";
+  if (tip.state === "unreadable") return explainUnreadTip(tip.isHeldByParent === true);
   return tip.state === "invalid" ? `rejects commit ${shortCommit(tip.commit)}` : NOT_READ;
 }
 

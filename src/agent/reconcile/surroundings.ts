@@ -1,5 +1,5 @@
 import { sortedUnique } from "../../core/model/base/collections.ts";
-import { ClusterError } from "../../core/model/base/errors.ts";
+import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../core/model/object/json.ts";
 import { objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
 import { type DesiredState, findLive, type Snapshot } from "../../core/plan/model/snapshot.ts";
@@ -129,26 +129,22 @@ export class ReleaseSurroundings {
     const lists = [...namespaces].slice(0, NAMESPACES_MAX).map(async (namespace) => {
       const known = this.#services.get(namespace);
       if (known && nowMs < known.atMs + SERVICES_TTL_MS) return [namespace, known] as const;
-      const empty = (await this.#listEmptyServices(namespace)) ?? known?.empty ?? [];
+      const listed = await this.#listEmptyServices(namespace).catch(tolerate(ClusterError));
+      const empty = listed ?? known?.empty ?? [];
       return [namespace, { atMs: nowMs, empty }] as const;
     });
     this.#services = new Map(await Promise.all(lists));
     return [...this.#services.values()].flatMap(({ empty }) => empty);
   }
 
-  /** `undefined` if they cannot be listed. */
-  async #listEmptyServices(namespace: string): Promise<readonly EmptyService[] | undefined> {
+  /** @throws {ClusterError} */
+  async #listEmptyServices(namespace: string): Promise<readonly EmptyService[]> {
     const { cluster } = this.#deps.setup.ports;
     const all = { namespace, name: "", labelSelector: "" };
-    try {
-      return findEmptyServices(
-        await cluster.list({ ...all, apiVersion: "v1", kind: "Service" }),
-        await cluster.list({ ...all, apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice" }),
-      );
-    } catch (error) {
-      if (error instanceof ClusterError) return undefined;
-      throw error;
-    }
+    return findEmptyServices(
+      await cluster.list({ ...all, apiVersion: "v1", kind: "Service" }),
+      await cluster.list({ ...all, apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice" }),
+    );
   }
 
   async #read(key: string, snapshot: Snapshot): Promise<ReadSource | undefined> {
@@ -160,14 +156,11 @@ export class ReleaseSurroundings {
     const ownManager = snapshot.members.has(objectKey(id)) ? snapshot.rules.manager : undefined;
     if (cached !== undefined) return { object: cached, ownManager };
     if (config.secrets.watch === "off") return undefined;
-    try {
-      const presence = await ports.cluster.read({ id, apiVersion: "v1" });
-      if (presence.kind !== "present") return undefined;
-      return { object: pickMetadata(presence.object), ownManager };
-    } catch (error) {
-      if (error instanceof ClusterError) return undefined;
-      throw error;
-    }
+    const presence = await ports.cluster
+      .read({ id, apiVersion: "v1" })
+      .catch(tolerate(ClusterError));
+    if (presence?.kind !== "present") return undefined;
+    return { object: pickMetadata(presence.object), ownManager };
   }
 }
 

@@ -450,8 +450,9 @@ export class SourceTracker {
 
   #readLatestFacts(facts: Facts): LatestFacts {
     const { commit, state } = this.#tip;
+    const isHeldByParent = this.#deps.errors.get("source")?.code === "held-by-parent";
     return {
-      tip: { commit, state },
+      tip: { commit, state, ...(isHeldByParent && { isHeldByParent }) },
       hasRollbackChanged: this.pins.hasRollbackChanged(facts),
       awaitsParentCommit: this.#deps.awaitsParentCommit(),
       isChartProvisional: this.chart.isProvisional,

@@ -113,19 +113,18 @@ export async function printAdHocCluster(
 
 interface AdHocOptions extends CommandOptions {
   readonly source: SourceArgument;
-  readonly hasNoCluster?: true;
-  /** Whether the kubeconfig may be missing, unless an option names it or a context. */
-  readonly isClusterOptional?: true;
+  /** By default it is required. If `optional`, it may be missing, unless an option names it or a context. */
+  readonly kubeconfigUse?: "required" | "optional" | "none";
 }
 
 async function findKubeContext(
   config: AgentConfig,
-  { context, kubeconfig, hasNoCluster, isClusterOptional }: AdHocOptions,
+  { context, kubeconfig, kubeconfigUse }: AdHocOptions,
   commandContext: CommandContext,
 ): Promise<Awaited<ReturnType<ClusterInspector["findServerAndContext"]>> | undefined> {
-  if (hasNoCluster && !isClusterOptional) return undefined;
+  if (kubeconfigUse === "none") return undefined;
   const finding = (await commandContext.inspect(config)).findServerAndContext();
-  const mayFail = isClusterOptional && (context ?? kubeconfig) === undefined;
+  const mayFail = kubeconfigUse === "optional" && (context ?? kubeconfig) === undefined;
   return mayFail ? finding.catch(tolerate(ClusterError)) : finding;
 }
 

@@ -87,7 +87,8 @@ function describeNotes(object: ObjectStatus, nowMs: number): readonly string[] {
     ...[explainMode(object)].flatMap((text) => text ?? []),
     ...conditions.map(({ type, since, message }) => {
       const age = ageText(since, nowMs);
-      const head = age === "" || type === "Hook" ? type : `${type} for ${age}`;
+      const words = type.replaceAll(/\B[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+      const head = age === "" || type === "Hook" ? words : `${words} for ${age}`;
       return message === "" ? head : `${head}: ${message}`;
     }),
     ...(warning === undefined ? [] : [quoteWarning(warning)]),

@@ -69,6 +69,7 @@ function renderOverview(stacks: readonly StackStatus[], view: View): string {
       ...warnOfStaleStatuses(stacks, "unwatched"),
       ...warnOfStaleStatuses(stacks, "unknown"),
       ...warnOfOtherAgents(stacks),
+      ...warnOfObserveMode(stacks),
       ...listClosedWindows(stacks, view.nowMs),
       ...warnOfRejectedConfig(stacks),
     ],
@@ -114,6 +115,17 @@ function warnOfOtherAgents(stacks: readonly StackStatus[]): readonly Line[] {
   if (messages.length === 0) return [];
   const text = `${countText(messages.length, "stack")}; for example, ${messages[0]}`;
   return [findingLine("only observed", text, "wait")];
+}
+
+/** The totals count a stack in mode `observe` as in sync until it differs from Git. */
+function warnOfObserveMode(stacks: readonly StackStatus[]): readonly Line[] {
+  const names = stacks
+    .filter(({ otherAgent, suspendedInGit }) => (otherAgent ?? suspendedInGit) === undefined)
+    .filter(({ objects }) => objects.length > 0 && objects.every(({ mode }) => mode === "observe"))
+    .map(({ name }) => name);
+  if (names.length === 0) return [];
+  const text = `No changes are applied to ${countText(names.length, "stack")} (${listText(names, NAMES_MAX)})`;
+  return [findingLine("mode observe", text, "wait")];
 }
 
 function listClosedWindows(stacks: readonly StackStatus[], nowMs: number): readonly Line[] {

@@ -2,6 +2,7 @@ import { groupBy } from "../../core/model/base/group-by.ts";
 import { countText, listText, shortCommit } from "../../core/model/base/text.ts";
 import type { LastingHold } from "../../core/report/diff/lasting-holds.ts";
 import { diffLines } from "../../core/report/diff/lines.ts";
+import { orderPrunes } from "../../core/report/diff/prune-steps.ts";
 import { orderSteps, type PlanSteps } from "../../core/report/diff/steps.ts";
 import { nameChange } from "../../core/report/documents/named-commit.ts";
 import type {
@@ -115,6 +116,8 @@ interface PlanView extends TextOptions {
   readonly showsContent: boolean;
   readonly isLarge: boolean;
   readonly steps: PlanSteps;
+  /** The step of each orphan that is deleted, by id. */
+  readonly prunes: ReadonlyMap<string, number>;
 }
 
 /**
@@ -140,13 +143,13 @@ function listPlan(
 ): readonly Line[] {
   const changed = stack.objects.filter((object) => verbOf(object) !== undefined);
   const isLarge = changed.length > DETAILED_OBJECTS_MAX;
-  const view = { name: createObjectNamer(stack), nowMs, showsContent, isLarge, steps };
-  const deleted = new Set(findOrphansToDelete(stack));
-  const orphans = stack.orphans.filter((each) => !deleted.has(each));
+  const prunes = orderPrunes(stack, steps);
+  const view = { name: createObjectNamer(stack), nowMs, showsContent, isLarge, steps, prunes };
+  const orphans = stack.orphans.filter(({ id }) => !prunes.has(id));
   // `leftOut` lists the skipped files, which yield no Kubernetes objects.
   const { closedWindow, leftOut } = stack;
   const counts = [
-    `  ${hasPlan(stack) ? countsText(stack, steps) : "no plan"}`,
+    `  ${hasPlan(stack) ? countsText(stack, view) : "no plan"}`,
     isForAction ? "" : "; nothing was written",
   ];
   const details: readonly Line[] = [
@@ -280,10 +283,12 @@ function listSteps(
   );
   function entriesOf(key: number | keyof typeof UNNUMBERED): readonly Entry[] {
     const entries = (groups.get(key) ?? []).map((each) => describeObject(each, view));
-    // A prune that has to wait is listed with its reason among the findings.
-    return key === 1 ? [...entries, ...describePrunes(stack, view)] : entries;
+    // A prune without a step is listed with its reason among the findings.
+    return typeof key === "number" ? [...entries, ...describePrunes(stack, key, view)] : entries;
   }
-  const numbers = [...new Set([1, ...groups.keys()])].filter((key) => typeof key === "number");
+  const numbers = [...new Set([...view.prunes.values(), ...groups.keys()])].filter(
+    (key) => typeof key === "number",
+  );
   return [
     ...numbers.toSorted((a, b) => a - b).flatMap((step) => indent(entriesOf(step), `${step}.`)),
     ...(["held", "unwritten"] as const).flatMap((key) =>
@@ -299,13 +304,21 @@ function indent(entries: readonly Entry[], marker: string): readonly Line[] {
   ]);
 }
 
-function describePrunes(stack: StackStatus, { name }: PlanView): readonly Entry[] {
-  return findOrphansToDelete(stack).map((orphan) => [
+function describePrunes(
+  stack: StackStatus,
+  step: number,
+  { name, prunes }: PlanView,
+): readonly Entry[] {
+  const orphans = stack.orphans.filter(({ id }) => prunes.get(id) === step);
+  return orphans.map((orphan) => [
     [
       { text: "delete", tone: TONES.delete },
       ` ${name(orphan.id)}: ${explainOrphanOrigin(orphan, stack.rollback !== undefined)}`,
       explainDataLoss(orphan),
     ],
+    ...(orphan.after
+      ? [[`      after ${listText(orphan.after.map(name), EARLIER_NAMES_MAX)}`]]
+      : []),
   ]);
 }
 
@@ -377,14 +390,12 @@ function restartText({ action, restartsPods, takesOver = [] }: ObjectStatus): st
   return restartsPods === false && takesOver.length > 0 ? "; no pod restarts" : "";
 }
 
-function countsText(stack: StackStatus, { stepOf }: PlanSteps): string {
-  const { objects } = stack;
-  const orphanCount = findOrphansToDelete(stack).length;
+function countsText({ objects }: StackStatus, { prunes, steps: { stepOf } }: PlanView): string {
   const byVerb = groupBy(objects, (each) => (stepOf(each) === "held" ? "held" : verbOf(each)));
   const counts = VERBS.flatMap((verb) => {
     const members = byVerb.get(verb) ?? [];
     const observedCount = members.filter(isSuppressedByObserveMode).length;
-    const count = members.length - observedCount + (verb === "delete" ? orphanCount : 0);
+    const count = members.length - observedCount + (verb === "delete" ? prunes.size : 0);
     return [
       { count, label: verb === "skip" ? "skipped" : `to ${verb}` },
       { count: observedCount, label: `to ${verb} (observed only)` },
@@ -398,14 +409,4 @@ function countsText(stack: StackStatus, { stepOf }: PlanSteps): string {
     .filter(({ count }) => count > 0)
     .map(({ count, label }) => `${count} ${label}`);
   return parts.length === 0 ? "nothing to do" : parts.join(", ");
-}
-
-/**
- * The orphans that a sync would delete. An orphan without `writes` (planned requests) is already
- * terminating, unless the stack is suspended: a suspended stack never lists writes.
- */
-function findOrphansToDelete({ orphans, suspended }: StackStatus): StackStatus["orphans"] {
-  return orphans.filter(
-    ({ action, writes }) => action === "prune" && (writes !== undefined || suspended !== undefined),
-  );
 }

@@ -79,6 +79,8 @@ export interface Tip {
    * or the parent has no commit to pass on. `invalid` includes a chart without a known version.
    */
   readonly state: "not-fetched" | "new" | "rendering" | "valid" | "invalid" | "unreadable";
+  /** Set if the tip is `unreadable` only because the parent has no commit to pass on. */
+  readonly isHeldByParent?: true;
 }
 
 /** What a stack knew when it last activated a revision. Optional facts answer a `TargetNeed`. */

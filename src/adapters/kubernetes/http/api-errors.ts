@@ -1,4 +1,8 @@
-import { ClusterError, type ClusterErrorCode } from "../../../core/model/base/errors.ts";
+import {
+  ClusterError,
+  type ClusterErrorCode,
+  isWebhookFailure,
+} from "../../../core/model/base/errors.ts";
 import { cutAt } from "../../../core/model/base/text.ts";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../../core/model/object/json.ts";
 import type { ApiResponse } from "./client.ts";
@@ -146,7 +150,7 @@ function isImmutableMessage(message: string): boolean {
 
 function codeOfServerError(message: string): ClusterErrorCode {
   if (TYPED_PATCH_ERROR.test(message)) return "invalid";
-  if (/failed calling webhook/.test(message)) return "webhook-failed";
+  if (isWebhookFailure(message)) return "webhook-failed";
   return /request is too large/.test(message) ? "too-large" : "unreachable";
 }
 

@@ -242,7 +242,8 @@ export async function loadToolRepository(
   options: SurveyOptions & Parameters<typeof resolveAdHocStack>[0],
   context: CommandContext,
 ): Promise<Parsed<LoadedConfig>> {
-  const resolved = await resolveAdHocStack(options, "working-tree", context);
+  const kubeconfigUse = options.hasNoCluster ? "none" : "required";
+  const resolved = await resolveAdHocStack({ ...options, kubeconfigUse }, "working-tree", context);
   if (!resolved.ok) return resolved;
   const { settings, loaded } = resolved.value;
   const stack = { ...resolved.value, settings: { ...settings, prune: { enabled: false } } };

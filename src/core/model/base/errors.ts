@@ -24,6 +24,11 @@ export function tolerate<Failure extends AgentError>(
   };
 }
 
+/** Whether a message of the API server says that an admission webhook did not answer. */
+export function isWebhookFailure(message: string): boolean {
+  return message.includes("failed calling webhook");
+}
+
 /** The codes of API server errors, each with its retry policy. */
 const CLUSTER_RETRY = {
   /** 409 on uid or resourceVersion: another client wrote the object first. */

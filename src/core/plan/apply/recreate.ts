@@ -1,8 +1,10 @@
 import { hasForceMark } from "../../catalogue/protections/force-marks.ts";
 import { findPlatformEntry } from "../../drift/unmanaged/platform-objects.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { joinSentences } from "../../model/base/sentences.ts";
 import { isJsonEqual, objectAt } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
+import { adviseOnError } from "../../report/messages/errors.ts";
 import type { PlanContext, Queried } from "../context/plan-context.ts";
 import type { CandidateWrite, DesiredObject } from "../desired/desired-object.ts";
 import type { ObjectState } from "../desired/object-state.ts";
@@ -68,7 +70,7 @@ export function dryRunRecreation(
 
 const RECREATE_ANNOTATION = `${CONTROL_KEYS.recreate}: "allowed"`;
 
-/** Adds the changed field and a remedy to the error about an immutable field. */
+/** Adds the changed field and the remedies, the safe one first, to the error about an immutable field. */
 export function explainImmutable(
   item: ObjectState,
   write: CandidateWrite,
@@ -78,8 +80,9 @@ export function explainImmutable(
   if (error.code !== "immutable" || error.isReplacementRejected === true) return error;
   if (item.live === undefined) return asCreateError(error);
   if (write.kind === "revert") return error;
-  const details = [...describeChangedFields(item, error.message), describeRemedy(item, rules)];
-  return { ...error, message: [error.message, ...details].join("; ") };
+  const evidence = [error.message, ...describeChangedFields(item, error.message)].join("; ");
+  const remedies = [adviseOnError(error.code), ...describeReplacement(item, rules)];
+  return { ...error, message: joinSentences([evidence, ...remedies]) };
 }
 
 /** Turns an `immutable` error into `invalid`, because a create cannot change an immutable field. */
@@ -87,15 +90,18 @@ export function asCreateError(error: WriteError): WriteError {
   return error.code === "immutable" ? { ...error, code: "invalid" } : error;
 }
 
-function describeRemedy(item: ObjectState, rules: StackRules): string {
+function describeReplacement(item: ObjectState, rules: StackRules): readonly string[] {
   const protection = findProtection(item, rules);
   const remedy =
     protection === undefined
-      ? `this ${item.manifest.id.kind} field is immutable; set ${RECREATE_ANNOTATION} in Git to delete and recreate the object`
+      ? `or set ${RECREATE_ANNOTATION} in Git to delete and recreate the object, which may cause downtime`
       : `Lockstep will not recreate it: ${protection}`;
   return item.live !== undefined && canKeepPods(item)
-    ? `${remedy}; to replace it by hand and keep its pods and claims, run: ${deleteKeepingPodsCommand(item.live)}`
-    : remedy;
+    ? [
+        remedy,
+        `to replace it by hand and keep its pods and claims, run: ${deleteKeepingPodsCommand(item.live)}`,
+      ]
+    : [remedy];
 }
 
 /**

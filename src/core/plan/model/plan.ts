@@ -339,6 +339,8 @@ export interface OrphanPlan {
   readonly blockingStacks: readonly string[];
   /** The objects that block this prune, if nothing else is known to hold it. */
   readonly waits?: readonly ObjectKey[];
+  /** The objects whose rollout or deletion ends the hold, if it needs no further commit and no other stack. */
+  readonly after?: readonly ObjectKey[];
   /** The pod or workload that still uses the orphan, and so holds the prune. */
   readonly user?: PodUser;
   /** The hold ends without user action, for example when a terminating pod or a running Job is gone. */

@@ -52,7 +52,9 @@ export function findConfirmationRequest(
 function explainExcess(count: number, total: number, snapshot: Snapshot): string {
   const scope =
     total > countMembers(snapshot) ? ", counting the parent stack and all its children" : "";
-  return `prune limit exceeded (${countText(count, "object")} of ${total})${scope}`;
+  const { objectsMax, percentMax } = snapshot.rules.prune;
+  const limit = `${countText(objectsMax, "object")} or ${percentMax}%, whichever is more`;
+  return `prune limit exceeded (${countText(count, "object")} of ${total})${scope}. The limit is ${limit}`;
 }
 
 /** Whether a user has asked for the prunes, by a confirmation or by closing a pull request. */

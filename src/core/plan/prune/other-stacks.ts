@@ -5,6 +5,7 @@ import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { indexAssociations } from "../../rollout/graph/associations/association-index.ts";
 import { findEdges } from "../../rollout/graph/edges.ts";
 import { graphObjectOf, indexObjects } from "../../rollout/graph/model/object-set.ts";
+import { describeOrigin } from "../../rollout/graph/model/origin.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
 import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
@@ -65,7 +66,7 @@ function findReferenceUses(
     const [target, dependent] = [objectKey(edge.target), objectKey(edge.dependent)];
     const isUse = orphans.has(target) && !orphans.has(dependent);
     if (!isUse || edge.informational || isOrderOnly(edge)) return [];
-    const reason = `waits for ${dependent} in stack ${name}, which still depends on it (${edge.origin})`;
+    const reason = `waits for ${dependent} in stack ${name}, which still depends on it (${describeOrigin(edge.origin)})`;
     return [{ target, by: dependent, stack: name, reason }];
   });
 }

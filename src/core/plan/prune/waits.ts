@@ -1,5 +1,6 @@
 import { compareText } from "../../model/base/text.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { describeOrigin } from "../../rollout/graph/model/origin.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { OrphanCycle } from "./cycles.ts";
 import type { Dependents, LiveDependent, Orphan } from "./dependents.ts";
@@ -25,6 +26,8 @@ export interface OrphanWait {
   readonly blockingStacks: readonly string[];
   /** The objects that must be deleted or stop using the orphan. */
   readonly waits: readonly ObjectKey[];
+  /** The same, unless one of them is in another stack, or needs the orphan in Git. */
+  readonly after?: readonly ObjectKey[];
 }
 
 /**
@@ -54,12 +57,15 @@ export function findOrphanWaits(key: ObjectKey, graph: OrphanGraph): OrphanWait 
     cycle === undefined
       ? []
       : [`will be pruned with the rest of the dependency cycle ${cycle.text}`];
+  const keys = [...new Set(allWaits.map(({ by }) => by))];
+  const endsWithRollout = uses.length === 0 && dependents.every(({ isInGit }) => !isInGit);
   return {
     reason: [...cycleNote, ...reasons.slice(0, NAMES_MAX), ...more].join("; "),
     blockingStacks: [...new Set([...uses, ...dependents].map(({ stack }) => stack))].filter(
       Boolean,
     ),
-    waits: [...new Set(allWaits.map(({ by }) => by))],
+    waits: keys,
+    ...(endsWithRollout && { after: keys }),
   };
 }
 
@@ -74,10 +80,10 @@ function explainWait(
   if (dependentOrphan !== undefined) {
     return dependentOrphan.keepReason === undefined
       ? `waits for ${key}, which must be pruned first`
-      : `waits for ${key}, which is kept and depends on it (${origin})`;
+      : `waits for ${key}, which is kept and depends on it (${describeOrigin(origin)})`;
   }
-  if (isInGit) return `waits for ${key}, which depends on it in Git (${origin})`;
+  if (isInGit) return `waits for ${key}, which depends on it in Git (${describeOrigin(origin)})`;
   return graph.context.states.has(key)
-    ? `waits for ${key}, which still depends on it (${origin})`
+    ? `waits for ${key}, which still depends on it (${describeOrigin(origin)})`
     : undefined;
 }

@@ -1,4 +1,5 @@
 import { findReachable } from "../../model/base/collections.ts";
+import { isWebhookFailure } from "../../model/base/errors.ts";
 import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../model/object/json.ts";
 import { podTemplateOf } from "../../model/object/live-object.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
@@ -94,7 +95,7 @@ function findWriteError(
 function findPodError(key: ObjectKey, { snapshot }: PlanContext): string | undefined {
   const rollout = snapshot.rollouts.get(key);
   const message = rollout && findStallCause(rollout)?.message;
-  return message?.includes("failed calling webhook") === true ? message : undefined;
+  return isWebhookFailure(message ?? "") ? message : undefined;
 }
 
 function requestOf(

@@ -1,3 +1,4 @@
+import { isWebhookFailure } from "../../model/base/errors.ts";
 import { countText } from "../../model/base/text.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { idOf, isTerminating } from "../../model/object/live-object.ts";
@@ -11,8 +12,8 @@ import { conditionStatus } from "../../rollout/status-fields.ts";
 import type { JudgementRules, RolloutObservation } from "./observation.ts";
 
 /** What the API server says if it cannot admit a pod, whatever its containers are. */
-const ADMISSION_OUTAGE =
-  /error looking up service account|no PriorityClass with name|RuntimeClass "[^"]*" not found|failed calling webhook/;
+const MISSING_PREREQUISITE =
+  /error looking up service account|no PriorityClass with name|RuntimeClass "[^"]*" not found/;
 
 /** Whether a stall is for lack of room on the nodes or in a quota. */
 export function lacksRoom({ cause }: ObjectStatus): boolean {
@@ -73,7 +74,9 @@ function findWaitForAdmission(
   { containers, endedAt, hasNewPods }: WatchedWorkload,
 ): string | undefined {
   const needsTheSame = (containers ?? endedAt) !== undefined || hasNewPods !== true;
-  return needsTheSame && cause?.pod === "" && ADMISSION_OUTAGE.test(cause.message)
+  return needsTheSame &&
+    cause?.pod === "" &&
+    (MISSING_PREREQUISITE.test(cause.message) || isWebhookFailure(cause.message))
     ? "Kubernetes refuses its pods for something that the commit did not change"
     : undefined;
 }

@@ -323,6 +323,8 @@ export const orphanSchema = z.object({
   /** Only in a plan. Absent for a terminating orphan, which is not deleted again. */
   writes: writes.exactOptional(),
   reason: z.string(),
+  /** Only in a plan: the objects of the stack whose rollout or deletion a held prune waits for. */
+  after: z.array(z.string()).exactOptional(),
   /** It has a deletion timestamp. */
   terminating: z.literal(true).exactOptional(),
   /** Set for a hook that is still in Git, but is deleted because of its delete policy or TTL. Also set with `cleanup`. */

@@ -2,6 +2,7 @@ import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { maskedExcerpt } from "../../model/base/masking.ts";
 import { afterName, joinSentences } from "../../model/base/sentences.ts";
 import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import { describeOrigin } from "../../rollout/graph/model/origin.ts";
 import { formatCycle } from "../../rollout/graph/order/cycles.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { formatCause, reasonLabel } from "../../rollout/stall-reasons.ts";
@@ -75,7 +76,7 @@ export function explainDeadlock(cycle: readonly PermanentWait[]): string {
 }
 
 function describeWait({ gate, origin }: PermanentWait): string {
-  return origin === "" ? gate : `${maskedExcerpt(gate)}, ${origin}`;
+  return origin === "" ? gate : `${maskedExcerpt(gate)}, ${describeOrigin(origin)}`;
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { Warning } from "../../manifests/manifest.ts";
 import type { ClusterErrorCode, SourceErrorCode } from "../../model/base/errors.ts";
 import type { Problem } from "../../model/base/problem.ts";
-import { joinSentences } from "../../model/base/sentences.ts";
+import { capitalize, joinSentences } from "../../model/base/sentences.ts";
 import { countText, shortCommit, withoutTrailing } from "../../model/base/text.ts";
 import type { ErrorStatus, LeftOutStatus } from "../documents/status-document.ts";
 import {
@@ -79,8 +79,31 @@ export function describeApiError(error: ErrorStatus): string {
   const what = withoutTrailing(message, ". \t\r\n");
   const textWithId = id === "" || mentions(what, id) ? what : `${id}: ${what}`;
   // A wait for the parent is no error to look up.
-  const text = code === "held-by-parent" ? textWithId : `${textWithId} (${code})`;
-  return joinSentences([text, adviseOnError(code)]);
+  const codeText = code === "held-by-parent" ? "" : ` (${code})`;
+  const advice = adviseOnCertificate(error) ?? adviseOnError(code);
+  // A message that offers further remedies has the usual one first.
+  const adviceIndex = advice === "" ? -1 : textWithId.lastIndexOf(`. ${capitalize(advice)}`);
+  return adviceIndex < 0
+    ? joinSentences([textWithId + codeText, advice])
+    : textWithId.slice(0, adviceIndex) + codeText + textWithId.slice(adviceIndex);
+}
+
+/** Node's codes for a certificate that fails verification, as messages quote them. */
+const CERTIFICATE_CODE = /\((?:[A-Z_]{0,40}CERT|UNABLE_TO_)[A-Z_]{0,40}\)/;
+
+/** A certificate error has the code `unreachable`, although the server has answered. */
+function adviseOnCertificate({ code, message }: ErrorStatus): string | undefined {
+  if (code !== "unreachable") return undefined;
+  // This message names the setting to change.
+  if (message.includes("certificate is not trusted")) return "";
+  return CERTIFICATE_CODE.test(message)
+    ? "check the server's certificate and the configured CA. Lockstep will retry"
+    : undefined;
+}
+
+/** Why a parent has read no commit. It follows the parent's name. */
+export function explainUnreadTip(isHeldByParent: boolean): string {
+  return isHeldByParent ? "waits for its own parent" : "cannot read its repository";
 }
 
 const SERVICE_NAMES: Readonly<Record<NonNullable<ErrorStatus["service"]>, string>> = {

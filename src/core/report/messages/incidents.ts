@@ -2,7 +2,7 @@ import { WINDOW_TRAILER } from "../../config/windows/calendar.ts";
 import { countText, durationText, shortCommit } from "../../model/base/text.ts";
 import { timeText } from "../../model/base/time.ts";
 import { parseObjectId } from "../../model/object/object-id.ts";
-import { describeAction } from "../documents/actions.ts";
+import { describeAction, describeActor } from "../documents/actions.ts";
 import { type ChildrenStatus, HOLDS, type Hold } from "../documents/children-status.ts";
 import type {
   HotfixStatus,
@@ -64,7 +64,6 @@ const ACTION_NOTE_MS = 86_400_000;
  */
 export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly IncidentNote[] {
   const { hotfixes = [], revertPullRequest, rollback, window } = stack;
-  const [lastAction] = stack.actions ?? [];
   const nameOf = createObjectNamer(stack);
   const notes: readonly (IncidentNote | undefined)[] = [
     rollback && noteRollback(rollback, stack.name, window !== undefined),
@@ -101,12 +100,22 @@ export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly 
       ],
       step: { verb: "sync", stack: stack.approval.stack },
     },
-    // The page, which gives no time, lists all actions.
-    lastAction && (nowMs ?? Infinity) - Date.parse(lastAction.at) < ACTION_NOTE_MS
-      ? { label: "action", parts: [describeAction(lastAction)] }
-      : undefined,
+    noteLastAction(stack, nowMs),
   ];
   return notes.filter((each) => each !== undefined);
+}
+
+/** The page, which gives no time, lists all actions. */
+function noteLastAction(
+  { actions = [], rollback, suspended }: StackStatus,
+  nowMs = Infinity,
+): IncidentNote | undefined {
+  const [action] = actions;
+  if (action === undefined) return undefined;
+  const isRecent = nowMs - Date.parse(action.at) < ACTION_NOTE_MS;
+  const effect = action.verb === "rollback" ? rollback : action.verb === "suspend" && suspended;
+  const isQuoted = effect && effect.reason === describeActor(action);
+  return isRecent && !isQuoted ? { label: "action", parts: [describeAction(action)] } : undefined;
 }
 
 type Approval = NonNullable<StackStatus["approval"]>;

@@ -3,7 +3,7 @@ import { REASONS } from "../../rollout/reasons.ts";
 import { STALL_REASONS } from "../../rollout/stall-reasons.ts";
 import { STACK_ORIGIN } from "../../rollout/verdict.ts";
 import type { BlockerStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
-import { isTipRejected, withoutReady } from "../documents/status-predicates.ts";
+import { isOpenDrift, isTipRejected, withoutReady } from "../documents/status-predicates.ts";
 
 interface CodePart {
   readonly code: string;
@@ -57,6 +57,9 @@ export function findFirstStep({ objects }: StackStatus): string | undefined {
 function findRepair(cause: ObjectStatus["cause"]): string | undefined {
   const reason = cause && STALL_REASONS[cause.reason];
   if (reason?.isSelfEvident) return asClause(reason.nextStep);
+  if (/StorageClass \S+ does not exist/.test(cause?.message ?? "")) {
+    return "create the StorageClass, or correct storageClassName in Git and delete the pending claim";
+  }
   return cause?.lastExit?.reason === "OOMKilled"
     ? "raise the container's memory limit (resources.limits.memory) in Git, or make it use less memory"
     : undefined;
@@ -66,7 +69,7 @@ function asClause(sentence: string): string {
   return sentence.charAt(0).toLowerCase() + sentence.slice(1, -1);
 }
 
-/** What to do about an invalid commit, a suspension, a held prune, or a lasting wait whose message gives no advice. */
+/** What to do about an invalid commit, a suspension, a held prune, observed drift, or a lasting wait whose message gives no advice. */
 export function adviseOnHold(stack: StackStatus): NoteParts | undefined {
   if (isTipRejected(stack) && stack.tip !== "") {
     return ["correct the errors in Git, and push again"];
@@ -85,6 +88,22 @@ export function adviseOnHold(stack: StackStatus): NoteParts | undefined {
   if (blocker !== undefined) return adviseOnBlocker(blocker);
   return stack.orphans.some(({ confirm }) => confirm !== undefined)
     ? ["if the prune is a mistake, revert the commit that caused it"]
+    : adviseOnObservedDrift(stack);
+}
+
+function adviseOnObservedDrift({
+  drift,
+  otherAgent,
+  suspendedInGit,
+}: StackStatus): NoteParts | undefined {
+  // These override the configured mode.
+  if ((otherAgent ?? suspendedInGit) !== undefined) return undefined;
+  return drift.some(
+    (each) => each.action === "observed" && each.mode === "observe" && isOpenDrift(each),
+  )
+    ? [
+        "to keep the edit, make it in Git. To undo it, change the object back, or set its mode to enforce",
+      ]
     : undefined;
 }
 

@@ -49,7 +49,7 @@ function partsOf(id: string): ReturnType<typeof parseKind> & { readonly suffix: 
  * @param isRollback Whether the declared version comes from a rollback instead of the tip.
  */
 export function describeVersion(
-  { mode, phase, version }: ObjectStatus,
+  { id, mode, phase, version }: ObjectStatus,
   isRollback = false,
 ): string {
   const { declared, notStarted = [] } = version;
@@ -60,6 +60,8 @@ export function describeVersion(
   // Avoid "going back to" if nothing runs, or if the rollback leaves the object as it is.
   const stays = phase === "Done" || mode === "create-only";
   if (isRollback && stays && runningText !== "") return runningText;
+  // It is normal for a Job to run no pod.
+  if (runningText === "" && partsOf(id).group === "batch") return `version ${declared}`;
   if (runningText === "") return isRollback ? `declares ${declared}` : declaredText;
   return running.every((each) => each === declared) ? declared : `${runningText}, ${declaredText}`;
 }

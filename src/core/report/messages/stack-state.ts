@@ -1,7 +1,8 @@
-import { capitalize, joinSentences } from "../../model/base/sentences.ts";
+import { joinSentences } from "../../model/base/sentences.ts";
 import { countText, shortCommit } from "../../model/base/text.ts";
 import { timeText } from "../../model/base/time.ts";
-import { explainUpgradeHold } from "../../rollout/reasons.ts";
+import { explainUpgradeHold, REASONS } from "../../rollout/reasons.ts";
+import { isSelfBlocker } from "../../rollout/verdict.ts";
 import { countOnHold } from "../documents/children-status.ts";
 import { nameChange, nameOwnChange } from "../documents/named-commit.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
@@ -145,7 +146,7 @@ function explainOutage(stack: StackStatus): string | undefined {
   if (notEnforcing === undefined && failureText === "") return undefined;
   const shouldNameRevision =
     notEnforcing === undefined && revision !== "" && !isRollbackInOutage(stack);
-  const revisionText = shouldNameRevision ? `the stack stays at ${nameChange(stack)}` : "";
+  const revisionText = shouldNameRevision ? explainLastGood(stack) : "";
   const parts = [
     notEnforcing === undefined ? "" : explainNotEnforcing(notEnforcing),
     failureText || (explainRejectedTip(stack) ?? ""),
@@ -187,16 +188,30 @@ function explainRejectedTip(stack: StackStatus): string | undefined {
   const count = countText(problems.length, "validation error");
   // Without a newest commit (`tip`), the errors are in the arguments or the configuration.
   if (tip === "") return `not synced: ${count}`;
-  const revisionText =
-    revision === "" ? "nothing is deployed yet" : `the stack stays at ${nameChange(stack)}`;
-  return `${nameChange(stack, tip)} is not applied because it has ${count}. ${capitalize(revisionText)}`;
+  const revisionText = revision === "" ? "nothing is deployed yet" : explainLastGood(stack);
+  return joinSentences([
+    `${nameChange(stack, tip)} is not applied because it has ${count}`,
+    revisionText,
+  ]);
+}
+
+/** The last valid revision may never have run. Empty if it waits for approval, which has its own sentence. */
+function explainLastGood(stack: StackStatus): string {
+  if (stack.approval !== undefined) return "";
+  const hasUnappliedChange = withoutReady(stack.objects).some(
+    ({ action, phase }) => action === "hold" || phase === "Pending",
+  );
+  return hasUnappliedChange
+    ? `${nameChange(stack)} has changes that are not applied`
+    : `the stack stays at ${nameChange(stack)}`;
 }
 
 function explainStall(stack: StackStatus): string | undefined {
   const [first, ...more] = withoutReady(stack.objects).filter(({ phase }) => phase === "Stalled");
   if (first === undefined) return undefined;
   const others = more.length === 0 ? "" : ` (and ${more.length} more stalled)`;
-  return `stalled at ${nameOwnChange(stack)} because ${nameFailure(first, createObjectNamer(stack))}${others}`;
+  const failure = nameFailure(first, createObjectNamer(stack));
+  return withMode(`stalled at ${nameOwnChange(stack)} because ${failure}${others}`, stack);
 }
 
 function explainErrors(stack: StackStatus): string | undefined {
@@ -208,7 +223,7 @@ function explainErrors(stack: StackStatus): string | undefined {
   };
   const parts = Object.entries(counts).flatMap(([noun, n]) => (n === 0 ? [] : countText(n, noun)));
   if (parts.length === 0) return undefined;
-  return `${nameChange(stack)} is being synced, but has ${parts.join(" and ")}`;
+  return withMode(`${nameChange(stack)} is being synced, but has ${parts.join(" and ")}`, stack);
 }
 
 /**
@@ -278,7 +293,13 @@ function describeUnfinished(stack: StackStatus, { reasons }: StackVerdict): stri
   }
   const isIdle = reasons.includes("HeldChangeObserved") || stack.suspended?.manual === true;
   if (isIdle) return `${commit} is not rolled out`;
-  return `${commit} ${isAllHeld(stack) ? "is held" : "is rolling out"}`;
+  if (!isAllHeld(stack)) return `${commit} is rolling out`;
+  const unserved = withoutReady(stack.objects).find(({ blockers }) =>
+    blockers.some((each) => each.reason === "NotServed" && isSelfBlocker(each)),
+  );
+  return unserved === undefined
+    ? `${commit} is held`
+    : `${commit} is held because ${createObjectNamer(stack)(unserved.id)} ${REASONS.NotServed.label}`;
 }
 
 function explainOwnHold(stack: StackStatus): string {

@@ -8,6 +8,7 @@ import {
 } from "../documents/children-status.ts";
 import { isPinned } from "../documents/holds.ts";
 import type { StackStatus } from "../documents/status-document.ts";
+import { explainUnreadTip } from "../messages/errors.ts";
 import { assess, withVerdict } from "../verdict/assessment.ts";
 
 /** The part of a child's status that its parent's status depends on. */
@@ -123,7 +124,8 @@ export function withParentStatus(
   const isUncounted = parent.children?.total === 0 && status.environment === undefined;
   const isStopped = watch?.state === "unwatched" || isUncounted;
   if (!isStopped && !sharesCommit) return status;
-  const message = `its parent, stack ${parent.name}, cannot read its repository`;
+  const isParentHeld = parent.refusals.some(({ code }) => code === "held-by-parent");
+  const message = `its parent, stack ${parent.name}, ${explainUnreadTip(isParentHeld)}`;
   const error = { id: "", code: "held-by-parent", message, service: "repository" } as const;
   const held = {
     ...(isStopped && { notEnforcing: { lastSeenAt: watch?.asOf ?? "" } }),

@@ -221,6 +221,7 @@ function summarizeOrphan(orphan: OrphanPlan, pass: PassSummaryInput): OrphanStat
     action,
     ...describeWrites(orphan, pass),
     reason,
+    ...describePruneOrder(orphan, pass),
     ...(orphan.terminating && { terminating: true }),
     ...(confirm !== undefined && { confirm }),
     ...facts,
@@ -251,6 +252,13 @@ function describeWrites(
   const writes: PlannedWrite[] = plan.step === undefined ? [] : [...listWrites(plan.step)];
   if ("acknowledge" in plan && plan.acknowledge !== undefined) writes.push("answer");
   return writes.length > 0 && isPending ? { writes } : {};
+}
+
+function describePruneOrder(
+  { after }: OrphanPlan,
+  { isPreview }: PassSummaryInput,
+): Pick<OrphanStatus, "after"> {
+  return isPreview === true && after !== undefined ? { after } : {};
 }
 
 /** The diff of a held change, and whether a change restarts pods. Only a preview runs the dry run that shows that. */

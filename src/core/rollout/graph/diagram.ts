@@ -5,6 +5,7 @@ import { compareUtf16 } from "../../model/base/text.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { describeGraph, type GraphDocument } from "./document.ts";
 import type { Cycle, Graph } from "./model/edge.ts";
+import { describeOrigin } from "./model/origin.ts";
 
 type DocumentEdge = GraphDocument["edges"][number];
 
@@ -88,14 +89,6 @@ function formatEdge(edge: DocumentEdge, place: readonly string[]): string {
     ...place,
   ];
   return `${informational ? "refers to" : "after"} ${to} (${notes.join("; ")})`;
-}
-
-/** An origin such as `annotation:lockstep.dev/after`, or several, in words. */
-function describeOrigin(origin: string): string {
-  return origin
-    .replaceAll(/\b(?:annotation|association):/g, "from ")
-    .replaceAll(/\bstructure:([\w-]+)/g, "built-in $1 rule")
-    .replaceAll(/\bhook:[\w-]+/g, "from the order of hooks");
 }
 
 /** A gate as people read it. Only the name `lockstep` does not say what it means. */

@@ -98,7 +98,10 @@ function assessClaim(rollout: RolloutStatus): Verdict {
   const phase = textAt(object, "status", "phase");
   if (phase === "Lost") return failed("phase Lost: its volume is gone");
   if (phase === "Pending" && waitsForFirstPod(rollout)) return OK;
-  if (phase !== "Bound") return waiting("NotReady", `phase ${phase ?? "unknown"}, not Bound`);
+  if (phase !== "Bound") {
+    const cause = phase === "Pending" ? explainPendingClaim(rollout) : "";
+    return waiting("NotReady", `phase ${phase ?? "unknown"}, not Bound${cause && `: ${cause}`}`);
+  }
   const changeConditionType = VOLUME_CHANGE_CONDITIONS.find(
     (type) => conditionStatus(object, type) === "True",
   );
@@ -107,6 +110,17 @@ function assessClaim(rollout: RolloutStatus): Verdict {
       ? OK
       : waiting("RollingOut", formatCondition(object, changeConditionType));
   return firstNotOk([assessResize(object), changeVerdict]);
+}
+
+/** `related` has the claim's StorageClass, and is `undefined` if that could not be read. */
+function explainPendingClaim({ object, related }: RolloutStatus): string {
+  const volume = textAt(object, "spec", "volumeName") ?? "";
+  if (volume !== "") return `it waits for PersistentVolume ${volume}`;
+  const className = textAt(object, "spec", "storageClassName") ?? "";
+  if (className === "") return "it names no StorageClass";
+  return related?.length === 0
+    ? `StorageClass ${className} does not exist`
+    : `it waits for a volume of StorageClass ${className}`;
 }
 
 /** Fails a claim whose resize is infeasible, such as `NodeResizeInfeasible`. */

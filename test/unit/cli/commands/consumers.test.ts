@@ -91,7 +91,7 @@ test("`plan` shows which workloads a changed Secret restarts", async () => {
   expect(code).toBe(1);
   expect(stdout).toContain("1. change Secret/shop/login\n");
   expect(stdout).toMatch(
-    /2\. restart Deployment\/shop\/user .*\n {7}RestartDue.*: its pods restart after this change is applied: Secret\/shop\/login changed\n/,
+    /2\. restart Deployment\/shop\/user .*\n {7}Restart due.*: its pods restart after this change is applied: Secret\/shop\/login changed\n/,
   );
   expect(stdout).toContain("1 to change, 1 to restart");
   const json = await runFakeCommand(fake, "plan --output json");

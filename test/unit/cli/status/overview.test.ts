@@ -3,7 +3,12 @@ import { renderStatusOrOverview } from "../../../../src/cli/status/overview.ts";
 import { renderStatus } from "../../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
-import { ago, NOW_MS } from "../../../support/documents/status-builder.ts";
+import {
+  ago,
+  NOW_MS,
+  objectStatus,
+  stackStatus,
+} from "../../../support/documents/status-builder.ts";
 import { clusterPage } from "../../../support/web/cluster-page.ts";
 
 const VIEW = { nowMs: NOW_MS, palette: PLAIN };
@@ -71,4 +76,13 @@ test("the overview mentions stacks that are only observed, even if they are in s
   const otherAgent = { state: "running", message: "Flux still reconciles it" } as const;
   const stacks = statuses(9).map((each) => ({ ...each, ...(each.inSync && { otherAgent }) }));
   expect(lines(stacks)[1]).toBe("  only observed: 8 stacks; for example, Flux still reconciles it");
+});
+
+test("stacks in observe mode are named, although they count as in sync", () => {
+  const objects = [objectStatus("ConfigMap/shop/a", { mode: "observe", modeFrom: "stack" })];
+  const others = Array.from({ length: 8 }, (_, index) => stackStatus({ name: `app-${index}` }));
+  const stacks = [stackStatus({ objects }), ...others];
+  expect(renderStatusOrOverview({ stacks }, VIEW)).toContain(
+    "mode observe: No changes are applied to 1 stack (shop)",
+  );
 });

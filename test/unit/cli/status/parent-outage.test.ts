@@ -87,3 +87,10 @@ test.each([
   };
   expect(render([...family(WATCHED), child])).toMatch(expected);
 });
+
+test("a stored grandchild does not blame the repository of a parent that only waits", () => {
+  const waiting = { ...parent, refusals: [{ ...NO_GIT, code: "held-by-parent" }] };
+  expect(withParentStatus(storedChild("worker", WATCHED), waiting, true).refusals).toMatchObject([
+    { message: "its parent, stack staging, waits for its own parent" },
+  ]);
+});

@@ -96,7 +96,7 @@ test("a plan lists its steps, then what it does not write, then the counts", () 
   not written:
      leave Deployment/shop/once
        mode create-only (set for its kind): it is created if missing and never updated
-       RestartDue: its pods are not restarted
+       Restart due: its pods are not restarted
      skip Secret/shop/other
   drift: Deployment/shop/web: kubectl-edit changed spec.replicas from 3 to 5, 2m ago. Would be reverted
   prune: ConfigMap/shop/gone: no longer in Git, but kept: pruning is off
@@ -223,7 +223,7 @@ test.each([
       "  1. change Deployment/shop/web: observed, not written",
       "       mode observe (set by annotation): drift is reported, but no changes are applied",
       "     acknowledge ConfigMap/shop/b",
-      "       RevertRequested: there is no drift to revert",
+      "       Revert requested: there is no drift to revert",
       "  not written:",
       "     skip ConfigMap/shop/a",
       "       Skipped: nothing of it is written",

@@ -272,7 +272,7 @@ test("with more than 20 ready objects, those without a condition are counted ins
     `shop: 1a2b3c4 is rolling out, 22 of 23 objects ready
   objects: 21 ready
     Widget/shop/w        Ready
-      HealthUnknown
+      Health unknown
     Deployment/shop/web  Rolling out
 `,
   );

@@ -37,7 +37,7 @@ async function draftFromSource(
   if (problems.length > 0) return { ok: false, problems };
   const { from: tool } = command;
   const adHocStack: Parsed<AdHocStack & Partial<StackDraft>> = await (tool === undefined
-    ? resolveAdHocStack({ ...command, isClusterOptional: true }, "committed", commandContext)
+    ? resolveAdHocStack({ ...command, kubeconfigUse: "optional" }, "committed", commandContext)
     : draftFluxStack({ ...command, tool }, commandContext));
   if (!adHocStack.ok) return adHocStack;
   const validated = tool && (await validateDraft(adHocStack.value, command, commandContext));

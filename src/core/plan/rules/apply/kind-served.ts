@@ -35,7 +35,7 @@ function notServedBlocker(item: ObjectState, context: PlanContext): Blocker {
   }
   const have =
     crd === undefined
-      ? "the cluster does not serve this kind. Install its CRD, or add it to the repository"
+      ? `the cluster does not serve ${item.ref.id.kind} in ${want}. Install its CRD, add the CRD to Git, or correct the apiVersion`
       : `the CRD in Git does not serve ${want}`;
   return selfBlocker(item, { reason: "NotServed", want, have });
 }

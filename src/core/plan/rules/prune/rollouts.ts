@@ -36,7 +36,8 @@ function findRolloutHold(orphan: Orphan, inputs: PruneInputs): Queried<PruneHold
       : `waits for its successor ${id} to become ready`;
   const deadlock = findCapacityDeadlock(awaitedPlan, orphan.object, inputs.context);
   return {
-    value: deadlock === undefined ? { reason } : { reason: deadlock.message, deadlock },
+    value:
+      deadlock === undefined ? { reason, after: [id] } : { reason: deadlock.message, deadlock },
     queries,
   };
 }

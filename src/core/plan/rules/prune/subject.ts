@@ -15,6 +15,7 @@ export interface PruneHold
   extends Pick<
     OrphanPlan,
     | "reason"
+    | "after"
     | "confirm"
     | "startsDeleteHooks"
     | "deadlock"

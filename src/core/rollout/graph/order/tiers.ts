@@ -1,6 +1,7 @@
 import { groupBy } from "../../../model/base/group-by.ts";
 import { type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
 import type { Cycle, Edge } from "../model/edge.ts";
+import { describeOrigin } from "../model/origin.ts";
 import { findStronglyConnectedComponents } from "./components.ts";
 import { findCycles, formatCycle } from "./cycles.ts";
 
@@ -52,7 +53,7 @@ export function findTiersAndCycles(
     const members = component.toSorted();
     const cycles = findCycles(members, edgesOf).map((cycle) => ({
       ids: cycle.map(({ dependent }) => dependent),
-      text: formatCycle(cycle, ({ origin }) => origin),
+      text: formatCycle(cycle, ({ origin }) => describeOrigin(origin)),
     }));
     cyclicComponents.push({ members, cycles });
   }

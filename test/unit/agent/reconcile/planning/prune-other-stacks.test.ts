@@ -216,7 +216,7 @@ describe("with another stack that runs in this process", () => {
     shop.source.commit(C_ONLY);
     await shop.clock.advance(10_000);
     expect(describeOrphans(shop)).toEqual([
-      `hold ${CONFIG_MAP_A}: waits for ${DEPENDENT}, which depends on it in Git (annotation:lockstep.dev/after)`,
+      `hold ${CONFIG_MAP_A}: waits for ${DEPENDENT}, which depends on it in Git (from lockstep.dev/after)`,
     ]);
     const before = countPasses();
     const requestCount = billing.source.requests.length;

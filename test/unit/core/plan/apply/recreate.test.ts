@@ -125,7 +125,7 @@ interface Row {
 }
 
 const RECREATE_HINT =
-  'this Service field is immutable; set lockstep.dev/recreate: "allowed" in Git to delete';
+  'To keep the object as it is, put its live value in Git. Or set lockstep.dev/recreate: "allowed" in Git to delete';
 const REFUSAL_PREFIX = "Lockstep will not recreate it: ";
 
 const ROW_DEFAULTS = {

@@ -36,7 +36,7 @@ describe("a deadlock is reported on each of its objects", () => {
     {
       title: "with every gate and origin, and the edge to relax",
       snapshot: deadlockSnapshot(),
-      message: `${NEW_CONFIG_MAP} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_CONFIG_MAP} (rolled-out, annotation:lockstep.dev/after). In Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_CONFIG_MAP}, at least until all of them are applied`,
+      message: `${NEW_CONFIG_MAP} → ${ES} (9.1 - 9.3, from lockstep.dev/after) → ${KB} (lockstep, from spec.elasticsearchRef) → ${NEW_CONFIG_MAP} (rolled-out, from lockstep.dev/after). In Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_CONFIG_MAP}, at least until all of them are applied`,
     },
     {
       title: "with advice to relax the edge of an object that has no other blocker",
@@ -46,7 +46,7 @@ describe("a deadlock is reported on each of its objects", () => {
         },
         { observations: { "ConfigMap/shop/none": { kind: "absent" } } },
       ),
-      message: `${NEW_CONFIG_MAP} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_CONFIG_MAP} (rolled-out, annotation:lockstep.dev/after). In Git, remove or relax ${NEW_CONFIG_MAP} in lockstep.dev/after of ${KB}, at least until all of them are applied`,
+      message: `${NEW_CONFIG_MAP} → ${ES} (9.1 - 9.3, from lockstep.dev/after) → ${KB} (lockstep, from spec.elasticsearchRef) → ${NEW_CONFIG_MAP} (rolled-out, from lockstep.dev/after). In Git, remove or relax ${NEW_CONFIG_MAP} in lockstep.dev/after of ${KB}, at least until all of them are applied`,
     },
     {
       title: "in a longer cycle, through a change of an existing object",
@@ -58,7 +58,7 @@ describe("a deadlock is reported on each of its objects", () => {
         { live: [...RUNNING, appliedAt(configMapManifest("old"))] },
       ),
       ids: [...CYCLE_IDS, "ConfigMap/shop/old"],
-      message: `${NEW_CONFIG_MAP} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ConfigMap/shop/old (rolled-out, annotation:lockstep.dev/after) → ${NEW_CONFIG_MAP} (rolled-out, annotation:lockstep.dev/after). In Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_CONFIG_MAP}, at least until all of them are applied`,
+      message: `${NEW_CONFIG_MAP} → ${ES} (9.1 - 9.3, from lockstep.dev/after) → ${KB} (lockstep, from spec.elasticsearchRef) → ConfigMap/shop/old (rolled-out, from lockstep.dev/after) → ${NEW_CONFIG_MAP} (rolled-out, from lockstep.dev/after). In Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_CONFIG_MAP}, at least until all of them are applied`,
     },
     {
       title: "but not on an object that only waits behind the cycle",
@@ -66,7 +66,7 @@ describe("a deadlock is reported on each of its objects", () => {
         { extraManifests: [configMapManifest("behind", { after: NEW_CONFIG_MAP })] },
         { absent: [NEW_CONFIG_MAP, "ConfigMap/shop/behind"] },
       ),
-      message: `${NEW_CONFIG_MAP} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_CONFIG_MAP} (rolled-out, annotation:lockstep.dev/after). In Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_CONFIG_MAP}, at least until all of them are applied`,
+      message: `${NEW_CONFIG_MAP} → ${ES} (9.1 - 9.3, from lockstep.dev/after) → ${KB} (lockstep, from spec.elasticsearchRef) → ${NEW_CONFIG_MAP} (rolled-out, from lockstep.dev/after). In Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_CONFIG_MAP}, at least until all of them are applied`,
     },
     {
       title: "through an orphan that a live object still uses",
@@ -84,20 +84,20 @@ describe("a deadlock is reported on each of its objects", () => {
         },
       ),
       ids: ["ConfigMap/shop/user", ES, KB],
-      message: `ConfigMap/shop/user → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ConfigMap/shop/user (its deletion). In Git, remove or relax ${ES} in lockstep.dev/after of ConfigMap/shop/user, at least until all of them are applied`,
+      message: `ConfigMap/shop/user → ${ES} (9.1 - 9.3, from lockstep.dev/after) → ${KB} (lockstep, from spec.elasticsearchRef) → ConfigMap/shop/user (its deletion). In Git, remove or relax ${ES} in lockstep.dev/after of ConfigMap/shop/user, at least until all of them are applied`,
     },
     {
       // Kibana waits for the downgrade of a second Elasticsearch, whose own Kibana stays at 9.0.0.
       title: "through a target whose other dependents cannot change",
       snapshot: withSecondDowngrade("9.0.0"),
       ids: ["Elasticsearch/shop/es2", ES, KB],
-      message: `${ES} → ${KB} (lockstep, association:spec.elasticsearchRef) → Elasticsearch/shop/es2 (rolled-out, annotation:lockstep.dev/after) → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after). In Git, remove or relax Elasticsearch/shop/es2 in lockstep.dev/after of ${KB}, at least until all of them are applied`,
+      message: `${ES} → ${KB} (lockstep, from spec.elasticsearchRef) → Elasticsearch/shop/es2 (rolled-out, from lockstep.dev/after) → ${ES} (9.1 - 9.3, from lockstep.dev/after). In Git, remove or relax Elasticsearch/shop/es2 in lockstep.dev/after of ${KB}, at least until all of them are applied`,
     },
     {
       title: "through an upgrade that waits for its own target",
       snapshot: withSecondUpgrade(),
       ids: ["Elasticsearch/shop/es2", ES, KB, "Kibana/shop/kb2"],
-      message: `${ES} → ${KB} (lockstep, association:spec.elasticsearchRef) → Kibana/shop/kb2 (rolled-out, annotation:lockstep.dev/after) → Elasticsearch/shop/es2 (lockstep, association:spec.elasticsearchRef) → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after). In Git, remove or relax Kibana/shop/kb2 in lockstep.dev/after of ${KB}, at least until all of them are applied`,
+      message: `${ES} → ${KB} (lockstep, from spec.elasticsearchRef) → Kibana/shop/kb2 (rolled-out, from lockstep.dev/after) → Elasticsearch/shop/es2 (lockstep, from spec.elasticsearchRef) → ${ES} (9.1 - 9.3, from lockstep.dev/after). In Git, remove or relax Kibana/shop/kb2 in lockstep.dev/after of ${KB}, at least until all of them are applied`,
     },
     {
       title: "between a target and an orphan, with no edge in Git to relax",
@@ -114,7 +114,7 @@ describe("a deadlock is reported on each of its objects", () => {
         },
       ),
       ids: [ES, KB],
-      message: `${ES} → ${KB} (lockstep, association:spec.elasticsearchRef) → ${ES} (its deletion). In Git, keep ${ES} at its running version, and downgrade it in a later commit`,
+      message: `${ES} → ${KB} (lockstep, from spec.elasticsearchRef) → ${ES} (its deletion). In Git, keep ${ES} at its running version, and downgrade it in a later commit`,
     },
   ])("$title", ({ snapshot, ids = CYCLE_IDS, message }) => {
     const text = `these objects block each other: ${message}`;

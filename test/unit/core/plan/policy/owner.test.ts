@@ -144,7 +144,7 @@ describe("which stack owns an object", () => {
         absent: ["ConfigMap/shop/b"],
       },
       lines: [
-        "hold ConfigMap/shop/a: ConfigMap/shop/a NotServed the cluster does not serve this kind. Install its CRD, or add it to the repository<v1 [DelayingChanges]",
+        "hold ConfigMap/shop/a: ConfigMap/shop/a NotServed the cluster does not serve ConfigMap in v1. Install its CRD, add the CRD to Git, or correct the apiVersion<v1 [DelayingChanges]",
         "hold ConfigMap/shop/b: ConfigMap/shop/a NotServed the cluster does not serve this kind yet<exists [DelayingChanges]",
       ],
     },
@@ -153,7 +153,7 @@ describe("which stack owns an object", () => {
       snapshot: { git: [b], live: [live], absent: ["ConfigMap/shop/b"] },
       lines: [
         "apply ConfigMap/shop/b create [Pending]",
-        "hold orphan ConfigMap/shop/a: waits for ConfigMap/shop/b, which depends on it in Git (annotation:lockstep.dev/after)",
+        "hold orphan ConfigMap/shop/a: waits for ConfigMap/shop/b, which depends on it in Git (from lockstep.dev/after)",
       ],
     },
     {

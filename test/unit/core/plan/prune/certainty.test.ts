@@ -81,7 +81,7 @@ test.each<{
       ],
     },
     lines: [
-      "hold orphan ConfigMap/shop/settings: waits for ConfigMap/elsewhere/user, which depends on it in Git (annotation:lockstep.dev/after)",
+      "hold orphan ConfigMap/shop/settings: waits for ConfigMap/elsewhere/user, which depends on it in Git (from lockstep.dev/after)",
     ],
   },
   {
@@ -152,7 +152,7 @@ function liveWithEdge(from: string, to: string): JsonObject {
 
 describe("orphans that depend on each other", () => {
   const CYCLE =
-    "ConfigMap/shop/a → ConfigMap/shop/b (annotation:lockstep.dev/after) → ConfigMap/shop/a (annotation:lockstep.dev/after)";
+    "ConfigMap/shop/a → ConfigMap/shop/b (from lockstep.dev/after) → ConfigMap/shop/a (from lockstep.dev/after)";
   const cycleMembers = [liveWithEdge("a", "b"), liveWithEdge("b", "a")];
   const web = liveWithEdge("web", "a");
 
@@ -216,7 +216,7 @@ describe("orphans that depend on each other", () => {
       },
       lines: [
         "keep orphan ConfigMap/shop/a: it is skipped, no changes are applied (label lockstep.dev/skip-reconciliation)",
-        "hold orphan ConfigMap/shop/b: waits for ConfigMap/shop/a, which is kept and depends on it (annotation:lockstep.dev/after)",
+        "hold orphan ConfigMap/shop/b: waits for ConfigMap/shop/a, which is kept and depends on it (from lockstep.dev/after)",
       ],
     },
     {

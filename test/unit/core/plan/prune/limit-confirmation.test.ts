@@ -32,7 +32,7 @@ describe("the prune limit", () => {
     manifest(`ConfigMap/shop/r${index + 10}`),
   );
   const limitExceeded =
-    /^hold orphan .*: prune limit exceeded \(11 objects of \d+\). To confirm pruning, add the commit trailer "Lockstep-Confirm-Prune: shop" \(it lapses with the next commit\), or run: lockstep sync --stack shop --confirm-prune 2222222222$/;
+    /^hold orphan .*: prune limit exceeded \(11 objects of \d+\). The limit is 10 objects or 20%, whichever is more. To confirm pruning, add the commit trailer "Lockstep-Confirm-Prune: shop" \(it lapses with the next commit\), or run: lockstep sync --stack shop --confirm-prune 2222222222$/;
 
   // The limits are 10 objects and 20 percent of the stack.
   test.each([

@@ -106,14 +106,14 @@ describe("an object that is removed from Git", () => {
       title: "is held by a dependent in Git, which is named",
       snapshot: { git: [web, manifestInGit], live: liveObjectsOf(db, web, manifestInGit) },
       lines: [
-        "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which depends on it in Git (annotation:lockstep.dev/after)",
+        "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which depends on it in Git (from lockstep.dev/after)",
       ],
     },
     {
       title: "is held by a pod template in Git that refers to it",
       snapshot: { git: [consumer], live: liveObjectsOf(consumer, settings) },
       lines: [
-        "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which depends on it in Git (structure:ConfigMap)",
+        "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which depends on it in Git (built-in ConfigMap rule)",
       ],
     },
     {
@@ -124,7 +124,7 @@ describe("an object that is removed from Git", () => {
         live: [appliedAt(consumer), settingsLive],
       },
       lines: [
-        "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which still depends on it (structure:ConfigMap)",
+        "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which still depends on it (built-in ConfigMap rule)",
       ],
     },
     {

@@ -68,7 +68,7 @@ describe("whether an orphan waits for a live object that another stack saw in it
       title: "a reference in a pod template holds the prune",
       billingObjects: [inApplySet(appliedAt(consumer, NEW_COMMIT), "applyset-billing-v1")],
       waitsFor:
-        "Deployment.apps/shop/user in stack billing, which still depends on it (structure:ConfigMap)",
+        "Deployment.apps/shop/user in stack billing, which still depends on it (built-in ConfigMap rule)",
     },
     {
       title: "a lockstep.dev/after annotation holds the prune",
@@ -76,14 +76,14 @@ describe("whether an orphan waits for a live object that another stack saw in it
         inApplySet(appliedAt(withAfterAnnotation, NEW_COMMIT), "applyset-billing-v1"),
       ],
       waitsFor:
-        "ConfigMap/elsewhere/user in stack billing, which still depends on it (annotation:lockstep.dev/after)",
+        "ConfigMap/elsewhere/user in stack billing, which still depends on it (from lockstep.dev/after)",
     },
     {
       title: "an elasticsearchRef holds the prune",
       orphan: appliedAt(database, NEW_COMMIT),
       billingObjects: [inApplySet(appliedAt(kibana, NEW_COMMIT), "applyset-billing-v1")],
       waitsFor:
-        "Kibana/shop/kb in stack billing, which still depends on it (association:spec.elasticsearchRef)",
+        "Kibana/shop/kb in stack billing, which still depends on it (from spec.elasticsearchRef)",
     },
     {
       // The stack billing used to be named invoices.
@@ -92,7 +92,7 @@ describe("whether an orphan waits for a live object that another stack saw in it
         inApplySet(appliedAt(withAfterAnnotation, NEW_COMMIT), "applyset-invoices-v1"),
       ],
       waitsFor:
-        "ConfigMap/elsewhere/user in stack billing, which still depends on it (annotation:lockstep.dev/after)",
+        "ConfigMap/elsewhere/user in stack billing, which still depends on it (from lockstep.dev/after)",
     },
     {
       title: "an unfinished rollout holds the prune",

@@ -101,7 +101,7 @@ describe("a rollback", () => {
   test("that exceeds the prune limit asks for confirmation by command, not by commit trailer", () => {
     const added = Array.from({ length: 11 }, (_, index) => manifest(`Service/shop/s${index}`));
     expect(planOrphans(added)[0]?.reason).toBe(
-      "prune limit exceeded (11 objects of 12). To confirm, run: lockstep sync --stack shop --confirm-prune 2222222222",
+      "prune limit exceeded (11 objects of 12). The limit is 10 objects or 20%, whichever is more. To confirm, run: lockstep sync --stack shop --confirm-prune 2222222222",
     );
   });
 

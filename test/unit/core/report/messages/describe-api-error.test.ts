@@ -26,6 +26,22 @@ test.each([
     { id: WEB, code: "refused-component", message: `a.yaml:1:1: ${WEB}2 waits for itself` },
     `${WEB}: a.yaml:1:1: ${WEB}2 waits for itself (refused-component)`,
   ],
+  [
+    {
+      id: "",
+      code: "immutable",
+      message: "no. To keep the object as it is, put its live value in Git. Or not",
+    },
+    "no (immutable). To keep the object as it is, put its live value in Git. Or not",
+  ],
+  [
+    { id: "", code: "unreachable", message: "the server's certificate is not trusted; set caFile" },
+    "the server's certificate is not trusted; set caFile (unreachable)",
+  ],
+  [
+    { id: "", code: "unreachable", message: "expired (CERT_HAS_EXPIRED)" },
+    "expired (CERT_HAS_EXPIRED) (unreachable). Check the server's certificate and the configured CA. Lockstep will retry",
+  ],
   // `not-found` has no fixed advice, so the message gives it.
   [
     { id: "", code: "not-found", message: "the folder a does not exist: check source.url" },

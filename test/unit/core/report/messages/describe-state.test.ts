@@ -29,6 +29,40 @@ test.each<readonly [title: string, stack: Partial<StackStatus>, text: string]>([
     "5d6e7f8 is not applied because it has 1 validation error. The stack stays at 1a2b3c4",
   ],
   [
+    "a stack does not stay at a commit that was never approved",
+    { approval: { changes: 1, stack: "shop" }, problems: [problem], tip: "5d6e7f8a9b" },
+    "5d6e7f8 is not applied because it has 1 validation error. 1a2b3c4 waits for approval (1 change)",
+  ],
+  [
+    "a stack does not stay at a commit that is held",
+    {
+      objects: [objectStatus(WEB, { phase: "DelayingChanges", action: "hold" })],
+      refusals: [{ id: "", code: "unreachable", message: "", service: "repository" }],
+    },
+    "the repository cannot be reached. 1a2b3c4 has changes that are not applied",
+  ],
+  [
+    "a missing CRD is named as the cause of a hold",
+    {
+      objects: [
+        objectStatus("Probe.example.org/shop/a", {
+          blockers: [
+            blockerStatus("Probe.example.org/shop/a", {
+              reason: "NotServed",
+              origin: "structure:object",
+            }),
+          ],
+        }),
+      ],
+    },
+    "1a2b3c4 is held because Probe/shop/a needs its CRD, 0 of 1 object ready, 1 held",
+  ],
+  [
+    "a stall does not hide observe mode",
+    { objects: [objectStatus(WEB, { phase: "Stalled", mode: "observe", modeFrom: "stack" })] },
+    "stalled at 1a2b3c4 because Deployment/shop/web is making no progress. No changes are applied (mode: observe)",
+  ],
+  [
     "a pending change in observe mode is out of sync, not rolling out",
     {
       inSync: false,

@@ -60,7 +60,7 @@ describe("renderGraph", () => {
 
   test("text lists cycles", () => {
     expect(renderGraph(CYCLE, "text")).toContain(
-      "cycle: ConfigMap/n/a → ConfigMap/n/b (annotation:lockstep.dev/after) → ConfigMap/n/a (annotation:lockstep.dev/after)\n",
+      "cycle: ConfigMap/n/a → ConfigMap/n/b (from lockstep.dev/after) → ConfigMap/n/a (from lockstep.dev/after)\n",
     );
   });
 

@@ -24,7 +24,7 @@ function parseConfigMaps(graphText: string): readonly Manifest[] {
 function abbreviate(text: string): string {
   return withoutElasticGroups(text)
     .replaceAll("ConfigMap/n/", "")
-    .replaceAll("annotation:lockstep.dev/after", "after");
+    .replaceAll("from lockstep.dev/after", "after");
 }
 
 function tiersOf({ tiers }: Graph): string {
@@ -125,7 +125,7 @@ describe("cycles are reported with their origins, and only the objects in them a
       manifest("ApmServer/n/apm", { spec: "{kibanaRef: {name: kb}}" }),
     ]);
     expect(cyclesOf(graph)).toEqual([
-      "ApmServer/n/apm → Kibana/n/kb (association:spec.kibanaRef) → Elasticsearch/n/es (association:spec.elasticsearchRef) → ApmServer/n/apm (after)",
+      "ApmServer/n/apm → Kibana/n/kb (from spec.kibanaRef) → Elasticsearch/n/es (from spec.elasticsearchRef) → ApmServer/n/apm (after)",
     ]);
   });
 

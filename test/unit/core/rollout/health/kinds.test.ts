@@ -59,7 +59,7 @@ describe("verdicts by kind, and where kstatus differs", () => {
     PersistentVolume/x | {status: {phase: Failed, message: cannot be recycled}} | Current | failed: phase Failed: cannot be recycled
     PersistentVolume/x | {} | Current | NotReady: phase unknown, neither Available nor Bound
     PersistentVolumeClaim/n/x | {status: {phase: Bound, capacity: {storage: 1Gi}}} | = | ok
-    PersistentVolumeClaim/n/x | {status: {phase: Pending}} | = | NotReady: phase Pending, not Bound
+    PersistentVolumeClaim/n/x | {status: {phase: Pending}} | = | NotReady: phase Pending, not Bound: it names no StorageClass
     PersistentVolumeClaim/n/x | {status: {phase: Lost}} | InProgress | failed: phase Lost: its volume is gone
     PersistentVolumeClaim/n/x | {status: {phase: Bound, conditions: [{type: FileSystemResizePending, status: "True", message: waits for a pod}]}} | Current | RollingOut: FileSystemResizePending is True: waits for a pod
     PersistentVolumeClaim/n/x | {status: {phase: Bound, conditions: [{type: Resizing, status: "True"}]}} | Current | RollingOut: Resizing is True
@@ -131,4 +131,14 @@ describe("verdicts by kind, and where kstatus differs", () => {
     // The table may name a kstatus verdict only where it differs from ours.
     expect(kstatus).not.toBe(KSTATUS_VERDICTS[verdict.kind]);
   });
+});
+
+test.each([
+  ["StorageClass fast does not exist", []],
+  ["it waits for a volume of StorageClass fast", [{ kind: "StorageClass" }]],
+  ["it waits for a volume of StorageClass fast", undefined],
+])("a pending claim says that %s, if the classes read are %j", (cause, related) => {
+  const fields = "{spec: {storageClassName: fast}, status: {phase: Pending}}";
+  const claim = rolloutStatusOf(liveObject("PersistentVolumeClaim/n/x", fields), { related });
+  expect(briefVerdict(assessHealth(claim))).toBe(`NotReady: phase Pending, not Bound: ${cause}`);
 });

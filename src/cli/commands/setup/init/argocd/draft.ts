@@ -202,7 +202,7 @@ async function resolveStack(
   const name = source.ref ?? textAt(ref, "branch") ?? textAt(ref, "tag") ?? textAt(ref, "commit");
   const whole = { ...options, source: { ...source, path: undefined, ref: name } };
   const resolved = await resolveAdHocStack(
-    { ...whole, isClusterOptional: true },
+    { ...whole, kubeconfigUse: "optional" },
     "committed",
     context,
   );

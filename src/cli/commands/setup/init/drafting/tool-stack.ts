@@ -60,7 +60,7 @@ export async function resolveFolder(
       ? found
       : { ...found, ref: await resolveRevision(found.ref, options.source, context) };
   const resolved = await (typeof root === "string"
-    ? resolveAdHocStack({ ...options, isClusterOptional: true }, "committed", context)
+    ? resolveAdHocStack({ ...options, kubeconfigUse: "optional" }, "committed", context)
     : resolveLikeRoot(root, options, context));
   return resolved.ok ? { ok: true, value: { ...resolved.value, root } } : resolved;
 }
@@ -134,7 +134,7 @@ async function resolveLikeRoot(
     textAt(root.ref, "tag") ??
     textAt(root.ref, "commit");
   const resolved = await resolveAdHocStack(
-    { ...options, namespace, source: { ...source, ref }, isClusterOptional: true },
+    { ...options, namespace, source: { ...source, ref }, kubeconfigUse: "optional" },
     "committed",
     context,
   );

@@ -240,7 +240,7 @@ describe("lockstep.dev/after combined with other tools' annotations", () => {
       manifest("ConfigMap/n/b", { after: "ConfigMap/a" }),
     ]);
     expect(graph.cycles.map(({ text }) => text)).toEqual([
-      "ConfigMap/n/a → ConfigMap/n/b (annotation:config.kubernetes.io/depends-on) → ConfigMap/n/a (annotation:lockstep.dev/after)",
+      "ConfigMap/n/a → ConfigMap/n/b (from config.kubernetes.io/depends-on) → ConfigMap/n/a (from lockstep.dev/after)",
     ]);
   });
 });
