@@ -77,7 +77,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     const plan = await run("plan");
     expect(plan.code).toBe(1);
     expect(plan.stdout).toMatch(
-      / restart Deployment\/\S+\/web .*\n {7}RestartDue.*: its pods restart now: Secret\/\S+\/db changed/,
+      / restart Deployment\/\S+\/web .*\n {7}Restart due.*: its pods restart now: Secret\/\S+\/db changed/,
     );
     expect(await run("sync")).toMatchObject({ code: 0 });
     expect(await revisionOf(WEB)).toBe("2");

@@ -34,7 +34,9 @@ describeReal("Health of objects with real controllers", () => {
     await fixture.create(boundClaim, unbound);
     await fixture.untilVerdict(boundClaim, "ok");
     await fixture.untilVerdict(volume, "ok");
-    expect(await fixture.verdictOf(unbound)).toBe("NotReady: phase Pending, not Bound");
+    expect(await fixture.verdictOf(unbound)).toBe(
+      "NotReady: phase Pending, not Bound: StorageClass nobody-provides does not exist",
+    );
     await admin().delete(objectAddressOf(boundClaim));
     await fixture.untilVerdict(volume, "NotReady: phase Released, neither Available nor Bound");
   });

@@ -41,7 +41,7 @@ describeReal("cycles of references", () => {
     const [a, b] = [agentId(stack, "fleet-a"), agentId(stack, "fleet-b")];
     expect(inSync).toBe(false);
     expect(cycles).toEqual([[a, b]]);
-    const message = `agent-fleet-a.yaml:1:1: ${a} is in a dependency cycle: ${a} → ${b} (association:spec.fleetServerRef) → ${a} (association:spec.fleetServerRef)`;
+    const message = `agent-fleet-a.yaml:1:1: ${a} is in a dependency cycle: ${a} → ${b} (from spec.fleetServerRef) → ${a} (from spec.fleetServerRef)`;
     // `refusals` lists errors. `refused-component` means that Lockstep itself rejects the manifest.
     expect(refusals.map((each) => [each.id, each.code])).toEqual([
       [a, "refused-component"],

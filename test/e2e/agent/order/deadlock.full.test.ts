@@ -41,8 +41,8 @@ describeReal("A deadlock caused by running versions", () => {
     await stack.commit(downgradeFiles({ kibana: rules, rules: `${es}@${range}` }));
     const message =
       "these objects block each other: " +
-      `${rules} → ${es} (${range}, annotation:lockstep.dev/after) → ${kibana} (lockstep, association:spec.elasticsearchRef) → ${rules} (rolled-out, annotation:lockstep.dev/after); ` +
-      `in Git, remove or relax ${es} in lockstep.dev/after of ${rules}, at least until all of them are applied`;
+      `${rules} → ${es} (${range}, from lockstep.dev/after) → ${kibana} (lockstep, from spec.elasticsearchRef) → ${rules} (rolled-out, from lockstep.dev/after). ` +
+      `In Git, remove or relax ${es} in lockstep.dev/after of ${rules}, at least until all of them are applied`;
     const expectedDeadlocks = new Map([es, kibana, rules].toSorted().map((id) => [id, message]));
     expect(deadlocks(await stack.preview())).toEqual(expectedDeadlocks);
     expect(deadlocks(await stack.pass())).toEqual(expectedDeadlocks);
