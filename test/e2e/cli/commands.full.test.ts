@@ -107,7 +107,7 @@ describeReal("The commands on a cluster", () => {
       [
         "status",
         0,
-        /^shop: in sync at [0-9a-f]{7} \(\d+ objects\), as of \d+s ago\n {2}unwatched: no agent/,
+        /^shop: in sync at [0-9a-f]{7} \(\d+ objects\), as of \d+s ago\n {2}unwatched: No agent/,
       ],
     ];
     for (const [command, code, pattern] of cases) {

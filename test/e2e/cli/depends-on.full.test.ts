@@ -54,7 +54,7 @@ describeReal("stacks[].dependsOn", () => {
       "shop/map.yaml": `{ apiVersion: v1, kind: ConfigMap, metadata: { name: a, namespace: ${namespace} } }`,
     });
     const plan = await run("plan");
-    expect(plan.stdout.match(/waits for Stack\/infra/g), plan.stdout).toHaveLength(2);
+    expect(plan.stdout.match(/after Stack\/infra/g), plan.stdout).toHaveLength(2);
     expect(await run("sync", "shop")).toMatchObject({
       code: 1,
       stdout: expect.stringContaining("no agent is syncing it"),

@@ -37,49 +37,49 @@ const ERROR_CASES: readonly ErrorCase[] = [
     change: () => ({ source: { branch: "mian" } }),
     code: "no-such-branch",
     message: /branch mian not found; existing branches: main/,
-    advice: /check source\.branch in the configuration/,
+    advice: /Check source\.branch in the configuration/,
   },
   {
     what: "no repository",
     change: () => ({ source: { url: "nowhere.git" } }),
     code: "not-found",
     message: /nowhere\.git does not exist/,
-    advice: /check source\.url \(paths are relative to the configuration file/,
+    advice: /Check source\.url \(paths are relative to the configuration file/,
   },
   {
     what: "no such folder in the repository",
     change: () => ({ source: { path: "nowhere" } }),
     code: "not-found",
     message: /has no folder or file nowhere/,
-    advice: /check source\.path of the stack/,
+    advice: /Check source\.path of the stack/,
   },
   {
     what: "a repository that is down",
     change: () => ({ source: { url: "https://localhost:1/shop.git" } }),
     code: "unreachable",
     message: /localhost:1\/shop\.git: cannot be reached/,
-    advice: /check the address and the network/,
+    advice: /Check the address and the network/,
   },
   {
     what: "no cluster",
     change: async (workspace) => kubeconfigIn(workspace, { url: "https://127.0.0.1:1" }),
     code: "unreachable",
     message: /https:\/\/127\.0\.0\.1:1: the API server cannot be reached/,
-    advice: /check the address and the network/,
+    advice: /Check the address and the network/,
   },
   {
     what: "wrong credentials",
     change: async (workspace) => kubeconfigIn(workspace, { token: WRONG_TOKEN }),
     code: "unauthorized",
     message: /the API server rejected the credentials/,
-    advice: /configure valid credentials, or renew expired ones/,
+    advice: /Configure valid credentials, or renew expired ones/,
   },
   {
     what: "no kubeconfig",
     change: () => ({ cluster: { kubeconfig: "nowhere/config" } }),
     code: "no-cluster",
     message: /kubeconfig .*nowhere\/config: there is no such file/,
-    advice: /set cluster\.kubeconfig and cluster\.context/,
+    advice: /Set cluster\.kubeconfig and cluster\.context/,
   },
 ];
 
@@ -154,7 +154,7 @@ describeReal("errors from Git, the cluster and the machine", () => {
     const { code, stdout, stderr } = await lockstep(["sync"], { folder: workspace.folder });
     expect(code).toBe(3);
     expect(stdout).toMatch(/the work folder .*a-file\/work.*: a part of its path is a file/);
-    expect(stdout).toContain("set agent.workDir to a writable directory");
+    expect(stdout).toContain("Set agent.workDir to a writable directory");
     expect(stderr).not.toContain("internal error");
     await workspace.configure();
   });

@@ -110,7 +110,9 @@ describeReal("files of a repository", () => {
     await git(folder, ["commit", "-qm", "Add a submodule"]);
     await git(folder, ["push", "-q"]);
     const { stdout } = await run("validate");
-    expect(stdout).toMatch(/^3 objects.*prod\/sub \(not read.*prod\/main.jsonnet \(not read/s);
+    expect(stdout).toMatch(
+      /^warning: prod\/sub: .*\n3 objects.*prod\/sub \(not read.*prod\/main.jsonnet \(not read/s,
+    );
     expect((await run("validate clone")).stdout).toBe(stdout);
     expect((await run("validate clone/prod")).stdout).toBe(stdout);
     expect((await run("validate prod", folder)).stdout).toBe(stdout);

@@ -57,7 +57,7 @@ describeReal("commands with --server, under the generated roles", () => {
     // The team may not see the parent.
     const stdout = local.stdout.replaceAll(/,\n *"parent": "platform"/g, "");
     expect
-      .soft({ commandLine, ...comparable(other) })
+      .soft({ commandLine, ...comparable(other) }, local.stderr)
       .toEqual({ commandLine, ...comparable({ ...local, stdout }) });
     expect.soft(other.code, `${commandLine}: ${other.stderr}`).toBe(code);
   }
@@ -112,7 +112,7 @@ describeReal("commands with --server, under the generated roles", () => {
     expect(all.stdout).toMatch(/^alpha: \w+ is rolled out.*\nbravo: \w+ is rolled out.*\n$/);
     const [hidden, missing] = await Promise.all([
       remote("suspend payroll"),
-      remote("status paywall"),
+      remote("suspend paywall"),
     ]);
     expect(hidden).toEqual({ ...missing, stderr: missing.stderr.replace("paywall", "payroll") });
     expect(missing).toMatchObject({ code: 2, stderr: expect.stringContaining("alpha, bravo\n") });

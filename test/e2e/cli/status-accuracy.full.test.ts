@@ -92,8 +92,8 @@ describeReal("status is either current or marked as stale", () => {
     const lastSeenAt = (await workspace.status()).notEnforcing?.lastSeenAt;
     const sentence = `not syncing or reverting drift since ${timeText(lastSeenAt)}`;
     expect(stdout).toContain(`shop: ${sentence}`);
-    expect(stdout).toContain("the repository cannot be reached");
-    expect(stdout).toMatch(/suspended until resumed.*incident-42/);
+    expect(stdout).toContain("The repository cannot be reached");
+    expect(stdout).toMatch(/Suspended until resumed.*incident-42/);
     expect(stdout).toMatch(/web +Unknown +was ready, 1\.0\.0/);
     const waitResult = await workspace.run(`wait --commit ${commit} --timeout 2s`);
     expect([waitResult.code, waitResult.stdout.trimEnd().split("\n").at(-1)]).toEqual([

@@ -247,7 +247,7 @@ describeReal("hook failures", () => {
     const stack = await HookStack.open(context);
     await stack.commit(hookJob("migrate", PRE_SYNC, { tag: "fail-1", pod: WITH_SIDECAR }), app(1));
     const { objects } = await passUntil(stack.agent, "the hook has failed", (status) =>
-      status.objects.some(({ cause }) => cause?.message.includes("the hook failed")),
+      status.objects.some(({ cause }) => cause?.message.includes("The hook failed")),
     );
     expect(objects.find(({ cause }) => cause !== undefined)?.cause).toMatchObject({
       pod: expect.stringMatching(/^migrate-/),

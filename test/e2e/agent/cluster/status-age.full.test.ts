@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { readStatusWithLiveness } from "../../../../src/agent/operations/status.ts";
 import { renderStatus } from "../../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
+import { startAgent } from "../../../support/cli/killable-agent.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { MINUTE_MS } from "../../../support/drift/fight-fixture.ts";
@@ -21,7 +22,7 @@ async function statusLinesOf(stack: TestStack, clock = movableClock()): Promise<
   expect(await auditSince(mark, { user: reader.user.name, isWrite: true })).toEqual([]);
   const stacks = status === undefined ? [] : [status];
   const text = renderStatus({ stacks }, { nowMs: clock.now(), palette: PLAIN });
-  return text.split("\n").filter((line) => !line.startsWith("    ") && !line.startsWith("  tier"));
+  return text.split("\n").filter((line) => !line.startsWith("    ") && line !== "  objects");
 }
 
 describeReal("The age of a status", () => {
@@ -43,7 +44,7 @@ describeReal("The age of a status", () => {
   test("an idle agent counts as running until its Lease expires", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(configMapManifest("sea", { sky: "blue" })));
-    stack.start();
+    await startAgent(stack);
     const currentLines = await eventually("the stack is in sync", async () => {
       const lines = await statusLinesOf(stack);
       return lines[0]?.includes("in sync") === true ? lines : undefined;

@@ -125,11 +125,12 @@ describeReal("Unmanaged paths", () => {
     await passUntilInSync(stack);
     await runKubectl(["scale", "deployment/web", "--replicas=5", `--namespace=${stack.namespace}`]);
     await untilWatchDelivers(stack, target);
+    const writesBefore = stack.reconciler.status.writes;
     const status = await stack.sync();
     expect(status.drift.map(formatDriftStatus)).toEqual([
       "changed /spec/replicas = 5 by kubectl: reverted",
     ]);
-    expect(status.writes).toBe(1);
+    expect(status.writes - writesBefore).toBe(1);
     expect(await replicasOf(target)).toBe(2);
   });
 

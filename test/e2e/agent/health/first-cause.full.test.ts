@@ -151,7 +151,11 @@ async function expectEvent(stack: TestStack, kind: string, reason: string): Prom
     const events = await admin().list({ apiVersion: "events.k8s.io/v1", kind: "Event", namespace });
     return events.some((each) => {
       const text = JSON.stringify(each);
-      return text.includes('"reason":"Stalled"') && text.includes(kind) && text.includes(reason);
+      return (
+        text.includes('"reason":"Stalled"') &&
+        text.includes(kind) &&
+        new RegExp(reason, "i").test(text)
+      );
     });
   });
 }

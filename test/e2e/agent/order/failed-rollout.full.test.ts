@@ -5,6 +5,7 @@ import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-histo
 import { readStatus } from "../../../../src/core/plan/inventory/stored-status.ts";
 import { startAgent } from "../../../support/cli/killable-agent.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
+import { clearDeadAgent } from "../../../support/cluster/dead-agent.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { deployment } from "../../../support/manifests/kube-manifests.ts";
@@ -80,8 +81,7 @@ describeReal("onFailure on Gitea", () => {
         );
       });
       await agent.kill();
-      const lease = { apiVersion: "coordination.k8s.io/v1", kind: "Lease", ...stateObjectName };
-      await admin().patch(lease, { merge: { spec: { holderIdentity: "" } } });
+      await clearDeadAgent(stack);
     }
     const goodCommit = await shop.commit(files("1.0.0"));
     await runUntil("the first rollout ends", async () =>

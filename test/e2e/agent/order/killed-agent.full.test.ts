@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { textAt } from "../../../../src/core/model/object/json.ts";
 import { type KillableAgent, startAgent } from "../../../support/cli/killable-agent.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
+import { clearDeadAgent } from "../../../support/cluster/dead-agent.ts";
 import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { configMapsInOrder } from "../../../support/manifests/config-maps-in-order.ts";
@@ -101,13 +102,7 @@ describeReal("an agent that is killed", () => {
 /** Kills the agent and frees its Lease, so that the next agent need not wait 15 s for it to expire. */
 async function killAndFreeLease(stack: TestStack, agent: KillableAgent): Promise<void> {
   await agent.kill();
-  const lease = {
-    apiVersion: "coordination.k8s.io/v1",
-    kind: "Lease",
-    namespace: stack.agentNamespace,
-    name: `lockstep-${stack.name}`,
-  };
-  await admin().patch(lease, { merge: { spec: { holderIdentity: "" } } });
+  await clearDeadAgent(stack);
 }
 
 async function untilVersion(

@@ -143,7 +143,7 @@ describeReal("A Secret with Wave's owner references", () => {
       },
     });
     const { setup } = stack.reconciler;
-    const racingStack = { setup: { ...setup, ports: { ...setup.ports, cluster } } };
+    const racingStack = { setup: { ...setup, userPortsFor: () => ({ ...setup.ports, cluster }) } };
     await removeWaveOwners(racingStack, DB_ID, { isDryRun: false });
     expect(hasRaced).toBe(true);
     expect(await ownersOf(stack, "db")).toEqual(others.toReversed());
