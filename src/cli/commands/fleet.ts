@@ -11,10 +11,10 @@ import type { JsonObject } from "../../core/model/object/json.ts";
 import {
   describeFleet,
   type FleetDocument,
-  type FleetState,
   isUndone,
   revertsFile,
   runsCommit,
+  type ShownState,
 } from "../../core/report/fleet/fleet.ts";
 import { type BranchReport, selectReportBranches } from "../../core/report/fleet/status-file.ts";
 import {
@@ -40,7 +40,7 @@ const POLL_MS = 5_000;
 /** The most reports whose age is printed. */
 const AGES_MAX = 6;
 
-const TONES: Partial<Record<FleetState, Tone>> = {
+const TONES: Partial<Record<ShownState, Tone>> = {
   unknown: "bad",
   failing: "bad",
   "in-sync": "good",

@@ -1,7 +1,6 @@
-import { isAllHeld } from "../../core/report/documents/status-predicates.ts";
 import { describeState, type StateSummary } from "../../core/report/messages/stack-state.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
-import { assess } from "../../core/report/verdict/assessment.ts";
+import { assess, isHeld } from "../../core/report/verdict/assessment.ts";
 import type { Reason, StackGroup } from "../../core/report/verdict/effects.ts";
 import { type IconStyle, icon } from "../html/icon.ts";
 import type { PageNode } from "../html/node.ts";
@@ -25,6 +24,8 @@ export const GROUP_STYLES: Readonly<Record<StackGroup, BadgeStyle>> = {
   "in-sync": { label: "In sync", iconName: "ready", tone: "good" },
 };
 
+export const HELD_STYLE: BadgeStyle = { label: "Held", iconName: "pause", tone: "held" };
+
 /** The reasons for which a badge can say more than the stack's group does. */
 const REASON_STYLES: Readonly<Partial<Record<Reason, Partial<BadgeStyle>>>> = {
   RequestFailed: { label: "Error" },
@@ -40,7 +41,7 @@ const REASON_STYLES: Readonly<Partial<Record<Reason, Partial<BadgeStyle>>>> = {
   HealthCheckFailed: { label: "Check failed", iconName: "cross" },
   HealthCheckPending: { label: "Checking" },
   RollingOut: { label: "Rolling out" },
-  Held: { label: "Held", iconName: "pause", tone: "held" },
+  Held: HELD_STYLE,
   RollbackRequested: { label: "Rolling back" },
   Reverting: { label: "Drifted", iconName: "drift" },
   Drifted: { label: "Drifted", iconName: "drift" },
@@ -65,7 +66,8 @@ export function stackBadge(stack: PageStack): PageNode {
 /** A stack's state for a glance. `stackState` has the sentence that goes with it. */
 export function stackAppearance(stack: PageStack): BadgeStyle {
   const { status, mode } = stack;
-  const { group, reasons, tone } = assess(status, mode);
+  const verdict = assess(status, mode);
+  const { group, reasons, tone } = verdict;
   const style = GROUP_STYLES[group];
   if (isLoading(stack, tone)) return { ...GROUP_STYLES.progressing, label: "Loading" };
   if (group === "approval") return style;
@@ -75,12 +77,9 @@ export function stackAppearance(stack: PageStack): BadgeStyle {
   const [reason] = reasons;
   // A cycle or a failed promotion makes a stack fail, whatever its reasons are.
   if (reason === undefined || (group === "failing" && tone !== "bad")) return style;
-  return { ...style, ...REASON_STYLES[reason === "RollingOut" ? refineRollout(status) : reason] };
-}
-
-function refineRollout(status: PageStack["status"]): Reason {
-  if (status.rollback !== undefined) return "RollbackRequested";
-  return isAllHeld(status) ? "Held" : "RollingOut";
+  if (isHeld(status, verdict)) return HELD_STYLE;
+  const isRollingBack = reason === "RollingOut" && status.rollback !== undefined;
+  return { ...style, ...REASON_STYLES[isRollingBack ? "RollbackRequested" : reason] };
 }
 
 /** A stack's state in a sentence. */

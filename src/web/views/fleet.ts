@@ -1,5 +1,10 @@
 import { stackPath } from "../../agent/runtime/page-paths.ts";
-import type { FleetCluster, FleetDocument, FleetState } from "../../core/report/fleet/fleet.ts";
+import {
+  type FleetCluster,
+  type FleetDocument,
+  type ShownState,
+  stateOfCluster,
+} from "../../core/report/fleet/fleet.ts";
 import {
   ALL_STACKS,
   type FleetCell,
@@ -12,7 +17,7 @@ import { ago, elementId, hint } from "../html/elements.ts";
 import { type ElementContent, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { sentence } from "../html/sentence.ts";
 import { html } from "../html/tags.ts";
-import { badge, GROUP_STYLES } from "./badge.ts";
+import { badge, GROUP_STYLES, HELD_STYLE } from "./badge.ts";
 import { renderHeader } from "./header.ts";
 import { withTimeLeft } from "./promotion.ts";
 
@@ -58,7 +63,8 @@ function renderFleet(document: FleetDocument, errors: readonly string[]): Elemen
 type Clusters = ReadonlyMap<string, FleetCluster>;
 
 function renderClusters(clusters: Clusters): PageNode {
-  const rows = [...clusters.values()].map(({ name, reportedAt, stacks, state }) => [
+  const shown = [...clusters.values()].map((each) => ({ ...each, state: stateOfCluster(each) }));
+  const rows = shown.map(({ name, reportedAt, stacks, state }) => [
     clusterLink(name, clusters),
     stateBadge(state),
     state === "unknown"
@@ -150,14 +156,15 @@ function renderClusterLinks(
 
 const STATE_STYLES = {
   ...GROUP_STYLES,
+  held: HELD_STYLE,
   unknown: { label: "Unknown", iconName: "alert", tone: "bad" },
 } as const;
 
-function stateBadge(state: FleetState): PageNode {
+function stateBadge(state: ShownState): PageNode {
   return badge(STATE_STYLES[state], STATE_STYLES[state].label);
 }
 
-/** A link to the cluster's console, or to the page of one of its stacks. */
+/** A link to the cluster's status page, or to the page of one of its stacks. */
 function clusterLink(name: string, clusters: Clusters, stack?: string): ElementContent {
   const { pageUrl, stacks = [] } = clusters.get(name) ?? {};
   if (pageUrl === undefined) return name;

@@ -7,6 +7,7 @@ import type { StackStatus } from "../../report/documents/status-document.ts";
 import { isOpenDrift } from "../../report/documents/status-predicates.ts";
 import type { ReportedCommit, ReportedStack, StatusFile } from "../../report/fleet/status-file.ts";
 import { describeStack } from "../../report/messages/overview.ts";
+import { assess, isHeld } from "../../report/verdict/assessment.ts";
 import type { PromotionCandidate } from "./candidate-log.ts";
 import { shorterPeriod } from "./soak.ts";
 
@@ -51,6 +52,7 @@ export function toReportedStack(
     // Released readers reject a file with another value.
     verdict: group === "approval" ? "on-hold" : group,
     ...(group === "approval" && { approval: true }),
+    ...(isHeld(status, assess(status, mode)) && { held: true }),
     ...(group !== "in-sync" && { cause: hide(cause || state) }),
     ...(!isHealthy && { unhealthy: true }),
     versions,

@@ -8,8 +8,14 @@ import { type BranchReport, isStale, type ReportedStack, type StatusFile } from 
 import { type FleetWave, listWaves } from "./waves.ts";
 
 /** The most urgent first. `unknown` stands for a report that is missing, stale or unreadable. */
-export const FLEET_STATES = ["unknown", ...STACK_GROUPS] as const;
-export type FleetState = (typeof FLEET_STATES)[number];
+const FLEET_STATES = ["unknown", ...STACK_GROUPS] as const;
+type FleetState = (typeof FLEET_STATES)[number];
+
+/** For people, `held` is a state of its own. In JSON it is `progressing`, with the field `held`. */
+export type ShownState = FleetState | "held";
+export const SHOWN_STATES = FLEET_STATES.flatMap((each): readonly ShownState[] =>
+  each === "progressing" ? [each, "held"] : [each],
+);
 
 /** An empty list selects everything. Clusters and the stack may be patterns. */
 export interface FleetFilter {
@@ -25,7 +31,7 @@ export interface FleetStack extends Omit<ReportedStack, "approval" | "paths" | "
 export interface FleetCluster {
   readonly name: string;
   readonly labels: StatusFile["labels"];
-  /** Its console. */
+  /** Its status page. */
   readonly pageUrl?: string;
   /** RFC 3339: when the oldest of its readable reports was written. */
   readonly reportedAt?: string;
@@ -148,12 +154,20 @@ function describeStacks(file: StatusFile, filter: FleetFilter, nowMs: number): F
   });
 }
 
-export function compareStates(a: FleetState, b: FleetState): number {
-  return FLEET_STATES.indexOf(a) - FLEET_STATES.indexOf(b);
+export function compareStates(a: ShownState, b: ShownState): number {
+  return SHOWN_STATES.indexOf(a) - SHOWN_STATES.indexOf(b);
 }
 
-export function worstOf(states: readonly FleetState[]): FleetState {
-  return FLEET_STATES.find((each) => states.includes(each)) ?? "in-sync";
+export function worstOf<State extends ShownState>(states: readonly State[]): State | "in-sync" {
+  return states.toSorted(compareStates)[0] ?? "in-sync";
+}
+
+export function stateOfStack({ held, verdict }: FleetStack): ShownState {
+  return held === true && verdict === "progressing" ? "held" : verdict;
+}
+
+export function stateOfCluster({ stacks, state }: FleetCluster): ShownState {
+  return state === "progressing" ? worstOf(stacks.map(stateOfStack)) : state;
 }
 
 /** Whether any cluster has seen the revert of a commit. Later waves may never fetch the commit. */

@@ -27,6 +27,8 @@ const reportedStack = z.object({
   verdict: z.enum(STACK_GROUPS).exclude(["approval"]),
   /** Set if `on-hold` stands for a wait for approval. */
   approval: z.literal(true).exactOptional(),
+  /** Set if `progressing` stands for a wait at closed gates. */
+  held: z.literal(true).exactOptional(),
   /** Why it is not in sync. */
   cause: z.string().exactOptional(),
   /** Set unless all of its own objects are rolled out and healthy. */

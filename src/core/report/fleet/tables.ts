@@ -5,11 +5,13 @@ import { markdownCode, markdownRow } from "../messages/markdown.ts";
 import { GROUP_NAMES } from "../messages/overview.ts";
 import {
   compareStates,
-  FLEET_STATES,
   type FleetCluster,
   type FleetDocument,
   type FleetStack,
-  type FleetState,
+  SHOWN_STATES,
+  type ShownState,
+  stateOfCluster,
+  stateOfStack,
   worstOf,
 } from "./fleet.ts";
 import { explainWave, type FleetWave } from "./waves.ts";
@@ -24,12 +26,16 @@ const VERSION_LENGTH_MAX = 40;
 /** Heads the row of a problem of a whole cluster. */
 export const ALL_STACKS = "(all)";
 
-const STATE_NAMES: Readonly<Record<FleetState, string>> = { ...GROUP_NAMES, unknown: "unknown" };
+const STATE_NAMES: Readonly<Record<ShownState, string>> = {
+  ...GROUP_NAMES,
+  held: "held",
+  unknown: "unknown",
+};
 
 /** Its text is untrusted. */
 export interface FleetCell {
   readonly text: string;
-  readonly state?: FleetState;
+  readonly state?: ShownState;
   /** The versions in `text`, and the number of drifted objects, for a page that shows the state as a badge. */
   readonly runs?: { readonly text: string; readonly drifted: number };
   readonly url?: string | undefined;
@@ -84,7 +90,7 @@ export function tabulateFleet({ clusters, waves = [] }: FleetDocument): readonly
   return [problems, tabulateWaves(waves), versions].filter((each) => each.rows.length > 0);
 }
 
-const PROMOTION_STATES: ReadonlyMap<string | undefined, FleetState> = new Map([
+const PROMOTION_STATES: ReadonlyMap<string | undefined, ShownState> = new Map([
   ["held", "on-hold"],
   ["proposed", "approval"],
   ["promoted", "in-sync"],
@@ -110,8 +116,8 @@ function tabulateWaves(waves: readonly FleetWave[]): FleetTable {
   return { title: "Waves", columns: ["Wave", "Branch", "Clusters", "Promotion"], rows };
 }
 
-function stateOf(places: readonly Placement[]): FleetState {
-  return worstOf(places.map(({ stack }) => stack.verdict));
+function stateOf(places: readonly Placement[]): ShownState {
+  return worstOf(places.map(({ stack }) => stateOfStack(stack)));
 }
 
 function listClusterProblems(clusters: readonly FleetCluster[]): FleetTable["rows"] {
@@ -129,8 +135,8 @@ function listClusterProblems(clusters: readonly FleetCluster[]): FleetTable["row
 function listStackProblems(name: string, places: readonly Placement[]): FleetTable["rows"] {
   const affected = places
     .filter(({ stack }) => stack.verdict !== "in-sync")
-    .toSorted((a, b) => compareStates(a.stack.verdict, b.stack.verdict));
-  const groups = groupBy(affected, ({ stack }) => `${stack.verdict} ${stack.cause}`);
+    .toSorted((a, b) => compareStates(stateOfStack(a.stack), stateOfStack(b.stack)));
+  const groups = groupBy(affected, ({ stack }) => `${stateOfStack(stack)} ${stack.cause}`);
   return [...groups.values()].map((group) => {
     const state = stateOf(group);
     const cause = { text: truncate(group[0]?.stack.cause ?? "", CAUSE_LENGTH_MAX) };
@@ -156,8 +162,9 @@ function listVariants(name: string, places: readonly Placement[]): FleetTable["r
 }
 
 /** `1.3.0 → 1.4.0 (failing)`. A stack without versions shows its commit. */
-function cellOf({ pageUrl, stack }: Placement): FleetCell & { readonly state: FleetState } {
-  const { commit, commitUrl, drifted, verdict, versions } = stack;
+function cellOf({ pageUrl, stack }: Placement): FleetCell & { readonly state: ShownState } {
+  const { commit, commitUrl, drifted, versions } = stack;
+  const state = stateOfStack(stack);
   // A Job that has finished runs no version, and is not waiting for one.
   const serving = versions.filter(({ id }) => !/^(?:Cron)?Job\.batch\//.test(id));
   const changes = serving.map(({ running, wanted }) => {
@@ -173,13 +180,13 @@ function cellOf({ pageUrl, stack }: Placement): FleetCell & { readonly state: Fl
   const more = texts.splice(VERSIONS_MAX).length;
   const runs = texts.join(", ") + (more > 0 ? ` and ${more} more` : "");
   const notes = [
-    ...(verdict === "in-sync" ? [] : [STATE_NAMES[verdict]]),
+    ...(state === "in-sync" ? [] : [STATE_NAMES[state]]),
     ...(drifted > 0 ? [`${drifted} drifted`] : []),
   ];
   const suffix = notes.length === 0 ? "" : ` (${notes.join(", ")})`;
   const url = (pageUrl && commitPageUrl(pageUrl, commit)) ?? commitUrl;
   const text = runs || shortCommit(commit) || "none";
-  return { text: text + suffix, runs: { text, drifted }, state: verdict, url };
+  return { text: text + suffix, runs: { text, drifted }, state, url };
 }
 
 function listClusters(places: readonly Pick<Placement, "cluster">[]): FleetCell {
@@ -202,8 +209,8 @@ export function summarizeFleet({ clusters }: FleetDocument): string {
   if (clusters.length === 0) {
     return "No report matches. An agent writes one with reports.status: true, on a branch under lockstep/.";
   }
-  const byState = groupBy(clusters, ({ state }) => state);
-  const counts = FLEET_STATES.flatMap((state) => {
+  const byState = groupBy(clusters, stateOfCluster);
+  const counts = SHOWN_STATES.flatMap((state) => {
     const count = byState.get(state)?.length;
     return count === undefined ? [] : [`${count} ${STATE_NAMES[state]}`];
   });

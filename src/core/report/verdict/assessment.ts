@@ -1,7 +1,7 @@
 import type { Mode } from "../../model/base/mode.ts";
 import { HOLDS, type Hold } from "../documents/children-status.ts";
 import type { StackStatus } from "../documents/status-document.ts";
-import { isSettled, isStackOff, withoutReady } from "../documents/status-predicates.ts";
+import { isAllHeld, isSettled, isStackOff, withoutReady } from "../documents/status-predicates.ts";
 import { EFFECTS, type Effects, REASONS, type Reason, type StackGroup } from "./effects.ts";
 import { findReasons } from "./reasons.ts";
 
@@ -109,4 +109,12 @@ function chooseGroup(group: StackGroup, status: StackStatus, mode: Mode | undefi
 
 function findChildHold({ children }: StackStatus): Hold | undefined {
   return HOLDS.find((each) => (children?.onHold?.[each] ?? 0) > 0);
+}
+
+/** Whether a stack of the group `progressing` only waits at closed gates. */
+export function isHeld(status: StackStatus, { group, reasons: [reason] }: StackVerdict): boolean {
+  if (group !== "progressing") return false;
+  return reason === "RollingOut"
+    ? status.rollback === undefined && isAllHeld(status)
+    : reason === "Held";
 }

@@ -3,7 +3,11 @@ import {
   toReportedPaths,
   toReportedStack,
 } from "../../../../../src/core/release/promotion/status-entries.ts";
-import { objectStatus, stackStatus } from "../../../../support/documents/status-builder.ts";
+import {
+  blockerStatus,
+  objectStatus,
+  stackStatus,
+} from "../../../../support/documents/status-builder.ts";
 
 test("a version of which no pod has started does not run", () => {
   const version = { declared: "1.5.0", running: ["1.4.0", "1.5.0"], notStarted: ["1.5.0"] };
@@ -22,3 +26,21 @@ test("a folder stands in for many paths, and the whole repository for a private 
     ".",
   ]);
 });
+
+test.each([
+  [[blockerStatus("Stack/db", { reason: "RollingOut" })], true],
+  [[], undefined],
+])(
+  "a held stack is marked beside the verdict that released readers know (%#)",
+  (blockers, isHeld) => {
+    const objects = [objectStatus("Deployment.apps/web/web", { phase: "Pending", blockers })];
+    const facts = {
+      mode: "enforce",
+      isHealthy: false,
+      commitUrl: undefined,
+      hide: String,
+    } as const;
+    const { held, verdict } = toReportedStack(stackStatus({ objects }), facts);
+    expect([verdict, held]).toEqual(["progressing", isHeld]);
+  },
+);

@@ -156,3 +156,18 @@ test.each([
 ])("a wave with %j says so", (west, text) => {
   expect(textsOf(fleetOf(waveFiles(west))).join()).toContain(text);
 });
+
+test.each([
+  [{ held: true }, "held"],
+  [{}, "in progress"],
+])("a progressing stack with %j counts as %s, and keeps its verdict in JSON", (flag, text) => {
+  const fleet = fleetOf([statusFile("east", NEW, {}, [{ verdict: "progressing", ...flag }])]);
+  expect(textsOf(fleet).map((rows) => rows[1])).toEqual([
+    `web | ${text} | east | `,
+    `web | 1.4.0 (${text})`,
+  ]);
+  expect(renderFleetMarkdown(fleet)).toContain(`1 cluster: 1 ${text}`);
+  expect(fleet.clusters).toMatchObject([
+    { state: "progressing", stacks: [{}, { verdict: "progressing" }] },
+  ]);
+});
