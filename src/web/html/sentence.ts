@@ -23,6 +23,11 @@ export function sentence(...content: readonly ElementContent[]): ElementContent 
   ];
 }
 
+/** A message as it is, with the cause or remedy at its end. */
+export function uncut(text: string): ElementContent {
+  return text === "" || text.length > UNCUT_LENGTH_MAX ? text : inPieces(text);
+}
+
 function flatten(content: ElementContent): readonly (string | PageNode)[] {
   if (content === undefined || content === false || content === "") return [];
   return typeof content === "string" || "tag" in content ? [content] : content.flatMap(flatten);
@@ -31,9 +36,7 @@ function flatten(content: ElementContent): readonly (string | PageNode)[] {
 /** After "until" or "since", the time itself stays too, because "until in 2h" is no English. */
 function withRelativeTimes(text: string): ElementContent {
   return text.split(TIME).map((part, index) => {
-    if (index % 2 === 0) {
-      return part === "" || part.length > UNCUT_LENGTH_MAX ? part : inPieces(part);
-    }
+    if (index % 2 === 0) return uncut(part);
     const atMs = Date.parse(part.replace("at ", ""));
     if (Number.isNaN(atMs)) return part;
     if (part.startsWith("at ")) return relativeTime(atMs);

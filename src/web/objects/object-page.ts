@@ -5,6 +5,7 @@ import type { Inspection } from "../../core/report/inspection.ts";
 import { renderDiff, renderText } from "../html/diff.ts";
 import { ago, entryDetails, entryElement, hint } from "../html/elements.ts";
 import { type ElementContent, element, joinWithSpaces } from "../html/node.ts";
+import { uncut } from "../html/sentence.ts";
 import { html } from "../html/tags.ts";
 import type { Visit } from "../http/route-table.ts";
 import { appearanceOf } from "../views/appearance.ts";
@@ -70,7 +71,7 @@ async function renderEvents(inspection: Inspection): Promise<ElementContent> {
       .map(({ about, at, message, reason }) =>
         entryElement(
           { iconName: "alert", tone: "held" },
-          html.p(joinWithSpaces(html.span({ class: "tag" }, reason), message)),
+          html.p(joinWithSpaces(html.span({ class: "tag" }, reason), uncut(message))),
           entryDetails(html.span(about), html.span(ago(at))),
         ),
       );

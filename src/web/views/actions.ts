@@ -81,13 +81,14 @@ export function labelOf(action: Action, stack: PageStack | undefined): string {
  */
 export function renderButtons(
   stack: PageStack,
+  stacks: readonly PageStack[],
   omitted: ReadonlySet<string | undefined>,
 ): ElementContent {
   const { isManual = false, status, verbs = [] } = stack;
   if (verbs.length === 0) return undefined;
   const isSuspended = status.suspended !== undefined && status.suspended.manual !== true;
   const applies: Partial<Record<ActionVerb, boolean>> = {
-    sync: isManual && !isSuspended && mayNeedApproval(status),
+    sync: isManual && !isSuspended && mayNeedApproval(status, stacks),
     rollback: canRollBack(stack),
     hotfix: status.hotfixes !== undefined || status.objects.some(canHotfix),
     resume: [isSuspended ? status.suspended : undefined, status.rollback].some(
@@ -107,8 +108,16 @@ export function renderButtons(
 }
 
 /** A manual stack is suspended except during a sync. A parent may also approve for its children. */
-function mayNeedApproval({ children, inSync, rollback, suspended }: PageStack["status"]): boolean {
-  return !inSync && rollback === undefined && (suspended ?? children) !== undefined;
+function mayNeedApproval(
+  { children, inSync, rollback, suspended }: PageStack["status"],
+  stacks: readonly PageStack[],
+): boolean {
+  if (inSync || rollback !== undefined) return false;
+  const behind = new Set(children?.notInSync.flatMap(({ name, below = [] }) => [name, ...below]));
+  return (
+    suspended !== undefined ||
+    stacks.some(({ status }) => behind.has(status.name) && status.suspended?.manual === true)
+  );
 }
 
 /** The buttons for one of the stack's objects. */
@@ -137,9 +146,9 @@ export function renderStep(
     isOwn && stack.verbs.includes(verb)
       ? formLink(stack, verb)
       : [
-          " This needs someone with the verb ",
+          " Ask someone who has the ",
           html.code(verb),
-          isOwn ? " on this stack." : [" on ", other, "."],
+          isOwn ? " permission on this stack." : [" permission on ", other, "."],
         ],
   );
 }

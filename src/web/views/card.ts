@@ -18,7 +18,7 @@ import { renderDiff } from "../html/diff.ts";
 import { ago, timeElement } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
 import { type ElementContent, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
-import { sentence } from "../html/sentence.ts";
+import { sentence, uncut } from "../html/sentence.ts";
 import { html } from "../html/tags.ts";
 import { appearanceOf, stateLabelOf } from "./appearance.ts";
 import { isCauseInHead, renderCause } from "./failures.ts";
@@ -153,7 +153,13 @@ function renderCondition({ type, since, message }: ConditionStatus): PageNode {
 }
 
 function renderWarning({ at, reason, message }: NonNullable<ObjectStatus["warning"]>): PageNode {
-  return note("alert", "held", reason && `${reason}: `, message, at && smallDetails(ago(at)));
+  return note(
+    "alert",
+    "held",
+    reason && `${reason}: `,
+    uncut(message),
+    at && smallDetails(ago(at)),
+  );
 }
 
 /** One line of a card's notes. `tone` selects the colour, where `quiet` is neutral. */

@@ -25,11 +25,8 @@ const LABELS: Readonly<Record<IncidentNote["label"], string>> = {
  * and on what to do next.
  */
 export function listNotes(stack: PageStack): readonly IncidentNote[] {
-  return [
-    ...listIncidentNotes(stack.status).flatMap((note) => splitRollbackNote(note, stack)),
-    ...noteConfirmation(stack),
-    ...noteSuspendedAncestor(stack),
-  ];
+  const notes = listIncidentNotes(stack.status).flatMap((note) => splitRollbackNote(note, stack));
+  return [...withConfirmation(notes, stack), ...noteSuspendedAncestor(stack)];
 }
 
 /** After a rollback, the next step is a fix. The button that deploys the bad commit again stays apart. */
@@ -61,13 +58,22 @@ export function renderIncidents(
   );
 }
 
-/** The command is in the status already, beside the orphan or the error. */
-function noteConfirmation({ status, verbs }: PageStack): readonly IncidentNote[] {
+const CONFIRMATIONS = {
+  prune: "To delete the objects, confirm the prune",
+  reset: "To deploy the older commit, confirm the reset",
+} as const;
+
+/** It joins a next step that has no button. The command is in the status already, beside the orphan or the error. */
+function withConfirmation(
+  notes: readonly IncidentNote[],
+  { status, verbs }: PageStack,
+): readonly IncidentNote[] {
   const { kind } = findConfirmation(status) ?? {};
-  if (kind === undefined || verbs === undefined) return [];
-  const subject = kind === "prune" ? "a prune" : "a reset to an older commit";
+  if (kind === undefined || verbs === undefined) return notes;
+  const advice = notes.findLast(({ label, step }) => label === "next" && step === undefined);
+  const parts = [...(advice ? [...advice.parts, ". "] : []), CONFIRMATIONS[kind]];
   const step = { verb: "confirm", stack: status.name } as const;
-  return [{ label: "next", parts: [`${subject} waits for a confirmation`], step }];
+  return [...notes.filter((each) => each !== advice), { label: "next", parts, step }];
 }
 
 function noteSuspendedAncestor({ status }: PageStack): readonly IncidentNote[] {

@@ -53,7 +53,7 @@ export function renderStack(
       trail: parent === undefined ? [] : [stackLink(parent)],
       title: name,
       badge: pending ? badge(GROUP_STYLES.progressing, "Requested") : stackBadge(stack),
-      actions: renderButtons(stack, new Set([pending, ...stepVerbs])),
+      actions: renderButtons(stack, stacks, new Set([pending, ...stepVerbs])),
       sentence: pending !== "sync" && renderSentence(context),
       notices: html.div(
         { class: "notices" },

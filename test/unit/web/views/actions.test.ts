@@ -43,14 +43,16 @@ test.each<[string, Partial<StackStatus>]>([
   expect(render(status, { verbs: ACTION_VERBS }).html).toContain(button);
   const viewer = render(status, { verbs: [] });
   expect(viewer.html).not.toContain(button);
-  expect(viewer.text).toContain(`This needs someone with the verb ${verb} on this stack.`);
+  expect(viewer.text).toContain(`Ask someone who has the ${verb} permission on this stack.`);
   expect(viewer.text).not.toContain(`lockstep ${verb}`);
-  expect(render(status, {}).text).not.toContain("This needs someone");
+  expect(render(status, {}).text).not.toContain("Ask someone");
 });
 
 test("an inherited rollback is resumed on the stack that it comes from", () => {
   const rollback = { ...ROLLBACK, inheritedFrom: "prod" };
-  expect(render({ rollback }, { verbs: ACTION_VERBS }).text).toContain("resume on stack prod.");
+  expect(render({ rollback }, { verbs: ACTION_VERBS }).text).toContain(
+    "resume permission on stack prod.",
+  );
 });
 
 test("every stack fetches in one step, and only a manual one asks", () => {
@@ -79,7 +81,7 @@ test("an inherited suspension has no Resume, and says who ends it", () => {
   const suspended = inheritSuspension({ reason: "", since: "", until: "" }, "prod");
   const page = render({ suspended }, { verbs: ACTION_VERBS });
   expect(page.html).not.toContain("/stacks/shop/resume");
-  expect(page.text).toContain("resume on stack prod.");
+  expect(page.text).toContain("resume permission on stack prod.");
 });
 
 const CRASHING = objectStatus("Deployment.apps/shop/api", {
@@ -163,4 +165,18 @@ test("the objects of a held prune share one explanation", () => {
 test("a long error keeps the remedy at its end", () => {
   const refusals = [{ id: "", code: "invalid", message: `${"word ".repeat(70)}keep the object` }];
   expect(render({ refusals }, {}).text).toContain("keep the object");
+});
+
+test("a held prune has one next step, with both ways out", () => {
+  const orphans = [{ id: "ConfigMap/shop/a", action: "hold", reason: "", confirm: "c0" }] as const;
+  expect(render({ orphans }, { verbs: ACTION_VERBS }).text.match(/^Next step.*/gm)).toEqual([
+    expect.stringMatching(/revert the commit.*confirm the prune.*Confirm$/),
+  ]);
+});
+
+test("a failed image pull keeps the cause at its end, in its Event too", () => {
+  const message = `${'failed to pull "registry.example/api:1.2.0": '.repeat(10)}no such host`;
+  const cause = { pod: "api-1", reason: "ImagePullBackOff", message };
+  const objects = [{ ...CRASHING, cause, warning: { at: "", reason: "Failed", message } }];
+  expect(render({ objects }, {}).text.match(/no such host/g)).toHaveLength(2);
 });
