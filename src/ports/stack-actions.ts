@@ -15,6 +15,8 @@ export interface ActionRequest {
   readonly end?: boolean | undefined;
   /** Set for the page of a form, which must change nothing. */
   readonly isPreview: boolean;
+  /** Set for the form of a resume, if its user may get the stack. The verb `resume` alone shows no object. */
+  readonly showsSteps?: boolean;
   /** The digest of the plan that the user has seen. */
   readonly plan?: string | undefined;
   readonly command?: CommandRequest | undefined;

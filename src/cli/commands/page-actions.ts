@@ -11,6 +11,7 @@ import { requestHotfix, waitForHotfix } from "../../agent/operations/hotfix.ts";
 import { previewStack } from "../../agent/operations/preview.ts";
 import { readReach } from "../../agent/operations/reach.ts";
 import { restartWorkload } from "../../agent/operations/restart.ts";
+import { planResume } from "../../agent/operations/resume-plan.ts";
 import { retryHooks } from "../../agent/operations/retry.ts";
 import { requestRollback } from "../../agent/operations/rollback.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
@@ -20,7 +21,7 @@ import type { Action } from "../../core/config/access/verbs.ts";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { parseDuration } from "../../core/config/values/duration.ts";
-import { ClusterError } from "../../core/model/base/errors.ts";
+import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import { escapeInvisibleCharacters, shortCommit } from "../../core/model/base/text.ts";
 import { formatTime, timeText } from "../../core/model/base/time.ts";
@@ -45,6 +46,7 @@ import { isEndTime } from "../arguments/validation.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import { Invocation } from "../invocation/invocation.ts";
 import { renderPlan } from "../status/plan.ts";
+import { renderResumePlan } from "../status/resume-plan.ts";
 import { PLAIN } from "../terminal/palette.ts";
 import { actAsCommand } from "./page-commands.ts";
 import { type ActionStacks, findActionStacks } from "./page-stacks.ts";
@@ -52,7 +54,13 @@ import { prepareRollback } from "./rollback/command.ts";
 import { renderPreview } from "./rollback/output.ts";
 import { renderSuspension, resume, suspensionOf } from "./suspend.ts";
 
-const LIMITS = { concurrency: 2, queued: 20, timeoutMs: 45_000, plannedChildren: 20 } as const;
+const LIMITS = {
+  concurrency: 2,
+  queued: 20,
+  timeoutMs: 45_000,
+  resumePlanMs: 20_000,
+  plannedChildren: 20,
+} as const;
 
 interface ActionRun {
   /** Opened like a command's, so that the running stack sees only writes to its state. */
@@ -153,7 +161,9 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
     if (denial !== undefined) return denial;
     if (suspension !== undefined) {
       const plan = { text: `ends the suspension (${suspension.reason})`, content: suspension };
-      return request.isPreview || request.plan !== undefined ? ifPlanIsSeen(run, plan, act) : act();
+      return request.isPreview || request.plan !== undefined
+        ? ifResumeIsSeen(run, plan, act)
+        : act();
     }
     if (rollback === undefined) {
       return refuse(`${request.stack} has no suspension or rollback of its own`);
@@ -164,7 +174,7 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
       shortCommit(recordedCommit(stack.state.rollouts, at)),
     );
     const text = `ends the rollback to ${to}, and deploys the change of ${from} again${cause === undefined ? "" : `\nwarning: it failed: ${cause}`}`;
-    return ifPlanIsSeen(run, { text, content: [rollback.since, rollback.to] }, act);
+    return ifResumeIsSeen(run, { text, content: [rollback.since, rollback.to] }, act);
   },
 
   async hotfix({ stack, request, context: { signal } }) {
@@ -416,6 +426,29 @@ async function withPlan(
   const isApproval = run.request.verb === "sync" && !isAutomatic;
   const commits = isApproval ? listApprovedCommits(plans, stack.state.rollouts[0]) : "";
   return ifPlanIsSeen(run, { text: commits + text, content }, async () => act(plan, contents));
+}
+
+/** Adds the steps, and ties the request to their commit. A stack that cannot be planned can still be resumed. */
+async function ifResumeIsSeen(
+  run: ActionRun,
+  { text, content }: { readonly text: string; readonly content: unknown },
+  act: () => Promise<ActionResult>,
+): Promise<ActionResult> {
+  const { stack, request, context } = run;
+  if (request.showsSteps !== true) return ifPlanIsSeen(run, { text, content }, act);
+  const { clock } = stack.setup.ports;
+  const limit = { timeoutMs: LIMITS.resumePlanMs, signal: context.signal };
+  await withDeadline(clock, limit, async () => stack.source.fetch());
+  const result = await ifPlanIsSeen(run, { text, content: [content, stack.source.tip] }, act);
+  if (result.outcome === "done") return result;
+  const plan = await withDeadline(clock, limit, async (signal) =>
+    planResume(stack, signal).catch(tolerate(ClusterError)),
+  );
+  const steps =
+    plan === undefined || (await checkReach(run, stack.source.tip)) !== undefined
+      ? "warning: the steps cannot be shown; to see them, run lockstep plan"
+      : renderResumePlan(plan, context.now());
+  return { ...result, message: `${text}\n${steps}` };
 }
 
 /** Acts only if the request has the digest of this plan's content. */

@@ -29,7 +29,7 @@ export interface ActionStacks {
  */
 export async function findActionStacks(
   replica: Replica,
-  { stack: name, verb }: ActionRequest,
+  { stack: name, verb, showsSteps = false }: ActionRequest,
   agent: { readonly config: AgentConfig; readonly context: CommandContext },
 ): Promise<ActionStacks> {
   const setup = replica.setupOf(name);
@@ -39,7 +39,9 @@ export async function findActionStacks(
       : new ClusterError("throttled", `stack ${name} is starting; try again in a moment`);
   }
   const isParent = declaresChildren(setup.config);
-  const plans = ["sync", "confirm", "rollback"].includes(verb) && setup.config.parent !== undefined;
+  const plans =
+    (showsSteps || ["sync", "confirm", "rollback"].includes(verb)) &&
+    setup.config.parent !== undefined;
   const reaches = isParent && ["sync", "confirm", "rollback", "resume"].includes(verb);
   if (replica.running.get(name) !== undefined || !(plans || reaches)) {
     return { family: familyOf(replica.running), open: openerOf(setup, setup.stacks) };

@@ -132,7 +132,17 @@ async function perform(
     if (verb === "hotfix" && !(await visitor.may(right))) return denyRight(visit, right);
   }
   const isPreview = visit.request.method === "GET";
-  const request = { ...fields, command, isPreview, object, stack, verb, user: visitor.user ?? "" };
+  const showsSteps = await showsResumeSteps(visit, verb, stack);
+  const request = {
+    ...fields,
+    command,
+    isPreview,
+    showsSteps,
+    object,
+    stack,
+    verb,
+    user: visitor.user ?? "",
+  };
   const stackRight = { kind: "stack", verb: verbOf(verb), stack } as const;
   const { status, ...outcome } = await withStatusCode(
     act(request, async (reach) => visitor.may({ ...stackRight, reach })),
@@ -140,6 +150,14 @@ async function perform(
   if (outcome.outcome === "denied") return denyRight(visit, stackRight);
   const result = { ...outcome, message: visitor.conceal(outcome.message) };
   return showResult(visit, request, result, status);
+}
+
+async function showsResumeSteps(visit: Visit, verb: Action, stack: string): Promise<boolean> {
+  return (
+    verb === "resume" &&
+    wantsHtml(visit) &&
+    visit.visitor.may({ kind: "stack", verb: "get", stack })
+  );
 }
 
 async function withStatusCode(

@@ -17,6 +17,7 @@ export async function openPageRoutes(
   agent: Awaited<ReturnType<typeof runParent>>,
   stacks: readonly string[],
   onReviewed = async (): Promise<unknown> => undefined,
+  deniedVerb = "",
 ) {
   const { clock, cluster, manager, stackOf } = agent;
   const { config, mask } = stackOf("prod").setup;
@@ -31,7 +32,9 @@ export async function openPageRoutes(
   );
   const actions = await openPageActions(agent);
   const routes = [...listQueryRoutes(queries), ...listActionRoutes(actions), ...objectRoutes()];
-  const reviews = { isAllowed: async (_, { name }) => stacks.includes(name) };
+  const reviews = {
+    isAllowed: async (_, { name, verb }) => stacks.includes(name) && verb !== deniedVerb,
+  };
   const deps = { view: manager.view, owners: new StackOwners(), reviews, cluster };
   const visitor = new UserView({ username: "ada" }, { ...deps, now: () => clock.now() });
   return async (line: string, body = "{}") => {

@@ -171,3 +171,19 @@ describe.each(["leader", "standby"])("on a %s", (role) => {
     }
   });
 });
+
+test("a standby plans the resume of a child", async () => {
+  const agent = await runParent(child("web"), {});
+  const standby = runFakeManager(agent.world);
+  await standby.install({ prod: agent.prod });
+  const act = await openPageActions(agent, standby.manager);
+  const request = { stack: "web", user: "alice", reason: "" };
+  await act({ ...request, verb: "suspend", isPreview: false }, async () => true);
+  await agent.push(child("web", { commonMetadata: { labels: { tier: "front" } } }));
+  const form = act(
+    { ...request, verb: "resume", isPreview: true, showsSteps: true },
+    async () => true,
+  );
+  await agent.clock.advance(1_000);
+  expect((await form).message).toContain("1. change ConfigMap/shop/web");
+});

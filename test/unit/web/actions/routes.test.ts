@@ -2,19 +2,20 @@ import { expect, test } from "vitest";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { parseRoute } from "../../../../src/web/views/route.ts";
 import { child } from "../../../support/agent/child-removal.ts";
+import { requestRollback } from "../../../support/agent/pins.ts";
 import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 import { openPageRoutes } from "../../../support/web/page-routes.ts";
 import { pageLines, renderPage } from "../../../support/web/page-text.ts";
 
 const DB = "StatefulSet.apps%2Fshop%2Fdb";
 
-async function openPage() {
+async function openPage(stacks = ["web"], settings = {}) {
   const workloads = {
     "web/db.yaml": workload("db", "1.0.0"),
     "web/ui.yaml": workload("ui", "1.0.0"),
   };
-  const agent = await runParentWithStatefulSets({ ...child("web"), ...workloads }, {});
-  const send = await openPageRoutes(agent, ["web"]);
+  const agent = await runParentWithStatefulSets({ ...child("web"), ...workloads }, settings);
+  const send = await openPageRoutes(agent, stacks);
   return {
     agent,
     send,
@@ -103,4 +104,87 @@ test("the forms of Resume and Retry have no main button", async () => {
   expect(await read("GET /stacks/web/retry")).toContain('class="button">Retry');
   await send("POST /api/stacks/web/suspend", "reason=audit");
   expect(await read("GET /stacks/web/resume")).toMatch(/are waiting.*class="button">Resume/s);
+});
+
+const FAMILY = ["prod", "web", ""];
+const UPGRADE = { "web/db.yaml": workload("db", "1.1.0") };
+const UPGRADE_STEP = /<li value="1">.*shop\/db \(1.0.0 → 1.1.0/s;
+
+function fieldsOf(form: string): string {
+  return `plan=${/name="plan" value="(.*?)"/.exec(form)[1]}`;
+}
+
+test.each(["web", "prod"])(
+  "Resume of %s lists what piled up, and again after a push",
+  async (name) => {
+    const { agent, read, send } = await openPage(FAMILY);
+    await send(`POST /api/stacks/${name}/suspend`, "reason=audit");
+    await agent.deploy(UPGRADE);
+    const form = await read(`GET /stacks/${name}/resume`);
+    expect(form).toMatch(UPGRADE_STEP);
+    expect(form).not.toContain("Nothing to do");
+    await agent.deploy({ "web/ui.yaml": null });
+    const second = await read(`POST /api/stacks/${name}/resume`, fieldsOf(form));
+    expect(second).toMatch(/the plan has changed.*value="2">.*Delete.*shop\/ui/s);
+    expect((await send(`POST /api/stacks/${name}/resume`, fieldsOf(second))).status).toBe(303);
+  },
+);
+
+test.each(["web", "prod"])(
+  "Resume of %s lists what its rollback undid, unless that stays",
+  async (name) => {
+    const { agent, read, send } = await openPage(FAMILY);
+    await agent.deploy(UPGRADE);
+    requestRollback(agent.cluster, name, agent.clock.now());
+    await agent.wait();
+    expect(await read(`GET /stacks/${name}/resume`)).toMatch(UPGRADE_STEP);
+    await send("POST /api/stacks/prod/suspend", "reason=audit");
+    const form = await read("GET /stacks/prod/resume");
+    expect(form).toContain("tays rolled back");
+    expect(form).not.toMatch(UPGRADE_STEP);
+  },
+);
+
+test("Resume of a parent shows the children that come and go", async () => {
+  const { agent, read, send } = await openPage([...FAMILY, "mail"]);
+  await send("POST /api/stacks/prod/suspend", "reason=audit");
+  await agent.deploy({ ...child("mail"), "clusters/prod/web.yaml": null });
+  expect(await read("GET /stacks/prod/resume")).toMatch(/may be deleted: web.*Create.*shop\/mail/s);
+});
+
+test("Resume works without a plan while Git is down", async () => {
+  const { agent, read, send } = await openPage();
+  await send("POST /api/stacks/web/suspend", "reason=audit");
+  agent.repository("prod").error = new SourceError("unreachable", "Git is down");
+  const form = await read("GET /stacks/web/resume");
+  expect(form).toContain("Git is down");
+  expect((await send("POST /api/stacks/web/resume", fieldsOf(form))).status).toBe(303);
+});
+
+test("a user who may resume a stack, but not get it, sees no steps", async () => {
+  const { agent } = await openPage();
+  const send = await openPageRoutes(agent, ["web"], undefined, "get");
+  await send("POST /api/stacks/web/suspend", "reason=audit");
+  await agent.deploy(UPGRADE);
+  const { body } = await send("POST /api/stacks/web/resume", "plan=old");
+  expect(body).toContain("the plan has changed");
+  expect(body).not.toMatch(/plan-steps|1\.1\.0/);
+});
+
+test("a parent offers Approve only until its children's commit is approved", async () => {
+  const { agent, read, send } = await openPage(FAMILY, { apply: { manual: true } });
+  function show(): string {
+    const document = agent.manager.view.read();
+    const stacks = document.stacks.map((each) => ({ ...each, verbs: ["sync"] }));
+    const route = parseRoute("/stacks/prod", new URLSearchParams());
+    return pageLines(renderPage({ ...document, stacks }, route)).join("\n");
+  }
+  for (const change of [UPGRADE, { "web/ui.yaml": workload("ui", "1.1.0") }]) {
+    await agent.deploy(change);
+    expect(show()).toMatch(/Approve\b/);
+    await send("POST /api/stacks/prod/sync", fieldsOf(await read("GET /stacks/prod/sync")));
+    expect(agent.manager.view.statusOf("prod").inSync).toBe(false);
+    expect(show()).not.toMatch(/Approve\b/);
+    await agent.wait();
+  }
 });

@@ -1,0 +1,83 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { Declarations } from "../../core/config/children/declarations.ts";
+import { activeSuspension } from "../../core/plan/inventory/state-config-map.ts";
+import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import { readStatus } from "../../core/plan/inventory/stored-status.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { resolveTree } from "../children/tree-walk.ts";
+import { Reconciler } from "../reconcile/reconciler.ts";
+import { StackRegistry } from "../stacks/registry.ts";
+import { previewStack } from "./preview.ts";
+
+const CONCURRENT_PLANS_MAX = 8;
+const PLANNED_CHILDREN_MAX = 100;
+
+/** Why a stack has no plan, or may not follow it. */
+export type ResumeCaveat = "suspended" | "rolled-back" | "manual" | "removed" | "unplanned";
+
+export interface ResumePlan {
+  readonly plans: readonly StackStatus[];
+  readonly caveats: ReadonlyMap<string, ResumeCaveat>;
+}
+
+/**
+ * Plans the newest commit for a stack and the descendants that it declares there, and writes nothing.
+ * @throws {ClusterError}
+ */
+export async function planResume(root: Reconciler, signal: AbortSignal): Promise<ResumePlan> {
+  const { agentNamespace, config, stacks } = root.setup;
+  const plans = new Map<string, StackStatus>();
+  const caveats = new Map<string, ResumeCaveat>();
+  let childCount = 0;
+  async function record(stack: Reconciler): Promise<Declarations | undefined> {
+    const { name } = stack.setup.config;
+    const { caveat, plan } = await planStack(stack, stack === root);
+    if (caveat) caveats.set(name, caveat);
+    if (plan) plans.set(name, plan);
+    return plan && stack.source.active?.declarations;
+  }
+  async function recordChild(child: StackConfig): Promise<Declarations | undefined> {
+    childCount += 1;
+    if (signal.aborted || childCount > PLANNED_CHILDREN_MAX) return undefined;
+    const stack = new Reconciler(root.setup.readOnlySetupOf(child), new StackRegistry());
+    try {
+      return await record(stack);
+    } finally {
+      await stack.close();
+    }
+  }
+  const tree = await resolveTree(
+    {
+      configured: [config],
+      agentNamespace,
+      concurrency: CONCURRENT_PLANS_MAX,
+      isWanted: (each) => each === config || !each.parent?.invalid,
+    },
+    async (each) => (each === config ? record(root) : recordChild(each)),
+  );
+  for (const { name, parent } of [...tree.stacks, ...stacks.current.all]) {
+    if (!parent || !plans.has(parent.name) || plans.has(name) || caveats.has(name)) continue;
+    // Only the leader lists the pull requests that declare environments.
+    const isRemoved =
+      parent.environment === undefined && tree.children.has(parent.name) && !tree.byName.has(name);
+    caveats.set(name, isRemoved ? "removed" : "unplanned");
+  }
+  return { plans: [...plans.values()], caveats };
+}
+
+/** A resume ends the root's suspension, or else its rollback. Every other hold stays. */
+async function planStack(
+  stack: Reconciler,
+  isRoot: boolean,
+): Promise<{ readonly plan?: StackStatus; readonly caveat?: ResumeCaveat }> {
+  const { config, ports } = stack.setup;
+  const { content } = await stack.state.read();
+  const isSuspended = activeSuspension(content, ports.clock.now()) !== undefined;
+  if (isSuspended && !isRoot) return { caveat: "suspended" };
+  const own = parseRollback(content.rollback);
+  const rollback = isRoot ? isSuspended && (own ?? readStatus(content.status)?.rollback) : own;
+  const plan = await previewStack(stack, { hasDiffs: true });
+  // A newer commit may end the rollback.
+  if (rollback) return { caveat: "rolled-back", ...(plan.tip !== rollback.from && { plan }) };
+  return { plan, ...(config.apply.manual === true && { caveat: "manual" }) };
+}

@@ -1,0 +1,37 @@
+import type { ResumeCaveat, ResumePlan } from "../../agent/operations/resume-plan.ts";
+import { groupBy } from "../../core/model/base/group-by.ts";
+import { listText } from "../../core/model/base/text.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { PLAIN } from "../terminal/palette.ts";
+import { renderPlan } from "./plan.ts";
+
+const NAMES_MAX = 10;
+
+const CAVEATS: Readonly<Record<ResumeCaveat, string>> = {
+  suspended: "stays suspended",
+  "rolled-back": "stays rolled back, unless a newer commit changes it",
+  manual: "applies its steps only after an approval",
+  removed: "warning: no longer declared, so its objects may be deleted",
+  unplanned: "warning: not planned here, but may change too",
+};
+
+/** The steps that a resume sets off, below the stacks that do not simply follow them. */
+export function renderResumePlan({ caveats, plans }: ResumePlan, nowMs: number): string {
+  const lines = [...groupBy([...caveats], ([, caveat]) => caveat)].map(([caveat, entries]) => {
+    const names = entries.map(([name]) => name).toSorted();
+    return `${CAVEATS[caveat]}: ${listText(names, NAMES_MAX)}\n`;
+  });
+  const changing = plans.filter(hasSomethingToShow);
+  const stacks = changing.length + caveats.size === 0 ? plans.slice(0, 1) : changing;
+  return lines.join("") + renderPlan({ stacks }, { nowMs, palette: PLAIN, isForAction: true });
+}
+
+/** Otherwise a parent's "nothing to do" would head the steps of its children. */
+function hasSomethingToShow(plan: StackStatus): boolean {
+  const { closedWindow, cycles, objects, orphans, problems, refusals } = plan;
+  return (
+    closedWindow !== undefined ||
+    [cycles, orphans, problems, refusals].some(({ length }) => length > 0) ||
+    objects.some(({ action, releases }) => action !== "keep" || releases !== undefined)
+  );
+}
