@@ -1,6 +1,7 @@
 import { withDeadline } from "../../agent/runtime/timers.ts";
 import { ServerError } from "../../core/model/base/errors.ts";
 import { durationText } from "../../core/model/base/text.ts";
+import { timeText } from "../../core/model/base/time.ts";
 import { textAt } from "../../core/model/object/json.ts";
 import { showDocument } from "../output/document.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
@@ -37,7 +38,7 @@ export async function logIn({ agent, command, context }: RemoteRun<"login">): Pr
   if (token === undefined) throw new ServerError("bad-answer", `${url} sent no token`);
   await client.saveLogin(token);
   if (client.hasTokenVariable) context.log.warn("LOCKSTEP_TOKEN is set, and is used instead");
-  const text = `logged in to ${url} as ${user}, until ${until}`;
+  const text = `logged in to ${url} as ${user}, until ${timeText(until)}`;
   showDocument(command, { server: url, user, until }, context, () => `${printable(text)}\n`);
   return EXIT_CODES.success;
 }

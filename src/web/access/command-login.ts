@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { formatTime } from "../../core/model/base/time.ts";
+import { formatTime, timeText } from "../../core/model/base/time.ts";
 import { parseJson } from "../../core/model/object/json.ts";
 import { hint } from "../html/elements.ts";
 import { html } from "../html/tags.ts";
@@ -73,7 +73,7 @@ async function ask(visit: Visit, flow: Flow, logins: Logins): Promise<WebRespons
     html.p(
       "The command on this machine will act as ",
       html.strong(login.identity.username),
-      `, until ${formatTime(login.endsAtMs)}.`,
+      `, until ${timeText(formatTime(login.endsAtMs))}.`,
     ),
     hint("Go on only if you have just run ", html.code("lockstep login"), " yourself."),
     html.button({ class: "button primary" }, "Log in the command"),

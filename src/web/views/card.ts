@@ -12,6 +12,7 @@ import { explainUnmanagedPaths } from "../../core/report/messages/drift.ts";
 import { describeVersion } from "../../core/report/messages/objects.ts";
 import { explainMode } from "../../core/report/messages/stack-state.ts";
 import { explainDisruptions } from "../../core/rollout/crashes/disruptions.ts";
+import { describeOrigin } from "../../core/rollout/graph/model/origin.ts";
 import { reasonLabel } from "../../core/rollout/stall-reasons.ts";
 import { STACK_ORIGIN } from "../../core/rollout/verdict.ts";
 import { renderDiff } from "../html/diff.ts";
@@ -220,7 +221,9 @@ function edgesDefinition(
   if (edges.length === 0) return definition(term, "nothing");
   const items = edges
     .slice(0, LISTED_EDGES_MAX)
-    .map(({ id, gate, origin }) => html.li(objectLink(context, id), smallDetails(gate, origin)));
+    .map(({ id, gate, origin }) =>
+      html.li(objectLink(context, id), smallDetails(gate, describeOrigin(origin))),
+    );
   const omittedCount = edges.length - LISTED_EDGES_MAX;
   const more = omittedCount > 0 && html.li(`and ${omittedCount} more`);
   return [html.dt({ class: "wide" }, term), html.dd({ class: "wide" }, html.ul(items, more))];

@@ -1,4 +1,5 @@
 import { shortCommit } from "../../core/model/base/text.ts";
+import { timeText } from "../../core/model/base/time.ts";
 import type { PromotionStatus } from "../../core/report/documents/status-document.ts";
 import { explainPromotion } from "../../core/report/messages/promotion.ts";
 import { timeLeft } from "../html/elements.ts";
@@ -19,5 +20,5 @@ export function withTimeLeft(
 ): ElementContent {
   return dueAt === undefined
     ? linkUrl(sentence, url)
-    : joinWith(timeLeft(dueAt), sentence.split(`at ${dueAt}`));
+    : joinWith(timeLeft(dueAt), sentence.split(`at ${timeText(dueAt)}`));
 }

@@ -1,7 +1,7 @@
 import type { z } from "zod";
 import { maskCredentials } from "../../model/base/masking.ts";
 import { escapeInvisibleCharacters, truncate } from "../../model/base/text.ts";
-import { formatTime } from "../../model/base/time.ts";
+import { formatTime, timeText } from "../../model/base/time.ts";
 import { parseJson } from "../../model/object/json.ts";
 import { hotfixRecordSchema, storedHotfixesSchema } from "../inventory/stored-hotfixes.ts";
 import type { AnnotatedRequest, HotfixRequest } from "../model/hotfix.ts";
@@ -77,7 +77,7 @@ export function applyHotfixRequest(
     const latestEndMs = active.sinceMs + HOTFIX_MS_MAX;
     return untilMs > latestEndMs
       ? {
-          refusal: `a hot-fix lasts at most 7 days, so this one must end by ${formatTime(latestEndMs)}`,
+          refusal: `a hot-fix lasts at most 7 days, so this one must end by ${timeText(formatTime(latestEndMs))}`,
         }
       : withActiveReplaced({ ...active, untilMs, reason: reason || active.reason });
   }

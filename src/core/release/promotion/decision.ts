@@ -1,5 +1,6 @@
 import type { TreeChanges } from "../../manifests/files/footprint.ts";
 import { durationText, shortCommit, truncate } from "../../model/base/text.ts";
+import { timeText } from "../../model/base/time.ts";
 import { compareSequences, sequenceOf } from "../../report/fleet/sequence.ts";
 import {
   isStale,
@@ -214,7 +215,7 @@ function findReportFault(report: WaveReport, nowMs: number): string | undefined 
   if (content.kind !== "valid") return `${subject} ${content.message}`;
   const { file } = content;
   if (isStale(file, nowMs, writtenAtMs)) {
-    return `${subject} is stale: it was written at ${file.writtenAt}`;
+    return `${subject} is stale: it was written at ${timeText(file.writtenAt)}`;
   }
   if (file.hold !== undefined) return `in cluster ${cluster}, ${file.hold}`;
   return findFailingStack(report);

@@ -1,4 +1,5 @@
 import { durationText, shortCommit } from "../../model/base/text.ts";
+import { timeText } from "../../model/base/time.ts";
 import type { Change } from "../documents/notification.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { PromotionStatus } from "../documents/status-document.ts";
@@ -19,7 +20,7 @@ export function explainPromotion({
   branch,
   commit,
   state,
-  dueAt,
+  dueAt = "",
   interruption,
   reason,
   url,
@@ -28,7 +29,7 @@ export function explainPromotion({
     interruption === undefined ? "" : `; the time began again because ${interruption}`;
   const stateText = {
     held: `is not promoted to ${branch}: ${reason}`,
-    waiting: `will be promoted to ${branch} at ${dueAt} if it stays healthy${restartText}`,
+    waiting: `will be promoted to ${branch} at ${timeText(dueAt)} if it stays healthy${restartText}`,
     proposed: `was proposed for ${branch} in ${url}${reason === undefined ? "" : `, but ${reason}`}`,
     promoted: `was promoted to ${branch}`,
     failed: `could not be promoted to ${branch}: ${reason}`,

@@ -134,7 +134,7 @@ test("waves are in order, each with its due time or pull request", () => {
   const [waves, [columns]] = textsOf(fleetOf([statusFile("alone", OLD), ...waveFiles()]));
   expect(waves).toEqual([
     "Wave | Branch | Clusters | Promotion",
-    "1 | main | canary | canary: bbbbbbb will be promoted to regions at 2030-01-01T00:00:00Z if it stays healthy",
+    "1 | main | canary | canary: bbbbbbb will be promoted to regions at 2030-01-01 00:00 UTC if it stays healthy",
     "2 | regions | north, west | west: aaaaaaa was proposed for production in https://git.example/pulls/4",
     "3 | production | production | –",
   ]);
