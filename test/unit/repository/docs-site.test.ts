@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { readSidebar, resolveLink } from "../../../site/.vitepress/pages.ts";
+import { SEARCH } from "../../../site/.vitepress/search.ts";
 import { PAGES } from "./manual.ts";
 
 const FILES = "https://git.example/team/lockstep/blob/main";
@@ -26,3 +27,33 @@ test.each([
 test("a source file gets no link if the repository's address is unknown", () => {
   expect(resolveLink("../src/main.ts", "docs/install.md", undefined)).toBeUndefined();
 });
+
+function listTerms(text: string, field?: string): string[] {
+  const { tokenize, processTerm } = SEARCH.miniSearch.options;
+  return tokenize(text).flatMap((each) => processTerm(each, field));
+}
+
+test.each([
+  ["how do I notify", "Notifications", true],
+  ["deletion", "deleted", true],
+  ["retries", "retry", true],
+  ["skipping", "skip", true],
+  ["resources", "object", true],
+  ["notifica", "Notifications", true],
+  ["apply.for", "stacks[].apply.force", true],
+  ["apply.force", "apply with force", false],
+  ["--dry-run", "a dry run", false],
+])("every term of the query %j matches the text %j: %s", (query, text, expected) => {
+  const indexed = listTerms(text, "text");
+  const matches = listTerms(query).map((term) => indexed.some((each) => each.startsWith(term)));
+  expect(matches.length > 0 && matches.every(Boolean)).toBe(expected);
+});
+
+test.each(["/docs/#guides", "/docs/reference/configuration.html#stack", "/CHANGELOG.html#added"])(
+  "a word in %s counts for less than in a guide",
+  (address) => {
+    const { boostDocument } = SEARCH.miniSearch.searchOptions;
+    const inGuide = boostDocument("/docs/guides/helm.html#values", "helm");
+    expect(boostDocument(address, "helm")).toBeLessThan(inGuide);
+  },
+);
