@@ -7,6 +7,8 @@ import { SEARCH } from "./search.ts";
 /** Where the repository's other files are, such as `https://git.example/team/lockstep/blob/main`. */
 const FILES_URL = process.env["LOCKSTEP_SITE_FILES_URL"];
 
+const UNBROKEN_CODE_MAX = 28;
+
 /** Each page imports Vue, which Vite would look for beside the page. Node finds it in this folder. */
 const SITE_VUE: Plugin = {
   name: "site-vue",
@@ -19,13 +21,18 @@ const SITE_VUE: Plugin = {
 function renderAsForge(markdown: MarkdownRenderer): void {
   markdown.core.ruler.push("forge", ({ tokens, env }) => {
     for (const token of tokens.flatMap(({ children }) => children ?? [])) {
-      // Vue would evaluate the `{{ }}` of a Helm template.
-      if (token.type === "code_inline") token.attrSet("v-pre", "");
       if (token.type !== "link_open") continue;
       const href = resolveLink(token.attrGet("href") ?? "", String(env.relativePath), FILES_URL);
       token.attrs = href === undefined ? [] : [["href", href]];
     }
   });
+  markdown.renderer.rules["code_inline"] = (tokens, index) => {
+    const code: string = markdown.utils.escapeHtml(tokens[index]?.content ?? "");
+    // A long key may wrap after a dot, or it would squeeze the rest of its table.
+    const wrappable = code.length > UNBROKEN_CODE_MAX ? code.replaceAll(".", ".<wbr>") : code;
+    // Without `v-pre`, Vue would evaluate the `{{ }}` of a Helm template.
+    return `<code v-pre>${wrappable}</code>`;
+  };
 }
 
 export default {
