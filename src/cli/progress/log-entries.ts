@@ -4,6 +4,7 @@ import { findChangedObjects } from "../../core/report/documents/status-predicate
 import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
 import { explainDriftWithoutValues } from "../../core/report/messages/drift.ts";
 import { describeApiError, describeValidationError } from "../../core/report/messages/errors.ts";
+import { PHASE_NAMES } from "../../core/report/messages/objects.ts";
 import { explainDataLoss } from "../../core/report/messages/outcomes.ts";
 import {
   describeMissingPermissions,
@@ -130,7 +131,7 @@ function logObjects(
       // `String` names each target by its full id.
       ...blockers.map((each) => explainHeld(each, String)),
     ];
-    const message = reasons.join("; ") || `entered phase ${phase}`;
+    const message = reasons.join("; ") || `the object is ${PHASE_NAMES[phase].toLowerCase()}`;
     log[phase === "Stalled" ? "warn" : "info"](message, {
       stack: next.name,
       object: id,
