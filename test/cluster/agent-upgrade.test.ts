@@ -22,6 +22,9 @@ beforeAll(async () => {
 
 const BUSYBOX = "registry.example/busybox:1";
 
+/** One second of requests for each of the two earlier pods. */
+const REFUSALS_MAX = 10;
+
 /** Asks for the status five times a second, and keeps a page open. It stops by itself after ten minutes. */
 const VISITOR = `
   const token = fs.readFileSync("/var/run/secrets/kubernetes.io/serviceaccount/token");
@@ -63,7 +66,7 @@ function release(version: string, hookSeconds: number) {
   };
 }
 
-test(`an upgrade from two replicas of ${EARLIER_RELEASE} in mid-hook reruns no hook, restarts no pod and fails no request`, async (context) => {
+test(`an upgrade from two replicas of ${EARLIER_RELEASE} in mid-hook reruns no hook and restarts no pod, and the new agents fail no request in a rolling update`, async (context) => {
   const { expect } = context;
   const scenario = await openScenario("earlier", context);
   const { agentNamespace, cluster, namespace, repository, source } = scenario;
@@ -109,6 +112,10 @@ test(`an upgrade from two replicas of ${EARLIER_RELEASE} in mid-hook reruns no h
   const visitor = { image: IMAGES.agent, command: ["node", "-e", VISITOR, url] };
   await cluster.startPod({ namespace, name: "visitor" }, visitor);
 
+  async function readAnswers(): Promise<readonly string[]> {
+    return (await cluster.kubectl(["-n", namespace, "logs", "visitor"])).trim().split("\n");
+  }
+
   /** The images of all pods that have run the hook or the database, by uid. */
   const seen = new Map();
   async function recordPods(): Promise<number> {
@@ -122,6 +129,7 @@ test(`an upgrade from two replicas of ${EARLIER_RELEASE} in mid-hook reruns no h
   await until("the hook runs", async () => (await recordPods()) === 3);
   await scenario.install(installation);
   await untilAgentsRun(IMAGES.agent);
+  const duringUpgrade = await readAnswers();
   await until("the rollout ends", async () => {
     await recordPods();
     const status = await scenario.status("platform");
@@ -143,8 +151,16 @@ test(`an upgrade from two replicas of ${EARLIER_RELEASE} in mid-hook reruns no h
   await scenario.inSync("platform", third);
   expect(await valueOf(cluster, namespace, "app")).toBe("next");
   expect((await cluster.pods(namespace, "app=api")).map(containerOf)).toEqual([containerOf(api)]);
-  const answers = await cluster.kubectl(["-n", namespace, "logs", "visitor"]);
-  expect([...new Set(answers.trim().split("\n"))]).toEqual(["200"]);
+  // A pod of the earlier release closes its port as soon as it is deleted, which may be before kube-proxy has noticed.
+  const accepted = duringUpgrade.filter((answer) => !answer.endsWith("ECONNREFUSED"));
+  expect([...new Set(accepted)]).toEqual(["200"]);
+  expect(duringUpgrade.length - accepted.length).toBeLessThanOrEqual(REFUSALS_MAX);
+
+  for (const verb of ["restart", "status"]) {
+    await cluster.kubectl(["-n", agentNamespace, "rollout", verb, "deployment/lockstep"]);
+  }
+  await untilAgentsRun(IMAGES.agent);
+  expect([...new Set((await readAnswers()).slice(duringUpgrade.length))]).toEqual(["200"]);
 });
 
 function containerOf(pod: JsonObject): string | undefined {

@@ -80,6 +80,9 @@ spec:
           readinessProbe:
             httpGet: { path: /readyz, port: {{ $readinessPort }} }
             timeoutSeconds: 10
+          lifecycle:
+            preStop:
+              exec: { command: [sleep, "3"] }
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
             allowPrivilegeEscalation: false

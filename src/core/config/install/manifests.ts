@@ -197,6 +197,8 @@ function podSpecOf(install: Installation): JsonObject {
       httpGet: { path: "/readyz", port: readinessPortOf(install) },
       timeoutSeconds: 10,
     },
+    // A deleted pod still gets requests until the Service's proxies have noticed. Older clusters lack the `sleep` action.
+    lifecycle: { preStop: { exec: { command: ["sleep", "3"] } } },
     resources: { requests: { cpu: "50m", memory: "256Mi" }, limits: { memory: "1Gi" } },
     securityContext: {
       allowPrivilegeEscalation: false,
