@@ -1,11 +1,12 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Declarations } from "../../core/config/children/declarations.ts";
 import { activeSuspension } from "../../core/plan/inventory/state-config-map.ts";
-import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import { parseRollback, type StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { resolveTree } from "../children/tree-walk.ts";
 import { Reconciler } from "../reconcile/reconciler.ts";
+import { isKnownUnchanged } from "../source/comparer.ts";
 import { StackRegistry } from "../stacks/registry.ts";
 import { previewStack } from "./preview.ts";
 
@@ -13,7 +14,13 @@ const CONCURRENT_PLANS_MAX = 8;
 const PLANNED_CHILDREN_MAX = 100;
 
 /** Why a stack has no plan, or may not follow it. */
-export type ResumeCaveat = "suspended" | "rolled-back" | "manual" | "removed" | "unplanned";
+export type ResumeCaveat =
+  | "suspended"
+  | "rolled-back"
+  | "rollback-may-end"
+  | "manual"
+  | "removed"
+  | "unplanned";
 
 export interface ResumePlan {
   readonly plans: readonly StackStatus[];
@@ -75,9 +82,30 @@ async function planStack(
   const isSuspended = activeSuspension(content, ports.clock.now()) !== undefined;
   if (isSuspended && !isRoot) return { caveat: "suspended" };
   const own = parseRollback(content.rollback);
-  const rollback = isRoot ? isSuspended && (own ?? readStatus(content.status)?.rollback) : own;
+  const status = readStatus(content.status);
+  const rollback = isRoot ? isSuspended && (own ?? status?.rollback) : own;
   const plan = await previewStack(stack, { hasDiffs: true });
-  // A newer commit may end the rollback.
-  if (rollback) return { caveat: "rolled-back", ...(plan.tip !== rollback.from && { plan }) };
-  return { plan, ...(config.apply.manual === true && { caveat: "manual" }) };
+  if (!rollback) return { plan, ...(config.apply.manual === true && { caveat: "manual" }) };
+  return own && (await mayEndRollback(stack, own, status?.tip ?? own.from))
+    ? { plan, caveat: "rollback-may-end" }
+    : { caveat: "rolled-back" };
+}
+
+/**
+ * `RollbackReview` also runs during a suspension, so a stored rollback has outlasted `reviewedTip`. Only a
+ * change of the stack since then can end it, or one that a window holds.
+ */
+async function mayEndRollback(
+  { source }: Reconciler,
+  { seen }: StoredRollback,
+  reviewedTip: string,
+): Promise<boolean> {
+  if (seen?.isHeld === true || source.tip === "" || reviewedTip === "") return true;
+  const inputs = await source.inputs.idOf(source.inputs.current);
+  const change = await source.pins.comparer.compare(
+    { commit: reviewedTip, inputs: seen?.baseline?.inputs ?? inputs },
+    { commit: source.tip, inputs },
+    { ignoresSuffix: true },
+  );
+  return !isKnownUnchanged(change);
 }

@@ -36,6 +36,7 @@ import {
 } from "../../core/report/documents/named-commit.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { describeApproval, listApprovedCommits } from "../../core/report/messages/approval.ts";
+import { withoutConfirmationAdvice } from "../../core/report/messages/outcomes.ts";
 import type {
   ActionRequest,
   ActionResult,
@@ -406,7 +407,8 @@ async function withPlan(
   const { plans } = result;
   const [plan, ...descendants] = plans;
   const view = { nowMs: context.now(), palette: PLAIN, isForAction: true };
-  const text = heading + renderPlan({ stacks: plans }, view);
+  const stacks = run.request.verb === "confirm" ? plans.map(withoutConfirmationAdvice) : plans;
+  const text = heading + renderPlan({ stacks }, view);
   if (plan.revision === "" || plan.problems.length > 0) return refuse(text);
   const contents = plans.flatMap(
     (each) =>

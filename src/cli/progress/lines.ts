@@ -19,6 +19,7 @@ import { explainCheck } from "../../core/report/messages/checks.ts";
 import {
   approveCommand,
   explainRollback,
+  findOpenApproval,
   listIncidentNotes,
   noteText,
 } from "../../core/report/messages/incidents.ts";
@@ -407,7 +408,7 @@ export function orphanKey({ id, action }: OrphanStatus): string {
  */
 function waitLines({ previous, next }: StatusTransition): readonly string[] {
   const [previousKey, nextKey] = [previous, next].map((each) => each && waitKey(each));
-  const advice = next.approval ? `; run: ${approveCommand(next)}` : "";
+  const advice = findOpenApproval(next) ? `; run: ${approveCommand(next)}` : "";
   return nextKey === undefined || nextKey === previousKey
     ? []
     : [paintLine(summarizeStack(next), PLAIN) + advice];

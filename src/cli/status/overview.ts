@@ -13,6 +13,7 @@ import {
   GROUP_NAMES,
   groupStacks,
 } from "../../core/report/messages/overview.ts";
+import { assess, isHeld } from "../../core/report/verdict/assessment.ts";
 import { STACK_GROUPS, type StackGroup } from "../../core/report/verdict/effects.ts";
 import { maxTextWidth, padText } from "../terminal/fit.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
@@ -21,10 +22,17 @@ import { overflowNotice } from "./findings.ts";
 import { adviseOnUnwatched, renderStatus, statusAgeText } from "./report.ts";
 import { findingLine } from "./summary.ts";
 
+type Group = StackGroup | "held";
+
+const GROUP_ORDER = STACK_GROUPS.flatMap((group): Group[] =>
+  group === "progressing" ? ["held", group] : [group],
+);
+
 /** Each group's colour, and the maximum number of its stacks to list. */
-const GROUPS: Readonly<Record<StackGroup, { readonly tone: Tone; readonly rowsMax: number }>> = {
+const GROUPS: Readonly<Record<Group, { readonly tone: Tone; readonly rowsMax: number }>> = {
   failing: { tone: "bad", rowsMax: 50 },
   approval: { tone: "wait", rowsMax: 50 },
+  held: { tone: "wait", rowsMax: 10 },
   progressing: { tone: "wait", rowsMax: 10 },
   waiting: { tone: "wait", rowsMax: 10 },
   "waiting-for-parent": { tone: "wait", rowsMax: 10 },
@@ -57,8 +65,14 @@ export function renderStatusOrOverview(
 }
 
 function renderOverview(stacks: readonly StackStatus[], view: View): string {
-  const stacksByGroup = groupStacks(stacks.map((status) => ({ status })));
-  const groups = STACK_GROUPS.filter((group) => stacksByGroup[group].length > 0);
+  const { progressing, ...others } = groupStacks(stacks.map((status) => ({ status })));
+  const held = new Set(progressing.filter(({ status }) => isHeld(status, assess(status))));
+  const stacksByGroup = {
+    ...others,
+    held: [...held],
+    progressing: progressing.filter((each) => !held.has(each)),
+  };
+  const groups = GROUP_ORDER.filter((group) => stacksByGroup[group].length > 0);
   const totals: Line = groups.flatMap((group, index) => [
     index === 0 ? ": " : ", ",
     { text: `${stacksByGroup[group].length} ${GROUP_NAMES[group]}`, tone: GROUPS[group].tone },
@@ -143,11 +157,7 @@ function warnOfRejectedConfig(stacks: readonly StackStatus[]): readonly Line[] {
   return isRejected ? [findingLine("warning", `${where}: ${what}`, "wait")] : [];
 }
 
-function listGroup(
-  group: StackGroup,
-  stacks: readonly StackStatus[],
-  nowMs: number,
-): readonly Line[] {
+function listGroup(group: Group, stacks: readonly StackStatus[], nowMs: number): readonly Line[] {
   const { tone, rowsMax } = GROUPS[group];
   const listed = stacks.slice(0, rowsMax);
   const columns = maxTextWidth(listed.map(({ name }) => name));

@@ -9,7 +9,8 @@ const NAMES_MAX = 10;
 
 const CAVEATS: Readonly<Record<ResumeCaveat, string>> = {
   suspended: "stays suspended",
-  "rolled-back": "stays rolled back, unless a newer commit changes it",
+  "rolled-back": "stays rolled back until a commit changes it",
+  "rollback-may-end": "warning: a newer change may end the rollback, and then these steps apply",
   manual: "applies its steps only after an approval",
   removed: "warning: no longer declared, so its objects may be deleted",
   unplanned: "warning: not planned here, but may change too",

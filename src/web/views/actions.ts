@@ -11,7 +11,7 @@ import {
 } from "../../core/report/documents/actions.ts";
 import { stackText } from "../../core/report/documents/other-team.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
-import { listFailedHooks } from "../../core/report/documents/status-predicates.ts";
+import { isTipRejected, listFailedHooks } from "../../core/report/documents/status-predicates.ts";
 import type { IncidentNote } from "../../core/report/messages/incidents.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { ago, elementId, entryDetails, entryElement } from "../html/elements.ts";
@@ -88,7 +88,7 @@ export function renderButtons(
   if (verbs.length === 0) return undefined;
   const isSuspended = status.suspended !== undefined && status.suspended.manual !== true;
   const applies: Partial<Record<ActionVerb, boolean>> = {
-    sync: isManual && !isSuspended && mayNeedApproval(status, stacks),
+    sync: isManual && !isSuspended && !isTipRejected(status) && mayNeedApproval(status, stacks),
     rollback: canRollBack(stack),
     hotfix: status.hotfixes !== undefined || status.objects.some(canHotfix),
     resume: [isSuspended ? status.suspended : undefined, status.rollback].some(

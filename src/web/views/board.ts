@@ -40,7 +40,8 @@ export function renderObjects(context: StackContext): PageNode | undefined {
 }
 
 /** Explains why the stack has no objects, and what to do. */
-function renderNoObjects({ status, source, lastPassAt }: PageStack): PageNode {
+function renderNoObjects({ status, source, lastPassAt, isManual }: PageStack): PageNode {
+  const when = isManual === true ? "after an approval" : "automatically";
   const pathText = source.path === "." ? "" : ` under ${source.path}`;
   if (lastPassAt === "") {
     return emptyNote(
@@ -56,11 +57,11 @@ function renderNoObjects({ status, source, lastPassAt }: PageStack): PageNode {
       "No active revision yet",
       status.tip === ""
         ? `No commit of ${describeRef(source)} of ${source.url} has been read yet. Push one, or correct ${followsBranch(source) ? "source.url and source.branch" : "the source"} in the configuration.`
-        : "The latest commit is not applied because of the errors above. Push a fix, and Lockstep syncs it automatically.",
+        : `The latest commit is not applied because of the errors above. Push a fix, and Lockstep syncs it ${when}.`,
     );
   }
   const advice = followsBranch(source)
-    ? `Add a YAML file, commit it and push it to branch ${source.branch}; Lockstep applies it automatically.`
+    ? `Add a YAML file, commit it and push it to branch ${source.branch}; Lockstep applies it ${when}.`
     : "Check source.path in the configuration.";
   return emptyNote(
     "No objects",

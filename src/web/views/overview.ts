@@ -34,7 +34,6 @@ import { renderListing, renderStackRows } from "./stack-list.ts";
 const PAGE_SIZE = 50;
 const PULL_REQUESTS_MAX = 20;
 
-const STATE_NAMES: Readonly<Record<ListState, string>> = { ...GROUP_NAMES, held: "held" };
 const STATE_STYLES: Readonly<Record<ListState, IconStyle>> = {
   ...GROUP_STYLES,
   held: { iconName: "pause", tone: "held" },
@@ -83,7 +82,7 @@ function renderTotals(entries: readonly ListEntry[], choice: ListChoice): PageNo
     const [style, count] = [group && STATE_STYLES[group], countOf(group)];
     const text = joinWithSpaces(
       element("b", {}, String(count)),
-      group ? STATE_NAMES[group] : "in all",
+      group ? GROUP_NAMES[group] : "in all",
     );
     return html.li(
       { "data-tone": style && count > 0 ? style.tone : "quiet" },
@@ -94,7 +93,7 @@ function renderTotals(entries: readonly ListEntry[], choice: ListChoice): PageNo
     return countOf(group) > 0 || group === "failing" || group === choice.group;
   }
   const holds = STACK_GROUPS.filter((each) => !COUNTED_STATES.includes(each) && isShown(each)).map(
-    (each) => linkTo(each, `${countOf(each)} ${STATE_NAMES[each]}`),
+    (each) => linkTo(each, `${countOf(each)} ${GROUP_NAMES[each]}`),
   );
   return html.nav(
     { id: "totals", class: "totals", "aria-label": "Stacks by state" },

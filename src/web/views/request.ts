@@ -106,16 +106,27 @@ export function parseRequest(query: URLSearchParams): SentRequest | undefined {
 export function findStage(
   stack: PageStack,
   request: SentRequest,
-): "pending" | "running" | "done" | "over" {
+): "pending" | "running" | "done" | "failed" | "over" {
   const { status } = stack;
   const { verb } = request;
   if (FOLLOWED.get(verb)?.isShown(status, request) !== true) {
+    if (verb === "retry" && isLatestEvent(stack, request)) return "failed";
     return isOvertaken(stack, request) ? "over" : "pending";
   }
   // The status shows a rollback or a suspension only while it lasts.
   if (verb !== "rollback" && verb !== "suspend" && hasMovedOn(stack, request)) return "over";
   const isDone = verb === "rollback" ? isRolledBack(status) : status.inSync;
   return isDone || verb === "suspend" ? "done" : "running";
+}
+
+/** Whether the agent has seen the request, and no other action or commit has followed it. */
+function isLatestEvent({ rollouts, status }: PageStack, { atMs, verb }: SentRequest): boolean {
+  const [action] = status.actions ?? [];
+  const records = parseRollouts(rollouts);
+  const earlier = records.find(({ start }) => !isSince(start, atMs));
+  return (
+    action?.verb === verb && isSince(action.at, atMs) && earlier?.commit === records[0]?.commit
+  );
 }
 
 /** Whether the stack is past the request's own rollout, which is the first to begin soon after it. */
@@ -140,6 +151,13 @@ function isOvertaken(
   return hasActed || end !== undefined || isSince(lastPassAt, atMs + PICK_UP_MS);
 }
 
+const STAGE_STYLES = {
+  pending: { tone: "moving", iconName: "rolling" },
+  running: { tone: "moving", iconName: "rolling" },
+  done: { tone: "good", iconName: "ready" },
+  failed: { tone: "bad", iconName: "alert" },
+} as const;
+
 export function renderRequest(stack: PageStack, request: SentRequest): ElementContent {
   const stage = findStage(stack, request);
   if (stage === "over") return undefined;
@@ -147,6 +165,10 @@ export function renderRequest(stack: PageStack, request: SentRequest): ElementCo
     pending: "Waiting for the agent to begin.",
     running: describeProgress(stack.status),
     done: "It is complete.",
+    failed:
+      stack.status.suspended?.manual === true
+        ? "The failed hook runs again after the next approval."
+        : "The hook still fails.",
   };
   const isApproval = request.verb === "sync" && stack.isManual === true;
   return html.p(
@@ -154,9 +176,9 @@ export function renderRequest(stack: PageStack, request: SentRequest): ElementCo
       id: "request",
       class: "request",
       role: "status",
-      "data-tone": stage === "done" ? "good" : "moving",
+      "data-tone": STAGE_STYLES[stage].tone,
     },
-    icon(stage === "done" ? "ready" : "rolling"),
+    icon(STAGE_STYLES[stage].iconName),
     html.span(
       html.strong(isApproval ? "Approved" : FOLLOWED.get(request.verb)?.title, "."),
       " ",

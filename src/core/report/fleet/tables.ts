@@ -28,7 +28,6 @@ export const ALL_STACKS = "(all)";
 
 const STATE_NAMES: Readonly<Record<ShownState, string>> = {
   ...GROUP_NAMES,
-  held: "held",
   unknown: "unknown",
 };
 

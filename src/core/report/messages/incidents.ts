@@ -14,6 +14,7 @@ import { type ChangedStack, nameChange } from "../documents/named-commit.ts";
 import { OTHER_TEAM, stackText } from "../documents/other-team.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import {
+  isTipRejected,
   listAwaitedDependents,
   listFailedHooks,
   withoutReady,
@@ -65,6 +66,7 @@ const ACTION_NOTE_MS = 86_400_000;
 export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly IncidentNote[] {
   const { hotfixes = [], revertPullRequest, rollback, window } = stack;
   const nameOf = createObjectNamer(stack);
+  const approval = findOpenApproval(stack);
   const notes: readonly (IncidentNote | undefined)[] = [
     rollback && noteRollback(rollback, stack.name, window !== undefined),
     ...warnOfSecrets(rollback).map((text) => ({ label: "rollback", parts: [text] }) as const),
@@ -87,10 +89,10 @@ export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly 
     noteRetry(stack),
     noteStall(stack),
     noteHold(stack),
-    stack.approval && {
+    approval && {
       label: "next",
       parts: [
-        stack.approval.stack === OTHER_TEAM
+        approval.stack === OTHER_TEAM
           ? `the changes must be approved on ${OTHER_TEAM}`
           : {
               lead: "to approve the changes, run: ",
@@ -98,7 +100,7 @@ export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly 
               words: "review the changes, and approve them",
             },
       ],
-      step: { verb: "sync", stack: stack.approval.stack },
+      step: { verb: "sync", stack: approval.stack },
     },
     noteLastAction(stack, nowMs),
   ];
@@ -119,6 +121,11 @@ function noteLastAction(
 }
 
 type Approval = NonNullable<StackStatus["approval"]>;
+
+/** Only the newest commit can be approved, so an invalid one must be fixed first. */
+export function findOpenApproval(stack: StackStatus): Approval | undefined {
+  return isTipRejected(stack) ? undefined : stack.approval;
+}
 
 /** `waits for approval (2 changes)`. */
 export function explainApproval({ changes }: Approval): string {

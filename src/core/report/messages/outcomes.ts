@@ -80,6 +80,22 @@ export function explainOrphan(
   return `${explainOrphanOrigin(orphan, rollback !== undefined)}, ${explainOrphanAction(orphan, tense)}${explainDataLoss(orphan)}`;
 }
 
+const PRUNE_COUNTS = /(?<=prune limit exceeded) \(.{1,200}?whichever is more/;
+const CONFIRMATION_ADVICE =
+  /(?:\. To confirm,|(?:\. To confirm pruning,|:) add the commit trailer "[^"]+" \([^)]+\), or) run: lockstep sync .*$/;
+
+/**
+ * For a user who is confirming. The counts go too, because a stack that is planned alone lacks its family's.
+ * The rest of a reason stays: it may warn of data loss, or ask for a delete hook's own confirmation.
+ */
+export function withoutConfirmationAdvice(stack: StackStatus): StackStatus {
+  const orphans = stack.orphans.map((each) => ({
+    ...each,
+    reason: each.reason.replace(PRUNE_COUNTS, "").replace(CONFIRMATION_ADVICE, ""),
+  }));
+  return { ...stack, orphans };
+}
+
 /** Why an object is to be deleted. */
 export function explainOrphanOrigin(
   { cleanup, hook }: Pick<OrphanStatus, "hook" | "cleanup">,

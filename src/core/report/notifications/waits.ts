@@ -1,7 +1,12 @@
 import { nameChange } from "../documents/named-commit.ts";
 import type { Change } from "../documents/notification.ts";
 import type { StackStatus } from "../documents/status-document.ts";
-import { approveCommand, explainApproval, explainWindow } from "../messages/incidents.ts";
+import {
+  approveCommand,
+  explainApproval,
+  explainWindow,
+  findOpenApproval,
+} from "../messages/incidents.ts";
 
 /** A wait is reported again when the `value` of its `key` changes. */
 interface Wait {
@@ -33,7 +38,7 @@ function findApprovalWait(status: StackStatus): readonly Wait[] {
     summary: `commit ${nameChange(status)} ${explainApproval(approval)}`,
     details: [],
     approval: approval.stack,
-    next: approveCommand(status),
+    ...(findOpenApproval(status) && { next: approveCommand(status) }),
   };
   return [{ key: "approval", value: approval.content, change }];
 }

@@ -5,6 +5,7 @@ import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import {
   ago,
+  blockerStatus,
   NOW_MS,
   objectStatus,
   stackStatus,
@@ -85,4 +86,12 @@ test("stacks in observe mode are named, although they count as in sync", () => {
   expect(renderStatusOrOverview({ stacks }, VIEW)).toContain(
     "mode observe: No changes are applied to 1 stack (shop)",
   );
+});
+
+test("a stack that only waits at a gate is held, not in progress", () => {
+  const blockers = [blockerStatus("Stack/db", { reason: "RollingOut" })];
+  const objects = [objectStatus("Deployment.apps/web/web", { phase: "Pending", blockers })];
+  const output = lines([...statuses(9), stackStatus({ objects })]);
+  expect(output[0]).toContain("1 failing, 1 held, 8 in sync");
+  expect(output).toContain("held");
 });

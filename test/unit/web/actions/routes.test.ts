@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { parseRoute } from "../../../../src/web/views/route.ts";
 import { child } from "../../../support/agent/child-removal.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { requestRollback } from "../../../support/agent/pins.ts";
 import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 import { openPageRoutes } from "../../../support/web/page-routes.ts";
@@ -187,4 +188,74 @@ test("a parent offers Approve only until its children's commit is approved", asy
     expect(show()).not.toMatch(/Approve\b/);
     await agent.wait();
   }
+});
+
+test.each([
+  ["web", "web"],
+  ["web", "prod"],
+  ["prod", "web"],
+  ["prod", "prod"],
+])("after a rollback of %s, Resume of %s lists only what will happen", async (owner, name) => {
+  const { agent, read, send } = await openPage(FAMILY);
+  await agent.deploy(UPGRADE);
+  requestRollback(agent.cluster, owner, agent.clock.now());
+  await agent.wait();
+  for (const [change, tag] of [
+    [{ "notes.txt": "unrelated" }, "1.0.0"],
+    [{ "web/ui.yaml": workload("ui", "1.1.0") }, "1.1.0"],
+  ] as const) {
+    await send(`POST /api/stacks/${name}/suspend`, "reason=audit");
+    await agent.deploy(change);
+    const form = await read(`GET /stacks/${name}/resume`);
+    expect(form.includes("shop/db (1.0.0 → 1.1.0")).toBe(tag === "1.1.0");
+    expect(form.includes("tays rolled back")).toBe(tag === "1.0.0");
+    await send(`POST /api/stacks/${name}/resume`, fieldsOf(form));
+    await agent.wait();
+    expect(agent.tagOf("shop/db")).toBe(tag);
+  }
+});
+
+test("Resume lists the steps of a change that the agent has not fetched yet", async () => {
+  const { agent, read, send } = await openPage();
+  await agent.deploy(UPGRADE);
+  requestRollback(agent.cluster, "web", agent.clock.now());
+  await agent.wait();
+  await send("POST /api/stacks/web/suspend", "reason=audit");
+  const repository = agent.repository("prod");
+  repository.error = new SourceError("unreachable", "Git is down");
+  await agent.deploy({ "web/ui.yaml": workload("ui", "1.1.0") });
+  repository.error = undefined;
+  expect(await read("GET /stacks/web/resume")).toMatch(/may end the rollback.*shop\/db \(1.0.0/s);
+});
+
+test("Resume of a parent names a child that is manual, or stays suspended", async () => {
+  const { agent, read, send } = await openPage(FAMILY);
+  await agent.deploy(child("web", { apply: { manual: true } }));
+  await send("POST /api/stacks/prod/suspend", "reason=audit");
+  await agent.deploy(UPGRADE);
+  expect(await read("GET /stacks/prod/resume")).toMatch(/after an approval: web.*shop\/db/s);
+  await send("POST /api/stacks/web/suspend", "reason=audit");
+  const form = await read("GET /stacks/prod/resume");
+  expect(form).toContain("Stays suspended: web");
+  expect(form).not.toContain("shop/db");
+});
+
+test.each([
+  [1, 0],
+  [12, 12],
+])("Confirm gives no advice, and of a sibling's %i prunes, %i stay held", async (count, held) => {
+  const { agent, read, send } = await openPage([...FAMILY, "mail"]);
+  const files = Object.entries({ web: 12, mail: count }).flatMap(([name, length]) =>
+    Array.from({ length }, (_, at) => [`${name}/${at}.yaml`, configMapText(`${name}${at}`, "1")]),
+  );
+  await agent.deploy({ ...child("mail"), ...Object.fromEntries(files) });
+  await agent.deploy(Object.fromEntries(files.map(([path]) => [path, null])));
+  expect(agent.stackOf("mail").status.orphans).toHaveLength(count);
+  const form = await read("GET /stacks/web/confirm");
+  await send("POST /api/stacks/web/confirm", fieldsOf(form));
+  await agent.wait();
+  expect(agent.stackOf("web").status.orphans).toEqual([]);
+  expect(agent.stackOf("mail").status.orphans).toHaveLength(held);
+  expect(form).toMatch(/prune limit exceeded.*shop\/web11/s);
+  expect(form).not.toMatch(/objects of|trailer|--confirm-prune/);
 });

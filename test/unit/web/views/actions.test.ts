@@ -4,7 +4,7 @@ import type { StackStatus } from "../../../../src/core/report/documents/status-d
 import type { PageStack } from "../../../../src/core/report/page-document.ts";
 import { inheritSuspension } from "../../../../src/core/report/status/suspension.ts";
 import { renderHtml } from "../../../../src/web/html/serializer.ts";
-import { findStage } from "../../../../src/web/views/request.ts";
+import { findStage, renderRequest } from "../../../../src/web/views/request.ts";
 import { ROLLBACK } from "../../../support/documents/incidents.ts";
 import {
   blockerStatus,
@@ -179,4 +179,24 @@ test("a failed image pull keeps the cause at its end, in its Event too", () => {
   const cause = { pod: "api-1", reason: "ImagePullBackOff", message };
   const objects = [{ ...CRASHING, cause, warning: { at: "", reason: "Failed", message } }];
   expect(render({ objects }, {}).text.match(/no such host/g)).toHaveLength(2);
+});
+
+test("no approval is offered while the newest commit is invalid", () => {
+  const status = { ...WAITING, tip: "c1", problems: [{ where: "a.yaml", what: "not valid YAML" }] };
+  expect(render(status, { verbs: ["sync"], isManual: true }).html).not.toContain("shop/sync");
+  expect(render(status, {}).text).not.toContain("lockstep sync");
+});
+
+test.each(["", "c1"])("an empty manual stack at '%s' promises no automatic sync", (revision) => {
+  const { text } = render({ objects: [], revision, tip: "c1" }, { isManual: true });
+  expect(text).toContain("it after an approval");
+});
+
+test.each([
+  [{}, "The hook still fails"],
+  [{ suspended: WAITING.suspended }, "after the next approval"],
+])("a retry that leaves a hook failed says so (%#)", (status, text) => {
+  const actions = [{ verb: "retry", user: "ada", reason: "", at: new Date(NOW_MS).toISOString() }];
+  const stack = pageStack(stackStatus({ ...status, actions, objects: [FAILED_HOOK] }));
+  expect(JSON.stringify([renderRequest(stack, { verb: "retry", atMs: NOW_MS })])).toContain(text);
 });
