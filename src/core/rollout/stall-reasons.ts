@@ -15,7 +15,7 @@ const IMAGE_PULL: StallReason = {
   label: "cannot pull image",
   isSelfEvident: true,
   cause: "The node cannot get the image of a new pod.",
-  nextStep: "Correct the image's name or tag in Git, or its pull secret.",
+  nextStep: "Check the image's name and tag, its pull secret, and that nodes reach the registry.",
 };
 
 /** The common reasons for a stall. Most come from Kubernetes, which has more. */
@@ -56,6 +56,11 @@ export const STALL_REASONS: Readonly<Record<string, StallReason>> = {
     label: "has failed",
     cause: "It is a Job that has failed, or its controller reports a failure.",
     nextStep: "Fix the reported cause.",
+  },
+  TestFailed: {
+    label: "failed its test",
+    cause: "A Helm test failed after the release was applied.",
+    nextStep: "Read the pod's log, and push a fix, retry or roll back.",
   },
   FailedCreate: {
     label: "cannot create pods",

@@ -10,8 +10,9 @@ const VERSIONS_MAX = 2;
 /** Their pods come and go, and a failed one stays, so they say nothing about what is serving. */
 const BATCH_KINDS: ReadonlySet<string | undefined> = new Set(["Job", "CronJob"]);
 
-function isBatch({ id }: ObjectStatus): boolean {
-  return BATCH_KINDS.has(parseObjectId(id)?.kind);
+function isBatch({ conditions, id, phase }: ObjectStatus): boolean {
+  const runsOnce = phase === "Done" || conditions.some(({ type }) => type === "Hook");
+  return runsOnce || BATCH_KINDS.has(parseObjectId(id)?.kind);
 }
 
 /**

@@ -17,7 +17,11 @@ import type {
   ListedPods,
 } from "../../../core/plan/model/snapshot.ts";
 import type { VersionPaths } from "../../../core/rollout/graph/declared-version.ts";
-import { listWarnings, type WarningEvent } from "../../../core/rollout/owned/warning-event.ts";
+import {
+  chooseWarning,
+  listWarnings,
+  type WarningEvent,
+} from "../../../core/rollout/owned/warning-event.ts";
 import {
   formatLabelSelector,
   type PodSelection,
@@ -218,7 +222,7 @@ async function readWarning(
 ): Promise<WarningEvent | null> {
   try {
     const events = await cluster.list(warningSelection(namespace, uid));
-    return listWarnings(events, managers)[0] ?? null;
+    return chooseWarning(listWarnings(events, managers)) ?? null;
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     return { reason: "", message: `its Events could not be listed (${error.code})`, at: "" };

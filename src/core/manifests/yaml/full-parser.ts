@@ -242,11 +242,13 @@ function syntaxProblems(
   errors: readonly { readonly code: string; readonly pos: readonly [number, number] }[],
   context: TextLines,
 ): readonly YamlProblem[] {
-  return errors.slice(0, ERRORS_MAX).map(({ code, pos }) => ({
+  const problems = errors.slice(0, ERRORS_MAX).map(({ code, pos }) => ({
     ...positionAt(context, pos[0]),
     what: `not valid YAML: ${SYNTAX_MESSAGES.get(code) ?? "syntax error"}`,
     expected: "YAML or JSON as kubectl reads it",
   }));
+  // Further errors on a line follow from its first.
+  return problems.filter(({ line }, index) => line !== problems[index - 1]?.line);
 }
 
 /** Only `%YAML 1.1` and `%YAML 1.2` are supported. Neither changes how a document is read. */

@@ -29,7 +29,7 @@ interface FailingPod {
 const NONE: FailingPod = { conditions: [], requeueAtMs: undefined };
 
 /**
- * Finds the newest Warning Event of the pod that holds up a rollout. Until the workload counts as
+ * Finds the Warning Event of the pod that holds up a rollout. Until the workload counts as
  * stalled, a condition says why the pod cannot be created, scheduled or started.
  */
 export function describeFailingPod(

@@ -223,7 +223,7 @@ const object = z.object({
     })
     .exactOptional(),
   /**
-   * The newest Warning Event of the pod that `cause` or the condition `Waiting` names. If Events
+   * The Warning Event that explains the pod that `cause` or the condition `Waiting` names. If Events
    * cannot be listed, `message` says so and the other fields are empty.
    */
   warning: z.object({ reason: z.string(), message: z.string(), at: z.string() }).exactOptional(),

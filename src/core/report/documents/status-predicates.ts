@@ -115,3 +115,8 @@ export function listAwaitedDependents({
       .map(({ to, want }) => ({ id: to, target: id, stack: name, version: want })),
   );
 }
+
+/** The first object whose reverts are rate-limited, because another client keeps changing it. */
+export function findContestedId({ fights }: StackStatus): string | undefined {
+  return fights.find(({ state }) => state === "contested")?.id;
+}

@@ -119,6 +119,8 @@ const FAILURE_TEXTS: ReadonlyMap<string, string> = new Map([
   ["timed-out", "does not answer"],
   ["unauthorized", "rejects the credentials"],
   ["forbidden", "denies access"],
+  ["no-such-branch", "has no such branch"],
+  ["no-such-tag", "has no matching tag"],
   ["throttled", "limits the rate of requests"],
 ]);
 
@@ -129,7 +131,10 @@ const FAILURE_TEXTS: ReadonlyMap<string, string> = new Map([
 export function explainFailedRequests(refusals: readonly ErrorStatus[]): string {
   const failures = refusals
     .filter(({ id }) => id === "")
-    .map(({ service, code }) => {
+    .map(({ service, code, message }) => {
+      if (code === "not-found" && message.includes("check source.path")) {
+        return "the stack's source.path does not exist";
+      }
       if (code === "held-by-parent") return "it waits for its parent stack";
       if (code === "not-ours") return "its name is in use";
       if (code === "damaged-state") return "its stored state is damaged";

@@ -1,9 +1,15 @@
 import { parseObjectId } from "../../model/object/object-id.ts";
+import { START_ERRORS } from "../../rollout/pods/containers.ts";
 import { REASONS } from "../../rollout/reasons.ts";
 import { STALL_REASONS } from "../../rollout/stall-reasons.ts";
 import { STACK_ORIGIN } from "../../rollout/verdict.ts";
 import type { BlockerStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
-import { isOpenDrift, isTipRejected, withoutReady } from "../documents/status-predicates.ts";
+import {
+  findContestedId,
+  isOpenDrift,
+  isTipRejected,
+  withoutReady,
+} from "../documents/status-predicates.ts";
 
 interface CodePart {
   readonly code: string;
@@ -20,7 +26,7 @@ const NAME = /^[a-z\d][a-z\d.-]*$/;
 
 /** How to repair a stalled object. It ends in "roll back", for which the caller adds the command. */
 export function adviseOnCause(object: ObjectStatus): NoteParts {
-  const repair = findRepair(object.cause);
+  const repair = findRepair(object);
   return repair === undefined
     ? [...adviseOnFix(object), ", or roll back"]
     : [`${repair}. Or roll back`];
@@ -28,10 +34,30 @@ export function adviseOnCause(object: ObjectStatus): NoteParts {
 
 /** How to repair a stalled object without a rollback, and where to look first. */
 export function adviseOnFix(object: ObjectStatus): NoteParts {
-  const repair = findRepair(object.cause);
+  const repair = findRepair(object);
   if (repair !== undefined) return [repair];
   const evidence = pointToEvidence(object);
-  return evidence === undefined ? ["push a fix"] : [...evidence, " and then push a fix"];
+  const fix = evidence === undefined ? ["push a fix"] : [...evidence, " and then push a fix"];
+  const probe = findKillingProbe(object);
+  return probe === undefined
+    ? fix
+    : [`check the ${probe} probe's port, path and timing in Git. If they are right, `, ...fix];
+}
+
+/** A clean shutdown, SIGKILL and SIGTERM. A container that crashes by itself fails its probes too. */
+const KILL_CODES: ReadonlySet<number | undefined> = new Set([0, 137, 143]);
+
+function findKillingProbe({ cause, warning }: ObjectStatus): string | undefined {
+  if (warning?.reason !== "Unhealthy" || !KILL_CODES.has(cause?.lastExit?.code)) return undefined;
+  return /^(Liveness|Startup) probe failed/.exec(warning.message)?.[1]?.toLowerCase();
+}
+
+/** Such a container has no log. */
+function isNotStarted(cause: ObjectStatus["cause"]): boolean {
+  const { message = "", reason = "" } = cause ?? {};
+  return (
+    START_ERRORS.has(reason) || /waits \((?:ContainerCreating|PodInitializing)\)/.test(message)
+  );
 }
 
 function pointToEvidence({ id, cause }: ObjectStatus): NoteParts | undefined {
@@ -43,6 +69,10 @@ function pointToEvidence({ id, cause }: ObjectStatus): NoteParts | undefined {
     return ["read the claim's Events", { lead: " with ", code, words: "" }];
   }
   if (!NAME.test(pod) || !NAME.test(container)) return undefined;
+  if (isNotStarted(cause)) {
+    const code = `kubectl describe pod -n ${namespace} ${pod}`;
+    return ["read the pod's Events", { lead: " with ", code, words: "" }];
+  }
   // A container that runs again has a new log.
   const previous = reason === "CrashLoop" || reason === "CrashLoopBackOff" ? " --previous" : "";
   const code = `kubectl logs -n ${namespace} ${pod} -c ${container}${previous}`;
@@ -51,25 +81,34 @@ function pointToEvidence({ id, cause }: ObjectStatus): NoteParts | undefined {
 
 /** The repair for the first stalled object whose reason says what is wrong. */
 export function findFirstStep({ objects }: StackStatus): string | undefined {
-  return withoutReady(objects).flatMap(({ cause }) => findRepair(cause) ?? [])[0];
+  return withoutReady(objects).flatMap((each) => findRepair(each) ?? [])[0];
 }
 
-function findRepair(cause: ObjectStatus["cause"]): string | undefined {
+function findRepair({ cause, warning }: ObjectStatus): string | undefined {
   const reason = cause && STALL_REASONS[cause.reason];
   if (reason?.isSelfEvident) return asClause(reason.nextStep);
   if (/StorageClass \S+ does not exist/.test(cause?.message ?? "")) {
     return "create the StorageClass, or correct storageClassName in Git and delete the pending claim";
   }
-  return cause?.lastExit?.reason === "OOMKilled"
-    ? "raise the container's memory limit (resources.limits.memory) in Git, or make it use less memory"
-    : undefined;
+  if (warning?.reason === "FailedMount" && isNotStarted(cause)) {
+    return "create or repair what the pod's volume refers to, or correct the volume in Git";
+  }
+  return EXIT_REPAIRS.get(cause?.lastExit?.reason);
 }
+
+const EXIT_REPAIRS: ReadonlyMap<string | undefined, string> = new Map([
+  [
+    "OOMKilled",
+    "raise the container's memory limit (resources.limits.memory) in Git, or make it use less memory",
+  ],
+  ["StartError", "correct the container's command, image or mounts in Git, so that it can start"],
+]);
 
 function asClause(sentence: string): string {
   return sentence.charAt(0).toLowerCase() + sentence.slice(1, -1);
 }
 
-/** What to do about an invalid commit, a suspension, a held prune, observed drift, or a lasting wait whose message gives no advice. */
+/** What to do about an invalid commit, a suspension, a prune, drift, or a lasting wait whose message gives no advice. */
 export function adviseOnHold(stack: StackStatus): NoteParts | undefined {
   if (isTipRejected(stack) && stack.tip !== "") {
     return ["correct the errors in Git, and push again"];
@@ -86,9 +125,41 @@ export function adviseOnHold(stack: StackStatus): NoteParts | undefined {
   if (hasOtherAdvice || unready.some(({ phase }) => phase === "Stalled")) return undefined;
   const blocker = unready.flatMap(({ blockers }) => blockers).find(adviseOnBlocker);
   if (blocker !== undefined) return adviseOnBlocker(blocker);
-  return stack.orphans.some(({ confirm }) => confirm !== undefined)
-    ? ["if the prune is a mistake, revert the commit that caused it"]
-    : adviseOnObservedDrift(stack);
+  return (
+    adviseOnRange(stack) ??
+    adviseOnPrune(stack) ??
+    adviseOnFight(stack) ??
+    adviseOnObservedDrift(stack)
+  );
+}
+
+/** Waiting does not help if the version outside the range is the one that Git declares. */
+function adviseOnRange({ objects }: StackStatus): NoteParts | undefined {
+  const outOfRange = withoutReady(objects)
+    .flatMap(({ blockers }) => blockers)
+    .filter(({ reason }) => reason === "VersionOutOfRange");
+  if (outOfRange.length === 0) return undefined;
+  const declared = new Map(objects.map(({ id, version }) => [id, version.declared]));
+  return outOfRange.some(({ have, to }) => declared.get(to) === have)
+    ? ["change the dependency's version or the required range in Git. Waiting will not help"]
+    : undefined;
+}
+
+function adviseOnPrune({ orphans }: StackStatus): NoteParts | undefined {
+  if (orphans.some(({ confirm }) => confirm !== undefined)) {
+    return ["if the prune is a mistake, revert the commit that caused it"];
+  }
+  return orphans.some(({ reason }) => reason.includes("waits for finalizers"))
+    ? [
+        "if the deletion does not finish, check the finalizer's controller. Remove the finalizer by hand only if its cleanup is not needed",
+      ]
+    : undefined;
+}
+
+function adviseOnFight(stack: StackStatus): NoteParts | undefined {
+  return findContestedId(stack) === undefined
+    ? undefined
+    : ["stop the other client, or accept its changes in ownership.allow"];
 }
 
 function adviseOnObservedDrift({

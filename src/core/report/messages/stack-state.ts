@@ -7,6 +7,7 @@ import { countOnHold } from "../documents/children-status.ts";
 import { nameChange, nameOwnChange } from "../documents/named-commit.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
+  findContestedId,
   hasUpgradeHold,
   isAllHeld,
   isDeadlocked,
@@ -260,11 +261,20 @@ function explainProgress(stack: StackStatus, verdict: StackVerdict): string {
   }
   const openDriftCount = drift.filter(isOpenDrift).length;
   const why =
-    openDriftCount === 0 ? "" : ` with ${countText(openDriftCount, "difference")} from Git`;
+    openDriftCount === 0
+      ? ""
+      : ` with ${countText(openDriftCount, "difference")} from Git${fightText(stack)}`;
   // Without open drift, a rollback is out of sync because its prunes are pending.
   return rollback === undefined
     ? `out of sync at ${commit}${why || heldPrunesText(stack)}${skippedText(objects)}`
     : explainRollback(rollback, openDriftCount > 0) + why;
+}
+
+function fightText(stack: StackStatus): string {
+  const id = findContestedId(stack);
+  return id === undefined
+    ? ""
+    : `, and another client keeps changing ${createObjectNamer(stack)(id)}`;
 }
 
 function heldPrunesText({ orphans }: StackStatus): string {

@@ -46,6 +46,23 @@ export function listWarnings(
     });
 }
 
+/** The kubelet's reason and message when it kills a container, or the runtime cannot start it. */
+const RESTART_CAUSE =
+  /^(?:Unhealthy (?:Liveness|Startup) probe failed|FailedPostStartHook |Failed Error: failed to (?:create|start) container)/;
+
+/**
+ * The newest Event, or in a crash loop the newest that says why the container restarts. A back-off
+ * and a failed readiness probe only follow from that.
+ */
+export function chooseWarning(newestFirst: readonly WarningEvent[]): WarningEvent | undefined {
+  const [newest] = newestFirst;
+  const isLooping = newestFirst.find(({ reason }) => reason !== "Unhealthy")?.reason === "BackOff";
+  if (!isLooping) return newest;
+  return (
+    newestFirst.find(({ reason, message }) => RESTART_CAUSE.test(`${reason} ${message}`)) ?? newest
+  );
+}
+
 export function quoteWarning({ at, reason, message }: WarningEvent): string {
   if (at === "") return message;
   return `last Warning Event at ${timeText(at)}: ${[reason, message].filter(Boolean).join(": ")}`;

@@ -77,6 +77,7 @@ describe("parseYaml, values", () => {
 describe("parseYaml, errors", () => {
   test.each([
     ["a: 'x", "1:6 not valid YAML: a missing quote, bracket, comma, colon or space"],
+    ["a: b: c: d", "1:4 not valid YAML: a nested map or list must start on its own line"],
     ["a: b: c", "1:4 not valid YAML: a nested map or list must start on its own line"],
     ["a:\n\t- b", "2:1 not valid YAML: a tab used for indentation"],
     ["a: `x", "1:4 not valid YAML: an unquoted value starts with a reserved character"],

@@ -21,3 +21,14 @@ test("workloads with different versions are named, the failing one first", () =>
     "cache 1.4.0",
   ]);
 });
+
+test.each([{ phase: "Stalled", conditions: [{ type: "Hook" }] }, { phase: "Done" }])(
+  "a test pod that is $phase gives the stack no version",
+  (fields) => {
+    const pod = objectStatus("Pod/shop/smoke", {
+      ...fields,
+      version: { declared: "1", running: [] },
+    });
+    expect(listVersions(pageStack(stackStatus({ objects: [pod] })))).toEqual([]);
+  },
+);

@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { listIncidentNotes, noteText } from "../../../../../src/core/report/messages/incidents.ts";
+import { describeState } from "../../../../../src/core/report/messages/stack-state.ts";
 import {
+  blockerStatus,
   driftStatus,
   objectStatus,
   stackStatus,
@@ -15,8 +17,46 @@ const NO_CLASS = { ...CLAIM, cause: { ...CAUSE, message: "StorageClass fast does
 const OBSERVED = driftStatus("ConfigMap/shop/a", { action: "observed", mode: "observe" });
 const ORPHAN = { id: "ConfigMap/shop/a", action: "hold", reason: "", confirm: "1a2b3c4" };
 const READ_LOG = "kubectl logs -n shop job-1 -c app and then push a fix";
+const CREATING = { message: "container app waits (ContainerCreating)" };
+const LIVENESS = { reason: "Unhealthy", message: "Liveness probe failed: refused" };
+const FINALIZING = {
+  id: ORPHAN.id,
+  action: "prune",
+  reason: "it is being deleted and waits for finalizers: a",
+  terminating: true,
+};
+const FIGHT = {
+  drift: [driftStatus(ORPHAN.id, { action: "observed" })],
+  fights: [{ id: ORPHAN.id, contested: true, state: "contested" }],
+};
+
+function failing(cause: object, warning?: object) {
+  return { objects: [{ ...JOB, cause: { ...CAUSE, ...cause }, warning }] };
+}
+
+function gated(declared: string) {
+  const db = objectStatus("Deployment.apps/shop/db", { version: { declared, running: ["1.1.0"] } });
+  const blockers = [
+    blockerStatus(db.id, { reason: "VersionOutOfRange", have: "1.1.0", want: ">=2" }),
+  ];
+  return {
+    objects: [db, objectStatus("Deployment.apps/shop/web", { phase: "DelayingChanges", blockers })],
+  };
+}
+
+function sourceError(code: string, message = "") {
+  return { refusals: [{ id: "", service: "repository", code, message }] };
+}
 
 test.each([
+  ["a liveness kill", failing({ lastExit: { code: 137 } }, LIVENESS), "check the liveness probe"],
+  ["a bad command", failing({ lastExit: { reason: "StartError" } }), "container's command"],
+  ["a missing volume", failing(CREATING, { reason: "FailedMount" }), "volume"],
+  ["a container that never ran", failing(CREATING), "kubectl describe pod -n shop job-1"],
+  ["a pull error", failing({ reason: "ErrImagePull" }), "reach the registry"],
+  ["a finalizer", { orphans: [FINALIZING] }, "controller"],
+  ["a range that Git does not meet", gated("1.1.0"), "required range"],
+  ["a fight", FIGHT, "stop the other client"],
   ["a failed hook", { objects: [HOOK] }, `${READ_LOG}, or run the failed hook again`],
   ["a risky rollback", { objects: [JOB], rollbackObstacle: "it ran" }, `${READ_LOG}. A rollback`],
   ["a first rollout", { objects: [JOB], noGoodCommit: true }, `${READ_LOG}. There is no good`],
@@ -37,4 +77,30 @@ test("the reason for a rollback from the page is given once", () => {
   });
   const texts = listIncidentNotes(stack, Date.parse(at)).map(noteText);
   expect(texts.filter((each) => each.includes("OPS-1"))).toHaveLength(1);
+});
+
+test.each([
+  [
+    "a probe, if the container exits by itself",
+    failing({ lastExit: { code: 1 } }, LIVENESS),
+    /probe/,
+  ],
+  ["a volume that has been mounted since", failing({}, { reason: "FailedMount" }), /volume/],
+  ["a range that the next version meets", gated("2.0.0"), /range/],
+  ["the log of a hook twice", { objects: [HOOK] }, /kubectl logs.*kubectl logs/],
+])("the next step does not name %s", (_title, fields, advice) => {
+  expect(listIncidentNotes(stackStatus(fields)).map(noteText).join(" ")).not.toMatch(advice);
+});
+
+test.each([
+  [
+    "source.path does not exist",
+    sourceError("not-found", "commit a has no folder or file b: check source.path of the stack"),
+  ],
+  ["has no such branch", sourceError("no-such-branch")],
+  ["has no matching tag", sourceError("no-such-tag")],
+  ["failed its test", failing({ reason: "TestFailed" })],
+  ["another client keeps changing ConfigMap/shop/a", FIGHT],
+])("the headline says: %s", (text, fields) => {
+  expect(describeState(stackStatus(fields)).text).toContain(text);
 });

@@ -1,6 +1,10 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
-import { listWarnings, quoteWarning } from "../../../../../src/core/rollout/owned/warning-event.ts";
+import {
+  chooseWarning,
+  listWarnings,
+  quoteWarning,
+} from "../../../../../src/core/rollout/owned/warning-event.ts";
 
 function quoteLastWarning(events: readonly JsonObject[], agentNames: readonly string[]): string {
   return listWarnings(events, agentNames).map(quoteWarning)[0] ?? "";
@@ -39,4 +43,18 @@ test("the text is masked, kept on one line and shortened", () => {
 
 test("without a warning there is no quote", () => {
   expect(quoteLastWarning([], [])).toBe("");
+});
+
+// The Events are listed newest first.
+test.each([
+  [2, ["BackOff", "Unhealthy|Readiness probe errored", "Unhealthy|Liveness probe failed: dial"]],
+  [1, ["BackOff", "Failed|Error: failed to create containerd task"]],
+  [0, ["BackOff", "Failed|Error: ErrImagePull", "FailedScheduling"]],
+  [0, ["Unhealthy|Readiness probe failed", "Unhealthy|Startup probe failed"]],
+  [0, ["Evicted", "BackOff", "Unhealthy|Liveness probe failed"]],
+])("Event %d explains %j", (index, texts) => {
+  const events = texts
+    .map((each) => each.split("|"))
+    .map(([reason = "", message = ""]) => ({ reason, message, at: "" }));
+  expect(chooseWarning(events)).toBe(events[index]);
 });
