@@ -80,7 +80,7 @@ export function hasUpgradeHold({ blockers }: ObjectStatus): boolean {
 }
 
 /** The ids of the hooks and tests that have failed, and hold the rollout until they are retried. */
-export function listFailedHooks({ objects }: StackStatus): readonly string[] {
+export function listFailedHooks({ objects }: Pick<StackStatus, "objects">): readonly string[] {
   return withoutReady(objects)
     .filter(({ cause }) => cause?.reason === "Failed" || cause?.reason === TEST_FAILED)
     .filter(({ conditions }) => conditions.some(({ type }) => type === "Hook"))

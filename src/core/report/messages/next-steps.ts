@@ -8,6 +8,7 @@ import {
   findContestedId,
   isOpenDrift,
   isTipRejected,
+  listFailedHooks,
   withoutReady,
 } from "../documents/status-predicates.ts";
 
@@ -26,6 +27,8 @@ const NAME = /^[a-z\d][a-z\d.-]*$/;
 
 /** How to repair a stalled object. It ends in "roll back", for which the caller adds the command. */
 export function adviseOnCause(object: ObjectStatus): NoteParts {
+  // The note on the retry already says how to repair a hook.
+  if (listFailedHooks({ objects: [object] }).length > 0) return ["or roll back"];
   const repair = findRepair(object);
   return repair === undefined
     ? [...adviseOnFix(object), ", or roll back"]
