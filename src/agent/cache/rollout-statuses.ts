@@ -187,16 +187,11 @@ function haveSameObjects(a: StatusObjects | undefined, b: StatusObjects | undefi
     SINGLE_PARTS.every((part) => a[part] === b[part]) &&
     isSameOwned(a.owned, b.owned) &&
     haveSameItems(a.pods, b.pods) &&
-    haveSameRelated(a, b) &&
+    // Unread is not the same as none found.
+    a.related?.length === b.related?.length &&
+    haveSameItems(a.related ?? [], b.related ?? []) &&
     haveSameItems(a.replicaSets, b.replicaSets) &&
     haveSameItems(a.copiedSources ?? [], b.copiedSources ?? []) &&
     haveSameObjects(a.servedBy, b.servedBy)
   );
-}
-
-/** A claim's message tells a StorageClass that is not read yet from one that does not exist. */
-function haveSameRelated(a: StatusObjects, b: StatusObjects): boolean {
-  const isClaim = a.object["kind"] === "PersistentVolumeClaim";
-  if (isClaim && a.related?.length !== b.related?.length) return false;
-  return haveSameItems(a.related ?? [], b.related ?? []);
 }
