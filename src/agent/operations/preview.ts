@@ -6,6 +6,8 @@ import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import { hasJustDroppedChange } from "../../core/plan/desired/rollback.ts";
+import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import { countPlannedPrunes } from "../../core/plan/prune/limit.ts";
 import type { StackDifferences } from "../../core/report/documents/difference.ts";
 import type { ErrorStatus, StackStatus } from "../../core/report/documents/status-document.ts";
@@ -57,9 +59,22 @@ export async function previewStacks(
       const others = family.filter((each) => each.stack !== stack);
       assumeFamily(stack, others);
       const last = others.length === 0 ? outcome : await runPreviewPass(stack);
-      return { stack, status: await describePreview(stack, last, options) };
+      return {
+        stack,
+        status: withStoredRollback(await describePreview(stack, last, options), stack),
+      };
     }),
   );
+}
+
+/** Adds the rollback that holds the stack, its own or an ancestor's, which a preview pass ignores. */
+export function withStoredRollback(plan: StackStatus, { state }: Reconciler): StackStatus {
+  const content = state.current?.content;
+  if (content === undefined) return plan;
+  const reported = readStatus(content.status)?.rollback;
+  const inherited = reported?.inheritedFrom === undefined ? undefined : reported;
+  const rollback = parseRollback(content.rollback) ?? inherited;
+  return rollback === undefined ? plan : { ...plan, rolledBackTo: rollback.to };
 }
 
 function assumeFamily(

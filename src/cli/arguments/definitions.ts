@@ -159,7 +159,7 @@ export const COMMANDS = {
     options: [
       ["--commit <id>", "the SHA of the commit, 7 to 40 digits (required)"],
       ["--timeout <duration>", "maximum time to wait", "10m"],
-      ["--fail-fast", "exit with 1 as soon as the rollout fails"],
+      ["--fail-fast", "exit with 1 on a failure, such as a third crash"],
     ],
     read: (line) => ({
       commit: String(line.text("commit")).toLowerCase(),

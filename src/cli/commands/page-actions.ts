@@ -8,7 +8,7 @@ import {
   suspendStack,
 } from "../../agent/operations/controls.ts";
 import { requestHotfix, waitForHotfix } from "../../agent/operations/hotfix.ts";
-import { previewStack } from "../../agent/operations/preview.ts";
+import { previewStack, withStoredRollback } from "../../agent/operations/preview.ts";
 import { readReach } from "../../agent/operations/reach.ts";
 import { restartWorkload } from "../../agent/operations/restart.ts";
 import { planResume } from "../../agent/operations/resume-plan.ts";
@@ -370,7 +370,7 @@ async function readPlans(
   }
   const pending = descendants.flatMap((each) => (each?.inSync === false ? each : []));
   const withDiffs = await withDeadline(ports.clock, limit, async () => addDiffs(pending, run));
-  return { plans: [plan, ...(withDiffs ?? pending)] };
+  return { plans: [withStoredRollback(plan, stack), ...(withDiffs ?? pending)] };
 }
 
 function isStarting({ problems, refusals, tip }: StackStatus): boolean {

@@ -6,6 +6,7 @@ import type { Parsed } from "../../core/model/base/problem.ts";
 import { suggestionText, suggestKey } from "../../core/model/base/spelling.ts";
 import { listText } from "../../core/model/base/text.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
+import type { RecordedChild } from "../../core/plan/inventory/child-record.ts";
 import { explainMissing } from "../../core/report/messages/errors.ts";
 import { NOTICE } from "../../ports/log-port.ts";
 import { type CommandOptions, ON_CALL_COMMANDS, type PreviewSource } from "../arguments/command.ts";
@@ -24,7 +25,9 @@ export interface LoadedConfig {
   /** The children that Git declares, by the parent's name. They are also in `config.stacks`. */
   readonly children?: StackTree["children"] | undefined;
   /** The state ConfigMaps of the children, by name, if the command looked for them. */
-  readonly childStates?: ReadonlyMap<string, { readonly live: JsonObject }> | undefined;
+  readonly childStates?:
+    | ReadonlyMap<string, RecordedChild & { readonly live: JsonObject }>
+    | undefined;
 }
 
 /**

@@ -3,6 +3,7 @@ import { countText, listText, shortCommit } from "../../core/model/base/text.ts"
 import type { LastingHold } from "../../core/report/diff/lasting-holds.ts";
 import { diffLines } from "../../core/report/diff/lines.ts";
 import { orderPrunes } from "../../core/report/diff/prune-steps.ts";
+import { explainRolledBackPlan } from "../../core/report/diff/review.ts";
 import { orderSteps, type PlanSteps } from "../../core/report/diff/steps.ts";
 import { nameChange } from "../../core/report/documents/named-commit.ts";
 import type {
@@ -147,13 +148,14 @@ function listPlan(
   const view = { name: createObjectNamer(stack), nowMs, showsContent, isLarge, steps, prunes };
   const orphans = stack.orphans.filter(({ id }) => !prunes.has(id));
   // `leftOut` lists the skipped files, which yield no Kubernetes objects.
-  const { closedWindow, leftOut } = stack;
+  const { closedWindow, leftOut, rolledBackTo } = stack;
   const counts = [
     `  ${hasPlan(stack) ? countsText(stack, view) : "no plan"}`,
     isForAction ? "" : "; nothing was written",
   ];
   const details: readonly Line[] = [
     ...listErrorsAndCycles(stack, ref),
+    ...(rolledBackTo ? [findingLine("rollback", explainRolledBackPlan(rolledBackTo), "wait")] : []),
     ...(closedWindow
       ? [findingLine("window", explainClosedWindow(closedWindow, nowMs), "wait")]
       : []),
@@ -211,6 +213,7 @@ const TONES: Readonly<Record<Verb, Tone>> = {
 /** The condition to add to the headline if the next sync would not execute the plan. */
 function headlineCondition(stack: StackStatus): string {
   if (stack.suspended !== undefined) return ", if it were not suspended";
+  if (stack.rolledBackTo !== undefined) return ", once it is no longer rolled back";
   const isInObserveMode = stack.objects.length > 0 && stack.objects.every(isObservedByStackMode);
   return isInObserveMode ? " in enforce mode; mode: observe applies none of it" : "";
 }

@@ -21,6 +21,7 @@ import { findLive, type Snapshot } from "./model/snapshot.ts";
 import { findDataLoss } from "./policy/data-loss.ts";
 import { warnOfDeleteHooks } from "./prune/delete-hooks.ts";
 import { keepsJobResult } from "./prune/job-results.ts";
+import { warnOfRemovedAutoscalers } from "./result/removed-autoscalers.ts";
 import { findUnmatchedRules } from "./result/unmatched-rules.ts";
 
 /** The maximum number of warnings in a plan. One rule can produce a warning for every object. */
@@ -92,6 +93,7 @@ function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Qu
     externalTargets: [...context.externalTargets.values()],
     warnings: [
       ...warnOfDeleteHooks(decisions.orphans, snapshot),
+      ...warnOfRemovedAutoscalers(decisions.orphans, context).slice(0, WARNINGS_MAX),
       ...findWarnings(context, snapshot),
     ],
     requeueAtMs: earliest(requeueTimesMs),

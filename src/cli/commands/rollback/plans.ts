@@ -3,8 +3,10 @@ import {
   planRollback,
   type RollbackPlan,
 } from "../../../agent/operations/rollback-plan.ts";
-import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
+import { Reconciler } from "../../../agent/reconcile/reconciler.ts";
 import { withDeadline } from "../../../agent/runtime/timers.ts";
+import { StackRegistry } from "../../../agent/stacks/registry.ts";
+import { restoreChild } from "../../../core/config/children/recorded.ts";
 import type { StoredRollback } from "../../../core/plan/inventory/stored-rollback.ts";
 import { findLastingHolds } from "../../../core/report/diff/lasting-holds.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
@@ -25,6 +27,21 @@ interface PlanRequest {
  * plans the children, so that they do not delay the request.
  */
 export async function addPlans(
+  document: RollbackDocument,
+  request: PlanRequest,
+  invocation: InvocationOf<"rollback">,
+): Promise<RollbackDocument> {
+  const { setup } = request.stack;
+  const { childStates, config: agent } = invocation.loaded;
+  const config =
+    childStates && restoreChild(setup.config, agent.stacks, childStates, setup.agentNamespace);
+  if (config === undefined) return planFamily(document, request, invocation);
+  const stack = new Reconciler({ ...setup.readOnlySetupOf(config), config }, new StackRegistry());
+  // A plan that has timed out must not delay the request while it closes.
+  return planFamily(document, { ...request, stack }, invocation).finally(() => void stack.close());
+}
+
+async function planFamily(
   document: RollbackDocument,
   { stack, rollback, states }: PlanRequest,
   { command, context }: InvocationOf<"rollback">,

@@ -1,11 +1,12 @@
 import { groupBy } from "../../model/base/group-by.ts";
+import { Memos } from "../../model/base/memoize.ts";
 import { compareText } from "../../model/base/text.ts";
 import { parseJson, textAt } from "../../model/object/json.ts";
 import type { RecordedChild } from "../../plan/inventory/child-record.ts";
 import type { StackConfig } from "../agent-config.ts";
 import type { ChildConfig } from "./inheritance.ts";
 import type { StateOwners } from "./names.ts";
-import { childConfigFromRecord } from "./tree.ts";
+import { childConfigFromRecord, restoreFromState } from "./tree.ts";
 
 /**
  * Builds the settings of the children that have a state ConfigMap and are not among `knownStacks`. Each
@@ -52,4 +53,21 @@ export function configureFromState(
     ...partial,
     parent: { ...partial.parent, record, ...(declaredNamespace && { declaredNamespace }) },
   };
+}
+
+/**
+ * A child with its stored declaration, and what it inherits from those of its ancestors. A plan needs
+ * settings such as `ignore` and `helm.record`, which `configureFromState` leaves out.
+ */
+export function restoreChild(
+  { name, parent: info }: StackConfig,
+  stacks: readonly StackConfig[],
+  states: StateOwners,
+  agentNamespace: string,
+): ChildConfig | undefined {
+  const parent = stacks.find((each) => each.name === info?.name);
+  if (parent === undefined) return undefined;
+  const restoredParent = restoreChild(parent, stacks, states, agentNamespace) ?? parent;
+  return restoreFromState(restoredParent, name, { agentNamespace, memos: new Memos(), states })
+    ?.child;
 }

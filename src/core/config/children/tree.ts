@@ -431,10 +431,10 @@ function isWaiting(declaration: Declaration, previous: StackTree | undefined): b
  * The settings of a child's last valid declaration, from its state ConfigMap and under its parent's
  * current limits.
  */
-function restoreFromState(
+export function restoreFromState(
   parent: StackConfig,
   name: string,
-  { agentNamespace, memos, states }: TreeInput,
+  { agentNamespace, memos, states }: Pick<TreeInput, "agentNamespace" | "memos" | "states">,
 ): { readonly child: ChildConfig; readonly restored: "complete" | "partial" } | undefined {
   const recorded = states?.get(name) ?? "foreign";
   if (recorded === "foreign" || recorded.parent !== parent.name) return undefined;

@@ -1,6 +1,6 @@
 import { uniqueBy } from "../../model/base/collections.ts";
 import { explainProblem } from "../../model/base/problem.ts";
-import { countText } from "../../model/base/text.ts";
+import { countText, shortCommit } from "../../model/base/text.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import {
   type BlockerStatus,
@@ -45,10 +45,14 @@ export function reviewPlan(status: StackStatus): Review {
     ),
     orphans: isValid ? status.orphans : [],
     failures: findFailures(status),
-    notes:
+    notes: [
+      status.rolledBackTo === undefined
+        ? []
+        : [`The stack is rolled back: ${explainRolledBackPlan(status.rolledBackTo)}.`],
       status.suspended === undefined
         ? []
         : ["The stack is suspended. Nothing is applied until it is resumed."],
+    ].flat(),
   };
 }
 
@@ -137,4 +141,9 @@ export function summarizeReview(review: Review): string {
   );
   const losesData = review.orphans.some(({ dataLoss }) => dataLoss !== undefined);
   return losesData ? `${text}; this deletes data` : text || "no changes";
+}
+
+/** Why the plan of a rolled-back stack may not be applied. */
+export function explainRolledBackPlan(commit: string): string {
+  return `it stays at ${shortCommit(commit)} until a new commit changes it, or a resume ends the rollback`;
 }

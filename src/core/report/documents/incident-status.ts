@@ -99,6 +99,8 @@ export const incidentFields = {
   movedCommits: z.array(z.string()).exactOptional(),
   /** Only from `status` and `plan`: set while no rollout may begin, even if no change waits. */
   closedWindow: windowHoldSchema.pick({ opensAt: true }).exactOptional(),
+  /** Only from `plan`: the commit at which a rollback holds the stack. The plan ignores the rollback. */
+  rolledBackTo: z.string().exactOptional(),
   hotfixes: z.array(hotfixSchema).exactOptional(),
   endedHotfixes: z.array(endedHotfixSchema).exactOptional(),
   /** Set while `onFailure` waits before it acts, or if its configured rollback or pull request is missing. */

@@ -2,18 +2,31 @@ import { expect, test } from "vitest";
 import { ConfiguredStacks } from "../../../../src/agent/runtime/configured-stacks.ts";
 import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { Renderer } from "../../../../src/ports/renderer.ts";
+import { CHART, CHART_RENDERER } from "../../../support/agent/chart-renderer.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import type { FakeEntry } from "../../../support/agent/fake-source.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { requestRollback } from "../../../support/agent/pins.ts";
+import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
 
 type Files = Readonly<Record<string, FakeEntry | null>>;
 
-/** Syncs the files, commits the changes while no agent runs, and returns what `plan` would delete. */
-async function planDeletes(files: Files, changes: Files) {
-  const agent = await runParent(files);
-  await agent.uninstall();
-  agent.commit(changes);
+const RELEASE_RENDERER: Renderer = {
+  ...CHART_RENDERER,
+  async prepare(file, context) {
+    const job = await CHART_RENDERER.prepare(file, context);
+    return {
+      ...job,
+      run: async () => (await job.run()).map((each) => ({ ...each, isInRelease: true })),
+    };
+  },
+};
+const renderers = [RELEASE_RENDERER, ...PLAIN_RENDERERS];
+
+async function runOnFamily(agent: Awaited<ReturnType<typeof runParent>>, commandLine: string) {
   const source = agent.repository("prod");
   const fake = { ...openFakeStack(), cluster: agent.cluster, clock: agent.clock, source };
   const config = JSON.stringify({
@@ -22,7 +35,7 @@ async function planDeletes(files: Files, changes: Files) {
     stacks: [{ name: "prod", ...agent.prod }],
   });
   const registry = new StackRegistry();
-  const command = runFakeCommand(fake, "plan -o json", {
+  const command = runFakeCommand(fake, commandLine, {
     overrides: {
       readConfig: async () => ({ ok: true, value: config }),
       openSource: () => source,
@@ -32,6 +45,7 @@ async function planDeletes(files: Files, changes: Files) {
           reuseFrom: fake,
           registry,
           managed,
+          renderers,
           term: undefined,
         });
         return { stack: reconciler };
@@ -40,7 +54,15 @@ async function planDeletes(files: Files, changes: Files) {
   });
   // Stacks are planned at the same time, and one may poll for another's first observation.
   const ticker = setInterval(() => void agent.clock.advance(50), 50);
-  const { stdout } = await command.finally(() => clearInterval(ticker));
+  return command.finally(() => clearInterval(ticker));
+}
+
+/** Syncs the files, commits the changes while no agent runs, and returns what `plan` would delete. */
+async function planDeletes(files: Files, changes: Files) {
+  const agent = await runParent(files);
+  await agent.uninstall();
+  agent.commit(changes);
+  const { stdout } = await runOnFamily(agent, "plan -o json");
   const { stacks }: { stacks: StackStatus[] } = JSON.parse(stdout);
   return stacks.flatMap(({ orphans }) =>
     orphans.flatMap(({ id, action }) => (action === "keep" ? [] : id)),
@@ -79,4 +101,40 @@ test("plan prunes the children of a child that stops declaring any", async () =>
   };
   const changes = { "clusters/prod/team.yaml": stackDocument("team", team) };
   expect(await planDeletes(files, changes)).toContain("ConfigMap/db/old");
+});
+
+async function runAfterTwoCommits() {
+  const spec = { namespace: "db", createNamespace: true, source: { path: "db" } };
+  const agent = await runParent({
+    "clusters/prod/db.yaml": stackDocument("db", spec),
+    "db/a.yaml": configMapText("a", "1"),
+  });
+  await agent.push({ "db/a.yaml": configMapText("a", "2") });
+  return agent;
+}
+
+test.each(["db", "prod"])("plan says that the rollback of %s holds a child", async (name) => {
+  const agent = await runAfterTwoCommits();
+  requestRollback(agent.cluster, name, agent.clock.now());
+  await agent.clock.advance(30_000);
+  await agent.uninstall();
+  expect((await runOnFamily(agent, "plan db")).stdout).toMatch(
+    /^db: what a sync of \w+ would do, once it is no longer rolled back\n {2}rollback: .* stays at /,
+  );
+});
+
+function recordedRelease(x: string) {
+  const helm = { chart: CHART, releaseName: "db", record: true, values: { x } };
+  return { "clusters/prod/db.yaml": stackDocument("db", { namespace: "shop", helm }) };
+}
+
+test("the plan of a child's rollback does not take Helm's annotations for drift", async () => {
+  const manager = runFakeManager();
+  manager.hooks.renderers = renderers;
+  const agent = await runParent(recordedRelease("a"), {}, manager);
+  await agent.push(recordedRelease("b"));
+  await agent.uninstall();
+  const { stdout } = await runOnFamily(agent, "rollback db --dry-run");
+  expect(stdout).not.toContain("meta.helm.sh");
+  expect(stdout).toContain("1. change ConfigMap/shop/db");
 });

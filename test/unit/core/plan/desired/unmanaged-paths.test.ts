@@ -179,3 +179,25 @@ test.each([
     expect(plan.warnings).toEqual([]);
   },
 );
+
+test.each([
+  { replicas: 1, successors: [], warns: true },
+  { replicas: 3, successors: [], warns: false },
+  { replicas: 1, successors: ["new"], warns: false },
+])("the prune of an autoscaler warns if the replicas would change: %j", (row) => {
+  const web = manifest("Deployment.apps/shop/web", { spec: `replicas: ${row.replicas}` });
+  const spec = "scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: web }";
+  function autoscaler(name: string) {
+    return manifest(`HorizontalPodAutoscaler.autoscaling/shop/${name}`, { spec });
+  }
+  const git = [web, ...row.successors.map(autoscaler)];
+  const autoscalers = ["old", ...row.successors].map((name) =>
+    appliedAt(autoscaler(name), OLD_COMMIT),
+  );
+  const scaled = editObject(appliedAt(web, OLD_COMMIT), "hpa", yaml("spec: {replicas: 3}"));
+  const live = [scaled, ...autoscalers];
+  const { plan } = planWithQueryResults(
+    snapshotOf({ git, before: [...git, autoscaler("old")], live, autoscalers }),
+  );
+  expect(plan.warnings.some(({ what }) => what.includes("goes from 3 to"))).toBe(row.warns);
+});
