@@ -56,7 +56,7 @@ function renderNoObjects({ status, source, lastPassAt, isManual }: PageStack): P
     return emptyNote(
       "No active revision yet",
       status.tip === ""
-        ? `No commit of ${describeRef(source)} of ${source.url} has been read yet. Push one, or correct ${followsBranch(source) ? "source.url and source.branch" : "the source"} in the configuration.`
+        ? `No commit of ${describeRef(source)} of ${source.url} has been read yet.`
         : `The latest commit is not applied because of the errors above. Push a fix, and Lockstep syncs it ${when}.`,
     );
   }
