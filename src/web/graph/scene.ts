@@ -116,8 +116,9 @@ export function createScene(diagram: Diagram, states: States, paths: Paths): Sce
       const [first] = all;
       if (first === undefined) return undefined;
       const isFold = boxes[to]?.members.length !== 1;
+      const { kind, name } = states.describe(first.from);
       return {
-        holder: states.describe(first.from).name,
+        holder: name === states.describe(first.to).name ? kind : name,
         label: first.label,
         reason: first.reason,
         count: isFold ? `${new Set(all.map((each) => each.to)).size} held` : "",

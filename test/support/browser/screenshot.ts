@@ -79,7 +79,7 @@ async function captureUpgrade(): Promise<void> {
       [name, text.replaceAll("8.19.2", "9.1.0").replaceAll("1.4.0", "1.5.0")] as const,
   );
   const graph = await browser.newPage({
-    viewport: { width: 1400, height: 772 },
+    viewport: { width: 1400, height: 890 },
     deviceScaleFactor: 1.5,
   });
   await graph.goto(`http://127.0.0.1:${pagePort}/stacks/example?tab=graph`);

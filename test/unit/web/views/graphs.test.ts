@@ -38,6 +38,14 @@ function listed(page: PageNode): readonly string[] {
 }
 
 describe("the graph of a stack's objects", () => {
+  test("a gate between two objects of one name says which kind holds it", () => {
+    const document = JSON.parse(
+      JSON.stringify(heldPage()).replaceAll("/elastic/kb", "/elastic/main"),
+    );
+    const page = visit(document, "/stacks/elastic?tab=graph");
+    expect(drawn(page, "graph-label")).toContain("Elasticsearch|must upgrade first");
+  });
+
   test("shows states and versions, links to the objects, and says why a gate holds", () => {
     const page = visit(heldPage(), "/stacks/elastic?tab=graph");
     expect(drawn(page, "graph-box")).toContain("kb|Kibana · elastic|Held|8.19.2 → 9.1.0");
