@@ -8,24 +8,21 @@ interface Section {
   readonly heading: string;
   /** A key goes to the section with the longest prefix of its name, without `stacks[].`. */
   readonly prefixes: readonly string[];
-  readonly guide?: string;
   readonly note?: string;
 }
 
 const SECTIONS: readonly Section[] = [
   { heading: "## Cluster", prefixes: ["cluster"] },
   { heading: "## Agent", prefixes: ["agent"] },
-  { heading: "### Login and OIDC", prefixes: ["agent.auth"], guide: "guides/team-login.md" },
+  { heading: "### Login and OIDC", prefixes: ["agent.auth"] },
   { heading: "## Stack", prefixes: [""] },
   {
     heading: "### Tenant limits",
     prefixes: ["serviceAccount", "allow."],
-    guide: "guides/tenants.md",
   },
   {
     heading: "## Git source",
     prefixes: ["source"],
-    guide: "guides/sources.md",
     note: "Set at most one of `tag`, `semver`, `commit`, `revision` and `artifact`.",
   },
   { heading: "## OCI artifact", prefixes: ["source.artifact"] },
@@ -39,7 +36,7 @@ const SECTIONS: readonly Section[] = [
       "commonMetadata",
     ],
   },
-  { heading: "### Helm chart", prefixes: ["helm"], guide: "guides/helm.md" },
+  { heading: "### Helm chart", prefixes: ["helm"] },
   {
     heading: "### Helm values",
     prefixes: [
@@ -64,33 +61,29 @@ const SECTIONS: readonly Section[] = [
       "helm.takeOverCrds",
     ],
   },
-  { heading: "### Kustomize", prefixes: ["kustomize"], guide: "guides/kustomize.md" },
-  { heading: "### SOPS decryption", prefixes: ["decryption"], guide: "guides/sops.md" },
-  { heading: "### Variables", prefixes: ["substitute"], guide: "guides/variables.md" },
+  { heading: "### Kustomize", prefixes: ["kustomize"] },
+  { heading: "### SOPS decryption", prefixes: ["decryption"] },
+  { heading: "### Variables", prefixes: ["substitute"] },
   {
     heading: "## Child stacks",
     prefixes: ["children", "applicationSet", "resourceSet"],
-    guide: "guides/children.md",
   },
   {
     heading: "### Pull request environments",
     prefixes: ["children.pullRequests"],
-    guide: "guides/pull-request-environments.md",
   },
   {
     heading: "## Ordering and health",
     prefixes: ["dependsOn", "gates"],
-    guide: "concepts/ordering.md",
   },
   { heading: "### Associations and external targets", prefixes: ["associations", "external"] },
-  { heading: "### Health rules", prefixes: ["health"], guide: "concepts/health.md" },
+  { heading: "### Health rules", prefixes: ["health"] },
   {
     heading: "### Automatic rollback",
     prefixes: ["onFailure", "history"],
-    guide: "guides/rollback.md",
   },
-  { heading: "### Deployment windows", prefixes: ["windows"], guide: "guides/windows.md" },
-  { heading: "### Promotion", prefixes: ["promote"], guide: "guides/promotion.md" },
+  { heading: "### Deployment windows", prefixes: ["windows"] },
+  { heading: "### Promotion", prefixes: ["promote"] },
   {
     heading: "## Drift and pruning",
     prefixes: ["prune", "fights"],
@@ -99,23 +92,20 @@ const SECTIONS: readonly Section[] = [
   {
     heading: "### Field managers and autoscalers",
     prefixes: ["ownership"],
-    guide: "concepts/drift.md",
   },
   { heading: "### Ignore rules", prefixes: ["ignore"] },
-  { heading: "## Restarts", prefixes: ["secrets"], guide: "concepts/restarts.md" },
-  { heading: "## Notifications", prefixes: ["notifications"], guide: "guides/notifications.md" },
+  { heading: "## Restarts", prefixes: ["secrets"] },
+  { heading: "## Notifications", prefixes: ["notifications"] },
   {
     heading: "## Previews",
     prefixes: ["previews"],
-    guide: "guides/previews.md",
     note: "If `reports.pullRequest` is set, previews use its forge and take only `enabled` and `commitStatus`.",
   },
   {
     heading: "## Reports and pull requests",
     prefixes: ["reports"],
-    guide: "guides/drift-reports.md",
   },
-  { heading: "## Checks", prefixes: ["gates.analysis"], guide: "guides/bad-releases.md" },
+  { heading: "## Checks", prefixes: ["gates.analysis"] },
 ];
 const PREFIXES = SECTIONS.flatMap(({ prefixes }) => prefixes).toSorted(
   (a, b) => b.length - a.length,
@@ -136,9 +126,7 @@ export function configurationTables(): string {
   const rows = readConfigKeys().flatMap(rowsOf);
   return SECTIONS.flatMap((section) => [
     section.heading,
-    [section.guide && `See the [guide](../${section.guide}).`, section.note]
-      .filter(Boolean)
-      .join("\n"),
+    section.note ?? "",
     table(
       ["Key", "Default", "Description"],
       rows

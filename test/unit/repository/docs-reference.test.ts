@@ -24,7 +24,7 @@ const ANNOTATIONS_PAGE = "docs/reference/annotations.md";
 const CLI_PAGE = "docs/reference/cli.md";
 const METRICS_PAGE = "docs/reference/metrics.md";
 const REASON_CODES_PAGE = "docs/reference/reason-codes.md";
-const CODE_COLUMNS = { "Shown as": "label", Cause: "cause", "Next step": "nextStep" } as const;
+const CODE_COLUMNS = { "Shown as": "label", Cause: "cause" } as const;
 const FROM_FLAGS = /^--(?:values|cluster-(?:name|server|label)) /;
 const OBJECT_STATUS_FIELDS = stackSchema.shape.objects.element.shape;
 
@@ -63,9 +63,9 @@ test("the metrics reference is up to date (npm run docs)", async () => {
 
 test("the reason codes are up to date (npm run docs)", async () => {
   const page = withGeneratedParts(REASON_CODES_PAGE, {
-    reasons: codeTable(["Shown as", "Cause", "Next step"], listReasonTexts()),
+    reasons: codeTable(["Shown as", "Cause"], listReasonTexts()),
     errors: codeTable(["Cause"], listErrorTexts()),
-    conditions: codeTable(["Cause", "Next step"], Object.entries(CONDITION_TEXTS)),
+    conditions: codeTable(["Cause"], Object.entries(CONDITION_TEXTS)),
     phases: table(
       ["JSON and metrics", "Shown as", "Meaning"],
       OBJECT_STATUS_FIELDS.phase.options.map((phase) => [
@@ -74,7 +74,9 @@ test("the reason codes are up to date (npm run docs)", async () => {
         PHASE_TEXTS[phase].cause,
       ]),
     ),
-    unadopted: codeTable(["Cause"], listUnadoptedTexts()),
+    unadopted: listUnadoptedTexts()
+      .map(([code]) => `\`${code}\``)
+      .join(", "),
   });
   await expect(page).toMatchFileSnapshot(join(ROOT, REASON_CODES_PAGE));
 });
