@@ -162,12 +162,12 @@ function commandSection(command: Command): string[] {
   ];
 }
 
-/** The page explains the argument `stack` once, for all commands. */
+/** The page explains the arguments `stack` and `id` once, for all commands. */
 function optionTable(command: Command, options: readonly Option[]): string[] {
   const help = command.createHelp();
   const rows = [
     ...command.registeredArguments
-      .filter((each) => each.name() !== "stack")
+      .filter((each) => !["stack", "id"].includes(each.name()))
       .map((each) => [`\`${each.name()}\``, each.description]),
     ...options.map((each) => [
       `\`${each.flags}\``,
