@@ -85,9 +85,7 @@ export const childrenConfig = section({
     repositories: z
       .array(plainString)
       .default([])
-      .describe(
-        "URLs whose repositories and refs a child may follow. `*` matches within one name.",
-      ),
+      .describe("Repository URLs that a child may sync, at any ref. `*` matches within one name."),
     serviceAccounts: z
       .array(text(checkAccountPattern))
       .default([])

@@ -45,7 +45,7 @@ const pullRequest = section({
   commitStatuses: z
     .enum(["all", "final", "none"])
     .optional()
-    .describe("Statuses of synced commits: `all` (if unset), `final` for no progress, or `none`."),
+    .describe("Commit statuses to post: `all` (if unset), `final` (only outcomes), or `none`."),
   labels: boundedList(text(checkForgeLabel), 10, "at most ten labels")
     .default([])
     .describe("Up to 10 labels for a new pull request. Created if missing."),
