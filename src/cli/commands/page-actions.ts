@@ -99,7 +99,7 @@ export async function openStackActions(
       if (result.outcome === "done") {
         const { verb, user, reason, object, end } = request;
         const fields = { stack: request.stack, verb, user, reason };
-        context.log.info("a user acted on the page", fields);
+        context.log.info("a user acted on the status page", fields);
         // The action has taken effect, so a failure here must not be reported as its own.
         await recordAction(stack, {
           verb,

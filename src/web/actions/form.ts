@@ -24,7 +24,7 @@ const EFFECTS: Readonly<Record<Action, string>> = {
   sync: "Applies the newest commit now.",
   rollback: "Returns to an earlier commit, until a commit changes the stack or you resume it.",
   suspend: "Stops all writes to the stack and its children, including reverts of drift.",
-  resume: "Applies the commits that are waiting, and reverts manual edits as drift again.",
+  resume: "Ends the suspension or, if there is none, the rollback.",
   hotfix: "Lets manual edits of one object stay live for a while.",
   restart: "Replaces the pods of one workload. It applies no change from Git.",
   retry: "Runs the failed hooks and tests again, and no completed one.",

@@ -19,10 +19,10 @@ import { renderDiff } from "../html/diff.ts";
 import { ago, timeElement } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
 import { type ElementContent, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
-import { sentence, uncut } from "../html/sentence.ts";
+import { sentence } from "../html/sentence.ts";
 import { html } from "../html/tags.ts";
 import { appearanceOf, stateLabelOf } from "./appearance.ts";
-import { isCauseInHead, renderCause } from "./failures.ts";
+import { renderCause, renderEvent, withoutHeadFacts } from "./failures.ts";
 import { commitLink } from "./forge-links.ts";
 import { countReady, renderPodTree } from "./pods.ts";
 import { type EdgeView, objectLink, type StackContext } from "./stack-context.ts";
@@ -54,7 +54,6 @@ export function renderCard(object: ObjectStatus, context: StackContext): PageNod
       ),
     html.a({ class: "card-link", href: objectPath(status.name, object.id) }, linkText),
   ];
-  const { cause: _, ...withoutCause } = object;
   // A held object's own pods are not what holds it.
   const isExpanded =
     appearance.group === "stalled" || (appearance.group === "moving" && groups.length > 0);
@@ -86,7 +85,7 @@ export function renderCard(object: ObjectStatus, context: StackContext): PageNod
       !isExpanded && below,
       renderDetails(object, context),
     ),
-    renderNotes(isCauseInHead(object, context) ? withoutCause : object, context),
+    renderNotes(withoutHeadFacts(object, context), context),
     isExpanded && below,
   );
 }
@@ -116,7 +115,7 @@ export function renderNotes(object: ObjectStatus, context: StackContext): Elemen
     omittedCount > 0 && note("alert", "quiet", `and ${omittedCount} more blockers`),
     modeText !== undefined && note("alert", "quiet", sentence(modeText)),
     conditions.map(renderCondition),
-    warning && renderWarning(warning),
+    warning && note("alert", "held", renderEvent(warning)),
     disruptions &&
       note(
         "alert",
@@ -151,16 +150,6 @@ function renderCondition({ type, since, message }: ConditionStatus): PageNode {
   const isDrift = type === "Drifted" || type === "Contested";
   const content = [sentence(what), renderDuration(since)];
   return isDrift ? note("drift", "drift", content) : note("alert", "quiet", content);
-}
-
-function renderWarning({ at, reason, message }: NonNullable<ObjectStatus["warning"]>): PageNode {
-  return note(
-    "alert",
-    "held",
-    reason && `${reason}: `,
-    uncut(message),
-    at && smallDetails(ago(at)),
-  );
 }
 
 /** One line of a card's notes. `tone` selects the colour, where `quiet` is neutral. */

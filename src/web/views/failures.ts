@@ -1,22 +1,42 @@
 import { objectLogPath, objectPath } from "../../agent/runtime/page-paths.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import { explainCause } from "../../core/report/messages/blockers.ts";
+import { isNotStarted } from "../../core/report/messages/next-steps.ts";
 import { reasonLabel } from "../../core/rollout/stall-reasons.ts";
+import { ago } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";
 import type { ElementContent } from "../html/node.ts";
-import { sentence } from "../html/sentence.ts";
+import { sentence, uncut } from "../html/sentence.ts";
 import { html } from "../html/tags.ts";
 import { hasApiError, type StackContext } from "./stack-context.ts";
 
 /** With these reasons, no container has run. */
 const NEVER_STARTED = /Image|^CreateContainer|^Unschedulable$/;
 
-/** Whether the head of the stack's page has the object's cause. */
-export function isCauseInHead(
+/** The object without what the head of the stack's page says about it. */
+export function withoutHeadFacts(
   object: ObjectStatus,
   { failures, stack: { status } }: StackContext,
-): boolean {
-  return failures.includes(object) || hasApiError(object, status);
+): ObjectStatus {
+  const { cause: _cause, ...withoutCause } = object;
+  const { warning: _warning, ...withoutBoth } = withoutCause;
+  if (failures.includes(object)) return isWarningEvidence(object) ? withoutBoth : withoutCause;
+  return hasApiError(object, status) ? withoutCause : object;
+}
+
+/** A back-off only repeats the cause, and so does the Event of a pod that could not be pulled or scheduled. */
+function isWarningEvidence({ cause, warning }: ObjectStatus): boolean {
+  return (
+    !["", "BackOff"].includes(warning?.reason ?? "") && !NEVER_STARTED.test(cause?.reason ?? "")
+  );
+}
+
+export function renderEvent({
+  at,
+  message,
+  reason,
+}: NonNullable<ObjectStatus["warning"]>): ElementContent {
+  return [reason && `${reason}: `, uncut(message), at && [" ", html.small(ago(at))]];
 }
 
 export function renderFailures({
@@ -35,6 +55,7 @@ export function renderFailures({
         ),
       ),
       html.p(renderCause(object, status.name)),
+      object.warning && isWarningEvidence(object) && html.p(renderEvent(object.warning)),
     ),
   );
 }
@@ -42,7 +63,7 @@ export function renderFailures({
 /** Why an object is stalled, with a link to the log if there may be one. */
 export function renderCause({ cause, id }: ObjectStatus, stack: string): ElementContent {
   if (cause === undefined) return undefined;
-  const hasLog = cause.pod !== "" && !NEVER_STARTED.test(cause.reason);
+  const hasLog = cause.pod !== "" && !NEVER_STARTED.test(cause.reason) && !isNotStarted(cause);
   const link = html.a({ class: "button", href: objectLogPath(stack, id) }, "Log");
   return [sentence(explainCause(cause)), hasLog && [" ", html.span({ class: "step" }, link)]];
 }

@@ -17,10 +17,12 @@ export function explainBlocker(blocker: BlockerStatus): string {
 
 /** Formats the cause of a stall, with its container. */
 export function explainCause(cause: NonNullable<ObjectStatus["cause"]>): string {
-  const { message, container } = cause;
+  const { message, container, pod } = cause;
   const isNamed = container === undefined || message.includes(`container ${container}`);
-  const containerText = isNamed ? "" : ` (container ${container})`;
-  return formatCause(cause) + containerText;
+  // Not at the end, where the message may have a command to copy.
+  return formatCause(
+    isNamed || pod === "" ? cause : { ...cause, pod: `${pod} (container ${container})` },
+  );
 }
 
 /** A stalled object and what is wrong with it, in a few words: `Deployment/shop/api crashes`. */

@@ -56,7 +56,7 @@ function findKillingProbe({ cause, warning }: ObjectStatus): string | undefined 
 }
 
 /** Such a container has no log. */
-function isNotStarted(cause: ObjectStatus["cause"]): boolean {
+export function isNotStarted(cause: ObjectStatus["cause"]): boolean {
   const { message = "", reason = "" } = cause ?? {};
   return (
     START_ERRORS.has(reason) || /waits \((?:ContainerCreating|PodInitializing)\)/.test(message)
@@ -95,6 +95,9 @@ function findRepair({ cause, warning }: ObjectStatus): string | undefined {
   }
   if (warning?.reason === "FailedMount" && isNotStarted(cause)) {
     return "create or repair what the pod's volume refers to, or correct the volume in Git";
+  }
+  if (warning?.reason === "FailedPostStartHook") {
+    return "correct the container's lifecycle.postStart hook in Git";
   }
   return EXIT_REPAIRS.get(cause?.lastExit?.reason);
 }

@@ -181,6 +181,17 @@ test("a failed image pull keeps the cause at its end, in its Event too", () => {
   expect(render({ objects }, {}).text.match(/no such host/g)).toHaveLength(2);
 });
 
+test("the Event that explains a failure stands once, above the next step, and an unstarted pod has no log", () => {
+  const cause = {
+    pod: "api-1",
+    reason: "ProgressDeadlineExceeded",
+    message: "container app waits (ContainerCreating)",
+  };
+  const warning = { at: "", reason: "FailedMount", message: "secret tls not found" };
+  const { text } = render({ objects: [{ ...CRASHING, cause, warning }] }, {});
+  expect(text.match(/tls not found|Next step|\bLog\b/g)).toEqual(["tls not found", "Next step"]);
+});
+
 test("no approval is offered while the newest commit is invalid", () => {
   const status = { ...WAITING, tip: "c1", problems: [{ where: "a.yaml", what: "not valid YAML" }] };
   expect(render(status, { verbs: ["sync"], isManual: true }).html).not.toContain("shop/sync");

@@ -51,6 +51,11 @@ function sourceError(code: string, message = "") {
 test.each([
   ["a liveness kill", failing({ lastExit: { code: 137 } }, LIVENESS), "check the liveness probe"],
   ["a bad command", failing({ lastExit: { reason: "StartError" } }), "container's command"],
+  [
+    "a failed postStart hook",
+    failing({}, { reason: "FailedPostStartHook" }),
+    "lifecycle.postStart",
+  ],
   ["a missing volume", failing(CREATING, { reason: "FailedMount" }), "volume"],
   ["a container that never ran", failing(CREATING), "kubectl describe pod -n shop job-1"],
   ["a pull error", failing({ reason: "ErrImagePull" }), "reach the registry"],
