@@ -129,7 +129,6 @@ test(`an upgrade from two replicas of ${EARLIER_RELEASE} in mid-hook reruns no h
   await until("the hook runs", async () => (await recordPods()) === 3);
   await scenario.install(installation);
   await untilAgentsRun(IMAGES.agent);
-  const duringUpgrade = await readAnswers();
   await until("the rollout ends", async () => {
     await recordPods();
     const status = await scenario.status("platform");
@@ -151,8 +150,9 @@ test(`an upgrade from two replicas of ${EARLIER_RELEASE} in mid-hook reruns no h
   await scenario.inSync("platform", third);
   expect(await valueOf(cluster, namespace, "app")).toBe("next");
   expect((await cluster.pods(namespace, "app=api")).map(containerOf)).toEqual([containerOf(api)]);
-  // A pod of the earlier release closes its port as soon as it is deleted, which may be before kube-proxy has noticed.
-  const accepted = duringUpgrade.filter((answer) => !answer.endsWith("ECONNREFUSED"));
+  const duringUpgrade = await readAnswers();
+  // A pod of the earlier release stops as soon as it is deleted, which may be before kube-proxy has noticed.
+  const accepted = duringUpgrade.filter((answer) => !/(ECONNREFUSED|EHOSTUNREACH)$/.test(answer));
   expect([...new Set(accepted)]).toEqual(["200"]);
   expect(duringUpgrade.length - accepted.length).toBeLessThanOrEqual(REFUSALS_MAX);
 
