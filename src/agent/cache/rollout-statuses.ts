@@ -188,8 +188,7 @@ function haveSameObjects(a: StatusObjects | undefined, b: StatusObjects | undefi
     isSameOwned(a.owned, b.owned) &&
     haveSameItems(a.pods, b.pods) &&
     // Unread is not the same as none found.
-    a.related?.length === b.related?.length &&
-    haveSameItems(a.related ?? [], b.related ?? []) &&
+    (a.related && b.related ? haveSameItems(a.related, b.related) : a.related === b.related) &&
     haveSameItems(a.replicaSets, b.replicaSets) &&
     haveSameItems(a.copiedSources ?? [], b.copiedSources ?? []) &&
     haveSameObjects(a.servedBy, b.servedBy)

@@ -326,7 +326,14 @@ describe("an action", () => {
     expect((await send("POST /api/stacks/platform/suspend", bearer("owner"))).status).toBe(403);
     await send("POST /api/stacks/platform/suspend", bearer("admin"), '{"reason":"why"}');
     expect(world.actions).toEqual([
-      { stack: "platform", verb: "suspend", user: "admin", reason: "why", isPreview: false },
+      {
+        stack: "platform",
+        verb: "suspend",
+        user: "admin",
+        reason: "why",
+        isPreview: false,
+        showsSteps: false,
+      },
     ]);
   });
 

@@ -104,7 +104,7 @@ test("the forms of Resume and Retry have no main button", async () => {
   const { read, send } = await openPage();
   expect(await read("GET /stacks/web/retry")).toContain('class="button">Retry');
   await send("POST /api/stacks/web/suspend", "reason=audit");
-  expect(await read("GET /stacks/web/resume")).toMatch(/are waiting.*class="button">Resume/s);
+  expect(await read("GET /stacks/web/resume")).toMatch(/if there is none.*class="button">Resume/s);
 });
 
 const FAMILY = ["prod", "web", ""];
