@@ -8,6 +8,7 @@ import { templateFor } from "../../support/agent/application-sets.ts";
 import { pullRequest, pullRequestSet } from "../../support/agent/environments.ts";
 import { configMapText } from "../../support/agent/fake-stack.ts";
 import { admin, describeReal, realCluster } from "../../support/cluster/real-cluster.ts";
+import { requireFeature } from "../../support/cluster/server-features.ts";
 import { openPreviewedStack } from "../../support/forge/preview-stack.ts";
 import { useGitea } from "../../support/forge/use-gitea.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
@@ -18,6 +19,7 @@ describeReal("Environments on Gitea", () => {
   const fixture = useGitea();
 
   test("a pull request is opened, updated, closed and reopened, with an outage and a restart in between", async () => {
+    requireFeature("StatefulSetAutoDeletePVC");
     const { gitea, token } = fixture();
     const shop = await openPreviewedStack(fixture());
     onTestFinished(async () => shop.close());

@@ -99,7 +99,7 @@ describeReal("Previews on Gitea", () => {
     });
     // The first `####` section of the comment lists what would fail.
     const failures = (await shop.previewOf(brokenPull)).split("####")[1];
-    for (const cause of [/web`.*2\.0\.0/, /immutable/, /cycle/, /prune limit/]) {
+    for (const cause of [/web`.*2\.0\.0/, /Immutable field/, /cycle/, /prune limit/]) {
       expect.soft(failures).toMatch(cause);
     }
     expect

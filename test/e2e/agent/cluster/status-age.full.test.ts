@@ -13,7 +13,7 @@ import { movableClock } from "../../../support/time/movable-clock.ts";
 
 /**
  * Runs `status` in a separate agent, and returns the summary and its notes, without the object
- * lines.
+ * lines and the warning that the test's roles cover one namespace.
  */
 async function statusLinesOf(stack: TestStack, clock = movableClock()): Promise<readonly string[]> {
   const reader = await openTestStack({ reuseFrom: stack, clock });
@@ -22,7 +22,7 @@ async function statusLinesOf(stack: TestStack, clock = movableClock()): Promise<
   expect(await auditSince(mark, { user: reader.user.name, isWrite: true })).toEqual([]);
   const stacks = status === undefined ? [] : [status];
   const text = renderStatus({ stacks }, { nowMs: clock.now(), palette: PLAIN });
-  return text.split("\n").filter((line) => !line.startsWith("    ") && line !== "  objects");
+  return text.split("\n").filter((line) => !/^ {2}( {2}|objects$|warning: permissions)/.test(line));
 }
 
 describeReal("The age of a status", () => {
