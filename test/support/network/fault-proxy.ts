@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { Agent, createServer, request } from "node:https";
-import { pipeline } from "node:stream";
+import { pipeline } from "node:stream/promises";
 import type { KubeAddress } from "../cluster/kube-client.ts";
 import { makeCertificate } from "./make-certificate.ts";
 
@@ -56,7 +56,7 @@ export async function startFaultProxy(target: KubeAddress, folder: string): Prom
           outgoing.write(chunk.subarray(0, chunk.length / 2), () => outgoing.destroy());
           response.destroy();
         });
-      } else pipeline(response, outgoing, () => undefined);
+      } else pipeline(response, outgoing).catch(() => undefined);
     });
     upstream.on("error", () => outgoing.destroy());
     incoming.pipe(upstream);

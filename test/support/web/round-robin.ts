@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { createServer, request } from "node:http";
-import { pipeline } from "node:stream";
+import { pipeline } from "node:stream/promises";
 
 /**
  * A proxy on loopback without affinity. Requests take turns among the replicas, and a page's first
@@ -20,7 +20,7 @@ export async function startRoundRobin(replicaPorts: readonly number[], port = 0)
     const options = { host: "127.0.0.1", port: target, path, method, headers, agent: false };
     const forwarded = request(options, (answer) => {
       outgoing.writeHead(answer.statusCode ?? 502, answer.rawHeaders).flushHeaders();
-      pipeline(answer, outgoing, () => undefined);
+      pipeline(answer, outgoing).catch(() => undefined);
     });
     forwarded.on("error", () => outgoing.destroy());
     outgoing.on("close", () => forwarded.destroy());
