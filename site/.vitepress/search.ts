@@ -2,12 +2,15 @@
 
 /**
  * Splits a text into words, and also keeps names such as `apply.force` and `--dry-run` whole. A name gets a leading
- * `=`, or the word "helm" would match every key that starts with it.
+ * `=`, or the word "helm" would match every key that starts with it. A verb of two words, such as "roll back",
+ * also gives its noun.
  */
 function tokenize(text: string): string[] {
   const words = text.match(/[\p{L}\d]+/gu) ?? [];
   const names = text.match(/--\w[\w-]*|[a-z\d]+([./_-]\w+)+/gi) ?? [];
-  return [...words, ...names.map((name) => `=${name}`)];
+  const verbs = text.matchAll(/\b(roll|back|log|set)(?:s|ed|ing)? (back|out|up|in)\b/gi);
+  const nouns = [...verbs].map(([, verb, particle]) => `${verb}${particle}`);
+  return [...words, ...nouns, ...names.map((name) => `=${name}`)];
 }
 
 /**
@@ -31,7 +34,7 @@ function processTerm(term: string, field?: string): string[] {
   const stem = word
     .replace(/(?<=..)(ies|ied|(?<=if)ications?)$/, "y")
     .replace(/(?<=..[^su])s$/, "")
-    .replace(/(?<=.{4})(at(e|ed|ing|ion)|ion|ure|ally|y)$|(?<=.{3})(e|ed|ing)$/, "")
+    .replace(/(?<=.{4})(at(e|ed|ing|ion|ic|ically)|ion|ure|ally|y)$|(?<=.{3})(e|ed|ing)$/, "")
     .replace(/(?<=..)([gnpt])\1$/, "$1");
   return field === undefined ? [stem] : [...new Set([stem, word, synonyms.get(stem) ?? stem])];
 }
