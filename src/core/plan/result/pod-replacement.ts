@@ -2,7 +2,7 @@ import type { Drift } from "../../drift/drift.ts";
 import { isJsonEqual, type Json, type JsonObject, valueAt } from "../../model/object/json.ts";
 import { ROLLING_KINDS } from "../../model/object/kind-family.ts";
 import { podTemplateOf } from "../../model/object/live-object.ts";
-import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
+import { kindKey, type ObjectId, type ObjectKey } from "../../model/object/object-id.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import type { PlannedDrift, WriteStep } from "../model/plan.ts";
 import { preflightKey, type Snapshot } from "../model/snapshot.ts";
@@ -25,11 +25,22 @@ export function restartsPods(
   );
   const rollsPods = templateChangeRollsPods(ref.id, { live, desired: step.desired, revertedPaths });
   if (rollsPods === undefined) return undefined;
-  const dryRun = inputs.snapshot.dryRuns.get(preflightKey(key, step.desiredHash));
-  if (dryRun?.kind !== "accepted") return undefined;
+  const isChanged = changesTemplate(key, live, step, inputs.snapshot);
+  if (isChanged === undefined) return undefined;
   const revertsTemplate = revertedPaths.some((path) => path.startsWith("/spec/template"));
-  const keepsTemplate = isJsonEqual(podTemplateOf(live), podTemplateOf(dryRun.object));
-  return rollsPods && (revertsTemplate || !keepsTemplate);
+  return rollsPods && (revertsTemplate || isChanged);
+}
+
+/** Whether a step changes the pod template. `undefined` if it has no accepted dry run. */
+export function changesTemplate(
+  key: ObjectKey,
+  live: JsonObject,
+  { desiredHash }: WriteStep,
+  { dryRuns }: Pick<Snapshot, "dryRuns">,
+): boolean | undefined {
+  const dryRun = dryRuns.get(preflightKey(key, desiredHash));
+  if (dryRun?.kind !== "accepted") return undefined;
+  return !isJsonEqual(podTemplateOf(live), podTemplateOf(dryRun.object));
 }
 
 /** What is needed to predict a field of the object's `spec` after a write. */

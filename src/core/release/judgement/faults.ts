@@ -95,7 +95,7 @@ function judgeWorkload(
   const suspect = findSuspect(object, history, rules);
   const workload = watch.workloads.find((each) => each.id === id);
   const wait = findWait(object, workload, observation);
-  if (wait !== undefined) return { id, blame: "other", evidence: wait, ...nameSuspect(suspect) };
+  if (wait !== undefined) return { id, ...wait, ...nameSuspect(suspect) };
   const previous = watch.faults?.find((each) => each.id === id);
   const answer = findBlame({
     ...describeSymptoms(object, suspect?.changedAtMs ?? nowMs),

@@ -1,8 +1,8 @@
 import { isWebhookFailure } from "../../model/base/errors.ts";
 import { countText } from "../../model/base/text.ts";
-import type { JsonObject } from "../../model/object/json.ts";
+import { type JsonObject, valueAt } from "../../model/object/json.ts";
 import { idOf, isTerminating } from "../../model/object/live-object.ts";
-import type { WatchedWorkload } from "../../report/documents/judgement.ts";
+import type { WatchedFault, WatchedWorkload } from "../../report/documents/judgement.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import { isPausedByStrategy } from "../../rollout/health/workloads.ts";
 import { findUnreplacedPods } from "../../rollout/pods/replacement.ts";
@@ -30,16 +30,27 @@ export function findDeadline({ changedAt }: WatchedWorkload, rules: JudgementRul
   return changedAt === undefined ? 0 : Date.parse(changedAt) + rules.progressDeadlineMs;
 }
 
+type Wait = Pick<WatchedFault, "blame" | "evidence">;
+
 /** What a stalled workload waits for, if it is not failing. */
 export function findWait(
   object: ObjectStatus,
   workload: WatchedWorkload | undefined,
   { nowMs, rolloutOf, rules }: RolloutObservation,
-): string | undefined {
+): Wait | undefined {
   const rollout = rolloutOf(object.id);
   if (object.phase !== "Stalled" || !workload || !rollout) return undefined;
   const forSource = findWaitForSource(object, workload, nowMs < findDeadline(workload, rules));
   if (forSource !== undefined) return forSource;
+  const evidence = findWaitForPods(object, workload, rollout);
+  return evidence === undefined ? undefined : { blame: "other", evidence };
+}
+
+function findWaitForPods(
+  object: ObjectStatus,
+  workload: WatchedWorkload,
+  rollout: RolloutStatus,
+): string | undefined {
   const { old, updated } = findPodRevisions(rollout);
   const [readyCount, oldReadyCount] = [countReady(updated), countReady(old)];
   if (object.outage !== undefined) {
@@ -60,12 +71,15 @@ function findWaitForSource(
   object: ObjectStatus,
   { endedAt, replicas = 0 }: WatchedWorkload,
   isBeforeDeadline: boolean,
-): string | undefined {
+): Wait | undefined {
   if (!lacksSource(object)) return undefined;
   if (endedAt !== undefined && replicas > 0) {
-    return "a Secret or ConfigMap with which its pods have run does not exist any more";
+    const evidence = "a Secret or ConfigMap with which its pods have run does not exist any more";
+    return { blame: "other", evidence };
   }
-  return isBeforeDeadline ? "a Secret or ConfigMap that it needs does not exist yet" : undefined;
+  // The commit may have misspelled the name.
+  const evidence = "a Secret or ConfigMap that it needs does not exist, but may yet be created";
+  return isBeforeDeadline ? { blame: "unknown", evidence } : undefined;
 }
 
 /** The earlier version could create no pod either, unless the commit changed more than containers. */
@@ -96,10 +110,10 @@ function findWaitForPerson({ cause }: ObjectStatus, rollout: RolloutStatus): str
   if (findUnreplacedPods(rollout)?.blocking.some((pod) => idOf(pod).name === cause?.pod)) {
     return `pod ${cause?.pod} of an earlier release is in the way`;
   }
-  if (isPausedByStrategy(rollout.object) && !cause?.pod) {
-    return "its update strategy waits for a person to replace the pods";
-  }
-  return undefined;
+  if (!isPausedByStrategy(rollout.object) || cause?.pod) return undefined;
+  return valueAt(rollout.object, "spec", "paused") === true
+    ? "Kubernetes starts no new pods while it is paused"
+    : "its update strategy waits for a person to replace the pods";
 }
 
 function findWaitForRoom(

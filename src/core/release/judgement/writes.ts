@@ -10,6 +10,7 @@ import {
   type WriteStep,
 } from "../../plan/model/plan.ts";
 import type { Snapshot } from "../../plan/model/snapshot.ts";
+import { changesTemplate } from "../../plan/result/pod-replacement.ts";
 import type { RolloutWatch, WatchedWorkload } from "../../report/documents/judgement.ts";
 import { isGoodRollout, type RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
@@ -227,21 +228,30 @@ function reopen(id: string, known: WatchedWorkload | undefined, writes: Writes):
 /** `undefined` unless the plan changes or restarts a workload, or an object that a check names. */
 function describeChange(
   { ref, restartsPods, step }: ObjectPlan,
-  { rollouts }: Snapshot,
+  snapshot: Snapshot,
   hasCheck: boolean,
 ): { readonly hasNewPods: boolean; readonly step: WriteStep } | undefined {
   if (step === undefined || isRevertOrBookkeeping(step)) return undefined;
   const id = objectKey(ref.id);
   if (!mayRunPods(id) && !hasCheck) return undefined;
-  const { expected, live } = step;
-  const runsNothing = live && isCustomResource(id) && rollouts.get(id)?.owned === undefined;
+  const runsNothing =
+    step.live && isCustomResource(id) && snapshot.rollouts.get(id)?.owned === undefined;
   if (runsNothing === true && !hasCheck) return undefined;
+  return { hasNewPods: bringsNewPods(step, restartsPods, snapshot), step };
+}
+
+function bringsNewPods(
+  step: WriteStep,
+  restartsPods: boolean | undefined,
+  snapshot: Snapshot,
+): boolean {
+  const { expected, live, ref, restartsFor } = step;
+  if (restartsFor.length > 0 || restartsPods === true || live === undefined) return true;
+  // A pause or OnDelete only puts the new pods off. They still belong to this rollout.
+  if (restartsPods === false)
+    return changesTemplate(objectKey(ref.id), live, step, snapshot) === true;
   // Without a dry run, the live object's defaults hide whether the template changes.
-  const keepsSpec = live?.["spec"] !== undefined && isJsonEqual(live["spec"], expected["spec"]);
-  return {
-    hasNewPods: step.restartsFor.length > 0 || (restartsPods ?? !keepsSpec),
-    step,
-  };
+  return live["spec"] === undefined || !isJsonEqual(live["spec"], expected["spec"]);
 }
 
 /** Whether it is failing, and neither a commit nor an object that may recover is the cause. */

@@ -179,14 +179,16 @@ export function noteRollback(
     inheritedFrom === undefined
       ? `${automatic === true ? "started automatically" : "requested"} at ${timeText(since)}`
       : `follows ${stackText(inheritedFrom)} above it`;
+  const end =
+    inheritedFrom === undefined
+      ? ". Push a fix to end it"
+      : ". A commit that changes any stack in that rollback ends it for all, so agree on the fix first";
   return {
     label: "rollback",
     parts: [
       origin,
       reason === "" ? "" : ` (${reason})`,
-      hasChangeHeldByWindow
-        ? ". It ends when a held change of the stack is deployed"
-        : ". Push a fix to end it",
+      hasChangeHeldByWindow ? ". It ends when a held change of the stack is deployed" : end,
       inheritedFrom === OTHER_TEAM
         ? ""
         : {
@@ -339,17 +341,17 @@ function adviseWithoutRollback(stack: StackStatus, fix: NoteParts): NoteParts | 
   );
   if (isExcused && excused.length > 0) {
     const { object } = excused.find((each) => each.object !== undefined) ?? {};
+    const repair = findFirstStep(stack);
     const first =
-      object === undefined
-        ? (findFirstStep(stack) ?? "find and remove the cause")
-        : `look at ${object} first`;
+      object === undefined ? (repair ?? "find and remove the cause") : `look at ${object} first`;
     const isOpen = excused.some(({ blame, commit }) => blame === "unknown" && commit !== undefined);
     const mayHelp = isOpen && noGoodCommit !== true && rollbackObstacle === undefined;
-    return [
-      mayHelp
-        ? `read the logs of the failing pods. If they point to the release, run lockstep rollback ${stack.name}`
-        : `${first}. A rollback is unlikely to help`,
-    ];
+    if (!mayHelp) return [`${first}. A rollback is unlikely to help`];
+    const lead =
+      repair === undefined
+        ? "read the logs of the failing pods. If they point to the release"
+        : `${repair}. If the release is at fault`;
+    return [`${lead}, run lockstep rollback ${stack.name}`];
   }
   if (noGoodCommit === true) return [...fix, ". There is no good commit to roll back to"];
   return rollbackObstacle === undefined
@@ -359,11 +361,11 @@ function adviseWithoutRollback(stack: StackStatus, fix: NoteParts): NoteParts | 
 
 const BLAME_TEXTS: Readonly<Record<FaultStatus["blame"], string>> = {
   commit: "fails because of a commit",
-  other: "fails, but not because of a commit",
+  other: "fails, but not because of a bad release",
   unknown: "fails, and a commit may or may not be the cause",
 };
 
-/** `Deployment/shop/api fails, but not because of a commit: its dependency … went down first`. */
+/** `Deployment/shop/api fails, but not because of a bad release: its dependency … went down first`. */
 export function explainFault({ blame, evidence, id }: FaultStatus, name = id): string {
   return `${name} ${BLAME_TEXTS[blame]}: ${evidence}`;
 }

@@ -11,6 +11,7 @@ import {
   listFailedHooks,
   withoutReady,
 } from "../documents/status-predicates.ts";
+import { createObjectNamer } from "./objects.ts";
 
 interface CodePart {
   readonly code: string;
@@ -41,7 +42,7 @@ export function adviseOnFix(object: ObjectStatus): NoteParts {
   if (repair !== undefined) return [repair];
   const evidence = pointToEvidence(object);
   const fix = evidence === undefined ? ["push a fix"] : [...evidence, " and then push a fix"];
-  const probe = findKillingProbe(object);
+  const probe = findSuspectProbe(object);
   return probe === undefined
     ? fix
     : [`check the ${probe} probe's port, path and timing in Git. If they are right, `, ...fix];
@@ -50,9 +51,15 @@ export function adviseOnFix(object: ObjectStatus): NoteParts {
 /** A clean shutdown, SIGKILL and SIGTERM. A container that crashes by itself fails its probes too. */
 const KILL_CODES: ReadonlySet<number | undefined> = new Set([0, 137, 143]);
 
-function findKillingProbe({ cause, warning }: ObjectStatus): string | undefined {
-  if (warning?.reason !== "Unhealthy" || !KILL_CODES.has(cause?.lastExit?.code)) return undefined;
-  return /^(Liveness|Startup) probe failed/.exec(warning.message)?.[1]?.toLowerCase();
+/** A probe that gets its container killed, or that a running container has never passed. */
+function findSuspectProbe({ cause, warning }: ObjectStatus): string | undefined {
+  if (warning?.reason !== "Unhealthy") return undefined;
+  const probe = /^(Liveness|Readiness|Startup) probe failed/.exec(warning.message)?.[1];
+  const isSuspect =
+    probe === "Readiness"
+      ? cause?.reason === "ProgressDeadlineExceeded" && cause.lastExit === undefined
+      : KILL_CODES.has(cause?.lastExit?.code);
+  return isSuspect ? probe?.toLowerCase() : undefined;
 }
 
 /** Such a container has no log. */
@@ -88,11 +95,10 @@ export function findFirstStep({ objects }: StackStatus): string | undefined {
 }
 
 function findRepair({ cause, warning }: ObjectStatus): string | undefined {
+  const [, repair] = MESSAGE_REPAIRS.find(([pattern]) => pattern.test(cause?.message ?? "")) ?? [];
+  if (repair !== undefined) return repair;
   const reason = cause && STALL_REASONS[cause.reason];
   if (reason?.isSelfEvident) return asClause(reason.nextStep);
-  if (/StorageClass \S+ does not exist/.test(cause?.message ?? "")) {
-    return "create the StorageClass, or correct storageClassName in Git and delete the pending claim";
-  }
   if (warning?.reason === "FailedMount" && isNotStarted(cause)) {
     return "create or repair what the pod's volume refers to, or correct the volume in Git";
   }
@@ -101,6 +107,23 @@ function findRepair({ cause, warning }: ObjectStatus): string | undefined {
   }
   return EXIT_REPAIRS.get(cause?.lastExit?.reason);
 }
+
+/** Causes that share their reason with others, so that only the message tells them apart. */
+const MESSAGE_REPAIRS: readonly (readonly [pattern: RegExp, repair: string])[] = [
+  [
+    /StorageClass \S+ does not exist/,
+    "create the StorageClass, or correct storageClassName in Git and delete the pending claim",
+  ],
+  [
+    /error looking up service account/,
+    "add the ServiceAccount to Git, or correct serviceAccountName",
+  ],
+  [/it is paused \(spec\.paused\)/, "to continue the rollout, remove spec.paused in Git"],
+  [
+    /are available: \d+ node\(s\) didn't match Pod's node affinity\/selector\./,
+    "compare the pod's nodeSelector and affinity in Git with the nodes' labels",
+  ],
+];
 
 const EXIT_REPAIRS: ReadonlyMap<string | undefined, string> = new Map([
   [
@@ -114,7 +137,7 @@ function asClause(sentence: string): string {
   return sentence.charAt(0).toLowerCase() + sentence.slice(1, -1);
 }
 
-/** What to do about an invalid commit, a suspension, a prune, drift, or a lasting wait whose message gives no advice. */
+/** What to do about an invalid commit, a suspension, a prune, drift, a skip, or a lasting wait whose message gives no advice. */
 export function adviseOnHold(stack: StackStatus): NoteParts | undefined {
   if (isTipRejected(stack) && stack.tip !== "") {
     return ["correct the errors in Git, and push again"];
@@ -135,7 +158,20 @@ export function adviseOnHold(stack: StackStatus): NoteParts | undefined {
     adviseOnRange(stack) ??
     adviseOnPrune(stack) ??
     adviseOnFight(stack) ??
-    adviseOnObservedDrift(stack)
+    adviseOnObservedDrift(stack) ??
+    adviseOnSkip(stack)
+  );
+}
+
+/** A stack with a skipped object counts as in sync, so nothing else says that a change is missing. */
+function adviseOnSkip(stack: StackStatus): NoteParts | undefined {
+  const skipped = withoutReady(stack.objects).find(({ conditions }) =>
+    ["Skipped", "Drifted"].every((type) => conditions.some((each) => each.type === type)),
+  );
+  return (
+    skipped && [
+      `${createObjectNamer(stack)(skipped.id)} differs from Git, but is skipped. To apply it, remove the label or annotation that skips it from the live object`,
+    ]
   );
 }
 

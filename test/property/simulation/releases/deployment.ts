@@ -115,6 +115,10 @@ export class SimDeployment {
     function updated(): readonly Pod[] {
       return running().filter((pod) => pod.version === version);
     }
+    if (objectAt(live, "spec")?.["paused"] === true) {
+      this.#writeStatus(live, running(), updated().length);
+      return;
+    }
     this.#writeReplicaSet(live, version, replicas);
     while (!this.refusal && updated().length < replicas) this.#create(live);
     for (const pod of updated().slice(replicas)) this.#terminate(pod);

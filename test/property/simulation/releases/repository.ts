@@ -11,9 +11,9 @@ const DB = "Deployment.apps/shop/db";
 export type Part = Workload | "flags" | "mail";
 export type Workload = "db" | "api" | "web";
 
-/** What a commit declares. The notes are changes that concern no workload. */
+/** What a commit declares. The notes are changes that concern no workload. `pause` is that of `db`. */
 export type Content = Readonly<
-  Record<Part | "migration" | "readme" | "shopNote" | "frontNote", number>
+  Record<Part | "migration" | "readme" | "shopNote" | "frontNote" | "pause", number>
 >;
 
 /** How `api` uses `db`, the ConfigMap `flags`, and a Secret and a Service that are not in Git. */
@@ -66,6 +66,11 @@ function deployment(name: string, version: number, after?: string, wiring?: Wiri
   });
 }
 
+function withPause(manifest: string, paused: boolean): string {
+  const body = JSON.parse(manifest);
+  return paused ? JSON.stringify({ ...body, spec: { ...body.spec, paused } }) : manifest;
+}
+
 function wire([container]: readonly JsonObject[], { reads }: Wiring): JsonObject {
   const volumes = [
     { name: "password", secret: { secretName: "password" } },
@@ -100,7 +105,7 @@ function filesOf(content: Content, { gates, parts, wiring }: Layout): Commit["fi
     [hasChildren(parts), "prod/shop.yaml", child("shop", { gates })],
     [parts.includes("web"), "prod/front.yaml", child("front")],
     [parts.includes("mail"), "prod/late.yaml", child("late", { dependsOn: ["shop"] })],
-    [true, `${folder}/db.yaml`, deployment("db", content.db)],
+    [true, `${folder}/db.yaml`, withPause(deployment("db", content.db), content.pause > 0)],
     [parts.includes("api"), `${folder}/api.yaml`, api],
     [
       content.migration > 0,
@@ -147,6 +152,7 @@ export class Repository {
         readme: 0,
         shopNote: 0,
         frontNote: 0,
+        pause: 0,
       }
     );
   }

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { findLastGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { listIncidentNotes, noteText } from "../../../../src/core/report/messages/incidents.ts";
 import { series } from "../../../support/agent/fake-external.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 import type { Behavior } from "./pod.ts";
@@ -25,6 +26,24 @@ test("a further pod that finds no room only pauses the rollout", async () => {
   expect([world.versionOf("db"), world.records[0]?.outcome]).toEqual([2, "in-progress"]);
   expect(world.statuses[0]?.faults).toMatchObject([
     { blame: "other", evidence: expect.stringContaining("a further one finds no room") },
+  ]);
+});
+
+test("a release that is paused casts no doubt on the one before it", async () => {
+  const world = await release({}, "none");
+  world.git.commit({ db: 3, pause: 1 });
+  await world.wait(400_000);
+  expect(world.statuses[0]?.faults).toMatchObject([
+    { commit: world.git.commits.at(-1)?.id, evidence: expect.stringContaining("paused") },
+  ]);
+  expect([world.versionOf("db"), findLastGood(world.records)?.number]).toEqual([3, 2]);
+  world.git.commit({ pause: 0 });
+  await world.wait(10_000);
+  world.deployments.db.onSpecChanged();
+  await world.wait(60_000);
+  expect([world.records[0]?.outcome, findLastGood(world.records)?.number]).toEqual([
+    "succeeded",
+    4,
   ]);
 });
 
@@ -74,6 +93,14 @@ test.each([
     expect(world.versionOf("db")).toBe(version);
   },
 );
+
+test("a release that waits for a Secret is not declared innocent", async () => {
+  const world = await release({ lacksSecretForMs: 100_000 }, "none");
+  await world.wait(30_000);
+  const [status] = world.statuses;
+  expect(status.faults).toMatchObject([{ blame: "unknown" }]);
+  expect(listIncidentNotes(status).map(noteText).at(-1)).toMatch(/^create what.*lockstep rollback/);
+});
 
 test("a release is not blamed for a Secret that is deleted after its pods have run with it", async () => {
   const world = await release({}, "none");

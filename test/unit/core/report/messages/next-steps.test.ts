@@ -19,6 +19,13 @@ const ORPHAN = { id: "ConfigMap/shop/a", action: "hold", reason: "", confirm: "1
 const READ_LOG = "kubectl logs -n shop job-1 -c app and then push a fix";
 const CREATING = { message: "container app waits (ContainerCreating)" };
 const LIVENESS = { reason: "Unhealthy", message: "Liveness probe failed: refused" };
+const READINESS = { reason: "Unhealthy", message: "Readiness probe failed: 404" };
+const OVERDUE = { reason: "ProgressDeadlineExceeded" };
+const NO_ACCOUNT = { reason: "FailedCreate", message: "error looking up service account shop/app" };
+const NO_NODE = {
+  reason: "Unschedulable",
+  message: "0/3 nodes are available: 3 node(s) didn't match Pod's node affinity/selector.",
+};
 const FINALIZING = {
   id: ORPHAN.id,
   action: "prune",
@@ -32,6 +39,11 @@ const FIGHT = {
 
 function failing(cause: object, warning?: object) {
   return { objects: [{ ...JOB, cause: { ...CAUSE, ...cause }, warning }] };
+}
+
+function skipped(...types: string[]) {
+  const conditions = ["Skipped", ...types].map((type) => ({ type, since: "", message: "" }));
+  return objectStatus(JOB.id, { phase: "Skipped", conditions });
 }
 
 function gated(declared: string) {
@@ -50,6 +62,15 @@ function sourceError(code: string, message = "") {
 
 test.each([
   ["a liveness kill", failing({ lastExit: { code: 137 } }, LIVENESS), "check the liveness probe"],
+  ["a pod that is never ready", failing(OVERDUE, READINESS), "check the readiness probe"],
+  ["a paused Deployment", failing({ message: "it is paused (spec.paused)" }), "remove spec.paused"],
+  ["a selector that no node matches", failing(NO_NODE), "nodeSelector"],
+  ["a missing ServiceAccount", failing(NO_ACCOUNT), "add the ServiceAccount"],
+  [
+    "a skipped change",
+    { objects: [skipped("Drifted")] },
+    "Job/shop/job differs from Git, but is skipped",
+  ],
   ["a bad command", failing({ lastExit: { reason: "StartError" } }), "container's command"],
   [
     "a failed postStart hook",
@@ -74,6 +95,12 @@ test.each([
   expect(listIncidentNotes(stackStatus(fields)).map(noteText)[0]).toContain(advice);
 });
 
+test("a child that follows its parent's rollback is told that its own commit ends it for all", () => {
+  const rollback = { from: "b", to: "a", since: "", reason: "", inheritedFrom: "prod" };
+  const [note] = listIncidentNotes(stackStatus({ rollback })).map(noteText);
+  expect(note).toContain("ends it for all");
+});
+
 test("the reason for a rollback from the page is given once", () => {
   const at = "2026-01-01T00:00:00Z";
   const stack = stackStatus({
@@ -90,6 +117,8 @@ test.each([
     failing({ lastExit: { code: 1 } }, LIVENESS),
     /probe/,
   ],
+  ["a probe that has passed before", failing({ reason: "LostReadiness" }, READINESS), /probe/],
+  ["a skip that hides no change", { objects: [skipped()] }, /skip/],
   ["a volume that has been mounted since", failing({}, { reason: "FailedMount" }), /volume/],
   ["a range that the next version meets", gated("2.0.0"), /range/],
   ["the log of a hook twice", { objects: [HOOK] }, /kubectl logs.*kubectl logs/],
