@@ -1,4 +1,5 @@
 import { OTHER_TEAM } from "../../core/report/documents/other-team.ts";
+import { isOutsideNamespaces } from "../../core/report/messages/errors.ts";
 import { type HiddenNames, listObjectIds, listReferences, mentionsHidden } from "./hidden-names.ts";
 
 /** Both sides of what one visitor may see. */
@@ -97,10 +98,24 @@ export class Omission {
     if (entry["code"] === "held-by-parent" && this.#mentions(entry["message"])) {
       return { message: `it waits for its parent, which is ${OTHER_TEAM}` };
     }
-    if ("inheritedFrom" in entry && this.#mentions(entry["reason"])) {
-      return { reason: `it follows ${OTHER_TEAM} above it` };
+    if (entry["code"] === "forbidden" && this.#isOutsideNamespaces(entry["message"])) {
+      return { message: "it refers to an object outside the stack's allow.namespaces" };
+    }
+    if (this.#hasHiddenReason(entry)) {
+      // A suspension says nothing but its reason, whereas a rollback names its origin.
+      return { reason: "until" in entry ? `it follows ${OTHER_TEAM} above it` : "" };
     }
     return "branch" in entry && "state" in entry ? this.#describePromotion(entry) : undefined;
+  }
+
+  #isOutsideNamespaces(message: unknown): boolean {
+    return typeof message === "string" && isOutsideNamespaces(message) && this.#mentions(message);
+  }
+
+  /** What someone wrote about a hidden stack may describe it without naming it. */
+  #hasHiddenReason({ inheritedFrom, reason }: Fields): boolean {
+    if (typeof inheritedFrom !== "string" || reason === undefined) return false;
+    return !this.#names.showsStack(inheritedFrom) || this.#mentions(reason);
   }
 
   #describePromotion({ interruption, reason }: Fields): Fields {

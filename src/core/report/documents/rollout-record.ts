@@ -32,6 +32,8 @@ export const rolloutRecordSchema = z.object({
   requestedBy: z.string().exactOptional(),
   /** For a rollback: why it was asked for. */
   reason: z.string().exactOptional(),
+  /** For a rollback that follows an ancestor's: that ancestor's name. */
+  inheritedFrom: z.string().exactOptional(),
   start: z.string(),
   /** Absent while it is in progress. */
   end: z.string().exactOptional(),

@@ -83,6 +83,7 @@ export function beginRollout(
     ...summarizeCommit({ message, author }, mask),
     ...(requestedBy && { requestedBy: toMaskedLine(requestedBy, LENGTHS_MAX.author, mask) }),
     ...(rollback?.reason && { reason: toMaskedLine(rollback.reason, LENGTHS_MAX.cause, mask) }),
+    ...(rollback?.inheritedFrom && { inheritedFrom: rollback.inheritedFrom }),
     start,
     outcome: "in-progress",
     versions: [],

@@ -80,7 +80,7 @@ export function describeApiError(error: ErrorStatus): string {
   const textWithId = id === "" || mentions(what, id) ? what : `${id}: ${what}`;
   // A wait for the parent is no error to look up.
   const codeText = code === "held-by-parent" ? "" : ` (${code})`;
-  const advice = adviseOnCertificate(error) ?? adviseOnError(code);
+  const advice = adviseOnCertificate(error) ?? adviseOnMessage(error) ?? adviseOnError(code);
   // A message that offers further remedies has the usual one first.
   const adviceIndex = advice === "" ? -1 : textWithId.lastIndexOf(`. ${capitalize(advice)}`);
   return adviceIndex < 0
@@ -98,6 +98,22 @@ function adviseOnCertificate({ code, message }: ErrorStatus): string | undefined
   if (message.includes("certificate is not trusted")) return "";
   return CERTIFICATE_CODE.test(message)
     ? "check the server's certificate and the configured CA. Lockstep will retry"
+    : undefined;
+}
+
+/** Whether the stack's own limit denies a request, which no RBAC rule can lift. */
+export function isOutsideNamespaces(message: string): boolean {
+  return message.includes("the stack's allow.namespaces");
+}
+
+/** The advice for errors that the usual advice for their code does not fit. */
+function adviseOnMessage({ code, message }: ErrorStatus): string | undefined {
+  if (code === "forbidden" && isOutsideNamespaces(message)) {
+    return "correct the namespace in Git, or ask an administrator to allow it";
+  }
+  // YAML reads an unquoted `20` or `true` as a number or a boolean.
+  return code === "invalid" && /expected string, got \S+\{Value:[\w.+-]+\}/.test(message)
+    ? "put the value in quotes in Git"
     : undefined;
 }
 

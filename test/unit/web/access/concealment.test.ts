@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { OTHER_TEAM } from "../../../../src/core/report/documents/other-team.ts";
+import { beginRollout } from "../../../../src/core/report/history/transitions.ts";
 import { explainHeld } from "../../../../src/core/report/messages/blockers.ts";
+import { describeApiErrors } from "../../../../src/core/report/messages/errors.ts";
 import { noteRollback } from "../../../../src/core/report/messages/incidents.ts";
 import { childStateOf, summarizeChildren } from "../../../../src/core/report/status/children.ts";
 import { assess } from "../../../../src/core/report/verdict/assessment.ts";
@@ -145,6 +147,33 @@ test("a rollback of a hidden parent offers no command for it", () => {
   const text = JSON.stringify(noteRollback(rollback, "cart").parts);
   expect(text).toContain(OTHER_TEAM);
   expect(text).not.toMatch(/platform|stack another|lockstep resume/);
+});
+
+test.each([
+  [["cart"], false],
+  [["cart", "platform"], true],
+])("with the stacks %j, the reason for a parent's rollback is shown: %s", (names, isShown) => {
+  const rollback = { ...ROLLBACK, reason: "salaries are slow", inheritedFrom: "platform" };
+  const origin = {
+    trigger: "rollback",
+    commit: rollback.to,
+    now: rollback.since,
+    rollback,
+  } as const;
+  const [record] = beginRollout([], { ...origin, message: "", author: "" }, (text) => text);
+  const stack = { ...cart, status: { ...cart.status, rollback }, rollouts: JSON.stringify(record) };
+  const { rollouts, status } = concealing(...names).stack(stack, []);
+  const texts = [rollouts, JSON.stringify(status)];
+  expect(texts.map((each) => each.includes("salaries"))).toEqual([isShown, isShown]);
+});
+
+test("a team learns that its reference to a hidden object is outside allow.namespaces", () => {
+  const message = `${LEDGER}: namespace payroll is not in the stack's allow.namespaces`;
+  const status = { ...cart.status, refusals: [{ id: "", code: "forbidden", message }] };
+  const { refusals } = concealing("cart").stack({ ...cart, status }, []).status;
+  const text = describeApiErrors(refusals).join("");
+  expect(text).toMatch(/outside.*allow\.namespaces.*Correct the namespace/);
+  expect(text).not.toMatch(/payroll|ledger|Grant/);
 });
 
 test("a parent counts and remembers only visible children, and is still not in sync", () => {

@@ -16,6 +16,14 @@ test.each([
     { id: WEB, code: "forbidden", message: `${WEB}: no` },
     `${WEB}: no (forbidden). Grant the account this permission`,
   ],
+  [
+    {
+      id: WEB,
+      code: "invalid",
+      message: "expected string, got &value.valueUnstructured{Value:20}",
+    },
+    `${WEB}: expected string, got &value.valueUnstructured{Value:20} (invalid). Put the value in quotes in Git`,
+  ],
   // `refused-component` means that the manifest is invalid. The location comes first, so that
   // editors can link it. The object is named once.
   [
