@@ -37,6 +37,7 @@ import {
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { describeApproval, listApprovedCommits } from "../../core/report/messages/approval.ts";
 import { withoutConfirmationAdvice } from "../../core/report/messages/outcomes.ts";
+import { warnOfUndoneRollout } from "../../core/report/messages/rollouts.ts";
 import type {
   ActionRequest,
   ActionResult,
@@ -426,7 +427,10 @@ async function withPlan(
   const isAutomatic = run.request.verb === "sync" && config.apply.manual !== true;
   const content = isAutomatic ? contents[0] : [heading, contents[0], changesOf(plan), changes];
   const isApproval = run.request.verb === "sync" && !isAutomatic;
-  const commits = isApproval ? listApprovedCommits(plans, stack.state.rollouts[0]) : "";
+  const { rollouts } = stack.state;
+  const commits = isApproval
+    ? warnOfUndoneRollout(rollouts) + listApprovedCommits(plans, rollouts[0])
+    : "";
   return ifPlanIsSeen(run, { text: commits + text, content }, async () => act(plan, contents));
 }
 

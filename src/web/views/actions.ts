@@ -165,7 +165,7 @@ export function renderEndButton({ status, verbs }: PageStack, object: string): E
 
 export function formLink(stack: PageStack, verb: ActionVerb, query = ""): PageNode {
   const href = `${stackPath(stack.status.name)}/${verb}${query}`;
-  const style = verb === findMainAction(stack.status) ? "button primary" : "button";
+  const style = verb === findMainAction(stack) ? "button primary" : "button";
   return html.a({ class: style, href }, labelOf(verb, stack));
 }
 

@@ -1,6 +1,7 @@
 import { ACTION_VERBS, type ActionVerb } from "../../core/config/access/verbs.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { listIncidentNotes } from "../../core/report/messages/incidents.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
+import { findLastRollout } from "./rollouts.ts";
 
 /** Of the advised actions, the one with the lowest number gets the main button. */
 const RANKS: Readonly<Record<ActionVerb, number | "never">> = {
@@ -19,7 +20,8 @@ const RANKS: Readonly<Record<ActionVerb, number | "never">> = {
 };
 
 /** The safe next step, if the page has a button for it. It follows the advice that `status` prints. */
-export function findMainAction(status: StackStatus): ActionVerb | undefined {
+export function findMainAction(stack: PageStack): ActionVerb | undefined {
+  const { status } = stack;
   const { name, rollback, suspended } = status;
   if (rollback !== undefined || (suspended !== undefined && suspended.manual !== true)) {
     return undefined;
@@ -29,6 +31,8 @@ export function findMainAction(status: StackStatus): ActionVerb | undefined {
   );
   // A rollback does not undo what a hook has half done.
   if (advised.has("retry")) advised.delete("rollback");
+  // The waiting commit still has the change that was rolled back, and may not fix it.
+  if (findLastRollout(stack)?.trigger === "rollback") advised.delete("sync");
   return ACTION_VERBS.filter((verb) => advised.has(verb) && RANKS[verb] !== "never").toSorted(
     (a, b) => Number(RANKS[a]) - Number(RANKS[b]),
   )[0];

@@ -1,5 +1,5 @@
 import { durationText } from "../../model/base/text.ts";
-import { changeOf } from "../documents/named-commit.ts";
+import { changeOf, nameRollout } from "../documents/named-commit.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 
 /** `failed`, `rollback in progress`, and so on. */
@@ -12,6 +12,14 @@ export function describeOutcome({ failedLate, outcome, trigger }: RolloutRecord)
 /** Who caused a rollout. The author of a rollback's commit did not. */
 export function authorOf(record: RolloutRecord): string {
   return record.trigger === "rollback" ? (record.requestedBy ?? "") : changeOf(record).author;
+}
+
+/** A line for the plan of the first rollout after a rollback. Otherwise empty. */
+export function warnOfUndoneRollout(records: readonly RolloutRecord[]): string {
+  const undone = records.find(({ trigger }) => trigger !== "rollback");
+  if (undone === undefined || undone === records[0]) return "";
+  const why = undone.cause === undefined ? "" : ` It failed: ${undone.cause}`;
+  return `warning: ${nameRollout(undone)} was rolled back. Unless a later commit fixes it, this deploys its fault again.${why}\n`;
 }
 
 /** How long a rollout took. Empty if it is in progress, or was only `found` already in sync. */

@@ -56,7 +56,8 @@ export function describeState(stack: StackStatus, verdict = assess(stack)): Stat
 }
 
 function explainManualSync(stack: StackStatus): string | undefined {
-  if (stack.approval !== undefined || isTipRejected(stack)) return undefined;
+  const isStalled = withoutReady(stack.objects).some(({ phase }) => phase === "Stalled");
+  if (stack.approval !== undefined || isTipRejected(stack) || isStalled) return undefined;
   return stack.suspended?.manual === true ? stack.suspended.reason : undefined;
 }
 

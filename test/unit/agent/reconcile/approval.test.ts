@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { assessPromotionHealth } from "../../../../src/core/release/promotion/obstacles.ts";
 import { toReportedStack } from "../../../../src/core/release/promotion/status-entries.ts";
+import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
 import { assess } from "../../../../src/core/report/verdict/assessment.ts";
 import { child } from "../../../support/agent/child-removal.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
@@ -67,11 +68,28 @@ test("a manual stack that is only unhealthy, or is suspended, waits for no appro
   await agent.approve();
   await agent.wait(50_000);
   expect(assess(agent.stackOf("web").status).group).toBe("failing");
+  expect(describeState(agent.stackOf("web").status).text).not.toContain("lockstep sync");
   expect(agent.statusOf("web")).not.toHaveProperty("approval");
   await agent.push({ "web/db.yaml": workload("db", "1.1.0") });
   expect(agent.statusOf("web")?.approval?.changes).toBe(1);
   await agent.editState("web", { suspendedSince: "2030-01-01T00:00:00Z" });
   expect(agent.statusOf("web")).not.toHaveProperty("approval");
+});
+
+test("the first approval after a rollback warns that it may deploy the fault again", async () => {
+  const agent = await run();
+  for (const version of ["2", "3"]) {
+    await agent.push(webFiles(version));
+    expect((await agent.sync()).message).not.toContain("warning:");
+    await agent.approve();
+    await agent.wait();
+  }
+  const request = { stack: "web", verb: "rollback" } as const;
+  await actOnPage(agent, { ...request, plan: (await actOnPage(agent, request)).plan });
+  await agent.wait();
+  await agent.push(webFiles("4"));
+  await agent.wait();
+  expect((await agent.sync()).message).toMatch(/^warning: \w{7} was rolled back\. /m);
 });
 
 describe("an approval", () => {

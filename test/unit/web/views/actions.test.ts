@@ -106,6 +106,13 @@ test.each<[string, Partial<StackStatus>, string[]]>([
   expect(html.match(/(?<=primary" href="\/stacks\/shop\/)\w+/g) ?? []).toEqual(verbs);
 });
 
+test("an approval after a rollback has no main button, because it may deploy the fault again", () => {
+  const rollouts = JSON.stringify({ ...rolloutRecords(1)[0], trigger: "rollback" });
+  const { html } = render(WAITING, { verbs: ACTION_VERBS, rollouts });
+  expect(html).toContain('class="button" href="/stacks/shop/sync"');
+  expect(html).not.toContain("primary");
+});
+
 test("a rolled-back stack asks for a fix, and its button says what it would deploy", () => {
   const { text } = render({ rollback: ROLLBACK }, { verbs: ACTION_VERBS });
   expect(text).toMatch(/Deploy badbadb again.*Requested 10m ago.*\nNext step Push a fix/s);
