@@ -1,10 +1,10 @@
-import { RETRY_ADVICE } from "../../core/manifests/hooks/state.ts";
 import type {
   BlockerStatus,
   ObjectStatus,
   StackStatus,
 } from "../../core/report/documents/status-document.ts";
 import { listFailedHooks } from "../../core/report/documents/status-predicates.ts";
+import { withoutRetryAdvice } from "../../core/report/messages/blockers.ts";
 import { explainCheck, findFailedCheck } from "../../core/report/messages/checks.ts";
 import { createObjectNamer } from "../../core/report/messages/objects.ts";
 import { describeState } from "../../core/report/messages/stack-state.ts";
@@ -23,7 +23,7 @@ export function withoutRepeats(stack: StackStatus): StackStatus {
   const hasRetryNote = listFailedHooks(stack).length > 0;
   function shortenMessage({ message, reason }: NonNullable<ObjectStatus["cause"]>): string {
     if (reason === CHECK_FAILED && findFailedCheck(stack) !== undefined) return "";
-    return hasRetryNote ? message.split(RETRY_ADVICE, 1).join("") : message;
+    return hasRetryNote ? withoutRetryAdvice(message) : message;
   }
   const quotedErrors = new Set<string>();
   function shortenBlocker(blocker: BlockerStatus): BlockerStatus {

@@ -109,10 +109,8 @@ export function childSummaryLines(
     return ofPullRequests;
   }
   const names = listText(notInSync.map(nameChild), CHILD_NAMES_MAX, total - inSync);
-  // For example, "3 of 5 unchanged; see a, b" or "3 of 5 in sync; not a, b".
-  const [inSyncLabel, namesPrefix] =
-    tense === "planned" ? ["unchanged", "see"] : ["in sync", "not"];
-  const suffix = notInSync.length === 0 ? "" : `; ${namesPrefix} ${names}`;
+  const inSyncLabel = tense === "planned" ? "unchanged" : "in sync";
+  const suffix = notInSync.length === 0 ? "" : `; see ${names}`;
   return [
     ...rejected.map((each) => findingLine("rejected", describeValidationError(each), "bad")),
     ...warnings.map(({ where, what }) => findingLine("warning", `${where}: ${what}`, "wait")),

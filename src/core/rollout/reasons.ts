@@ -267,9 +267,9 @@ export const REASONS = {
     message: summaryWithDetail("it could not be read"),
   },
   NotServed: {
-    label: "needs its CRD",
+    label: "needs a missing API",
     cause: "The cluster does not serve the kind.",
-    nextStep: "Install its CRD, or add it to Git.",
+    nextStep: "Install its CRD, or correct its apiVersion.",
     endsBy: "user",
     failsPreview: "own-object",
     becomesStalled: false,

@@ -1,4 +1,5 @@
 import { objectPath } from "../../agent/runtime/page-paths.ts";
+import { groupBy } from "../../core/model/base/group-by.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import { diffLines } from "../../core/report/diff/lines.ts";
 import type { Inspection } from "../../core/report/inspection.ts";
@@ -10,6 +11,8 @@ import { html } from "../html/tags.ts";
 import type { Visit } from "../http/route-table.ts";
 import { appearanceOf } from "../views/appearance.ts";
 import { renderDetails, renderNotes } from "../views/card.ts";
+import { renderObjectDrift } from "../views/findings.ts";
+import { listObjectNotes, renderIncidents } from "../views/incidents.ts";
 import type { PageResponse } from "../views/reply.ts";
 import { createStackContext, findIncomingEdges } from "../views/stack-context.ts";
 import {
@@ -25,6 +28,8 @@ import { renderAligned } from "./manifests.ts";
 import { renderPods } from "./pod-table.ts";
 
 const EVENTS_MAX = 20;
+/** Kubernetes does not merge Events whose messages differ, as by the name of a refused pod. */
+const ALIKE_EVENTS_MAX = 3;
 const DIFF_LINES_MAX = 1_999;
 
 /** Shows one object: its state, pods and Events, or its manifests. */
@@ -54,7 +59,9 @@ async function renderSummary(visit: Visit, found: FoundObject): Promise<ElementC
   return html.div(
     { class: "object" },
     notes && html.div({ class: "card", "data-group": appearanceOf(object).group }, notes),
+    renderIncidents(stack, listObjectNotes(stack, object)),
     pending.length > 0 && titledSection("Pending change", renderDiff(pending)),
+    renderObjectDrift(context, object.id),
     pods,
     html.div(
       { class: "halves" },
@@ -66,7 +73,11 @@ async function renderSummary(visit: Visit, found: FoundObject): Promise<ElementC
 
 async function renderEvents(inspection: Inspection): Promise<ElementContent> {
   try {
-    const entries = (await inspection.readWarnings())
+    const warnings = await inspection.readWarnings();
+    const alike = groupBy(warnings, ({ about, reason }) => `${about} ${reason}`);
+    const shown = new Set([...alike.values()].flatMap((each) => each.slice(0, ALIKE_EVENTS_MAX)));
+    const entries = warnings
+      .filter((each) => shown.has(each))
       .slice(0, EVENTS_MAX)
       .map(({ about, at, message, reason }) =>
         entryElement(

@@ -80,6 +80,18 @@ export function renderDrifts(context: StackContext): ElementContent {
   });
 }
 
+/** One object's fights and drift. */
+export function renderObjectDrift(context: StackContext, id: string): ElementContent {
+  const { drift, fights } = context.stack.status;
+  const entries = drift.filter((each) => each.id === id).map((each) => renderDrift(each, context));
+  return renderLists(context, {
+    Fights: {
+      entries: fights.filter((each) => each.id === id).map((each) => renderFight(each, context)),
+    },
+    Drift: { entries: entries.slice(0, REVERTED_MAX), collapsed: entries.slice(REVERTED_MAX) },
+  });
+}
+
 export function renderRestarts(context: StackContext): ElementContent {
   const { restarts = [] } = context.stack.status;
   const entries = restarts.slice(0, RESTARTS_MAX).map((each) => renderRestart(each, context));

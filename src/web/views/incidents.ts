@@ -1,5 +1,6 @@
 import { shortCommit } from "../../core/model/base/text.ts";
 import { findConfirmation } from "../../core/report/documents/actions.ts";
+import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { type IncidentNote, listIncidentNotes } from "../../core/report/messages/incidents.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId, labelledItem } from "../html/elements.ts";
@@ -23,10 +24,33 @@ const LABELS: Readonly<Record<IncidentNote["label"], string>> = {
 /**
  * The notes on the stack's rollback, deployment window, hot-fixes, revert pull request and hooks,
  * and on what to do next.
+ *
+ * @param part The part of its status that the notes are about.
  */
-export function listNotes(stack: PageStack): readonly IncidentNote[] {
-  const notes = listIncidentNotes(stack.status).flatMap((note) => splitRollbackNote(note, stack));
-  return [...withConfirmation(notes, stack), ...noteSuspendedAncestor(stack)];
+export function listNotes(
+  stack: PageStack,
+  part: StackStatus = stack.status,
+): readonly IncidentNote[] {
+  const notes = listIncidentNotes(part).flatMap((note) => splitRollbackNote(note, stack));
+  return [...withConfirmation(notes, part, stack), ...noteSuspendedAncestor(stack)];
+}
+
+/** The notes that the stack would have with only this object. */
+export function listObjectNotes(stack: PageStack, object: ObjectStatus): readonly IncidentNote[] {
+  const { drift, faults = [], fights, hotfixes = [], onFailure, ...rest } = stack.status;
+  function isOwn({ id }: { readonly id: string }): boolean {
+    return id === object.id;
+  }
+  return listNotes(stack, {
+    ...rest,
+    ...(onFailure && object.phase === "Stalled" && { onFailure }),
+    objects: [object],
+    orphans: [],
+    drift: drift.filter(isOwn),
+    faults: faults.filter(isOwn),
+    fights: fights.filter(isOwn),
+    hotfixes: hotfixes.filter(isOwn),
+  });
 }
 
 /** After a rollback, the next step is a fix. The button that deploys the bad commit again stays apart. */
@@ -66,7 +90,8 @@ const CONFIRMATIONS = {
 /** It joins a next step that has no button. The command is in the status already, beside the orphan or the error. */
 function withConfirmation(
   notes: readonly IncidentNote[],
-  { status, verbs }: PageStack,
+  status: StackStatus,
+  { verbs }: PageStack,
 ): readonly IncidentNote[] {
   const { kind } = findConfirmation(status) ?? {};
   if (kind === undefined || verbs === undefined) return notes;

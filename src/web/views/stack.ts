@@ -1,6 +1,7 @@
 import { describeRef } from "../../core/config/git/ref.ts";
 import { countText, truncate } from "../../core/model/base/text.ts";
-import { changeOf, changingCommit } from "../../core/report/documents/named-commit.ts";
+import { changeOf, changingCommit, findChange } from "../../core/report/documents/named-commit.ts";
+import type { StackChange } from "../../core/report/documents/stack-change.ts";
 import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
 import { describeChart } from "../../core/report/messages/chart.ts";
 import { describeApiErrors, describeValidationError } from "../../core/report/messages/errors.ts";
@@ -89,23 +90,16 @@ function listFacts(stack: PageStack): readonly ElementContent[] {
   const versions = renderVersions(stack);
   const pods = renderPodCount(stack);
   const rollout = findLastRollout(stack);
+  const change = findChange(status);
+  const isWaiting = change !== undefined && change.commit !== (rollout && changeOf(rollout).commit);
   return [
     versions && fact("Version", versions),
     pods && fact("Pods ready", pods),
-    fact("Commit", commitLink(changingCommit(status))),
+    fact("Commit", commitLink(changingCommit(status)), isWaiting && renderSubject(change)),
     tip !== revision &&
       tip !== "" &&
       fact("Latest", commitLink(changingCommit(status, tip)), " (not active)"),
-    rollout &&
-      fact(
-        "Last rollout",
-        renderRolloutAge(rollout),
-        " ",
-        html.span(
-          { class: "hint", title: changeOf(rollout).subject },
-          truncate(changeOf(rollout).subject, SUBJECT_MAX),
-        ),
-      ),
+    rollout && fact("Last rollout", renderRolloutAge(rollout), renderSubject(changeOf(rollout))),
     status.chart && fact("Chart", describeChart(status.chart)),
     ...(status.unpinned ?? []).map((each) => fact("Input", describeChart(each))),
     status.helmRevision !== undefined && fact("Helm revision", String(status.helmRevision)),
@@ -115,6 +109,10 @@ function listFacts(stack: PageStack): readonly ElementContent[] {
       `${source.url}, ${describeRef(source)}${source.path === "." ? "" : `, ${source.path}`}`,
     ),
   ];
+}
+
+function renderSubject({ subject }: StackChange): ElementContent {
+  return [" ", html.span({ class: "hint", title: subject }, truncate(subject, SUBJECT_MAX))];
 }
 
 function explainObserveMode({ objects }: PageStack["status"]): string {

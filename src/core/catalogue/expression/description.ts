@@ -52,11 +52,13 @@ export function describeDecidingFields(expression: Expression, body: Json): stri
 /** Formats a condition as `Ready is False: NoEndpoints: message`. */
 export function describeCondition(type: string, condition: Json | undefined): string {
   const status = textAt(condition, "status") ?? "missing";
-  const parts = [`${type} is ${status}`, textAt(condition, "reason"), textAt(condition, "message")];
-  return shorten(
-    parts.filter((part) => part !== undefined && part !== "").join(": "),
-    MESSAGE_LENGTH_MAX,
-  );
+  return explainCondition(condition, `${type} is ${status}`);
+}
+
+/** A condition's reason and message, after an optional lead. */
+export function explainCondition(condition: Json | undefined, lead = ""): string {
+  const parts = [lead, textAt(condition, "reason"), textAt(condition, "message")];
+  return shorten(parts.filter(Boolean).join(": "), MESSAGE_LENGTH_MAX);
 }
 
 /** Appends the object's `status.message`, if it has one and `text` does not contain it yet. */

@@ -44,7 +44,7 @@ export function assessPresence(endpoint: EdgeEndpoint): Verdict {
   }
 }
 
-export const NOT_OBSERVED_YET = waiting("RollingOut", "it was just applied");
+export const NOT_OBSERVED_YET = waiting("RollingOut", "it has yet to roll out");
 
 /**
  * Whether a target exists, matches Git and is ready, according to a read made after our last write.

@@ -128,7 +128,7 @@ function checkUpgrade(check: TargetCheck): GateResult {
   if (min.kind === "unknown") return unknownMinVersionGate(check, min);
   const { rollout, memos } = endpoint;
   if (min.kind !== "version" || rollout === undefined) {
-    return closedGate(check, "RollingOut", want, "it was just applied");
+    return closedGate(check, "RollingOut", want, "it has yet to roll out");
   }
   const versions = readVersions(rollout, options, memos);
   if (!mayExceed(newVersion, min.version, edge.compare)) {

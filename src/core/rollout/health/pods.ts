@@ -1,6 +1,12 @@
+import { explainCondition } from "../../catalogue/expression/description.ts";
 import { type JsonObject, listAt, textAt, valueAt } from "../../model/object/json.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
-import { conditionStatus, formatCondition, requireCondition } from "../status-fields.ts";
+import {
+  conditionOf,
+  conditionStatus,
+  formatCondition,
+  requireCondition,
+} from "../status-fields.ts";
 import { failed, OK, type Verdict, waiting } from "../verdict.ts";
 
 /**
@@ -70,7 +76,7 @@ export function assessJob({ object }: RolloutStatus): Verdict {
     (type) => conditionStatus(object, type) === "True",
   );
   if (failureConditionType !== undefined) {
-    return failed(formatCondition(object, failureConditionType));
+    return failed(explainCondition(conditionOf(object, failureConditionType)) || "it has failed");
   }
   if (conditionStatus(object, "Complete") === "True") return OK;
   if (valueAt(object, "spec", "suspend") === true) {

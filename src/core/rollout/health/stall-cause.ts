@@ -92,17 +92,23 @@ function unreadyCauseOf(pod: JsonObject): StallCause {
     message: podText || formatCondition(pod, "Ready"),
   };
   if (container === undefined) return cause;
-  const { lastExit, name, state } = container;
+  const { lastExit, state } = container;
   const stateText = state === "Running" ? "runs, but is not ready" : `waits (${state})`;
-  const message = lastExit === undefined ? `container ${name} ${stateText}` : "";
+  const message = lastExit === undefined ? `${nameContainer(container)} ${stateText}` : "";
   return withContainer({ ...cause, message: podText || message }, container);
 }
 
 /** The exit comes first in the message, because a commit status cuts it short. */
-function withContainer(cause: StallCause, { name, lastExit }: ContainerState): StallCause {
-  const exitText = lastExit === undefined ? "" : `container ${name} ${describeExit(lastExit)}`;
-  const message = [exitText, cause.message].filter(Boolean).join("; ") || `container ${name}`;
+function withContainer(cause: StallCause, container: ContainerState): StallCause {
+  const { lastExit, name } = container;
+  const subject = nameContainer(container);
+  const exitText = lastExit === undefined ? "" : `${subject} ${describeExit(lastExit)}`;
+  const message = [exitText, cause.message].filter(Boolean).join("; ") || subject;
   return { ...cause, message, container: name, ...(lastExit && { lastExit }) };
+}
+
+function nameContainer({ name, role }: ContainerState): string {
+  return `${role === "init" ? "init " : ""}container ${name}`;
 }
 
 /** Whether the cause fails the rollout at once, without waiting for the deadline. */

@@ -168,7 +168,7 @@ describeReal("Health of objects with real controllers", () => {
     await fixture.untilVerdict(suspended, "NotReady: it is suspended (spec.suspend)");
     await fixture.untilVerdict(
       timedOut,
-      "failed: Failed is True: DeadlineExceeded: Job was active longer than specified deadline",
+      "failed: DeadlineExceeded: Job was active longer than specified deadline",
     );
     await fixture.untilVerdict(unscheduledJob, "NotReady: it has not completed");
     expect(await fixture.verdictOf(cron)).toBe("ok");

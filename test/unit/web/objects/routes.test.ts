@@ -138,6 +138,30 @@ describe("an object's page", () => {
     ]);
   });
 
+  test("gives the next step for its own failure, and not for another object's", async () => {
+    const { get } = await runShop();
+    expect(await get("object", POD)).toMatch(/Next step.*memory limit/s);
+    expect(await get("object", "id=Secret/shop/db")).not.toContain("Next step");
+  });
+
+  test("lists a repeated Event three times at most", async () => {
+    const { cluster, get } = await runShop();
+    const event = cluster.objects.get(keyFrom("Event/shop/web.1"));
+    for (const number of [2, 3, 4, 5]) {
+      const metadata = { ...objectAt(event, "metadata"), name: `web.${number}`, uid: `${number}` };
+      cluster.put({ ...event, metadata, message: `attempt ${number}` });
+    }
+    expect((await get("object", POD)).match(/class="tag">Unhealthy/g)).toHaveLength(3);
+  });
+
+  test("shows its own drift", async () => {
+    const { clock, cluster, get } = await runShop();
+    cluster.remove("Secret/shop/db");
+    await clock.advance(5_000);
+    expect(await get("object", "id=Secret/shop/db")).toMatch(/>Drift.*deleted/s);
+    expect(await get("object", POD)).not.toContain(">Drift");
+  });
+
   test("shows a Secret's keys and none of its values", async () => {
     const html = await (await runShop()).get("object", "id=Secret/shop/db&tab=manifest", "object");
     expect(html.match(/word:<\/span> \(secret\)/g)).toHaveLength(2);

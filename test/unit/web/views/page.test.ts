@@ -44,6 +44,25 @@ test.each([
 });
 
 describe("the header of a stack", () => {
+  test("gives the subject of a commit that has no rollout yet", () => {
+    const { revision } = stackStatus();
+    const change = { commit: revision, through: revision, subject: "Raise the limit", author: "" };
+    expect(textOfClass(shopPage({ change }), "head").join(" ")).toContain(
+      "1a2b3c4 Raise the limit",
+    );
+  });
+
+  test("says once how to retry a failed hook", () => {
+    const message = "the hook failed. To retry, run lockstep retry shop";
+    const hook = objectStatus("Job.batch/shop/migrate", {
+      phase: "Stalled",
+      cause: { pod: "", reason: "Failed", message },
+      conditions: [{ type: "Hook", since: "", message: "" }],
+    });
+    const head = textOfClass(shopPage({ objects: [hook] }), "head").join(" ");
+    expect(head.match(/lockstep retry shop/g)).toHaveLength(1);
+  });
+
   test("shows a badge with the sentence below it, the commit and the source", () => {
     expect(textOfClass(shopPage({}), "head")).toEqual([
       "All stacks",

@@ -1,5 +1,5 @@
 import { type JsonObject, listAt, textAt, valueAt } from "../../../model/object/json.ts";
-import { isCrd } from "../../../model/object/kind-family.ts";
+import { isBuiltInKind, isCrd } from "../../../model/object/kind-family.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
 import type { PlanContext } from "../../context/plan-context.ts";
 import { findNamespaceAndCrd } from "../../context/prerequisites.ts";
@@ -33,9 +33,12 @@ function notServedBlocker(item: ObjectState, context: PlanContext): Blocker {
     const { id } = crd.manifest;
     return { to: id, gate: "exists", origin: CRD_ORIGIN, reason: "NotServed", want, have };
   }
+  const repair = isBuiltInKind(item.manifest.body)
+    ? "Correct its apiVersion or kind in Git. kubectl api-resources lists those that are served"
+    : "Install its CRD or add that to Git, unless the apiVersion is wrong";
   const have =
     crd === undefined
-      ? `the cluster does not serve ${item.ref.id.kind} in ${want}. Install its CRD, add the CRD to Git, or correct the apiVersion`
+      ? `the cluster does not serve ${item.ref.id.kind} in ${want}. ${repair}`
       : `the CRD in Git does not serve ${want}`;
   return selfBlocker(item, { reason: "NotServed", want, have });
 }

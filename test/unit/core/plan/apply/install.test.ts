@@ -125,7 +125,7 @@ describe("objects that do not exist yet", () => {
       queries: [`query preflight ${BOAT_CRD_ID}`],
       lines: [
         `apply ${BOAT_CRD_ID} create [Pending]`,
-        `hold Boat.sea.example/shop/b: ${BOAT_CRD_ID} RollingOut it was just applied<ready [DelayingChanges]`,
+        `hold Boat.sea.example/shop/b: ${BOAT_CRD_ID} RollingOut it has yet to roll out<ready [DelayingChanges]`,
       ],
     },
     {

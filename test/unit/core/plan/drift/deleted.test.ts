@@ -108,7 +108,7 @@ describe("restoring deleted objects that depend on each other", () => {
       },
       lines: [
         `apply ${DB} create: missing reverted [Pending]`,
-        `would revert ${API}: ${DB} RollingOut it was just applied<1.5.0 + missing reverted [DelayingChanges]`,
+        `would revert ${API}: ${DB} RollingOut it has yet to roll out<1.5.0 + missing reverted [DelayingChanges]`,
         `would revert ${WEB}: ${API} TargetNotApplied it has not been created yet<1.5.0 + missing reverted [DelayingChanges]`,
       ],
     },

@@ -57,7 +57,7 @@ describe("one commit changes both ends of a lockstep edge", () => {
       },
       lines: [
         "apply Elasticsearch/shop/es create [Pending]",
-        "hold Kibana/shop/kb: Elasticsearch/shop/es RollingOut it was just applied<9.1.0 [DelayingChanges]",
+        "hold Kibana/shop/kb: Elasticsearch/shop/es RollingOut it has yet to roll out<9.1.0 [DelayingChanges]",
       ],
     },
     {
@@ -89,7 +89,7 @@ describe("one commit changes both ends of a lockstep edge", () => {
       queryResults: { rejections: { "query preflight Kibana/shop/kb": "invalid" } },
       lines: [
         "apply Elasticsearch/shop/es change [ApplyingChanges]",
-        "hold Kibana/shop/kb: Elasticsearch/shop/es RollingOut it was just applied<8.18.0 + refused invalid + changed /spec/version by kubectl-edit open [Stalled]",
+        "hold Kibana/shop/kb: Elasticsearch/shop/es RollingOut it has yet to roll out<8.18.0 + refused invalid + changed /spec/version by kubectl-edit open [Stalled]",
       ],
     },
   ])("$title", ({ snapshot, queryResults, lines }) => {

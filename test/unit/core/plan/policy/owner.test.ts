@@ -144,7 +144,7 @@ describe("which stack owns an object", () => {
         absent: ["ConfigMap/shop/b"],
       },
       lines: [
-        "hold ConfigMap/shop/a: ConfigMap/shop/a NotServed the cluster does not serve ConfigMap in v1. Install its CRD, add the CRD to Git, or correct the apiVersion<v1 [DelayingChanges]",
+        "hold ConfigMap/shop/a: ConfigMap/shop/a NotServed the cluster does not serve ConfigMap in v1. Correct its apiVersion or kind in Git. kubectl api-resources lists those that are served<v1 [DelayingChanges]",
         "hold ConfigMap/shop/b: ConfigMap/shop/a NotServed the cluster does not serve this kind yet<exists [DelayingChanges]",
       ],
     },

@@ -55,7 +55,7 @@ test.each<readonly [title: string, stack: Partial<StackStatus>, text: string]>([
         }),
       ],
     },
-    "1a2b3c4 is held because Probe/shop/a needs its CRD, 0 of 1 object ready, 1 held",
+    "1a2b3c4 is held because Probe/shop/a needs a missing API, 0 of 1 object ready, 1 held",
   ],
   [
     "a stall does not hide observe mode",

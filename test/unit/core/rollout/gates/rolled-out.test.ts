@@ -49,7 +49,7 @@ describe("assessRolledOut by the target's state", () => {
     [
       "created by this pass",
       absentEndpoint(ES, { desired: rolledOutEs.object, change: "sent" }),
-      "RollingOut: it was just applied",
+      "RollingOut: it has yet to roll out",
     ],
     [
       "unreadable",
@@ -69,7 +69,7 @@ describe("assessRolledOut by the target's state", () => {
     [
       "its own change applied by this pass",
       endpointOf(rolledOutEs, { change: "sent" }),
-      "RollingOut: it was just applied",
+      "RollingOut: it has yet to roll out",
     ],
     [
       "drifted",

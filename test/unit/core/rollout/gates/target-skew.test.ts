@@ -69,7 +69,7 @@ describe("upgrade rule: a dependent is upgraded only after its target", () => {
       "a new dependent is held if this pass creates its target",
       UNCREATED_KIBANA,
       absentEndpoint(ES, { desired: elasticRollout(ES, "9.1.0").object, change: "sent" }),
-      "RollingOut, wants 9.1.0, has it was just applied",
+      "RollingOut, wants 9.1.0, has it has yet to roll out",
     ],
     [
       "a missing target holds the dependent",

@@ -49,8 +49,8 @@ describe("verdicts by kind, and where kstatus differs", () => {
     Job.batch/n/x | {spec: {suspend: true}, status: {conditions: [{type: Suspended, status: "True"}]}} | Current | NotReady: it is suspended (spec.suspend)
     Job.batch/n/x | {status: {startTime: t, conditions: [{type: SuccessCriteriaMet, status: "True"}]}} | Current | NotReady: it has not completed
     Job.batch/n/x | {status: {conditions: [{type: SuccessCriteriaMet, status: "True"}, {type: Complete, status: "True"}]}} | = | ok
-    Job.batch/n/x | {status: {conditions: [{type: Failed, status: "True", reason: BackoffLimitExceeded}]}} | = | failed: Failed is True: BackoffLimitExceeded
-    Job.batch/n/x | {status: {startTime: t, conditions: [{type: FailureTarget, status: "True", reason: DeadlineExceeded}]}} | Current | failed: FailureTarget is True: DeadlineExceeded
+    Job.batch/n/x | {status: {conditions: [{type: Failed, status: "True", reason: BackoffLimitExceeded}]}} | = | failed: BackoffLimitExceeded
+    Job.batch/n/x | {status: {startTime: t, conditions: [{type: FailureTarget, status: "True", reason: DeadlineExceeded}]}} | Current | failed: DeadlineExceeded
     CronJob.batch/n/x | {status: {}} | = | ok
     PersistentVolume/x | {status: {phase: Available}} | = | ok
     PersistentVolume/x | {status: {phase: Bound}} | = | ok

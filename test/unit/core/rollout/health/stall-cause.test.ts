@@ -99,6 +99,14 @@ describe("the cause of a stall comes from the new revision", () => {
     );
   });
 
+  test("an init container that has exited is named as one", () => {
+    const state =
+      "state: {waiting: {reason: CrashLoopBackOff}}, lastState: {terminated: {exitCode: 1}}";
+    const status = `{phase: Pending, initContainerStatuses: [{name: setup, ${state}}]}`;
+    const rollout = workload("Deployment", "9.1.0", { pods: [{ version: "9.1.0", status }] });
+    expect(formatStall(rollout)).toContain("init container setup last exited with code 1");
+  });
+
   test("a paused Deployment is reported as paused, even if a pod crashes", () => {
     const rollout = workload("Deployment", "9.1.0", {
       pods: [waitingPod("CrashLoopBackOff")],
