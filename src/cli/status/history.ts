@@ -124,13 +124,21 @@ function cellsOf(rollout: ListedRollout): readonly string[] {
 }
 
 function listDetails(rollout: ListedRollout): readonly Line[] {
-  const { cause, compareUrl, held = [], outcome, reason, requestedBy = "", versions } = rollout;
+  const {
+    cause,
+    compareUrl,
+    held = [],
+    outcome,
+    reason = "",
+    requestedBy = "",
+    versions,
+  } = rollout;
   const changes = truncateList(versions.map((each) => `${each.id} ${describeVersionChange(each)}`));
   const lines: readonly (Line | false)[] = [
     requestedBy.length > AUTHOR_LENGTH_MAX && [`requested by: ${requestedBy}`],
     ...(rollout.change?.earlier ?? []).map((each): Line => [`with ${describeCommit(each)}`]),
     rollout.change?.incomplete === true && ["may include changes of earlier commits"],
-    reason !== undefined && [`reason: ${reason}`],
+    reason !== "" && [`reason: ${reason}`],
     ...changes.map((text): Line => [{ text, tone: "faint" }]),
     cause !== undefined && [{ text: "cause", tone: "bad" }, `: ${cause}`],
     held.length > 0 && [{ text: "held", tone: "wait" }, `: ${truncateList(held).join(", ")}`],
