@@ -6,7 +6,7 @@ import type {
 import { listFailedHooks } from "../../core/report/documents/status-predicates.ts";
 import { withoutRetryAdvice } from "../../core/report/messages/blockers.ts";
 import { explainCheck, findFailedCheck } from "../../core/report/messages/checks.ts";
-import { createObjectNamer } from "../../core/report/messages/objects.ts";
+import { createObjectNamer, withoutListedConditions } from "../../core/report/messages/objects.ts";
 import { describeState } from "../../core/report/messages/stack-state.ts";
 import { reasonLabel } from "../../core/rollout/stall-reasons.ts";
 import { CHECK_FAILED, isSelfBlocker } from "../../core/rollout/verdict.ts";
@@ -16,10 +16,10 @@ import { withoutRepeatedErrors } from "./summary.ts";
 /** Puts the objects in rollout order, and leaves out what another line of the stack's full status says. */
 export function withoutRepeats(stack: StackStatus): StackStatus {
   const causes = new Map(stack.objects.map(({ id, cause }) => [id, cause]));
-  const listed = new Set([
-    ...stack.drift.slice(0, DRIFTS_MAX).map(({ id }) => `Drifted ${id}`),
-    ...stack.fights.slice(0, FIGHTS_MAX).map(({ id }) => `Contested ${id}`),
-  ]);
+  const listed = {
+    drift: stack.drift.slice(0, DRIFTS_MAX),
+    fights: stack.fights.slice(0, FIGHTS_MAX),
+  };
   const hasRetryNote = listFailedHooks(stack).length > 0;
   function shortenMessage({ message, reason }: NonNullable<ObjectStatus["cause"]>): string {
     if (reason === CHECK_FAILED && findFailedCheck(stack) !== undefined) return "";
@@ -39,13 +39,12 @@ export function withoutRepeats(stack: StackStatus): StackStatus {
   }
   const sorted = withoutRepeatedErrors(stack).objects.toSorted((a, b) => a.tier - b.tier);
   const objects = sorted.map((object): ObjectStatus => {
-    const { cause, warning, ...rest } = object;
+    const { cause, warning, ...rest } = withoutListedConditions(object, listed);
     return {
       ...rest,
       ...(cause && { cause: { ...cause, message: shortenMessage(cause) } }),
       ...(warning && !repeatsCause(warning, object) && { warning }),
       blockers: object.blockers.map(shortenBlocker),
-      conditions: object.conditions.filter(({ type }) => !listed.has(`${type} ${object.id}`)),
     };
   });
   const state = describeState(stack).text;

@@ -3,6 +3,7 @@ import { groupBy } from "../../core/model/base/group-by.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import { diffLines } from "../../core/report/diff/lines.ts";
 import type { Inspection } from "../../core/report/inspection.ts";
+import { withoutListedConditions } from "../../core/report/messages/objects.ts";
 import { renderDiff, renderText } from "../html/diff.ts";
 import { ago, entryDetails, entryElement, hint } from "../html/elements.ts";
 import { type ElementContent, element, joinWithSpaces } from "../html/node.ts";
@@ -53,7 +54,7 @@ async function renderSummary(visit: Visit, found: FoundObject): Promise<ElementC
     renderPods(visit, found),
     inspection && renderEvents(inspection),
   ]);
-  const notes = renderNotes(object, context);
+  const notes = renderNotes(withoutListedConditions(object, stack.status), context);
   const { diff, ...withoutDiff } = object;
   const pending = diffLines(diff?.fields ?? [], DIFF_LINES_MAX);
   return html.div(

@@ -211,7 +211,7 @@ function edgesDefinition(
   const items = edges
     .slice(0, LISTED_EDGES_MAX)
     .map(({ id, gate, origin }) =>
-      html.li(objectLink(context, id), smallDetails(gate, describeOrigin(origin))),
+      html.li(objectLink(context, id), smallDetails(`gate ${gate}`, describeOrigin(origin))),
     );
   const omittedCount = edges.length - LISTED_EDGES_MAX;
   const more = omittedCount > 0 && html.li(`and ${omittedCount} more`);

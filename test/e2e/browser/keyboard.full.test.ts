@@ -68,7 +68,7 @@ describe("keyboard use of the status page", () => {
     await page.locator("summary", { hasText: "Kibana in elastic" }).focus();
     await page.keyboard.press("Enter");
     expect(await page.locator(".card:has(details[open]) .more").innerText()).toContain(
-      "lockstep · from spec.elasticsearchRef",
+      "gate lockstep · from spec.elasticsearchRef",
     );
     await page
       .locator(".card:has(details[open]) .more a", { hasText: "Namespace/elastic" })

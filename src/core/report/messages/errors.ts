@@ -29,7 +29,8 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
   unreachable: "check the address and the network. Lockstep will retry",
   "timed-out": "check the address and the network. Lockstep will retry",
   "unknown-kind": "install the CRD of this kind or add it to the repository",
-  "missing-namespace": "add the Namespace to the repository, set createNamespace, or create it",
+  "missing-namespace":
+    "add the Namespace to Git or create it. For the stack's own namespace, set createNamespace",
   terminating: "Lockstep will retry when the deletion completes",
   "webhook-failed": "check the webhook's Service. Lockstep will retry",
   unauthorized: "configure valid credentials, or renew expired ones",
@@ -111,6 +112,9 @@ function adviseOnMessage({ code, message }: ErrorStatus): string | undefined {
   if (code === "forbidden" && isOutsideNamespaces(message)) {
     return "correct the namespace in Git, or ask an administrator to allow it";
   }
+  // The API server has answered, so its address and the network are right.
+  if (code === "unreachable" && message.includes("Internal error occurred"))
+    return "Lockstep will retry";
   // YAML reads an unquoted `20` or `true` as a number or a boolean.
   return code === "invalid" && /expected string, got \S+\{Value:[\w.+-]+\}/.test(message)
     ? "put the value in quotes in Git"

@@ -342,11 +342,10 @@ function adviseWithoutRollback(stack: StackStatus, fix: NoteParts): NoteParts | 
   if (isExcused && excused.length > 0) {
     const { object } = excused.find((each) => each.object !== undefined) ?? {};
     const repair = findFirstStep(stack);
-    const first =
-      object === undefined ? (repair ?? "find and remove the cause") : `look at ${object} first`;
+
     const isOpen = excused.some(({ blame, commit }) => blame === "unknown" && commit !== undefined);
     const mayHelp = isOpen && noGoodCommit !== true && rollbackObstacle === undefined;
-    if (!mayHelp) return [`${first}. A rollback is unlikely to help`];
+    if (!mayHelp) return [adviseOnOtherCause(object, repair)];
     const lead =
       repair === undefined
         ? "read the logs of the failing pods. If they point to the release"
@@ -357,6 +356,12 @@ function adviseWithoutRollback(stack: StackStatus, fix: NoteParts): NoteParts | 
   return rollbackObstacle === undefined
     ? undefined
     : [...fix, `. A rollback may do harm, because ${rollbackObstacle}`];
+}
+
+/** @param object What the evidence points to. */
+function adviseOnOtherCause(object: string | undefined, repair: string | undefined): string {
+  if (object !== undefined) return `look at ${object} first. A rollback is unlikely to help`;
+  return repair ?? "find and remove the cause. A rollback is unlikely to help";
 }
 
 const BLAME_TEXTS: Readonly<Record<FaultStatus["blame"], string>> = {

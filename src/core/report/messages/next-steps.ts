@@ -57,7 +57,7 @@ function findSuspectProbe({ cause, warning }: ObjectStatus): string | undefined 
   const probe = /^(Liveness|Readiness|Startup) probe failed/.exec(warning.message)?.[1];
   const isSuspect =
     probe === "Readiness"
-      ? cause?.reason === "ProgressDeadlineExceeded" && cause.lastExit === undefined
+      ? cause?.reason !== "LostReadiness" && cause?.message.includes("runs, but is not ready")
       : KILL_CODES.has(cause?.lastExit?.code);
   return isSuspect ? probe?.toLowerCase() : undefined;
 }
@@ -118,6 +118,9 @@ const MESSAGE_REPAIRS: readonly (readonly [pattern: RegExp, repair: string])[] =
     /error looking up service account/,
     "add the ServiceAccount to Git, or correct serviceAccountName",
   ],
+  [/exceeded quota/, "raise the ResourceQuota, or ask for fewer replicas or resources in Git"],
+  [/runAsNonRoot and image/, "set runAsUser in Git, or use an image with a numeric, non-root user"],
+  [/kubectl delete pod /, "delete that pod"],
   [/it is paused \(spec\.paused\)/, "to continue the rollout, remove spec.paused in Git"],
   [
     /are available: \d+ node\(s\) didn't match Pod's node affinity\/selector\./,
@@ -191,7 +194,8 @@ function adviseOnPrune({ orphans }: StackStatus): NoteParts | undefined {
   if (orphans.some(({ confirm }) => confirm !== undefined)) {
     return ["if the prune is a mistake, revert the commit that caused it"];
   }
-  return orphans.some(({ reason }) => reason.includes("waits for finalizers"))
+  // An ordinary prune has the garbage collector's finalizer for a moment.
+  return orphans.some(({ reason }) => /waits for finalizers: (?!foregroundDeletion$)/.test(reason))
     ? [
         "if the deletion does not finish, check the finalizer's controller. Remove the finalizer by hand only if its cleanup is not needed",
       ]

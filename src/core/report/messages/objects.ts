@@ -83,6 +83,18 @@ export function describePhase({ activeHook, notRun, phase }: ObjectStatus): stri
   return notRun === true ? "Not run" : PHASE_NAMES[phase];
 }
 
+/** The object without the conditions that an entry of these lists explains in full. */
+export function withoutListedConditions(
+  object: ObjectStatus,
+  { drift, fights }: Pick<StackStatus, "drift" | "fights">,
+): ObjectStatus {
+  const conditions = object.conditions.filter(({ type }) => {
+    const entries = type === "Drifted" ? drift : type === "Contested" && fights;
+    return !entries || entries.every(({ id }) => id !== object.id);
+  });
+  return { ...object, conditions };
+}
+
 /** Objects by tier, lowest first. */
 export function groupByTier(
   objects: readonly ObjectStatus[],

@@ -130,7 +130,7 @@ test("a crash is told once, before the facts, with a link to the log", () => {
 
 test("an object depends on the stacks of dependsOn", () => {
   const { text } = render({ objects: [CRASHING] }, { dependsOn: ["cart"] });
-  expect(text).toContain("Depends on\nStack/cart");
+  expect(text).toContain("Depends on\nStack/cart gate rolled-out · from dependsOn");
 });
 
 function history(count: number): string {

@@ -165,7 +165,7 @@ test("an expanded card shows the full id, the commit, and the dependencies in bo
       "Depends on",
       "nothing",
       "Required by",
-      "Deployment/shop/web ready · from lockstep.dev/after",
+      "Deployment/shop/web gate ready · from lockstep.dev/after",
     ],
     [
       "Events and manifest",
@@ -176,8 +176,8 @@ test("an expanded card shows the full id, the commit, and the dependencies in bo
       "Applied commit",
       "never",
       "Depends on",
-      "StatefulSet/shop/db ready · from lockstep.dev/after",
-      "Secret/shop/gone exists · from spec.secret",
+      "StatefulSet/shop/db gate ready · from lockstep.dev/after",
+      "Secret/shop/gone gate exists · from spec.secret",
       "Required by",
       "nothing",
     ],
@@ -194,7 +194,7 @@ test("an object with many edges lists twelve and counts the rest", () => {
     }),
   );
   expect(pageLines(renderCard(namespace, context)).slice(-2)).toEqual([
-    "ConfigMap/shop/c11 exists · built-in Namespace rule",
+    "ConfigMap/shop/c11 gate exists · built-in Namespace rule",
     "and 3 more",
   ]);
 });

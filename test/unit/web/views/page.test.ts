@@ -364,6 +364,6 @@ test("an object is required by its dependents in other stacks", () => {
   );
   const { main } = renderRoute(document, { kind: "stack", name: "db" }, new Memos());
   expect(pageLines(main).join("\n")).toContain(
-    "Required by\nDeployment/api/api lockstep · from lockstep.dev/after in stack api",
+    "Required by\nDeployment/api/api gate lockstep · from lockstep.dev/after in stack api",
   );
 });

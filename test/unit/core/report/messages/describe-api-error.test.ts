@@ -24,6 +24,10 @@ test.each([
     },
     `${WEB}: expected string, got &value.valueUnstructured{Value:20} (invalid). Put the value in quotes in Git`,
   ],
+  [
+    { id: WEB, code: "unreachable", message: "Internal error occurred: range is full" },
+    `${WEB}: Internal error occurred: range is full (unreachable). Lockstep will retry`,
+  ],
   // `refused-component` means that the manifest is invalid. The location comes first, so that
   // editors can link it. The object is named once.
   [

@@ -20,7 +20,7 @@ const READ_LOG = "kubectl logs -n shop job-1 -c app and then push a fix";
 const CREATING = { message: "container app waits (ContainerCreating)" };
 const LIVENESS = { reason: "Unhealthy", message: "Liveness probe failed: refused" };
 const READINESS = { reason: "Unhealthy", message: "Readiness probe failed: 404" };
-const OVERDUE = { reason: "ProgressDeadlineExceeded" };
+const UNREADY = { message: "container app runs, but is not ready" };
 const NO_ACCOUNT = { reason: "FailedCreate", message: "error looking up service account shop/app" };
 const NO_NODE = {
   reason: "Unschedulable",
@@ -62,9 +62,20 @@ function sourceError(code: string, message = "") {
 
 test.each([
   ["a liveness kill", failing({ lastExit: { code: 137 } }, LIVENESS), "check the liveness probe"],
-  ["a pod that is never ready", failing(OVERDUE, READINESS), "check the readiness probe"],
+  ["a pod that is never ready", failing(UNREADY, READINESS), "check the readiness probe"],
   ["a paused Deployment", failing({ message: "it is paused (spec.paused)" }), "remove spec.paused"],
   ["a selector that no node matches", failing(NO_NODE), "nodeSelector"],
+  ["a quota", failing({ message: "exceeded quota: team" }), "raise the ResourceQuota"],
+  [
+    "an image that runs as root",
+    failing({ message: "container has runAsNonRoot and image will run as root" }),
+    "set runAsUser",
+  ],
+  [
+    "a pod in the way",
+    failing({ message: "to replace it, run: kubectl delete pod db-0" }),
+    "delete that pod",
+  ],
   ["a missing ServiceAccount", failing(NO_ACCOUNT), "add the ServiceAccount"],
   [
     "a skipped change",
@@ -118,6 +129,19 @@ test.each([
     /probe/,
   ],
   ["a probe that has passed before", failing({ reason: "LostReadiness" }, READINESS), /probe/],
+  [
+    "the garbage collector's finalizer",
+    { orphans: [{ ...FINALIZING, reason: "it waits for finalizers: foregroundDeletion" }] },
+    /finalizer/,
+  ],
+  [
+    "a rollback as useless if the repair is known",
+    {
+      ...failing({ message: "exceeded quota" }),
+      faults: [{ id: JOB.id, blame: "other", evidence: "" }],
+    },
+    /unlikely/,
+  ],
   ["a skip that hides no change", { objects: [skipped()] }, /skip/],
   ["a volume that has been mounted since", failing({}, { reason: "FailedMount" }), /volume/],
   ["a range that the next version meets", gated("2.0.0"), /range/],
