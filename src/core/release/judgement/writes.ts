@@ -248,8 +248,9 @@ function bringsNewPods(
   const { expected, live, ref, restartsFor } = step;
   if (restartsFor.length > 0 || restartsPods === true || live === undefined) return true;
   // A pause or OnDelete only puts the new pods off. They still belong to this rollout.
-  if (restartsPods === false)
+  if (restartsPods === false) {
     return changesTemplate(objectKey(ref.id), live, step, snapshot) === true;
+  }
   // Without a dry run, the live object's defaults hide whether the template changes.
   return live["spec"] === undefined || !isJsonEqual(live["spec"], expected["spec"]);
 }

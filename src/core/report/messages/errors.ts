@@ -113,8 +113,9 @@ function adviseOnMessage({ code, message }: ErrorStatus): string | undefined {
     return "correct the namespace in Git, or ask an administrator to allow it";
   }
   // The API server has answered, so its address and the network are right.
-  if (code === "unreachable" && message.includes("Internal error occurred"))
+  if (code === "unreachable" && message.includes("Internal error occurred")) {
     return "Lockstep will retry";
+  }
   // YAML reads an unquoted `20` or `true` as a number or a boolean.
   return code === "invalid" && /expected string, got \S+\{Value:[\w.+-]+\}/.test(message)
     ? "put the value in quotes in Git"
