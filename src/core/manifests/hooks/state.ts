@@ -115,7 +115,7 @@ export function serializeHookState(state: HookState): string {
 
 /** Parses the result of `serializeHookState`. Malformed lines are ignored. */
 export function parseHookState(text: string): HookState | undefined {
-  const [header = [], ...lines] = text.split("\n").map((line) => line.split(" "));
+  const [header = [], ...lines] = text.split("\n").map((line) => line.trimEnd().split(" "));
   const [operation, contentDigest = "", retryDigest = "", reinstallTimes = "", flag] = header;
   if (operation !== "install" && operation !== "upgrade") return undefined;
   const runs = lines.flatMap(
