@@ -10,6 +10,7 @@ import {
   type FilledHole,
   findFixedTexts,
   type GeneratedText,
+  type HoldReason,
   type ObjectText,
   withHold,
   withValues,
@@ -179,24 +180,36 @@ export async function holdSharedHashes(
     );
     return suspects.some(({ rendered }) => parts?.includes(rendered) ?? true);
   }
-  async function isWrong(field: GeneratedText, hole: FilledHole): Promise<boolean> {
-    if (hole.value === undefined) {
-      return field.text.includes(hole.rendered) && mayInclude(field, hole, replaced);
-    }
+  async function isNewAndWrong(field: GeneratedText, hole: FilledHole): Promise<boolean> {
+    const isNew = hole.value === undefined && field.text.includes(hole.rendered);
+    return isNew && mayInclude(field, hole, replaced);
+  }
+  /** Only one pass sees a rotation, so the second copy remembers the hold. */
+  async function isOutdated(field: GeneratedText, hole: FilledHole): Promise<boolean> {
     const kept = findSecondCopy(field);
-    if (kept?.text !== field.text) return false;
+    if (hole.value === undefined || kept?.text !== field.text) return false;
     return kept.heldFor === "shared-hash"
       ? isHashOfParts(hole.pinned[0], digest)
       : mayInclude(field, hole, rotated);
   }
   const results: GeneratedText[] = [];
   for (const field of texts) {
-    const isChecksum = field.path.includes("metadata");
-    let isHeld = false;
-    for (const hole of isChecksum ? [] : field.holes) isHeld ||= await isWrong(field, hole);
-    results.push(isHeld ? withHold(field, "shared-hash") : field);
+    const checked = await holdIfAny(field, isNewAndWrong, "new-shared-hash");
+    results.push(await holdIfAny(checked, isOutdated, "shared-hash"));
   }
   return results;
+}
+
+async function holdIfAny(
+  field: GeneratedText,
+  isWrong: (field: GeneratedText, hole: FilledHole) => Promise<boolean>,
+  reason: HoldReason,
+): Promise<GeneratedText> {
+  const isChecksum = field.path.includes("metadata");
+  for (const hole of isChecksum ? [] : field.holes) {
+    if (await isWrong(field, hole)) return withHold(field, reason);
+  }
+  return field;
 }
 
 /** The strings of the field's object and chart that a hash may include, such as a user name. */

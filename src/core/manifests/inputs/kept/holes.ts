@@ -8,6 +8,8 @@ interface PlacedHole {
   readonly shape: string;
   readonly before: string;
   readonly after: string;
+  /** The last key before it in its entry, which several holes may share. */
+  readonly entryKey: string | undefined;
   readonly isRandom: boolean;
 }
 
@@ -16,7 +18,7 @@ const IDENTITIES: readonly ((hole: PlacedHole) => string | undefined)[] = [
   ({ shape, before, after }) =>
     /\w/.test(before + after) ? [shape, before, after].join("\0") : undefined,
   (hole) => labelOf(hole)?.concat(hole.shape),
-  ({ shape, before }) => /^\W*([\w.-]+)["']?\s*[:=](?!\/\/)/.exec(before)?.[1]?.concat(shape),
+  ({ shape, entryKey }) => entryKey?.concat(shape),
   ({ shape }) => shape,
   // A password stays if only its length or alphabet changes.
   (hole) => (hole.isRandom ? labelOf(hole) : undefined),
@@ -29,12 +31,15 @@ function labelOf({ before }: PlacedHole): string | undefined {
 }
 
 function placeHoles({ fixed, holes }: TextPattern): readonly PlacedHole[] {
-  return holes.map((hole, index) => ({
-    shape: shapeOf(hole),
-    before: fixed[index]?.split(/[\n,;]/).at(-1) ?? "",
-    after: fixed[index + 1]?.split(/[\n,;]/)[0] ?? "",
-    isRandom: isRandom(hole),
-  }));
+  let entryKey: string | undefined;
+  return holes.map((hole, index) => {
+    const entries = fixed[index]?.split(/[\n,;]/) ?? [];
+    const before = entries.at(-1) ?? "";
+    const ownKey = /^\W*([\w.-]+)["']?\s*[:=](?!\/\/)/.exec(before)?.[1];
+    entryKey = ownKey ?? (entries.length > 1 ? undefined : entryKey);
+    const after = fixed[index + 1]?.split(/[\n,;]/)[0] ?? "";
+    return { shape: shapeOf(hole), before, after, entryKey, isRandom: isRandom(hole) };
+  });
 }
 
 /** Matches the holes of a changed pattern with the earlier ones. `undefined` if that is ambiguous. */

@@ -127,9 +127,8 @@ function wasKnownCopy({ object, pattern }: GeneratedText): boolean {
 /** An upgrade of the agent changes and holds nothing, so text that an earlier version left stale stays for now. */
 function keepStale(generated: GeneratedText, writerOf: WriterOf): GeneratedText {
   const { holdReason, live, object, rendered, text } = generated;
-  if (!object.isUnchangedSinceUpgrade || live === undefined || holdReason === "shared-hash") {
-    return generated;
-  }
+  const isSharedHash = holdReason === "shared-hash" || holdReason === "new-shared-hash";
+  if (!object.isUnchangedSinceUpgrade || live === undefined || isSharedHash) return generated;
   const isStale = containsPemOrHash(rendered)
     ? holdReason === "mixed-text" || holdReason === "changed-input"
     : holdReason !== undefined || (text !== live && writerOf(generated) !== "other");
@@ -200,6 +199,11 @@ function withHashInputs(
   };
 }
 
+const SHARED_HASH = [
+  "may be a hash of another field's generated value, and cannot be computed for the value in use",
+  "the live field set to the right value, or the value set explicitly in the chart's values",
+] as const;
+
 const HOLD_REASONS: Readonly<Record<HoldReason, readonly [what: string, expected: string]>> = {
   "mixed-text": [
     "mixes a generated value with text that changed in Git or in the cluster, so its live value cannot be kept",
@@ -209,10 +213,8 @@ const HOLD_REASONS: Readonly<Record<HoldReason, readonly [what: string, expected
     "is computed from a generated value and from text that changed, as a hash is, so its live value cannot be kept",
     "the value set explicitly in the chart's values, or the live field set to the right value, or removed to get a new one",
   ],
-  "shared-hash": [
-    "may be a hash of another field's generated value, and cannot be computed for the value in use",
-    "the live field set to the right value, or the value set explicitly in the chart's values",
-  ],
+  "new-shared-hash": SHARED_HASH,
+  "shared-hash": SHARED_HASH,
   "other-values": [
     "is a hash or encoding that Helm made from another chart version or other values than Git has",
     "the release's version and values in Git until it is taken over, or the live field set to the right value",

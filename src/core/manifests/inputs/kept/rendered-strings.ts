@@ -56,6 +56,7 @@ export interface RenderedObject {
 export type HoldReason =
   | "mixed-text"
   | "changed-input"
+  | "new-shared-hash"
   | "shared-hash"
   | "other-values"
   | "lost"

@@ -136,6 +136,11 @@ test("a password that was set explicitly stays when the chart generates it again
   expect(release.read("app", "text")).toBe("pg://old:in-use@store");
 });
 
+test("a line's key does not say which of its two passwords a commit has removed", async () => {
+  const release = await install(chartOf("login: ann/% %/db"));
+  expect(await release.sync(chartOf("login: ann %/db"))).toEqual(heldFor("mixes"));
+});
+
 function saltChart(hasHash: boolean): Chart {
   return () => {
     const salt = randomPassword();
@@ -147,6 +152,29 @@ function saltChart(hasHash: boolean): Chart {
 test("a new hash is held if it may be made from a kept salt", async () => {
   const release = await install(saltChart(false));
   expect(await release.sync(saltChart(true))).toEqual(heldFor("may be a hash"));
+});
+
+test("reverting the commit that added a held hash ends the hold, even beside an earlier hash", async () => {
+  function hashesChart(...names: string[]): Chart {
+    return () => {
+      const salt = randomPassword();
+      const lines = names.map(
+        (name) =>
+          `${name}=${createHash("sha256")
+            .update(salt + name)
+            .digest("hex")}`,
+      );
+      return { app: { salt, text: lines.join("\n") } };
+    };
+  }
+  const release = await install(hashesChart("ann"), { storesValues: true });
+  expect(await release.sync(hashesChart("ann", "bob"))).toEqual(heldFor("may be a hash"));
+  expect(await release.sync(hashesChart("ann"))).toEqual(UNCHANGED);
+  // A rotation during such a hold still makes the earlier hash wrong.
+  await release.sync(hashesChart("ann", "bob"));
+  release.edit("app", "salt", "rotated-salt");
+  await release.sync(hashesChart("ann", "bob"));
+  expect(await release.sync(hashesChart("ann"))).toEqual(heldFor("may be a hash"));
 });
 
 test("a password that helm upgrade has generated anew goes back, unlike one that a person has set", async () => {
