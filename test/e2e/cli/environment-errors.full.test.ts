@@ -44,14 +44,14 @@ const ERROR_CASES: readonly ErrorCase[] = [
     change: () => ({ source: { url: "nowhere.git" } }),
     code: "not-found",
     message: /nowhere\.git does not exist/,
-    advice: /Check source\.url \(paths are relative to the configuration file/,
+    advice: /check source\.url \(paths are relative to the configuration file/,
   },
   {
     what: "no such folder in the repository",
     change: () => ({ source: { path: "nowhere" } }),
     code: "not-found",
     message: /has no folder or file nowhere/,
-    advice: /Check source\.path of the stack/,
+    advice: /check source\.path of the stack/,
   },
   {
     what: "a repository that is down",
@@ -79,7 +79,7 @@ const ERROR_CASES: readonly ErrorCase[] = [
     change: () => ({ cluster: { kubeconfig: "nowhere/config" } }),
     code: "no-cluster",
     message: /kubeconfig .*nowhere\/config: there is no such file/,
-    advice: /Set cluster\.kubeconfig and cluster\.context/,
+    advice: /name a kubeconfig with --kubeconfig/,
   },
 ];
 
@@ -123,9 +123,10 @@ describeReal("errors from Git, the cluster and the machine", () => {
       const document = checkSchema("status-document", asJson.stdout);
       expect([asJson.code, asText.code]).toEqual([3, 3]);
       // `refusals` lists the errors in the status. An empty `id` means that no object is at fault.
-      const refusals = [document, ...listAt(document, "stacks")].flatMap((each) =>
-        listAt(each, "refusals"),
-      );
+      // A report that cannot be pushed to the same repository has an error of its own.
+      const refusals = [document, ...listAt(document, "stacks")]
+        .flatMap((each) => listAt(each, "refusals"))
+        .filter((each) => textAt(each, "service") !== "reports");
       expect(refusals).toMatchObject([{ id: "", code }]);
       expect(textAt(refusals[0] ?? null, "message")).toMatch(message);
       const line = asText.stdout.split("\n").find((each) => each.includes("error: "));
