@@ -4,7 +4,7 @@ import { openInstalledAgent } from "../../support/cli/installed-agent.ts";
 import { useReleases } from "../../support/cli/releases.ts";
 import { configMap, FIRST_RELEASE, grantRoles, web } from "../../support/cli/upgrade-fixture.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/audit-log.ts";
-import { describeReal } from "../../support/cluster/real-cluster.ts";
+import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { pathWith } from "../../support/real/programs.ts";
 import { RELEASES } from "../../support/real/release-builds.ts";
@@ -30,6 +30,26 @@ function shopAt(dbTag: string, apiTag: string) {
   };
 }
 
+/**
+ * For a tag that is no version, the first release lists every kind that may depend on the object. Other
+ * tests may have installed such kinds.
+ */
+async function allowListing(namespace: string): Promise<void> {
+  const common = {
+    apiVersion: "rbac.authorization.k8s.io/v1",
+    metadata: { name: `${namespace}-list` },
+  };
+  const rules = [{ apiGroups: ["*"], resources: ["*"], verbs: ["list", "watch"] }];
+  const roleRef = {
+    apiGroup: "rbac.authorization.k8s.io",
+    kind: "ClusterRole",
+    ...common.metadata,
+  };
+  const subjects = [{ kind: "ServiceAccount", name: "lockstep", namespace }];
+  await admin().create({ ...common, kind: "ClusterRole", rules });
+  await admin().create({ ...common, kind: "ClusterRoleBinding", roleRef, subjects });
+}
+
 describeReal("an upgrade in the middle of a failed rollout", () => {
   // The first two releases had no rollbacks.
   const releases = IS_SOAK ? RELEASES : RELEASES.slice(-1);
@@ -52,8 +72,12 @@ describeReal("an upgrade in the middle of a failed rollout", () => {
         );
       }
       const good = await workspace.commit(shopAt("1.0.0", "1.0.0"));
-      if (release === FIRST_RELEASE) await grantRoles(release, fileOf, workspace, agent.env);
-      else await agent.install(fileOf(release));
+      if (release === FIRST_RELEASE) {
+        await grantRoles(release, fileOf, workspace, agent.env);
+        await allowListing(agentNamespace);
+      } else {
+        await agent.install(fileOf(release));
+      }
       await agent.restart(fileOf(release));
       await agent.waitUntilInSync(good);
       await workspace.commit(shopAt("broken-2", "2.0.0"));

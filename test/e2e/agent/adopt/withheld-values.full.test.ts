@@ -63,7 +63,11 @@ describeReal("Values withheld from reports and pull requests", () => {
       "deploy/blog",
       `DB_PASSWORD=${values.inCommand}`,
     ]);
-    await untilWatchDelivers(giteaStack.stack, addressIn(namespace, blog));
+    // The Deployment's controller writes too, so the first attempt may meet a conflict.
+    await eventually("the password is reverted", async () => {
+      await giteaStack.pass();
+      return !JSON.stringify(await admin().get(addressIn(namespace, blog))).includes("DB_PASSWORD");
+    });
     await editNotes(giteaStack, {
       motd: "thawed",
       a: values.inGit,

@@ -154,19 +154,20 @@ test("a new hash is held if it may be made from a kept salt", async () => {
   expect(await release.sync(saltChart(true))).toEqual(heldFor("may be a hash"));
 });
 
+function hashesChart(...names: string[]): Chart {
+  return () => {
+    const salt = randomPassword();
+    const lines = names.map(
+      (name) =>
+        `${name}=${createHash("sha256")
+          .update(salt + name)
+          .digest("hex")}`,
+    );
+    return { app: { salt, text: lines.join("\n") } };
+  };
+}
+
 test("reverting the commit that added a held hash ends the hold, even beside an earlier hash", async () => {
-  function hashesChart(...names: string[]): Chart {
-    return () => {
-      const salt = randomPassword();
-      const lines = names.map(
-        (name) =>
-          `${name}=${createHash("sha256")
-            .update(salt + name)
-            .digest("hex")}`,
-      );
-      return { app: { salt, text: lines.join("\n") } };
-    };
-  }
   const release = await install(hashesChart("ann"), { storesValues: true });
   expect(await release.sync(hashesChart("ann", "bob"))).toEqual(heldFor("may be a hash"));
   expect(await release.sync(hashesChart("ann"))).toEqual(UNCHANGED);
