@@ -70,7 +70,8 @@ export const EARLIER_TOOLS: readonly EarlierTool[] = [
     name: "Flux (HelmRelease)",
     manager: "helm-controller",
     displayName: "Flux (HelmRelease flux-system/apps)",
-    trackingKeys: [...Object.keys(HELM_LABELS), ...Object.keys(HELM_ANNOTATIONS)],
+    // Helm's own label and annotations stay, because it refuses to manage the object again without them.
+    trackingKeys: Object.keys(HELM_LABELS).filter((key) => key.startsWith("helm.toolkit.")),
     async install(namespace, manifest) {
       const trackingMetadata = { labels: HELM_LABELS, annotations: HELM_ANNOTATIONS };
       await admin().create(inNamespace(namespace, withMetadata(manifest, trackingMetadata)), {
