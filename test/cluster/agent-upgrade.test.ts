@@ -150,9 +150,14 @@ test(`an upgrade from two replicas of ${EARLIER_RELEASE} in mid-hook reruns no h
   await scenario.inSync("platform", third);
   expect(await valueOf(cluster, namespace, "app")).toBe("next");
   expect((await cluster.pods(namespace, "app=api")).map(containerOf)).toEqual([containerOf(api)]);
+  // A request to a pod that has vanished may fail only after minutes, and must not count for the next update.
+  const { length: answerCount } = await readAnswers();
+  await until("no request is pending", async () => (await readAnswers()).length > answerCount);
   const duringUpgrade = await readAnswers();
   // A pod of the earlier release stops as soon as it is deleted, which may be before kube-proxy has noticed.
-  const accepted = duringUpgrade.filter((answer) => !/(ECONNREFUSED|EHOSTUNREACH)$/.test(answer));
+  const accepted = duringUpgrade.filter(
+    (answer) => !/(ECONNREFUSED|EHOSTUNREACH|ETIMEDOUT)$/.test(answer),
+  );
   expect([...new Set(accepted)]).toEqual(["200"]);
   expect(duringUpgrade.length - accepted.length).toBeLessThanOrEqual(REFUSALS_MAX);
 
