@@ -33,7 +33,10 @@ describeReal("ClusterPort across API server restarts", () => {
 
   test("an outage is reported with the server's address; afterwards a watch relists after an etcd compaction and sees every deletion", async () => {
     const cluster = connect(plane.address.kubeconfig);
-    await admin.create(configMap("default", "kept"));
+    // An older API server is ready before it has created the namespace.
+    await eventually("the namespace default exists", async () =>
+      admin.create(configMap("default", "kept")).catch(() => undefined),
+    );
     await admin.create(configMap("default", "deleted"));
     const watch = cluster.watch({ ...CONFIG_MAPS, namespace: "default" }, () => {});
     await eventually("synced", () => namesIn(watch).join() === "deleted,kept");
