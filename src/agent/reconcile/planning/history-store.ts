@@ -4,7 +4,12 @@ import type { ObjectKey } from "../../../core/model/object/object-id.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import { readFights, renderFights } from "../../../core/plan/inventory/stored-fights.ts";
-import { NO_HISTORY, type ObjectHistory } from "../../../core/plan/model/snapshot.ts";
+import { listPossiblyChanged } from "../../../core/plan/inventory/unfinished-work.ts";
+import {
+  NO_HISTORY,
+  type ObjectHistory,
+  type Snapshot,
+} from "../../../core/plan/model/snapshot.ts";
 import { restoreProgress } from "../../../core/plan/result/standstill.ts";
 import { listProving } from "../../../core/release/judgement/workloads.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
@@ -19,6 +24,8 @@ export class ObjectHistoryStore {
    * `fights.whole` and `restarts.whole` are the counters for the object as a whole.
    */
   readonly #nonTrivialEntries = new Map<ObjectKey, ObjectHistory>();
+  /** The objects that the last leader may have changed after it last stored its status. */
+  readonly #possiblyChanged = new Set<string>();
   #plannedAtMs = 0;
 
   constructor(onChange: (key: ObjectKey) => void) {
@@ -90,7 +97,12 @@ export class ObjectHistoryStore {
   restore(status: StackStatus | undefined, stored: StoredState, storedAtMs?: number): void {
     const { endedJobs, rollouts, undoneJobs } = stored;
     if (status !== undefined) {
-      const proving = listProving(parseRollouts(rollouts)[0]);
+      const [newest] = parseRollouts(rollouts);
+      const proving = listProving(newest);
+      if (newest?.outcome === "in-progress") {
+        for (const id of listPossiblyChanged(status, stored.revision))
+          this.#possiblyChanged.add(id);
+      }
       for (const object of status.objects) {
         this.#update(object.id, {
           appliedRevision: object.appliedRevision,
@@ -120,10 +132,19 @@ export class ObjectHistoryStore {
     for (const [id, ended] of endedJobs) if (!ownJobs.has(id)) this.#update(id, { ended });
   }
 
-  /** For a stale state: gives each missing object a digest that matches no manifest, so it counts as changed. */
-  distrustMissing(findLive: (key: ObjectKey) => object | undefined): void {
-    const missing = [...this.#entries.keys()].filter((key) => findLive(key) === undefined);
-    for (const key of missing) this.#update(key, { appliedDigest: "unknown" });
+  /**
+   * A missing object cannot show which manifest it last had. Where the stored status may not know either, the object
+   * gets a digest that matches no manifest. It then counts as changed, and is not recreated from an older commit.
+   */
+  distrustMissing(observations: Snapshot["observations"], isStateStale: boolean): void {
+    if (!isStateStale && this.#possiblyChanged.size === 0) return;
+    for (const key of this.#entries.keys()) {
+      if (!isStateStale && !this.#possiblyChanged.has(key)) continue;
+      const kind = observations.get(key)?.kind;
+      if (kind === "unreadable" && !isStateStale) continue;
+      this.#possiblyChanged.delete(key);
+      if (kind !== "present") this.#update(key, { appliedDigest: "unknown" });
+    }
   }
 
   #update(id: string, change: Partial<ObjectHistory>): void {

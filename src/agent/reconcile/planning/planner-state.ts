@@ -379,7 +379,7 @@ export class PlannerState {
     this.history.mergeEndedJobs(family.findMovedJobResults(desired));
     const { content, live } = await state.read();
     const staleState = await this.stateAge.review(content, observed, options.isSinglePass);
-    if (this.stateAge.lacksRollout) this.history.distrustMissing((key) => findLive(key, observed));
+    this.history.distrustMissing(observed.observations, this.stateAge.lacksRollout);
     const { changedKeys, ...clusterState } = observed;
     const liveOrphans = [...cache.orphans].map((key) => findLive(key, observed));
     return {

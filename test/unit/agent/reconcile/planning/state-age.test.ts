@@ -105,6 +105,29 @@ test("a deleted object whose change is held is not recreated as a stale state kn
   expect(liveValue(agent.cluster, "web/db")).toBe("3");
 });
 
+test("an object that is deleted after a crash is not recreated as the outdated status knows it", async () => {
+  const agent = await run();
+  const gate = "{ lockstep.dev/after: ConfigMap/web/gate@exists }";
+  await agent.push({ "apps/web/db.yaml": configMapText("db", "2", gate) });
+  await agent.clock.advance(5_000);
+  let beforeWrite = [];
+  agent.cluster.onRequest = (line) => {
+    if (line === "apply ConfigMap/web/db") beforeWrite = backUp(agent.cluster, "agents");
+  };
+  agent.cluster.put({
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { namespace: "web", name: "gate" },
+  });
+  await agent.clock.advance(30_000);
+  expect(liveValue(agent.cluster, "web/db")).toBe("2");
+  await agent.uninstall();
+  for (const each of beforeWrite) agent.cluster.put(each);
+  for (const name of ["db", "gate", "worker"])
+    agent.cluster.objects.delete(`ConfigMap/web/${name}`);
+  expect(await agent.start()).toEqual(["apply ConfigMap/web/worker"]);
+});
+
 test("a stalled child keeps its failure while a new agent waits for the other stacks", async () => {
   const agent = await run();
   const answers = [];
