@@ -7,7 +7,7 @@ import { checkIdOf, isDoubtful } from "./faults.ts";
 import { type CheckRule, isUp, isWithin, type RolloutObservation } from "./observation.ts";
 
 /** A run that starts this soon after the change was announced still sees the state before it. */
-const BASELINE_MS = 2_000;
+export const BASELINE_MS = 2_000;
 /** The shortest time between two writes that only say that the checks still run. */
 const CHECKPOINT_MS = 60_000;
 /** A restart of the agent, and a run that takes its whole time. */

@@ -23,7 +23,7 @@ import {
   hasStartedSince,
   listReadSources,
 } from "./changes.ts";
-import { beginCheck } from "./checks.ts";
+import { BASELINE_MS, beginCheck } from "./checks.ts";
 import { isFailingWorkload } from "./faults.ts";
 import { outlivedAtMs } from "./healthy-time.ts";
 import { isCustomResource, mayRunPods } from "./kinds.ts";
@@ -94,9 +94,18 @@ function watchNewPods(
   const id = objectKey(step.ref.id);
   // A write may be tried again, or be followed by a restart.
   if (known?.rollout === newest.number && known.hasNewPods && known.changedAt) {
-    const { changedAt, source, wasCrashing, wasDown } = known;
+    const { changedAt, containers, source, wasCrashing } = known;
+    const isRetry = step.restartsFor.length === 0;
+    // A pod that fails just before the write makes it conflict, and fails the checks' baseline too.
+    const isEarly = isRetry && nowMs <= Date.parse(changedAt) + BASELINE_MS;
+    const wasDown = known.wasDown ?? (isEarly && !wasCrashing && isDown(id, writes));
     const before = { ...(wasCrashing && { wasCrashing }), ...(wasDown && { wasDown }) };
-    const kept = { ...(source && { source }), ...before };
+    const isSame = isRetry && dequal(containers, describePodChange(step).containers);
+    const confined = {
+      ...describeConfinedChange(step, known),
+      ...(isSame && containers && { containers }),
+    };
+    const kept = { ...confined, ...(source && { source }), ...before };
     return { id, rollout: newest.number, hasNewPods: true, changedAt, ...kept };
   }
   const source = findUnreadSource(known, writes);
@@ -117,10 +126,13 @@ function describeEarlierPods(
   writes: Writes,
 ): Pick<WatchedWorkload, "wasCrashing" | "wasDown"> {
   if (wasFailing(id, known, writes)) return { wasCrashing: true };
-  const rollouts: ReadonlyMap<string, RolloutStatus> = writes.snapshot.rollouts;
+  return isDown(id, writes) ? { wasDown: true } : {};
+}
+
+function isDown(id: string, { snapshot }: Writes): boolean {
+  const rollouts: ReadonlyMap<string, RolloutStatus> = snapshot.rollouts;
   const rollout = rollouts.get(id);
-  const isDown = rollout && hasPods(rollout) && findLastReadyTime(rollout) === undefined;
-  return isDown ? { wasDown: true } : {};
+  return rollout !== undefined && hasPods(rollout) && findLastReadyTime(rollout) === undefined;
 }
 
 /** The pods of a rollout that did not end have proved nothing about what the next one leaves as it is. */

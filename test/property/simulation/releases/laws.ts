@@ -10,6 +10,8 @@ export class ReleaseLaws {
   readonly #upAtMs = new Map<string, number>();
   /** The images of which a container has exited. */
   readonly #crashed = new Set<string>();
+  /** The note of a part's stack in Git when the agent last wrote that part. */
+  readonly #noteAtWrite = new Map<Part, number>();
   /** The images that the agent has written, as `name:version`. */
   readonly written = new Set<string>();
 
@@ -53,7 +55,12 @@ export class ReleaseLaws {
   #checkWrite(part: Part, version: number): void {
     const world = this.#world;
     const image = `${part}:${version}`;
-    if (this.written.has(image) && this.isBad(part, version)) {
+    // A commit that changes the stack ends its rollback, even if it still has the bad image.
+    const { tip } = world.git;
+    const note = part === "web" ? tip.frontNote : tip.shopNote;
+    const isResumed = version === tip[part] && note !== this.#noteAtWrite.get(part);
+    this.#noteAtWrite.set(part, note);
+    if (this.written.has(image) && this.isBad(part, version) && !isResumed) {
       world.report("Last good", `the agent returns to ${image}`);
     }
     this.written.add(image);

@@ -52,6 +52,29 @@ test("a scale-up whose pod crashes before its first Ready only pauses the soak",
   expect([world.violations, world.git.promoted]).toEqual([[], 1]);
 });
 
+/** The crash changes the Deployment's status, so the agent's first write conflicts. */
+async function releaseDuringCrash(behavior: Behavior) {
+  const world = await release(behavior);
+  await world.wait(1_000, () => world.records[0]?.watch?.workloads[0]?.rollout === 2);
+  world.deployments.db.crash();
+  await world.wait(10_000);
+  expect(world.versionOf("db")).toBe(2);
+  return world;
+}
+
+test("a release that serves errors is rolled back although the old pod crashed as it began", async () => {
+  const world = await releaseDuringCrash({ servesErrors: true });
+  await world.wait(900_000, () => world.versionOf("db") === 1);
+  expect(world.versionOf("db")).toBe(1);
+});
+
+test("a write that is tried again still counts only for the containers that it changes", async () => {
+  const world = await releaseDuringCrash({});
+  expect(world.records[0].watch.workloads).toMatchObject([
+    { containers: ["main"], keepsPlacement: true },
+  ]);
+});
+
 test("a release that never gets ready is rolled back although the agent keeps restarting", async () => {
   const world = await release({ isNeverReady: true });
   for (let count = 0; count < 4; count += 1) {
