@@ -1,15 +1,12 @@
 import type { ObjectFights } from "../../../core/drift/fights/fight.ts";
 import { setOrDelete } from "../../../core/model/base/collections.ts";
 import type { ObjectKey } from "../../../core/model/object/object-id.ts";
+import type { Observation } from "../../../core/model/object/observation.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import { readFights, renderFights } from "../../../core/plan/inventory/stored-fights.ts";
 import { listPossiblyChanged } from "../../../core/plan/inventory/unfinished-work.ts";
-import {
-  NO_HISTORY,
-  type ObjectHistory,
-  type Snapshot,
-} from "../../../core/plan/model/snapshot.ts";
+import { NO_HISTORY, type ObjectHistory } from "../../../core/plan/model/snapshot.ts";
 import { restoreProgress } from "../../../core/plan/result/standstill.ts";
 import { listProving } from "../../../core/release/judgement/workloads.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
@@ -100,8 +97,9 @@ export class ObjectHistoryStore {
       const [newest] = parseRollouts(rollouts);
       const proving = listProving(newest);
       if (newest?.outcome === "in-progress") {
-        for (const id of listPossiblyChanged(status, stored.revision))
+        for (const id of listPossiblyChanged(status, stored.revision)) {
           this.#possiblyChanged.add(id);
+        }
       }
       for (const object of status.objects) {
         this.#update(object.id, {
@@ -132,18 +130,22 @@ export class ObjectHistoryStore {
     for (const [id, ended] of endedJobs) if (!ownJobs.has(id)) this.#update(id, { ended });
   }
 
+  /** For a stale state: gives each missing object a digest that matches no manifest, so it counts as changed. */
+  distrustMissing(findLive: (key: ObjectKey) => object | undefined): void {
+    const missing = [...this.#entries.keys()].filter((key) => findLive(key) === undefined);
+    for (const key of missing) this.#update(key, { appliedDigest: "unknown" });
+  }
+
   /**
-   * A missing object cannot show which manifest it last had. Where the stored status may not know either, the object
-   * gets a digest that matches no manifest. It then counts as changed, and is not recreated from an older commit.
+   * Does the same, at their first read, for the objects that the last leader may have changed. A missing one
+   * cannot show which manifest it last had, and must not be recreated from an older commit.
    */
-  distrustMissing(observations: Snapshot["observations"], isStateStale: boolean): void {
-    if (!isStateStale && this.#possiblyChanged.size === 0) return;
-    for (const key of this.#entries.keys()) {
-      if (!isStateStale && !this.#possiblyChanged.has(key)) continue;
-      const kind = observations.get(key)?.kind;
-      if (kind === "unreadable" && !isStateStale) continue;
-      this.#possiblyChanged.delete(key);
-      if (kind !== "present") this.#update(key, { appliedDigest: "unknown" });
+  distrustMissingOfRollout(observations: ReadonlyMap<string, Observation>): void {
+    for (const id of this.#possiblyChanged) {
+      const kind = observations.get(id)?.kind ?? "unreadable";
+      if (kind === "unreadable") continue;
+      this.#possiblyChanged.delete(id);
+      if (kind !== "present") this.#update(id, { appliedDigest: "unknown" });
     }
   }
 

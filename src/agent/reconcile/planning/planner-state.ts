@@ -379,7 +379,7 @@ export class PlannerState {
     this.history.mergeEndedJobs(family.findMovedJobResults(desired));
     const { content, live } = await state.read();
     const staleState = await this.stateAge.review(content, observed, options.isSinglePass);
-    this.history.distrustMissing(observed.observations, this.stateAge.lacksRollout);
+    if (this.stateAge.lacksRollout) this.history.distrustMissing((key) => findLive(key, observed));
     const { changedKeys, ...clusterState } = observed;
     const liveOrphans = [...cache.orphans].map((key) => findLive(key, observed));
     return {
@@ -469,6 +469,7 @@ export class PlannerState {
       this.#builder.markSlow(key);
       cache.recordReferenceRead(key, undefined);
     }
+    this.history.distrustMissingOfRollout(this.#builder.parts.observations);
   }
 
   /**

@@ -123,8 +123,9 @@ test("an object that is deleted after a crash is not recreated as the outdated s
   expect(liveValue(agent.cluster, "web/db")).toBe("2");
   await agent.uninstall();
   for (const each of beforeWrite) agent.cluster.put(each);
-  for (const name of ["db", "gate", "worker"])
+  for (const name of ["db", "gate", "worker"]) {
     agent.cluster.objects.delete(`ConfigMap/web/${name}`);
+  }
   expect(await agent.start()).toEqual(["apply ConfigMap/web/worker"]);
 });
 
