@@ -94,12 +94,15 @@ export function listCrashPauses(
   record: RolloutRecord,
   observation: RolloutObservation,
 ): readonly number[] {
-  const flapping = (record.watch?.workloads ?? []).flatMap(({ hasNewPods, id }) => {
-    const outage = hasNewPods ? observation.notable.get(id)?.outage : undefined;
-    const isFlapping = outage?.symptom === "unready" && hasRelapsed(outage);
-    return isFlapping ? Date.parse(outage.lastAt) + RELAPSE_MS : [];
+  const relapses = (record.watch?.workloads ?? []).flatMap(({ hasNewPods, id, wasCrashing }) => {
+    const { crashes, outage } = observation.notable.get(id) ?? {};
+    if (!hasNewPods || outage === undefined) return [];
+    const isFlapping = outage.symptom === "unready" && hasRelapsed(outage);
+    // The crashed pod is gone, and with it the length of its run.
+    const isReplaced = outage.symptom === "crashes" && crashes === undefined && !wasCrashing;
+    return isFlapping || isReplaced ? Date.parse(outage.lastAt) + RELAPSE_MS : [];
   });
-  return [...flapping, ...listCrashes(record, observation).map(([, each]) => outlivedAtMs(each))];
+  return [...relapses, ...listCrashes(record, observation).map(([, each]) => outlivedAtMs(each))];
 }
 
 /** When a container has stayed up for long enough that its crashes do not look like a loop. */

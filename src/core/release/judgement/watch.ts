@@ -88,11 +88,22 @@ function inheritWatch([newest, ...earlier]: Records, { nowMs, rules }: WatchCont
   const checks = rules.checks.flatMap((rule) => {
     const check = previousChecks.find(({ name }) => name === rule.name);
     // Any change may be the fix of a failing check.
-    const beginsAgain = rule.id === undefined || (check !== undefined && isFailing(check));
+    const beginsAgain =
+      (check !== undefined && isFailing(check)) ||
+      (rule.id === undefined && !awaitsRecentChange(check, { nowMs, rules }));
     if (newest?.trigger === "found") return [];
     return beginsAgain ? beginCheck(rule, check, { isFirst, nowMs }) : (check ?? []);
   });
   return { workloads, ...common, ...(checks.length > 0 && { checks }) };
+}
+
+/** Such a check keeps its baseline, because a new one would excuse the errors of that change. */
+function awaitsRecentChange(
+  check: WatchedCheck | undefined,
+  { nowMs, rules }: WatchContext,
+): boolean {
+  if (check === undefined || check.upAt !== undefined) return false;
+  return nowMs < Date.parse(check.changedAt) + rules.progressDeadlineMs;
 }
 
 /** The checks whose failure a rollout leaves to the next. A rate still shows it for minutes after a rollback. */

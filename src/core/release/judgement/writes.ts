@@ -94,18 +94,8 @@ function watchNewPods(
   const id = objectKey(step.ref.id);
   // A write may be tried again, or be followed by a restart.
   if (known?.rollout === newest.number && known.hasNewPods && known.changedAt) {
-    const { changedAt, containers, source, wasCrashing } = known;
-    const isRetry = step.restartsFor.length === 0;
-    // A pod that fails just before the write makes it conflict, and fails the checks' baseline too.
-    const isEarly = isRetry && nowMs <= Date.parse(changedAt) + BASELINE_MS;
-    const wasDown = known.wasDown ?? (isEarly && !wasCrashing && isDown(id, writes));
-    const before = { ...(wasCrashing && { wasCrashing }), ...(wasDown && { wasDown }) };
-    const isSame = isRetry && dequal(containers, describePodChange(step).containers);
-    const confined = {
-      ...describeConfinedChange(step, known),
-      ...(isSame && containers && { containers }),
-    };
-    const kept = { ...confined, ...(source && { source }), ...before };
+    const { changedAt, source } = known;
+    const kept = { ...(source && { source }), ...describeRepeatedWrite(step, known, writes) };
     return { id, rollout: newest.number, hasNewPods: true, changedAt, ...kept };
   }
   const source = findUnreadSource(known, writes);
@@ -120,16 +110,35 @@ function watchNewPods(
   };
 }
 
+function describeRepeatedWrite(
+  step: WriteStep,
+  known: WatchedWorkload,
+  writes: Writes,
+): Pick<WatchedWorkload, "containers" | "keepsPlacement" | "wasCrashing" | "wasDown"> {
+  const { changedAt = "", containers, id, wasCrashing } = known;
+  const isRetry = step.restartsFor.length === 0;
+  // A pod that fails just before the write makes it conflict, and fails the checks' baseline too.
+  const isEarly = isRetry && writes.nowMs <= Date.parse(changedAt) + BASELINE_MS;
+  const wasDown = known.wasDown ?? (isEarly && !wasCrashing && hasNoReadyPod(id, writes));
+  const isSame = isRetry && dequal(containers, describePodChange(step).containers);
+  return {
+    ...describeConfinedChange(step, known),
+    ...(isSame && containers && { containers }),
+    ...(wasCrashing && { wasCrashing }),
+    ...(wasDown && { wasDown }),
+  };
+}
+
 function describeEarlierPods(
   id: string,
   known: WatchedWorkload | undefined,
   writes: Writes,
 ): Pick<WatchedWorkload, "wasCrashing" | "wasDown"> {
   if (wasFailing(id, known, writes)) return { wasCrashing: true };
-  return isDown(id, writes) ? { wasDown: true } : {};
+  return hasNoReadyPod(id, writes) ? { wasDown: true } : {};
 }
 
-function isDown(id: string, { snapshot }: Writes): boolean {
+function hasNoReadyPod(id: string, { snapshot }: Writes): boolean {
   const rollouts: ReadonlyMap<string, RolloutStatus> = snapshot.rollouts;
   const rollout = rollouts.get(id);
   return rollout !== undefined && hasPods(rollout) && findLastReadyTime(rollout) === undefined;

@@ -112,7 +112,7 @@ function followLapses(
   nowMs: number,
 ): OutageStatus | undefined {
   const { crashTimesMs, lapses, readyAtMs = nowMs, template } = facts;
-  const [lapse = findUnseenLapse(previous, facts)] = lapses;
+  const [lapse = findUnseenLapse(previous, facts, nowMs)] = lapses;
   const recent = crashTimesMs.filter(([, atMs]) => nowMs < atMs + LISTED_MS);
   const names = [...lapses.map(({ container }) => container), ...recent.map(([name]) => name)];
   const containers = [...new Set(names.filter(Boolean))].toSorted();
@@ -143,10 +143,14 @@ function endDown(down: OutageStatus["down"], atMs: number): OutageStatus["down"]
 /** A container may be up again before a pass has seen it down. */
 function findUnseenLapse(
   previous: OutageStatus | undefined,
-  { streak }: PodFacts,
+  { crashTimesMs, streak }: PodFacts,
+  nowMs: number,
 ): Lapse | undefined {
   if (streak === undefined) return undefined;
   const lapse = lastLapseOf(streak);
+  // A streak outlasts its outage, which must not open again when another pod becomes ready.
+  const restartedAtMs = Math.max(lapse.lastAtMs, ...crashTimesMs.map(([, atMs]) => atMs));
+  if (streak.verdict === undefined && nowMs >= restartedAtMs + RELAPSE_MS) return undefined;
   return previous !== undefined && lapse.lastAtMs <= Date.parse(previous.lastAt)
     ? undefined
     : lapse;

@@ -52,18 +52,23 @@ export class ReleaseLaws {
     return this.#world.clock.now() - (this.#upAtMs.get(`${part}:${version}`) ?? Infinity);
   }
 
+  /** A commit that changes the stack ends its rollback, even if it still has the bad image. */
+  #checkReturn(part: Part, version: number): void {
+    const image = `${part}:${version}`;
+    const { tip } = this.#world.git;
+    const note = part === "web" ? tip.frontNote : tip.shopNote;
+    const isResumed = version === tip[part] && note !== this.#noteAtWrite.get(part);
+    if (this.written.has(image) && this.isBad(part, version) && !isResumed) {
+      this.#world.report("Last good", `the agent returns to ${image}`);
+    }
+    this.#noteAtWrite.set(part, note);
+    this.written.add(image);
+  }
+
   #checkWrite(part: Part, version: number): void {
     const world = this.#world;
     const image = `${part}:${version}`;
-    // A commit that changes the stack ends its rollback, even if it still has the bad image.
-    const { tip } = world.git;
-    const note = part === "web" ? tip.frontNote : tip.shopNote;
-    const isResumed = version === tip[part] && note !== this.#noteAtWrite.get(part);
-    this.#noteAtWrite.set(part, note);
-    if (this.written.has(image) && this.isBad(part, version) && !isResumed) {
-      world.report("Last good", `the agent returns to ${image}`);
-    }
-    this.written.add(image);
+    this.#checkReturn(part, version);
     if (version < world.versionOf(part)) {
       if (!this.mayRollBack) world.report("Blame", `${part} is rolled back to ${version}`);
       return;

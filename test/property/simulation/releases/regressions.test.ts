@@ -1,12 +1,12 @@
 import { expect, onTestFinished, test } from "vitest";
 import { ReleaseLaws } from "./laws.ts";
 import type { Behavior } from "./pod.ts";
-import { ReleaseWorld } from "./world.ts";
+import { type ReleaseSettings, ReleaseWorld } from "./world.ts";
 
 /** Installs version 1, and commits version 2, in which `db` has this behavior. */
-async function release(behavior: Behavior) {
+async function release(behavior: Behavior, gate: ReleaseSettings["gate"] = "db") {
   const parts = ["db", "flags"] as const;
-  const world = new ReleaseWorld(0, { gate: "db", parts, rateWindowMs: 0, replicas: 1 });
+  const world = new ReleaseWorld(0, { gate, parts, rateWindowMs: 0, replicas: 1 });
   onTestFinished(() => world.close());
   const laws = new ReleaseLaws(world);
   await world.wait(10_000);
@@ -50,6 +50,35 @@ test("a scale-up whose pod crashes before its first Ready only pauses the soak",
   world.deployments.db.scale(1_000);
   await world.wait(40_000, () => world.git.promoted === 1);
   expect([world.violations, world.git.promoted]).toEqual([[], 1]);
+});
+
+test("a release whose crashed pod is evicted is not promoted on the short runs of the next ones", async () => {
+  const world = await release({ crash: { kind: "late-crash", afterMs: 30_000 } }, "none");
+  await world.wait(40_000);
+  for (let count = 0; count < 6; count += 1) {
+    world.deployments.db.evict(1_000);
+    await world.wait(25_000);
+  }
+  expect([world.violations, world.git.promoted]).toEqual([[], -1]);
+});
+
+test("an old crash does not become an outage again when another pod gets ready", async () => {
+  const world = await release({});
+  await world.wait(100_000);
+  world.deployments.db.crash();
+  await world.wait(400_000);
+  world.deployments.db.scale(1_000);
+  await world.wait(10_000);
+  const db = world.statuses[0].objects.find(({ id }) => id === world.deployments.db.key);
+  expect([db.crashes.count, db.outage]).toEqual([1, undefined]);
+});
+
+test("a release that serves errors is rolled back although a commit follows before its check", async () => {
+  const world = await release({ servesErrors: true }, "stack");
+  await world.wait(15_000);
+  world.git.commit({ shopNote: 1 });
+  await world.wait(900_000, () => world.versionOf("db") === 1);
+  expect(world.versionOf("db")).toBe(1);
 });
 
 /** The crash changes the Deployment's status, so the agent's first write conflicts. */
