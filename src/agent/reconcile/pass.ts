@@ -34,4 +34,6 @@ export interface PassRun extends Required<PassOptions> {
   readonly mayWrite: boolean;
   /** The configured stacks when the pass began. */
   readonly stacks: StackSet;
+  /** Whether the windows have closed since the pass began. Its target must then be chosen again. */
+  readonly haveWindowsClosed: () => boolean;
 }

@@ -21,6 +21,7 @@ import { Watchdog } from "../runtime/watchdog.ts";
 import { WorkQueue } from "../runtime/work-queue.ts";
 import { checkOut, readManifests } from "../source/checkout.ts";
 import { SourceTracker } from "../source/tracker.ts";
+import { watchForClosing } from "../source/window-hold.ts";
 import { StackDependencies } from "../stacks/dependencies.ts";
 import { OtherAgent } from "../stacks/other-agent.ts";
 import { OtherStacks } from "../stacks/other-stacks.ts";
@@ -399,7 +400,8 @@ export class Reconciler {
     const stacks = this.setup.stacks.current;
     await this.#readState(isPreview);
     const mayWrite = !isPreview && state.isWritable;
-    const run = { isPreview, isSinglePass, mayWrite, stacks };
+    const haveWindowsClosed = watchForClosing(this.setup, this.#registry.calendar);
+    const run = { isPreview, isSinglePass, mayWrite, stacks, haveWindowsClosed };
 
     source.pins.beginPass(isPreview);
     const planned = await this.#activateAndPlan(mayWrite, isSinglePass || isPreview);
@@ -416,7 +418,9 @@ export class Reconciler {
 
     const { plan } = execution;
     const needsRequeue =
-      execution.needsRequeue || plan.active.some(({ isDriftUnknown }) => isDriftUnknown);
+      execution.needsRequeue ||
+      haveWindowsClosed() ||
+      plan.active.some(({ isDriftUnknown }) => isDriftUnknown);
     const hasManualSyncEnded =
       mayWrite &&
       (await this.#manualSync.onPassEnded({
@@ -480,7 +484,8 @@ export class Reconciler {
         mayWrite &&
         this.setup.term?.isValid === true &&
         !planning.otherAgent.hasStartedSincePlan &&
-        !hotfixes.hasNewRequest,
+        !hotfixes.hasNewRequest &&
+        !run.haveWindowsClosed(),
     );
     const execution = isPreview ? { ...rawExecution, results: new Map() } : rawExecution;
     errors.clear("cluster");

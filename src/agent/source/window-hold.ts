@@ -187,6 +187,17 @@ export function findClosedWindow(
   return { closedWindow: { opensAt: statusOf(verdict, false).opensAt } };
 }
 
+/** Returns a function that tells whether the windows, if they are open now, have closed since. */
+export function watchForClosing(
+  setup: Pick<StackSetup, "config" | "ports">,
+  calendar: WindowCalendar,
+): () => boolean {
+  function isClosed(): boolean {
+    return findClosedWindow(setup, calendar).closedWindow !== undefined;
+  }
+  return isClosed() ? () => false : isClosed;
+}
+
 function statusOf(
   {
     opensAtMs,

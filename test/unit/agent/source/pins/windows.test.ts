@@ -69,6 +69,18 @@ test("a deny window holds a change across a restart, still reverts drift, and ap
   ]);
 });
 
+test("a rollout does not begin if the window closes while it is being planned", async () => {
+  const shop = await runShop();
+  await shop.until(DENY_START_MS - 500);
+  shop.cluster.onRequest = async (line) => {
+    if (!line.startsWith("dry-run")) return;
+    await new Promise((resolve) => void shop.clock.after(600, resolve));
+  };
+  await shop.push("2");
+  await shop.until(DENY_END_MS - 1);
+  expect([shop.value(), shop.status()?.window]).toEqual(["1", WINDOW_STATUS]);
+});
+
 test("a new stack applies nothing until the deny window ends", async () => {
   const agent = runFakeManager();
   agent.repository("shop").commit({ "a.yaml": configMapText("a", "1") });
