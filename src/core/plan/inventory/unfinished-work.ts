@@ -67,8 +67,8 @@ export function findPause(status: StackStatus): "rollback" | "window" | "resume"
 }
 
 /**
- * The ids of the objects that a rollout may have changed since this status was stored. The state's commit is stored
- * before the first write, but the status only after the writes.
+ * The ids of the applied objects that a rollout may have changed since this status was stored. The state's commit is
+ * stored before the first write, but the status only after the writes.
  */
 export function listPossiblyChanged(
   status: StackStatus,
@@ -76,6 +76,7 @@ export function listPossiblyChanged(
 ): readonly string[] {
   const predatesRollout = status.revision !== recordedCommit;
   return status.objects
+    .filter(({ appliedRevision }) => appliedRevision !== "")
     .filter((each) => (predatesRollout ? each.phase !== "Done" : isPending(each)))
     .map(({ id }) => id);
 }
