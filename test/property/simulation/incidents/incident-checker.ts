@@ -27,6 +27,11 @@ interface RequestContext {
   readonly startedRolloutContent: string | undefined;
 }
 
+/** The late write of a killed agent may have used the same number for another commit. */
+function isSameRollout(a: RolloutRecord, b: RolloutRecord | undefined): boolean {
+  return a.number === b?.number && a.commit === b.commit;
+}
+
 interface Hotfix {
   readonly uid: string;
   readonly config: string;
@@ -117,7 +122,7 @@ export class IncidentChecker {
     if (rollbackAfter?.automatic === true && rollbackAfter.since !== rollbackBefore?.since) {
       this.#checkAutomaticRollback(rollbackAfter, agent);
     }
-    if (newestRollout !== undefined && newestRollout.number !== previousRollout?.number) {
+    if (newestRollout !== undefined && !isSameRollout(newestRollout, previousRollout)) {
       this.#onRolloutRecorded(newestRollout, agent);
     }
     return result;
