@@ -1,4 +1,5 @@
 import type { ObjectFights } from "../../../core/drift/fights/fight.ts";
+import { UNKNOWN_DIGEST } from "../../../core/manifests/inputs/render-digest.ts";
 import { setOrDelete } from "../../../core/model/base/collections.ts";
 import type { ObjectKey } from "../../../core/model/object/object-id.ts";
 import type { Observation } from "../../../core/model/object/observation.ts";
@@ -133,7 +134,7 @@ export class ObjectHistoryStore {
   /** For a stale state: gives each missing object a digest that matches no manifest, so it counts as changed. */
   distrustMissing(findLive: (key: ObjectKey) => object | undefined): void {
     const missing = [...this.#entries.keys()].filter((key) => findLive(key) === undefined);
-    for (const key of missing) this.#update(key, { appliedDigest: "unknown" });
+    for (const key of missing) this.#update(key, { appliedDigest: UNKNOWN_DIGEST });
   }
 
   /**
@@ -145,7 +146,7 @@ export class ObjectHistoryStore {
       const kind = observations.get(id)?.kind ?? "unreadable";
       if (kind === "unreadable") continue;
       this.#possiblyChanged.delete(id);
-      if (kind !== "present") this.#update(id, { appliedDigest: "unknown" });
+      if (kind !== "present") this.#update(id, { appliedDigest: UNKNOWN_DIGEST });
     }
   }
 
