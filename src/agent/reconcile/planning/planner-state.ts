@@ -469,7 +469,6 @@ export class PlannerState {
       this.#builder.markSlow(key);
       cache.recordReferenceRead(key, undefined);
     }
-    this.history.distrustMissingOfRollout(this.#builder.parts.observations);
   }
 
   /**
