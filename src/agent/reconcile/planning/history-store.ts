@@ -1,9 +1,13 @@
 import type { ObjectFights } from "../../../core/drift/fights/fight.ts";
+import { parseHookState } from "../../../core/manifests/hooks/state.ts";
+import { UNKNOWN_DIGEST } from "../../../core/manifests/inputs/render-digest.ts";
 import { setOrDelete } from "../../../core/model/base/collections.ts";
 import type { ObjectKey } from "../../../core/model/object/object-id.ts";
+import type { Observation } from "../../../core/model/object/observation.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import { readFights, renderFights } from "../../../core/plan/inventory/stored-fights.ts";
+import { listPossiblyChanged } from "../../../core/plan/inventory/unfinished-work.ts";
 import { NO_HISTORY, type ObjectHistory } from "../../../core/plan/model/snapshot.ts";
 import { restoreProgress } from "../../../core/plan/result/standstill.ts";
 import { listProving } from "../../../core/release/judgement/workloads.ts";
@@ -19,6 +23,8 @@ export class ObjectHistoryStore {
    * `fights.whole` and `restarts.whole` are the counters for the object as a whole.
    */
   readonly #nonTrivialEntries = new Map<ObjectKey, ObjectHistory>();
+  /** The objects that the last leader may have changed after it last stored its status. */
+  readonly #possiblyChanged = new Set<string>();
   #plannedAtMs = 0;
 
   constructor(onChange: (key: ObjectKey) => void) {
@@ -90,7 +96,15 @@ export class ObjectHistoryStore {
   restore(status: StackStatus | undefined, stored: StoredState, storedAtMs?: number): void {
     const { endedJobs, rollouts, undoneJobs } = stored;
     if (status !== undefined) {
-      const proving = listProving(parseRollouts(rollouts)[0]);
+      const [newest] = parseRollouts(rollouts);
+      const proving = listProving(newest);
+      // Nothing else is written while pre-hooks run, and what they delete must be restored if they fail.
+      const { stage = "apply" } = parseHookState(stored.hooks ?? "")?.pause ?? {};
+      if (newest?.outcome === "in-progress" && stage === "apply") {
+        for (const id of listPossiblyChanged(status, stored.revision)) {
+          this.#possiblyChanged.add(id);
+        }
+      }
       for (const object of status.objects) {
         this.#update(object.id, {
           appliedRevision: object.appliedRevision,
@@ -123,7 +137,20 @@ export class ObjectHistoryStore {
   /** For a stale state: gives each missing object a digest that matches no manifest, so it counts as changed. */
   distrustMissing(findLive: (key: ObjectKey) => object | undefined): void {
     const missing = [...this.#entries.keys()].filter((key) => findLive(key) === undefined);
-    for (const key of missing) this.#update(key, { appliedDigest: "unknown" });
+    for (const key of missing) this.#update(key, { appliedDigest: UNKNOWN_DIGEST });
+  }
+
+  /**
+   * Does the same, at their first read, for the objects that the last leader may have changed. A missing one
+   * cannot show which manifest it last had, and must not be recreated from an older commit.
+   */
+  distrustMissingOfRollout(observations: ReadonlyMap<string, Observation>): void {
+    for (const id of this.#possiblyChanged) {
+      const kind = observations.get(id)?.kind ?? "unreadable";
+      if (kind === "unreadable") continue;
+      this.#possiblyChanged.delete(id);
+      if (kind !== "present") this.#update(id, { appliedDigest: UNKNOWN_DIGEST });
+    }
   }
 
   #update(id: string, change: Partial<ObjectHistory>): void {

@@ -469,6 +469,7 @@ export class PlannerState {
       this.#builder.markSlow(key);
       cache.recordReferenceRead(key, undefined);
     }
+    this.history.distrustMissingOfRollout(this.#builder.parts.observations);
   }
 
   /**

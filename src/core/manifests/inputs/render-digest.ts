@@ -62,6 +62,9 @@ export function appliedDigestOf(live: JsonObject | undefined): string | undefine
   return live === undefined ? undefined : annotationOf(live, CONTROL_KEYS.rendered);
 }
 
+/** Stands for the digest of a missing object whose last manifest is not known. It matches none. */
+export const UNKNOWN_DIGEST = "unknown";
+
 /** Whether any of these digests belongs to a manifest with secret values. */
 export function isAnyDigestSensitive(...digests: readonly (string | undefined)[]): boolean {
   return digests.some((digest) => digest?.startsWith(SECRET_PREFIX) === true);

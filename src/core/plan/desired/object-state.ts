@@ -9,7 +9,11 @@ import {
 import { findFormerOperators } from "../../drift/unmanaged/operator-fields.ts";
 import { findFilledPlaceholders } from "../../drift/unmanaged/placeholders.ts";
 import type { WatchedEdit } from "../../drift/watched-edits.ts";
-import { appliedDigestOf, isAnyDigestSensitive } from "../../manifests/inputs/render-digest.ts";
+import {
+  appliedDigestOf,
+  isAnyDigestSensitive,
+  UNKNOWN_DIGEST,
+} from "../../manifests/inputs/render-digest.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JobResult } from "../../model/object/job-result.ts";
@@ -447,6 +451,8 @@ function findAppliedManifest(
 ): AppliedManifest | undefined {
   const { revision } = observed;
   if (revision === "") return { kind: "none" };
+  // No commit has such a manifest, so an outage of Git must not hold the object.
+  if (observed.digest === UNKNOWN_DIGEST) return { kind: "lost", revision };
   if (observed.digest === undefined && wasAppliedFromOtherPath(observed.live, snapshot)) {
     return { kind: "lost", revision };
   }

@@ -66,6 +66,21 @@ export function findPause(status: StackStatus): "rollback" | "window" | "resume"
   return suspended !== undefined && hasChange ? "resume" : undefined;
 }
 
+/**
+ * The ids of the applied objects that a rollout may have changed since this status was stored. The state's commit is
+ * stored before the first write, but the status only after the writes.
+ */
+export function listPossiblyChanged(
+  status: StackStatus,
+  recordedCommit: string,
+): readonly string[] {
+  const predatesRollout = status.revision !== recordedCommit;
+  return status.objects
+    .filter(({ appliedRevision }) => appliedRevision !== "")
+    .filter((each) => (predatesRollout ? each.phase !== "Done" : isPending(each)))
+    .map(({ id }) => id);
+}
+
 function isPending(object: ObjectStatus): boolean {
   const { phase, blockers, appliedRevision } = object;
   if (phase === "Done" || phase === "Skipped" || hasUpgradeHold(object)) return false;

@@ -105,6 +105,41 @@ test("a deleted object whose change is held is not recreated as a stale state kn
   expect(liveValue(agent.cluster, "web/db")).toBe("3");
 });
 
+/** The agent writes `db`, and dies before it stores its status. Then these ConfigMaps are deleted. */
+async function crashAndDelete(...names) {
+  const agent = await run();
+  const gate = "{ lockstep.dev/after: ConfigMap/web/gate@exists }";
+  await agent.push({ "apps/web/db.yaml": configMapText("db", "2", gate) });
+  await agent.clock.advance(5_000);
+  let beforeWrite = [];
+  agent.cluster.onRequest = (line) => {
+    if (line === "apply ConfigMap/web/db") beforeWrite = backUp(agent.cluster, "agents");
+  };
+  agent.cluster.put({
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { namespace: "web", name: "gate" },
+  });
+  await agent.clock.advance(30_000);
+  expect(liveValue(agent.cluster, "web/db")).toBe("2");
+  await agent.uninstall();
+  for (const each of beforeWrite) agent.cluster.put(each);
+  for (const name of names) agent.cluster.objects.delete(`ConfigMap/web/${name}`);
+  return agent;
+}
+
+test("an object that is deleted after a crash is not recreated as the outdated status knows it", async () => {
+  const agent = await crashAndDelete("db", "gate", "worker");
+  expect(await agent.start()).toEqual(["apply ConfigMap/web/worker"]);
+});
+
+test("an object that is deleted after a crash gets the new version without Git", async () => {
+  const agent = await crashAndDelete("db");
+  agent.git.error = OUTAGE;
+  expect(await agent.start()).toEqual(["apply ConfigMap/web/db"]);
+  expect(liveValue(agent.cluster, "web/db")).toBe("2");
+});
+
 test("a stalled child keeps its failure while a new agent waits for the other stacks", async () => {
   const agent = await run();
   const answers = [];
