@@ -115,15 +115,13 @@ function describeRepeatedWrite(
   known: WatchedWorkload,
   writes: Writes,
 ): Pick<WatchedWorkload, "containers" | "keepsPlacement" | "wasCrashing" | "wasDown"> {
-  const { changedAt = "", containers, id, wasCrashing } = known;
+  const { changedAt = "", id, wasCrashing } = known;
   const isRetry = step.restartsFor.length === 0;
   // A pod that fails just before the write makes it conflict, and fails the checks' baseline too.
   const isEarly = isRetry && writes.nowMs <= Date.parse(changedAt) + BASELINE_MS;
   const wasDown = known.wasDown ?? (isEarly && !wasCrashing && hasNoReadyPod(id, writes));
-  const isSame = isRetry && dequal(containers, describePodChange(step).containers);
   return {
-    ...describeConfinedChange(step, known),
-    ...(isSame && containers && { containers }),
+    ...describeConfinedChange(step, known, known.containers),
     ...(wasCrashing && { wasCrashing }),
     ...(wasDown && { wasDown }),
   };
@@ -144,15 +142,20 @@ function hasNoReadyPod(id: string, { snapshot }: Writes): boolean {
   return rollout !== undefined && hasPods(rollout) && findLastReadyTime(rollout) === undefined;
 }
 
-/** The pods of a rollout that did not end have proved nothing about what the next one leaves as it is. */
+/**
+ * The pods of a rollout that did not end have proved nothing about what the next one leaves as it is.
+ * @param tried The containers of an earlier try of this write.
+ */
 function describeConfinedChange(
   step: WriteStep,
   known: WatchedWorkload | undefined,
+  tried?: WatchedWorkload["containers"],
 ): ReturnType<typeof describePodChange> {
   const { containers, keepsPlacement } = describePodChange(step);
   const isProven = known?.hasNewPods !== true || known.endedAt !== undefined;
+  const isConfined = isProven || dequal(tried, containers);
   return {
-    ...(containers && isProven && step.restartsFor.length === 0 && { containers }),
+    ...(containers && isConfined && step.restartsFor.length === 0 && { containers }),
     ...(keepsPlacement && (isProven || known.keepsPlacement) && { keepsPlacement }),
   };
 }

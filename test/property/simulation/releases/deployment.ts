@@ -11,7 +11,7 @@ import type { ClockPort } from "../../../../src/ports/clock-port.ts";
 import { replaceObject, withStatus } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 import { type Behavior, KubeletPod } from "./pod.ts";
-import { versionOf } from "./repository.ts";
+import { versionOf, type Workload } from "./repository.ts";
 
 const DELAY_MS = { controller: 0, start: 1_500, stop: 3_000 } as const;
 
@@ -36,7 +36,7 @@ interface Pod {
 
 /** The controllers of one Deployment. It removes the old pods once all new ones are ready. */
 export class SimDeployment {
-  readonly name: string;
+  readonly name: Workload;
   readonly key: ObjectKey;
   /** As the real controller does while it has no ready pod to spare. */
   keepsOldPods = false;
@@ -50,7 +50,7 @@ export class SimDeployment {
   #nextStartMs: number = DELAY_MS.start;
   #completedVersion = 0;
 
-  constructor(name: string, world: DeploymentWorld) {
+  constructor(name: Workload, world: DeploymentWorld) {
     this.name = name;
     this.key = keyFrom(`Deployment.apps/shop/${name}`);
     this.#world = world;

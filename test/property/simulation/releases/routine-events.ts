@@ -60,7 +60,7 @@ export class RoutineEvents {
 
   #crash({ name, pods, version }: SimDeployment): number {
     // The first version would look like a bad one that is replaced before its third crash, and none is earlier.
-    if (version === 1 && Reflect.get(this.#world.git.tip, name) > 1) return 0;
+    if (version === 1 && this.#world.git.tip[name] > 1) return 0;
     const pod = pods.find(({ isTerminating, kubelet }) => kubelet.isReady && !isTerminating);
     if (pod?.kubelet.exits !== 0 || !this.#takeOnce(name)) return 0;
     pod.kubelet.crash();
