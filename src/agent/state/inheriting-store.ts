@@ -4,7 +4,12 @@ import { findSuspensionInGit } from "../../core/config/children/suspension.ts";
 import { declaresChildren, rootNameOf, type StackTree } from "../../core/config/children/tree.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
-import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import {
+  countUnreported,
+  fastForward,
+  parseRollouts,
+  serializeRollouts,
+} from "../../core/plan/inventory/rollout-history.ts";
 import {
   activeSuspension,
   readStoredState,
@@ -21,6 +26,7 @@ import type { Target } from "../../core/target/target.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
+import { createContentDigest } from "../source/revision-content.ts";
 import { readIntactState, readStateObject, type StateChange, StateStore } from "./store.ts";
 
 /** How long to cache the state of an ancestor that does not run in this process. */
@@ -180,15 +186,36 @@ export class InheritingStateStore extends StateStore {
     return this.current ?? state;
   }
 
+  /** Copies what a renamed child's former name has stored since this state was created. @throws {ClusterError} */
+  async followFormerName(): Promise<void> {
+    const name = this.#setup.config.parent?.formerName;
+    if (name === undefined) return;
+    await this.#followRollouts(name);
+    await this.#followRollback(name);
+  }
+
   /**
-   * Copies the rollback of a renamed child's former name again if it has begun or ended since the last
-   * copy, because a user may not know of the rename yet. @throws {ClusterError}
+   * This state may be left over from an earlier use of the name. A closed window or a rollback would then
+   * take the stack back behind the rollouts that it has missed.
    */
-  async followFormerRollback(): Promise<void> {
-    const { agentNamespace, config, ports } = this.#setup;
-    const name = config.parent?.formerName;
+  async #followRollouts(name: string): Promise<void> {
+    const former = this.#stateOf(name);
+    if (former === undefined) return;
+    const emptyContent = createContentDigest(this.#setup.ports.digest)([]);
+    await this.write((newest) => {
+      const records = fastForward(this.rolloutsOf(newest), former.rollouts, emptyContent);
+      if (records === undefined) return {};
+      const { failure, reportedRollouts } = former.content;
+      const rollouts = serializeRollouts(records, countUnreported(records, reportedRollouts));
+      return { rollouts, reportedRollouts, failure };
+    });
+  }
+
+  /** A user who does not know of the rename yet may begin or end a rollback under the former name. */
+  async #followRollback(name: string): Promise<void> {
+    const { agentNamespace, ports } = this.#setup;
     const copied = this.current?.content.copiedRollback;
-    if (name === undefined || copied?.startsWith(`${name} `) !== true) return;
+    if (copied?.startsWith(`${name} `) !== true) return;
     if (markRollback(name, this.#contentOf(name)?.rollback) === copied) return;
     // The cache may be older than the copy.
     const live = await readStateObject(ports.agentCluster, stateConfigMapId(name, agentNamespace));

@@ -83,6 +83,27 @@ export function countUnreported(records: readonly RolloutRecord[], marker = ""):
   ).length;
 }
 
+/**
+ * The history of a stack's former name, if it continues the stack's own with newer rollouts. The rollouts
+ * that only removed either name do not count.
+ * @param emptyContent The `content` of a rollout without manifests.
+ */
+export function fastForward(
+  own: readonly RolloutRecord[],
+  former: readonly RolloutRecord[],
+  emptyContent: string,
+): readonly RolloutRecord[] | undefined {
+  function isDeclared({ content, declarations }: RolloutRecord): boolean {
+    return content !== emptyContent || declarations !== undefined;
+  }
+  const last = own.find(isDeclared);
+  const first = former.findIndex(isDeclared);
+  const shared = former.findIndex(
+    ({ number, start }) => number === last?.number && start === last.start,
+  );
+  return shared > first ? former.slice(first) : undefined;
+}
+
 export type Revision = Pick<RolloutRecord, "commit" | "inputs" | "content">;
 
 interface GoodRolloutOptions {

@@ -168,3 +168,18 @@ test("a renamed child keeps the rollouts of its former name", async () => {
   const inherited = parseRollouts(stateOf(agent, "pg").rollouts).map(({ commit }) => commit);
   expect([commits.length, inherited.slice(-2)]).toEqual([2, commits]);
 });
+
+test("a name that is used again catches up with the rollouts that it has missed", async () => {
+  const agent = await runParent(child("db"));
+  await agent.push(RENAME);
+  const leftover = live(agent, "ConfigMap/agents/lockstep-pg");
+  await agent.push(child("db"));
+  await agent.push({ "db/a.yaml": configMapText("db", "2") });
+  const [missed] = parseRollouts(stateOf(agent, "db").rollouts);
+
+  agent.cluster.put(leftover);
+  await agent.push(RENAME);
+  await agent.clock.advance(30_000);
+  const [newest] = parseRollouts(stateOf(agent, "pg").rollouts);
+  expect([newest?.number, newest?.commit]).toEqual([2, missed?.commit]);
+});
