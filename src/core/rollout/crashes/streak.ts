@@ -115,12 +115,15 @@ function startLog(
   if (hasNewSpec) return { ...log, exits: runs.restarts + 1 };
   if (leftReady !== undefined && podCreatedAtMs <= leftReady.atMs) {
     const lastRun = findLastRun(runs, podCreatedAtMs);
-    if (lastRun === undefined || lastRun.toMs <= leftReady.atMs) return log;
+    const hasExitedSince = lastRun !== undefined && lastRun.toMs > leftReady.atMs;
+    // A leader that cannot read the cluster stores what it saw last. A container that is still down disproves it.
+    const wasDown = !hasExitedSince && exits > runs.restarts;
+    if (!hasExitedSince && !wasDown) return log;
     // An older pod may have had restarts that were no longer recent.
     const isYoung = leftReady.atMs - podCreatedAtMs < LONG_RUN_MS;
     const { restarts } = leftReady;
     const earlierExits = isYoung && restarts !== undefined ? Math.min(restarts, exits) : exits - 1;
-    return { ...log, exits: earlierExits, sinceMs: leftReady.atMs };
+    return { ...log, exits: earlierExits, sinceMs: wasDown ? podCreatedAtMs : leftReady.atMs };
   }
   if (runs.wasPodReady && hasLikeRuns(runs)) return { ...log, exits: 0, sinceMs: podCreatedAtMs };
   if (runs.wasPodReady) return { ...log, exits: exits - 1 };

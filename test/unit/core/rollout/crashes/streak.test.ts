@@ -168,6 +168,13 @@ describe("a new leader", () => {
     const stored = restoreCrashLog(undefined, { atMs: START_MS + leftAt * 1_000, restarts });
     expect(countAt(logAfter([podAfter(crashTimes)], stored), crashTimes.at(-1) ?? 0)).toBe(count);
   });
+
+  test("does not believe a Ready status that was stored while the container was down", () => {
+    const state = { waiting: { reason: "CrashLoopBackOff" } };
+    const pod = podAfter([10, 20, 30], { status: { ready: false, restartCount: 2, state } });
+    const stored = restoreCrashLog(undefined, { atMs: START_MS + 35_000, restarts: 0 });
+    expect(countAt(logAfter([pod], stored), 40)).toBe(3);
+  });
 });
 
 test("a restart that leaves the pod Ready needs a pass", () => {
