@@ -443,7 +443,7 @@ export class Reconciler {
     await this.setup.term?.confirm();
     await this.restore();
     await this.state.read();
-    if (!isPreview) await this.state.followFormerName();
+    if (!isPreview) await this.state.followFormerName(this.source.loader);
   }
 
   /**

@@ -60,6 +60,11 @@ export class RevisionLoader {
     return { rollouts: this.#deps.state.rollouts, comparesContent };
   }
 
+  /** The `content` of a rollout without manifests, such as that of a removed child. */
+  get emptyContent(): string {
+    return createContentDigest(this.#setup.ports.digest)([]);
+  }
+
   /** The digest that a rollout's record stores as `content`. */
   digestContent({ manifests }: DesiredState): string {
     // A rollout that was recorded without its tests, as by an earlier agent, keeps its content.

@@ -26,7 +26,6 @@ import type { Target } from "../../core/target/target.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
-import { createContentDigest } from "../source/revision-content.ts";
 import { readIntactState, readStateObject, type StateChange, StateStore } from "./store.ts";
 
 /** How long to cache the state of an ancestor that does not run in this process. */
@@ -187,10 +186,10 @@ export class InheritingStateStore extends StateStore {
   }
 
   /** Copies what a renamed child's former name has stored since this state was created. @throws {ClusterError} */
-  async followFormerName(): Promise<void> {
+  async followFormerName(source: { readonly emptyContent: string }): Promise<void> {
     const name = this.#setup.config.parent?.formerName;
     if (name === undefined) return;
-    await this.#followRollouts(name);
+    await this.#followRollouts(name, source.emptyContent);
     await this.#followRollback(name);
   }
 
@@ -198,10 +197,9 @@ export class InheritingStateStore extends StateStore {
    * This state may be left over from an earlier use of the name. A closed window or a rollback would then
    * take the stack back behind the rollouts that it has missed.
    */
-  async #followRollouts(name: string): Promise<void> {
+  async #followRollouts(name: string, emptyContent: string): Promise<void> {
     const former = this.#stateOf(name);
     if (former === undefined) return;
-    const emptyContent = createContentDigest(this.#setup.ports.digest)([]);
     await this.write((newest) => {
       const records = fastForward(this.rolloutsOf(newest), former.rollouts, emptyContent);
       if (records === undefined) return {};

@@ -98,9 +98,7 @@ export class ObjectHistoryStore {
     if (status !== undefined) {
       const [newest] = parseRollouts(rollouts);
       const proving = listProving(newest);
-      // Nothing else is written while pre-hooks run, and what they delete must be restored if they fail.
-      const { stage = "apply" } = parseHookState(stored.hooks ?? "")?.pause ?? {};
-      if (newest?.outcome === "in-progress" && stage === "apply") {
+      if (newest?.outcome === "in-progress" && !awaitsPreHooks(stored)) {
         for (const id of listPossiblyChanged(status, stored.revision)) {
           this.#possiblyChanged.add(id);
         }
@@ -166,6 +164,12 @@ export class ObjectHistoryStore {
     for (const [key, entry] of this.#nonTrivialEntries) setOrDelete(values, key, valueOf(entry));
     return values;
   }
+}
+
+/** Nothing else is written while pre-hooks run, and what they delete must be restored if they fail. */
+function awaitsPreHooks({ hooks }: StoredState): boolean {
+  const pause = parseHookState(hooks)?.pause;
+  return pause !== undefined && pause.stage !== "apply";
 }
 
 /** @param isProving Its pods were ready, and it only waited for `stableFor`. */

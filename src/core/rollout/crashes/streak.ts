@@ -114,20 +114,30 @@ function startLog(
   // The kubelet ends the present run to start the new image, or with the new size.
   if (hasNewSpec) return { ...log, exits: runs.restarts + 1 };
   if (leftReady !== undefined && podCreatedAtMs <= leftReady.atMs) {
-    const lastRun = findLastRun(runs, podCreatedAtMs);
-    const hasExitedSince = lastRun !== undefined && lastRun.toMs > leftReady.atMs;
-    // A leader that cannot read the cluster stores what it saw last. A container that is still down disproves it.
-    const wasDown = !hasExitedSince && exits > runs.restarts;
-    if (!hasExitedSince && !wasDown) return log;
-    // An older pod may have had restarts that were no longer recent.
-    const isYoung = leftReady.atMs - podCreatedAtMs < LONG_RUN_MS;
-    const { restarts } = leftReady;
-    const earlierExits = isYoung && restarts !== undefined ? Math.min(restarts, exits) : exits - 1;
-    return { ...log, exits: earlierExits, sinceMs: wasDown ? podCreatedAtMs : leftReady.atMs };
+    return { ...log, ...findSeenRuns(runs, leftReady) };
   }
   if (runs.wasPodReady && hasLikeRuns(runs)) return { ...log, exits: 0, sinceMs: podCreatedAtMs };
   if (runs.wasPodReady) return { ...log, exits: exits - 1 };
   return runs.isPodReady ? log : undefined;
+}
+
+/** The runs that the last leader has seen, unless that is all of them. */
+function findSeenRuns(
+  runs: ContainerRuns,
+  { atMs, restarts }: NonNullable<CrashLog["leftReady"]>,
+): Pick<ContainerLog, "exits" | "sinceMs"> | undefined {
+  const { exits, podCreatedAtMs } = runs;
+  const lastRun = findLastRun(runs, podCreatedAtMs);
+  const hasExitedSince = lastRun !== undefined && lastRun.toMs > atMs;
+  // A leader that cannot read the cluster stores what it saw last. A container that is still down disproves it.
+  const wasDown = !hasExitedSince && exits > runs.restarts;
+  if (!hasExitedSince && !wasDown) return undefined;
+  // An older pod may have had restarts that were no longer recent.
+  const isYoung = atMs - podCreatedAtMs < LONG_RUN_MS;
+  return {
+    exits: isYoung && restarts !== undefined ? Math.min(restarts, exits) : exits - 1,
+    sinceMs: wasDown ? podCreatedAtMs : atMs,
+  };
 }
 
 /** Whether a young pod's earlier runs were about as long as its last. Failed starts would have been shorter. */
