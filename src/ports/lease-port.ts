@@ -5,8 +5,9 @@ export interface LeasePort {
    *
    * @param mayAcquire Called when the Lease is free or expired. If it returns false, the state is
    * `not-held` with an empty holder.
+   * @param signals Stored in the same write as the renewal or acquisition.
    */
-  hold(name: string, mayAcquire?: () => boolean): Promise<LeaseState>;
+  hold(name: string, mayAcquire?: () => boolean, signals?: LeaseSignals): Promise<LeaseState>;
   /** Stores signals on an existing Lease, even if another process holds it. Other signals are unchanged. */
   signal(name: string, signals: LeaseSignals): Promise<void>;
   /**
@@ -18,7 +19,7 @@ export interface LeasePort {
   remove(name: string): Promise<void>;
 }
 
-/** What the replicas of an agent tell each other through the leader's Lease. */
+/** What the replicas of an agent tell each other through the leader's Leases. */
 export interface LeaseSignals {
   /** From a standby. It changes when a webhook has arrived there. */
   readonly webhook?: string | undefined;
@@ -26,6 +27,8 @@ export interface LeaseSignals {
   readonly failing?: string | undefined;
   /** From a standby with fewer such stacks: their number, then a value that changes with each request. */
   readonly takeover?: string | undefined;
+  /** From the leader, on a top-level stack's Lease: the stacks whose stored "in sync" must not be shown. */
+  readonly unconfirmed?: string | undefined;
 }
 
 export type LeaseState = { readonly signals?: LeaseSignals } & (

@@ -76,15 +76,19 @@ export class KubernetesLease implements LeasePort {
     this.#options = options;
   }
 
-  async hold(name: string, mayAcquire?: () => boolean): Promise<LeaseState> {
+  async hold(
+    name: string,
+    mayAcquire?: () => boolean,
+    signals: LeaseSignals = {},
+  ): Promise<LeaseState> {
     for (let tries = 1; ; tries += 1) {
       // A renewal needs no read, because it is conditional on the resource version.
       const lastLease = this.#lastLeases.get(name);
       const ownLease =
         tries === 1 && holderOf(lastLease) === this.#options.holder ? lastLease : undefined;
-      const state = await this.#tryHold(name, ownLease, mayAcquire);
-      const signals = readSignals(this.#lastLeases.get(name));
-      if (state !== undefined) return { ...state, signals };
+      const state = await this.#tryHold(name, ownLease, mayAcquire, signals);
+      const stored = readSignals(this.#lastLeases.get(name));
+      if (state !== undefined) return { ...state, signals: stored };
       if (tries === TRIES_MAX) {
         throw new ClusterError("conflict", `${this.#describe(name)}: too many update conflicts`);
       }
@@ -92,9 +96,7 @@ export class KubernetesLease implements LeasePort {
   }
 
   async signal(name: string, signals: LeaseSignals): Promise<void> {
-    const annotations = Object.fromEntries(
-      Object.entries(signals).map(([key, value]) => [SIGNAL_PREFIX + key, String(value)]),
-    );
+    const annotations = annotationsOf(signals);
     this.#throwOnError(await this.#mergePatch(name, { metadata: { annotations } }), name);
   }
 
@@ -137,6 +139,7 @@ export class KubernetesLease implements LeasePort {
     name: string,
     ownLease: JsonObject | undefined,
     mayAcquire: (() => boolean) | undefined,
+    signals: LeaseSignals,
   ): Promise<LeaseState | undefined> {
     const startedAtMs = this.#options.clock.now();
     const lease = ownLease ?? (await this.#read(name));
@@ -150,8 +153,8 @@ export class KubernetesLease implements LeasePort {
     }
     const response =
       lease === undefined
-        ? await this.#create(name, { ...this.#acquisitionSpec(), leaseTransitions: 0 })
-        : await this.#patchIfUnchanged(name, lease, this.#nextSpec(lease));
+        ? await this.#create(name, { ...this.#acquisitionSpec(), leaseTransitions: 0 }, signals)
+        : await this.#patchIfUnchanged(name, lease, this.#nextSpec(lease), signals);
     if (isMissingNamespace(response)) return this.#createNamespace(response, name);
     if (response.status === 409 || response.status === 404) return undefined;
     this.#throwOnError(response, name);
@@ -188,8 +191,9 @@ export class KubernetesLease implements LeasePort {
     return acquireTime === undefined ? spec : { ...spec, acquireTime };
   }
 
-  #deadlineAnnotation(): JsonObject {
-    return { [RENEW_DEADLINE_ANNOTATION]: `${RENEW_WITHIN_MS} ${this.#options.holder}` };
+  #annotations(signals: LeaseSignals): JsonObject {
+    const deadline = `${RENEW_WITHIN_MS} ${this.#options.holder}`;
+    return { [RENEW_DEADLINE_ANNOTATION]: deadline, ...annotationsOf(signals) };
   }
 
   #acquisitionSpec(): JsonObject {
@@ -219,7 +223,7 @@ export class KubernetesLease implements LeasePort {
     return response.body;
   }
 
-  async #create(name: string, spec: JsonObject): Promise<ApiResponse> {
+  async #create(name: string, spec: JsonObject, signals: LeaseSignals): Promise<ApiResponse> {
     const { namespace } = this.#options;
     return this.#send({
       method: "POST",
@@ -227,17 +231,22 @@ export class KubernetesLease implements LeasePort {
       body: {
         apiVersion: "coordination.k8s.io/v1",
         kind: "Lease",
-        metadata: { name, namespace, annotations: this.#deadlineAnnotation() },
+        metadata: { name, namespace, annotations: this.#annotations(signals) },
         spec,
       },
     });
   }
 
-  async #patchIfUnchanged(name: string, lease: JsonObject, spec: JsonObject): Promise<ApiResponse> {
+  async #patchIfUnchanged(
+    name: string,
+    lease: JsonObject,
+    spec: JsonObject,
+    signals: LeaseSignals = {},
+  ): Promise<ApiResponse> {
     return this.#mergePatch(name, {
       metadata: {
         resourceVersion: resourceVersionOf(lease),
-        annotations: this.#deadlineAnnotation(),
+        annotations: this.#annotations(signals),
       },
       spec,
     });
@@ -303,11 +312,18 @@ function isSameOrLaterVersion(lease: JsonObject, previousLease: JsonObject): boo
   );
 }
 
+function annotationsOf(signals: LeaseSignals): JsonObject {
+  return Object.fromEntries(
+    Object.entries(signals).map(([key, value]) => [SIGNAL_PREFIX + key, String(value)]),
+  );
+}
+
 function readSignals(lease: JsonObject | undefined): LeaseSignals {
-  const [webhook, failing, takeover] = ["webhook", "failing", "takeover"].map((name) =>
+  const names = ["webhook", "failing", "takeover", "unconfirmed"];
+  const [webhook, failing, takeover, unconfirmed] = names.map((name) =>
     textAt(lease, "metadata", "annotations", SIGNAL_PREFIX + name),
   );
-  return { webhook, failing, takeover };
+  return { webhook, failing, takeover, unconfirmed };
 }
 
 function holderOf(lease: JsonObject | undefined): string {

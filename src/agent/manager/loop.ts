@@ -209,8 +209,12 @@ async function runPass(stack: Reconciler, options: RunOptions): Promise<PassOutc
   const { onStatus } = options;
   const timer = new Timer(stack.setup.ports.clock);
   const statusFlushes: Promise<void>[] = [];
-  // While a status is deferred, the stored one may still say "in sync".
-  let isShownInSync = stack.status.inSync || stack.recorder.isStoredStatusOutdated;
+  const { errors, recorder } = stack;
+  // While a status is deferred, or after a pass that could not store it, the stored one may still say "in sync".
+  let isShownInSync =
+    stack.status.inSync ||
+    recorder.isStoredStatusOutdated ||
+    (errors.has("cluster") && recorder.mayStoreFalseInSync);
   function check(): void {
     // Keep checking until the pass ends, because it may find the stack in sync again and then hang.
     timer.set(IN_SYNC_CHECK_MS, check);

@@ -10,6 +10,7 @@ import { Election } from "./election.ts";
 import { LiveViewStore } from "./live-view.ts";
 import { type ManagerCallbacks, type ManagerPorts, StackManager } from "./manager.ts";
 import { hasReadSource, Standby } from "./standby.ts";
+import { signalUnconfirmed } from "./unconfirmed.ts";
 import { WebhookRouter } from "./webhooks.ts";
 
 interface ReplicaOptions extends Omit<ManagerPorts, "registry">, ManagerCallbacks {
@@ -170,10 +171,14 @@ export class Replica {
   #prepareRun(): Run {
     const options = this.#options;
     const [registry, deposed] = [new StackRegistry(), new AbortController()];
-    const leases = new StackLeases({ ...options, election: this.#election });
+    const leases = new StackLeases({
+      ...options,
+      election: this.#election,
+      signalsOf: (lease) => signalUnconfirmed(lease, manager, registry),
+    });
     const end = AbortSignal.any([deposed.signal, leases.lost]);
     end.addEventListener("abort", () => this.view.withdraw(), { once: true });
-    const manager = new StackManager({
+    const manager: StackManager = new StackManager({
       ...options,
       registry,
       leases,

@@ -23,6 +23,7 @@ import type { LeaseClaim } from "../state/stack-leases.ts";
 import { withBegunRollout } from "../state/stored-status.ts";
 import { asUnconfirmed, initialStatus, type LiveViewStore } from "./live-view.ts";
 import { StoredFamily } from "./stored-family.ts";
+import { readUnconfirmed } from "./unconfirmed.ts";
 import { VisitedStacks } from "./visited-stacks.ts";
 
 /** The delay before a source that could not be read is tried again. */
@@ -48,6 +49,8 @@ interface Family {
   readonly root: Reconciler;
   readonly stored: StoredFamily;
   readonly claim: LeaseClaim;
+  /** Whether the leader's last renewal named the stack. */
+  isUnconfirmed: (stack: StackConfig) => boolean;
 }
 
 /** Shows the families whose Leases this process does not hold, from the state that their leader stores. */
@@ -136,7 +139,7 @@ export class Standby {
     const stored = new StoredFamily(root.setup, (name) =>
       name === undefined ? this.#showAll(family) : this.#show(name),
     );
-    const family = { root, stored, claim };
+    const family = { root, stored, claim, isUnconfirmed: readUnconfirmed() };
     this.#families.set(config.name, family);
     try {
       await Promise.all([this.#followLeases(family, signal), this.#trySource(root, signal)]);
@@ -160,9 +163,18 @@ export class Standby {
       const holder = claim.leases.find(({ otherHolder }) => otherHolder)?.otherHolder ?? lastHolder;
       if (holder !== lastHolder) log.info(ON_STANDBY, { stack: root.setup.config.name, holder });
       const facts = [error?.message, ...claim.leases.map((each) => each.isRenewedByOther)].join();
+      this.#followUnconfirmed(family);
       if (facts !== shown) this.#showAll(family);
       [shown, lastHolder] = [facts, holder];
       await pause(clock, POLL_MS, signal);
+    }
+  }
+
+  #followUnconfirmed(family: Family): void {
+    const { claim, isUnconfirmed: wasUnconfirmed, root, stored } = family;
+    family.isUnconfirmed = readUnconfirmed(claim.leases[0]?.signals.unconfirmed);
+    for (const each of [root.setup.config, ...stored.children]) {
+      if (family.isUnconfirmed(each) !== wasUnconfirmed(each)) this.#show(each.name);
     }
   }
 
@@ -197,10 +209,11 @@ export class Standby {
     const { claim, root, stored } = family;
     const [live, error] = [stored.stateOf(name), this.#errorOf(family)];
     const lease = claim.leases.find((each) => each.name === leaseNameOf(config));
-    const isLed = stored.isListed && lease?.isRenewedByOther === true;
+    const isConfirmed =
+      stored.isListed && lease?.isRenewedByOther === true && !family.isUnconfirmed(config);
     const readShown = (): StackStatus => {
       const status = this.#readStatus(config, live);
-      if (error === undefined) return isLed ? status : asUnconfirmed(status);
+      if (error === undefined) return isConfirmed ? status : asUnconfirmed(status);
       const refusals = [
         { id: "", code: error.code, message: error.message, service: "cluster" as const },
       ];

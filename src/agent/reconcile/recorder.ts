@@ -5,7 +5,7 @@ import {
   type StoredState,
   withRevision,
 } from "../../core/plan/inventory/state-config-map.ts";
-import { renderStatusText } from "../../core/plan/inventory/stored-status.ts";
+import { renderStatusText, saysInSync } from "../../core/plan/inventory/stored-status.ts";
 import { listMemberOrphans } from "../../core/plan/model/plan.ts";
 import { listConfirmedOrphans } from "../../core/plan/policy/confirmation.ts";
 import { atCommit } from "../../core/report/documents/named-commit.ts";
@@ -78,6 +78,13 @@ export class Recorder {
   /** Whether a stored status differs from the last one. A new stack has none that could mislead. */
   get isStoredStatusOutdated(): boolean {
     return this.#isStatusDeferred && this.#deps.state.current?.content.status !== "";
+  }
+
+  /** Whether the stack is not known to be in sync, and its stored status may say that it is. */
+  get mayStoreFalseInSync(): boolean {
+    if (this.#deps.currentStatus().inSync) return false;
+    const stored = this.#deps.state.current?.content.status;
+    return stored === undefined || saysInSync(stored);
   }
 
   /** Records one pass. @param pass `undefined` if there was no revision to enforce. */

@@ -26,6 +26,7 @@ export class Lease {
   readonly #deps: LeaseDeps;
   #state: LeaseState | undefined;
   #error: ClusterError | undefined;
+  #readAtMs = -Infinity;
   #renewalSeenAtMs = -Infinity;
 
   constructor(name: string, deps: LeaseDeps) {
@@ -67,10 +68,10 @@ export class Lease {
    * Renews or reads the Lease, or acquires a free one if `mayAcquire`. An API error is only logged.
    * @returns `lost` if it was ours, and another process may have had it since.
    */
-  async poll(mayAcquire: () => boolean): Promise<"lost" | undefined> {
+  async poll(mayAcquire: () => boolean, signals?: Lease["signals"]): Promise<"lost" | undefined> {
     const { clock, lease } = this.#deps;
     const previous = this.#state;
-    const state = await this.#send(async () => lease.hold(this.name, mayAcquire));
+    const state = await this.#send(async () => lease.hold(this.name, mayAcquire, signals));
     const nowMs = clock.now();
     if (state === undefined) {
       this.dueAtMs = nowMs + (this.isHeld && nowMs < this.renewBeforeMs ? POLL_MS : RENEW_MS);
@@ -83,10 +84,12 @@ export class Lease {
         previous?.kind === "not-held" &&
         state.holder !== "" &&
         state.expiresAtMs > previous.expiresAtMs;
-      if (isRenewed) this.#renewalSeenAtMs = nowMs;
+      // After an outage or a freeze, the renewal may be as old as the previous read.
+      if (isRenewed) this.#renewalSeenAtMs = Math.min(nowMs, this.#readAtMs + RENEW_MS);
       const expiryMs = state.expiresAtMs > nowMs ? state.expiresAtMs + 10 : Infinity;
       this.dueAtMs = Math.min(expiryMs, nowMs + (isRenewed ? RENEW_MS - POLL_MS : POLL_MS));
     }
+    this.#readAtMs = nowMs;
     const isKept = state.kind === "held" && state.isAcquired !== true;
     return previous?.kind === "held" && !isKept ? "lost" : undefined;
   }

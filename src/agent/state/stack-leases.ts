@@ -11,6 +11,8 @@ import { Lease, type LeaseDeps, RENEW_MS } from "./lease.ts";
 interface Options extends LeaseDeps {
   /** A command has no election, and no successor. */
   readonly election?: { readonly isElected: boolean; readonly firstResult: Promise<void> };
+  /** What to store on a Lease with its renewal. */
+  readonly signalsOf?: (lease: string) => Lease["signals"] | undefined;
 }
 
 /** The Leases that a stack needs. It gets all of them or none, so that no two processes each hold a part of a family. */
@@ -159,7 +161,10 @@ export class StackLeases implements Term {
   async #poll(leases: readonly Lease[]): Promise<void> {
     await Promise.all(
       leases.map(async (lease) => {
-        const result = await lease.poll(() => !lease.isHeld && this.#mayAcquire(lease));
+        const result = await lease.poll(
+          () => !lease.isHeld && this.#mayAcquire(lease),
+          this.#options.signalsOf?.(lease.name),
+        );
         if (result === "lost") this.#lose();
         this.#updateDeadline();
       }),

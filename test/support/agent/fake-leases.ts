@@ -32,15 +32,14 @@ export class FakeLeases {
 
   portOf(holder: string): LeasePort {
     return {
-      hold: async (name, mayAcquire) => ({
-        ...this.#hold(name, holder, mayAcquire),
-        signals: this.#signals.get(name),
-      }),
+      hold: async (name, mayAcquire, signals) => {
+        const state = this.#hold(name, holder, mayAcquire);
+        if (state.kind === "held" && signals) this.#signal(name, signals);
+        return { ...state, signals: this.#signals.get(name) };
+      },
       release: async (name) => this.#release(name, holder),
       remove: async (name) => this.#release(name, holder),
-      signal: async (name, signals) => {
-        this.#signals.set(name, { ...this.#signals.get(name), ...signals });
-      },
+      signal: async (name, signals) => this.#signal(name, signals),
     };
   }
 
@@ -54,12 +53,12 @@ export class FakeLeases {
     const [heldLeases, foreignLeases] = [new Set<string>(), new Set<string>()];
     const lease: LeasePort = {
       ...port,
-      hold: async (name, mayAcquire) => {
+      hold: async (name, mayAcquire, signals) => {
         const expiresAtMs = this.#clock.now() + LEASE_MS.expiry;
         if (foreignLeases.has(name)) await port.release(name);
         const state: LeaseState = foreignLeases.has(name)
           ? { kind: "not-held", holder: "other", expiresAtMs }
-          : await port.hold(name, mayAcquire);
+          : await port.hold(name, mayAcquire, signals);
         if (state.kind !== "held") heldLeases.delete(name);
         else if (!name.startsWith("lockstep.leader.")) heldLeases.add(name);
         return state;
@@ -82,6 +81,10 @@ export class FakeLeases {
     this.#leases.set(name, { holder, expiresAtMs: nowMs + LEASE_MS.expiry });
     this.#lastHolders.set(name, holder);
     return { kind: "held", renewBeforeMs: nowMs + LEASE_MS.write, isAcquired };
+  }
+
+  #signal(name: string, signals: LeaseSignals): void {
+    this.#signals.set(name, { ...this.#signals.get(name), ...signals });
   }
 
   #release(name: string, holder: string): void {

@@ -64,6 +64,11 @@ export function isSameStatusText(a: string, b: string): boolean {
   return a === b || withoutWriteCount(a) === withoutWriteCount(b);
 }
 
+/** Whether a stored status says "in sync". It is not parsed: quotes in free text are escaped. */
+export function saysInSync(text: string): boolean {
+  return text.includes('"inSync":true');
+}
+
 /** Removes the write count. It precedes all free text, so the first match is the right one. */
 function withoutWriteCount(text: string): string {
   return text.replace(/"writes":\d+/, "");

@@ -108,6 +108,8 @@ describeReal("LeasePort on a real API server", () => {
     const signals = { webhook: "1", failing: "2" };
     expect(await other.lease.hold("shop")).toEqual({ ...before, signals });
     expect(await lease.hold("shop")).toMatchObject({ kind: "held", isAcquired: false, signals });
+    await lease.hold("shop", undefined, { unconfirmed: "cart" });
+    expect((await other.lease.hold("shop")).signals).toEqual({ ...signals, unconfirmed: "cart" });
   });
 
   test("hold() reports that the Lease was lost or deleted since the last renewal", async () => {

@@ -1,4 +1,5 @@
 import { beforeAll, expect, test } from "vitest";
+import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { loadLayoutLibrary } from "../../../../src/web/graph/layout.ts";
@@ -16,6 +17,11 @@ type Leader = FakeManager & { readonly prod: JsonObject };
 
 const TABS = ["overview", "graph", "history", "drift", "diagnostics"];
 
+const TWO_CHILDREN = {
+  "apps/db/a.yaml": configMapText("a", "1"),
+  "apps/web/b.yaml": configMapText("b", "1"),
+};
+
 beforeAll(loadLayoutLibrary);
 
 async function joinStandby(leader: Leader): Promise<FakeManager> {
@@ -27,6 +33,17 @@ async function joinStandby(leader: Leader): Promise<FakeManager> {
 
 function shownStatus({ manager }: FakeManager, name: string) {
   return manager.view.read().stacks.find(({ status }) => status.name === name)?.status;
+}
+
+async function fail(): Promise<never> {
+  throw new ClusterError("unreachable", "no response");
+}
+
+function listInSync({ manager }: FakeManager): string[] {
+  return manager.view
+    .read()
+    .stacks.flatMap(({ status }) => (status.inSync ? status.name : []))
+    .toSorted();
 }
 
 /** The diffs of pending changes are not stored. */
@@ -146,11 +163,56 @@ test("a standby does not repeat the 'in sync' of a leader that no longer renews 
   const leader = await runParent({ "apps/db/a.yaml": configMapText("a", "1") });
   const standby = await joinStandby(leader);
   expect(shownStatus(standby, "db")?.inSync).toBe(true);
-  leader.lease.hold = async () => {
-    throw new ClusterError("unreachable", "no response");
-  };
+  leader.lease.hold = fail;
   await leader.clock.advance(9_000);
   expect(shownStatus(standby, "db")).toMatchObject({ inSync: false, reconciling: true });
+});
+
+test("a standby does not repeat an 'in sync' that the leader has failed to replace", async () => {
+  const leader = await runParent(TWO_CHILDREN);
+  const standby = await joinStandby(leader);
+  leader.cluster.onRequest = async (line) => {
+    if (/ConfigMap\/(db|agents\/lockstep-db)/.test(line)) await fail();
+  };
+  edit(leader, "ConfigMap/db/a", { data: { key: "edited" } });
+  await leader.clock.advance(6_000);
+  expect(listInSync(standby)).toEqual(["web"]);
+  leader.cluster.onRequest = () => undefined;
+  await leader.clock.advance(15_000);
+  expect(listInSync(standby)).toEqual(["db", "prod", "web"]);
+});
+
+test.each([
+  ["prod", []],
+  ["db", ["web"]],
+])(
+  "a standby does not repeat the 'in sync' that a new leader inherits, while %s starts",
+  async (slow, inSync) => {
+    const first = await runParent(TWO_CHILDREN);
+    await first.stop();
+    const [leader, start] = [runFakeManager(first.world), new Trigger()];
+    leader.hooks.onOpen = async (name) => (name === slow ? start.wait() : undefined);
+    await leader.install({ prod: first.prod });
+    const standby = await joinStandby(first);
+    await leader.clock.advance(10_000);
+    const whileStarting = listInSync(standby);
+    start.fire();
+    await leader.clock.advance(10_000);
+    expect([whileStarting, listInSync(standby)]).toEqual([inSync, ["db", "prod", "web"]]);
+  },
+);
+
+test("after an outage, a standby does not take an old renewal for a sign of life", async () => {
+  const leader = await runParent(TWO_CHILDREN);
+  const standby = await joinStandby(leader);
+  const { hold } = standby.lease;
+  standby.lease.hold = fail;
+  await leader.clock.advance(5_000);
+  leader.lease.hold = fail;
+  await leader.clock.advance(4_000);
+  standby.lease.hold = hold;
+  await leader.clock.advance(4_000);
+  expect(shownStatus(standby, "web")).toMatchObject({ inSync: false, refusals: [] });
 });
 
 test("a standby with a visitor follows the commit that the leader stores", async () => {

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
 import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { removeRevisions } from "../../../support/agent/pins.ts";
@@ -54,4 +55,22 @@ test("while the cluster is unreachable, the status keeps the time of the last co
       refusals: [{ service: "cluster" }],
     });
   }
+});
+
+test("after a pass that could not reach the cluster, a slow pass does not leave 'in sync' stored", async () => {
+  const fake = openFakeStack({ reuseFrom: await openSynced() });
+  const { clock, cluster, reconciler, source } = fake;
+  runFakeStack(fake);
+  await clock.advance(5_000);
+  cluster.onRequest = async () => Promise.reject(new ClusterError("unreachable", "down"));
+  source.commit({ "a.yaml": configMapText("a", "2") });
+  await reconciler.source.fetch();
+  await clock.advance(500);
+  const slowRead = new Trigger();
+  cluster.onRequest = async (line) => (line.includes("Secret/") ? slowRead.wait() : undefined);
+  await clock.advance(8_000);
+  const stored = await reconciler.state.readStatus();
+  cluster.onRequest = () => undefined;
+  slowRead.fire();
+  expect(stored?.inSync).toBe(false);
 });
