@@ -132,6 +132,8 @@ export class Changes {
   #recentNamespaces: readonly string[] = [];
   /** The namespaces of the children that random changes leave alone. */
   #reserved: readonly string[] = [];
+  /** By namespace: when the Secret that is not in Git was last rotated. */
+  readonly rotatedAtMs = new Map<string, number>();
   #editCount = 0;
 
   constructor(random: Random, childCount: number, deps: Deps) {
@@ -199,7 +201,9 @@ export class Changes {
     } else if (change === "manual edit") {
       await this.#editByHand(this.#pick(isDeclared));
     } else if (change === "rotate live Secret") {
-      await cluster.apply(externalSecretOf(this.#pick(isDeclared), recorder));
+      const app = this.#pick(isDeclared);
+      await cluster.apply(externalSecretOf(app, recorder));
+      this.rotatedAtMs.set(app.namespace, Date.now());
     } else {
       const { fits, edit, countMax = 1 }: CommitKind = COMMITS[change];
       const length = 1 + this.random.int(countMax);

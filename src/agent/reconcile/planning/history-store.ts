@@ -2,6 +2,7 @@ import type { ObjectFights } from "../../../core/drift/fights/fight.ts";
 import { parseHookState } from "../../../core/manifests/hooks/state.ts";
 import { UNKNOWN_DIGEST } from "../../../core/manifests/inputs/render-digest.ts";
 import { setOrDelete } from "../../../core/model/base/collections.ts";
+import { parseTime } from "../../../core/model/base/time.ts";
 import type { ObjectKey } from "../../../core/model/object/object-id.ts";
 import type { Observation } from "../../../core/model/object/observation.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
@@ -98,6 +99,7 @@ export class ObjectHistoryStore {
     if (status !== undefined) {
       const [newest] = parseRollouts(rollouts);
       const proving = listProving(newest);
+      const seenAtMs = findSeenTime(status, storedAtMs);
       if (newest?.outcome === "in-progress" && !awaitsPreHooks(stored)) {
         for (const id of listPossiblyChanged(status, stored.revision)) {
           this.#possiblyChanged.add(id);
@@ -109,7 +111,7 @@ export class ObjectHistoryStore {
           appliedDigest: object.appliedDigest,
           ownMode: ownModeOf(object),
           unappliedMark: object.unappliedMark,
-          crashes: crashLogOf(object, storedAtMs, proving.includes(object.id)),
+          crashes: crashLogOf(object, seenAtMs, proving.includes(object.id)),
           outage: object.outage,
           progress: restoreProgress(object.standstill),
         });
@@ -170,6 +172,11 @@ export class ObjectHistoryStore {
 function awaitsPreHooks({ hooks }: StoredState): boolean {
   const pause = parseHookState(hooks)?.pause;
   return pause !== undefined && pause.stage !== "apply";
+}
+
+/** A leader that cannot read the cluster stores the objects as it saw them last. */
+function findSeenTime({ notEnforcing }: StackStatus, storedAtMs?: number): number | undefined {
+  return parseTime(notEnforcing?.lastSeenAt ?? "") ?? storedAtMs;
 }
 
 /** @param isProving Its pods were ready, and it only waited for `stableFor`. */

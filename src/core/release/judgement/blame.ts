@@ -6,7 +6,7 @@ import type { Bystander } from "./bystanders.ts";
 /** Two things that begin to fail within this time do so together. */
 const TOGETHER_MS = 90_000;
 /** Covers the kubelet's delay in updating a mounted file, and the program's in reading it. */
-const JUST_BEFORE_MS = 300_000;
+export const JUST_BEFORE_MS = 300_000;
 /** The API server and the kubelet round their times to seconds, on different clocks. */
 const SKEW_MS = 2_000;
 
@@ -24,6 +24,8 @@ export interface Suspect {
   /** The containers that it changed. Absent if it may have changed any. */
   readonly containers?: readonly string[] | undefined;
   readonly wasFailing?: boolean;
+  /** When the pods that it replaced were created, if they had all run without a restart. */
+  readonly earlierPodsSinceMs?: number | undefined;
   readonly isRollback?: boolean;
 }
 
@@ -104,7 +106,12 @@ function dependencyFailed(incident: Incident): Answer | undefined {
 
 function sourceChanged({ onsetsMs, sourceChanges, suspect }: Incident): Answer | undefined {
   const found = sourceChanges.find(({ atMs }) =>
-    onsetsMs.some((beganMs) => atMs <= beganMs + SKEW_MS && atMs >= beganMs - JUST_BEFORE_MS),
+    onsetsMs.some(
+      (beganMs) =>
+        atMs <= beganMs + SKEW_MS &&
+        atMs >= beganMs - JUST_BEFORE_MS &&
+        !hasRunWell(atMs, beganMs, suspect),
+    ),
   );
   return (
     found && {
@@ -113,6 +120,15 @@ function sourceChanged({ onsetsMs, sourceChanges, suspect }: Incident): Answer |
       object: found.id,
       evidence: `${describeEdit(found)} just before, at ${timeText(formatTime(found.atMs))}`,
     }
+  );
+}
+
+/** Whether the earlier pods started with an edit, and ran for longer with it than the new ones did until they failed. */
+function hasRunWell(editedAtMs: number, beganMs: number, suspect: Suspect | undefined): boolean {
+  if (suspect?.earlierPodsSinceMs === undefined) return false;
+  const { changedAtMs, earlierPodsSinceMs } = suspect;
+  return (
+    earlierPodsSinceMs > editedAtMs && changedAtMs - earlierPodsSinceMs > beganMs - changedAtMs
   );
 }
 

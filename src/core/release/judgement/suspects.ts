@@ -26,7 +26,8 @@ export function findSuspect(
       : undefined;
   }
   if (!concernsRelease(object, workload, rules)) return undefined;
-  const { changedAt, containers, hasNewPods, rollout, source, wasCrashing } = workload;
+  const { changedAt, containers, earlierPodsSince, hasNewPods, rollout, source, wasCrashing } =
+    workload;
   const wasFailing = wasCrashing === true || precedesRollback(object, records[0]);
   if (source !== undefined && isSourceNewer(object, workload)) {
     const suspect = suspectOf(source.rollout, `${source.id}, which it reads`, history);
@@ -39,6 +40,7 @@ export function findSuspect(
   return {
     ...suspectOf(rollout, `${hasNewPods ? "its pods" : "it"}${unread}`, history),
     ...(changedAt && { changedAtMs: Date.parse(changedAt) }),
+    ...(earlierPodsSince && { earlierPodsSinceMs: Date.parse(earlierPodsSince) }),
     containers: source === undefined ? containers : undefined,
     wasFailing,
   };

@@ -1,5 +1,6 @@
 import { dequal } from "dequal";
 import { preciseTime } from "../../model/base/period.ts";
+import { formatTime } from "../../model/base/time.ts";
 import { isJsonEqual } from "../../model/object/json.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { changesContent } from "../../plan/context/operator-inputs.ts";
@@ -14,9 +15,9 @@ import { changesTemplate } from "../../plan/result/pod-replacement.ts";
 import type { RolloutWatch, WatchedWorkload } from "../../report/documents/judgement.ts";
 import { isGoodRollout, type RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
-import { findLastReadyTime, hasPods } from "../../rollout/crashes/runs.ts";
+import { findLastReadyTime, findUntroubledStart, hasPods } from "../../rollout/crashes/runs.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
-import { isConfigSource } from "./blame.ts";
+import { isConfigSource, JUST_BEFORE_MS } from "./blame.ts";
 import {
   countEarlierPods,
   describePodChange,
@@ -110,12 +111,14 @@ function watchNewPods(
   };
 }
 
+type EarlierPods = Pick<WatchedWorkload, "earlierPodsSince" | "wasCrashing" | "wasDown">;
+
 function describeRepeatedWrite(
   step: WriteStep,
   known: WatchedWorkload,
   writes: Writes,
-): Pick<WatchedWorkload, "containers" | "keepsPlacement" | "wasCrashing" | "wasDown"> {
-  const { changedAt = "", id, wasCrashing } = known;
+): Pick<WatchedWorkload, "containers" | "keepsPlacement"> & EarlierPods {
+  const { changedAt = "", earlierPodsSince, id, wasCrashing } = known;
   const isRetry = step.restartsFor.length === 0;
   // A pod that fails just before the write makes it conflict, and fails the checks' baseline too.
   const isEarly = isRetry && writes.nowMs <= Date.parse(changedAt) + BASELINE_MS;
@@ -124,6 +127,7 @@ function describeRepeatedWrite(
     ...describeConfinedChange(step, known, known.containers),
     ...(wasCrashing && { wasCrashing }),
     ...(wasDown && { wasDown }),
+    ...(earlierPodsSince && !wasDown && { earlierPodsSince }),
   };
 }
 
@@ -131,9 +135,12 @@ function describeEarlierPods(
   id: string,
   known: WatchedWorkload | undefined,
   writes: Writes,
-): Pick<WatchedWorkload, "wasCrashing" | "wasDown"> {
+): EarlierPods {
   if (wasFailing(id, known, writes)) return { wasCrashing: true };
-  return hasNoReadyPod(id, writes) ? { wasDown: true } : {};
+  if (hasNoReadyPod(id, writes)) return { wasDown: true };
+  const rollouts: ReadonlyMap<string, RolloutStatus> = writes.snapshot.rollouts;
+  const sinceMs = findUntroubledStart(rollouts.get(id)) ?? 0;
+  return sinceMs > writes.nowMs - JUST_BEFORE_MS ? { earlierPodsSince: formatTime(sinceMs) } : {};
 }
 
 function hasNoReadyPod(id: string, { snapshot }: Writes): boolean {

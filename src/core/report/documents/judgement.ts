@@ -147,6 +147,8 @@ const watchedWorkloadSchema = z.object({
   wasCrashing: z.literal(true).exactOptional(),
   /** It had no ready pod before the change, as during a drain. */
   wasDown: z.literal(true).exactOptional(),
+  /** When its pods from before the change were created, if that was recently, and all were ready without a restart. */
+  earlierPodsSince: z.string().exactOptional(),
   /** It has not rolled out until it has been `up` for this long. Absent if it has no such wait and no check. */
   stableForMs: z.int().exactOptional(),
   /** A crash loop that ended with its pod sets `stableForMs`, and not the configuration. */

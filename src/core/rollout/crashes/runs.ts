@@ -59,6 +59,13 @@ export function findLastReadyTime(rollout: RolloutStatus): number | undefined {
   return timesMs.length === 0 ? undefined : Math.max(...timesMs);
 }
 
+/** When the oldest of an object's pods was created, if all are ready and no container has exited. */
+export function findUntroubledStart(rollout: RolloutStatus | undefined): number | undefined {
+  const runs = rollout !== undefined && hasPods(rollout) ? listRuns(rollout) : [];
+  const isUntroubled = runs.length > 0 && runs.every((each) => each.isPodReady && each.exits === 0);
+  return isUntroubled ? Math.min(...runs.map((each) => each.podCreatedAtMs)) : undefined;
+}
+
 /** A short text that changes with the template of any of an object's workloads. */
 export function identifyTemplate(rollout: RolloutStatus): string {
   return hashOf(listWorkloads(rollout).map(identifyRevision).toSorted().join()).toString(36);

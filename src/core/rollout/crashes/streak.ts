@@ -121,7 +121,7 @@ function startLog(
   return runs.isPodReady ? log : undefined;
 }
 
-/** The runs that the last leader has seen, unless that is all of them. */
+/** The runs that the last leader has seen. `undefined` if it has missed no exit. */
 function findSeenRuns(
   runs: ContainerRuns,
   { atMs, restarts }: NonNullable<CrashLog["leftReady"]>,
@@ -129,7 +129,7 @@ function findSeenRuns(
   const { exits, podCreatedAtMs } = runs;
   const lastRun = findLastRun(runs, podCreatedAtMs);
   const hasExitedSince = lastRun !== undefined && lastRun.toMs > atMs;
-  // A leader that cannot read the cluster stores what it saw last. A container that is still down disproves it.
+  // The stored status may lag. A container that has been down since before it was not ready at that time.
   const wasDown = !hasExitedSince && exits > runs.restarts;
   if (!hasExitedSince && !wasDown) return undefined;
   // An older pod may have had restarts that were no longer recent.

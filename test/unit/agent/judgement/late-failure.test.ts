@@ -1,8 +1,13 @@
 import { expect, test } from "vitest";
 import { lengthOf } from "../../../../src/core/model/base/period.ts";
+import { formatTime } from "../../../../src/core/model/base/time.ts";
+import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { findLastGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { release, runReleasingParent } from "../../../support/agent/releasing-parent.ts";
+
+import { applyObject } from "../../../support/agent/server-side-apply.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const NO_ROLLBACK = { onFailure: { rollback: false } };
 
@@ -11,6 +16,18 @@ async function start(...settings: Parameters<typeof runReleasingParent>) {
   await agent.wait(20);
   agent.node.runsMs.set("db:2.0.0", 20_000);
   return agent;
+}
+
+function reading(db: string) {
+  const envFrom = '"envFrom": [{ "secretRef": { "name": "login" } }], "image"';
+  return { "shop/db.yaml": release({ db })["shop/db.yaml"].replace('"image"', envFrom) };
+}
+
+function writtenAt(atMs: number, object, manager: string) {
+  const managedFields = object.metadata.managedFields.map((each) =>
+    each.manager === manager ? { ...each, time: formatTime(atMs) } : each,
+  );
+  return { ...object, metadata: { ...object.metadata, managedFields } };
 }
 
 test("a release that crashes late succeeds at once, then fails in the child and the parent, and is rolled back after onFailure.after", async () => {
@@ -61,6 +78,51 @@ test("restarts of the agent reset neither the crashes nor the wait for the rollb
   }
   expect(agent.statusOf("shop")?.rollback?.to).toBe(agent.firstCommit);
 });
+
+test("a new leader counts the crashes from the time at which the last one could still read the cluster", async () => {
+  const agent = await start(NO_ROLLBACK);
+  await agent.deploy(release({ db: "2.0.0" }), 15);
+  const status = agent.statusOf("shop");
+  const notEnforcing = { lastSeenAt: formatTime(agent.clock.now()) };
+  await agent.uninstall();
+  await agent.wait(80);
+  const state = agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-shop"));
+  const data = {
+    ...objectAt(state, "data"),
+    "status.json": JSON.stringify({ stacks: [{ ...status, inSync: false, notEnforcing }] }),
+  };
+  agent.cluster.put(writtenAt(agent.clock.now(), { ...state, data }, "lockstep"));
+  await agent.install({ prod: agent.prod });
+  expect(agent.records()[0]?.outcome).toBe("failed");
+});
+
+test.each([
+  [60, "1.0.0"],
+  [10, "2.0.0"],
+])(
+  "if pods have run for %s seconds with a rotated Secret before a release that crashes, it ends at %s",
+  async (seconds, tag) => {
+    const agent = await start();
+    function rotate(password: string): void {
+      const secret = {
+        apiVersion: "v1",
+        kind: "Secret",
+        metadata: { name: "login", namespace: "shop" },
+        data: { password },
+      };
+      const live = agent.cluster.objects.get(keyFrom("Secret/shop/login"));
+      agent.cluster.put(writtenAt(agent.clock.now(), applyObject(live, secret, "vault"), "vault"));
+    }
+    rotate("YQ==");
+    await agent.deploy(reading("1.0.0"), 30);
+    rotate("Yg==");
+    await agent.wait(10);
+    agent.node.evict("db", 2_000);
+    await agent.wait(seconds);
+    await agent.deploy(reading("2.0.0"), 150);
+    expect(agent.tags()).toBe(`${tag} 1.0.0 1.0.0`);
+  },
+);
 
 test("a loop that ends makes the rollout good again", async () => {
   const agent = await start(NO_ROLLBACK);

@@ -37,6 +37,10 @@ function edited(seconds: number) {
   };
 }
 
+function replacing(podsCreatedSeconds: number) {
+  return { suspect: { ...SUSPECT, earlierPodsSinceMs: BEGAN_MS + podsCreatedSeconds * 1_000 } };
+}
+
 const MAIN_ONLY = { suspect: { ...SUSPECT, containers: ["main"] } };
 const RECOVERED = { upAtMs: BEGAN_MS + 30_000 };
 
@@ -68,6 +72,13 @@ test.each<[string, Partial<Incident>, string]>([
     { isDown: false, previous: { id: "api", blame: "unknown", commit: "a", evidence: "" } },
     "unknown",
   ],
+  [
+    "the earlier pods ran for longer with that change",
+    { ...edited(-290), ...replacing(-280) },
+    "commit",
+  ],
+  ["they ran only briefly with it", { ...edited(-290), ...replacing(-200) }, "unknown"],
+  ["they started before it", { ...edited(-290), ...replacing(-300) }, "unknown"],
   ["its Secret changed long before", edited(-310), "commit"],
   ["its Secret changed afterwards", edited(10), "commit"],
   ["it failed before the commit", { suspect: { ...SUSPECT, wasFailing: true } }, "other"],
