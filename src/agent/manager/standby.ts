@@ -208,9 +208,13 @@ export class Standby {
     if (config === undefined || family === undefined) return;
     const { claim, root, stored } = family;
     const [live, error] = [stored.stateOf(name), this.#errorOf(family)];
-    const lease = claim.leases.find((each) => each.name === leaseNameOf(config));
-    const isConfirmed =
-      stored.isListed && lease?.isRenewedByOther === true && !family.isUnconfirmed(config);
+    // A child is written under its group's Lease, and confirmed on that of the top-level stack.
+    const leases = [
+      claim.leases[0],
+      claim.leases.find((each) => each.name === leaseNameOf(config)),
+    ];
+    const isLed = stored.isListed && leases.every((each) => each?.isRenewedByOther === true);
+    const isConfirmed = isLed && !family.isUnconfirmed(config);
     const readShown = (): StackStatus => {
       const status = this.#readStatus(config, live);
       if (error === undefined) return isConfirmed ? status : asUnconfirmed(status);

@@ -159,14 +159,19 @@ test("only a standby's diagnostics say that another replica leads", async () => 
   expect(hasNote).toEqual([false, true]);
 });
 
-test("a standby does not repeat the 'in sync' of a leader that no longer renews its Leases", async () => {
-  const leader = await runParent({ "apps/db/a.yaml": configMapText("a", "1") });
-  const standby = await joinStandby(leader);
-  expect(shownStatus(standby, "db")?.inSync).toBe(true);
-  leader.lease.hold = fail;
-  await leader.clock.advance(9_000);
-  expect(shownStatus(standby, "db")).toMatchObject({ inSync: false, reconciling: true });
-});
+test.each(["lockstep-prod", "lockstep.children."])(
+  "a standby does not repeat the 'in sync' of a leader that no longer renews %s",
+  async (lease) => {
+    const leader = await runParent({ "apps/db/a.yaml": configMapText("a", "1") });
+    const standby = await joinStandby(leader);
+    expect(shownStatus(standby, "db")?.inSync).toBe(true);
+    const { hold } = leader.lease;
+    leader.lease.hold = async (name, ...rest) =>
+      name.startsWith(lease) ? fail() : hold(name, ...rest);
+    await leader.clock.advance(9_000);
+    expect(shownStatus(standby, "db")).toMatchObject({ inSync: false, reconciling: true });
+  },
+);
 
 test("a standby does not repeat an 'in sync' that the leader has failed to replace", async () => {
   const leader = await runParent(TWO_CHILDREN);
