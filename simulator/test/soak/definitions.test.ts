@@ -68,6 +68,8 @@ compareScenarios("custom resource definitions", [
   }),
   scenario("immutable fields of a CRD", async (client) => {
     await serveWidgets(client, SIMPLE_CRD);
+    // A real server serves the kind a moment before it is established, and only then locks its names.
+    await client.untilBodyContains(CRD_PATH, '"reason":"InitialNamesAccepted"');
     await forEachInOrder(
       [
         { scope: "Cluster" },
