@@ -52,10 +52,8 @@ export interface SeedRange {
 /** The number of test files, which lets workers share the seeds. */
 const SHARD_COUNT = 4;
 
-/**
- * Scenarios per test: enough to make a test's overhead negligible, and few enough to show progress.
- */
-const SEEDS_PER_TEST = 100;
+/** Scenarios per test. A wave takes seconds, and the test must end within its timeout on a busy machine. */
+const SEEDS_PER_TEST = 30;
 
 /** The seed ranges of one test file. With `SIM_SEED`, only that seed, in the first file. */
 export function seedRangesOfShard({ seedCount }: Simulation, shard: number): readonly SeedRange[] {
