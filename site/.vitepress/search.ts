@@ -21,7 +21,7 @@ function tokenize(text: string): string[] {
 function processTerm(term: string, field?: string): string[] {
   // Any question has these words, and "how do I" would outweigh its subject.
   const filler =
-    /^(an?|and|are|as|be|by|can|do|does|for|how|i|in|into|is|it|my|of|on|or|that|the|to|what|when|why|with)$/;
+    /^(an?|and|are|as|be|by|can|do|does|for|from|how|i|in|into|is|it|my|of|on|or|our|that|the|to|we|what|when|why|with)$/;
   const synonyms = new Map([
     ["applic", "app"],
     ["folder", "director"],

@@ -35,6 +35,7 @@ function listTerms(text: string, field?: string): string[] {
 
 test.each([
   ["how do I notify", "Notifications", true],
+  ["how do we uninstall from our cluster", "Uninstall in a cluster", true],
   ["deletion", "deleted", true],
   ["retries", "retry", true],
   ["skipping", "skip", true],
