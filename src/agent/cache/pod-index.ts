@@ -8,10 +8,11 @@ import type { VersionPaths } from "../../core/rollout/graph/declared-version.ts"
 import { podSelectionOf } from "../../core/rollout/pods/selector.ts";
 import type { RolloutStatus } from "../../core/rollout/rollout-status.ts";
 import type { ObjectSelection } from "../../ports/cluster-port.ts";
+import { isForbidden } from "../runtime/access/fallback-watch.ts";
 import { kindAndNamespaceOf, podSelection } from "../runtime/selections.ts";
 import type { Watches } from "./watches.ts";
 
-type Pods = Pick<RolloutStatus, "pods" | "replicaSets" | "endedPod">;
+type Pods = Pick<RolloutStatus, "pods" | "replicaSets" | "endedPod" | "awaitsPodList">;
 
 const NO_PODS: Pods = { pods: [], replicaSets: [] };
 
@@ -119,7 +120,18 @@ export class PodIndex {
       else if (hasReplicaSets) selectedObjects.replicaSets.push(object);
     }
     const endedPod = this.#watches.endedPods.get(uidOf(workload));
-    return endedPod === undefined ? selectedObjects : { ...selectedObjects, endedPod };
+    const awaitsPodList = podSelections(workload, paths).some((each) => this.#awaitsList(each));
+    return {
+      ...selectedObjects,
+      ...(endedPod && { endedPod }),
+      ...(awaitsPodList && { awaitsPodList }),
+    };
+  }
+
+  /** A watch that fails later keeps its last objects. A forbidden list is not awaited, because it may never come. */
+  #awaitsList(selection: ObjectSelection): boolean {
+    const state = this.#watches.stateOf(selection);
+    return state?.objects.size === 0 && state.kind !== "synced" && !isForbidden(state);
   }
 
   #countWithLabel(label: string): number {

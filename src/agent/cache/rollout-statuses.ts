@@ -179,7 +179,7 @@ function keyOf({ object }: RolloutStatus): ObjectKey {
   return objectKey(idOf(object));
 }
 
-const SINGLE_PARTS = ["object", "facts", "endedPod", "scriptVerdict"] as const;
+const SINGLE_PARTS = ["object", "facts", "endedPod", "awaitsPodList", "scriptVerdict"] as const;
 
 function haveSameObjects(a: StatusObjects | undefined, b: StatusObjects | undefined): boolean {
   if (a === undefined || b === undefined) return a === b;

@@ -43,6 +43,8 @@ export interface RolloutStatus {
    * object's own.
    */
   readonly pods: readonly JsonObject[];
+  /** Its pods or ReplicaSets have not been listed yet, so the empty lists do not mean that it has none. */
+  readonly awaitsPodList?: true;
   /** The last of its pods that the watch saw end. A StatefulSet or DaemonSet deletes such a pod at once. */
   readonly endedPod?: JsonObject | undefined;
   /** For a Deployment, the ReplicaSets that match its selector. Otherwise empty. */

@@ -31,7 +31,11 @@ export function observeCrashes(
 ): ObservedPods {
   const rollout = rollouts.get(key);
   const { crashes: previous, outage } = observation?.kind === "absent" ? {} : history;
-  if (rollout === undefined || rollout.owned?.unreadable !== undefined) {
+  if (
+    rollout === undefined ||
+    rollout.awaitsPodList === true ||
+    rollout.owned?.unreadable !== undefined
+  ) {
     const streak = findOpenStreak(previous, nowMs);
     return { log: previous, streak, outage, verdict: streak?.verdict, changesAtMs: [] };
   }

@@ -5,7 +5,6 @@ import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { findLastGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { release, runReleasingParent } from "../../../support/agent/releasing-parent.ts";
-
 import { applyObject } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
@@ -18,7 +17,7 @@ async function start(...settings: Parameters<typeof runReleasingParent>) {
   return agent;
 }
 
-function reading(db: string) {
+function releaseWithSecret(db: string) {
   const envFrom = '"envFrom": [{ "secretRef": { "name": "login" } }], "image"';
   return { "shop/db.yaml": release({ db })["shop/db.yaml"].replace('"image"', envFrom) };
 }
@@ -97,6 +96,25 @@ test("a new leader counts the crashes from the time at which the last one could 
 });
 
 test.each([
+  ["while no agent ran", 15, 75],
+  ["that the last leader saw", 90, 0],
+])("a new leader that cannot list pods at first counts the crashes %s", async (_, seen, missed) => {
+  const agent = await start(NO_ROLLBACK);
+  await agent.deploy(release({ db: "2.0.0" }), seen);
+  await agent.uninstall();
+  const state = agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-shop"));
+  agent.cluster.put(writtenAt(agent.clock.now(), state, "lockstep"));
+  await agent.wait(missed);
+  agent.cluster.listErrorCode = "unreachable";
+  agent.cluster.unlistableKinds.add("Pod");
+  await agent.install({ prod: agent.prod });
+  agent.cluster.unlistableKinds.delete("Pod");
+  await agent.wait(2);
+  expect(agent.statusOf("shop")?.objects[0]?.crashes).toMatchObject({ count: 3, isLoop: true });
+  expect(agent.records()[0]?.outcome).toBe("failed");
+});
+
+test.each([
   [60, "1.0.0"],
   [10, "2.0.0"],
 ])(
@@ -114,12 +132,12 @@ test.each([
       agent.cluster.put(writtenAt(agent.clock.now(), applyObject(live, secret, "vault"), "vault"));
     }
     rotate("YQ==");
-    await agent.deploy(reading("1.0.0"), 30);
+    await agent.deploy(releaseWithSecret("1.0.0"), 30);
     rotate("Yg==");
     await agent.wait(10);
     agent.node.evict("db", 2_000);
     await agent.wait(seconds);
-    await agent.deploy(reading("2.0.0"), 150);
+    await agent.deploy(releaseWithSecret("2.0.0"), 150);
     expect(agent.tags()).toBe(`${tag} 1.0.0 1.0.0`);
   },
 );
