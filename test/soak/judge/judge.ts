@@ -36,7 +36,7 @@ export async function judgeRecording(folder: string): Promise<{ text: string; is
     await checkClaims(evidence, readJsonLines<ClaimSample>(claims)),
     checkLeases(evidence),
     await checkConvergence(evidence, readJsonLines<ClaimSample>(claims)),
-    checkResources(await collect(readJsonLines<ResourceSample>(resources))),
+    checkResources(evidence, await collect(readJsonLines<ResourceSample>(resources))),
   ];
   return {
     text: `${verdicts.map(formatVerdict).join("\n")}\n`,

@@ -1,6 +1,6 @@
 import type { ReplicaProcess } from "../../recording.ts";
 import type { Span, Write } from "../evidence/audit.ts";
-import { exists } from "../evidence/cluster.ts";
+import { type Change, exists } from "../evidence/cluster.ts";
 import { type Evidence, stackOfState } from "../evidence/evidence.ts";
 import { faultsOf, nameOfProcess } from "../evidence/journal.ts";
 import { type Verdict, violationBy } from "../verdict.ts";
@@ -54,10 +54,7 @@ export function checkLeases(evidence: Evidence): Verdict {
   };
 }
 
-/**
- * Whether the process may have held the Lease during the span. A replica writes only its own
- * identity into a Lease, so the author of the last write is the holder.
- */
+/** Whether the process may have held the Lease during the span. */
 function mayHold(
   { cluster, journal }: Evidence,
   agent: ReplicaProcess,
@@ -66,14 +63,20 @@ function mayHold(
 ): boolean {
   return cluster
     .changesDuring(journal.run.agentNamespace, `leases/${lease}`, span)
-    .some(({ write, state }) => {
-      const isHolder =
-        write.agent !== undefined &&
-        nameOfProcess(write.agent) === nameOfProcess(agent) &&
-        exists(state) &&
-        Boolean(state.spec?.holderIdentity);
-      return isHolder && span.startMs <= write.startMs + RENEWAL_VALID_MS;
-    });
+    .some(
+      (change) =>
+        isHeldBy(change, agent) && span.startMs <= change.write.startMs + RENEWAL_VALID_MS,
+    );
+}
+
+/** A replica writes only its own identity into a Lease, so the author of the write is the holder. */
+export function isHeldBy({ write, state }: Change, agent: ReplicaProcess): boolean {
+  return (
+    write.agent !== undefined &&
+    nameOfProcess(write.agent) === nameOfProcess(agent) &&
+    exists(state) &&
+    Boolean(state.spec?.holderIdentity)
+  );
 }
 
 /**
