@@ -63,6 +63,8 @@ export interface Drift {
   readonly live: Json | undefined;
   /** The field manager that most likely wrote the value, or empty if none is known. */
   readonly manager: string;
+  /** The Kubernetes user who made the write, if that is certain. */
+  readonly user?: string;
   readonly operation: "Apply" | "Update" | "";
   /** When the manager last wrote, as RFC 3339. Empty if unknown. */
   readonly at: string;

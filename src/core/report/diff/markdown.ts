@@ -2,9 +2,9 @@ import { listText } from "../../model/base/text.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { type ObjectStatus } from "../documents/status-document.ts";
 import {
-  escapeForgeCommands,
   type MarkdownTable,
   markdownCode,
+  markdownDiff,
   markdownRow,
   markdownSentence,
   markdownTable,
@@ -148,18 +148,8 @@ function waitsText({ id, blockers }: ObjectStatus, { name }: Review): string {
   return listText(names, TARGETS_MAX);
 }
 
-/**
- * Renders a diff as a code block. Runs of backticks are escaped so that no line can close the
- * block, because forges differ in where they accept a fence.
- */
 function renderDiff(name: string, lines: readonly string[]): string {
-  const code = lines.map((line) =>
-    escapeForgeCommands(line)
-      .replaceAll(/(?<=``)`/g, "\\u0060")
-      // GitLab treats a line that starts with a slash as a quick action.
-      .replace(/^ (?= *\/)/, "·"),
-  );
-  const block = ["```diff", ...code, "```"].join("\n");
+  const block = markdownDiff(lines);
   const body =
     lines.length > EXPANDED_LINES_MAX
       ? `<details><summary>Show the diff</summary>\n\n${block}\n\n</details>`

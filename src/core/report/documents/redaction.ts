@@ -37,18 +37,23 @@ const NON_SECRET_FIELDS: ReadonlySet<string> = new Set(["apiVersion", "kind", "t
  *
  * @param location The object, and a path as in `Drift`. The path is empty for the whole object.
  */
-export function redactValue(
-  location: { readonly id: ObjectId; readonly path: string; readonly isSensitive?: boolean },
-  value: Json | undefined,
-): RedactedValue {
-  if (value === undefined) return null;
+export function redactValue(location: ValueLocation, value: Json | undefined): RedactedValue {
+  return value === undefined ? null : limitSize(maskSecrets(location, value));
+}
+
+interface ValueLocation {
+  readonly id: ObjectId;
+  readonly path: string;
+  readonly isSensitive?: boolean;
+}
+
+/** Like `redactValue`, but the result may have any size. */
+export function maskSecrets(location: ValueLocation, value: Json): Json {
   const isSecret = location.id.kind === "Secret" && location.id.group === "";
   // The replica count is not hidden, because every rollout reveals it anyway.
-  if (location.isSensitive === true && location.path !== "/spec/replicas") {
-    return redactStored(WITHHELD);
-  }
+  if (location.isSensitive === true && location.path !== "/spec/replicas") return WITHHELD;
   const result = isSecret ? redactSecret(escapedSegments(location.path), value) : value;
-  return redactStored(maskValue(location.path, result));
+  return maskLeaves(maskValue(location.path, result), 0);
 }
 
 /**
@@ -56,7 +61,10 @@ export function redactValue(
  * can edit the document.
  */
 export function redactStored(value: Json): RedactedValue {
-  const masked = maskLeaves(value, 0);
+  return limitSize(maskLeaves(value, 0));
+}
+
+function limitSize(masked: Json): RedactedValue {
   const text = typeof masked === "string" ? masked : canonicalText(masked);
   const sizeBytes = utf8Size(text);
   const result = sizeBytes <= BYTES_MAX ? masked : truncateToLimit(text, sizeBytes);

@@ -242,6 +242,8 @@ export const driftSchema = z.object({
   /** `null`: the cluster has nothing there. */
   live: redactedValueSchema,
   manager: z.string(),
+  /** The Kubernetes user who made the write. Absent unless an admission policy recorded it. */
+  user: z.string().exactOptional(),
   operation: z.string(),
   /** RFC 3339: when the cluster recorded the change. Empty if it did not, as for a removal. */
   at: z.string(),

@@ -26,6 +26,7 @@ export function describeDrift(
     desired: redactValue(drift, drift.desired),
     live: redactValue(drift, drift.live),
     manager: maskedName(drift.manager),
+    ...(drift.user === undefined ? {} : { user: maskedName(drift.user) }),
     operation: drift.operation,
     at: drift.at,
     attribution: drift.attribution,

@@ -46,6 +46,20 @@ export function markdownSection(title: string, lines: readonly string[]): readon
   return lines.length === 0 ? [] : [`## ${title}`, lines.join("\n")];
 }
 
+/**
+ * Renders the result of `diffLines` as a code block. Runs of backticks are escaped so that no line
+ * can close the block, because forges differ in where they accept a fence.
+ */
+export function markdownDiff(lines: readonly string[]): string {
+  const code = lines.map((line) =>
+    escapeForgeCommands(line)
+      .replaceAll(/(?<=``)`/g, "\\u0060")
+      // GitLab treats a line that starts with a slash as a quick action.
+      .replace(/^ (?= *\/)/, "·"),
+  );
+  return ["```diff", ...code, "```"].join("\n");
+}
+
 export function codeOfValue(value: Json): string {
   return value === null ? "not set" : codeSpan(canonicalText(value), VALUE_LENGTH_MAX);
 }
