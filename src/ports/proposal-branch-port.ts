@@ -22,6 +22,8 @@ export interface ProposalTip {
    * commit, a user has taken over the branch.
    */
   readonly isOurs: boolean;
+  /** Its parent, unless it has several. */
+  readonly base?: string | undefined;
 }
 
 /**
@@ -41,6 +43,10 @@ export interface ProposalChange {
   readonly message: Masked<string>;
   /** The branch's expected tip, or `undefined` if it must not exist. */
   readonly expected: string | undefined;
+  /** An ancestor of `base`. A branch that is based on it stays, if merging it gives the same files. */
+  readonly earlierBase?: string | undefined;
+  /** Whether to create a commit that changes nothing. */
+  readonly allowsEmpty?: boolean;
 }
 
 /**

@@ -1,4 +1,6 @@
 import { parseSourceText, type SourceText } from "../../core/drift/adopt/built/source-edit.ts";
+import { CIPHERTEXT } from "../../core/manifests/files/ciphertext.ts";
+import { entriesInFootprint } from "../../core/manifests/files/footprint.ts";
 import type { SelectedFile } from "../../core/manifests/files/selection.ts";
 import type { TreeEntry } from "../../core/manifests/files/source-tree.ts";
 import type { ParsedManifest } from "../../core/manifests/manifest.ts";
@@ -50,6 +52,28 @@ export class DraftCommit {
       this.#openedFiles.set(path, await finishInSlices(parseSourceText(path, text)));
     }
     return this.#openedFiles.get(path);
+  }
+
+  /** The text of any regular, unencrypted file, with the accepted edits. */
+  async readText(path: string): Promise<string | undefined> {
+    const entry = this.entries.get(path);
+    if (entry?.kind !== "file") return undefined;
+    const text = this.#editedFiles.get(path) ?? (await readEditable(this.#source, entry.oid));
+    return text === undefined || CIPHERTEXT.test(text) ? undefined : text;
+  }
+
+  /** Those of the words that are in no file that the builds read. */
+  async findAbsentWords(
+    builds: readonly SelectedFile[],
+    words: readonly string[],
+  ): Promise<readonly string[]> {
+    const { accessedPaths } = await this.renderUnparsed(builds);
+    let absent = words;
+    for (const { path } of entriesInFootprint(accessedPaths, [...this.entries.values()])) {
+      const text = (await this.readText(path)) ?? "";
+      absent = absent.filter((word) => !text.includes(word));
+    }
+    return absent;
   }
 
   async acceptEdit({ path, text }: FileText): Promise<void> {

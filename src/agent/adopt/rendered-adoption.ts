@@ -1,4 +1,3 @@
-import { posix } from "node:path";
 import type {
   AdoptableDrift,
   AdoptedDrift,
@@ -7,40 +6,39 @@ import type {
   UnadoptedReason,
 } from "../../core/drift/adopt/adoption.ts";
 import {
-  type ChartValues,
-  valuesChanges,
-  valuesEdits,
-} from "../../core/drift/adopt/built/helm-values.ts";
-import { localFilesOf, manifestEdits, overlayEdits } from "../../core/drift/adopt/built/overlay.ts";
+  replacesHash,
+  withEarlierHashes,
+  withoutSuffixes,
+} from "../../core/drift/adopt/built/hashes.ts";
+import { valuesChanges, valuesEdits } from "../../core/drift/adopt/built/helm-values.ts";
 import {
   compareRenders,
   findRenderedField,
-  isObjectLost,
   type RenderedField,
 } from "../../core/drift/adopt/built/render-comparison.ts";
-import {
-  lineOfEdit,
-  type SourceEdit,
-  type SourceEdits,
-  type SourceText,
-} from "../../core/drift/adopt/built/source-edit.ts";
+import { lineOfEdit, type SourceEdit } from "../../core/drift/adopt/built/source-edit.ts";
 import { findUnadoptableReason, type LocatedDrift } from "../../core/drift/adopt/eligibility.ts";
 import type { ValueChange } from "../../core/drift/adopt/text/text-change.ts";
-import type { ToolName } from "../../core/manifests/files/conventions.ts";
 import { KUSTOMIZATION_FILE, type SelectedFile } from "../../core/manifests/files/selection.ts";
 import { folderOf, isWithin } from "../../core/manifests/files/source-tree.ts";
 import type { ParsedManifest } from "../../core/manifests/manifest.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { invariant } from "../../core/model/base/invariant.ts";
-import { isJsonEqual, parseStrictJson, valueAt } from "../../core/model/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { iterateInSlices } from "../runtime/turns.ts";
 import type { InputOptions } from "../source/inputs.ts";
 import { selectSource } from "../source/render/files.ts";
-import { valuesPath } from "../source/render/published-chart.ts";
 import { StackRenderer, toRenderable } from "../source/stack-renderer.ts";
+import {
+  type EditContext,
+  findComputedHashes,
+  findOverlayEdits,
+  findValuesFile,
+  isSetByStackSettings,
+  readValues,
+} from "./build-inputs.ts";
 import { DeclarationEditor } from "./declaration.ts";
 import { DraftCommit } from "./draft-commit.ts";
 import { SharedFiles } from "./shared-files.ts";
@@ -48,11 +46,6 @@ import { SharedFiles } from "./shared-files.ts";
 const TRIALS_PER_FIELD_MAX = 12;
 /** The time limit for the search. No new render starts after it. */
 const SEARCH_MS_MAX = 120_000;
-
-const PRINT_VALUES_TEMPLATE = {
-  path: "templates/zz-lockstep-values.yaml",
-  text: "values: {{ toJson .Values | b64enc }}\n",
-};
 
 interface RenderedAdoptionRequest<D extends AdoptableDrift> {
   readonly setup: StackSetup;
@@ -72,7 +65,7 @@ export interface RenderedAdoption<D extends AdoptableDrift> extends Adoption<D> 
 /**
  * Finds the file edits that bring the live values of drifted fields into Git ("adopts" the drift),
  * for objects that kustomize or Helm builds. It tries candidate edits, and keeps one only if the
- * build then renders the live value and changes nothing else. @throws {AgentError}
+ * build then renders the live value and changes nothing else but hashes. @throws {AgentError}
  */
 export async function adoptRenderedDrift<D extends AdoptableDrift>(
   request: RenderedAdoptionRequest<D>,
@@ -161,6 +154,14 @@ interface RenderUnit<D> {
   objects: readonly ParsedManifest[];
 }
 
+/** The search for one drift. */
+interface Goal<D> {
+  readonly drift: D;
+  readonly unit: RenderUnit<D>;
+  /** The hashes in the field that the render computes. No file may get them. */
+  readonly computed: readonly string[];
+}
+
 /** Searches, for each drift, an edit that makes the build render the live value. */
 class EditSearch<D extends AdoptableDrift> {
   readonly outcomes = new Map<D, SourceEdit | SearchFailure>();
@@ -195,18 +196,23 @@ class EditSearch<D extends AdoptableDrift> {
     if (await isSetByStackSettings(field, drift, build, this.#context.draft)) {
       return "stack-setting";
     }
-    if (!KUSTOMIZATION_FILE.test(file)) return this.#adoptInValues(drift, field, build, unit);
-    const candidates = await findOverlayEdits(field, build, this.#context);
+    const computed = await findComputedHashes(field, { ...unit, build }, this.#context.draft);
+    if (replacesHash(field, computed)) return "computed";
+    const goal = { drift, unit, computed };
+    if (!KUSTOMIZATION_FILE.test(file)) return this.#adoptInValues(goal, field, build);
+    const live = drift.live && withoutSuffixes(drift.live, computed);
+    const fieldInOverlay = findRenderedField(unit.objects, { ...drift, live });
+    if (typeof fieldInOverlay === "string") return fieldInOverlay;
+    const candidates = await findOverlayEdits(fieldInOverlay, build, this.#context);
     if (typeof candidates === "string") return candidates;
-    return (await this.#tryEdits(drift, candidates, unit)) ?? "kustomize";
+    return (await this.#tryEdits(goal, candidates)) ?? "kustomize";
   }
 
   /** Tries the stack's values file, and then the values in its HelmRelease or Application. */
   async #adoptInValues(
-    drift: D,
+    goal: Goal<D>,
     field: RenderedField,
     chartFile: SelectedFile,
-    unit: RenderUnit<D>,
   ): Promise<SourceEdit | SearchFailure> {
     const { draft, declaration, tool } = this.#context;
     // A HelmRelease's values files are part of its chart, so they are not edited.
@@ -214,13 +220,13 @@ class EditSearch<D extends AdoptableDrift> {
     if ((file ?? declaration) === undefined) return tool ? "declaration" : "no-values-file";
     const values = await readValues(chartFile, draft);
     if (values === undefined) return "render-failed";
-    const outcome = file && (await this.#tryEdits(drift, valuesEdits(field, file, values), unit));
+    const outcome = file && (await this.#tryEdits(goal, valuesEdits(field, file, values)));
     if (outcome !== undefined) return outcome;
     if (declaration === undefined) {
       return tool && Object.keys(draft.helm.values).length > 0 ? "declaration" : "no-value";
     }
     const changes = valuesChanges(field, declaration.values, values);
-    return (await this.#tryEdits(drift, changes, unit)) ?? "no-value";
+    return (await this.#tryEdits(goal, changes)) ?? "no-value";
   }
 
   async #prepareTrial(candidate: SourceEdit | ValueChange): Promise<Trial> {
@@ -245,9 +251,8 @@ class EditSearch<D extends AdoptableDrift> {
    * does, returns the reason, or `undefined` if there is no specific one.
    */
   async #tryEdits(
-    drift: D,
+    { drift, unit, computed }: Goal<D>,
     candidates: Iterable<SourceEdit | ValueChange | undefined>,
-    unit: RenderUnit<D>,
   ): Promise<SourceEdit | UnadoptedReason | undefined> {
     const { draft } = this.#context;
     const triedTexts = new Set<string>();
@@ -259,23 +264,19 @@ class EditSearch<D extends AdoptableDrift> {
       if (triedTexts.has(text)) continue;
       triedTexts.add(text);
       const { edit, helm, accept } = await this.#prepareTrial(candidate);
-      const renderedObjects = await draft.render(unit.builds, edit, { helm });
-      if (renderedObjects === undefined) continue;
+      const trialObjects = await draft.render(unit.builds, edit, { helm });
+      if (trialObjects === undefined) continue;
+      const renderedObjects = withEarlierHashes(unit.objects, trialObjects, unit.drifts);
       const { adopted, isExact } = compareRenders(unit.objects, renderedObjects, unit.drifts);
-      if (adopted.includes(drift) && isExact) {
-        const editOrReason = await accept();
-        if (typeof editOrReason === "string") return editOrReason;
-        draft.acceptHelmSettings(helm);
-        unit.objects = renderedObjects;
-        for (const each of adopted) this.outcomes.set(each, editOrReason);
-        return editOrReason;
-      }
-      if (
-        adopted.includes(drift) ||
-        (KUSTOMIZATION_FILE.test(edit?.path ?? "") && isObjectLost(renderedObjects, drift))
-      ) {
-        reason = "side-effects";
-      }
+      if (!adopted.includes(drift)) continue;
+      reason = isExact ? "computed" : "side-effects";
+      if (!isExact || computed.some((hash) => text.includes(hash))) continue;
+      const editOrReason = await accept();
+      if (typeof editOrReason === "string") return editOrReason;
+      draft.acceptHelmSettings(helm);
+      unit.objects = renderedObjects;
+      for (const each of adopted) this.outcomes.set(each, editOrReason);
+      return editOrReason;
     }
     return reason;
   }
@@ -291,116 +292,4 @@ interface Trial {
   readonly helm: HelmSettings;
   /** Adds the edit to the draft commit, or returns why no file can be edited. */
   readonly accept: () => Promise<SourceEdit | UnadoptedReason>;
-}
-
-/** The edits to try for a field, or why the build has no file that may be edited. */
-type CandidateEdits = SourceEdits | UnadoptedReason;
-
-interface EditContext {
-  readonly draft: DraftCommit;
-  readonly sharedFiles: SharedFiles;
-  readonly declaration: DeclarationEditor | undefined;
-  /** Set if the stack is declared by an object of Flux or Argo CD. */
-  readonly tool: ToolName | undefined;
-}
-
-/**
- * Whether the stack's `kustomize` patches or images set the field. An edit in Git would then either
- * have no effect or override the setting.
- */
-async function isSetByStackSettings(
-  { object, change }: RenderedField,
-  drift: AdoptableDrift,
-  build: SelectedFile,
-  draft: DraftCommit,
-): Promise<boolean> {
-  const { overlay } = build;
-  if (overlay === undefined) return false;
-  const settings = { ...overlay.settings, patches: [], images: [] };
-  const objects = await draft.render([{ ...build, overlay: { ...overlay, settings } }]);
-  const fieldWithoutSettings = objects && findRenderedField(objects, drift);
-  // Here `git-moved` means that removing the settings changed the value or dropped its list item.
-  if (typeof fieldWithoutSettings !== "object") return fieldWithoutSettings === "git-moved";
-  return !isJsonEqual(
-    valueAt(fieldWithoutSettings.object.body, ...fieldWithoutSettings.change.steps),
-    valueAt(object.body, ...change.steps),
-  );
-}
-
-async function findOverlayEdits(
-  field: RenderedField,
-  { path, overlay: stackOverlay }: SelectedFile,
-  { draft, sharedFiles }: EditContext,
-): Promise<CandidateEdits> {
-  if (sharedFiles.isBuildShared(path)) return "shared-base";
-  // A generated kustomization is not in Git, so only the manifests that it lists can be edited.
-  const resources = stackOverlay?.resources;
-  const overlay = resources === undefined ? await draft.open(path) : undefined;
-  const paths = overlay === undefined ? resources : localFilesOf(overlay);
-  if (paths === undefined) return "no-file";
-  const files: SourceText[] = [];
-  for (const referencedPath of paths) {
-    const file = sharedFiles.isFileShared(referencedPath, path)
-      ? undefined
-      : await draft.open(referencedPath);
-    if (file !== undefined) files.push(file);
-  }
-  return overlay === undefined ? manifestEdits(field, files) : overlayEdits(field, overlay, files);
-}
-
-/**
- * Opens the last configured values file (by default, the chart's values.yaml) that is editable and
- * not shared. Other values files beside values.yaml suggest that other environments share it.
- */
-async function findValuesFile(
-  { path: chartFile, published }: SelectedFile,
-  { draft, sharedFiles }: EditContext,
-): Promise<SourceText | undefined> {
-  const { valuesFiles } = draft.helm;
-  const folder = published?.valuesFolder ?? folderOf(chartFile);
-  const chartDefaultsPaths = published === undefined ? [posix.join(folder, "values.yaml")] : [];
-  const configuredPaths = valuesFiles.map((configuredPath) => valuesPath(folder, configuredPath));
-  const hasOtherValuesFiles = [...draft.entries.keys()].some(
-    (path) =>
-      folderOf(path) === folder &&
-      /values[^/]*\.ya?ml$/.test(path) &&
-      !chartDefaultsPaths.includes(path) &&
-      !configuredPaths.includes(path),
-  );
-  for (const path of configuredPaths.length === 0
-    ? chartDefaultsPaths
-    : configuredPaths.toReversed()) {
-    const isShared =
-      sharedFiles.isFileShared(path, chartFile) ||
-      (chartDefaultsPaths.includes(path) &&
-        (hasOtherValuesFiles || sharedFiles.isBuildShared(chartFile)));
-    const file = isShared ? undefined : await draft.open(path);
-    if (file !== undefined) return file;
-  }
-  return undefined;
-}
-
-/**
- * Reads a chart's merged values by adding a template that prints them. They include the defaults of
- * downloaded dependencies.
- */
-async function readValues(
-  chartFile: SelectedFile,
-  draft: DraftCommit,
-): Promise<ChartValues | undefined> {
-  const path = posix.join(folderOf(chartFile.path), PRINT_VALUES_TEMPLATE.path);
-  const { published } = chartFile;
-  // The template's output is not a Kubernetes object, so a post-renderer would reject it.
-  const settings = { helm: { ...draft.helm, postRenderers: [] } };
-  // A published chart is not in the commit, so it gets the template as a setting.
-  const addedFile = published === undefined ? { ...PRINT_VALUES_TEMPLATE, path } : undefined;
-  const build = {
-    ...chartFile,
-    ...(published && { published: { ...published, addedTemplate: PRINT_VALUES_TEMPLATE } }),
-  };
-  const { files } = await draft.renderUnparsed([build], addedFile, settings);
-  const output = files.find((each) => each.path === path);
-  const [, encoded = ""] = /^values: (\S+)/m.exec(output?.text ?? "") ?? [];
-  const parsed = parseStrictJson(Buffer.from(encoded, "base64").toString());
-  return parsed && { merged: parsed.value, hasSecrets: output?.secrets !== undefined };
 }

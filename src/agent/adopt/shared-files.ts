@@ -158,7 +158,7 @@ function mayReferToFiles({ kind, path }: TreeEntry): boolean {
 
 /** Fields of a kustomization that hold paths, or lists of entries that do. */
 const PATH_FIELDS =
-  /^(?:resources|bases|components|generators|transformers|patches\w*|path|helmCharts|valuesFile|additionalValuesFiles|\w+Generator|files)$/;
+  /^(?:resources|bases|components|generators|transformers|patches\w*|path|helmCharts|valuesFile|additionalValuesFiles|\w+Generator|files|envs)$/;
 
 function* referencesIn(path: string, text: string): Steps<readonly string[]> {
   const [document] = yield* parseShortYaml(text, 1);

@@ -1,15 +1,11 @@
 import type { Adoption } from "../../core/drift/adopt/adoption.ts";
+import { groupIntoEdits } from "../../core/drift/edits.ts";
 import {
   expiryText,
   explainUnproposed,
   renderHotfixPullRequest,
 } from "../../core/drift/proposals/hotfix.ts";
-import {
-  driftIdentity,
-  isReportable,
-  type ProposedDrift,
-  withholdValues,
-} from "../../core/drift/proposals/proposal.ts";
+import { driftIdentity, type ProposedDrift } from "../../core/drift/proposals/proposal.ts";
 import { canonicalText } from "../../core/model/object/json.ts";
 import type { HotfixObservation } from "../../core/plan/hotfixes/lifecycle.ts";
 import type { HotfixRecord } from "../../core/plan/hotfixes/records.ts";
@@ -22,7 +18,11 @@ import {
   type Proposal,
 } from "../publish/branch-pull-request.ts";
 import type { PublisherContext } from "../publish/context.ts";
-import { findWithholdReason, planOwnEdits } from "../publish/pull-request/edits.ts";
+import {
+  PARSED_CHARACTERS_MAX,
+  planStackEdits,
+  toCandidates,
+} from "../publish/pull-request/stack-edits.ts";
 import type { HeldSource } from "./held-commit.ts";
 
 export type HotfixContext = Omit<PublisherContext, "currentStatus"> & {
@@ -129,9 +129,7 @@ export class HotfixPullRequests {
     const { setup, source } = this.#deps;
     const { desired } = source;
     if (desired === undefined) return undefined;
-    const drifts = edits
-      .filter(({ drift }) => isReportable(drift))
-      .map((each) => withholdValues(each, findWithholdReason(this.#deps, each.drift)).drift);
+    const drifts = toCandidates(this.#deps, edits).map(({ drift }) => drift);
     const { adoption, base } = await this.#planEdits(desired, drifts);
     entry.proposal = {
       paths: adoption.edited.map(({ drift }) => drift.path),
@@ -158,14 +156,20 @@ export class HotfixPullRequests {
     active: DesiredState,
     drifts: readonly ProposedDrift[],
   ): Promise<{ readonly adoption: Adoption<ProposedDrift>; readonly base: string }> {
-    const { tipRevision, target } = this.#deps.source;
+    const { setup, source } = this.#deps;
+    const { tipRevision, target } = source;
+    async function planAt(desired: DesiredState): Promise<Adoption<ProposedDrift>> {
+      const budget = { remaining: PARSED_CHARACTERS_MAX };
+      const context = { setup, source, desired, revision: desired.revision, budget };
+      return planStackEdits(context, groupIntoEdits(drifts));
+    }
     if (target.kind === "pinned" && tipRevision !== undefined) {
-      const adoption = await planOwnEdits(this.#deps, tipRevision.desired, drifts);
+      const adoption = await planAt(tipRevision.desired);
       // `git-moved` means that Git has changed the field since the edit was detected.
       const hasConflict = adoption.unadopted.some(({ reason }) => reason === "git-moved");
       if (!hasConflict) return { adoption, base: tipRevision.desired.revision };
     }
-    return { adoption: await planOwnEdits(this.#deps, active, drifts), base: active.revision };
+    return { adoption: await planAt(active), base: active.revision };
   }
 
   #branchOf({ id, sinceMs, round }: HotfixRecord): string {

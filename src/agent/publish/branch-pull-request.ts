@@ -11,7 +11,12 @@ import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { PublisherContext } from "./context.ts";
-import { pageLink, takenBranchError, updateTitleAndBody } from "./pull-request-content.ts";
+import {
+  DRAFT_PREFIX_MAX,
+  pageLink,
+  takenBranchError,
+  updateTitleAndBody,
+} from "./pull-request-content.ts";
 
 const BACKOFF: Backoff = { firstMs: 5_000, maxMs: 120_000 };
 
@@ -199,9 +204,9 @@ export class BranchPullRequest {
     if (kind === "lost-race") {
       throw new SourceError("lost-race", "its branch changed during the update");
     }
-    // Leave room for a user's draft prefix in the title, and for the link and the closing note in the body.
+    // Leave room for the link and the closing note in the body.
     const content = {
-      title: mask.apply(truncate(title, forge.limits.title - 10)),
+      title: mask.apply(truncate(title, forge.limits.title - DRAFT_PREFIX_MAX)),
       body: mask.apply(truncate(body, forge.limits.body - 1_400) + pageLink(linkTo(config.name))),
     };
     this.#assertMayWrite();

@@ -9,6 +9,9 @@ import type { ForgePort, PullRequest, PullRequestText } from "../../ports/forge-
  */
 const DRAFT = /^\s*(?:\[(?:draft|wip)\]|\(draft\)|(?:draft|wip):)\s*/i;
 
+/** The room that a title leaves for that prefix. */
+export const DRAFT_PREFIX_MAX = 10;
+
 /** Sets the title and body of an open pull request. @returns whether they changed. @throws {ForgeError} */
 export async function updateTitleAndBody(
   forge: ForgePort,

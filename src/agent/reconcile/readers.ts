@@ -11,6 +11,7 @@ import { Promoter } from "../publish/promotion/promoter.ts";
 import { PullRequestPublisher } from "../publish/pull-request/publisher.ts";
 import { ReportPublisher } from "../publish/reports.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
+import type { PassSecretCollector } from "./secret-collector.ts";
 
 /** The result of a pass with a complete plan. */
 export interface AppliedPass extends PlannedPass, Omit<PassSummary, "status"> {
@@ -86,6 +87,21 @@ export class RolloutReaders {
   restore(status: StackStatus | undefined, state: StateConfigMap): void {
     this.#addNeeded(status);
     for (const reader of this.#all) reader.restore?.(status, state);
+  }
+
+  /** Records the manual edits that the plan reverts, because only the cluster has them. */
+  async beforeWrites(
+    planned: PlannedPass,
+    secrets: Pick<PassSecretCollector, "collectBeforeRevert">,
+  ): Promise<void> {
+    if (!this.pullRequests.isEnabled || !this.#deps.state.allowsWrites) return;
+    const drifts = planned.plan.active
+      .filter(({ step, hookPause }) => step !== undefined && hookPause !== "drifted")
+      .flatMap((each) =>
+        each.drifts.some(({ action }) => action === "reverted") ? each.drifts : [],
+      );
+    if (drifts.length === 0) return;
+    await this.pullRequests.recordBeforeRevert(drifts, await secrets.collectBeforeRevert(planned));
   }
 
   /** Call it before other readers see the status: Helm's records may reveal orphans that it lacks. */

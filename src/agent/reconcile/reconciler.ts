@@ -476,7 +476,8 @@ export class Reconciler {
 
   async #apply(planned: PlannedPass, run: PassRun): Promise<Execution> {
     const { isPreview, mayWrite, stacks } = run;
-    const { errors, executor, hotfixes, planning } = this;
+    const { errors, executor, hotfixes, planning, readers } = this;
+    if (mayWrite) await readers.beforeWrites(planned, this.#secretCollector);
     const rawExecution = await executor.execute(
       planned.plan,
       { scope: planned.index.scope, stacks, rollouts: async () => this.rollouts.prepare(planned) },

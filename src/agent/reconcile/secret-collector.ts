@@ -12,6 +12,9 @@ import type { StatusTracker } from "./status-tracker.ts";
 /** How long a pass waits for another stack's first render. The next revert waits as long. */
 const OTHER_STACKS_WAIT_MS = 250;
 
+/** The same before a revert, which must not be slowed down. */
+const BEFORE_REVERT_WAIT_MS = 25;
+
 interface Deps {
   readonly setup: StackSetup;
   readonly requests: Pick<SlowRequests, "run">;
@@ -34,7 +37,9 @@ export class PassSecretCollector {
   readonly #unwatchedSecrets: UnwatchedSecrets;
   #hasRestoredDrift = false;
   #isFirstPass = true;
-  #isReadingOtherStacks = false;
+  /** The running read of the other stacks' secrets, and the last one that a pass has waited for in full. */
+  #reading: Promise<void> | undefined;
+  #awaited: Promise<void> | undefined;
 
   constructor(deps: Deps, status: Pick<StatusTracker, "maskDrift">) {
     this.#deps = deps;
@@ -46,15 +51,17 @@ export class PassSecretCollector {
     this.#hasRestoredDrift = hasDrift;
   }
 
+  /** @returns the plan's drifts that may contain a value of a Secret that is not read yet. */
+  async collectBeforeRevert(planned: PlannedPass): Promise<ReadonlySet<PlannedDrift>> {
+    return this.#readSecrets(planned, BEFORE_REVERT_WAIT_MS);
+  }
+
   /**
    * Collects the secrets that the pass's output may contain.
    * @returns the execution to report. If a Secret could not be read, new edits are marked as
    * sensitive, because they may contain its values.
    */
-  async collect(
-    execution: Execution,
-    { snapshot, index }: PlannedPass,
-  ): Promise<ExecutionToReport> {
+  async collect(execution: Execution, planned: PlannedPass): Promise<ExecutionToReport> {
     const { plan, steps } = execution;
     const { registry } = this.#deps;
     const hasRestoredDrift = this.#hasRestoredDrift;
@@ -63,14 +70,8 @@ export class PassSecretCollector {
     this.#isFirstPass = false;
     let reported: ExecutionToReport = execution;
     if (hasRestoredDrift || plan.active.some(({ drifts }) => drifts.length > 0)) {
-      const areOtherStacksRead = await this.#readOtherStacks(isStarting);
-      const { secrets, uncheckedEdits } = await this.#unwatchedSecrets.read(plan, snapshot, index);
-      for (const secret of secrets) {
-        registry.secrets.knownSecrets.addSecret(snapshot.rules.name, secret);
-      }
-      const unchecked = areOtherStacksRead
-        ? uncheckedEdits
-        : new Set(plan.active.flatMap(({ drifts }) => drifts));
+      const waitMs = isStarting ? undefined : OTHER_STACKS_WAIT_MS;
+      const unchecked = await this.#readSecrets({ ...planned, plan }, waitMs);
       if (unchecked.size > 0) reported = withholdEdits(execution, unchecked);
     } else if (
       steps.some(({ kind }) => kind === "refused") ||
@@ -83,26 +84,40 @@ export class PassSecretCollector {
     return reported;
   }
 
+  /** @returns the drifts that may contain a value of a Secret that could not be read. */
+  async #readSecrets(
+    { plan, snapshot, index }: PlannedPass,
+    waitMs: number | undefined,
+  ): Promise<ReadonlySet<PlannedDrift>> {
+    const areOtherStacksRead = await this.#readOtherStacks(waitMs);
+    const { secrets, uncheckedEdits } = await this.#unwatchedSecrets.read(plan, snapshot, index);
+    for (const secret of secrets) {
+      this.#deps.registry.secrets.knownSecrets.addSecret(snapshot.rules.name, secret);
+    }
+    return areOtherStacksRead
+      ? uncheckedEdits
+      : new Set(plan.active.flatMap(({ drifts }) => drifts));
+  }
+
   /**
    * Another stack's secrets are known only after its first render, which may take minutes. That must
-   * not delay the next revert, so only a starting stack waits, as all stacks render then.
+   * not delay the next revert, so only a starting stack waits without a limit, as all stacks render then.
    * @returns whether the secrets of all stacks are known.
    */
-  async #readOtherStacks(isStarting: boolean): Promise<boolean> {
+  async #readOtherStacks(waitMs: number | undefined): Promise<boolean> {
     const { otherStacks, registry, requests } = this.#deps;
-    const send = async (): Promise<void> => {
-      this.#isReadingOtherStacks = true;
-      try {
-        await otherStacks.readSecrets();
-      } finally {
-        this.#isReadingOtherStacks = false;
-      }
-    };
-    if (!this.#isReadingOtherStacks) {
-      await (isStarting ? send() : requests.run({ keys: [], send, waitMs: OTHER_STACKS_WAIT_MS }));
+    const reading = (this.#reading ??= otherStacks.readSecrets().finally(() => {
+      this.#reading = undefined;
+    }));
+    // Each pass that gave up would leave a request in the background, so only the first one waits.
+    if (waitMs === undefined) await reading;
+    else if (reading !== this.#awaited) {
+      await requests.run({ keys: [], send: async () => reading, waitMs });
     }
-    if (this.#isReadingOtherStacks) registry.collectSecrets();
-    return !this.#isReadingOtherStacks;
+    if (waitMs === OTHER_STACKS_WAIT_MS) this.#awaited = reading;
+    const isRead = this.#reading === undefined;
+    if (!isRead) registry.collectSecrets();
+    return isRead;
   }
 }
 

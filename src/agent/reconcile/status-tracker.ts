@@ -1,7 +1,7 @@
 import { warnAboutChecks } from "../../core/config/analysis.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { environmentKeyOf } from "../../core/config/environments/settings.ts";
-import { describeDeclined } from "../../core/drift/proposals/tracking.ts";
+import { describeDeclined } from "../../core/drift/proposals/outcomes.ts";
 import { type Labelled, limitLabels } from "../../core/manifests/stack-labels.ts";
 import type { Masked } from "../../core/model/masking/output-mask.ts";
 import { hasJustDroppedChange } from "../../core/plan/desired/rollback.ts";

@@ -1,11 +1,14 @@
+import { adoptEdits } from "../../agent/adopt/edits.ts";
 import { adoptRenderedDrift } from "../../agent/adopt/rendered-adoption.ts";
+import { findUndoneCommits } from "../../agent/adopt/undone-commits.ts";
 import { type AdoptableDrifts, findAdoptableDrifts } from "../../agent/operations/preview.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { Adoption } from "../../core/drift/adopt/adoption.ts";
-import { classifyDrifts, type LocatedDrift } from "../../core/drift/adopt/eligibility.ts";
-import { joinAdoptions, planAdoption } from "../../core/drift/adopt/plan.ts";
+import type { LocatedDrift } from "../../core/drift/adopt/eligibility.ts";
 import type { Drift } from "../../core/drift/drift.ts";
-import { finish } from "../../core/manifests/yaml/steps.ts";
+import { groupIntoEdits } from "../../core/drift/edits.ts";
+import { isPartOfEdit } from "../../core/drift/proposals/candidates.ts";
+import { uniqueBy } from "../../core/model/base/collections.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
@@ -16,6 +19,7 @@ import type {
   StackAdoption,
 } from "../../core/report/documents/adoption-document.ts";
 import { describeAdoption } from "../../core/report/entries/adoption.ts";
+import { explainUndo } from "../../core/report/messages/adoption.ts";
 import { explainFailedRequests } from "../../core/report/messages/errors.ts";
 import type { WorkTreePort } from "../../ports/work-tree-port.ts";
 import type { CommandOf } from "../arguments/command.ts";
@@ -82,34 +86,25 @@ async function adoptInStack(
   workTree: WorkTreePort,
 ): Promise<StackAdoption> {
   const selectedDrifts = drifts.filter(({ id }) => matchesIds(id, ids));
-  const privateValues = stack.source.privateValues;
-  const {
-    plain: plainDrifts,
-    built: renderedDrifts,
-    unadopted,
-  } = classifyDrifts(selectedDrifts, manifests, {
+  const { setup, source, rollouts } = stack;
+  const edits = groupIntoEdits(selectedDrifts.filter(isPartOfEdit));
+  const adoption = await adoptEdits({
+    setup,
+    manifests,
+    // Lockstep's own labels are listed, but keep no edit out of Git.
+    edits: [...edits, ...selectedDrifts.flatMap((each) => (isPartOfEdit(each) ? [] : [[each]]))],
     includesRights,
-    findPrivateReason: (drift) => privateValues.findPrivateReason(drift),
+    findExclusion: (drift) => source.privateValues.findPrivateReason(drift),
+    readFile: async (path) => workTree.read(path),
+    adoptBuilt: async (built) => adoptInRenderedObjects(stack, built, workTree),
   });
-  const renderedAdoption = await adoptInRenderedObjects(stack, renderedDrifts, workTree);
-  const files = await readFiles(
-    new Set([...plainDrifts.map(({ file }) => file), ...(renderedAdoption.files?.keys() ?? [])]),
-    workTree,
-  );
-  const plainAdoption = finish(
-    planAdoption({
-      manifests,
-      files,
-      drifts: plainDrifts.map(({ drift }) => drift),
-      includesRights,
-      profile: stack.setup.rules.profile,
-    }),
-  );
-  const adoption = joinAdoptions([plainAdoption, renderedAdoption, { unadopted }], selectedDrifts);
+  const past = { status, rollouts: rollouts.records, earlierManifests: source.earlierManifests };
+  const undoneCommits = await findUndoneCommits(edits, past);
+  const files = await readFiles(new Set(adoption.files.keys()), workTree);
   for (const [path, text] of isDryRun ? [] : adoption.files) {
     await workTree.write(path, text);
   }
-  return describeAdoption(adoption, { status, files });
+  return describeAdoption(adoption, { status, files, undoneCommits });
 }
 
 /**
@@ -193,6 +188,10 @@ function listAdoption(stack: StackAdoption, document: AdoptionDocument): readonl
         `${id} ${path}: ${message}${where === "" ? "" : ` (${where})`}`,
         "wait",
       ),
+    ),
+    ...uniqueBy([...stack.edited, ...stack.refused], ({ id, undoes }) => `${id} ${undoes}`).flatMap(
+      ({ id, undoes }) =>
+        undoes ? [findingLine("note", `${id}: ${explainUndo(undoes)}`, "wait")] : [],
     ),
     ...(dryRun ? stack.files.flatMap(({ diff }) => diff.trimEnd().split("\n").map(diffLine)) : []),
   ];

@@ -33,7 +33,10 @@ export const HOOK_PAUSE_RULE = "may be a pre-hook's work";
  * Whether a drift belongs to a current or ended hot-fix, which has its own pull request and
  * notifications.
  */
-export function isHotfixDrift(drift: { readonly action: string; readonly rule?: string }): boolean {
+export function isHotfixDrift(drift: {
+  readonly action: string;
+  readonly rule?: string | undefined;
+}): boolean {
   return drift.action === "hotfix" || drift.rule === HOTFIX_RULE;
 }
 
@@ -61,6 +64,8 @@ export interface Drift {
   readonly desired: Json | undefined;
   /** The value in the cluster, or `undefined` if the path is absent. */
   readonly live: Json | undefined;
+  /** For an added list item: the path of the next item that Git has, unless there is none. */
+  readonly nextItem?: string;
   /** The field manager that most likely wrote the value, or empty if none is known. */
   readonly manager: string;
   /** The Kubernetes user who made the write, if that is certain. */

@@ -12,7 +12,7 @@ import { valueIn } from "./ownership/fields/resolution.ts";
  * The path by which a drift is sorted. All items added to one keyed list get the same path, which
  * ends in U+FFFF so that they sort after the list's other drifts.
  */
-export function sortingPathOf(drift: Pick<Drift, "class" | "path">): string {
+function sortingPathOf(drift: Pick<Drift, "class" | "path">): string {
   const itemPath = addedItemPath(drift);
   return itemPath === undefined ? drift.path : `${formatPath(itemPath.slice(0, -1))}/\uffff`;
 }

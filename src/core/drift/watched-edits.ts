@@ -1,3 +1,4 @@
+import { dequal } from "dequal";
 import { CONTROL_KEYS } from "../model/base/control-keys.ts";
 import {
   canonicalText,
@@ -9,6 +10,7 @@ import {
   valueAt,
 } from "../model/object/json.ts";
 import { isBuiltInKind } from "../model/object/kind-family.ts";
+import { resourceVersionOf } from "../model/object/live-object.ts";
 import { type AtomicEdit, recordAtomicEdits } from "./atomic-edits.ts";
 import type { Drift } from "./drift.ts";
 import { diffJson } from "./ownership/fields/diff.ts";
@@ -38,10 +40,7 @@ interface ValueEdit {
   readonly writer: AtomicEdit["writer"] | undefined;
 }
 
-/**
- * The edits seen up to one resourceVersion. They do not apply to later versions, because a write
- * may have been missed.
- */
+/** The edits seen up to one resourceVersion. */
 export interface WatchedHistory {
   readonly resourceVersion: string;
   readonly edits: readonly WatchedEdit[];
@@ -91,6 +90,22 @@ export function recordEdits(
         entries: entriesOfOthers,
       });
   return [...[...unaffectedEdits, ...newEdits].slice(-EDITS_MAX), ...atomicEdits];
+}
+
+/**
+ * The watched edits that explain a live object. If a read is ahead of the watch, as after a status
+ * write, those are the edits whose writer's `managedFields` entry has stayed as it was since.
+ */
+export function editsExplaining(live: JsonObject, history: WatchedHistory): readonly WatchedEdit[] {
+  if (history.resourceVersion === resourceVersionOf(live)) return history.edits;
+  const { entries } = readManagerEntries(live);
+  return history.edits.filter(
+    (edit) =>
+      !isAtomicEdit(edit) &&
+      entries.some(({ manager, operation, time }) =>
+        dequal(edit.writer, { manager, operation, time }),
+      ),
+  );
 }
 
 export function isAtomicEdit(edit: WatchedEdit): edit is AtomicEdit {

@@ -28,7 +28,7 @@ export function proposalCandidate(
   action: ProposalCandidate["action"],
   mode?: ProposalCandidate["mode"],
 ): ProposalCandidate {
-  return { drift, action, ...(mode === undefined ? {} : { mode }) };
+  return { drift: { at: "", ...drift }, action, ...(mode === undefined ? {} : { mode }) };
 }
 
 /**
@@ -59,15 +59,22 @@ export function proposalsAfterPassWithRules(
   const checkedKeys = new Set<string>([objectKey(proposedDrift("x").id)]);
   return updateProposals(
     proposals,
-    { proposalCandidates: drifts, checkedKeys, nowMs: day * DAY_MS },
+    { candidates: drifts, checkedKeys, nowMs: day * DAY_MS },
     rules,
   );
 }
 
-/** Formats each proposal as `<state> <path>=<live value> [in <pull request>] [declined]`. */
+/** Formats each proposal as `<state> <path>=<live value>… [in <pull request>] [<outcome>]`. */
 export function formatProposals(proposals: ProposalList): readonly string[] {
-  return proposals.map(({ drift, state, isDeclined, pullRequest }) => {
-    const pullRequestSuffix = pullRequest === 0 ? "" : ` in ${pullRequest}`;
-    return `${state} ${drift.path}=${drift.live === undefined ? "" : canonicalText(drift.live).replaceAll('"', "")}${pullRequestSuffix}${isDeclined ? " declined" : ""}`;
-  });
+  return proposals.map(({ drifts, state, outcome, pullRequest }) =>
+    [
+      state,
+      ...drifts.map(
+        ({ path, live }) =>
+          `${path}=${live === undefined ? "" : canonicalText(live).replaceAll('"', "")}`,
+      ),
+      ...(pullRequest === 0 ? [] : [`in ${pullRequest}`]),
+      ...(outcome === "pending" ? [] : [outcome]),
+    ].join(" "),
+  );
 }

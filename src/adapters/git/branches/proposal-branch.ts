@@ -1,13 +1,14 @@
 import pLimit from "p-limit";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
+import { mergeLines } from "../../../core/model/base/line-merge.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
-import type { ProposalBranchPort } from "../../../ports/proposal-branch-port.ts";
+import type { ProposalBranchPort, ProposalChange } from "../../../ports/proposal-branch-port.ts";
 import type { PullRequestPorts } from "../../../ports/pull-request-ports.ts";
 import type { RemoteClone } from "../remote/clone.ts";
 import { openSeparateConnection, type RepositoryOptions } from "../remote/clone-settings.ts";
 import { type GitCommit, parseGitCommit } from "../store/commit-format.ts";
-import { type Authorship, stageCommit } from "../store/commit-writer.ts";
+import { type Authorship, readFilesAt, stageCommit } from "../store/commit-writer.ts";
 
 type Options = RepositoryOptions & { readonly clock: ClockPort };
 
@@ -73,6 +74,31 @@ function openBranch(
     if (!(await clone.tryFetch(commit))) return undefined;
     return parseGitCommit(await clone.withRepair(async () => clone.store.read(commit, "commit")));
   }
+  /** Whether a tip on `earlierBase` changes only these files, and merges into `base` to give their texts. */
+  async function mergesTo(
+    { base, earlierBase, files, message }: ProposalChange,
+    tip: GitCommit & { readonly commit: string },
+  ): Promise<boolean> {
+    if (earlierBase !== tip.parents.join() || !(await clone.tryFetch(earlierBase))) return false;
+    return clone.withRepair(async () => {
+      const { store } = clone;
+      const paths = [...files.keys()];
+      const versions: ReadonlyMap<string, string>[] = [];
+      for (const commit of [base, earlierBase, tip.commit]) {
+        versions.push(await readFilesAt(store, commit, paths));
+      }
+      const isSameResult = paths.every((path) => {
+        const [ours = "", common = "", theirs = ""] = versions.map((texts) => texts.get(path));
+        const lines = [ours, common, theirs].map((text) => text.split("\n"));
+        return (ours === common ? theirs : mergeLines(lines)?.join("\n")) === files.get(path);
+      });
+      if (!isSameResult) return false;
+      const copies = new Map(paths.map((path) => [path, { from: tip.commit }]));
+      const change = { files: copies, message, allowsEmpty: true };
+      const staged = await stageCommit({ store, parent: earlierBase, change, committer, atMs: 0 });
+      return staged?.tree === tip.tree;
+    });
+  }
   return {
     async findTip() {
       const commit = await clone.findTipOfBranch(branch);
@@ -85,7 +111,8 @@ function openBranch(
       }
       // Comparing the committer detects user changes: an amended or added commit has a different one.
       const ours = `${committer.name} <${committer.email}>`;
-      return { commit, isOurs: (await readCommit(commit))?.committer === ours };
+      const { committer: actual, parents = [] } = (await readCommit(commit)) ?? {};
+      return { commit, isOurs: actual === ours, ...(parents.length === 1 && { base: parents[0] }) };
     },
     // Rewrites the branch as one commit on `base`.
     async rebuild(change) {
@@ -102,8 +129,13 @@ function openBranch(
       });
       if (staged === undefined) return { kind: "empty" };
       const expectedTip = expected === undefined ? undefined : await readCommit(expected);
-      const isUpToDate = expectedTip?.tree === staged.tree && expectedTip.parents.join() === base;
-      if (expected !== undefined && isUpToDate) return { kind: "same", commit: expected };
+      if (expected !== undefined && expectedTip !== undefined) {
+        const isUpToDate =
+          expectedTip.parents.join() === base
+            ? expectedTip.tree === staged.tree
+            : await mergesTo(change, { ...expectedTip, commit: expected });
+        if (isUpToDate) return { kind: "same", commit: expected };
+      }
       // If another ref has cleared the clone meanwhile, the staged objects are gone and the push fails.
       return clone.withRepair(async () => {
         const commit = await staged.write();

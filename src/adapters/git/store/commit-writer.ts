@@ -39,7 +39,11 @@ export interface Authorship {
 interface CommitRequest extends Authorship {
   readonly store: ObjectStore;
   readonly parent: string | undefined;
-  readonly change: { readonly files: ReadonlyMap<string, FileChange>; readonly message: string };
+  readonly change: {
+    readonly files: ReadonlyMap<string, FileChange>;
+    readonly message: string;
+    readonly allowsEmpty?: boolean;
+  };
   /** The commit time in epoch milliseconds. */
   readonly atMs: number;
 }
@@ -73,7 +77,7 @@ interface PathChange {
 /**
  * Writes the files and their trees, keeping the parent's other entries.
  *
- * @returns `undefined` if that changes nothing.
+ * @returns `undefined` if that changes nothing, unless `allowsEmpty` is set.
  */
 export async function stageCommit(request: CommitRequest): Promise<StagedCommit | undefined> {
   const { store, parent, sign } = request;
@@ -97,7 +101,7 @@ export async function stageCommit(request: CommitRequest): Promise<StagedCommit 
     const commit = await storeObject(writer, "commit", Buffer.from(signed, "utf8"));
     return { commit, newObjectIds: writer.newObjectIds };
   }
-  return tree === root?.oid ? undefined : { tree, write };
+  return tree === root?.oid && request.change.allowsEmpty !== true ? undefined : { tree, write };
 }
 
 /** @see https://git-scm.com/docs/git-commit-tree#_commit_information */

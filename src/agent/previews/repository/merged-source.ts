@@ -1,4 +1,3 @@
-import { merge } from "node-diff3";
 import {
   isWithin,
   normalizeFolder,
@@ -6,15 +5,10 @@ import {
 } from "../../../core/manifests/files/source-tree.ts";
 import { setOrDelete } from "../../../core/model/base/collections.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
+import { mergeLines } from "../../../core/model/base/line-merge.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { differingPaths, indexByPath, isSameEntry } from "../../adopt/draft-source.ts";
 import { decodeEditableText } from "../../source/editable-text.ts";
-
-/**
- * The maximum number of lines between a file's first and last change. Merging them takes quadratic
- * time.
- */
-const MERGED_LINES_MAX = 2_000;
 
 /**
  * A file that both the tip (ours) and the pull request (theirs) changed gets the synthetic blob id
@@ -125,24 +119,4 @@ async function mergeBlobs(source: SourcePort, blobIds: readonly string[]): Promi
     "unsupported",
     "both branches changed this file, and the preview cannot merge it; update the branch",
   );
-}
-
-/** Merges `[ours, base, theirs]`. @returns `undefined` if they conflict or are too long. */
-function mergeLines(versions: readonly (readonly string[])[]): readonly string[] | undefined {
-  const [first = []] = versions;
-  const shortestLength = Math.min(...versions.map(({ length }) => length));
-  function isCommon(index: number): boolean {
-    return versions.every((each) => each.at(index) === first.at(index));
-  }
-  // The lengths of the common prefix and suffix.
-  let [prefix, suffix] = [0, 0];
-  while (prefix < shortestLength && isCommon(prefix)) prefix += 1;
-  while (prefix + suffix < shortestLength && isCommon(-1 - suffix)) suffix += 1;
-  const [ours = [], base = [], theirs = []] = versions.map((each) =>
-    each.slice(prefix, each.length - suffix),
-  );
-  if (Math.max(ours.length, base.length, theirs.length) > MERGED_LINES_MAX) return undefined;
-  const { conflict, result } = merge(ours, base, theirs);
-  if (conflict) return undefined;
-  return [...first.slice(0, prefix), ...result, ...first.slice(first.length - suffix)];
 }

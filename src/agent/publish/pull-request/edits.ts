@@ -1,47 +1,36 @@
-import { isDeepStrictEqual } from "node:util";
-import type { Adoption, UnadoptedReason } from "../../../core/drift/adopt/adoption.ts";
-import { classifyDrifts, type LocatedDrift } from "../../../core/drift/adopt/eligibility.ts";
-import { joinAdoptions } from "../../../core/drift/adopt/plan.ts";
-import { sortingPathOf } from "../../../core/drift/order.ts";
+import { type Adoption, findCause, isSettledByGit } from "../../../core/drift/adopt/adoption.ts";
+import { isByProgram } from "../../../core/drift/edits.ts";
+import { isPending, markMerged } from "../../../core/drift/proposals/outcomes.ts";
 import {
-  driftIdentity,
+  editIdentity,
+  type Proposal,
   type ProposalList,
-  type ProposedChange,
   type ProposedDrift,
   type StoredProposals,
 } from "../../../core/drift/proposals/proposal.ts";
-import {
-  type AdoptionWithinLimits,
-  planNewestAdoption,
-} from "../../../core/drift/proposals/pull-request.ts";
-import {
-  findProposalBudget,
-  type ProposalBudget,
-  serializeAtMaxSize,
-  spendProposalBudget,
-} from "../../../core/drift/proposals/storage.ts";
-import { dropProposals } from "../../../core/drift/proposals/tracking.ts";
-import { WITHHELD } from "../../../core/model/base/credential-names.ts";
-import { takeFitting } from "../../../core/model/base/encoding.ts";
+import type { ShownEdit } from "../../../core/drift/proposals/pull-request.ts";
+import { selectForPullRequest, sortNewestFirst } from "../../../core/drift/proposals/storage.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
-import { once } from "../../../core/model/base/memoize.ts";
-import { compareText } from "../../../core/model/base/text.ts";
-import { objectKey } from "../../../core/model/object/object-id.ts";
-import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import type { PullRequestStatus } from "../../../core/report/documents/status-document.ts";
-import { readEditable } from "../../adopt/draft-commit.ts";
-import { adoptRenderedDrift } from "../../adopt/rendered-adoption.ts";
-import { finishInSlices } from "../../runtime/turns.ts";
+import { findUndoneCommits } from "../../adopt/undone-commits.ts";
+import type { RunningStack } from "../../children/running-stack.ts";
+import type { SourceTracker } from "../../source/tracker.ts";
 import type { PublisherContext } from "../context.ts";
 import type { ReportPublisher } from "../reports.ts";
 import type { ProposalExchange } from "./exchange.ts";
+import {
+  PARSED_CHARACTERS_MAX,
+  planStackEdits,
+  type RenderedEditsCache,
+  withoutPrivateValues,
+} from "./stack-edits.ts";
 
 /**
  * The state of the drift pull request. `PullRequestPublisher` owns it, and only one update changes
  * it at a time.
  */
 export interface PullRequestState {
-  /** The drifts that are tracked for adoption through the pull request. */
+  /** The edits that are tracked for adoption through the pull request. */
   proposals: StoredProposals["proposals"];
   /** What Lockstep last pushed, opened and closed. It is stored across restarts. */
   notes: StoredProposals["notes"];
@@ -56,77 +45,138 @@ export interface PullRequestState {
    * changed it.
    */
   lastSeenKey: string;
-  /** The cached edits of overlays and values files, so that polling the forge needs no render. */
-  readonly renderedEditsCache: WeakMap<DesiredState, RenderedEdits>;
+  readonly renderedEditsCache: RenderedEditsCache;
+  /** The commit that each edit of the last update undoes, if any, by `editIdentity`. Finding it needs renders. */
+  undoneCommits: ReadonlyMap<string, string | undefined>;
 }
 
-interface RenderedEdits {
-  readonly drifts: readonly LocatedDrift<ProposedDrift>[];
-  readonly adoption: Adoption<ProposedDrift>;
-  readonly revision: string;
+/** A stack whose edits a pull request shows. */
+interface EditedStack extends Pick<PublisherContext, "setup">, Pick<RunningStack, "status"> {
+  readonly source: PublisherContext["source"] & Pick<SourceTracker, "earlierManifests">;
+  readonly rollouts: Pick<RunningStack["rollouts"], "records">;
 }
 
-export interface PullRequestContext extends Pick<PublisherContext, "setup" | "source" | "state"> {
-  readonly reports: Pick<ReportPublisher, "files" | "readCurrentFiles">;
+export interface PullRequestContext
+  extends Omit<EditedStack, "status">,
+    Pick<PublisherContext, "currentStatus" | "state"> {
+  readonly reports: Pick<ReportPublisher, "commitQueued">;
   readonly pullRequestState: PullRequestState;
   readonly exchange: Pick<ProposalExchange, "findEditableChildren" | "rootTip">;
 }
 
-/** The context for planning one stack's edits, with its own settings, renderers and secrets. */
-interface EditContext extends Pick<PullRequestContext, "setup" | "source"> {
-  readonly pullRequestState: Pick<PullRequestState, "proposals" | "renderedEditsCache">;
-  readonly desired: DesiredState;
-  /** The commit to edit. A child's own revision may be older, but has the same files. */
-  readonly revision: string;
-  /** How many more characters may be parsed. All stacks of one pull request share it. */
-  readonly budget: { remaining: number };
-}
-
-/** The edits to propose for a commit. */
-export interface PlannedEdits extends AdoptionWithinLimits {
+/** The content of the pull request at a commit. */
+export interface PlannedEdits {
   /** The commit that the edits are based on. The active revision may change before the push. */
   readonly revision: string;
-  readonly publishedInputs: Pick<PullRequestInputs, "proposalsKey" | "resolvedIds">;
+  readonly files: ReadonlyMap<string, string>;
+  /** Newest first. */
+  readonly edits: readonly ShownEdit[];
+  readonly deferredCount: number;
+  /** The `proposalsKey` of what was planned, without the edits that the commit settles. */
+  readonly proposalsKey: string;
 }
 
 /**
- * The maximum number of characters parsed for one pull request, including those parsed to verify
- * edits. That many take up to half a minute.
- */
-const PARSED_CHARACTERS_MAX = 32 * 1024 * 1024;
-
-/**
- * A drift that is not adopted for one of these reasons was resolved by a later commit: Git already
- * has the live value, has changed the field, or has dropped the manifest.
- */
-const RESOLVED_REASONS: ReadonlySet<string> = new Set(["already", "git-moved", "no-manifest"]);
-
-/**
- * Plans the edits for all proposals that were not declined, and drops those that a commit has
- * resolved.
+ * Plans the file edits for the pending proposals, and finishes those that a commit has settled.
  * @returns `undefined` while the stack is pinned or behind the tip, or a child is catching up. The
- * tip may resolve some of the proposals.
- * @throws {SourceError}
+ * tip may settle some of the proposals.
+ * @throws {AgentError}
  */
 export async function planEdits(context: PullRequestContext): Promise<PlannedEdits | undefined> {
-  const { pullRequestState } = context;
-  const { desired } = context.source;
-  const tip = findTip(context);
-  if (desired === undefined || tip === undefined) return undefined;
-  const activeProposals = withoutDeclinedOrResolved(pullRequestState.proposals);
-  const children = context.exchange.findEditableChildren(activeProposals);
-  if (children === undefined) return undefined;
-  const { adoption, deferredCount } = await planStacks(
-    { ...context, desired, revision: tip, budget: { remaining: PARSED_CHARACTERS_MAX } },
-    children,
-    activeProposals,
+  const { pullRequestState: state } = context;
+  const revision = findTip(context);
+  const pending = state.proposals.filter(isPending);
+  const children = context.exchange.findEditableChildren(pending);
+  if (revision === undefined || children === undefined) return undefined;
+  const editable = pending.filter(({ stack }) => stack === undefined || children.has(stack));
+  // The empty name stands for the top-level stack itself.
+  const byStack = groupBy(selectForPullRequest(editable), ({ stack = "" }) => stack);
+  const own = { ...context, status: context.currentStatus() };
+  // Read each stack's desired state before the first `await`, so that all of them belong to the same tip.
+  const stacks = [["", own] as const, ...children].flatMap(([name, stack]) => {
+    const [proposals, { desired }] = [byStack.get(name), stack.source];
+    return proposals && desired ? { stack, proposals, desired } : [];
+  });
+  const budget = { remaining: PARSED_CHARACTERS_MAX };
+  const files = new Map<string, string>();
+  const shown = new Map<Proposal, ShownEdit>();
+  const settled = new Set<string>();
+  for (const { stack, proposals, desired } of stacks) {
+    const { setup, source } = stack;
+    const edits = proposals.map((proposal) => ({
+      proposal,
+      drifts: proposal.drifts.map((drift) => withoutPrivateValues(stack, drift)),
+    }));
+    const mixed = new Set(
+      edits.flatMap((each) => (hasMixedWriters(each.proposal, stack) ? each.drifts : [])),
+    );
+    const adoption = await planStackEdits(
+      { setup, source, desired, revision, budget, mixed, cache: state.renderedEditsCache },
+      edits.map(({ drifts }) => drifts),
+    );
+    // Two stacks' edits of one file were not verified together, so those of the later stack wait.
+    const isOverlapping = [...adoption.files.keys()].some((path) => files.has(path));
+    for (const [path, text] of isOverlapping ? [] : adoption.files) files.set(path, text);
+    const undone = await findUndone(proposals, stack, state.undoneCommits);
+    for (const each of edits) {
+      const edit = judgeEdit({ ...each, undoes: undone.get(each.proposal) }, adoption);
+      if (edit === undefined) settled.add(editIdentity(each.proposal));
+      else if (!isOverlapping || !edit.isOffered) shown.set(each.proposal, edit);
+    }
+  }
+  state.proposals = markMerged(state.proposals, settled);
+  state.undoneCommits = new Map(
+    [...shown].map(([each, { undoes }]) => [editIdentity(each), undoes]),
   );
-  const resolved = adoption.unadopted.filter(({ reason }) => RESOLVED_REASONS.has(reason));
-  const resolvedIds = new Set(resolved.map(({ drift }) => driftIdentity(drift)));
-  pullRequestState.proposals = dropProposals(pullRequestState.proposals, resolvedIds);
-  const unadopted = adoption.unadopted.filter((each) => !resolved.includes(each));
-  const publishedInputs = { proposalsKey: proposalsKey(activeProposals, resolvedIds), resolvedIds };
-  return { revision: tip, adoption: { ...adoption, unadopted }, deferredCount, publishedInputs };
+  const deferredCount = editable.length - shown.size - settled.size;
+  return {
+    revision,
+    files,
+    edits: sortNewestFirst(pending).flatMap((each) => shown.get(each) ?? []),
+    deferredCount,
+    // Settled edits have made room for deferred ones, so the key must then call for another update.
+    proposalsKey: proposalsKey(deferredCount > 0 ? pending : markMerged(pending, settled)),
+  };
+}
+
+/** A program's reverted change is tracked only if a removal beside it may be a person's. */
+function hasMixedWriters(
+  { drifts, state, isReverting }: Proposal,
+  { setup }: EditedStack,
+): boolean {
+  const isReverted = state === "reverted" || isReverting === true;
+  return isReverted && drifts.some((drift) => isByProgram(drift, setup.proposalRules.people));
+}
+
+/** Whether an edit is offered or only listed. `undefined` if a commit has settled all of its fields. */
+function judgeEdit(
+  edit: Pick<ShownEdit, "proposal" | "drifts" | "undoes">,
+  adoption: Adoption<ProposedDrift>,
+): ShownEdit | undefined {
+  const drifts = new Set(edit.drifts);
+  const edited = adoption.edited.filter(({ drift }) => drifts.has(drift));
+  if (edited.length > 0) return { ...edit, isOffered: true, edited };
+  const leftOut = adoption.unadopted.filter(({ drift }) => drifts.has(drift));
+  const cause = findCause(leftOut);
+  const isSettled = leftOut.every(({ reason }) => isSettledByGit(reason));
+  return isSettled || cause === undefined ? undefined : { ...edit, isOffered: false, cause };
+}
+
+async function findUndone(
+  proposals: ProposalList,
+  { source, rollouts, status }: EditedStack,
+  known: PullRequestState["undoneCommits"],
+): Promise<ReadonlyMap<Proposal, string | undefined>> {
+  const unknown = proposals.filter(
+    (each) => !known.has(editIdentity(each)) && each.drifts.every(({ withheld }) => !withheld),
+  );
+  const found = await findUndoneCommits(
+    unknown.map(({ drifts }) => drifts),
+    { status, rollouts: rollouts.records, earlierManifests: source.earlierManifests },
+  );
+  return new Map(
+    proposals.map((each) => [each, found.get(each.drifts) ?? known.get(editIdentity(each))]),
+  );
 }
 
 /** The commit to edit, if the stack is at it. A child's own tip is only the last commit that touched it. */
@@ -136,172 +186,6 @@ function findTip({ exchange, setup, source }: PullRequestContext): string | unde
   return desired?.revision === tip && target.kind !== "pinned" ? tip : undefined;
 }
 
-/** Plans edits of the stack's own objects at its active revision. @throws {AgentError} */
-export async function planOwnEdits(
-  context: Pick<EditContext, "setup" | "source">,
-  desired: DesiredState,
-  drifts: readonly ProposedDrift[],
-): Promise<Adoption<ProposedDrift>> {
-  const pullRequestState = { proposals: [], renderedEditsCache: new WeakMap() };
-  const budget = { remaining: PARSED_CHARACTERS_MAX };
-  const editContext = { ...context, pullRequestState, desired, revision: desired.revision, budget };
-  return (await planFiles(editContext, drifts, findProposalBudget([]))).adoption;
-}
-
-/** Plans the stack's own edits and then each child's, within the limits of one pull request. */
-async function planStacks(
-  context: EditContext,
-  children: ReadonlyMap<string, Pick<EditContext, "setup" | "source">>,
-  proposals: ProposalList,
-): Promise<AdoptionWithinLimits> {
-  // The empty name stands for the top-level stack itself.
-  const byStack = groupBy(proposals, ({ stack = "" }) => stack);
-  // Read each stack's desired state before the first `await`, so that all of them belong to the same tip.
-  const stacks = [["", context] as const, ...children].map(([name, { setup, source }]) => ({
-    stack: { ...context, setup, source, desired: source.desired ?? context.desired },
-    drifts: (byStack.get(name) ?? []).map(({ drift }) => drift),
-  }));
-  const parts: Partial<Adoption<ProposedDrift>>[] = [];
-  const editedFiles = new Set<string>();
-  let proposalBudget = findProposalBudget(context.pullRequestState.proposals);
-  let deferredCount = 0;
-  for (const { stack, drifts } of stacks) {
-    const { adoption, deferredCount: count } = await planFiles(stack, drifts, proposalBudget);
-    // Two stacks' edits of one file were not verified together. Defer all edits of the later stack.
-    const isOverlapping = [...adoption.files.keys()].some((path) => editedFiles.has(path));
-    deferredCount += count + (isOverlapping ? adoption.edited.length : 0);
-    parts.push(isOverlapping ? { unadopted: adoption.unadopted } : adoption);
-    if (isOverlapping) continue;
-    for (const path of adoption.files.keys()) editedFiles.add(path);
-    proposalBudget = spendProposalBudget(
-      proposalBudget,
-      adoption.edited.map(({ drift }) => drift),
-    );
-  }
-  const drifts = stacks.flatMap((each) => each.drifts);
-  return { adoption: joinAdoptions(parts, drifts), deferredCount };
-}
-
-/**
- * Plans edits file by file, starting with the newest drift, until the pull request is full. Drift
- * that cannot be adopted does not count against the limit.
- *
- * @param drifts Oldest first.
- */
-async function planFiles(
-  context: EditContext,
-  drifts: readonly ProposedDrift[],
-  initialProposalBudget: ProposalBudget,
-): Promise<AdoptionWithinLimits> {
-  const { budget, desired, revision, setup } = context;
-  const { source } = setup.ports;
-  const readTree = once(async () => source.readTree(revision));
-  const driftedKeys = new Set(drifts.map(({ id }) => objectKey(id)));
-  const driftedManifests = desired.manifests.filter(({ id }) => driftedKeys.has(objectKey(id)));
-  const manifestsByFile = groupBy(driftedManifests, ({ location }) => location.file);
-  // Whether changes to RBAC objects and admission webhooks are proposed too.
-  const includesRights = setup.rules.proposesPermissions;
-  // `plain` drifts are in YAML files, and `built` ones in the output of a chart or kustomization.
-  const { plain, built, unadopted } = classifyDrifts(drifts, driftedManifests, {
-    includesRights,
-    findPrivateReason: (drift) => drift.withheld ?? findWithholdReason(context, drift),
-  });
-  const driftsByFile = groupBy(plain.toReversed(), ({ file }) => file);
-  const partialAdoptions: Partial<Adoption<ProposedDrift>>[] = [{ unadopted }];
-  let proposalBudget = initialProposalBudget;
-  let deferredCount = 0;
-  for (const [file, fileDrifts] of driftsByFile) {
-    if (proposalBudget.count === 0 || budget.remaining < 0) {
-      deferredCount += fileDrifts.length;
-      continue;
-    }
-    const entry = (await readTree()).find(({ path }) => path === file);
-    // A missing file, a symlink or a file that is too large has no text.
-    const text = entry?.kind === "file" ? await readEditable(source, entry.oid) : undefined;
-    const files = new Map(text === undefined ? [] : [[file, text]]);
-    budget.remaining -= text?.length ?? 0;
-    const part = await finishInSlices(
-      planNewestAdoption(
-        {
-          manifests: manifestsByFile.get(file) ?? [],
-          files,
-          drifts: fileDrifts.map(({ drift }) => drift).toReversed(),
-          includesRights,
-          budget,
-          profile: setup.rules.profile,
-        },
-        proposalBudget,
-      ),
-    );
-    proposalBudget = spendProposalBudget(
-      proposalBudget,
-      part.adoption.edited.map(({ drift }) => drift),
-    );
-    deferredCount += part.deferredCount;
-    partialAdoptions.push(part.adoption);
-  }
-  const fittingDrifts = takeFitting(
-    built.toReversed().slice(0, proposalBudget.count),
-    proposalBudget.bytes,
-    ({ drift }) => serializeAtMaxSize(drift),
-  );
-  partialAdoptions.push(await planRenderedEdits(context, fittingDrifts));
-  return {
-    adoption: joinAdoptions(partialAdoptions, drifts),
-    deferredCount: deferredCount + built.length - fittingDrifts.length,
-  };
-}
-
-/** Why the values of a stack's drift must stay out of Git, if they must. */
-export function findWithholdReason(
-  { setup, source }: Pick<PullRequestContext, "setup" | "source">,
-  drift: ProposedDrift,
-): UnadoptedReason | undefined {
-  // A proposal is masked when it is stored, and the mask must not be committed after a restart.
-  if (JSON.stringify([drift.path, drift.live]).includes(WITHHELD)) return "credential";
-  const reason = source.privateValues.findPrivateReason(drift);
-  return reason ?? (setup.config.reports.values ? undefined : "values-off");
-}
-
-/** Plans edits of overlays and values files, for drift in kustomize or Helm output. */
-async function planRenderedEdits(
-  { pullRequestState, setup, source, desired, revision }: EditContext,
-  newestFirst: readonly LocatedDrift<ProposedDrift>[],
-): Promise<Adoption<ProposedDrift>> {
-  const drifts = newestFirst
-    .toReversed()
-    .toSorted(
-      ({ drift: a }, { drift: b }) =>
-        compareText(objectKey(a.id), objectKey(b.id)) ||
-        compareText(sortingPathOf(a), sortingPathOf(b)),
-    );
-  const cache = pullRequestState.renderedEditsCache.get(desired);
-  // If a Flux or Argo CD object declares the child, the edits may be in the parent's files. Those
-  // can change while the child's `desired` stays the same, so the revision must match too.
-  const isCacheCurrent = setup.config.parent?.tool === undefined || cache?.revision === revision;
-  if (cache !== undefined && isCacheCurrent && isDeepStrictEqual(cache.drifts, drifts)) {
-    // Callers look drifts up by reference, and a pass may have replaced them with equal objects.
-    const current = new Map(cache.drifts.map(({ drift }, index) => [drift, drifts[index]?.drift]));
-    function renew<Entry extends { readonly drift: ProposedDrift }>(entry: Entry): Entry {
-      return { ...entry, drift: current.get(entry.drift) ?? entry.drift };
-    }
-    const { files, edited, unadopted } = cache.adoption;
-    return { files, edited: edited.map(renew), unadopted: unadopted.map(renew) };
-  }
-  const adoption = await adoptRenderedDrift({
-    setup,
-    drifts,
-    inputs: source.inputs.activeOptions,
-    source: setup.ports.source,
-    revision,
-    isCancelled: () => setup.term?.hasEnded === true,
-  });
-  if (!adoption.hadTransientError) {
-    pullRequestState.renderedEditsCache.set(desired, { drifts, adoption, revision });
-  }
-  return adoption;
-}
-
 /** The inputs from which a pull request is built. */
 export interface PullRequestInputs {
   /**
@@ -309,56 +193,22 @@ export interface PullRequestInputs {
    * the tip, in which case nothing can be proposed.
    */
   readonly revisionKey: string;
-  /** The files on the report branch. */
-  readonly reportFiles: ReadonlyMap<string, string>;
   readonly proposalsKey: string;
-  /**
-   * The ids of drifts that this revision resolves. A pass may still report them, for example on a
-   * held object.
-   */
-  readonly resolvedIds: ReadonlySet<string>;
 }
 
-/**
- * Whether the pull request was built from the current inputs, so that an update would change
- * nothing.
- */
-export function isUpToDate(context: PullRequestContext): boolean {
-  const { publishedInputs } = context.pullRequestState;
-  if (publishedInputs === undefined) return false;
-  const latestInputs = currentInputs(context, publishedInputs.resolvedIds);
-  return (
-    publishedInputs.revisionKey === latestInputs.revisionKey &&
-    publishedInputs.reportFiles === latestInputs.reportFiles &&
-    publishedInputs.proposalsKey === latestInputs.proposalsKey
-  );
-}
-
-export function currentInputs(
-  context: PullRequestContext,
-  resolvedIds: ReadonlySet<string> = new Set(),
-): PullRequestInputs {
-  const { reports, pullRequestState, exchange } = context;
+export function currentInputs(context: PullRequestContext): PullRequestInputs {
+  const { pullRequestState, exchange } = context;
   const tip = findTip(context);
-  const proposals = withoutDeclinedOrResolved(pullRequestState.proposals);
-  const children = exchange.findEditableChildren(
-    proposals.filter(({ drift }) => !resolvedIds.has(driftIdentity(drift))),
-  );
+  const children = exchange.findEditableChildren(pullRequestState.proposals.filter(isPending));
   return {
     revisionKey: children && tip !== undefined ? [tip, ...children.keys()].join(" ") : "",
-    reportFiles: reports.files,
-    proposalsKey: proposalsKey(proposals, resolvedIds),
-    resolvedIds,
+    proposalsKey: proposalsKey(pullRequestState.proposals),
   };
 }
 
-function withoutDeclinedOrResolved(proposals: ProposalList): readonly ProposedChange[] {
-  return proposals.filter(({ isDeclined, isResolved }) => !isDeclined && isResolved !== true);
-}
-
-function proposalsKey(proposals: ProposalList, resolvedIds: ReadonlySet<string>): string {
+function proposalsKey(proposals: ProposalList): string {
   return proposals
-    .filter(({ drift }) => !resolvedIds.has(driftIdentity(drift)))
-    .map(({ drift, state }) => `${state} ${driftIdentity(drift)}`)
+    .filter(isPending)
+    .map((each) => `${each.state} ${editIdentity(each)}`)
     .join("\n");
 }

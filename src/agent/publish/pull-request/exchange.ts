@@ -4,6 +4,7 @@ import {
   applyPullRequestOutcomes,
   copyChildProposals,
 } from "../../../core/drift/proposals/children.ts";
+import { countOffered } from "../../../core/drift/proposals/outcomes.ts";
 import type { ProposalList } from "../../../core/drift/proposals/proposal.ts";
 import { parseProposals } from "../../../core/drift/proposals/storage.ts";
 import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
@@ -76,9 +77,8 @@ export class ProposalExchange {
     const copies = this.#parse(offers).filter(({ stack }) => stack === config.name);
     const open = copies.length === 0 ? undefined : readStatus(status)?.pullRequest;
     if (open === undefined) return undefined;
-    const offered = copies.filter((each) => each.pullRequest === open.number).length;
-    const isReported = copies.some((each) => each.reportedIn === open.number);
-    return offered > 0 || isReported ? { ...open, offered } : undefined;
+    const isShown = copies.some((each) => each.pullRequest === open.number);
+    return isShown ? { ...open, offered: countOffered(copies, open.number) } : undefined;
   }
 
   /** For a child: the top-level stack's tip, unless a stack from there down is not at it. */

@@ -1,24 +1,30 @@
 import { dequal } from "dequal";
+import { isPending } from "../../../core/drift/proposals/outcomes.ts";
 import {
+  byIdentity,
   EMPTY_PULL_REQUEST_RECORD,
-  withholdValues,
-  withoutValues,
+  editIdentity,
+  objectOf,
 } from "../../../core/drift/proposals/proposal.ts";
 import { parseProposals, serializeProposals } from "../../../core/drift/proposals/storage.ts";
-import { type DriftScan, updateProposals } from "../../../core/drift/proposals/tracking.ts";
-import { AgentError, SourceError } from "../../../core/model/base/errors.ts";
+import { updateProposals } from "../../../core/drift/proposals/tracking.ts";
+import {
+  AgentError,
+  ClusterError,
+  SourceError,
+  tolerate,
+} from "../../../core/model/base/errors.ts";
+import { objectKey } from "../../../core/model/object/object-id.ts";
 import type { StateConfigMap } from "../../../core/plan/inventory/state-config-map.ts";
+import type { PlannedDrift } from "../../../core/plan/model/plan.ts";
+import type { PassSummary } from "../../../core/report/status/summary.ts";
 import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
 import { Timer } from "../../runtime/timers.ts";
 import type { LocalStacks } from "../../stacks/tip-state.ts";
 import type { PublisherContext } from "../context.ts";
-import {
-  findWithholdReason,
-  isUpToDate,
-  type PullRequestContext,
-  type PullRequestState,
-} from "./edits.ts";
+import { currentInputs, type PullRequestContext, type PullRequestState } from "./edits.ts";
 import { ProposalExchange } from "./exchange.ts";
+import { toCandidates, withoutPrivateValues } from "./stack-edits.ts";
 import { labelPullRequest, scheduleNextUpdate, updatePullRequest } from "./update.ts";
 
 const BACKOFF: Backoff = { firstMs: 30_000 };
@@ -29,7 +35,10 @@ const RACE_RETRY_MS = 1_000;
 /** The number of consecutive lost races that are tolerated before an error is reported. */
 const LOST_RACES_MAX = 5;
 
-type Context = Omit<PublisherContext, "currentStatus"> & { readonly registry: LocalStacks };
+type Scan = Pick<PassSummary, "proposalCandidates" | "checkedKeys">;
+
+type Context = PublisherContext &
+  Pick<PullRequestContext, "source" | "rollouts"> & { readonly registry: LocalStacks };
 
 /**
  * Keeps the stack's drift pull request up to date, one update at a time. While the forge is down,
@@ -48,6 +57,7 @@ export class PullRequestPublisher {
     dueAtMs: 0,
     lastSeenKey: "",
     renderedEditsCache: new WeakMap(),
+    undoneCommits: new Map(),
   };
   readonly #updateContext: PullRequestContext;
   #delivery: Promise<void> | undefined;
@@ -61,7 +71,7 @@ export class PullRequestPublisher {
   #timerAtMs = Infinity;
 
   constructor(context: Context, reports: PullRequestContext["reports"]) {
-    const { setup, source, state } = context;
+    const { setup, source, state, currentStatus, rollouts } = context;
     this.#context = context;
     this.#timer = new Timer(setup.ports.clock);
     this.exchange = new ProposalExchange(setup, context.registry);
@@ -70,6 +80,8 @@ export class PullRequestPublisher {
       setup,
       source,
       state,
+      currentStatus,
+      rollouts,
       reports,
       pullRequestState: this.#pullRequestState,
     };
@@ -81,7 +93,7 @@ export class PullRequestPublisher {
 
   /** Whether there is drift that a pull request has, or is about to have. */
   get hasProposals(): boolean {
-    return this.#pullRequestState.proposals.some((each) => !each.isDeclined);
+    return this.#pullRequestState.proposals.some(isPending);
   }
 
   /** The proposals as stored in the state ConfigMap. */
@@ -104,26 +116,58 @@ export class PullRequestPublisher {
     this.#needsForgeRead = true;
   }
 
-  publish({ proposalCandidates, checkedKeys }: Omit<DriftScan, "nowMs">): void {
-    const { config, proposalRules, ports } = this.#context.setup;
+  /** Whether the stack's edits go into a pull request. */
+  get isEnabled(): boolean {
+    const { config, ports } = this.#context.setup;
+    return (config.parent ? config.reports.pullRequest : ports.proposals) !== undefined;
+  }
+
+  /**
+   * Stores the edits that a pass is about to revert, so that a crash after the revert does not lose
+   * them. If that fails, the revert goes ahead, and they are stored with the status.
+   *
+   * @param drifts All drift of the objects that are reverted.
+   * @param unchecked Those that may contain a secret that is not known yet. They are stored without
+   * values, and only for an object without proposals, so that they replace none.
+   */
+  async recordBeforeRevert(
+    drifts: readonly PlannedDrift[],
+    unchecked: ReadonlySet<PlannedDrift>,
+  ): Promise<void> {
+    const state = this.#pullRequestState;
+    const tracked = new Set(state.proposals.map(objectOf));
+    const skipped = new Set(
+      [...unchecked].map(({ drift }) => objectKey(drift.id)).filter((key) => tracked.has(key)),
+    );
+    const candidates = drifts
+      .filter(({ drift }) => !skipped.has(objectKey(drift.id)))
+      .map((each) =>
+        unchecked.has(each) ? { ...each, drift: { ...each.drift, isSensitive: true } } : each,
+      );
+    const earlier = byIdentity(state.proposals);
+    state.proposals = this.#track({ proposalCandidates: candidates, checkedKeys: new Set() }, true);
+    const hasNewRevert = state.proposals.some((each) => {
+      const before = earlier.get(editIdentity(each));
+      return each.isReverting && before?.state !== "reverted" && before?.isReverting !== true;
+    });
+    if (!hasNewRevert) return;
+    await this.#context.state
+      .write(() => ({ offers: this.proposalsToStore }))
+      .catch(tolerate(ClusterError));
+  }
+
+  publish(pass: Scan): void {
+    const { config } = this.#context.setup;
     const isChild = config.parent !== undefined;
-    if ((isChild ? config.reports.pullRequest : ports.proposals) === undefined) return;
-    if (this.#mustWithholdRestoredValues) this.#withholdRestoredValues();
-    const redactedDrifts = proposalCandidates.map((each) =>
-      withholdValues(each, findWithholdReason(this.#context, each.drift)),
-    );
-    const proposals = updateProposals(
-      this.#pullRequestState.proposals,
-      { proposalCandidates: redactedDrifts, checkedKeys, nowMs: this.#now() },
-      proposalRules,
-    );
+    if (!this.isEnabled) return;
+    const proposals = this.#track(pass, false);
     if (isChild && config.reports.pullRequest?.perChild !== true) return this.#share(proposals);
     const state = this.#pullRequestState;
     state.proposals = isChild ? proposals : this.exchange.withChildProposals(proposals);
     // Most children never drift, and must not ask the forge after each commit.
     if (isChild && proposals.length === 0 && state.notes.pushed === "") return;
     this.#refreshOnNewTip();
-    if (isUpToDate(this.#updateContext)) return;
+    if (dequal(state.publishedInputs, currentInputs(this.#updateContext))) return;
     this.#needsDelivery = true;
     this.#startIfDue();
   }
@@ -148,6 +192,20 @@ export class PullRequestPublisher {
   stop(): void {
     this.#timerAtMs = Infinity;
     this.#timer.stop();
+  }
+
+  #track(
+    { proposalCandidates, checkedKeys }: Scan,
+    isBeforeWrites: boolean,
+  ): PullRequestState["proposals"] {
+    // Before the writes of the first pass, the secrets of other stacks may not be known yet.
+    if (this.#mustWithholdRestoredValues && !isBeforeWrites) this.#withholdRestoredValues();
+    const candidates = toCandidates(this.#context, proposalCandidates);
+    return updateProposals(
+      this.#pullRequestState.proposals,
+      { candidates, checkedKeys, isBeforeWrites, nowMs: this.#now() },
+      this.#context.setup.proposalRules,
+    );
   }
 
   /** For a child: takes over what became of its proposals in the top-level stack's pull request. */
@@ -180,8 +238,10 @@ export class PullRequestPublisher {
     this.#pullRequestState.proposals = this.#pullRequestState.proposals.map((entry) => {
       // Skip copies of a child's proposals. Only that child knows its private values.
       if (entry.stack !== undefined) return entry;
-      const reason = entry.drift.withheld ?? findWithholdReason(this.#context, entry.drift);
-      return reason === undefined ? entry : { ...entry, drift: withoutValues(entry.drift, reason) };
+      return {
+        ...entry,
+        drifts: entry.drifts.map((drift) => withoutPrivateValues(this.#context, drift)),
+      };
     });
   }
 
@@ -232,7 +292,7 @@ export class PullRequestPublisher {
     // A child also gets no pass when its ancestors reach the tip.
     else if (
       pullRequest !== undefined ||
-      proposals.some((each) => each.isDeclined || setup.config.parent)
+      proposals.some((each) => each.outcome === "declined" || setup.config.parent)
     ) {
       this.#schedule(everyMs);
     }

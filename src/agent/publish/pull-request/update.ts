@@ -1,22 +1,16 @@
 import { adoptBranchOf } from "../../../core/config/values/git.ts";
 import {
-  driftIdentity,
-  type ProposedChange,
-  type ProposedDrift,
-  UNCONFIRMED_PULL_REQUEST,
-} from "../../../core/drift/proposals/proposal.ts";
+  applyPullRequestState,
+  assignPullRequest,
+  countOffered,
+  setOpenedNumber,
+} from "../../../core/drift/proposals/outcomes.ts";
+import { editIdentity, UNCONFIRMED_PULL_REQUEST } from "../../../core/drift/proposals/proposal.ts";
 import {
   type RenderedPullRequest,
-  renderChildChanges,
   renderPullRequest,
 } from "../../../core/drift/proposals/pull-request.ts";
 import { serializeProposals } from "../../../core/drift/proposals/storage.ts";
-import {
-  applyPullRequestState,
-  assignPullRequest,
-  markReported,
-  setOpenedNumber,
-} from "../../../core/drift/proposals/tracking.ts";
 import { reportPaths } from "../../../core/report/plan.ts";
 import type { ForgePort, PullRequest, PullRequestText } from "../../../ports/forge-port.ts";
 import type {
@@ -27,7 +21,12 @@ import type {
 import { nextAttemptAtMs } from "../../runtime/backoff.ts";
 import { reuseIfEqual } from "../../runtime/reuse.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
-import { pageLink, takenBranchError, updateTitleAndBody } from "../pull-request-content.ts";
+import {
+  DRAFT_PREFIX_MAX,
+  pageLink,
+  takenBranchError,
+  updateTitleAndBody,
+} from "../pull-request-content.ts";
 import {
   currentInputs,
   type PlannedEdits,
@@ -122,8 +121,7 @@ class PullRequestUpdate {
     // If a user has changed its base branch, it is not updated, and no second one is opened.
     if (this.#open !== undefined && this.#open.base !== branch) {
       const { number, url, base } = this.#open;
-      // `offered` is the number of changes that the pull request proposes.
-      const offered = state.proposals.filter((each) => each.pullRequest === number).length;
+      const offered = countOffered(state.proposals, number);
       state.pullRequest = reuseIfEqual(state.pullRequest, { number, url, offered, base });
       state.publishedInputs = initialInputs;
       return "unchanged";
@@ -131,76 +129,78 @@ class PullRequestUpdate {
     const edits = await planEdits(this.#context);
     const outcome = edits === undefined ? "unchanged" : await this.#publishOrClose(edits);
     if (outcome !== "lost-race") {
-      state.publishedInputs = { ...initialInputs, ...edits?.publishedInputs };
+      state.publishedInputs = {
+        ...initialInputs,
+        ...(edits && { proposalsKey: edits.proposalsKey }),
+      };
     }
     return outcome;
   }
 
-  async #publishOrClose(edits: PlannedEdits): Promise<UpdateOutcome> {
+  async #publishOrClose(planned: PlannedEdits): Promise<UpdateOutcome> {
     const state = this.#state;
-    const { edited, unadopted } = edits.adoption;
-    const proposedIds = identitiesOf(edited);
-    // Drift without an edit is only reported, except the removal of a field that Git does not set.
-    const uneditedIds = identitiesOf(unadopted.filter(({ reason }) => reason !== "not-in-file"));
-    // Drift without an edit opens a pull request only once.
-    const hasDriftToReport = state.proposals.some(
-      ({ drift, reportedIn }) =>
-        (reportedIn === undefined || reportedIn === this.#open?.number) &&
-        uneditedIds.has(driftIdentity(drift)),
-    );
-    if (edited.length === 0 && !hasDriftToReport) return this.#close();
-    const { files, ...content } = await this.#render(edits);
-    const message = this.#context.setup.mask.apply(content.message);
-    const pushResult = await this.#push({ base: edits.revision, files, message });
-    if (pushResult === "lost-race") return pushResult;
-    if (pushResult === "empty") return this.#close();
     const { mask } = this.#context.setup;
+    const { revision: base, files, edits } = planned;
+    if (edits.length === 0) return this.#close();
+    const shown = new Map(
+      edits.map(({ proposal, isOffered }) => [editIdentity(proposal), isOffered]),
+    );
+    const hasNewEdits = edits.some(({ proposal }) => proposal.pullRequest !== this.#open?.number);
+    // The pull request links to the report, which must have its edits.
+    if (hasNewEdits) await this.#context.reports.commitQueued();
+    const content = await this.#render(planned);
+    const message = mask.apply(content.message);
+    // A pull request that only lists edits has an empty commit, so that merging it changes nothing.
+    const pushResult = await this.#push({ base, files, message, allowsEmpty: true });
+    if (pushResult === "lost-race") return pushResult;
+    // A user's merge or close during this update must not finish edits that the user has not seen.
+    if (hasNewEdits && (await this.#hasBeenClosed())) return "lost-race";
     const text = { title: mask.apply(content.title), body: mask.apply(content.body) };
-    const { number, url } = this.#open ?? (await this.#create(text, proposedIds));
+    const { number, url } = this.#open ?? (await this.#create(text, shown));
     const isChanged =
       this.#open === undefined ||
       (await updateTitleAndBody(this.#target.forge, this.#open, text, mask));
-    state.proposals = assignPullRequest(state.proposals, number, proposedIds);
-    state.proposals = markReported(state.proposals, number, uneditedIds);
+    state.proposals = assignPullRequest(state.proposals, number, shown);
     state.lastSeenKey = `${number} open`;
+    const offered = edits.flatMap((each) => (each.isOffered ? each.edited : [])).length;
     // The publisher detects changes by identity.
-    state.pullRequest = reuseIfEqual(state.pullRequest, { number, url, offered: proposedIds.size });
+    state.pullRequest = reuseIfEqual(state.pullRequest, { number, url, offered });
     return pushResult === "pushed" || isChanged ? "changed" : "unchanged";
   }
 
-  /** The texts of the pull request, and the files of its commit. */
-  async #render(edits: PlannedEdits): Promise<RenderedPullRequest & Pick<ProposalChange, "files">> {
-    const { reports, setup } = this.#context;
-    const { clusterName: cluster, config, linkTo, mask } = setup;
+  async #hasBeenClosed(): Promise<boolean> {
+    if (this.#open === undefined) return false;
+    const { forge, head } = this.#target;
+    const { base, number: knownNumber } = this.#open;
+    return (await forge.findPullRequest({ head, base, knownNumber }))?.state !== "open";
+  }
+
+  async #render({ edits, deferredCount }: PlannedEdits): Promise<RenderedPullRequest> {
+    const { clusterName: cluster, config, linkTo } = this.#context.setup;
     const { path, branch } = config.reports;
-    const { adoption, deferredCount } = edits;
-    const reportFiles = await reports.readCurrentFiles();
-    const proposals = matchProposals(this.#state, adoption);
+    const { forge } = this.#target;
     const [stack = config.name, ...otherStacks] = new Set(
-      [...proposals.values()].map((each) => each.stack ?? config.name),
+      edits.map(({ proposal }) => proposal.stack ?? config.name),
     );
     // Each stack has its own report, so for several the link is to their folder.
     const isOneStack = otherStacks.length === 0;
     const reportPath = isOneStack
       ? reportPaths({ path, cluster, stack }).markdown
       : `${path}/${cluster}`;
-    const url = await this.#target.forge.findFileUrl({ branch, path: reportPath });
+    const url = await forge.findFileUrl({ branch, path: reportPath });
     const link = pageLink(linkTo(isOneStack ? stack : config.name));
     const content = renderPullRequest({
       stack: config.name,
       cluster,
-      adoption,
+      edits,
       deferredCount,
-      proposals,
       report: { path: reportPath, branch, url },
-      bodyMax: this.#target.forge.limits.body - link.length,
+      limits: {
+        title: forge.limits.title - DRAFT_PREFIX_MAX,
+        body: forge.limits.body - link.length,
+      },
     });
-    const files = new Map([...mask.apply(reportFiles), ...adoption.files]);
-    const childChanges = renderChildChanges({ adoption, proposals });
-    if (childChanges !== undefined) {
-      files.set(`${path}/${cluster}/${config.name}/children.md`, mask.apply(childChanges));
-    }
-    return { ...content, body: content.body + link, files };
+    return { ...content, body: content.body + link };
   }
 
   async #push(change: Omit<ProposalChange, "expected">): Promise<RebuildResult["kind"]> {
@@ -210,19 +210,27 @@ class PullRequestUpdate {
     if (tip?.isOurs === false && ![this.#state.notes.pushed, mergedCommit].includes(tip.commit)) {
       throw takenBranchError(head);
     }
-    const result = await branch.rebuild({ ...change, expected: tip?.commit });
+    const earlierBase = await this.#findEarlierBase(tip?.base, change.base);
+    const result = await branch.rebuild({ ...change, expected: tip?.commit, earlierBase });
     if ("commit" in result && result.commit !== this.#state.notes.pushed) {
       this.#state.notes = { ...this.#state.notes, pushed: result.commit };
     }
     return result.kind;
   }
 
-  async #create(text: PullRequestText, proposedIds: ReadonlySet<string>): Promise<PullRequest> {
+  /** A push may dismiss reviews, so an open pull request may stay on a commit that the branch still has. */
+  async #findEarlierBase(current: string | undefined, base: string): Promise<string | undefined> {
+    if (this.#open === undefined || current === undefined || current === base) return undefined;
+    const relation = await this.#context.setup.ports.source.relate(current, base);
+    return relation === "ancestor" ? current : undefined;
+  }
+
+  async #create(text: PullRequestText, shown: ReadonlyMap<string, boolean>): Promise<PullRequest> {
     const state = this.#state;
     const { forge, head } = this.#target;
     // Record the attempt before opening a pull request. `UNCONFIRMED_PULL_REQUEST` stands in for its number.
     state.notes = { ...state.notes, newest: this.#latest?.number ?? 0, isUnlabelled: true };
-    state.proposals = assignPullRequest(state.proposals, UNCONFIRMED_PULL_REQUEST, proposedIds);
+    state.proposals = assignPullRequest(state.proposals, UNCONFIRMED_PULL_REQUEST, shown);
     await this.#storeProposals();
     const base = this.#context.setup.config.source.branch;
     return forge.createPullRequest({ head, base, ...text });
@@ -235,7 +243,7 @@ class PullRequestUpdate {
     if (this.#open === undefined) return "unchanged";
     const { number } = this.#open;
     // Unlink all proposals from the pull request, so that closing it does not mark them as declined.
-    state.proposals = assignPullRequest(state.proposals, number, new Set());
+    state.proposals = assignPullRequest(state.proposals, number, new Map());
     state.notes = withOwnClose(state.notes, number, ports.clock.now());
     await this.#storeProposals();
     await this.#target.forge.closePullRequest(number);
@@ -256,10 +264,6 @@ class PullRequestUpdate {
   }
 }
 
-function identitiesOf(entries: readonly Pick<ProposedChange, "drift">[]): ReadonlySet<string> {
-  return new Set(entries.map(({ drift }) => driftIdentity(drift)));
-}
-
 type Notes = PullRequestState["notes"];
 
 /** Counts a close by Lockstep in `ownCloses`, and stores the pull request's number in `closed`. */
@@ -269,20 +273,6 @@ function withOwnClose(notes: Notes, number: number, nowMs: number): Notes {
   const increment = notes.closed === number ? 0 : 1;
   const ownCloses = isConsecutive ? notes.ownCloses + increment : 1;
   return { ...notes, closed: number, closedAtMs: nowMs, ownCloses };
-}
-
-/** Finds the proposal of each drift by id, because a pass may replace the objects while edits are planned. */
-function matchProposals(
-  { proposals }: PullRequestState,
-  { edited, unadopted }: PlannedEdits["adoption"],
-): ReadonlyMap<ProposedDrift, ProposedChange> {
-  const byIdentity = new Map(proposals.map((each) => [driftIdentity(each.drift), each]));
-  return new Map(
-    [...edited, ...unadopted].flatMap(({ drift }) => {
-      const change = byIdentity.get(driftIdentity(drift));
-      return change === undefined ? [] : [[drift, change] as const];
-    }),
-  );
 }
 
 /**

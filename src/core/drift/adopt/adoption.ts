@@ -6,8 +6,9 @@ import type { ParseBudget } from "./parse-budget.ts";
 /** The parts of a drift that are needed to adopt it (copy its live value to Git), unredacted. */
 export type AdoptableDrift = Pick<
   Drift,
-  "id" | "class" | "path" | "desired" | "live" | "isSensitive"
->;
+  "id" | "class" | "path" | "desired" | "live" | "nextItem" | "isSensitive"
+> &
+  Partial<Pick<Drift, "manager">>;
 
 /** A request to copy live values into the files in Git. */
 export interface AdoptionRequest<D extends AdoptableDrift = AdoptableDrift> {
@@ -94,6 +95,20 @@ export const UNADOPTED_REASONS = [
   "inline-values",
   /** The HelmRelease or Application that holds the values is generated, encrypted or shared. */
   "declaration",
+  /** Another field of the same edit is not adopted. */
+  "same-edit",
+  /** A later edit of the object changes one of this edit's fields. */
+  "superseded",
+  /** A removal was seen together with a program's change, so it may be a part of that. */
+  "mixed-writers",
+  /** The edit replaces or copies a hash that the render computes. */
+  "computed",
+  /** The API server rejects the object with this edit, or would store something else. */
+  "rejected",
+  /** The edit refers to an object that does not exist, or that will be pruned. */
+  "missing-reference",
+  /** The dry run or a referenced object is out of reach, so the edit cannot be proved. */
+  "unproven",
 ] as const;
 
 export type UnadoptedReason = (typeof UNADOPTED_REASONS)[number];
@@ -112,6 +127,25 @@ export interface UnadoptedDrift<D extends AdoptableDrift = AdoptableDrift> {
   /** The location of the manifest, if there is one. */
   readonly file?: string;
   readonly line?: number;
+  /** The fields that the API server named, or the id of the referenced object. */
+  readonly detail?: string;
+}
+
+/** Git already has the live value, has changed the field since, or has dropped the manifest. */
+export function isSettledByGit(reason: UnadoptedReason): boolean {
+  return isInGit(reason) || reason === "git-moved" || reason === "no-manifest";
+}
+
+/** The field that keeps an edit out of Git. The others only share its fate. */
+export function findCause<Each extends Pick<UnadoptedDrift, "reason">>(
+  fields: readonly Each[],
+): Each | undefined {
+  return fields.find(({ reason }) => reason !== "same-edit" && !isInGit(reason)) ?? fields[0];
+}
+
+/** Whether a field needs no change in Git, so that the rest of its edit can be adopted without it. */
+export function isInGit(reason: UnadoptedReason): boolean {
+  return reason === "already" || reason === "not-in-file";
 }
 
 /**

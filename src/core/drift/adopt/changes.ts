@@ -6,10 +6,10 @@ import {
   type PathSegment,
   valueAt,
 } from "../../model/object/json.ts";
-import type { FieldPath } from "../ownership/fields/path.ts";
+import { type FieldPath, type PathElement, parsePath } from "../ownership/fields/path.ts";
 import { canContain } from "../ownership/fields/resolution.ts";
 import { isSubsetOf } from "../watched-edits.ts";
-import type { UnadoptedReason } from "./adoption.ts";
+import type { AdoptableDrift, UnadoptedReason } from "./adoption.ts";
 import { type FollowedPath, followPath, withoutControlKeys } from "./paths.ts";
 import type { ValueChange } from "./text/text-change.ts";
 
@@ -22,6 +22,16 @@ export interface FieldEdit {
   readonly desired?: Json | undefined;
   /** Git did not set the field when the drift was detected. */
   readonly isAddition?: boolean;
+  /** The item before which a new list item goes. By default it is appended. */
+  readonly next?: PathElement | undefined;
+}
+
+/** The edit that gives a drift's field its live value. `undefined` if its path is malformed. */
+export function fieldEditOf(drift: AdoptableDrift): FieldEdit | undefined {
+  const { live, desired, nextItem = "" } = drift;
+  const path = parsePath(drift.path);
+  const next = parsePath(nextItem)?.at(-1);
+  return path && { path, live, desired, isAddition: drift.class === "added", next };
 }
 
 /** A field edit for one object in a file. */
@@ -38,9 +48,9 @@ export interface DocumentEdit extends FieldEdit {
  */
 export function planRemainingChange(
   document: Json | undefined,
-  { manifestPath, path, live }: DocumentEdit,
+  { manifestPath, path, live, next }: DocumentEdit,
 ): ValueChange | UnadoptedReason {
-  return planDocumentChange(document ?? null, manifestPath, { path, live });
+  return planDocumentChange(document ?? null, manifestPath, { path, live, next });
 }
 
 /**
@@ -101,7 +111,7 @@ function changeMissing(
   steps: readonly PathSegment[],
   edit: FieldEdit,
 ): ValueChange | UnadoptedReason {
-  const { live } = edit;
+  const { live, next } = edit;
   if (live === undefined) return "not-in-file";
   if (isItemGone(unresolved, edit)) return "git-moved";
   const collection = wrapInPath(unresolved, live);
@@ -110,6 +120,10 @@ function changeMissing(
   // The new collection has one member, which is added to the existing one.
   const [name = ""] = Object.keys(collection ?? {});
   const member = valueAt(collection, isJsonList(collection) ? 0 : name) ?? null;
+  const [nextIndex] = next && unresolved.length === 1 ? followPath(value, [next]).steps : [];
+  if (nextIndex !== undefined) {
+    return { kind: "insert", steps: [...steps, nextIndex], value: member };
+  }
   return { kind: "set", steps: [...steps, isJsonList(value) ? value.length : name], value: member };
 }
 

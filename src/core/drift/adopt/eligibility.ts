@@ -8,11 +8,10 @@ import {
   type Json,
   type PathSegment,
 } from "../../model/object/json.ts";
-import { objectKey } from "../../model/object/object-id.ts";
 import type { Drift } from "../drift.ts";
 import { SECURITY_GROUPS } from "../fights/security-fields.ts";
 import { parsePath } from "../ownership/fields/path.ts";
-import type { AdoptableDrift, UnadoptedDrift, UnadoptedReason } from "./adoption.ts";
+import type { AdoptableDrift, UnadoptedReason } from "./adoption.ts";
 import { changesControlKeys, followPath, hasValueAt, pathHasControlKey } from "./paths.ts";
 
 /** The largest live value that is adopted, in characters of JSON. */
@@ -72,48 +71,6 @@ export function findComputedFieldReason(
 export interface LocatedDrift<D extends AdoptableDrift> {
   readonly drift: D;
   readonly file: string;
-}
-
-interface ClassifiedDrifts<D extends AdoptableDrift> {
-  /** Drifts in plain YAML files, which are edited directly. */
-  readonly plain: LocatedDrift<D>[];
-  /** Drifts in objects that kustomize or Helm renders. An edit must be tested by rendering it. */
-  readonly built: LocatedDrift<D>[];
-  /** Drifts that cannot be adopted. */
-  readonly unadopted: UnadoptedDrift<D>[];
-}
-
-/**
- * Groups drifts by how they can be adopted. `findPrivateReason` returns the reason why a drift's
- * values must stay out of Git.
- */
-export function classifyDrifts<D extends AdoptableDrift>(
-  drifts: readonly D[],
-  manifests: readonly Manifest[],
-  options: {
-    readonly includesRights: boolean;
-    readonly findPrivateReason: (drift: D) => UnadoptedReason | undefined;
-  },
-): ClassifiedDrifts<D> {
-  const { includesRights, findPrivateReason } = options;
-  const byKey = new Map(manifests.map((each) => [objectKey(each.id), each]));
-  const classified: ClassifiedDrifts<D> = { plain: [], built: [], unadopted: [] };
-  for (const drift of drifts) {
-    const manifest = byKey.get(objectKey(drift.id));
-    if (manifest === undefined) {
-      classified.unadopted.push({ drift, reason: "no-manifest" });
-      continue;
-    }
-    const { file, line } = manifest.location;
-    const reason =
-      findUnadoptableReason(drift, { manifest, includesRights }) ?? findPrivateReason(drift);
-    if (reason === undefined) {
-      classified[isBuilt(manifest) ? "built" : "plain"].push({ drift, file });
-    } else {
-      classified.unadopted.push({ drift, reason, file, ...(isBuilt(manifest) ? {} : { line }) });
-    }
-  }
-  return classified;
 }
 
 /** Reasons that depend on the drift alone, not on its manifest. */

@@ -3,7 +3,6 @@ import { parseFileInSteps } from "../../manifests/parsing/file.ts";
 import type { Steps } from "../../manifests/yaml/steps.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import { parsePath } from "../ownership/fields/path.ts";
 import type {
   AdoptableDrift,
   AdoptedDrift,
@@ -12,7 +11,7 @@ import type {
   UnadoptedDrift,
   UnadoptedReason,
 } from "./adoption.ts";
-import type { FieldEdit } from "./changes.ts";
+import { type FieldEdit, fieldEditOf } from "./changes.ts";
 import { editByDocument } from "./document-edits.ts";
 import { findUnadoptableReason, isBuilt } from "./eligibility.ts";
 import { PARSE_BUDGET_MAX } from "./parse-budget.ts";
@@ -74,10 +73,8 @@ function driftEditOf<D extends AdoptableDrift>(
   // The reason `kustomize` covers Helm too. `adoptRenderedDrift` handles these objects, because
   // each edit must be tested by rendering it.
   if (isBuilt(manifest)) return asUnadopted({ drift, manifest }, "kustomize");
-  const path = parsePath(drift.path);
-  if (path === undefined) return asUnadopted({ drift, manifest }, "unclear-path");
-  const { live, desired } = drift;
-  return { drift, manifest, edit: { path, live, desired, isAddition: drift.class === "added" } };
+  const edit = fieldEditOf(drift);
+  return edit ? { drift, manifest, edit } : asUnadopted({ drift, manifest }, "unclear-path");
 }
 
 function asUnadopted<D extends AdoptableDrift>(

@@ -1,11 +1,17 @@
-import { haveSameItems } from "../../model/base/memoize.ts";
-import { byIdentity, driftIdentity, type ProposalList, type ProposedChange } from "./proposal.ts";
-import { isSameProposal } from "./tracking.ts";
+import { dequal } from "dequal";
+import { mapReviews } from "./outcomes.ts";
+import {
+  byIdentity,
+  editIdentity,
+  type Proposal,
+  type ProposalList,
+  reviewOf,
+  UNREVIEWED,
+} from "./proposal.ts";
 
 /**
  * Copies child stacks' proposals into the list of their top-level stack, which opens the pull
- * request. The child decides a proposal's drift and state, and the top-level stack decides
- * `pullRequest` and `isDeclined`.
+ * request. The child decides a proposal's drifts and state, and the top-level stack its `Review`.
  * @param proposalsByChild The proposals of each child whose state is known.
  * @param mayExist Whether a child that is not in `proposalsByChild` may still exist. If so, its
  * copies are kept.
@@ -18,7 +24,7 @@ export function copyChildProposals(
   const earlierByIdentity = byIdentity(proposals);
   const copies = [...proposalsByChild].flatMap(([stack, childProposals]) =>
     childProposals.map((each) =>
-      copyOf({ ...each, stack }, earlierByIdentity.get(driftIdentity(each.drift))),
+      copyOf({ ...each, stack }, earlierByIdentity.get(editIdentity(each))),
     ),
   );
   const keptProposals = proposals.filter(
@@ -29,29 +35,26 @@ export function copyChildProposals(
   return isSame ? proposals : [...next];
 }
 
-function copyOf(proposal: ProposedChange, earlier: ProposedChange | undefined): ProposedChange {
-  const { drift, state, foundAtMs, stack = "" } = proposal;
-  if (earlier?.stack === stack && isSameProposal(earlier, proposal)) return earlier;
-  const { pullRequest = 0, isDeclined = false, reportedIn } = earlier ?? {};
-  const copy = { drift, state, foundAtMs, stack, pullRequest, isDeclined };
-  return reportedIn === undefined ? copy : { ...copy, reportedIn };
+function copyOf(proposal: Proposal, earlier: Proposal | undefined): Proposal {
+  const isContinued = earlier !== undefined && !isAfterMerge(proposal, earlier);
+  const copy = { ...proposal, ...(isContinued ? reviewOf(earlier) : UNREVIEWED) };
+  return earlier !== undefined && dequal(copy, earlier) ? earlier : copy;
 }
 
-/**
- * Updates a child's proposals from the top-level stack's `copies`: their pull request, and whether
- * they were declined. Proposals that a commit has resolved are dropped.
- */
+/** Whether a child's proposal is new since its copy was merged: the write was repeated, or Git has changed again. */
+function isAfterMerge(proposal: Proposal, copy: Proposal): boolean {
+  const isSame = proposal.foundAtMs === copy.foundAtMs && dequal(proposal.drifts, copy.drifts);
+  return copy.outcome === "merged" && proposal.outcome !== "merged" && !isSame;
+}
+
+/** Gives a child's proposals the `Review` of the top-level stack's `copies`. */
 export function applyPullRequestOutcomes(
   proposals: ProposalList,
   copies: ProposalList,
 ): ProposalList {
   const copiesByIdentity = byIdentity(copies);
-  const next = proposals.flatMap((proposal) => {
-    const copy = copiesByIdentity.get(driftIdentity(proposal.drift)) ?? proposal;
-    if (copy.isResolved === true && isSameProposal(copy, proposal)) return [];
-    const { pullRequest, isDeclined } = copy;
-    const isSame = pullRequest === proposal.pullRequest && isDeclined === proposal.isDeclined;
-    return isSame ? [proposal] : [{ ...proposal, pullRequest, isDeclined }];
+  return mapReviews(proposals, (proposal) => {
+    const copy = copiesByIdentity.get(editIdentity(proposal));
+    return copy === undefined || isAfterMerge(proposal, copy) ? {} : reviewOf(copy);
   });
-  return haveSameItems(next, proposals) ? proposals : next;
 }

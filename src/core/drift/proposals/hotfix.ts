@@ -1,10 +1,10 @@
+import { groupBy } from "../../model/base/group-by.ts";
 import { countText, truncate } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
 import { readablePath } from "../../model/object/pointer.ts";
 import type { StackStatus } from "../../report/documents/status-document.ts";
 import { explainUnadopted } from "../../report/messages/adoption.ts";
 import {
-  codeOrUnknown,
   escapeForgeCommands,
   markdownCode,
   markdownRow,
@@ -12,9 +12,10 @@ import {
   markdownTable,
   sanitizeForCommitMessage,
 } from "../../report/messages/markdown.ts";
-import type { Adoption } from "../adopt/adoption.ts";
+import { type AdoptedDrift, type Adoption, findCause } from "../adopt/adoption.ts";
+import { describeAuthors, describeLocation, explainLeftOut, renderEditDiff } from "./edit-text.ts";
 import type { ProposedDrift } from "./proposal.ts";
-import { describeEdit, type RenderedPullRequest } from "./pull-request.ts";
+import type { RenderedPullRequest } from "./pull-request.ts";
 
 interface HotfixContent {
   readonly stack: string;
@@ -37,18 +38,15 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
   );
   const subject = `Hot-fix of ${sanitizeForCommitMessage(hotfix.id.replace(/^(\w+)\.[^/]*/, "$1"))} in ${cluster}`;
   const title = reason === "" ? subject : `${subject}: ${truncate(reason, 60)}`;
-  const editedRows = adoption.edited.map((each) =>
-    markdownRow([describeEdit(each), codeOrUnknown(each.drift.manager)]),
-  );
   const unadoptedRows = adoption.unadopted.map((each) =>
-    markdownRow([markdownCode(readablePath(each.drift.path)), explainUnadopted(each.reason)]),
+    markdownRow([markdownCode(readablePath(each.drift.path)), explainLeftOut(each)]),
   );
   const body = [
     `${markdownCode(hotfix.id)} of stack ${markdownCode(stack)} was edited by hand in cluster ${markdownCode(cluster)}.`,
     `**Unless this is merged, Lockstep reverts the fix at ${expiryText(hotfix.untilMs)}.**`,
     ...(hotfix.reason === "" ? [] : [`Reason: ${markdownCode(hotfix.reason)}`]),
     ...pinWarnings(content),
-    ...markdownSection("Changes", tableOf(["Git → cluster", "Changed by"], editedRows)),
+    ...markdownSection("Changes", renderChanges(adoption.edited)),
     ...markdownSection(
       "Not included: commit these yourself, or they are reverted",
       tableOf(["Field", "Why"], unadoptedRows),
@@ -68,6 +66,14 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
   // The trailer marks the commit as Lockstep's proposal ("offer") for the stack.
   const message = `${title}\n\n${lines.join("\n")}\n\nLockstep-Offer: ${cluster}/${stack}\n`;
   return { title, body: `${body.join("\n\n")}\n`, message };
+}
+
+function renderChanges(edited: readonly AdoptedDrift<ProposedDrift>[]): readonly string[] {
+  return [...groupBy(edited, ({ file }) => file).values()].flatMap((inFile) => {
+    const drifts = inFile.map(({ drift }) => drift);
+    const summary = `Changed by ${describeAuthors(drifts)}. In Git: ${describeLocation(inFile[0] ?? {})}.`;
+    return [summary, "", ...renderEditDiff(drifts)];
+  });
 }
 
 /** Warnings about merging while the stack is pinned or the edits are behind the tip. */
@@ -102,7 +108,7 @@ export function explainUnproposed(
 ): string | undefined {
   const missingCount = editCount - edited.length;
   if (missingCount === 0) return undefined;
-  const why = explainUnadopted(unadopted[0]?.reason ?? "masked");
+  const why = explainUnadopted(findCause(unadopted)?.reason ?? "masked");
   return edited.length === 0
     ? `no pull request: ${why}`
     : `the pull request leaves out ${countText(missingCount, "edit")}: ${why}`;

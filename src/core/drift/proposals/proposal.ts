@@ -1,57 +1,66 @@
-import { maskedName } from "../../model/base/masking.ts";
-import { holdsCredential } from "../../model/object/credentials.ts";
-import { canonicalText, type Json } from "../../model/object/json.ts";
+import { canonicalText } from "../../model/object/json.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import { isLastAppliedAnnotationPath, isSetByAgent } from "../../report/documents/drift-entries.ts";
-import { maskSetItem, redactPath, redactValue } from "../../report/documents/redaction.ts";
-import type { Unadoptable, UnadoptedReason } from "../adopt/adoption.ts";
+import type { UnadoptedReason } from "../adopt/adoption.ts";
 import type { Drift, DriftAction, NonEnforcingMode } from "../drift.ts";
 
-/** A drift that may appear in a pull request (`isReportable`), and what the pass did about it. */
+/** A drift that may appear in a pull request, and what the pass does about it. */
 export interface ProposalCandidate {
   readonly drift: ProposedDrift;
   readonly action: DriftAction;
+  /** See `Drift.rule`. */
+  readonly rule?: string | undefined;
   /** The mode that prevented a revert. */
-  readonly mode?: NonEnforcingMode;
-  /** Set if the drift is already known not to be adoptable, with the reason. */
-  readonly unadoptable?: Unadoptable;
+  readonly mode?: NonEnforcingMode | undefined;
 }
 
-/** A drift in a proposal. Its values are unredacted, or absent if `withheld` is set. */
+/** One field of a proposal, or a deleted object. Its values are unredacted, or absent if `withheld` is set. */
 export interface ProposedDrift
-  extends Pick<Drift, "id" | "class" | "path" | "desired" | "live" | "manager"> {
-  /** Why its values were dropped. Such a drift is only reported, never adopted. */
+  extends Pick<
+    Drift,
+    "id" | "class" | "path" | "desired" | "live" | "nextItem" | "manager" | "user"
+  > {
+  /** When the cluster recorded the write, as RFC 3339. Absent if it did not. */
+  readonly at?: string;
+  /** Why its values were dropped. Its edit is then only listed, never adopted. */
   readonly withheld?: UnadoptedReason;
+  /** For values that were dropped only for their size: the lines that differ, from `diffLines`. */
+  readonly excerpt?: readonly string[];
 }
 
-/** A proposal: a change in the cluster that users can adopt into Git by merging a pull request. */
-export interface ProposedChange {
-  readonly drift: ProposedDrift;
-  /**
-   * `open`: still in the cluster. `reverted`: Lockstep reverted it, but users may still want it.
-   */
+/**
+ * What became of a proposal. `declined`: a user closed the pull request that offered it, or merged that
+ * into a branch that is not synced. `acknowledged`: a user closed or merged the pull request that
+ * only listed it. `merged`: its pull request was merged, or another commit has settled it. A proposal
+ * that expires is removed.
+ */
+export type ProposalOutcome = "pending" | "merged" | "declined" | "acknowledged";
+
+/** A manual edit, as a pull request offers or lists it. */
+export interface Proposal {
+  /** What one write changed in one object. Never empty. */
+  readonly drifts: readonly ProposedDrift[];
+  /** `open`: still in the cluster. `reverted`: Lockstep reverted it, but users may still want it. */
   readonly state: "open" | "reverted";
-  /** When a pass last found it, in epoch milliseconds. It may be stale while `state` is `open`. */
+  /** Set on an open edit that Lockstep is reverting, so that it counts as reverted once it is gone. */
+  readonly isReverting?: true;
+  /** When it was made, as far as the agent saw, or last reverted. In epoch milliseconds. */
   readonly foundAtMs: number;
-  /** The number of the pull request that contains it, 0 if none, or `UNCONFIRMED_PULL_REQUEST`. */
+  /** The number of the pull request that shows it, 0 if none, or `UNCONFIRMED_PULL_REQUEST`. */
   readonly pullRequest: number;
-  /**
-   * True if a user closed that pull request, or merged it into a branch that is not synced. The
-   * change is proposed again only if its value or manager changes.
-   */
-  readonly isDeclined: boolean;
-  /**
-   * The pull request that first reported it as not adoptable. No second pull request is opened for
-   * it.
-   */
-  readonly reportedIn?: number;
+  /** Whether that pull request changes files for it. Otherwise it is only listed. */
+  readonly isOffered: boolean;
+  readonly outcome: ProposalOutcome;
   /** The child's name, if this is a top-level stack's copy of a child stack's proposal. */
   readonly stack?: string;
-  /**
-   * Set on a copy of a child's proposal once a commit has resolved it. The copy stays until the
-   * child has seen the flag and dropped the original.
-   */
-  readonly isResolved?: true;
+}
+
+/** The part of a proposal that its pull request decides. */
+export type Review = Pick<Proposal, "pullRequest" | "isOffered" | "outcome">;
+
+export const UNREVIEWED: Review = { pullRequest: 0, isOffered: false, outcome: "pending" };
+
+export function reviewOf({ pullRequest, isOffered, outcome }: Review): Review {
+  return { pullRequest, isOffered, outcome };
 }
 
 /**
@@ -59,8 +68,8 @@ export interface ProposedChange {
  */
 export const UNCONFIRMED_PULL_REQUEST = -1;
 
-/** The proposed changes of a stack, oldest first. This is plain data, so that it can be stored. */
-export type ProposalList = readonly ProposedChange[];
+/** The proposals of a stack, oldest first. This is plain data, so that it can be stored. */
+export type ProposalList = readonly Proposal[];
 
 /** The stored state of the stack's pull request. The field names are part of the stored format. */
 interface PullRequestRecord {
@@ -99,71 +108,27 @@ export interface StoredProposals {
   readonly notes: PullRequestRecord;
 }
 
-/** The most changes that one pull request proposes. The newest adoptable ones are chosen. */
-export const PROPOSALS_MAX = 100;
-
-/** The most drifts that are tracked, adoptable or not. The newest are kept. */
+/** The most edits that are tracked, whatever their outcome. The newest are kept. */
 export const TRACKED_PROPOSALS_MAX = 1_000;
 
-export function byIdentity(proposals: ProposalList): ReadonlyMap<string, ProposedChange> {
-  return new Map(proposals.map((each) => [driftIdentity(each.drift), each]));
+export function byIdentity(proposals: ProposalList): ReadonlyMap<string, Proposal> {
+  return new Map(proposals.map((each) => [editIdentity(each), each]));
 }
 
-/** A map key for a drift: object, path, manager and live value. */
-export function driftIdentity({ id, path, manager, live }: ProposedDrift): string {
-  const value = live === undefined ? "" : canonicalText(live);
-  return JSON.stringify([objectKey(id), path, manager, value]);
+/** A map key for a drift: object, path and live value. The manager is left out, because a late watch hides it. */
+export function driftIdentity({ id, path, live }: ProposedDrift): string {
+  return JSON.stringify([objectKey(id), path, live === undefined ? "" : canonicalText(live)]);
 }
 
-/**
- * The drift classes in which a value differs from Git. In the others, the object is missing or only
- * its owners differ.
- */
-const VALUE_CLASSES: ReadonlySet<ProposedDrift["class"]> = new Set(["changed", "added", "removed"]);
-
-/**
- * Whether a drift's values may be proposed. Anything that a report would mask or truncate is
- * excluded: Secret data, credentials and values over 1 KiB.
- */
-export function isProposable(drift: ProposedDrift): boolean {
-  return (
-    drift.class !== "missing" &&
-    isReportable(drift) &&
-    isUnredacted(drift, drift.live) &&
-    isUnredacted(drift, drift.desired)
-  );
+/** A map key that a repeat of the edit shares. Withheld values cannot be compared, so the time of the write stands for them. */
+export function editIdentity({ drifts }: Pick<Proposal, "drifts">): string {
+  return drifts
+    .map((drift) => driftIdentity(drift) + (drift.withheld === undefined ? "" : (drift.at ?? "")))
+    .toSorted()
+    .join();
 }
 
-/** Whether a pull request may list a drift, at least without its values. */
-export function isReportable(drift: ProposedDrift): boolean {
-  return (
-    (drift.class === "missing" || (VALUE_CLASSES.has(drift.class) && drift.path !== "")) &&
-    !isSetByAgent(drift.path) &&
-    !isLastAppliedAnnotationPath(drift.path) &&
-    redactPath(drift.path) === drift.path &&
-    maskedName(drift.manager) === drift.manager
-  );
-}
-
-/** Drops values that must not reach Git, before anything stores them. */
-export function withholdValues(
-  candidate: ProposalCandidate,
-  withholdReason?: UnadoptedReason,
-): ProposalCandidate {
-  const { drift, unadoptable } = candidate;
-  if (withholdReason === undefined && isProposable(drift)) return candidate;
-  const maskingReason = holdsCredential(drift.path, drift.live) ? "credential" : "masked";
-  const withheld = drift.withheld ?? unadoptable?.reason ?? withholdReason ?? maskingReason;
-  return { ...candidate, drift: withoutValues(drift, withheld) };
-}
-
-/** Drops a drift's values, so that it can be reported but not adopted. */
-export function withoutValues(drift: ProposedDrift, withheld: UnadoptedReason): ProposedDrift {
-  // In a set-type list, an item's path includes its value.
-  const path = maskSetItem(drift.path);
-  return { ...drift, path, desired: undefined, live: undefined, withheld };
-}
-
-function isUnredacted(drift: ProposedDrift, value: Json | undefined): boolean {
-  return value === undefined || canonicalText(redactValue(drift, value)) === canonicalText(value);
+/** The key of the edited object. */
+export function objectOf({ drifts: [first] }: Pick<Proposal, "drifts">): string {
+  return first === undefined ? "" : objectKey(first.id);
 }

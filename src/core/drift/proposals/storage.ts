@@ -1,61 +1,85 @@
 import { z } from "zod";
 import { takeFitting, utf8Size } from "../../model/base/encoding.ts";
+import { groupBy } from "../../model/base/group-by.ts";
+import { maskCredentials, maskedName } from "../../model/base/masking.ts";
 import { canonicalText, type Json, parseStrictJson } from "../../model/object/json.ts";
 import { objectKey, parseObjectId } from "../../model/object/object-id.ts";
 import { unadoptedReason } from "../../report/documents/schema-types.ts";
+import { groupIntoEdits } from "../edits.ts";
+import { hasSecret, isPartOfEdit, withoutValues } from "./candidates.ts";
+import { isPending } from "./outcomes.ts";
 import {
   EMPTY_PULL_REQUEST_RECORD,
-  isProposable,
-  isReportable,
-  PROPOSALS_MAX,
+  type Proposal,
   type ProposalList,
-  type ProposedChange,
+  type ProposalOutcome,
   type ProposedDrift,
   type StoredProposals,
   TRACKED_PROPOSALS_MAX,
   UNCONFIRMED_PULL_REQUEST,
 } from "./proposal.ts";
 
-/**
- * The size limit of the proposals in the state ConfigMap. A drifted value has at most 1 KiB, so the
- * limit is rarely reached.
- */
+/** The size limit of the proposals in the state ConfigMap. */
 const SERIALIZED_LENGTH_MAX = 60_000;
 
-/** The values of `DriftClass`. */
-const CLASSES = ["changed", "added", "removed", "missing", "coowned", "legacy"] as const;
-const STATES = ["open", "reverted"] as const;
-
 /**
- * A value as JSON text, so that the schema never recurses into deep nesting. Escaping can make 1
- * KiB six times as long.
+ * The size limit of one pull request's edits. The same again is left for finished ones, so that those
+ * of the last pull request are always remembered, and never block the next.
  */
-const jsonText = z.string().max(6_200).exactOptional();
+const PULL_REQUEST_BYTES_MAX = 29_500;
+
+/** The most edits in one pull request. */
+export const PROPOSALS_MAX = 100;
+
+/** The values of `DriftClass`. */
+const driftClass = z.enum(["changed", "added", "removed", "missing", "coowned", "legacy"]);
+
+/** A value as JSON text, so that the schema never recurses into deep nesting. */
+const jsonText = z.string().exactOptional();
 
 /**
  * A time in epoch milliseconds. The maximum is below that of `Date`, so that a proposal's expiry
  * time is still a valid date.
  */
 const timeMs = z.number().min(0).max(8.6e15);
+const pullRequestNumber = z.int().min(UNCONFIRMED_PULL_REQUEST);
 
-const storedProposal = z.object({
+/** One drift, with the fields of its proposal. */
+const storedDrift = z.object({
+  /** The drifts of one edit have the same number. Earlier releases stored none. */
+  edit: z.int().exactOptional(),
   id: z.string(),
-  class: z.enum(CLASSES),
+  /**
+   * `missing` if the values are withheld, which older releases skip. After a downgrade, they would
+   * otherwise read an entry without values as a removal.
+   */
+  class: driftClass,
+  withheldClass: driftClass.exactOptional(),
   path: z.string(),
   desired: jsonText,
   live: jsonText,
-  manager: z.string(),
-  state: z.enum(STATES),
-  foundAtMs: timeMs,
-  pullRequest: z.int().min(UNCONFIRMED_PULL_REQUEST),
-  isDeclined: z.boolean(),
+  nextItem: z.string().exactOptional(),
   withheld: unadoptedReason.exactOptional(),
-  reportedIn: z.int().min(1).exactOptional(),
-  stack: z.string().max(253).exactOptional(),
+  excerpt: z.array(z.string()).readonly().exactOptional(),
+  manager: z.string(),
+  user: z.string().exactOptional(),
+  at: z.string().max(40).exactOptional(),
+  state: z.enum(["open", "reverted"]),
+  isReverting: z.literal(true).exactOptional(),
+  foundAtMs: timeMs,
+  /** The pull request that offers it. */
+  pullRequest: pullRequestNumber,
+  /** The pull request that only lists it. */
+  reportedIn: pullRequestNumber.exactOptional(),
+  isDeclined: z.boolean(),
+  isAcknowledged: z.literal(true).exactOptional(),
+  /** The outcome `merged`. */
   isResolved: z.literal(true).exactOptional(),
+  stack: z.string().max(253).exactOptional(),
 });
+type StoredDrift = z.output<typeof storedDrift>;
 
-/** The stored format: `notes` is the pull request's record, and `offers` are the proposed changes. */
+/** The stored format: `notes` is the pull request's record, and `offers` are the drifts of all proposals. */
 const storedProposals = z.object({
   notes: z.object({
     pushed: z.string().max(64),
@@ -68,81 +92,72 @@ const storedProposals = z.object({
   offers: z.array(z.unknown()),
 });
 
-/**
- * The part of `SERIALIZED_LENGTH_MAX` that is reserved for the pull request's record (`notes`) and
- * the JSON brackets.
- */
-const OVERHEAD_LENGTH_MAX = 500;
+/** The newest pending edits that fit into one pull request, oldest first. */
+export function selectForPullRequest(proposals: ProposalList): ProposalList {
+  const newestFirst = sortNewestFirst(proposals.filter(isPending)).slice(0, PROPOSALS_MAX);
+  const fitting = new Set(
+    takeFitting(newestFirst, PULL_REQUEST_BYTES_MAX, ({ drifts }) => serializeAtMaxSize(drifts)),
+  );
+  return proposals.filter((each) => fitting.has(each));
+}
+
+export function sortNewestFirst(proposals: ProposalList): ProposalList {
+  return proposals.toReversed().toSorted((a, b) => b.foundAtMs - a.foundAtMs);
+}
+
+export function fitsPullRequest(drifts: readonly ProposedDrift[]): boolean {
+  return utf8Size(serializeAtMaxSize(drifts)) <= PULL_REQUEST_BYTES_MAX;
+}
+
+/** An edit as it is stored with long numbers. Its size does not change during its life. */
+function serializeAtMaxSize(drifts: readonly ProposedDrift[]): string {
+  const review = { pullRequest: 999_999, isOffered: false, outcome: "acknowledged" } as const;
+  return serializeProposal({ drifts, state: "reverted", foundAtMs: 8.6e15, ...review });
+}
 
 /**
- * Serializes for the state ConfigMap; empty if there is nothing to store. If not all changes fit,
- * declined ones are kept first, then those in a pull request (which may yet be declined), then the
- * newest.
+ * Serializes for the state ConfigMap; empty if there is nothing to store. If not all edits fit, those
+ * of the pull request are kept first, then the finished ones, and then the others. Newer ones go first.
  */
 export function serializeProposals({ proposals, notes }: StoredProposals): string {
   const hasRecord = JSON.stringify(notes) !== JSON.stringify(EMPTY_PULL_REQUEST_RECORD);
   if (proposals.length === 0 && !hasRecord) return "";
-  const newestFirst = proposals.toReversed();
-  const byPriority = newestFirst.toSorted((a, b) => storagePriorityOf(b) - storagePriorityOf(a));
+  const newestFirst = sortNewestFirst(proposals);
+  const finished = newestFirst.filter((each) => !isPending(each));
+  const byPriority = new Set([
+    ...selectForPullRequest(proposals),
+    ...finished.toSorted((a, b) => b.pullRequest - a.pullRequest),
+    ...newestFirst,
+  ]);
   const budget = SERIALIZED_LENGTH_MAX - JSON.stringify({ notes, offers: [] }).length;
-  const fittingProposals = new Set(takeFitting(byPriority, budget, serializeProposal));
-  return JSON.stringify({
-    notes,
-    offers: proposals.filter((entry) => fittingProposals.has(entry)).map(toStoredProposal),
-  });
+  const fitting = new Set(takeFitting([...byPriority], budget, serializeProposal));
+  const offers = proposals.filter((each) => fitting.has(each)).flatMap(toStoredDrifts);
+  return JSON.stringify({ notes, offers });
 }
 
-function storagePriorityOf({ isDeclined, pullRequest }: ProposedChange): number {
-  if (isDeclined) return 2;
-  return pullRequest === 0 ? 0 : 1;
+function serializeProposal(proposal: Proposal): string {
+  return JSON.stringify(toStoredDrifts(proposal, TRACKED_PROPOSALS_MAX));
 }
 
-/** How much more one pull request may propose. */
-export interface ProposalBudget {
-  readonly count: number;
-  /** The remaining size, measured with `serializeAtMaxSize`. */
-  readonly bytes: number;
+function toStoredDrifts(proposal: Proposal, edit: number): readonly StoredDrift[] {
+  const { drifts, pullRequest, isOffered, outcome, ...otherFields } = proposal;
+  return drifts.map(({ id, desired, live, ...drift }) => ({
+    edit,
+    id: objectKey(id),
+    ...drift,
+    ...(drift.withheld !== undefined && { class: "missing", withheldClass: drift.class }),
+    ...(desired !== undefined && { desired: canonicalText(desired) }),
+    ...(live !== undefined && { live: canonicalText(live) }),
+    ...otherFields,
+    pullRequest: isOffered ? pullRequest : 0,
+    ...(!isOffered && pullRequest !== 0 && { reportedIn: pullRequest }),
+    isDeclined: outcome === "declined",
+    ...(outcome === "acknowledged" && { isAcknowledged: true }),
+    ...(outcome === "merged" && { isResolved: true }),
+  }));
 }
 
-/**
- * The budget that remains after the declined changes. Every proposed change must fit into the state
- * ConfigMap, so that it can be remembered as declined.
- */
-export function findProposalBudget(proposals: ProposalList): ProposalBudget {
-  const declined = proposals.filter(({ isDeclined }) => isDeclined).map(serializeProposal);
-  return {
-    count: PROPOSALS_MAX,
-    bytes: SERIALIZED_LENGTH_MAX - OVERHEAD_LENGTH_MAX - utf8Size(declined.join("")),
-  };
-}
-
-export function spendProposalBudget(
-  { count, bytes }: ProposalBudget,
-  drifts: readonly ProposedDrift[],
-): ProposalBudget {
-  return {
-    count: count - drifts.length,
-    bytes: bytes - utf8Size(drifts.map(serializeAtMaxSize).join("")),
-  };
-}
-
-/**
- * Serializes a drift with the longest values of a proposal's required fields, to estimate its
- * stored size. Optional fields, such as `stack`, are not counted.
- */
-export function serializeAtMaxSize(drift: ProposedDrift): string {
-  const numbers = { foundAtMs: 8.6e15, pullRequest: Number.MAX_SAFE_INTEGER };
-  return serializeProposal({ drift, state: "reverted", ...numbers, isDeclined: false });
-}
-
-function serializeProposal(proposal: ProposedChange): string {
-  return `${JSON.stringify(toStoredProposal(proposal))},`;
-}
-
-/**
- * Parses the stored text. Users can edit the ConfigMap, so malformed entries and values that may
- * not be proposed are dropped.
- */
+/** Parses the stored text. Users can edit the ConfigMap, so an edit with a malformed drift is dropped. */
 export function parseProposals(stored: string): StoredProposals {
   const hasValidLength = stored !== "" && stored.length <= SERIALIZED_LENGTH_MAX;
   const parsed = storedProposals.safeParse(
@@ -150,44 +165,88 @@ export function parseProposals(stored: string): StoredProposals {
   );
   if (!parsed.success) return { proposals: [], notes: EMPTY_PULL_REQUEST_RECORD };
   const { notes, offers } = parsed.data;
-  return { proposals: offers.flatMap(parseProposal).slice(-TRACKED_PROPOSALS_MAX), notes };
+  const entries = offers.map(parseEntry);
+  const damaged = new Set(
+    offers.flatMap((each, index) =>
+      entries[index] ? [] : (editNumber.safeParse(each).data?.edit ?? []),
+    ),
+  );
+  const intact = entries.flatMap((each) =>
+    each && !damaged.has(each.entry.edit ?? -1) ? each : [],
+  );
+  const edits = [...groupBy(intact, ({ entry }) => editKeyOf(entry)).values()].flatMap(
+    (group): readonly (readonly ParsedEntry[])[] =>
+      group[0]?.entry.edit === undefined
+        ? groupIntoEdits(group.map((each) => ({ ...each.drift, ...each })))
+        : [group],
+  );
+  return { proposals: edits.flatMap(toProposal).slice(-TRACKED_PROPOSALS_MAX), notes };
 }
 
-function toStoredProposal(proposal: ProposedChange): z.input<typeof storedProposal> {
-  const { drift, ...proposalFields } = proposal;
-  const { id, class: driftClass, path, desired, live, manager, withheld } = drift;
+const editNumber = z.object({ edit: z.int() });
+
+interface ParsedEntry {
+  readonly drift: ProposedDrift;
+  readonly entry: StoredDrift;
+}
+
+/** Earlier releases tracked single fields. Those that one pass reverted share its time. */
+function editKeyOf({ edit, id, stack, state, foundAtMs, isDeclined }: StoredDrift): string {
+  return JSON.stringify([id, stack, edit ?? [state === "reverted" ? foundAtMs : isDeclined]]);
+}
+
+function toProposal(edit: readonly ParsedEntry[]): Proposal | [] {
+  const entries = edit.map(({ entry }) => entry);
+  if (entries[0] === undefined) return [];
+  const { state, isReverting, foundAtMs, stack } = entries[0];
+  const offeredIn = entries.find(({ pullRequest }) => pullRequest !== 0)?.pullRequest;
+  // If a part of the edit was never listed, neither was the edit.
+  const listedIn = entries.map(({ reportedIn = 0 }) => reportedIn);
   return {
-    id: objectKey(id),
-    // A change whose values are withheld is stored with the class `missing`, which older Lockstep
-    // releases skip. After a downgrade, they would otherwise read an entry without values as a
-    // removal.
-    ...(withheld === undefined ? { class: driftClass } : { class: "missing", withheld }),
-    path,
-    ...(desired === undefined ? {} : { desired: canonicalText(desired) }),
-    ...(live === undefined ? {} : { live: canonicalText(live) }),
-    manager,
-    ...proposalFields,
+    drifts: edit.map(({ drift }) => drift),
+    state,
+    ...(isReverting && { isReverting }),
+    foundAtMs,
+    pullRequest: offeredIn ?? (listedIn.includes(0) ? 0 : Math.max(...listedIn)),
+    isOffered: offeredIn !== undefined,
+    outcome: outcomeOf(entries),
+    ...(stack !== undefined && { stack }),
   };
+}
+
+function outcomeOf(entries: readonly StoredDrift[]): ProposalOutcome {
+  if (entries.some(({ isDeclined }) => isDeclined)) return "declined";
+  if (entries.some(({ isResolved }) => isResolved)) return "merged";
+  return entries.some(({ isAcknowledged }) => isAcknowledged) ? "acknowledged" : "pending";
 }
 
 function readValue(stored: string | undefined): Json | undefined {
   return stored === undefined ? undefined : parseStrictJson(stored)?.value;
 }
 
-function parseProposal(stored: unknown): readonly ProposedChange[] {
-  const { data: entry } = storedProposal.safeParse(stored);
-  const id = entry === undefined ? undefined : parseObjectId(entry.id);
-  if (entry === undefined || id === undefined) return [];
-  const { id: _, class: driftClass, path, manager, withheld, ...remainingFields } = entry;
-  const { desired: desiredText, live: liveText, ...proposalFields } = remainingFields;
-  const [desired, live] = [desiredText, liveText].map(readValue);
-  // Invalid JSON would otherwise be read as a removal, and propose to delete the field from Git.
-  if ((live === undefined) !== (liveText === undefined)) return [];
-  const drift = { id, class: driftClass, path, desired, live, manager };
-  if (withheld !== undefined && isReportable(drift)) {
-    const values = { desired: undefined, live: undefined, withheld };
-    const valuelessClass = path === "" ? "missing" : "changed";
-    return [{ drift: { ...drift, class: valuelessClass, ...values }, ...proposalFields }];
+function parseEntry(stored: unknown): ParsedEntry | undefined {
+  const { data: entry } = storedDrift.safeParse(stored);
+  const id = entry && parseObjectId(entry.id);
+  if (entry === undefined || id === undefined) return undefined;
+  const { path, nextItem, user, at, withheld, excerpt } = entry;
+  const drift: ProposedDrift = {
+    id,
+    class: entry.class,
+    path,
+    desired: readValue(entry.desired),
+    live: readValue(entry.live),
+    manager: maskedName(entry.manager),
+    ...(nextItem !== undefined && { nextItem }),
+    ...(user !== undefined && { user: maskedName(user) }),
+    ...(at !== undefined && { at }),
+  };
+  if (withheld !== undefined) {
+    const kind = entry.withheldClass ?? (path === "" ? "missing" : "changed");
+    const lines = excerpt && { excerpt: excerpt.map(maskCredentials) };
+    return { drift: { ...withoutValues(drift, withheld), class: kind, ...lines }, entry };
   }
-  return isProposable(drift) ? [{ drift, ...proposalFields }] : [];
+  // Invalid JSON would otherwise be read as a removal, and propose to delete the field from Git.
+  const isIntact = (drift.live === undefined) === (entry.live === undefined);
+  const hasValues = drift.class !== "missing" && isPartOfEdit(drift);
+  return isIntact && hasValues && !hasSecret(drift) ? { drift, entry } : undefined;
 }

@@ -1,25 +1,33 @@
+import { dequal } from "dequal";
+import { groupBy } from "../../model/base/group-by.ts";
 import { haveSameItems } from "../../model/base/memoize.ts";
 import { isJsonEqual } from "../../model/object/json.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import { redactValue } from "../../report/documents/redaction.ts";
-import type { DeclinedStatus } from "../../report/documents/status-document.ts";
 import { type DriftAction, isHotfixDrift } from "../drift.ts";
-import { isPersonLike, type ManagerPattern } from "../ownership/rules/field-managers.ts";
+import { editsOverlap, groupIntoEdits, isByProgram, mayBeManual } from "../edits.ts";
+import type { ManagerPattern } from "../ownership/rules/field-managers.ts";
 import {
-  byIdentity,
   driftIdentity,
+  editIdentity,
+  objectOf,
+  type Proposal,
   type ProposalCandidate,
   type ProposalList,
-  type ProposedChange,
+  type ProposedDrift,
+  reviewOf,
   TRACKED_PROPOSALS_MAX,
-  UNCONFIRMED_PULL_REQUEST,
+  UNREVIEWED,
 } from "./proposal.ts";
+import { fitsPullRequest } from "./storage.ts";
 
 /** The drift that one pass found. */
 export interface DriftScan {
-  readonly proposalCandidates: readonly ProposalCandidate[];
-  /** The keys of the objects that were checked. All of their drift is in `proposalCandidates`. */
+  /** For each object, all of its drift or none. */
+  readonly candidates: readonly ProposalCandidate[];
+  /** The keys of the objects that were checked. All of their drift is in `candidates`. */
   readonly checkedKeys: Pick<ReadonlySet<string>, "has">;
+  /** Set if the reverts are still to be sent. */
+  readonly isBeforeWrites?: boolean;
   /** Epoch milliseconds. */
   readonly nowMs: number;
 }
@@ -27,225 +35,224 @@ export interface DriftScan {
 export interface ProposalRules {
   /** Further field managers that count as people (`reports.people`). */
   readonly people: readonly ManagerPattern[];
-  /** How long a reverted change stays proposed (`reports.offer`). */
+  /** How long a reverted edit stays proposed (`reports.offer`). */
   readonly proposalMs: number;
 }
 
+/** How far the revert of a drift has come. `stays`: there is none, or it failed. */
+type Progress = "stays" | "reverting" | "reverted";
+
+/** `undefined` for drift that is not proposed. */
+const PROGRESS_BY_ACTION: Readonly<Record<DriftAction, Progress | undefined>> = {
+  reverted: "reverted",
+  contested: "reverting",
+  observed: "stays",
+  open: "stays",
+  failed: "stays",
+  ignored: undefined,
+  skipped: undefined,
+  hotfix: undefined,
+};
+
 /**
- * Updates the proposals after a pass. A drift is proposed while it is present, and for `proposalMs`
- * after a person's change was reverted. Each field keeps only its newest drift. A drift found again
- * (the same `driftIdentity`) keeps its pull request number and whether it was declined.
+ * Updates the proposals after a pass. An edit is tracked while it is in the cluster, and for
+ * `proposalMs` after its revert if a person may have made it. A repeat of it is the same proposal, and
+ * keeps its outcome.
  */
 export function updateProposals(
   proposals: ProposalList,
   scan: DriftScan,
   rules: ProposalRules,
 ): ProposalList {
-  const proposalsByIdentity = byIdentity(proposals);
-  const hotfixCandidates = new Set(
-    scan.proposalCandidates.filter(({ action, drift }) => isHotfixDrift({ ...drift, action })),
-  );
-  const foundProposals = scan.proposalCandidates
-    .filter((each) => !hotfixCandidates.has(each))
-    .flatMap((each) => toProposal(each, proposalsByIdentity, scan, rules));
-  // A hot-fix's own pull request replaces an earlier proposal for the same field.
-  const foundFields = new Set([...foundProposals, ...hotfixCandidates].map(fieldKey));
-  const keptProposals = proposals.filter(
-    (proposal) =>
-      !foundFields.has(fieldKey(proposal)) &&
-      // `stack` marks a copy of a child's proposal, which `copyChildProposals` updates instead.
-      (proposal.stack !== undefined || isStillProposed(proposal, scan, rules)),
-  );
-  const next = [...keptProposals, ...foundProposals].slice(-TRACKED_PROPOSALS_MAX);
-  return isSameList(proposals, next) ? proposals : next;
-}
-
-function toProposal(
-  { drift, action, mode }: ProposalCandidate,
-  proposals: ReadonlyMap<string, ProposedChange>,
-  scan: DriftScan,
-  rules: ProposalRules,
-): ProposedChange | [] {
-  const state = STATE_BY_ACTION[action];
-  if (state === undefined || (action === "observed" && mode === "create-only")) return [];
-  // A change that was reverted, or is in a fight (`contested`), is proposed only if a person made
-  // it, not a controller.
-  const isPerson = isPersonLike(drift.manager, rules.people);
-  if ((state === "reverted" || action === "contested") && !isPerson) return [];
-  const { id, path, desired, live, manager, withheld } = drift;
-  const existing = proposals.get(driftIdentity(drift));
-  return {
-    drift: { id, class: drift.class, path, desired, live, manager, ...(withheld && { withheld }) },
-    state,
-    foundAtMs: scan.nowMs,
-    pullRequest: existing?.pullRequest ?? 0,
-    isDeclined: existing?.isDeclined ?? false,
-    ...(existing?.reportedIn === undefined ? {} : { reportedIn: existing.reportedIn }),
-  };
-}
-
-/** The state of a drift's proposal, or `undefined` if it is not proposed. */
-const STATE_BY_ACTION: Readonly<Record<DriftAction, ProposedChange["state"] | undefined>> = {
-  reverted: "reverted",
-  observed: "open",
-  open: "open",
-  failed: "open",
-  contested: "open",
-  ignored: undefined,
-  skipped: undefined,
-  hotfix: undefined,
-};
-
-function isStillProposed(proposal: ProposedChange, scan: DriftScan, rules: ProposalRules): boolean {
-  if (proposal.state === "open") return !scan.checkedKeys.has(objectKey(proposal.drift.id));
-  // `foundAtMs` may be in the future, after a clock error or an edit of the state ConfigMap.
-  return Math.abs(scan.nowMs - proposal.foundAtMs) < rules.proposalMs;
-}
-
-function fieldKey({ drift }: Pick<ProposedChange, "drift">): string {
-  return `${objectKey(drift.id)} ${drift.path}`;
-}
-
-function isSameList(proposals: ProposalList, next: ProposalList): boolean {
-  return (
-    proposals.length === next.length &&
-    proposals.every((proposal, index) => {
-      const other = next[index];
-      return other !== undefined && isSameProposal(proposal, other);
-    })
-  );
-}
-
-/**
- * Whether two proposals have the same drift and state. `foundAtMs` counts only for reverted drift,
- * because open drift is found again on every pass.
- */
-export function isSameProposal(proposal: ProposedChange, other: ProposedChange): boolean {
-  return (
-    proposal.state === other.state &&
-    (proposal.state === "open" || proposal.foundAtMs === other.foundAtMs) &&
-    driftIdentity(proposal.drift) === driftIdentity(other.drift) &&
-    proposal.drift.withheld === other.drift.withheld &&
-    isJsonEqual(proposal.drift.desired, other.drift.desired)
-  );
-}
-
-/** The stack's pull request as the forge shows it. */
-interface ObservedPullRequest {
-  readonly number: number;
-  readonly state: "open" | "merged" | "closed";
-  /** The target branch. */
-  readonly base: string;
-}
-
-/**
- * Records the state of the pull request. Closing it without a merge declines its changes, and
- * reopening it undoes that. Lockstep unassigns the changes before it closes a pull request itself.
- *
- * @param syncedBranch Changes that were merged into any other branch count as declined.
- */
-export function applyPullRequestState(
-  proposals: ProposalList,
-  pullRequest: ObservedPullRequest | undefined,
-  syncedBranch: string,
-): ProposalList {
-  if (pullRequest === undefined) return proposals;
-  if (pullRequest.state === "merged" && pullRequest.base === syncedBranch) return proposals;
-  const isDeclined = pullRequest.state !== "open";
-  return mapOrReuse(proposals, (proposal) =>
-    proposal.pullRequest === pullRequest.number && proposal.isDeclined !== isDeclined
-      ? { ...proposal, isDeclined }
-      : proposal,
-  );
-}
-
-/** Replaces the placeholder `UNCONFIRMED_PULL_REQUEST` with the number of the new pull request. */
-export function setOpenedNumber(proposals: ProposalList, number: number): ProposalList {
-  return mapOrReuse(proposals, (proposal) =>
-    proposal.pullRequest === UNCONFIRMED_PULL_REQUEST
-      ? { ...proposal, pullRequest: number }
-      : proposal,
-  );
-}
-
-/**
- * Records which changes a pull request contains, and unassigns those that were removed from it.
- *
- * @param number `UNCONFIRMED_PULL_REQUEST` before the pull request is created.
- * @param proposedIdentities The `driftIdentity` of each change.
- */
-export function assignPullRequest(
-  proposals: ProposalList,
-  number: number,
-  proposedIdentities: ReadonlySet<string>,
-): ProposalList {
-  return mapOrReuse(proposals, (proposal) => {
-    const isInThisPullRequest =
-      proposal.pullRequest === number || proposal.pullRequest === UNCONFIRMED_PULL_REQUEST;
-    const numberIfNotProposed = isInThisPullRequest ? 0 : proposal.pullRequest;
-    const newNumber = proposedIdentities.has(driftIdentity(proposal.drift))
-      ? number
-      : numberIfNotProposed;
-    return newNumber === proposal.pullRequest ? proposal : { ...proposal, pullRequest: newNumber };
-  });
-}
-
-/**
- * Records which pull request reported drifts that cannot be adopted.
- *
- * @param reportedIdentities The `driftIdentity` of each drift.
- */
-export function markReported(
-  proposals: ProposalList,
-  number: number,
-  reportedIdentities: ReadonlySet<string>,
-): ProposalList {
-  return mapOrReuse(proposals, (proposal) =>
-    proposal.reportedIn === undefined && reportedIdentities.has(driftIdentity(proposal.drift))
-      ? { ...proposal, reportedIn: number }
-      : proposal,
-  );
-}
-
-/**
- * Removes the proposals whose `driftIdentity` is in `droppedIdentities`. A copy of a child's
- * reverted change is marked `isResolved` instead: the child still has the original, and drops it
- * only when it sees that flag.
- */
-export function dropProposals(
-  proposals: ProposalList,
-  droppedIdentities: ReadonlySet<string>,
-): ProposalList {
-  if (droppedIdentities.size === 0) return proposals;
-  return proposals.flatMap((each): ProposalList => {
-    if (!droppedIdentities.has(driftIdentity(each.drift))) return [each];
-    const isKeptByChild = each.stack !== undefined && each.state === "reverted";
-    return isKeptByChild ? [{ ...each, isResolved: true }] : [];
-  });
-}
-
-function mapOrReuse(
-  proposals: ProposalList,
-  change: (proposal: ProposedChange) => ProposedChange,
-): ProposalList {
-  const next = proposals.map(change);
+  // `stack` marks a copy of a child's proposal, which `copyChildProposals` updates instead.
+  const own = proposals.filter(({ stack }) => stack === undefined);
+  const earlierByObject = groupBy(own, objectOf);
+  const foundByObject = groupBy(scan.candidates, ({ drift }): string => objectKey(drift.id));
+  const successors = new Map<Proposal, Proposal | undefined>();
+  const added: Proposal[] = [];
+  for (const key of new Set([...earlierByObject.keys(), ...foundByObject.keys()])) {
+    const candidates = foundByObject.get(key);
+    if (candidates === undefined && !scan.checkedKeys.has(key)) continue;
+    const object = new ObjectEdits(earlierByObject.get(key) ?? [], candidates ?? [], {
+      ...scan,
+      rules,
+    });
+    for (const [earlier, next] of object.successors) successors.set(earlier, next);
+    added.push(...object.added);
+  }
+  const next = [
+    ...proposals.flatMap((each) => (successors.has(each) ? (successors.get(each) ?? []) : each)),
+    ...added,
+  ]
+    .filter((each) => !hasEnded(each, scan.nowMs, rules))
+    .slice(-TRACKED_PROPOSALS_MAX);
   return haveSameItems(next, proposals) ? proposals : next;
 }
 
-/** The stack's own declined changes, for the status. */
-export function describeDeclined(
-  proposals: ProposalList,
-  options: { readonly proposalMs: number; readonly timeText: (ms: number) => string },
-): readonly DeclinedStatus[] {
-  return proposals
-    .filter(({ isDeclined, stack }) => isDeclined && stack === undefined)
-    .map(({ drift, state, foundAtMs, pullRequest }) => ({
-      id: objectKey(drift.id),
-      path: drift.path,
-      live: redactValue(drift, drift.live),
-      manager: drift.manager,
-      pullRequest,
-      // Open drift stays declined until its value changes.
-      ...(state === "open" ? {} : { until: options.timeText(foundAtMs + options.proposalMs) }),
-    }));
+/** Whether a reverted edit was merged or has expired. The same write is then a new edit. */
+function hasEnded(proposal: Proposal, nowMs: number, { proposalMs }: ProposalRules): boolean {
+  const { stack, state, outcome, foundAtMs } = proposal;
+  if (stack !== undefined || state === "open") return false;
+  // `foundAtMs` may be in the future, after a clock error or an edit of the state ConfigMap.
+  return outcome === "merged" || Math.abs(nowMs - foundAtMs) >= proposalMs;
+}
+
+type Context = Pick<DriftScan, "isBeforeWrites" | "nowMs"> & { readonly rules: ProposalRules };
+
+/** Matches the drift of one object with its earlier proposals. */
+class ObjectEdits {
+  /** What becomes of each earlier proposal. `undefined` removes it. */
+  readonly successors = new Map<Proposal, Proposal | undefined>();
+  readonly added: Proposal[] = [];
+  readonly #context: Context;
+  /** By `driftIdentity`. */
+  readonly #found = new Map<string, { drift: ProposedDrift; progress: Progress }>();
+
+  constructor(earlier: ProposalList, candidates: readonly ProposalCandidate[], context: Context) {
+    this.#context = context;
+    for (const { drift, progress } of listFound(candidates, context)) {
+      this.#found.set(driftIdentity(drift), { drift, progress });
+    }
+    for (const each of earlier) this.successors.set(each, this.#follow(each));
+    // A hot-fix has its own pull request.
+    const hotfixed = candidates.filter(isHotfixDrift);
+    this.#remove((each) =>
+      isCovered(
+        each,
+        hotfixed.map(({ drift }) => drift),
+      ),
+    );
+    const open = earlier.filter(({ state }) => state === "open");
+    const known = new Set(open.flatMap(({ drifts }) => drifts.map(driftIdentity)));
+    const fresh = [...this.#found].flatMap(([key, { drift }]) => (known.has(key) ? [] : drift));
+    for (const edit of groupIntoEdits(fresh)) this.#add(this.#absorb(edit, open));
+  }
+
+  /** An earlier proposal, as the drift now shows it. */
+  #follow(proposal: Proposal): Proposal | undefined {
+    if (proposal.state === "reverted") return proposal;
+    const { isReverting, drifts: _, state: __, ...kept } = proposal;
+    const present = this.#stillPresent(proposal);
+    if (present.length === 0 && isReverting !== true) return undefined;
+    // Unless Lockstep has reverted the other fields, the person has undone them or Git has them.
+    const drifts =
+      isReverting && present.length < proposal.drifts.length ? proposal.drifts : present;
+    const state = this.#stateOf(present);
+    const hasGitChanged = proposal.drifts.some(({ path, desired }) =>
+      present.some((each) => each.path === path && !isJsonEqual(each.desired, desired)),
+    );
+    const next: Proposal = {
+      ...kept,
+      drifts,
+      ...state,
+      ...(state.state === "reverted"
+        ? { foundAtMs: this.#context.nowMs }
+        : isReverting && { isReverting }),
+      // The edit still differs from the value that settled it.
+      ...(proposal.outcome === "merged" && hasGitChanged && UNREVIEWED),
+    };
+    return dequal(next, proposal) ? proposal : next;
+  }
+
+  /** The drifts of an edit that are still in the cluster, with Git's present values. */
+  #stillPresent({ drifts }: Proposal): readonly ProposedDrift[] {
+    return drifts.flatMap((drift) => {
+      const found = this.#found.get(driftIdentity(drift))?.drift;
+      if (found === undefined) return [];
+      // The manager's time moves with each of its writes, so who and when stay as they were first seen.
+      const { nextItem: _, excerpt: __, ...recorded } = drift;
+      const { nextItem, excerpt, desired } = found;
+      return {
+        ...recorded,
+        class: found.class,
+        desired,
+        ...(nextItem && { nextItem }),
+        ...(excerpt && { excerpt }),
+      };
+    });
+  }
+
+  #stateOf(present: readonly ProposedDrift[]): Pick<Proposal, "state" | "isReverting"> {
+    const progress = present.map((drift) => this.#found.get(driftIdentity(drift))?.progress);
+    if (progress.every((each) => each === "reverted")) return { state: "reverted" };
+    const staysWhole = progress.every((each) => each === "stays");
+    return staysWhole ? { state: "open" } : { state: "open", isReverting: true };
+  }
+
+  /** A write that changes a field of an open edit continues that edit, so they become one. */
+  #absorb(edit: readonly ProposedDrift[], open: ProposalList): readonly ProposedDrift[] {
+    const continued = open.filter(
+      (each) =>
+        each.outcome === "pending" && this.successors.get(each) && editsOverlap(each.drifts, edit),
+    );
+    const earlierDrifts = continued.flatMap((each) => {
+      const present = this.#stillPresent(each);
+      if (present.length > 0) this.successors.set(each, undefined);
+      return present;
+    });
+    return [...edit, ...earlierDrifts];
+  }
+
+  #add(drifts: readonly ProposedDrift[]): void {
+    const { nowMs, rules } = this.#context;
+    const state = this.#stateOf(drifts);
+    const isReverted = state.state === "reverted" || state.isReverting === true;
+    if (isReverted && !mayBeManual(drifts, rules.people)) return;
+    const proposal = { drifts, ...state, foundAtMs: nowMs, ...UNREVIEWED };
+    const identity = editIdentity(proposal);
+    for (const [earlier, next] of this.successors) {
+      if (next === undefined || next.outcome === "merged" || editIdentity(next) !== identity) {
+        continue;
+      }
+      this.successors.set(earlier, { ...proposal, ...reviewOf(next) });
+      return;
+    }
+    this.#remove((each) => isCovered(each, drifts));
+    this.added.push(proposal);
+  }
+
+  #remove(isReplaced: (proposal: Proposal) => boolean): void {
+    for (const [earlier, next] of this.successors) {
+      if (next !== undefined && isReplaced(next)) this.successors.set(earlier, undefined);
+    }
+  }
+}
+
+/** Whether later drifts give each field of an edit a new value. */
+function isCovered({ drifts }: Proposal, later: readonly ProposedDrift[]): boolean {
+  return drifts.every(({ path }) => later.some((each) => each.path === path));
+}
+
+/** The drifts of one object that may be proposed. */
+function listFound(
+  candidates: readonly ProposalCandidate[],
+  { isBeforeWrites, rules }: Context,
+): readonly { readonly drift: ProposedDrift; readonly progress: Progress }[] {
+  const found = candidates.flatMap(({ drift, action, rule, mode }) => {
+    const progress = PROGRESS_BY_ACTION[action];
+    const isLeftAlone = action === "observed" && mode === "create-only";
+    // Every pass finds a program's side of a fight, so it would join each removal that a person makes.
+    const isFight = action === "contested" && isByProgram(drift, rules.people);
+    if (progress === undefined || isLeftAlone || isFight || isHotfixDrift({ action, rule })) {
+      return [];
+    }
+    return { drift, progress: isBeforeWrites && progress === "reverted" ? "reverting" : progress };
+  });
+  const [first] = found;
+  if (first === undefined || fitsPullRequest(found.map(({ drift }) => drift))) return found;
+  return [{ ...first, drift: asWholeObject(first.drift) }];
+}
+
+/** Stands for more drift than a pull request holds, so that the edit is at least listed. */
+function asWholeObject({ id, manager, user, at }: ProposedDrift): ProposedDrift {
+  const values = { desired: undefined, live: undefined, withheld: "too-large" } as const;
+  return {
+    id,
+    class: "changed",
+    path: "",
+    manager,
+    ...(user && { user }),
+    ...(at && { at }),
+    ...values,
+  };
 }

@@ -8,7 +8,7 @@ import {
 } from "../../drift/unmanaged/detection.ts";
 import { findFormerOperators } from "../../drift/unmanaged/operator-fields.ts";
 import { findFilledPlaceholders } from "../../drift/unmanaged/placeholders.ts";
-import type { WatchedEdit } from "../../drift/watched-edits.ts";
+import { editsExplaining, type WatchedEdit } from "../../drift/watched-edits.ts";
 import {
   appliedDigestOf,
   isAnyDigestSensitive,
@@ -18,7 +18,7 @@ import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JobResult } from "../../model/object/job-result.ts";
 import type { JsonObject } from "../../model/object/json.ts";
-import { annotationOf, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
+import { annotationOf, uidOf } from "../../model/object/live-object.ts";
 import {
   type ObjectId,
   type ObjectKey,
@@ -373,19 +373,16 @@ function buildDesiredObjects(
   return { lastApplied: { kind: "known", desired: marked }, ...fromGit };
 }
 
-/**
- * The edits that the watch observed. Empty if the watch is not at the live object's
- * resourceVersion, which happens when a fresh read is newer.
- */
 function findWatchedEdits(
   key: ObjectKey,
   live: JsonObject | undefined,
   { edits, rules }: Snapshot,
 ): ObjectState["watchedEdits"] {
-  const watchedHistory = edits?.get(key);
-  const isCurrent =
-    live !== undefined && watchedHistory?.resourceVersion === resourceVersionOf(live);
-  return { edits: isCurrent ? watchedHistory.edits : [], ownManager: rules.manager };
+  const history = edits?.get(key);
+  return {
+    edits: live && history ? editsExplaining(live, history) : [],
+    ownManager: rules.manager,
+  };
 }
 
 function ownerOf(

@@ -2,6 +2,9 @@ import { z } from "zod";
 import { type ReadonlyOutput, redactedValueSchema, unadoptedReason } from "./schema-types.ts";
 import { stackSchema } from "./status-document.ts";
 
+/** The commit that the edit undoes, if it only restores what the object was before it. */
+const undoes = z.string().exactOptional();
+
 const adopted = z.object({
   id: z.string(),
   path: z.string(),
@@ -9,6 +12,7 @@ const adopted = z.object({
   live: redactedValueSchema,
   /** The location of the edit: `shop/web.yaml:12`. */
   where: z.string(),
+  undoes,
 });
 
 const unadopted = z.object({
@@ -19,6 +23,7 @@ const unadopted = z.object({
   message: z.string(),
   /** The location in the file; empty if there is none. */
   where: z.string(),
+  undoes,
 });
 
 /** The edits that `adopt` makes for one stack. */

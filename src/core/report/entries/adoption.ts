@@ -15,8 +15,18 @@ import { explainUnadopted } from "../messages/adoption.ts";
  */
 export function describeAdoption(
   adoption: Adoption<Drift>,
-  context: { readonly status: StackStatus; readonly files: ReadonlyMap<string, string> },
+  context: {
+    readonly status: StackStatus;
+    readonly files: ReadonlyMap<string, string>;
+    /** The commit that an edit undoes. */
+    readonly undoneCommits?: ReadonlyMap<readonly Drift[], string>;
+  },
 ): StackAdoption {
+  const undoing = new Map(
+    [...(context.undoneCommits ?? [])].flatMap(([edit, undoes]) =>
+      edit.map((drift) => [drift, { undoes }] as const),
+    ),
+  );
   const { name, revision, problems, refusals } = context.status;
   return {
     name,
@@ -26,13 +36,15 @@ export function describeAdoption(
       path: redactPath(drift.path),
       live: redactValue(drift, drift.live),
       where: formatLocation(location),
+      ...undoing.get(drift),
     })),
-    refused: adoption.unadopted.map(({ drift, reason, ...location }) => ({
+    refused: adoption.unadopted.map(({ drift, reason, detail, ...location }) => ({
       id: objectKey(drift.id),
       path: redactPath(drift.path),
       reason,
-      message: explainUnadopted(reason),
+      message: explainUnadopted(reason) + (detail === undefined ? "" : ` (${detail})`),
       where: formatLocation(location),
+      ...undoing.get(drift),
     })),
     files: [...adoption.files].map(([path, text]) => ({
       path,

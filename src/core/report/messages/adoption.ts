@@ -1,5 +1,5 @@
 import type { UnadoptedReason } from "../../drift/adopt/adoption.ts";
-import { countText } from "../../model/base/text.ts";
+import { countText, shortCommit } from "../../model/base/text.ts";
 import { timeText } from "../../model/base/time.ts";
 import { readablePath } from "../../model/object/pointer.ts";
 import type { DeclinedStatus, PullRequestStatus } from "../documents/status-document.ts";
@@ -35,7 +35,8 @@ const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
     "the edit that sets this field would also change other fields or objects: make it by hand if you want that",
   "render-failed": "the overlay or chart could not be rendered: run lockstep validate",
   "search-limit": "the time limit for trial renders was reached: adopt the other changes first",
-  masked: "the value is over 1 KiB, or replaces a credential: review it, then run lockstep adopt",
+  masked:
+    "the value is over 8 KiB, or replaces a credential: commit it by hand, or run lockstep adopt while it is live",
   credential:
     "the value holds a credential, which is never written into Git: put it in a Secret and refer to that",
   "values-off":
@@ -59,7 +60,25 @@ const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
   "unclear-path": "the field path cannot be resolved in the file: edit it by hand",
   "too-large": "the value or the file is too large or complex: edit it by hand, or split the file",
   "no-safe-edit": "the file cannot be edited without changing other values: edit it by hand",
+  "same-edit": "another field of the same edit cannot be adopted: make the whole edit by hand",
+  superseded: "a later edit changes the same field: commit the rest by hand if you still want it",
+  "mixed-writers":
+    "a program changed the object at the same moment, and may have made a part of this: commit what you want by hand",
+  computed:
+    "the render computes a hash in this field, and a copy in Git would go stale: change what the hash is computed from",
+  rejected:
+    "the API server rejects the manifest with this edit, or would store something else: write a valid one by hand",
+  "missing-reference":
+    "it refers to an object that does not exist, or that will be pruned: commit that object together with the edit",
+  unproven:
+    "a dry run, or the read of an object that it refers to, was denied or not answered: check the edit and commit it by hand",
 };
+
+/** The advice for an edit that only restores what an object was before a commit. */
+export function explainUndo(commit: string, format: (code: string) => string = String): string {
+  const id = shortCommit(commit);
+  return `this undoes commit ${id}; to keep it, consider ${format(`git revert ${id}`)}`;
+}
 
 /**
  * Describes the open pull request, with its URL. `offered` is the number of changes that it

@@ -1,8 +1,3 @@
-import {
-  isReportable,
-  type ProposalCandidate,
-  withholdValues,
-} from "../../drift/proposals/proposal.ts";
 import { isAnyDigestSensitive } from "../../manifests/inputs/render-digest.ts";
 import type { SecretValues } from "../../manifests/inputs/secret-values.ts";
 import type { SkippedInput } from "../../manifests/manifest.ts";
@@ -114,13 +109,10 @@ export interface PassSummary extends Pick<ObjectSummary, "positions"> {
    * while the fight continues.
    */
   readonly stillContested: readonly DriftStatus[];
+  /** The same drift for pull requests, with its values unredacted. */
+  readonly proposalCandidates: readonly PlannedDrift[];
   /**
-   * The entries of `drift` that may appear in a pull request. Their values are unredacted or
-   * withheld.
-   */
-  readonly proposalCandidates: readonly ProposalCandidate[];
-  /**
-   * The objects that were checked. The proposal candidates include all of their reportable drift.
+   * The objects that were checked. The proposal candidates include all of their drift.
    */
   readonly checkedKeys: Pick<ReadonlySet<string>, "has">;
 }
@@ -386,14 +378,9 @@ function maskPastedSecret(planned: PlannedDrift, { secrets }: PassSummaryInput):
   return { ...planned, drift: { ...drift, path: maskSetItem(drift.path), live: WITHHELD } };
 }
 
-function proposalCandidatesOf(
-  plan: ObjectPlan,
-  pass: PassSummaryInput,
-): readonly ProposalCandidate[] {
+function proposalCandidatesOf(plan: ObjectPlan, pass: PassSummaryInput): readonly PlannedDrift[] {
   if (plan.hookPause === "drifted") return [];
-  return plan.drifts
-    .filter(({ drift }) => isReportable(drift))
-    .map((planned) => withholdValues({ ...planned, action: actionOf(planned, plan, pass) }));
+  return plan.drifts.map((planned) => ({ ...planned, action: actionOf(planned, plan, pass) }));
 }
 
 /**

@@ -1,9 +1,11 @@
+import { scalarStringsOf } from "../../../manifests/inputs/secret-values.ts";
 import {
   isEmptyValue,
   isJsonEqual,
   isJsonList,
   isJsonObject,
   type Json,
+  listAt,
   membersOf,
   type PathSegment,
   valueAt,
@@ -11,7 +13,7 @@ import {
 import { formatPath } from "../../ownership/fields/path.ts";
 import { planDocumentChange } from "../changes.ts";
 import { followPath } from "../paths.ts";
-import { type ValueChange, withChange } from "../text/text-change.ts";
+import { splitChange, type ValueChange, withChange } from "../text/text-change.ts";
 import { imageChangeOf, type RenderedField } from "./render-comparison.ts";
 import { editSource, type SourceEdits, type SourceText } from "./source-edit.ts";
 
@@ -64,6 +66,7 @@ export function* valuesChanges(
       // A value that appears in the rendered field is stronger evidence than a similar name.
       ...printedValueChanges(driftedField, node).map((change) => ({ change, score: score + 3 })),
       ...copiedBlockChanges(driftedField, node, values.merged).map((change) => ({ change, score })),
+      ...rangedItemChanges(driftedField, node).map((change) => ({ change, score: score + 3 })),
     ];
   });
   for (const { change } of candidates.toSorted((a, b) => b.score - a.score)) {
@@ -145,7 +148,7 @@ function findReplacementOf(from: string, to: string, part: string): string | und
  * of its parents, as with `toYaml .Values.resources`.
  */
 function copiedBlockChanges(
-  { object, path, live }: RenderedField,
+  { object, path, live, next }: RenderedField,
   node: ValueNode,
   merged: Json,
 ): readonly ValueChange[] {
@@ -158,11 +161,53 @@ function copiedBlockChanges(
       !isEmptyValue(node.value) &&
       isJsonEqual(node.value, followPath(object.body, path.slice(0, depth + 1)).value);
     if (!isNamedAlike && !isCopy) return [];
-    const change = planDocumentChange(merged, node.steps, { path: path.slice(depth + 1), live });
+    const change = planDocumentChange(merged, node.steps, {
+      path: path.slice(depth + 1),
+      live,
+      next,
+    });
     if (typeof change === "string") return [];
     const changed = valueAt(withChange(merged, change), ...node.steps) ?? null;
     return isSameShape(node.value, changed) ? [change] : [];
   });
+}
+
+/**
+ * Candidate changes for the case that a template ranges over this list of values, as for the hosts of
+ * an Ingress, and the edit adds or removes one item. A new item is modelled on its neighbour.
+ */
+function rangedItemChanges(
+  { object, change }: RenderedField,
+  { steps, value: items }: ValueNode,
+): readonly ValueChange[] {
+  if (!isJsonList(items) || items.length === 0) return [];
+  const [itemChange, ...others] = splitChange(object.body, change);
+  const index = itemChange?.steps.at(-1);
+  if (itemChange === undefined || others.length > 0 || typeof index !== "number") return [];
+  const rendered = listAt(object.body, ...itemChange.steps.slice(0, -1));
+  const neighbour = itemChange.kind === "remove" ? index : Math.max(index - 1, 0);
+  const [source = null, printed = null] = [items[neighbour], rendered[neighbour]];
+  const isPrinted = scalarStringsOf(source).some((each) => scalarStringsOf(printed).includes(each));
+  if (rendered.length !== items.length || !isPrinted) return [];
+  if (itemChange.kind === "remove") return [{ kind: "remove", steps: [...steps, index] }];
+  if (itemChange.kind !== "insert") return [];
+  const replacements = splitChange([printed], {
+    kind: "set",
+    steps: [0],
+    value: itemChange.value,
+  }).flatMap((each) =>
+    each.kind === "set" ? [[valueAt([printed], ...each.steps), each.value] as const] : [],
+  );
+  const value = replaceScalars(source, new Map(replacements));
+  return [{ kind: index === items.length ? "set" : "insert", steps: [...steps, index], value }];
+}
+
+function replaceScalars(value: Json, replacements: ReadonlyMap<Json | undefined, Json>): Json {
+  if (isJsonList(value)) return value.map((item) => replaceScalars(item, replacements));
+  if (!isJsonObject(value)) return replacements.get(value) ?? value;
+  return Object.fromEntries(
+    Object.entries(value).map(([key, member]) => [key, replaceScalars(member, replacements)]),
+  );
 }
 
 function isSameShape(a: Json, b: Json): boolean {

@@ -35,9 +35,14 @@ export function localFilesOf(overlay: SourceText): readonly string[] {
     ...textsAt(root, "patchesStrategicMerge"),
     ...patches.flatMap((each) => textAt(each, "path") ?? []),
   ]
-    .filter((path) => !path.split("/").includes(".."))
-    .map((path) => normalizeFolder(`${folderOf(overlay.path)}/${path}`))
+    .flatMap((path) => localPathOf(overlay, path) ?? [])
     .toReversed();
+}
+
+/** The repository path of a file that a kustomization names, unless it is outside its folder. */
+export function localPathOf(overlay: SourceText, reference: string): string | undefined {
+  const isOutside = reference.split("/").includes("..");
+  return isOutside ? undefined : normalizeFolder(`${folderOf(overlay.path)}/${reference}`);
 }
 
 /**
@@ -78,9 +83,7 @@ function rootOf(file: SourceText): Json {
   return file.documents[0]?.value ?? null;
 }
 
-/**
- * Changes to an existing `images`, `replicas` or `configMapGenerator` entry of the kustomization.
- */
+/** Changes to an existing `images` or `replicas` entry of the kustomization. */
 function existingEntryChanges(driftedField: RenderedField, root: Json): readonly ValueChange[] {
   const images = imageChangeOf(driftedField);
   if (images !== undefined) {
@@ -91,24 +94,12 @@ function existingEntryChanges(driftedField: RenderedField, root: Json): readonly
       return [{ kind: "set", steps: ["images", index], value: withImage(entry, images) }];
     });
   }
-  if (!isReplicaCount(driftedField)) return configMapLiteralChanges(driftedField, root);
+  if (!isReplicaCount(driftedField)) return [];
   return listAt(root, "replicas").flatMap((entry, index) =>
     mayReferTo(driftedField, textAt(entry, "name"))
       ? [{ kind: "set", steps: ["replicas", index, "count"], value: driftedField.live ?? null }]
       : [],
   );
-}
-
-function configMapLiteralChanges(driftedField: RenderedField, root: Json): readonly ValueChange[] {
-  const { live, change, object } = driftedField;
-  const [field, key] = change.steps;
-  if (object.id.kind !== "ConfigMap" || field !== "data" || typeof live !== "string") return [];
-  return listAt(root, "configMapGenerator").flatMap((entry, index) => {
-    const literalIndex = textsAt(entry, "literals").findIndex((each) => each.startsWith(`${key}=`));
-    if (literalIndex < 0 || !mayReferTo(driftedField, textAt(entry, "name"))) return [];
-    const steps = ["configMapGenerator", index, "literals", literalIndex];
-    return [{ kind: "set", steps, value: `${key}=${live}` }];
-  });
 }
 
 function newEntryChanges(driftedField: RenderedField, root: Json): readonly ValueChange[] {
@@ -194,7 +185,8 @@ function documentChanges(
   ) {
     return [];
   }
-  const change = planDocumentChange(document, [], { path: driftedField.path, live: value });
+  const { path, next } = driftedField;
+  const change = planDocumentChange(document, [], { path, live: value, next });
   return typeof change === "string" ? [] : [change];
 }
 
@@ -228,7 +220,7 @@ function nameBeforeOverlayOf({ object: { id } }: RenderedField, root: Json): str
  * Whether a name in a kustomization may mean the object. Any base or overlay may have added a
  * prefix or suffix.
  */
-function mayReferTo({ object }: RenderedField, name: string | undefined): boolean {
+export function mayReferTo({ object }: RenderedField, name: string | undefined): boolean {
   return name !== undefined && object.id.name.includes(name);
 }
 
@@ -280,6 +272,10 @@ function jsonPatchOf({ object: { body }, path, change }: RenderedField): readonl
       return value === undefined ? [] : [{ op: "test", path: pointerOf(testedPath), value }];
     });
   });
+  // The index is that of the following item, so `tests` ends with a test of its keys.
+  if (change.kind === "insert") {
+    return [...tests, { op: "add", path: pointerOf(steps), value: change.value }];
+  }
   if (change.kind === "remove") return [...tests, { op: "remove", path: pointerOf(steps) }];
   const value = valueAt(withChange(body, change), ...steps) ?? null;
   if (valueAt(body, ...steps) !== undefined) {

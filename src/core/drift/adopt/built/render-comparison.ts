@@ -8,18 +8,15 @@ import {
   valueAt,
 } from "../../../model/object/json.ts";
 import { type ObjectId, objectKey } from "../../../model/object/object-id.ts";
-import { type FieldPath, parsePath } from "../../ownership/fields/path.ts";
 import type { AdoptableDrift, UnadoptedReason } from "../adoption.ts";
-import { planDocumentChange } from "../changes.ts";
+import { type FieldEdit, fieldEditOf, planDocumentChange } from "../changes.ts";
 import { followPath } from "../paths.ts";
 import { type ValueChange, withChange } from "../text/text-change.ts";
 
 /** A drifted field of a rendered object, and the change that would give it the live value. */
-export interface RenderedField {
+export interface RenderedField extends Pick<FieldEdit, "path" | "live" | "next"> {
   readonly object: ParsedManifest;
-  readonly path: FieldPath;
   readonly rendered: Json | undefined;
-  readonly live: Json | undefined;
   readonly change: ValueChange;
 }
 
@@ -46,18 +43,18 @@ export function findRenderedField(
   drift: AdoptableDrift,
 ): RenderedField | UnadoptedReason {
   const object = findObject(objects, drift.id);
-  const path = parsePath(drift.path);
+  const edit = fieldEditOf(drift);
   if (object === undefined) return "no-manifest";
-  if (path === undefined) return "unclear-path";
+  if (edit === undefined) return "unclear-path";
+  const { path, live, next } = edit;
   const { unresolved, value } = followPath(object.body, path);
   const rendered = unresolved.length === 0 ? value : undefined;
-  const { live, desired } = drift;
   // Templates often render empty values, which the server drops. So an empty value at the path of
   // an added field does not mean that Git has changed since the drift was detected.
   const isAddition = drift.class === "added" && !isEmptyValue(rendered);
-  const change = planDocumentChange(object.body, [], { path, live, desired, isAddition });
+  const change = planDocumentChange(object.body, [], { ...edit, isAddition });
   if (change === "not-in-file") return "already";
-  return typeof change === "string" ? change : { object, path, rendered, live, change };
+  return typeof change === "string" ? change : { object, path, rendered, live, next, change };
 }
 
 export interface RenderComparison<D> {
@@ -82,8 +79,8 @@ export function compareRenders<D extends AdoptableDrift>(
     const key = objectKey(driftedField.object.id);
     const body = expectedBodies.get(key) ?? null;
     // Compute the change again, because an earlier one in this loop may have moved list items.
-    const { path, live } = driftedField;
-    const change = planDocumentChange(body, [], { path, live });
+    const { path, live, next } = driftedField;
+    const change = planDocumentChange(body, [], { path, live, next });
     if (typeof change === "string") continue;
     const removedFieldParent = change.kind === "remove" ? change.steps.slice(0, -1) : [];
     expectedBodies.set(key, withoutEmpty(withChange(body, change), removedFieldParent));
@@ -110,11 +107,6 @@ function isAdopted(
       ? valueAt(withChange(object.body, change), ...change.steps)
       : drift.live;
   return findRenderedField(after, { ...drift, live }) === "already";
-}
-
-/** Whether the new render lacks the object, as when an edit renames a generated ConfigMap. */
-export function isObjectLost(after: readonly ParsedManifest[], { id }: AdoptableDrift): boolean {
-  return findObject(after, id) === undefined;
 }
 
 function comparableBodies(objects: readonly ParsedManifest[]): Map<string, Json> {

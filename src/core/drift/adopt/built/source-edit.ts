@@ -24,6 +24,8 @@ export interface SourceEdit {
   readonly text: string;
   readonly document: number;
   readonly steps: readonly PathSegment[];
+  /** The line of the change in a file that is not YAML. */
+  readonly line?: number;
 }
 
 /**
@@ -77,8 +79,8 @@ export function renderYaml(value: Json): string {
 
 /** The line of an edit in the file's final text, where later edits may have moved it. */
 export function lineOfEdit(
-  { document, steps }: SourceEdit,
+  { document, steps, line }: SourceEdit,
   file: EditableText | undefined,
 ): number {
-  return file?.lineAt(locateNode(file.documents[document]?.root, steps)) ?? 1;
+  return line ?? file?.lineAt(locateNode(file.documents[document]?.root, steps)) ?? 1;
 }

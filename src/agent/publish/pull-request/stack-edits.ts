@@ -1,0 +1,134 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Adoption, UnadoptedReason } from "../../../core/drift/adopt/adoption.ts";
+import type { LocatedDrift } from "../../../core/drift/adopt/eligibility.ts";
+import type { ParseBudget } from "../../../core/drift/adopt/parse-budget.ts";
+import {
+  isPartOfEdit,
+  toProposedDrift,
+  withoutValues,
+} from "../../../core/drift/proposals/candidates.ts";
+import type { ProposalCandidate, ProposedDrift } from "../../../core/drift/proposals/proposal.ts";
+import { WITHHELD } from "../../../core/model/base/credential-names.ts";
+import { once } from "../../../core/model/base/memoize.ts";
+import type { PlannedDrift } from "../../../core/plan/model/plan.ts";
+import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
+import { readEditable } from "../../adopt/draft-commit.ts";
+import { adoptEdits } from "../../adopt/edits.ts";
+import { adoptRenderedDrift } from "../../adopt/rendered-adoption.ts";
+import type { PublisherContext } from "../context.ts";
+
+// Turns the drift of one stack into file edits, with that stack's settings, renderers and secrets.
+
+type Stack = Pick<PublisherContext, "setup" | "source">;
+
+/** The most characters that are parsed for one pull request, including those that verify edits. That many take up to half a minute. */
+export const PARSED_CHARACTERS_MAX = 32 * 1024 * 1024;
+
+/** The edits of overlays and values files for each desired state, so that polling the forge needs no render. */
+export type RenderedEditsCache = WeakMap<DesiredState, readonly RenderedEdits[]>;
+
+/** One update may search several times, because it leaves out the edits that fail. */
+const CACHED_SEARCHES_MAX = 4;
+
+interface RenderedEdits {
+  readonly drifts: readonly LocatedDrift<ProposedDrift>[];
+  readonly adoption: Adoption<ProposedDrift>;
+  readonly revision: string;
+}
+
+interface EditContext extends Stack {
+  readonly desired: DesiredState;
+  /** The commit to edit. A child's own revision may be older, but has the same files. */
+  readonly revision: string;
+  readonly budget: ParseBudget;
+  readonly cache?: RenderedEditsCache;
+  /** The drifts that may be only a part of a write, which are not adopted. */
+  readonly mixed?: ReadonlySet<ProposedDrift>;
+}
+
+/** The drifts that a pull request may show, without the values that must stay out of Git. */
+export function toCandidates(
+  stack: Stack,
+  drifts: readonly PlannedDrift[],
+): readonly ProposalCandidate[] {
+  return drifts
+    .filter(({ drift, action }) => action !== "ignored" && isPartOfEdit(drift))
+    .map((planned) => {
+      const drift = toProposedDrift(planned, findWithholdReason(stack, planned.drift));
+      return { drift, action: planned.action, rule: planned.drift.rule, mode: planned.mode };
+    });
+}
+
+/** Drops the values of a recorded drift if they have become private, as when a Secret has got one of them. */
+export function withoutPrivateValues(stack: Stack, drift: ProposedDrift): ProposedDrift {
+  const { withheld, excerpt } = drift;
+  if (withheld !== undefined && excerpt === undefined) return drift;
+  const reason = findWithholdReason(stack, excerpt ? { ...drift, live: excerpt } : drift);
+  return reason === undefined ? drift : withoutValues(drift, reason);
+}
+
+function findWithholdReason(
+  { setup, source }: Stack,
+  drift: ProposedDrift,
+): UnadoptedReason | undefined {
+  // A proposal is masked when it is stored, and the mask must not be committed after a restart.
+  if (JSON.stringify([drift.path, drift.live]).includes(WITHHELD)) return "credential";
+  const reason = source.privateValues.findPrivateReason(drift);
+  return reason ?? (setup.config.reports.values ? undefined : "values-off");
+}
+
+/** @param edits Oldest first. @throws {AgentError} */
+export async function planStackEdits(
+  context: EditContext,
+  edits: readonly (readonly ProposedDrift[])[],
+): Promise<Adoption<ProposedDrift>> {
+  const { setup, desired, revision, budget, mixed } = context;
+  const { source } = setup.ports;
+  const readTree = once(async () => source.readTree(revision));
+  return adoptEdits({
+    setup,
+    manifests: desired.manifests,
+    edits,
+    budget,
+    includesRights: setup.rules.proposesPermissions,
+    findExclusion: (drift) => drift.withheld ?? (mixed?.has(drift) ? "mixed-writers" : undefined),
+    async readFile(file) {
+      const entry = (await readTree()).find(({ path }) => path === file);
+      return entry?.kind === "file" ? readEditable(source, entry.oid) : undefined;
+    },
+    adoptBuilt: async (drifts) => (drifts.length === 0 ? {} : planRenderedEdits(context, drifts)),
+  });
+}
+
+async function planRenderedEdits(
+  { cache, setup, source, desired, revision }: EditContext,
+  drifts: readonly LocatedDrift<ProposedDrift>[],
+): Promise<Adoption<ProposedDrift>> {
+  // If a Flux or Argo CD object declares the child, the edits may be in the parent's files. Those
+  // can change while the child's `desired` stays the same, so the revision must match too.
+  const searches = (cache?.get(desired) ?? []).filter(
+    (each) => setup.config.parent?.tool === undefined || each.revision === revision,
+  );
+  const cached = searches.find((each) => isDeepStrictEqual(each.drifts, drifts));
+  if (cached !== undefined) {
+    // Callers look drifts up by reference, and a pass may have replaced them with equal objects.
+    const current = new Map(cached.drifts.map(({ drift }, index) => [drift, drifts[index]?.drift]));
+    function renew<Entry extends { readonly drift: ProposedDrift }>(entry: Entry): Entry {
+      return { ...entry, drift: current.get(entry.drift) ?? entry.drift };
+    }
+    const { files, edited, unadopted } = cached.adoption;
+    return { files, edited: edited.map(renew), unadopted: unadopted.map(renew) };
+  }
+  const adoption = await adoptRenderedDrift({
+    setup,
+    drifts,
+    inputs: source.inputs.activeOptions,
+    source: setup.ports.source,
+    revision,
+    isCancelled: () => setup.term?.hasEnded === true,
+  });
+  if (!adoption.hadTransientError) {
+    cache?.set(desired, [...searches, { drifts, adoption, revision }].slice(-CACHED_SEARCHES_MAX));
+  }
+  return adoption;
+}

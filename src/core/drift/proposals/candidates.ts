@@ -1,0 +1,100 @@
+import { CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
+import { utf8Size } from "../../model/base/encoding.ts";
+import { maskedName } from "../../model/base/masking.ts";
+import { holdsCredential } from "../../model/object/credentials.ts";
+import { canonicalText, isJsonEqual } from "../../model/object/json.ts";
+import { pointerSegments } from "../../model/object/pointer.ts";
+import { diffLines } from "../../report/diff/lines.ts";
+import { isLastAppliedAnnotationPath, isSetByAgent } from "../../report/documents/drift-entries.ts";
+import { maskSecrets, maskSetItem, redactPath } from "../../report/documents/redaction.ts";
+import type { Unadoptable, UnadoptedReason } from "../adopt/adoption.ts";
+import type { Drift } from "../drift.ts";
+import type { ProposedDrift } from "./proposal.ts";
+
+// Decides which drifts a pull request shows, and which of their values it may keep.
+
+/** The largest value that is kept, in bytes. Proposals share the state ConfigMap. */
+const VALUE_BYTES_MAX = 8 * 1024;
+const EXCERPT_LINES_MAX = 20;
+
+/** The drift classes in which the object differs from Git. In the others, only its owners do. */
+const VALUE_CLASSES: ReadonlySet<Drift["class"]> = new Set(["changed", "added", "removed"]);
+
+/** Whether a drift is part of an edit. Lockstep's and kubectl's own labels and annotations are not. */
+export function isPartOfEdit({ class: kind, path }: Pick<Drift, "class" | "path">): boolean {
+  if (kind === "missing") return true;
+  const isSourceLabel = pointerSegments(path).at(-1)?.startsWith(CONTROL_PREFIXES.source) === true;
+  return (
+    VALUE_CLASSES.has(kind) &&
+    path !== "" &&
+    !isSetByAgent(path) &&
+    !isSourceLabel &&
+    !isLastAppliedAnnotationPath(path)
+  );
+}
+
+/**
+ * A drift as a proposal keeps it: without the values that must not reach Git or the state ConfigMap.
+ * @param privateReason Why the stack keeps these values private, if it does.
+ */
+export function toProposedDrift(
+  { drift, unadoptable }: { readonly drift: Drift; readonly unadoptable?: Unadoptable },
+  privateReason: UnadoptedReason | undefined,
+): ProposedDrift {
+  const { id, path, desired, live, nextItem, user, at } = drift;
+  const proposed: ProposedDrift = {
+    id,
+    class: drift.class,
+    path,
+    desired,
+    live,
+    manager: maskedName(drift.manager),
+    ...(nextItem !== undefined && { nextItem }),
+    ...(user !== undefined && { user: maskedName(user) }),
+    ...(at !== "" && { at }),
+  };
+  if (drift.class === "missing") return withoutValues(proposed, "missing-object");
+  if (privateReason !== undefined || hasSecret(drift)) {
+    const reason = holdsCredential(path, live) ? "credential" : "masked";
+    return withoutValues(proposed, unadoptable?.reason ?? privateReason ?? reason);
+  }
+  return isSmall(proposed) ? proposed : withExcerpt(proposed);
+}
+
+/** Whether a report would mask a part of the drift. */
+export function hasSecret(drift: ProposedDrift & Pick<Drift, "isSensitive">): boolean {
+  return (
+    redactPath(drift.path) !== drift.path ||
+    [drift.desired, drift.live].some(
+      (value) => value !== undefined && !isJsonEqual(maskSecrets(drift, value), value),
+    )
+  );
+}
+
+function isSmall({ desired = null, live = null }: ProposedDrift): boolean {
+  return [desired, live].every(
+    (value) =>
+      utf8Size(typeof value === "string" ? value : canonicalText(value)) <= VALUE_BYTES_MAX,
+  );
+}
+
+/** Keeps only the lines that differ, so that a reviewer can still commit them. */
+function withExcerpt(drift: ProposedDrift): ProposedDrift {
+  return { ...withoutValues(drift, "masked"), excerpt: diffOfDrift(drift, EXCERPT_LINES_MAX) };
+}
+
+export function diffOfDrift(
+  { path, desired, live }: ProposedDrift,
+  linesMax: number,
+): readonly string[] {
+  const before = desired === undefined ? {} : { before: desired };
+  return diffLines([{ path, ...before, ...(live !== undefined && { after: live }) }], linesMax);
+}
+
+/** Drops a drift's values, so that it can be listed but not adopted. */
+export function withoutValues(drift: ProposedDrift, withheld: UnadoptedReason): ProposedDrift {
+  const { nextItem: _, excerpt: __, ...otherFields } = drift;
+  // In a set-type list, an item's path includes its value.
+  const path = redactPath(maskSetItem(drift.path));
+  return { ...otherFields, path, desired: undefined, live: undefined, withheld };
+}
