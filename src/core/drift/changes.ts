@@ -20,6 +20,7 @@ import {
 } from "./analysis.ts";
 import { attributeValue, UNATTRIBUTED } from "./attribution.ts";
 import type { Drift } from "./drift.ts";
+import { LAST_EDIT_PATH } from "./last-edit.ts";
 import type { Mismatch } from "./ownership/fields/atomic-values.ts";
 import { diffJson, type FieldDifference, itemsByKey } from "./ownership/fields/diff.ts";
 import { leavesOf, ownsPath } from "./ownership/fields/field-set.ts";
@@ -128,14 +129,15 @@ function comparedPart(body: JsonObject): JsonObject {
 
 /**
  * Every difference counts, except a reordering that leaves the items from Git in the same relative
- * order.
+ * order, and the mark of the last edit, which its policy removes from every apply.
  */
 function isRelevantDifference(
   difference: FieldDifference,
   desired: JsonObject,
   shape: MergeShape,
 ): boolean {
-  if (difference.kind !== "order") return true;
+  if (difference.kind !== "order")
+    return formatPath(difference.path) !== formatPath(LAST_EDIT_PATH);
   const listShape = shapeAt(shape, difference.path);
   const inGit = orderOf(valueIn(desired, difference.path), listShape);
   const [before, after] = [difference.before, difference.after].map((value) =>

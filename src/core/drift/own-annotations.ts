@@ -10,6 +10,7 @@ const OBJECT_ANNOTATIONS: ReadonlySet<string> = new Set([
   CONTROL_KEYS.sourcePath,
   CONTROL_KEYS.filledBy,
   CONTROL_KEYS.shared,
+  CONTROL_KEYS.lastEdit,
 ]);
 
 /**

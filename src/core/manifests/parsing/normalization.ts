@@ -92,6 +92,7 @@ const STRIPPED_PREFIXES: readonly {
     { field: ["metadata", "annotations"], prefix: CONTROL_KEYS.rendered },
     { field: ["metadata", "annotations"], prefix: CONTROL_KEYS.sourcePath },
     { field: ["metadata", "annotations"], prefix: CONTROL_KEYS.filledBy },
+    { field: ["metadata", "annotations"], prefix: CONTROL_KEYS.lastEdit },
     { field: ["metadata", "labels"], prefix: CONTROL_PREFIXES.source },
   ].map((each) => ({ ...each, why: "is reserved for Lockstep" })),
 ];

@@ -48,6 +48,8 @@ export const CONTROL_KEYS = {
    * that its previous stack protected.
    */
   shared: "lockstep.dev/shared",
+  /** Annotation that the policy of `install --record-users` sets: who made the latest write. */
+  lastEdit: "lockstep.dev/last-edit",
   /** Label on every applied object: the ApplySet's id. */
   partOf: "applyset.kubernetes.io/part-of",
 } as const;

@@ -2,6 +2,7 @@ import type { FoundDrift } from "../../drift/analysis.ts";
 import { classOf } from "../../drift/changes.ts";
 import { type Drift, type DriftAction, HOOK_PAUSE_RULE, HOTFIX_RULE } from "../../drift/drift.ts";
 import { type ListedFight, listFights, type UnenforcedPaths } from "../../drift/fights/summary.ts";
+import { findUser, readLastEdit } from "../../drift/last-edit.ts";
 import { isOwnAnnotation } from "../../drift/own-annotations.ts";
 import { valueIn } from "../../drift/ownership/fields/resolution.ts";
 import { RELEASE_MARKER_MANAGER } from "../../drift/ownership/release.ts";
@@ -33,6 +34,7 @@ import { revertRollsPods } from "./pod-replacement.ts";
 export function planDrifts(item: ObjectState, decision: Decision): readonly PlannedDrift[] {
   if (item.mode.mode === "off") return [];
   const { kept: hotfixEdits, ended: endedHotfixEdits } = decision.hotfix;
+  const lastEdit = item.live && readLastEdit(item.live, item.watchedEdits.ownManager);
   const found = markPodReplacements(
     item,
     decision.step,
@@ -42,7 +44,8 @@ export function planDrifts(item: ObjectState, decision: Decision): readonly Plan
       .filter((each) => !isOwnAnnotation(each.drift) && !isReleaseMarker(each, item))
       .map((each): PlannedDrift => {
         const comparedDrift = compareWithGit(each, item);
-        const drift = attributeDrift(comparedDrift, item);
+        const user = findUser(each, lastEdit);
+        const drift = { ...attributeDrift(comparedDrift, item), ...(user && { user }) };
         if (hotfixEdits.includes(each)) return { drift, action: "hotfix" };
         const rule = endedHotfixEdits.includes(each) && { rule: HOTFIX_RULE };
         return plannedDrift({ ...drift, ...rule }, actionOf(comparedDrift, decision, item), item);

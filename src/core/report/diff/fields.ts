@@ -26,6 +26,7 @@ const BOOKKEEPING_KEYS: ReadonlySet<string> = new Set([
   CONTROL_KEYS.revision,
   CONTROL_KEYS.rendered,
   CONTROL_KEYS.sourcePath,
+  CONTROL_KEYS.lastEdit,
 ]);
 const BOOKKEEPING_PREFIXES = Object.values(CONTROL_PREFIXES);
 
