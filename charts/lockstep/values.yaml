@@ -29,6 +29,9 @@ ingress:
   # The Secret with the certificate. If empty, <name>-tls.
   tlsSecretName: ""
 
+# Adds an admission policy, so that drift names the person who made it. The cluster must serve MutatingAdmissionPolicy.
+recordUsers: false
+
 service:
   annotations: {}
 

@@ -456,6 +456,7 @@ export const COMMANDS = {
       ["--image <image>", "the agent's container image"],
       ["--rbac <roles>", "derived: what the manifests need; cluster: everything, once", "derived"],
       ["--ingress <class>", "add an Ingress of this class for agent.pageUrl; needs agent.auth"],
+      ["--record-users", "add an admission policy, so that drift names the person who made it"],
       ["--run-as-user <id>", "the pod's user id and fsGroup; none lets OpenShift assign them"],
       ["--pod-label <key=value>", "a label for the pod; may be repeated", REPEATED],
       [
@@ -473,6 +474,7 @@ export const COMMANDS = {
     read: (line) => ({
       image: line.text("image"),
       ingressClass: line.text("ingress"),
+      recordsUsers: line.has("recordUsers"),
       platform: readPlatformSettings(line),
       format: String(line.text("output")),
       rbac: line.text("rbac") === "cluster" ? ("cluster" as const) : ("derived" as const),

@@ -173,6 +173,11 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
     meaning: "The inputs that a [salted hash](generated-values.md#salted-hashes) was made from.",
   },
   {
+    key: CONTROL_KEYS.lastEdit,
+    meaning:
+      "The [person](../concepts/attribution.md#name-the-person) who made the latest write. The policy of `install --record-users` sets it.",
+  },
+  {
     key: CONTROL_KEYS.filledBy,
     on: "a Secret or ConfigMap",
     meaning: "The programs that [filled it](../concepts/operators.md) before Git did.",

@@ -142,7 +142,8 @@ start apiserver kube-apiserver --etcd-servers=http://127.0.0.1:2379 --advertise-
   --tls-cert-file=tls.crt --tls-private-key-file=tls.key \
   --kubelet-client-certificate=tls.crt --kubelet-client-key=tls.key --kubelet-preferred-address-types=InternalIP \
   --service-account-issuer=https://kubernetes.default.svc --service-account-key-file=accounts.key \
-  --service-account-signing-key-file=accounts.key
+  --service-account-signing-key-file=accounts.key \
+  --feature-gates=MutatingAdmissionPolicy=true --runtime-config=admissionregistration.k8s.io/v1beta1=true
 wait_until kubectl get --raw /readyz
 start controller-manager kube-controller-manager --kubeconfig=kubeconfig --leader-elect=false --secure-port=0 \
   --root-ca-file=ca.crt --service-account-private-key-file=accounts.key --flex-volume-plugin-dir=/var/lib/volume-plugins

@@ -70,9 +70,9 @@ const HARDENING = { runAsNonRoot: true, seccompProfile: { type: "RuntimeDefault"
 const CLUSTER_WIDE_INSTALL = { ...MINIMAL_INSTALL, rules: rulesByNamespace([EVERY_PERMISSION]) };
 
 describe.each(["helm", "helm3"])("the chart with %s", (helm) => {
-  function template(values, namespace = "gitops", chart = CHART) {
+  function template(values, namespace = "gitops", chart = CHART, flags = []) {
     const args = ["template", "lockstep", chart, "--namespace", namespace, "--values", "-"];
-    const { stdout, stderr } = spawnSync(programPath(helm), args, {
+    const { stdout, stderr } = spawnSync(programPath(helm), [...args, ...flags], {
       input: JSON.stringify(values),
       encoding: "utf8",
     });
@@ -89,6 +89,23 @@ describe.each(["helm", "helm3"])("the chart with %s", (helm) => {
     ...LISTENING_INSTALLS,
   ])("renders the same objects as lockstep install", (install) => {
     expect(new Set(template(helmValuesOf(install)).objects)).toEqual(
+      new Set(installationManifestsOf(install)),
+    );
+  });
+
+  test.each([
+    [["v1beta1"], "lockstep", {}],
+    [["v1", "v1beta1"], "Shop_Agent", { name: "Shop_Agent" }],
+  ])("renders the policy of --record-users at the first of %j", (versions, manager, agent) => {
+    const install = {
+      ...MINIMAL_INSTALL,
+      config: { agent: { namespace: "gitops", ...agent } },
+      userPolicy: { version: versions[0], manager },
+    };
+    const flags = versions.map(
+      (each) => `--api-versions=admissionregistration.k8s.io/${each}/MutatingAdmissionPolicy`,
+    );
+    expect(new Set(template(helmValuesOf(install), "gitops", CHART, flags).objects)).toEqual(
       new Set(installationManifestsOf(install)),
     );
   });
@@ -170,6 +187,7 @@ describe.each(["helm", "helm3"])("the chart with %s", (helm) => {
       { podLabels: { "app.kubernetes.io/name": "a" } },
       "podLabels cannot set app.kubernetes.io/name",
     ],
+    [{ recordUsers: true }, "recordUsers needs MutatingAdmissionPolicy"],
     [{ readinessPort: "page" }, "readinessPort must be probes or, with agent.auth"],
   ])("rejects %j", (values, message) => {
     expect(template({ ...helmValuesOf(MINIMAL_INSTALL), ...values }).stderr).toContain(message);

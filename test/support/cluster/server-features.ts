@@ -12,6 +12,8 @@ const FIRST_MINOR = {
   "apidiscovery.k8s.io/v2": 30,
   ValidatingAdmissionPolicy: 30,
   InPlacePodVerticalScaling: 33,
+  // The test control plane turns it on before 1.36.
+  MutatingAdmissionPolicy: 34,
 };
 
 type Feature = keyof typeof FIRST_MINOR;

@@ -7,6 +7,12 @@ import { KUBERNETES_RELEASE, minorOf } from "./kubernetes-version.ts";
 import { programPath } from "./programs.ts";
 import { untilReady } from "./until-ready.ts";
 
+/** MutatingAdmissionPolicy is off by default while it is beta. */
+const BETA_POLICY_FLAGS = [
+  "--feature-gates=MutatingAdmissionPolicy=true",
+  "--runtime-config=admissionregistration.k8s.io/v1beta1=true",
+];
+
 /**
  * Runs kube-apiserver, which tests can restart while the rest of the control plane keeps running.
  */
@@ -66,6 +72,7 @@ export class ApiServer {
 
   #args(): string[] {
     const { folder, etcdUrl, apiPort, auditLog } = this.#plan;
+    const hasBetaPolicies = [34, 35].includes(minorOf(KUBERNETES_RELEASE));
     return [
       `--etcd-servers=${etcdUrl}`,
       "--bind-address=127.0.0.1",
@@ -86,6 +93,7 @@ export class ApiServer {
       // limit prevents log rotation.
       "--audit-log-mode=blocking",
       "--audit-log-maxsize=100000",
+      ...(hasBetaPolicies ? BETA_POLICY_FLAGS : []),
       // A test's burst of requests must not be throttled.
       "--enable-priority-and-fairness=false",
       "--max-requests-inflight=2000",

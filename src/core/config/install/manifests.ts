@@ -6,6 +6,7 @@ import { OWN_LABELS } from "../values/labels.ts";
 import { type IngressSettings, ingressOf, userRolesOf } from "./page.ts";
 import { CREDENTIALS_FOLDER, POD_PORTS, type PodConfig } from "./pod-config.ts";
 import { grantsEverything, RBAC_GROUP } from "./rbac.ts";
+import { type UserPolicySettings, userPolicyOf } from "./user-policy.ts";
 
 type PortName = keyof typeof POD_PORTS;
 type Pairs = Readonly<Record<string, string>>;
@@ -28,6 +29,8 @@ export interface Installation extends PodConfig, PlatformSettings {
   readonly rules: ReadonlyMap<string, readonly JsonObject[]>;
   /** Only with `agent.auth`. */
   readonly ingress?: IngressSettings | undefined;
+  /** Only with `--record-users`. */
+  readonly userPolicy?: UserPolicySettings | undefined;
 }
 
 /** Commands find an installed agent by these two names, so they must not change. */
@@ -53,7 +56,7 @@ export function credentialsName({ name }: Installation): string {
 
 /** The manifests of an installation, in apply order. */
 export function installationManifestsOf(install: Installation): readonly JsonObject[] {
-  const { name, namespace, config } = install;
+  const { name, namespace, config, userPolicy } = install;
   const metadata = { name, namespace, labels: labelsOf(install) };
   const selector = { "app.kubernetes.io/name": name };
   const podLabels = { ...metadata.labels, ...install.podLabels };
@@ -86,6 +89,9 @@ export function installationManifestsOf(install: Installation): readonly JsonObj
     },
     ...(objectAt(config, "agent", "auth") ? userRolesOf(name, metadata.labels) : []),
     ...(install.ingress ? [ingressOf(metadata, install.ingress)] : []),
+    ...(userPolicy
+      ? userPolicyOf({ name: `${name}-users.${namespace}`, labels: metadata.labels }, userPolicy)
+      : []),
     {
       apiVersion: "apps/v1",
       kind: "Deployment",
@@ -112,6 +118,7 @@ export function helmValuesOf(install: Installation): JsonObject {
       namespaces: Object.fromEntries([...rules].filter(([roleNamespace]) => roleNamespace !== "")),
     },
     ...(install.ingress && { ingress: { enabled: true, className: install.ingress.className } }),
+    ...(install.userPolicy && { recordUsers: true }),
     readinessPort: readinessPortOf(install),
     ...(id !== undefined && { podSecurityContext: { runAsUser: id, fsGroup: id } }),
     ...unlessEmpty("podLabels", install.podLabels),

@@ -74,3 +74,12 @@ test.each([
     expect(stdout).toContain("ingresses");
   },
 );
+
+test("--record-users fails on a cluster without MutatingAdmissionPolicy", async () => {
+  const fake = openFakeStack();
+  fake.source.commit({ "a.yaml": configMapText("a", "1") });
+  fake.cluster.unservedKinds.add("MutatingAdmissionPolicy.admissionregistration.k8s.io");
+  const { code, stderr } = await runFakeCommand(fake, "install --record-users");
+  expect(code).toBe(2);
+  expect(stderr).toContain("--record-users: the cluster does not serve MutatingAdmissionPolicy");
+});
