@@ -136,8 +136,9 @@ function isRelevantDifference(
   desired: JsonObject,
   shape: MergeShape,
 ): boolean {
-  if (difference.kind !== "order")
+  if (difference.kind !== "order") {
     return formatPath(difference.path) !== formatPath(LAST_EDIT_PATH);
+  }
   const listShape = shapeAt(shape, difference.path);
   const inGit = orderOf(valueIn(desired, difference.path), listShape);
   const [before, after] = [difference.before, difference.after].map((value) =>

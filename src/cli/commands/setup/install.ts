@@ -10,9 +10,13 @@ import {
 } from "../../../core/config/install/manifests.ts";
 import { ingressSettingsOf } from "../../../core/config/install/page.ts";
 import { findPodProblems, podConfigOf } from "../../../core/config/install/pod-config.ts";
-import { POLICY_KIND, POLICY_VERSIONS } from "../../../core/config/install/user-policy.ts";
+import {
+  POLICY_KIND,
+  POLICY_VERSIONS,
+  type UserPolicySettings,
+} from "../../../core/config/install/user-policy.ts";
 import { isLoopback } from "../../../core/config/values/network.ts";
-import type { Problem } from "../../../core/model/base/problem.ts";
+import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { CommandOf } from "../../arguments/command.ts";
@@ -48,10 +52,8 @@ export async function printInstall(
   }
   const config = await adaptToWorkstation(loaded.config, commandContext);
   const inspector = await commandContext.inspect(config);
-  const version = command.recordsUsers ? await readPolicyVersion(inspector.cluster) : undefined;
-  if (command.recordsUsers && version === undefined) {
-    return showValidationErrors(command, [POLICY_NOT_SERVED], commandContext);
-  }
+  const userPolicy = await readUserPolicySettings(command, config.agent.name, inspector.cluster);
+  if (!userPolicy.ok) return showValidationErrors(command, userPolicy.problems, commandContext);
   const roles =
     command.rbac === "cluster"
       ? ({ ok: true, value: clusterWideRoles(config) } as const)
@@ -66,7 +68,7 @@ export async function printInstall(
     image: command.image ?? `lockstep:${commandContext.version}`,
     rules: roles.value.rules,
     ingress: ingress.value,
-    userPolicy: version === undefined ? undefined : { version, manager: config.agent.name },
+    userPolicy: userPolicy.value,
     ...command.platform,
   };
   const missingNamespaces = await findMissingNamespaces(roles.value.namespaces, inspector.cluster);
@@ -108,11 +110,17 @@ const POLICY_NOT_SERVED: Problem = {
     "Kubernetes 1.36, or 1.34 with the API server's --feature-gates=MutatingAdmissionPolicy=true and --runtime-config=admissionregistration.k8s.io/v1beta1=true",
 };
 
-async function readPolicyVersion(cluster: ClusterPort): Promise<string | undefined> {
+async function readUserPolicySettings(
+  { recordsUsers }: InstallCommand,
+  manager: string,
+  cluster: ClusterPort,
+): Promise<Parsed<UserPolicySettings | undefined>> {
+  if (!recordsUsers) return { ok: true, value: undefined };
   for (const version of POLICY_VERSIONS) {
-    if (await cluster.findKind({ ...POLICY_KIND, version })) return version;
+    const served = await cluster.findKind({ ...POLICY_KIND, version });
+    if (served !== undefined) return { ok: true, value: { version, manager } };
   }
-  return undefined;
+  return { ok: false, problems: [POLICY_NOT_SERVED] };
 }
 
 /**

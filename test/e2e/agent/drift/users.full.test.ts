@@ -45,13 +45,13 @@ async function open(manifest, mode = "observe") {
     removePolicy,
     live: async () => admin().get(target),
     mark: async () => annotationOf(await admin().get(target), MARK),
-    async as(user, command, input = "") {
+    as: async (user, command, input = "") => {
       const identity = [`--as=${user}`, "--as-group=system:masters", `-n=${stack.namespace}`];
       const args = Array.isArray(command) ? command : command.split(" ");
       await runKubectl([...identity, ...args], { kubeconfig, input });
     },
     /** The user of each drift, by its path. */
-    async users() {
+    users: async () => {
       // A replace removes the label that the watch selects by.
       const isWatched = labelOf(await admin().get(target), CONTROL_KEYS.partOf) !== undefined;
       if (isWatched) await untilWatchDelivers(stack, target);

@@ -43,7 +43,8 @@ describe("the user of a drift", () => {
     ["an addition", "added data.c", owners("ab"), owners("ab", "c"), "alice"],
     ["an earlier addition", "added data.c", owners("ab", "c"), owners("ab", "cd"), undefined],
     ["shared ownership", "coowned ", owners("ab"), owners("ab", "a"), undefined],
-  ])("%s", (_, text, before, after, user) => {
+  ])("%s", (...row) => {
+    const [, text, before, after, user] = row;
     const [kind, path] = text.split(" ");
     const drift = { class: kind, desired: path === "data" ? data : "1" };
     const parsedPath = path === "" ? [] : fieldPath(path.split("."));
