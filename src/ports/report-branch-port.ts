@@ -1,4 +1,5 @@
 import type { Masked } from "../core/model/masking/output-mask.ts";
+import type { ReportCommit } from "../core/report/messages/report-commits.ts";
 
 /** The branch that holds drift reports, append-only. Every method throws `SourceError`. */
 export interface ReportBranchPort {
@@ -17,8 +18,7 @@ export interface ReportBranchPort {
   close(): Promise<void>;
 }
 
-export interface ReportBranchChange {
+export interface ReportBranchChange extends ReportCommit {
   /** Text by path. `null` deletes the file. */
   readonly files: ReadonlyMap<string, string | null>;
-  readonly message: string;
 }

@@ -176,7 +176,7 @@ export function excerptReport(markdown: string): string {
   return text.trimEnd();
 }
 
-/** The rows of the report's tables that name a field manager. */
+/** The lines of the report that name a field manager. */
 export function rowsForManager(manager: string, markdown: string): readonly string[] {
-  return markdown.split("\n").filter((line) => line.startsWith("|") && line.includes(manager));
+  return markdown.split("\n").filter((line) => line.includes(manager));
 }

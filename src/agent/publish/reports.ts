@@ -23,15 +23,15 @@ import type { PublisherContext } from "./context.ts";
 import { type HistoryContext, HistoryPublisher } from "./history.ts";
 
 /**
- * Stored in place of an empty queue while a child's last report says "drift found". After a
- * restart, it tells the child that it still has to publish a "No drift" report.
+ * Stored in place of an empty queue while a child's last report has open drift. After a restart, it
+ * tells the child that it may still have to report the end of that drift.
  */
 const DRIFT_FOUND_MARK = "[]";
 
 const BACKOFF: Backoff = { firstMs: 30_000 };
 
 /** The fields of a report whose entries contain values. */
-const FIELDS_WITH_VALUES = ["entries", "ignored"] as const;
+const FIELDS_WITH_VALUES = ["entries", "earlier", "ignored"] as const;
 
 const EMPTY_GRAPH: Graph = {
   edges: [],
@@ -62,11 +62,10 @@ export class ReportPublisher {
   #needsDelivery = false;
   /** Whether the queue has entries that the branch lacks, so that it must be stored. */
   #hasUnsentEntries = false;
-  #isFlushing = false;
   /** Whether the queue is from an earlier run, which may have masked fewer values. */
   #mustMaskRestoredQueue = false;
   /**
-   * Whether the report on the branch may say "drift found". While this is false, a child does not
+   * Whether the report on the branch may have open drift. While this is false, a child does not
    * read the branch until it has drift. It is always true for a top-level stack.
    */
   #branchMayReportDrift: boolean;
@@ -121,12 +120,7 @@ export class ReportPublisher {
 
   publish(drifts: readonly DriftStatus[]): void {
     if (this.#removal === undefined) this.#history.publish();
-    if (this.#mustMaskRestoredQueue) {
-      // `ended` is drift that was found and went away since the last report.
-      const ended = this.#queue.ended.map((each) => this.#maskDrift(each));
-      this.#queue = { ...this.#queue, ended };
-      this.#mustMaskRestoredQueue = false;
-    }
+    if (this.#mustMaskRestoredQueue) this.#maskQueue();
     const decision = this.#planReport(drifts);
     this.#updateQueue(decision);
     const canTrustDecision =
@@ -148,13 +142,19 @@ export class ReportPublisher {
     await this.#history.flush();
     await this.settle();
     this.stop();
-    if (this.#context.setup.term?.isValid !== true) return;
-    const decision = this.#planReport();
-    if (decision.kind !== "wait" || !decision.hasChanges) return;
-    this.#isFlushing = true;
-    this.#startIfDue();
+    await this.commitQueued();
+  }
+
+  /**
+   * Commits unreported entries now, regardless of `reports.every`. If Git is down, they stay queued
+   * for the next retry.
+   */
+  async commitQueued(): Promise<void> {
+    // Not `settle`: another delivery could start before this call continues.
+    while (this.#delivery !== undefined) await this.#delivery;
+    if (this.#context.setup.term?.isValid !== true || this.#planReport().kind === "keep") return;
+    this.#startIfDue(true);
     await this.settle();
-    this.#isFlushing = false;
   }
 
   /**
@@ -181,11 +181,11 @@ export class ReportPublisher {
     this.#history.stop();
   }
 
-  #startIfDue(): void {
+  #startIfDue(isUrgent = false): void {
     if (this.#delivery !== undefined || this.#removal !== undefined) return;
     if (this.#context.setup.ports.clock.now() < this.#retryAtMs) return;
     this.#needsDelivery = false;
-    this.#delivery = this.#deliver().finally(() => {
+    this.#delivery = this.#deliver(isUrgent).finally(() => {
       if (this.#removal !== undefined) return;
       this.#delivery = undefined;
       if (this.#needsDelivery) this.#startIfDue();
@@ -196,10 +196,9 @@ export class ReportPublisher {
     const { config, mask, ports } = this.#context.setup;
     await runningDelivery;
     await this.#history.flush();
-    this.#isFlushing = true;
     try {
       await this.#readBranch();
-      const decision = this.#planReport();
+      const decision = this.#planReport(undefined, true);
       if (decision.kind === "commit" && this.#hasUnsentEntries) await this.#commit(decision);
       if (this.#files.size === 0) return;
       const files = new Map([...this.#files.keys()].map((path) => [path, null]));
@@ -215,11 +214,11 @@ export class ReportPublisher {
     }
   }
 
-  async #deliver(): Promise<void> {
+  async #deliver(isUrgent: boolean): Promise<void> {
     const { errors, queue, setup } = this.#context;
     try {
       await this.#readBranch();
-      const decision = this.#planReport();
+      const decision = this.#planReport(undefined, isUrgent);
       this.#updateQueue(decision);
       this.#scheduleIfWaiting(decision);
       if (decision.kind === "commit") await this.#commit(decision);
@@ -235,18 +234,16 @@ export class ReportPublisher {
   }
 
   async #readBranch(): Promise<void> {
-    if (this.#branchContent !== undefined) return;
+    // Mask all entries again each time: later reports repeat them, and more secrets may be known
+    // by now.
+    this.#maskQueue();
+    if (this.#branchContent !== undefined) {
+      return this.#setBranchReport(this.#maskReport(this.#branchContent.report));
+    }
     const { json, markdown } = reportPaths(this.#location);
     this.#files = await this.#context.setup.ports.reportBranch.readFiles([json, markdown]);
     const rawReport = parseJson(this.#files.get(json) ?? "");
-    const storedReport = parseReport(rawReport);
-    // Mask the stored entries again: the next report repeats them, and a pull request copies the
-    // files.
-    const report = storedReport && {
-      ...storedReport,
-      entries: storedReport.entries.map((each) => this.#maskDrift(redactEntry(each))),
-      ignored: storedReport.ignored.map((each) => this.#maskDrift(redactEntry(each))),
-    };
+    const report = this.#maskReport(parseReport(rawReport));
     this.#setBranchReport(report);
     if (report === undefined) return;
     if (FIELDS_WITH_VALUES.every((list) => dequal(report[list], valueAt(rawReport, list)))) return;
@@ -258,7 +255,29 @@ export class ReportPublisher {
 
   #setBranchReport(report: DriftReport | undefined): void {
     this.#branchContent = { report };
-    if (this.#isChild) this.#branchMayReportDrift = report?.drift === "found";
+    if (!this.#isChild) return;
+    this.#branchMayReportDrift = report?.entries.some(({ state }) => state === "open") === true;
+  }
+
+  #maskQueue(): void {
+    const [ended = [], present] = [this.#queue.ended, this.#queue.present].map((drifts) =>
+      drifts?.map((each) => this.#maskDrift(each)),
+    );
+    this.#queue = { ...this.#queue, ended, present };
+    this.#mustMaskRestoredQueue = false;
+  }
+
+  #maskReport(report: DriftReport | undefined): DriftReport | undefined {
+    const mask = <Entry extends DriftStatus>(entries: readonly Entry[]): readonly Entry[] =>
+      entries.map((each) => this.#maskDrift(redactEntry(each)));
+    return (
+      report && {
+        ...report,
+        entries: mask(report.entries),
+        ...(report.earlier && { earlier: mask(report.earlier) }),
+        ignored: mask(report.ignored),
+      }
+    );
   }
 
   #maskDrift<Entry extends DriftStatus>(drift: Entry): Entry {
@@ -270,9 +289,11 @@ export class ReportPublisher {
   }
 
   async #commit(decision: Extract<ReportDecision, { kind: "commit" }>): Promise<void> {
-    const { files, message, report, queue } = decision;
+    const { files, message, edits, report, queue } = decision;
     const { config, mask, ports } = this.#context.setup;
-    const commit = await ports.reportBranch.commit(mask.apply({ files, message }));
+    const commit = await ports.reportBranch.commit(
+      mask.apply({ files, message, ...(edits && { edits }) }),
+    );
     this.#setBranchReport(report);
     this.#files = files;
     this.#lastCommitAtMs = ports.clock.now();
@@ -287,19 +308,17 @@ export class ReportPublisher {
   #updateQueue(decision: ReportDecision): void {
     const hadUnsentEntries = this.#hasUnsentEntries;
     this.#queue = decision.queue;
-    const hasNewEntries =
-      decision.kind === "commit" || (decision.kind === "wait" && decision.hasChanges);
     // Until the branch is read, it is unknown which entries are new. Meanwhile, store the queue if
     // it was restored, or has past drift that no later pass could detect again.
     const wasReadTried = this.#branchContent !== undefined || this.#context.errors.has("reports");
     this.#hasUnsentEntries = wasReadTried
-      ? hasNewEntries
+      ? decision.kind !== "keep"
       : hadUnsentEntries || hasPastDrift(decision.queue);
     // The next pass removes the queue from the state ConfigMap.
     if (hadUnsentEntries && !this.#hasUnsentEntries) this.#context.queue.requestPass();
   }
 
-  #planReport(drifts?: readonly DriftStatus[], isUrgent = this.#isFlushing): ReportDecision {
+  #planReport(drifts?: readonly DriftStatus[], isUrgent = false): ReportDecision {
     const { setup, source } = this.#context;
     const status = this.#context.currentStatus();
     return planReport({

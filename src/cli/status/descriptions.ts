@@ -1,5 +1,6 @@
 import { joinSentences } from "../../core/model/base/sentences.ts";
 import { durationText } from "../../core/model/base/text.ts";
+import { driftLines } from "../../core/report/diff/drift.ts";
 import { findDriftTime } from "../../core/report/documents/drift-entries.ts";
 import type {
   BlockerStatus,
@@ -12,6 +13,7 @@ import {
   explainAction,
   explainDriftWithValues,
   explainUnmanagedPaths,
+  hasLongChange,
 } from "../../core/report/messages/drift.ts";
 import type { ObjectNamer } from "../../core/report/messages/objects.ts";
 import { explainOrphan } from "../../core/report/messages/outcomes.ts";
@@ -56,6 +58,11 @@ export function describeDrift(
     `${name(drift.id)}: ${explainDriftWithValues(drift)}${driftAgeSuffix(drift, nowMs)}`,
     planned ?? explainAction(drift),
   ]);
+}
+
+/** The lines that differ, to print below a drift whose values are too long for its sentence. */
+export function longChangeLines(drift: DriftStatus): readonly Line[] {
+  return hasLongChange(drift) ? driftLines(drift).map((line) => [`      ${line}`]) : [];
 }
 
 /**

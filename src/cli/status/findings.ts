@@ -17,6 +17,7 @@ import {
   ageText,
   describeDrift,
   groupOrphans,
+  longChangeLines,
   type OrphanGroup,
   type TextOptions,
 } from "./descriptions.ts";
@@ -56,7 +57,10 @@ export function listFindings(
   if (chart) add("chart", "faint", describeChart(chart));
   add("input", "faint", ...unpinned.map(describeChart));
   if (helmRevision !== undefined) add("release", "faint", `Helm revision ${helmRevision}`);
-  for (const each of drift.slice(0, DRIFTS_MAX)) add("drift", "wait", describeDrift(each, view));
+  for (const each of drift.slice(0, DRIFTS_MAX)) {
+    add("drift", "wait", describeDrift(each, view));
+    lines.push(...longChangeLines(each));
+  }
   add("drift", "wait", ...overflowNotice(drift.length - DRIFTS_MAX));
   for (const fight of fights.slice(0, FIGHTS_MAX)) {
     // A fight that is `in-budget` still has every change reverted at once, so it is labelled drift.

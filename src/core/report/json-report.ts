@@ -41,7 +41,7 @@ export function parseReport(document: unknown): DriftReport | undefined {
 /** The item limit for each list other than `entries`. */
 const ITEMS_MAX = 1000;
 /**
- * The size limit for each of those lists. It keeps a report below 4 MiB; Gitea's API serves no file
+ * The size limit for each of those lists. It keeps a report below 5 MB; Gitea's API serves no file
  * over 10 MiB.
  */
 const LIST_BYTES_MAX = 256 * 1024;

@@ -1,18 +1,25 @@
 import { utf8Size } from "../model/base/encoding.ts";
 import { groupBy } from "../model/base/group-by.ts";
-import { countText, listText } from "../model/base/text.ts";
+import { countText, escapeInvisibleCharacters, listText } from "../model/base/text.ts";
 import { readablePath } from "../model/object/pointer.ts";
 import { isSelfBlocker } from "../rollout/verdict.ts";
-import { compareNewest, findDriftTime, isSetByAgent } from "./documents/drift-entries.ts";
+import { driftLines } from "./diff/drift.ts";
+import {
+  compareNewest,
+  findDriftTime,
+  groupEdits,
+  isSetByAgent,
+  type ReportEdit,
+} from "./documents/drift-entries.ts";
 import type { DriftReport, HeldObject, ReportEntry } from "./documents/drift-report.ts";
 import type { DriftStatus, FightStatus, RestartStatus } from "./documents/status-document.ts";
 import { explainUnadopted } from "./messages/adoption.ts";
-import { ALLOW_HINT, explainFightState } from "./messages/drift.ts";
+import { ALLOW_HINT, explainFightState, userWithTool } from "./messages/drift.ts";
 import {
-  codeOfValue,
   codeOrUnknown,
   type MarkdownTable,
   markdownCode,
+  markdownDiff,
   markdownRow,
   markdownSection,
   markdownSentence,
@@ -31,7 +38,7 @@ const BYTES_MAX = 400_000;
 
 /**
  * Renders the Markdown report, shortening its tables to fit the size limit. Equal input gives equal
- * bytes. All text from the cluster is in code spans.
+ * bytes. All text from the cluster is in code spans or code blocks.
  *
  * @param diagram The graph as Mermaid text; empty for none.
  */
@@ -57,9 +64,10 @@ function linesOf({ omitted = 0, ...table }: ReportSection, rowsMax: number): rea
 }
 
 function summaryOf(report: DriftReport): string {
-  const counts = summarizeReport(report);
+  const edits = groupEdits(report.entries).map(([first]) => first);
+  const counts = countStates(edits);
   const countsSentence =
-    counts === "" ? "" : ` In this report: ${counts}${describeManagers(report)}.`;
+    counts === "" ? "" : ` In this report: ${counts}${describeManagers(edits)}.`;
   const revision =
     report.revision === "" ? "no commit yet" : `commit ${markdownCode(report.revision)}`;
   // Two spaces end a line without ending the paragraph.
@@ -71,13 +79,13 @@ function countAll(report: DriftReport, list: "held" | "ignored"): number {
   return report[list].length + (report.omitted?.[list] ?? 0);
 }
 
-/** With more entries than this, the summary names their managers. */
+/** With more edits than this, the summary names their managers. */
 const SHORT_REPORT_ENTRIES_MAX = 10;
 /** The maximum number of managers that the summary names. */
 const NAMES_MAX = 4;
 
 /** Counts the drifted objects, and names the managers that made the most changes. */
-function describeManagers({ entries }: DriftReport): string {
+function describeManagers(entries: readonly ReportEntry[]): string {
   if (entries.length <= SHORT_REPORT_ENTRIES_MAX) return "";
   const objectCount = new Set(entries.map(({ id }) => id)).size;
   const ranked = [...groupBy(entries, ({ manager }) => manager)]
@@ -114,9 +122,9 @@ interface ReportSection extends MarkdownTable {
 /** All sections in order, including empty ones. */
 function reportSections(report: DriftReport): readonly ReportSection[] {
   const { entries, fights, held, ignored, orphans = [], overrides = [], restarts = [] } = report;
-  const { dropped, omitted = {}, skipped = [] } = report;
+  const { dropped, omitted = {}, skipped = [], earlier = [] } = report;
   return [
-    { title: "Differences", ...entriesTable(entries), omitted: dropped },
+    { title: "Differences", rows: editBlocks(entries), omitted: dropped },
     { title: "Cannot be adopted automatically", ...unadoptableTable(entries) },
     { title: "Held objects", ...heldTable(held), omitted: omitted["held"] },
     { title: "Deadlocks", rows: deadlockLines(held) },
@@ -136,21 +144,45 @@ function reportSections(report: DriftReport): readonly ReportSection[] {
       omitted: omitted["orphans"],
     },
     { title: "Restarts", rows: restarts.map(restartLine), omitted: omitted["restarts"] },
+    { title: "Earlier edits", rows: editBlocks(earlier) },
     {
       title: "Ignored differences",
-      columns: DRIFT_COLUMNS,
-      rows: ignored.map((drift) => markdownRow(driftCells(drift))),
+      rows: editBlocks(ignored.map((drift) => ({ ...drift, state: "open" }))),
       omitted: omitted["ignored"],
     },
   ];
 }
 
-/** The table of drift entries. Open drift comes first, because only it needs action. */
-function entriesTable(entries: DriftReport["entries"]): MarkdownTable {
+/** One block for each edit. Open drift comes first, because only it needs action. */
+function editBlocks(entries: readonly ReportEntry[]): readonly string[] {
   // The sort is stable, so ties keep the report's order.
-  const sorted = entries.toSorted(compareOpenThenNewest);
-  const rows = sorted.map((entry) => markdownRow([stateText(entry), ...driftCells(entry)]));
-  return { columns: ["State", ...DRIFT_COLUMNS], rows };
+  return groupEdits(entries)
+    .toSorted(([a], [b]) => compareOpenThenNewest(a, b))
+    .map((edit, index) => `${index === 0 ? "" : "\n"}${editBlock(edit)}`);
+}
+
+/** The most lines in the diff of one edit. */
+const DIFF_LINES_MAX = 40;
+
+function editBlock(edit: ReportEdit): string {
+  const [first] = edit;
+  const verb = first.class === "missing" ? "Deleted" : "Edited";
+  const lines = edit.filter((each) => each.class !== "missing").flatMap(fieldLines);
+  const shown =
+    lines.length > DIFF_LINES_MAX ? [...lines.slice(0, DIFF_LINES_MAX), "  … (cut)"] : lines;
+  return [
+    `### ${markdownCode(first.id)}`,
+    `${verb} by ${managerText(first)}, ${timeText(first)}: ${stateText(edit)}.`,
+    ...(shown.length === 0 ? [] : [markdownDiff(shown)]),
+  ].join("\n\n");
+}
+
+function fieldLines(drift: DriftStatus): readonly string[] {
+  const { class: kind, path } = drift;
+  const name = path === "" ? "the whole object" : escapeInvisibleCharacters(readablePath(path));
+  if (kind === "coowned" || kind === "legacy")
+    return [`  ${name}: only its owner differs (${kind})`];
+  return [`  ${name}:${isSetByAgent(path) ? " (set by Lockstep)" : ""}`, ...driftLines(drift)];
 }
 
 /** The drift that users must adopt by hand. Drift that is gone needs no action. */
@@ -170,31 +202,12 @@ function compareOpenThenNewest(a: ReportEntry, b: ReportEntry): number {
   return Number(b.state === "open") - Number(a.state === "open") || compareNewest(a, b);
 }
 
-/** The columns of a drift table. More would make it wider than the forge's page. */
-const DRIFT_COLUMNS = ["Difference: Git → cluster", "Who, when"];
-
-function driftCells(drift: DriftStatus): readonly string[] {
-  const live = drift.class === "missing" ? "missing" : codeOfValue(drift.live);
-  return [
-    `${objectFieldText(drift)}: ${desiredValueText(drift)} → ${live}`,
-    `${managerText(drift)}, ${timeText(drift)}`,
-  ];
-}
-
 function objectFieldText({ id, path }: Pick<DriftStatus, "id" | "path">): string {
   return `${markdownCode(id)} ${fieldText(path)}`;
 }
 
 function fieldText(path: string): string {
   return path === "" ? "the whole object" : markdownCode(readablePath(path));
-}
-
-/**
- * Formats the desired value. For a missing object it shows `present` instead of the whole manifest.
- */
-function desiredValueText({ class: driftClass, path, desired }: DriftStatus): string {
-  if (driftClass === "missing") return "present";
-  return isSetByAgent(path) ? `${codeOfValue(desired)} (set by Lockstep)` : codeOfValue(desired);
 }
 
 /**
@@ -230,13 +243,17 @@ function restartLine({ at, consumers, source }: RestartStatus): string {
   return `- ${markdownCode(at)}: ${markdownCode(source)} changed, restarted ${names}`;
 }
 
-function stateText({ state, action, class: driftClass, rollsPods }: ReportEntry): string {
+function stateText(edit: ReportEdit): string {
+  const [{ state, action }] = edit;
+  if (action === "ignored") return "ignored";
   const actionSuffix = action === state ? "" : ` (${markdownCode(action)})`;
-  const restartSuffix = rollsPods === true ? ", which may have restarted its pods" : "";
-  return `${state}${actionSuffix}${restartSuffix}, ${markdownCode(driftClass)}`;
+  const hasRolledPods = edit.some(({ rollsPods }) => rollsPods === true);
+  return `**${state}**${actionSuffix}${hasRolledPods ? ", which may have restarted its pods" : ""}`;
 }
 
-function managerText({ manager, operation, attribution, sharedWith = [] }: DriftStatus): string {
+function managerText(drift: DriftStatus): string {
+  const { manager, user, operation, attribution, sharedWith = [] } = drift;
+  if (user !== undefined) return markdownCode(userWithTool(user, manager));
   if (manager === "") return "unknown";
   const shared = sharedWith.length === 0 ? "" : ` with ${sharedWith.map(markdownCode).join(", ")}`;
   return `${markdownCode(manager)} (${markdownCode([operation, attribution].filter((word) => word !== "").join(", "))})${shared}`;
@@ -281,11 +298,11 @@ function skippedTable(skipped: NonNullable<DriftReport["skipped"]>): MarkdownTab
 }
 
 /** How many entries are in each state: `3 open, 2 reverted`; empty when there are none. */
-export function summarizeReport(report: Pick<DriftReport, "entries">): string {
+function countStates(entries: readonly ReportEntry[]): string {
   return (["open", "reverted", "gone"] as const)
     .map((state) => ({
       state,
-      count: report.entries.filter((entry) => entry.state === state).length,
+      count: entries.filter((entry) => entry.state === state).length,
     }))
     .filter(({ count }) => count > 0)
     .map(({ state, count }) => `${count} ${state}`)

@@ -1,5 +1,4 @@
 import { takeFitting } from "../model/base/encoding.ts";
-import { readablePath } from "../model/object/pointer.ts";
 import { renderGraph } from "../rollout/graph/diagram.ts";
 import { describeGraph } from "../rollout/graph/document.ts";
 import type { Graph } from "../rollout/graph/model/edge.ts";
@@ -12,8 +11,9 @@ import {
 import type { DriftReport, HeldObject, ReportEntry } from "./documents/drift-report.ts";
 import type { DriftStatus, StackStatus } from "./documents/status-document.ts";
 import { renderReportItem, renderReportJson, truncateReport } from "./json-report.ts";
-import { renderReportMarkdown, summarizeReport } from "./markdown-report.ts";
-import { sanitizeForCommitMessage } from "./messages/markdown.ts";
+import { ReportLog } from "./log.ts";
+import { renderReportMarkdown } from "./markdown-report.ts";
+import { describeReportCommit, type ReportCommit } from "./messages/report-commits.ts";
 import { enqueueDrift, REPORT_ENTRIES_MAX, type ReportQueue } from "./queue.ts";
 
 interface ReportInput {
@@ -41,25 +41,15 @@ interface ReportInput {
 export type ReportDecision =
   | { readonly kind: "keep"; readonly queue: ReportQueue }
   /** A commit is due at `untilMs` (epoch milliseconds). */
-  | {
-      readonly kind: "wait";
-      readonly untilMs: number;
-      /**
-       * True if the queue has unreported drift. Otherwise only the commit that reports "no drift"
-       * is pending.
-       */
-      readonly hasChanges: boolean;
-      readonly queue: ReportQueue;
-    }
-  | {
+  | { readonly kind: "wait"; readonly untilMs: number; readonly queue: ReportQueue }
+  | (ReportCommit & {
       readonly kind: "commit";
       readonly files: ReadonlyMap<string, string>;
-      readonly message: string;
       /** The next call's `previous`, once it is committed. */
       readonly report: DriftReport;
       /** The queue to keep until the commit succeeds, so that a failure loses nothing. */
       readonly queue: ReportQueue;
-    };
+    });
 
 /**
  * Size limits for the diagram. Mermaid renders at most 500 edges, and forges at most 50,000
@@ -69,78 +59,47 @@ const DIAGRAM_MAX = { nodes: 200, edges: 400, characters: 50_000 };
 
 /**
  * Decides when to commit a drift report: immediately for the first change, then at most once per
- * `everyMs`. A change is an entry that the previous report does not have in the same state. Held
- * objects, the graph and ignored differences never trigger a commit. In a suspended stack,
- * reverted drift that returns is committed at once.
- *
- * After `everyMs` without drift, one more commit reports "no drift". Any other commit that is made
- * while there is no drift says so too. A fight over one value therefore causes two commits, at its
- * start and at its end.
+ * `everyMs`. A change is an entry that is news to the `ReportLog`. Held objects, the graph and
+ * ignored differences never trigger a commit. In a suspended stack, reverted drift that returns is
+ * committed at once, because a user has suspended it to repeat the edit.
  */
 export function planReport(input: ReportInput): ReportDecision {
-  const queue =
-    input.drifts === undefined
-      ? input.queue
-      : enqueueDrift(input.queue, { drifts: input.drifts, nowMs: input.nowMs });
-  const { previous } = input;
-  const chosenEntries = chooseEntries(queue, previous);
-  const dueAtMs = findCommitTime(chosenEntries, previous, { ...input, queue });
-  if (dueAtMs === undefined) return { kind: "keep", queue };
-  if (dueAtMs > input.nowMs) {
-    return { kind: "wait", untilMs: dueAtMs, hasChanges: chosenEntries.hasChanges, queue };
-  }
-  const report = buildReport(input, queue, chosenEntries);
+  const { drifts, previous, nowMs, lastCommitAtMs } = input;
+  const queue = drifts === undefined ? input.queue : enqueueDrift(input.queue, drifts);
+  // Before the first pass, an empty queue does not mean that the drift is gone.
+  if (queue.present === undefined) return { kind: "keep", queue };
+  const log = new ReportLog(previous);
+  const { entries, dropped } = chooseEntries(queue, previous, log);
+  const news = entries.filter((each) => log.isNews(each));
+  if (news.length === 0) return { kind: "keep", queue };
+  const isUrgent =
+    input.status.suspended !== undefined &&
+    news.some((each) => each.state === "open" && log.lastStateOf(each) === "reverted");
+  const untilMs = lastCommitAtMs === undefined || isUrgent ? nowMs : lastCommitAtMs + input.everyMs;
+  if (untilMs > nowMs) return { kind: "wait", untilMs, queue };
+  const earlier = log.listEarlier(entries);
+  const report = buildReport(input, queue, {
+    entries,
+    dropped,
+    ...(earlier.length > 0 && { earlier }),
+  });
   return {
     kind: "commit",
     files: renderFiles(report, input),
-    message: commitMessage(report),
+    ...describeReportCommit(
+      report,
+      news,
+      (each) => each.state !== "open" && log.lastStateOf(each) === "open",
+    ),
     report,
     queue,
   };
 }
 
-/** When a commit is due, in epoch milliseconds; `undefined` if there is nothing to report. */
-function findCommitTime(
-  chosenEntries: ChosenEntries,
-  previous: DriftReport | undefined,
-  { queue, ...input }: ReportInput,
-): number | undefined {
-  // Before the first pass, an empty queue does not mean that the drift is gone.
-  if (queue.present === undefined) return undefined;
-  if (input.status.suspended !== undefined && isReopened(chosenEntries, previous)) {
-    return input.nowMs;
-  }
-  const earliestCommitAtMs = afterInterval(input.lastCommitAtMs, input);
-  if (chosenEntries.hasChanges) return earliestCommitAtMs;
-  const hasDriftEnded = queue.present.length === 0 && previous?.drift === "found";
-  return hasDriftEnded
-    ? Math.max(earliestCommitAtMs, afterInterval(queue.lastFoundAtMs, input))
-    : undefined;
-}
-
-/**
- * Whether drift that the last report lists as reverted is open again, as when a user suspends the
- * stack and then repeats a reverted edit.
- */
-function isReopened({ entries }: ChosenEntries, previous: DriftReport | undefined): boolean {
-  const previousEntries = byIdentity(previous?.entries ?? []);
-  return entries.some(
-    (entry) =>
-      entry.state === "open" && previousEntries.get(driftIdentity(entry))?.state === "reverted",
-  );
-}
-
-function afterInterval(
-  sinceMs: number | undefined,
-  { everyMs, nowMs }: Pick<ReportInput, "everyMs" | "nowMs">,
-): number {
-  return sinceMs === undefined ? nowMs : sinceMs + everyMs;
-}
-
 function buildReport(
   { location, status, graph }: ReportInput,
   queue: ReportQueue,
-  chosenEntries: ChosenEntries,
+  lists: Pick<DriftReport, "entries" | "dropped" | "earlier">,
 ): DriftReport {
   const skipped = status.objects.flatMap(({ id, skip }) => (skip ? [{ id, ...skip }] : []));
   const overrides = status.objects.flatMap(({ id, conditions }) =>
@@ -157,8 +116,7 @@ function buildReport(
     stack: location.stack,
     revision: status.revision,
     drift: queue.present?.length === 0 ? "none" : "found",
-    entries: chosenEntries.entries,
-    dropped: chosenEntries.dropped,
+    ...lists,
     ignored: queue.ignored.toSorted(compareDrift),
     held: listHeldObjects(status),
     ...(skipped.length > 0 && { skipped: skipped.toSorted(compareIds) }),
@@ -207,90 +165,27 @@ function renderDiagram(graph: Graph): string {
 }
 
 /**
- * The subject names the newest drift or says "No drift". The body lists the entries, unless the
- * subject names the only one. The message contains no field values.
- */
-function commitMessage(report: DriftReport): string {
-  const { cluster, stack, entries } = report;
-  const counts = summarizeReport(report);
-  const stackText = `of ${stack} on ${cluster}`;
-  const isNoDriftReport = report.drift === "none";
-  const newestFirst = entries.toSorted(compareNewest);
-  const subject = isNoDriftReport
-    ? `No drift ${stackText}${counts === "" ? "" : `: ${counts}`}`
-    : `Drift ${stackText}: ${newestText(newestFirst)}`;
-  const subjectNamesAllEntries = !isNoDriftReport && entries.length < 2;
-  const body = [
-    isNoDriftReport ? "" : counts,
-    subjectNamesAllEntries ? "" : entryLines(newestFirst),
-    `Lockstep-Report: ${cluster}/${stack}`,
-  ];
-  return `${[subject, ...body.filter((text) => text !== "")].join("\n\n")}\n`;
-}
-
-/** The maximum number of entries that a message lists. */
-const LINES_MAX = 20;
-
-function entryLines(newestFirst: readonly ReportEntry[]): string {
-  const omittedCount = newestFirst.length - LINES_MAX;
-  const lines = newestFirst
-    .slice(0, LINES_MAX)
-    .map((each) => `- ${each.state}: ${entryText(each)}`);
-  return [...lines, ...(omittedCount > 0 ? [`- and ${omittedCount} more`] : [])].join("\n");
-}
-
-/** The newest entry, and how many there are besides. */
-function newestText([newest, ...others]: readonly ReportEntry[]): string {
-  if (newest === undefined) return "0 entries";
-  return `${entryText(newest)}${others.length === 0 ? "" : ` and ${others.length} more`}`;
-}
-
-function entryText({ id, path, manager }: ReportEntry): string {
-  const location = path === "" ? "" : ` ${sanitizeForCommitMessage(readablePath(path))}`;
-  return `${sanitizeForCommitMessage(id)}${location} by ${manager === "" ? "unknown" : sanitizeForCommitMessage(manager)}`;
-}
-
-/**
  * The size limit for all entries. The JSON report must be small enough to read in one request to a
  * forge.
  */
 const ENTRIES_BYTES_MAX = 2 * 1024 * 1024;
 
-interface ChosenEntries {
-  /** Sorted by identity. */
-  readonly entries: readonly ReportEntry[];
-  /** How many entries the size limits left out. */
-  readonly dropped: number;
-  /** Whether any entry is new or has changed since the previous report. */
-  readonly hasChanges: boolean;
-}
-
-/**
- * Chooses the present drift, and the drift that ended since the last commit. A "no drift" report
- * repeats the entries of the previous one, to show how they ended.
- *
- * @param previous The report at the tip of the report branch.
- */
-function chooseEntries(queue: ReportQueue, previous: DriftReport | undefined): ChosenEntries {
-  // After a "no drift" report, the same drift counts as new.
-  const previousEntries = byIdentity(previous?.drift === "found" ? previous.entries : []);
+/** Chooses the present drift, and the drift that ended since the last commit. */
+function chooseEntries(
+  queue: ReportQueue,
+  previous: DriftReport | undefined,
+  log: ReportLog,
+): Pick<DriftReport, "entries" | "dropped"> {
   const presentEntries = (queue.present ?? []).map((drift) => entryOf(drift, "open"));
   const endedEntries = queue.ended.map((drift) => entryOf(drift, "gone"));
   const queuedEntries = byIdentity([...presentEntries, ...endedEntries]);
-  const goneEntries = [...previousEntries]
-    .filter(([identity, entry]) => entry.state === "open" && !queuedEntries.has(identity))
-    .map(([, entry]): ReportEntry => ({ ...entry, state: "gone" }));
-  const newlyEndedEntries = [...goneEntries, ...endedEntries].filter((entry) =>
-    isUnreported(entry, previousEntries),
-  );
-  const carriedOverEntries = presentEntries.length === 0 ? [...previousEntries.values()] : [];
+  const goneEntries = (previous?.entries ?? [])
+    .filter((entry) => entry.state === "open" && !queuedEntries.has(driftIdentity(entry)))
+    .map((entry): ReportEntry => ({ ...entry, state: "gone" }));
+  const newlyEndedEntries = [...goneEntries, ...endedEntries].filter((entry) => log.isNews(entry));
   // The most important entries come last, because truncation keeps the end.
   const all = [
-    ...byIdentity([
-      ...carriedOverEntries,
-      ...newlyEndedEntries,
-      ...presentEntries.toSorted(compareOldest),
-    ]).values(),
+    ...byIdentity([...newlyEndedEntries, ...presentEntries.toSorted(compareOldest)]).values(),
   ];
   // One open entry is always kept, because a report without any says that the cluster matches Git.
   const newestOpen = all.findLast(({ state }) => state === "open");
@@ -302,24 +197,11 @@ function chooseEntries(queue: ReportQueue, previous: DriftReport | undefined): C
   return {
     entries: entries.toSorted(compareDrift),
     dropped: queue.dropped + all.length - entries.length,
-    hasChanges: entries.some((entry) => isUnreported(entry, previousEntries)),
   };
 }
 
 function entryOf(drift: DriftStatus, state: "open" | "gone"): ReportEntry {
   return { ...drift, state: drift.action === "reverted" ? "reverted" : state };
-}
-
-/**
- * Whether the previous report lacks the entry in this state. Times are not compared, so recurring
- * drift is reported once.
- */
-function isUnreported(
-  entry: ReportEntry,
-  previousEntries: ReadonlyMap<string, ReportEntry>,
-): boolean {
-  const before = previousEntries.get(driftIdentity(entry));
-  return before === undefined || before.state !== entry.state || before.action !== entry.action;
 }
 
 /** Indexes entries by drift identity. The last entry with each identity wins. */

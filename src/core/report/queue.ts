@@ -20,8 +20,6 @@ export interface ReportQueue {
   readonly dropped: number;
   /** The differences that a rule ignored in the last pass. */
   readonly ignored: readonly DriftStatus[];
-  /** When a pass last found drift, in epoch milliseconds. */
-  readonly lastFoundAtMs: number | undefined;
 }
 
 export const EMPTY_QUEUE: ReportQueue = {
@@ -29,7 +27,6 @@ export const EMPTY_QUEUE: ReportQueue = {
   ended: [],
   dropped: 0,
   ignored: [],
-  lastFoundAtMs: undefined,
 };
 
 /** The maximum number of entries in one report. */
@@ -38,12 +35,9 @@ export const REPORT_ENTRIES_MAX = 1000;
 /**
  * Records the drift of a pass. Drift that is no longer present moves to the list of ended drift.
  */
-export function enqueueDrift(
-  queue: ReportQueue,
-  pass: { readonly drifts: readonly DriftStatus[]; readonly nowMs: number },
-): ReportQueue {
+export function enqueueDrift(queue: ReportQueue, drifts: readonly DriftStatus[]): ReportQueue {
   const present = new Map(
-    pass.drifts
+    drifts
       .filter(({ action }) => action !== "ignored")
       .map((drift) => [driftIdentity(drift), drift] as const),
   );
@@ -59,8 +53,7 @@ export function enqueueDrift(
     present: [...present.values()],
     ended: newestEnded,
     dropped: queue.dropped + ended.size - newestEnded.length,
-    ignored: pass.drifts.filter(({ action }) => action === "ignored"),
-    lastFoundAtMs: present.size > 0 ? pass.nowMs : queue.lastFoundAtMs,
+    ignored: drifts.filter(({ action }) => action === "ignored"),
   };
 }
 

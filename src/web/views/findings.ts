@@ -3,6 +3,7 @@ import { capitalize } from "../../core/model/base/sentences.ts";
 import { countText } from "../../core/model/base/text.ts";
 import { readablePath } from "../../core/model/object/pointer.ts";
 import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
+import { driftLines } from "../../core/report/diff/drift.ts";
 import { findDriftTime } from "../../core/report/documents/drift-entries.ts";
 import type { CheckStatus } from "../../core/report/documents/judgement.ts";
 import {
@@ -20,8 +21,10 @@ import {
   explainAction,
   explainDriftWithValues,
   explainFightState,
+  hasLongChange,
 } from "../../core/report/messages/drift.ts";
 import { explainOrphan, explainRestart } from "../../core/report/messages/outcomes.ts";
+import { renderDiff } from "../html/diff.ts";
 import {
   ago,
   elementId,
@@ -215,6 +218,7 @@ function renderDrift(drift: DriftStatus, context: StackContext): PageNode {
       tone,
     },
     html.p(objectLink(context, id), ": ", explainDriftWithValues(drift)),
+    hasLongChange(drift) && renderDiff(driftLines(drift)),
     entryDetails(
       html.span({ class: "tag" }, capitalize(explainAction(drift))),
       when && html.span(when.kind === "seen" && "seen ", ago(when.time)),

@@ -57,7 +57,7 @@ export class SharedReportBranch implements ReportBranchPort {
       this.#branch.commit(
         this.#mask.apply({
           files: new Map(all.flatMap(({ files }) => [...files])),
-          message: joinReportMessages(all.map(({ message }) => message)),
+          message: joinReportMessages(all),
         }),
       ),
     );

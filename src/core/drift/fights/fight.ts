@@ -1,3 +1,5 @@
+import { isPersonLike } from "../ownership/rules/field-managers.ts";
+
 /**
  * How often a path may be reverted before reverts slow down. A path that has used up its budget is
  * "contested".
@@ -90,6 +92,20 @@ const PATH_LENGTH_MAX = 300;
  * window they are 1, 2 and then always 5 minutes.
  */
 const SLOWDOWN_FRACTIONS = [1 / 10, 1 / 5, 1 / 2] as const;
+
+/** The reverts of one path that make a fight. People often try an edit a few times. */
+const FIGHT_COUNT_MIN = { program: 3, person: 5 };
+
+/** Whether a path was reverted too often for these to be separate edits. */
+export function isFight(fight: Fight): boolean {
+  if (fight.hasExhaustedBudget) return fight.count > 1;
+  return fight.count >= FIGHT_COUNT_MIN[isByPeople(fight) ? "person" : "program"];
+}
+
+/** Whether no program is known to have changed the path. */
+export function isByPeople({ managers }: Pick<Fight, "managers">): boolean {
+  return managers.every((manager) => manager === "" || isPersonLike(manager, []));
+}
 
 /** Whether the budget has run out and has not yet been reset by a quiet window (`isQuiet`). */
 export function isContested(

@@ -3,6 +3,8 @@ import {
   type FightContext,
   type ForeignChange,
   fightKeyOf,
+  isByPeople,
+  isFight,
   isQuiet,
   type ObjectFights,
   wholeObjectFightRules,
@@ -28,6 +30,11 @@ export function recordForeignChanges(
   const paths = new Map<string, Fight>();
   let isUnchanged = true;
   for (const [path, before] of fights.paths) {
+    // A person's edit after a quiet window does not add to the earlier ones.
+    if (managersByPath.has(path) && !isWorthKeeping(before, context) && isByPeople(before)) {
+      isUnchanged = false;
+      continue;
+    }
     const after = observeFight(before, managersByPath.get(path), context);
     isUnchanged = isUnchanged && after === before;
     paths.set(path, after);
@@ -98,11 +105,11 @@ export function recordReverts(
 }
 
 /**
- * Whether to keep a path's history. It is dropped if the path was reverted only once, and has then
- * stayed unchanged for a whole window.
+ * Whether to keep a path's history after it has stayed unchanged for a whole window. A program's
+ * repeats are kept, because they may be a slow fight.
  */
 function isWorthKeeping(fight: Fight, context: FightContext): boolean {
-  return fight.count > 1 || !isQuiet(fight, context);
+  return isFight(fight) || (fight.count > 1 && !isByPeople(fight)) || !isQuiet(fight, context);
 }
 
 function countRevert(

@@ -2,6 +2,7 @@ import {
   type Fight,
   type FightContext,
   isContested,
+  isFight,
   nextRevertMs,
   type ObjectFights,
   wholeObjectFightRules,
@@ -49,8 +50,8 @@ interface SummaryOptions extends FightContext {
 }
 
 /**
- * Lists an object's current and past fights. A path that was reverted only once is left out. The
- * object itself is listed only if its own budget ran out.
+ * Lists an object's current and past fights. The object itself is listed only if its own budget ran
+ * out.
  */
 export function listFights(
   { whole, paths }: ObjectFights,
@@ -62,7 +63,7 @@ export function listFights(
     : undefined;
   const rows = new Map<string, ListedFight>();
   for (const [path, fight] of paths) {
-    if (fight.count > 1) rows.set(path, toListedFight(path, fight, objectNextRevertMs, options));
+    if (isFight(fight)) rows.set(path, toListedFight(path, fight, objectNextRevertMs, options));
   }
   if (whole?.hasExhaustedBudget === true) {
     const row = toListedFight("", whole, objectNextRevertMs, objectOptions);

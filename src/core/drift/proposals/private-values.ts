@@ -3,7 +3,12 @@ import type { Manifest } from "../../manifests/manifest.ts";
 import { indexOfKey } from "../../manifests/parsing/reassembly.ts";
 import { objectKey, parseObjectId } from "../../model/object/object-id.ts";
 import { pointerSegments } from "../../model/object/pointer.ts";
-import { maskSetItem, redactStored } from "../../report/documents/redaction.ts";
+import {
+  maskSetItem,
+  redactStored,
+  shownValues,
+  withoutDiff,
+} from "../../report/documents/redaction.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { DriftStatus, StackStatus } from "../../report/documents/status-document.ts";
 import type { AdoptableDrift, UnadoptedReason } from "../adopt/adoption.ts";
@@ -71,7 +76,8 @@ export class PrivateValues {
 
   hideInDrift<Entry extends DriftStatus>(drift: Entry): Entry {
     const id = parseObjectId(drift.id);
-    return id === undefined || this.findPrivateReason({ ...drift, id }) === undefined
+    return id === undefined ||
+      this.findPrivateReason({ ...drift, ...shownValues(drift), id }) === undefined
       ? drift
       : hideValues(drift);
   }
@@ -100,7 +106,7 @@ export function hideValues<Entry extends DriftStatus>(drift: Entry): Entry {
   const [desired = null, live = null] = [drift.desired, drift.live].map((value) =>
     value === null || value === "(secret)" ? value : redactStored(HIDDEN),
   );
-  return { ...drift, path: maskSetItem(drift.path), desired, live };
+  return { ...withoutDiff(drift), path: maskSetItem(drift.path), desired, live };
 }
 
 /** Hides every version and message in a status's blockers. */

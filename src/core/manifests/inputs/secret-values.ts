@@ -5,7 +5,12 @@ import { KnownCredentials } from "../../model/masking/known-credentials.ts";
 import { type Masked, OutputMask } from "../../model/masking/output-mask.ts";
 import { isJsonList, isJsonObject, type Json } from "../../model/object/json.ts";
 import { pointerSegments } from "../../model/object/pointer.ts";
-import { maskSetItem, redactStored } from "../../report/documents/redaction.ts";
+import {
+  maskSetItem,
+  redactStored,
+  shownValues,
+  withoutDiff,
+} from "../../report/documents/redaction.ts";
 import type { DriftStatus } from "../../report/documents/status-document.ts";
 import { Fragments } from "./fragments.ts";
 import type { KnownSecrets } from "./known-secrets.ts";
@@ -119,9 +124,12 @@ export class SecretValues {
    * Masks a pasted secret in a status or report entry. An entry without one is returned as the same
    * object.
    */
-  maskEntry<Entry extends Pick<DriftStatus, "path" | "desired" | "live">>(entry: Entry): Entry {
-    if (!this.isPasted(entry.live, entry.desired)) return entry;
-    return { ...entry, path: maskSetItem(entry.path), live: redactStored(WITHHELD) };
+  maskEntry<Entry extends Pick<DriftStatus, "path" | "desired" | "live" | "diff">>(
+    entry: Entry,
+  ): Entry {
+    const { live, desired } = shownValues(entry);
+    if (!this.isPasted(live, desired)) return entry;
+    return { ...withoutDiff(entry), path: maskSetItem(entry.path), live: redactStored(WITHHELD) };
   }
 
   /** Masks the secrets of all stacks in a live text. */

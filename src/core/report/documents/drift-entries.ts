@@ -1,17 +1,34 @@
 import { CONTROL_KEYS, LAST_APPLIED } from "../../model/base/control-keys.ts";
+import { groupBy } from "../../model/base/group-by.ts";
 import { compareUtf16 } from "../../model/base/text.ts";
 import { canonicalText } from "../../model/object/json.ts";
 import { pointerSegments } from "../../model/object/pointer.ts";
+import type { ReportEntry } from "./drift-report.ts";
 import type { DriftStatus } from "./status-document.ts";
 
 /**
  * A map key for a drift: object, path, manager and live value. Secret values are masked, so they
- * all give the same key.
+ * all give the same key. `diff` tells apart values that were cut.
  */
 export function driftIdentity(
-  drift: Pick<DriftStatus, "id" | "path" | "manager" | "live">,
+  drift: Pick<DriftStatus, "id" | "path" | "manager" | "live" | "diff">,
 ): string {
-  return JSON.stringify([drift.id, drift.path, drift.manager, canonicalText(drift.live)]);
+  const { id, path, manager, live, diff = [] } = drift;
+  return JSON.stringify([id, path, manager, canonicalText(live), ...diff]);
+}
+
+/** The fields that one write changed in one object, and that had the same outcome. */
+export type ReportEdit = readonly [ReportEntry, ...ReportEntry[]];
+
+/** Groups entries into edits, newest first. */
+export function groupEdits(entries: readonly ReportEntry[]): readonly ReportEdit[] {
+  const groups = groupBy(entries.toSorted(compareNewest), (each) => {
+    const { id, manager, user, at, seenAt, state, action } = each;
+    return JSON.stringify([id, manager, user, at, seenAt, state, action]);
+  });
+  return [...groups.values()].flatMap(([first, ...others]): ReportEdit[] =>
+    first === undefined ? [] : [[first, ...others]],
+  );
 }
 
 /**

@@ -40,11 +40,16 @@ export const driftReportSchema = z.object({
   revision: z.string(),
   /**
    * `none`: the last pass found no drift, and `entries` lists what appeared and ended since the
-   * previous report.
+   * previous report. No report follows only to say `none`: an entry's `state` says if it has ended.
    */
   drift: z.enum(["found", "none"]),
   /** Sorted by identity: object, path, manager and live value. */
   entries: z.array(entry),
+  /**
+   * The entries of the last 100 edits that earlier reports listed and that have ended, newest first.
+   * Absent if there are none.
+   */
+  earlier: z.array(entry).exactOptional(),
   /**
    * The number of entries left out. A report holds at most 1,000 entries and 2 MiB of them, and
    * keeps the newest.

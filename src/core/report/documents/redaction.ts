@@ -1,6 +1,7 @@
 import { WITHHELD } from "../../model/base/credential-names.ts";
-import { utf8Size } from "../../model/base/encoding.ts";
+import { takeFitting, utf8Size } from "../../model/base/encoding.ts";
 import { maskCredentials, maskedName } from "../../model/base/masking.ts";
+import { escapeInvisibleCharacters } from "../../model/base/text.ts";
 import { isCredentialPath, maskValue } from "../../model/object/credentials.ts";
 import {
   canonicalText,
@@ -144,15 +145,53 @@ interface DriftValues {
   readonly path: string;
   readonly desired: RedactedValue;
   readonly live: RedactedValue;
+  readonly diff?: readonly string[];
 }
 
 /** Redacts a stored drift entry by the current rules. Older Lockstep versions masked less. */
 export function redactEntry<Entry extends DriftValues>(entry: Entry): Entry {
-  const { path, desired, live } = entry;
-  return {
+  const { path, desired, live, diff } = entry;
+  const redacted = {
     ...entry,
     path: redactPath(path),
     desired: redactStored(maskValue(path, desired)),
     live: redactStored(maskValue(path, live)),
   };
+  if (diff === undefined) return redacted;
+  const hasCredential = diffSides(diff).some((text) => maskValue(path, text) !== text);
+  return hasCredential ? withoutDiff(redacted) : { ...redacted, diff: limitDiff(diff) };
+}
+
+const DIFF_BYTES_MAX = 2048;
+
+/** Limits the size of a drift's `diff`. */
+export function limitDiff(lines: readonly string[]): readonly string[] {
+  const kept = takeFitting(lines.map(escapeInvisibleCharacters), DIFF_BYTES_MAX);
+  return kept.length === lines.length ? kept : [...kept, "  … (cut)"];
+}
+
+export function withoutDiff<Entry extends DriftValues>(entry: Entry): Entry {
+  const copy: Entry & { diff?: readonly string[] } = { ...entry };
+  delete copy.diff;
+  return copy;
+}
+
+/** All that an entry shows of Git's value and of the cluster's, for a search for secrets. */
+export function shownValues({ desired, live, diff }: DriftValues): {
+  readonly desired: Json;
+  readonly live: Json;
+} {
+  if (diff === undefined) return { desired, live };
+  const [before = "", after = ""] = diffSides(diff);
+  return { desired: [desired, before], live: [live, after] };
+}
+
+/** The text before and after a diff, without the marks. */
+function diffSides(diff: readonly string[]): readonly string[] {
+  return ["+", "-"].map((otherMark) =>
+    diff
+      .filter((line) => !line.startsWith(otherMark))
+      .map((line) => line.replace(/^[-+ ] {0,3}/, ""))
+      .join("\n"),
+  );
 }

@@ -241,6 +241,11 @@ export const driftSchema = z.object({
   desired: redactedValueSchema,
   /** `null`: the cluster has nothing there. */
   live: redactedValueSchema,
+  /**
+   * The lines that differ, marked `-` (Git), `+` (cluster) or with a space. At most 2 KiB. Present
+   * only if `desired` or `live` is cut.
+   */
+  diff: z.array(z.string()).exactOptional(),
   manager: z.string(),
   /** The Kubernetes user who made the write. Absent unless an admission policy recorded it. */
   user: z.string().exactOptional(),
@@ -267,7 +272,7 @@ export const driftSchema = z.object({
 });
 export type DriftStatus = ReadonlyOutput<typeof driftSchema>;
 
-/** A field that another manager changed again after a revert. */
+/** A field that other managers keep changing after reverts. */
 export const fightSchema = z.object({
   id: z.string(),
   /** A pointer; empty for the whole object. */

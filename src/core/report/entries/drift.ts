@@ -4,8 +4,10 @@ import type { FightContext, ObjectFights } from "../../drift/fights/fight.ts";
 import { type ListedFight, listFights, type UnenforcedPaths } from "../../drift/fights/summary.ts";
 import { maskedName } from "../../model/base/masking.ts";
 import { compareText } from "../../model/base/text.ts";
+import { isJsonEqual } from "../../model/object/json.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import { redactPath, redactValue } from "../documents/redaction.ts";
+import { differingLines } from "../diff/drift.ts";
+import { limitDiff, maskSecrets, redactPath, redactValue } from "../documents/redaction.ts";
 import type { DriftStatus, FightStatus } from "../documents/status-document.ts";
 
 interface DriftOutcome {
@@ -23,8 +25,7 @@ export function describeDrift(
     id: objectKey(drift.id),
     class: drift.class,
     path: redactPath(drift.path),
-    desired: redactValue(drift, drift.desired),
-    live: redactValue(drift, drift.live),
+    ...describeValues(drift),
     manager: maskedName(drift.manager),
     ...(drift.user === undefined ? {} : { user: maskedName(drift.user) }),
     operation: drift.operation,
@@ -36,6 +37,19 @@ export function describeDrift(
     ...(mode === undefined ? {} : { mode }),
     ...(unadoptable === undefined ? {} : { unadoptable }),
   };
+}
+
+/** The lines that differ are kept if a value is cut, because they may come after the cut. */
+function describeValues(drift: Drift): Pick<DriftStatus, "desired" | "live" | "diff"> {
+  const values = {
+    desired: redactValue(drift, drift.desired),
+    live: redactValue(drift, drift.live),
+  };
+  const [desired = null, live = null] = [drift.desired, drift.live].map((value) =>
+    value === undefined ? null : maskSecrets(drift, value),
+  );
+  const isWhole = isJsonEqual(desired, values.desired) && isJsonEqual(live, values.live);
+  return isWhole ? values : { ...values, diff: limitDiff(differingLines(desired, live)) };
 }
 
 /** The maximum number of fights in a status. The oldest uncontested ones are dropped first. */

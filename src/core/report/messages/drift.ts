@@ -34,6 +34,10 @@ export function explainDriftWithValues(drift: DriftStatus): string {
   const path = readablePath(drift.path);
   const writer = describeWriter(drift);
   const who = writer === "helm" ? "helm upgrade or helm rollback" : writer;
+  // Two long values often start alike.
+  const looksSame = hasLongChange(drift) && valueText(drift.desired) === valueText(drift.live);
+  if (looksSame)
+    return mayComeFromGit(drift) ? `${path} differs from Git` : `${who} changed ${path}`;
   if (mayComeFromGit(drift)) {
     const live = drift.class === "removed" ? "not set" : valueText(drift.live);
     return `${path} is ${live}, but Git says ${valueText(drift.desired)}`;
@@ -59,6 +63,13 @@ export function explainDriftWithValues(drift: DriftStatus): string {
   }
 }
 
+/** Whether a sentence is too short for the change, so that its lines should follow. */
+export function hasLongChange({ class: kind, desired, live }: DriftStatus): boolean {
+  return (
+    kind === "changed" && [desired, live].some((each) => valueText(each) !== JSON.stringify(each))
+  );
+}
+
 /**
  * Whether an ignored value differs without a known writer. The cause may be a commit that was
  * not applied, instead of an edit.
@@ -79,8 +90,8 @@ function fieldNameOf({ path }: DriftStatus): string {
 }
 
 /** Names the owner of the `managedFields` entry, who may not be the one that set the value. */
-function ownerOf(drift: DriftStatus): string {
-  return describeWriter({ ...drift, attribution: "recorded" });
+function ownerOf({ manager, sharedWith = [] }: DriftStatus): string {
+  return describeWriter({ manager, sharedWith, attribution: "recorded" });
 }
 
 /**
@@ -89,6 +100,7 @@ function ownerOf(drift: DriftStatus): string {
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#managers
  */
 export function explainCertainty(drift: DriftStatus): string {
+  if (drift.user !== undefined) return "recorded: the API server named the user of this write";
   switch (drift.attribution) {
     case "recorded":
       return `recorded: ${explainRecorded(drift)}`;
@@ -195,18 +207,24 @@ export function explainUnmanagedPaths({ releases = [] }: Pick<ObjectStatus, "rel
 
 /**
  * Names the writer of a drifted value for use in a sentence: `kubectl-edit`, `kubectl-edit (or
- * k9s)`.
+ * k9s)`, `alice (kubectl-edit)`.
  */
 export function describeWriter(
-  drift: Pick<DriftStatus, "manager" | "attribution" | "sharedWith">,
+  drift: Pick<DriftStatus, "manager" | "user" | "attribution" | "sharedWith">,
 ): string {
-  const { manager, attribution, sharedWith = [] } = drift;
+  const { manager, user, attribution, sharedWith = [] } = drift;
+  if (user !== undefined) return userWithTool(user, manager);
   if (manager === "") return "an unknown field manager";
   const others = sharedWith.join(", ");
   if (attribution === "unknown") {
     return `an unknown client (field manager ${manager}${others === "" ? "" : `, or ${others}`})`;
   }
   return others === "" ? manager : `${manager} (or ${others})`;
+}
+
+/** `alice (kubectl-set)`. A write that only removes fields has no manager. */
+export function userWithTool(user: string, manager: string): string {
+  return manager === "" ? user : `${user} (${manager})`;
 }
 
 /** The maximum number of characters of a value that are shown. */

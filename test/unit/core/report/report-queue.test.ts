@@ -14,7 +14,7 @@ import { driftAt } from "../../../support/documents/report-history.ts";
 function queueAfter(queue: ReportQueue, ...passes: readonly (readonly string[])[]): ReportQueue {
   return passes.reduce(
     (before, driftSpecs) =>
-      enqueueDrift(before, { drifts: driftSpecs.map((text) => driftAt(text, 0)), nowMs: 0 }),
+      enqueueDrift(before, driftSpecs.map((text) => driftAt(text, 0))),
     queue,
   );
 }
