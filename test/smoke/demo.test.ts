@@ -52,11 +52,11 @@ describe.concurrent("`lockstep demo`", () => {
     expect(edit).toMatch(/\d+ ms after the edit, the Deployment matched Git again/);
     expect(edit).toMatch(/drift +Deployment\/shop\/web: kubectl-edit/);
     expect(edit).toContain("│ # Drift of shop on demo");
-    expect(edit).toContain("│ | State | Difference: Git → cluster | Who, when |");
+    expect(edit).toContain("│ ### `Deployment.apps/shop/web`");
     expect(
       fight.match(/night-scaler sets replicas to 1; reverted to 3 after \d+ ms/g),
     ).toHaveLength(6);
-    expect(fight).toMatch(/│ +`night-scaler` \(`Update, recorded`\)/);
+    expect(fight).toMatch(/│ Edited by `night-scaler` \(`Update, recorded`\)/);
     const [release = "", recovery = ""] = crash.split("The rollout has succeeded.");
     expect(release).toMatch(/applied Deployment\/shop\/web[^]*in sync/);
     expect(recovery).toMatch(/stalled .*web crashes \(CrashLoop[^]*applied .*web/);

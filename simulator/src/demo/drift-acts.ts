@@ -96,7 +96,7 @@ export async function runFight(demo: DemoContext): Promise<undefined> {
   await narrator.printParagraphs(FIGHT_SUMMARY);
   const { command, text } = await waitForReport(demo, SCALER_MANAGER);
   narrator.printCommand(command);
-  narrator.printQuote(rowsForManager(SCALER_MANAGER, text).join("\n"));
+  narrator.printQuote(linesForManager(SCALER_MANAGER, text).join("\n"));
   await feed.until(({ inSync }) => inSync);
   return undefined;
 }
@@ -177,6 +177,6 @@ export function excerptReport(markdown: string): string {
 }
 
 /** The lines of the report that name a field manager. */
-export function rowsForManager(manager: string, markdown: string): readonly string[] {
+export function linesForManager(manager: string, markdown: string): readonly string[] {
   return markdown.split("\n").filter((line) => line.includes(manager));
 }

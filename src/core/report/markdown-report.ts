@@ -173,13 +173,13 @@ function editBlock(edit: ReportEdit): string {
   return [
     `### ${markdownCode(first.id)}`,
     `${verb} by ${managerText(first)}, ${timeText(first)}: ${stateText(edit)}.`,
-    ...(shown.length === 0 ? [] : [markdownDiff(shown)]),
+    ...(shown.length === 0 ? [] : [markdownDiff(shown.map(escapeInvisibleCharacters))]),
   ].join("\n\n");
 }
 
 function fieldLines(drift: DriftStatus): readonly string[] {
   const { class: kind, path } = drift;
-  const name = path === "" ? "the whole object" : escapeInvisibleCharacters(readablePath(path));
+  const name = path === "" ? "the whole object" : readablePath(path);
   if (kind === "coowned" || kind === "legacy")
     return [`  ${name}: only its owner differs (${kind})`];
   return [`  ${name}:${isSetByAgent(path) ? " (set by Lockstep)" : ""}`, ...driftLines(drift)];

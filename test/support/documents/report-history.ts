@@ -1,5 +1,5 @@
 import { canonicalText } from "../../../src/core/model/object/json.ts";
-import type { DriftReport } from "../../../src/core/report/documents/drift-report.ts";
+import type { DriftReport, ReportEntry } from "../../../src/core/report/documents/drift-report.ts";
 import { redactStored } from "../../../src/core/report/documents/redaction.ts";
 import type { DriftStatus } from "../../../src/core/report/documents/status-document.ts";
 import { parseReport } from "../../../src/core/report/json-report.ts";
@@ -14,6 +14,8 @@ export const REPORT_INTERVAL_MS = 5 * MINUTE_MS;
 /** Models a report branch and the state of its publisher. */
 export class ReportHistory {
   readonly commits: string[] = [];
+  /** The subject of each commit. */
+  readonly subjects: string[] = [];
   #committedReport: DriftReport | undefined;
   #queue: ReportQueue = EMPTY_QUEUE;
   #lastCommitAtMs: number | undefined;
@@ -30,6 +32,11 @@ export class ReportHistory {
     this.#queue = decision.queue;
     if (decision.kind === "commit" && !this.isRepositoryDown) this.#commit(decision, minute);
     return formatDecision(decision);
+  }
+
+  /** The earlier edits of the report, each as `name=value state`. */
+  get earlier(): readonly string[] {
+    return (this.#committedReport?.earlier ?? []).map(formatEntry);
   }
 
   restart(): void {
@@ -63,20 +70,22 @@ export class ReportHistory {
       JSON.parse(decision.files.get("drift-reports/demo/shop.json") ?? "null"),
     );
     this.#lastCommitAtMs = minute * MINUTE_MS;
+    this.subjects.push(decision.message.split("\n")[0] ?? "");
     this.commits.push(formatDecision(decision));
   }
 }
 
 /**
- * Parses `name=value [action]` as a drift of a ConfigMap, found at that minute. The action defaults
- * to `reverted`.
+ * Parses `name=value [action] [manager]` as a drift of a ConfigMap, found at that minute. The
+ * action defaults to `reverted`.
  */
 export function driftAt(text: string, minute: number): DriftStatus {
-  const [name = "", value = "", action = "reverted"] = text.split(/[= ]/);
+  const [name = "", value = "", action = "reverted", manager = "kubectl-edit"] = text.split(/[= ]/);
   return driftStatus(`ConfigMap/shop/${name}`, {
     path: "/data/x",
     live: redactStored(value),
-    at: `2026-01-01T00:${String(minute).padStart(2, "0")}:00Z`,
+    at: new Date(Date.UTC(2026, 0, 1) + minute * MINUTE_MS).toISOString(),
+    manager,
     action,
   });
 }
@@ -89,9 +98,10 @@ function formatDecision(decision: ReportDecision): string {
   if (decision.kind === "keep") return "keep";
   if (decision.kind === "wait") return `wait until ${decision.untilMs / MINUTE_MS}`;
   const { drift: driftState, entries, dropped } = decision.report;
-  const entryLines = entries.map(
-    ({ id, live, state }) =>
-      `${id.split("/")[2]}=${canonicalText(live).replaceAll('"', "")} ${state}`,
-  );
+  const entryLines = entries.map(formatEntry);
   return `commit ${driftState}: ${[...entryLines, ...(dropped > 0 ? [`${dropped} dropped`] : [])].join(", ")}`;
+}
+
+function formatEntry({ id, live, state }: ReportEntry): string {
+  return `${id.split("/")[2]}=${canonicalText(live).replaceAll('"', "")} ${state}`;
 }

@@ -74,7 +74,7 @@ describeReal("kubectl rollout restart", () => {
       ]),
     ).toEqual([[PATH, "kubectl-rollout", "reverted", true]]);
     const { markdown } = await readReportBranch(stack);
-    expect(markdown).toContain("reverted, which may have restarted its pods, `added`");
+    expect(markdown).toContain("**reverted**, which may have restarted its pods");
     const quietMark = await auditMark();
     await untilWatchDelivers(stack, target);
     await runPasses(stack, 3);

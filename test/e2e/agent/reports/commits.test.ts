@@ -62,8 +62,8 @@ async function editConfigMap(
   await stack.pass();
 }
 
-/** Runs passes without drift, and advances the clock until the "No drift" commit is pushed. */
-async function runUntilNoDriftReported({ stack, clock, target }: ReportingStack): Promise<void> {
+/** Runs passes without drift, and advances the clock until queued entries are pushed. */
+async function runUntilReported({ stack, clock, target }: ReportingStack): Promise<void> {
   await untilWatchDelivers(stack, target);
   await runPasses(stack, 2);
   clock.move(REPORT_INTERVAL_MS);
@@ -72,7 +72,7 @@ async function runUntilNoDriftReported({ stack, clock, target }: ReportingStack)
 
 describeReal("The drift report in the repository", () => {
   test.each(HOSTS)(
-    "drift creates one commit with a JSON and a Markdown report, and resolving it creates another (%s)",
+    "drift creates one commit with a JSON and a Markdown report, and no second one (%s)",
     async (host) => {
       const fixture = await openReportingStack(host);
       const { stack, target } = fixture;
@@ -83,7 +83,7 @@ describeReal("The drift report in the repository", () => {
       const driftReport = await readReportBranch(stack);
       // `test` is the cluster's name.
       expect(driftReport.messages).toEqual([
-        `Drift of ${stack.name} on test: ${idIn(stack.namespace, COLOURS)} data.sky by painter\n\n1 reverted\n\nLockstep-Report: test/${stack.name}`,
+        `Drift of ${stack.name} on test: ${idIn(stack.namespace, COLOURS)} data.sky by painter\n\n- reverted: ${idIn(stack.namespace, COLOURS)} data.sky by painter\n\nLockstep-Report: test/${stack.name}`,
       ]);
       expect(driftReport.files).toEqual([
         `drift-reports/test/${stack.name}.json`,
@@ -110,14 +110,9 @@ describeReal("The drift report in the repository", () => {
       expect(driftReport.markdown).toContain("painter");
       expect(textAt(await admin().get(target), "data", "sky")).toBe("blue");
 
-      await runUntilNoDriftReported(fixture);
+      await runUntilReported(fixture);
 
-      const noDriftReport = await readReportBranch(stack);
-      expect(noDriftReport.commits).toEqual([...driftReport.commits, expect.any(String)]);
-      expect(noDriftReport.messages[1]).toMatch(`No drift of ${stack.name} on test`);
-      expect(noDriftReport.report).toMatchObject({ drift: "none" });
-      await runUntilNoDriftReported(fixture);
-      expect((await readReportBranch(stack)).commits).toEqual(noDriftReport.commits);
+      expect((await readReportBranch(stack)).commits).toEqual(driftReport.commits);
     },
   );
 
@@ -166,7 +161,7 @@ describeReal("The drift report in the repository", () => {
     expect(first.commits).toHaveLength(1);
     expect(summarizeEntries(first.report)).toHaveLength(5);
 
-    await runUntilNoDriftReported(fixture);
+    await runUntilReported(fixture);
 
     const second = await readReportBranch(stack);
     expect(second.commits).toHaveLength(2);
@@ -182,7 +177,7 @@ describeReal("The drift report in the repository", () => {
     );
   });
 
-  test("a running agent reports a kubectl edit, and later reports that no drift is left", async () => {
+  test("a running agent reports two kubectl edits, and keeps the first in the report", async () => {
     const { folder, source } = await hostRepository("an https server");
     const stack = await openTestStack({
       repository: folder,
@@ -193,18 +188,20 @@ describeReal("The drift report in the repository", () => {
     stack.start();
     await stack.until("the stack is in sync", ({ inSync }) => inSync);
 
-    const patch = ["--type=merge", `--patch={"data":{"sky":"green"}}`];
-    await kubectl(["patch", "configmap", "colours", `--namespace=${stack.namespace}`, ...patch]);
-
-    const { messages } = await eventually("the report shows no drift", async () => {
-      const reportBranch = await readBranch(folder, stack.name);
-      return reportBranch.report["drift"] === "none" ? reportBranch : undefined;
-    });
-    expect(messages.map((each) => each.split("\n")[0])).toEqual([
-      `Drift of ${stack.name} on test: ${idIn(stack.namespace, COLOURS)} data.sky by kubectl-patch`,
-      expect.stringContaining(`No drift of ${stack.name} on test`),
-    ]);
     const target = addressIn(stack.namespace, COLOURS);
+    for (const sky of ["green", "grey"]) {
+      const patch = ["--type=merge", `--patch={"data":{"sky":"${sky}"}}`];
+      await kubectl(["patch", "configmap", "colours", `--namespace=${stack.namespace}`, ...patch]);
+      await eventually("the report shows the edit", async () =>
+        (await readBranch(folder, stack.name)).markdown.includes(`+   ${sky}`),
+      );
+    }
+
+    const { messages, markdown } = await readBranch(folder, stack.name);
+    const subject = `Drift of ${stack.name} on test: ${idIn(stack.namespace, COLOURS)} data.sky by kubectl-patch`;
+    expect(messages.map((each) => each.split("\n")[0])).toEqual([subject, subject]);
+    expect(markdown).toMatch(/## Earlier edits[^]*\+ {3}green/);
+    expect(markdown).not.toContain("## Fights");
     expect(textAt(await admin().get(target), "data", "sky")).toBe("blue");
   });
 

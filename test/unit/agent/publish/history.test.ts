@@ -94,7 +94,9 @@ test("children share commits on their parent's branch, and a removed one keeps i
     "apps/b/x.yaml": configMapText("x", "1"),
   };
   const agent = await runReportingParent(files, { reports: { history: true } });
-  expect(agent.reportBranch.commits).toEqual(["Reports of 3 stacks"]);
+  expect(agent.reportBranch.commits).toEqual([
+    expect.stringMatching(/^Record 1 rollout of .*, and 2 more reports$/),
+  ]);
   await agent.push({ "apps/a/x.yaml": null });
   await agent.clock.advance(10_000);
   expect(agent.has("ConfigMap/agents/lockstep-a")).toBe(false);

@@ -2,7 +2,11 @@ import { expect, test } from "vitest";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { expireLease, loseLease, renewLease } from "../../../support/agent/leadership.ts";
-import { revertedDrifts, summarizeStoredReport } from "../../../support/agent/report-fixture.ts";
+import {
+  JSON_FILE,
+  revertedDrifts,
+  summarizeStoredReport,
+} from "../../../support/agent/report-fixture.ts";
 
 const REPORT_INTERVAL_MS = 300_000;
 const HALF_MINUTE_MS = 30_000;
@@ -53,10 +57,10 @@ test("after a hand-over, only the new leader pushes the queued entries", async (
   const { first } = await openAfterHandOver();
   const { reportBranch, clock } = first;
   // The summary starts with whether the last pass found drift (`found` or `none`).
-  expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted, b reverted");
+  expect(summarizeStoredReport(reportBranch)).toBe("none: b reverted");
   await clock.advance(2 * REPORT_INTERVAL_MS);
   await first.reconciler.readers.reports.flush();
-  expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted, b reverted");
+  expect(summarizeStoredReport(reportBranch)).toBe("none: b reverted");
   expect(reportBranch.commits).toHaveLength(2);
 });
 
@@ -84,14 +88,16 @@ test("a third leader continues from the current report branch", async () => {
   first.reconciler.readers.reports.publish(revertedDrifts("a"));
   await first.reconciler.readers.reports.settle();
   const second = await handOver(first);
-  second.reconciler.readers.reports.publish([]);
+  second.reconciler.readers.reports.publish(revertedDrifts("b"));
   await second.reconciler.readers.reports.settle();
-  expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted");
   const third = await handOver(second);
   await clock.advance(2 * REPORT_INTERVAL_MS);
-  third.reconciler.readers.reports.publish(revertedDrifts("a"));
+  third.reconciler.readers.reports.publish(revertedDrifts("c"));
   await third.reconciler.readers.reports.settle();
-  expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
+  expect(JSON.parse(reportBranch.files.get(JSON_FILE) ?? "")).toMatchObject({
+    entries: [{ live: "c" }],
+    earlier: [{ live: "b" }, { live: "a" }],
+  });
 });
 
 test("a third leader does not repeat what the second one reported", async () => {

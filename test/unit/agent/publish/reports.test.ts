@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import { redactStored } from "../../../../src/core/report/documents/redaction.ts";
 import type { FakeReportBranch } from "../../../support/agent/fake-report-branch.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 import {
@@ -78,6 +79,45 @@ describe("ReportPublisher", () => {
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted");
   });
 
+  test("commitQueued commits at once, and later drift waits for its timer again", async () => {
+    const { reconciler, reportBranch, clock } = openFakeStack();
+    const { reports } = reconciler.readers;
+    reports.publish(revertedDrifts("a"));
+    await reports.settle();
+    reports.publish(revertedDrifts("b"));
+    await reports.commitQueued();
+    expect(summarizeStoredReport(reportBranch)).toBe("found: b reverted");
+    reports.publish(revertedDrifts("c"));
+    await clock.advance(REPORT_INTERVAL_MS - 1);
+    expect(reportBranch.commits).toHaveLength(2);
+    await clock.advance(1);
+    expect(summarizeStoredReport(reportBranch)).toBe("found: c reverted");
+    await reports.commitQueued();
+    expect(reportBranch.commits).toHaveLength(3);
+  });
+
+  test("earlier edits lose their values once reports.values is off", async () => {
+    const before = openFakeStack();
+    for (const name of ["a", "b"]) {
+      const drifts = revertedDrifts(name).map((each) => ({
+        ...each,
+        live: redactStored("private"),
+        diff: ["+   private"],
+      }));
+      before.reconciler.readers.reports.publish(drifts);
+      await before.reconciler.readers.reports.commitQueued();
+    }
+    const { reconciler, reportBranch } = openFakeStack({
+      reuseFrom: before,
+      config: ["reports: { values: false }"],
+    });
+    reconciler.readers.reports.publish(revertedDrifts("c"));
+    await reconciler.readers.reports.settle();
+    const text = [...reportBranch.files.values()].join();
+    expect(text).toContain("ConfigMap/shop/a");
+    expect(text).not.toContain("private");
+  });
+
   test("drift that appears or disappears during a commit is not lost", async () => {
     const { reconciler, reportBranch, clock } = openFakeStack();
     const unblock = blockNextCommit(reportBranch);
@@ -143,6 +183,16 @@ describe("ReportPublisher, Git errors", () => {
     await clock.advance(1);
     expect(reportBranch.requests).toHaveLength(2);
     expect(warnings).toEqual(["the drift report is queued: the remote is down"]);
+  });
+
+  test("commitQueued does not throw, and keeps the retry", async () => {
+    const { reconciler, reportBranch, clock } = openFakeStack();
+    reportBranch.error = REMOTE_DOWN;
+    reconciler.readers.reports.publish(revertedDrifts("a"));
+    await reconciler.readers.reports.commitQueued();
+    reportBranch.error = undefined;
+    await clock.advance(RETRY_MS);
+    expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
   });
 
   test("passes do not trigger an earlier retry", async () => {

@@ -76,3 +76,22 @@ test("credentials in an earlier release's report on the branch are left out of t
     "harmless",
   ]);
 });
+
+test("a secret that becomes known later is left out of the earlier edits, and causes no commit", async () => {
+  const fake = openFakeStack();
+  const { reports } = fake.reconciler.readers;
+  fake.source.commit({ "a.yaml": configMapText("a", "1") });
+  await runOnce(fake);
+  reports.publish(revertedDrifts("a").map((each) => ({ ...each, diff: ["+   pasted-from-db"] })));
+  await reports.settle();
+  fake.source.commit({ "db.yaml": SECRET });
+  await runOnce(fake);
+  expect(fake.reportBranch.commits).toHaveLength(1);
+
+  reports.publish(revertedDrifts("b"));
+  await reports.commitQueued();
+
+  const text = [...fake.reportBranch.files.values()].join("\n");
+  expect(text).toContain("## Earlier edits");
+  expect(valuesIn(text)).toEqual([]);
+});

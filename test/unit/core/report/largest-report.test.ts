@@ -117,6 +117,16 @@ describe("the largest report", () => {
   });
 });
 
+test("earlier edits have a size limit", () => {
+  const value = "\u0001".repeat(5_000);
+  const previous = committedFiles(value, "x").report;
+  const entries = previous.entries.map((each) => ({ ...each, state: "reverted" as const }));
+  const decision = planLargestReport(value, "y", { ...previous, entries });
+  const earlier = decision.kind === "commit" ? decision.report.earlier : [];
+  expect(earlier?.length).toBeGreaterThan(0);
+  expect(utf8Size(JSON.stringify(earlier))).toBeLessThan(512 * 1024);
+});
+
 describe("a report with omitted entries", () => {
   const value = "\u0001".repeat(5_000);
   let committed: ReportFiles;
@@ -137,7 +147,7 @@ describe("a report with omitted entries", () => {
     expect(counts).toEqual(Object.keys(lists).map((name) => `${name}: ${ENTRY_COUNT}`));
     expect(markdown).toContain(`; ${ENTRY_COUNT} held, ${ENTRY_COUNT} ignored.`);
     const [, differences = ""] = markdown.split(/^## .*$/m);
-    const rows = differences.split("\n").filter((line) => line.startsWith("| open"));
+    const rows = differences.split("\n").filter((line) => line.startsWith("### "));
     const omittedRows = /The JSON file has (\d+) more rows?\./.exec(differences)?.[1] ?? "0";
     expect(rows.length + Number(omittedRows)).toBe(report.entries.length);
     expect(differences).toContain(`${report.dropped} more are not listed.`);

@@ -1,10 +1,12 @@
 import { describe, expect, test } from "vitest";
 import { ReportHistory } from "../../../support/documents/report-history.ts";
 
+const DAY_MINUTES = 24 * 60;
+
 // `passAt(minute, drifts)` runs a pass, or only retries the push if `drifts` is omitted. Each drift
 // is `name=value [action]`, and the action defaults to `reverted`. The result is `keep` (no
-// commit), `wait until <minute>`, `commit found: <entries>`, or `commit none: <entries>`, which
-// closes the report. The interval between commits is five minutes.
+// commit), `wait until <minute>`, `commit found: <entries>`, or `commit none: <entries>` if the
+// pass found no drift. The interval between commits is five minutes.
 describe("when a report is committed", () => {
   test("no report is written if there was never any drift", () => {
     const reportBranch = new ReportHistory();
@@ -15,48 +17,40 @@ describe("when a report is committed", () => {
     ]).toEqual(["keep", "keep", "keep"]);
   });
 
-  test("drift that is found and reverted in one pass causes one commit at once, and a later one that closes the report", () => {
+  test("a reverted edit causes one commit", () => {
     const reportBranch = new ReportHistory();
     expect([
       reportBranch.passAt(0, ["a=1"]),
       reportBranch.passAt(1, []),
-      reportBranch.passAt(4, []),
       reportBranch.passAt(5),
-      reportBranch.passAt(6, []),
       reportBranch.passAt(60, []),
-    ]).toEqual([
-      "commit found: a=1 reverted",
-      "wait until 5",
-      "wait until 5",
-      "commit none: a=1 reverted",
-      "keep",
-      "keep",
-    ]);
+    ]).toEqual(["commit found: a=1 reverted", "keep", "keep", "keep"]);
   });
 
-  test("drift that recurs before the report is closed causes no commit, and delays the closing one", () => {
+  test.each([
+    { manager: "painter", days: 1, commits: 1 },
+    { manager: "painter", days: 3, commits: 3 },
+    { manager: "kubectl-patch", days: 1, commits: 5 },
+  ])("$manager repeats an edit for $days days: $commits commits", ({ manager, days, commits }) => {
     const reportBranch = new ReportHistory();
-    const decisions = [
-      reportBranch.passAt(0, ["a=1"]),
-      reportBranch.passAt(1, []),
-      reportBranch.passAt(2, ["a=1"]),
-      reportBranch.passAt(6, ["a=1"]),
-    ];
-    expect(decisions).toEqual(["commit found: a=1 reverted", "wait until 5", "keep", "keep"]);
-    expect([reportBranch.passAt(7, []), reportBranch.passAt(11)]).toEqual([
-      "wait until 11",
-      "commit none: a=1 reverted",
-    ]);
+    for (let minute = 0; minute < days * DAY_MINUTES; minute += 20) {
+      reportBranch.passAt(minute, [`a=1 reverted ${manager}`]);
+      reportBranch.passAt(minute + 10, []);
+    }
+    expect(reportBranch.commits).toHaveLength(commits);
   });
 
-  test("drift that recurs after the closing commit is reported again", () => {
+  test.each([
+    ["kubectl-edit", 10],
+    ["painter", 3 * DAY_MINUTES],
+  ])("the same edit by %s after %d minutes is a new entry", (manager, minute) => {
     const reportBranch = new ReportHistory();
-    reportBranch.passAt(0, ["a=1"]);
-    reportBranch.passAt(5, []);
-    expect([reportBranch.passAt(6, ["a=1"]), reportBranch.passAt(10, ["a=1"])]).toEqual([
-      "wait until 10",
+    reportBranch.passAt(0, [`a=1 reverted ${manager}`]);
+    reportBranch.passAt(1, []);
+    expect(reportBranch.passAt(minute, [`a=1 reverted ${manager}`])).toBe(
       "commit found: a=1 reverted",
-    ]);
+    );
+    expect(reportBranch.earlier).toEqual(["a=1 reverted"]);
   });
 
   test("50 different drifts in a minute: two commits, none lost", () => {
@@ -90,7 +84,7 @@ describe("when a report is committed", () => {
     ]).toEqual([
       "commit found: a=1 open, b=1 open",
       "commit found: a=1 gone, b=1 open",
-      "commit none: a=1 gone, b=1 gone",
+      "commit none: b=1 gone",
     ]);
   });
 
@@ -134,6 +128,59 @@ describe("when a report is committed", () => {
       reportBranch.passAt(0, ["a=1 ignored"]),
       reportBranch.passAt(9, ["b=1", "a=1 ignored"]),
     ]).toEqual(["keep", "commit found: b=1 reverted"]);
+  });
+});
+
+describe("the log", () => {
+  test("a subject names the new edit, or else what ended", () => {
+    const reportBranch = new ReportHistory();
+    reportBranch.passAt(0, ["a=1 observed"]);
+    reportBranch.passAt(10, ["a=1 observed", "b=1 observed"]);
+    reportBranch.passAt(20, ["a=1 observed"]);
+    reportBranch.passAt(30, ["z=1"]);
+    expect(reportBranch.subjects).toEqual([
+      "Drift of shop on demo: ConfigMap/shop/a data.x by kubectl-edit",
+      "Drift of shop on demo: ConfigMap/shop/b data.x by kubectl-edit",
+      "Drift of shop on demo ended: ConfigMap/shop/b data.x by kubectl-edit",
+      "Drift of shop on demo: ConfigMap/shop/z data.x by kubectl-edit, and 1 more edit",
+    ]);
+  });
+
+  test("an edit that was open is kept once, with its outcome", () => {
+    const reportBranch = new ReportHistory();
+    reportBranch.passAt(0, ["a=1 failed"]);
+    reportBranch.passAt(10, ["a=1 reverted"]);
+    reportBranch.passAt(20, ["b=1"]);
+    expect(reportBranch.earlier).toEqual(["a=1 reverted"]);
+  });
+
+  test("keeps the last 100 edits, newest first, across restarts", () => {
+    const reportBranch = new ReportHistory();
+    for (let index = 0; index < 103; index += 1) {
+      reportBranch.passAt(index * 10, [`d${index}=1`]);
+      if (index % 2 === 0) reportBranch.restart();
+    }
+    expect(reportBranch.earlier).toEqual(
+      Array.from({ length: 100 }, (_, index) => `d${101 - index}=1 reverted`),
+    );
+  });
+
+  test("a program that writes ever new values does not displace other edits", () => {
+    const reportBranch = new ReportHistory();
+    reportBranch.passAt(0, ["a=1"]);
+    for (let index = 1; index < 120; index += 1)
+      reportBranch.passAt(index * 10, [`b=${index} reverted painter`]);
+    expect(reportBranch.earlier).toContain("a=1 reverted");
+  });
+
+  test("a program's repeat is neither named by another edit's commit, nor listed twice", () => {
+    const reportBranch = new ReportHistory();
+    reportBranch.passAt(0, ["a=1 reverted painter"]);
+    reportBranch.passAt(10, ["a=1 reverted painter", "b=1"]);
+    expect(reportBranch.subjects[1]).toBe(
+      "Drift of shop on demo: ConfigMap/shop/b data.x by kubectl-edit",
+    );
+    expect(reportBranch.earlier).toEqual([]);
   });
 });
 
@@ -205,17 +252,17 @@ describe("the agent was restarted", () => {
     ]);
   });
 
-  test("drift that ended during the restart is reported, and the report is closed", () => {
+  test("drift that ended during the restart is reported", () => {
     const reportBranch = new ReportHistory();
     reportBranch.passAt(0, ["a=1 observed", "b=1"]);
     reportBranch.restart();
     expect([reportBranch.passAt(1), reportBranch.passAt(2, [])]).toEqual([
       "keep",
-      "commit none: a=1 gone, b=1 reverted",
+      "commit none: a=1 gone",
     ]);
   });
 
-  test("a closed report stays closed", () => {
+  test("a reverted edit is not reported again", () => {
     const reportBranch = new ReportHistory();
     reportBranch.passAt(0, ["a=1"]);
     reportBranch.passAt(5, []);

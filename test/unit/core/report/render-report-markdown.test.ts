@@ -47,6 +47,16 @@ test("renders a complete report", () => {
         state: "open",
       }),
     ],
+    earlier: [
+      { path: "/data/x", class: "added", desired: null },
+      {
+        path: "/metadata/labels/lockstep.dev~1stack",
+        class: "removed",
+        desired: redactStored("shop"),
+        live: null,
+      },
+      { path: "/data/y", class: "coowned" },
+    ].map((field) => reportEntry("ConfigMap/shop/b", { ...field, user: "alice" })),
     dropped: 2,
     ignored: [
       driftStatus("ConfigMap/shop/a", { path: "/data/x", action: "ignored", sharedWith: ["k9s"] }),
@@ -83,10 +93,19 @@ The cluster differs from Git. In this report: 1 open, 1 reverted.  \nCompared wi
 
 ## Differences
 
-| State | Difference: Git → cluster | Who, when |
-| --- | --- | --- |
-| open (\`failed\`), \`missing\` | \`Service/shop/web\` the whole object: present → missing | unknown, time unknown |
-| reverted, \`changed\` | \`Deployment.apps/shop/web\` \`spec.replicas\`: \`3\` → \`5\` | \`kubectl-edit\` (\`Update, recorded\`), \`${ago(120)}\` |
+### \`Service/shop/web\`
+
+Deleted by unknown, time unknown: **open** (\`failed\`).
+
+### \`Deployment.apps/shop/web\`
+
+Edited by \`kubectl-edit\` (\`Update, recorded\`), \`${ago(120)}\`: **reverted**.
+
+\`\`\`diff
+  spec.replicas:
+-   3
++   5
+\`\`\`
 
 2 more are not listed.
 
@@ -104,11 +123,31 @@ The cluster differs from Git. In this report: 1 open, 1 reverted.  \nCompared wi
 
 - \`${ago(60)}\`: \`Secret/shop/db\` changed, restarted \`Deployment.apps/shop/web\`, \`Deployment.apps/shop/api\`
 
+## Earlier edits
+
+### \`ConfigMap/shop/b\`
+
+Edited by \`alice (kubectl-edit)\`, \`${ago(120)}\`: **reverted**.
+
+\`\`\`diff
+  data.x:
++   5
+  metadata.labels[lockstep.dev/stack]: (set by Lockstep)
+-   shop
+  data.y: only its owner differs (coowned)
+\`\`\`
+
 ## Ignored differences
 
-| Difference: Git → cluster | Who, when |
-| --- | --- |
-| \`ConfigMap/shop/a\` \`data.x\`: \`3\` → \`5\` | \`kubectl-edit\` (\`Update, recorded\`) with \`k9s\`, \`${ago(120)}\` |
+### \`ConfigMap/shop/a\`
+
+Edited by \`kubectl-edit\` (\`Update, recorded\`) with \`k9s\`, \`${ago(120)}\`: ignored.
+
+\`\`\`diff
+  data.x:
+-   3
++   5
+\`\`\`
 
 ## Order
 
@@ -148,30 +187,11 @@ test("lists the newest drift first, using the time it was seen if managedFields 
     reportEntry("A/old", { at: ago(500) }),
     reportEntry("B/seen", { ...deletion, seenAt: ago(100) }),
     reportEntry("C/unknown", deletion),
-    reportEntry("D/label", {
-      class: "removed",
-      path: "/metadata/labels/lockstep.dev~1stack",
-      desired: redactStored("shop"),
-      live: null,
-      at: ago(50),
-    }),
+    reportEntry("D/new", { at: ago(50) }),
   ];
-  const rows = renderReportMarkdown(driftReport({ entries }), "")
-    .split("\n")
-    .filter((line) => line.startsWith("| reverted"))
-    .map((line) => line.split(" | ").slice(1));
-  expect(rows).toEqual([
-    [
-      '`D/label` `metadata.labels[lockstep.dev/stack]`: `"shop"` (set by Lockstep) → not set',
-      `\`kubectl-edit\` (\`Update, recorded\`), \`${ago(50)}\` |`,
-    ],
-    ["`B/seen` the whole object: present → missing", `unknown, seen \`${ago(100)}\` |`],
-    [
-      "`A/old` `spec.replicas`: `3` → `5`",
-      `\`kubectl-edit\` (\`Update, recorded\`), \`${ago(500)}\` |`,
-    ],
-    ["`C/unknown` the whole object: present → missing", "unknown, time unknown |"],
-  ]);
+  const text = renderReportMarkdown(driftReport({ entries }), "");
+  expect(text.match(/[A-D]\/\w+/g)).toEqual(["D/new", "B/seen", "A/old", "C/unknown"]);
+  expect(text).toContain(`Deleted by unknown, seen \`${ago(100)}\``);
 });
 
 test("a report without drift says so in its first line", () => {
@@ -194,23 +214,17 @@ test.each([{ held: [{ id: "A/b", tier: 0, blockers: [] }] }, { held: [], omitted
 
 describe("untrusted text is escaped", () => {
   test.each([
-    ["a pipe", "a|b", '"a\\u007cb"'],
-    ["an escaped pipe", "a\\|b", '"a\\\\\\u007cb"'],
-    ["backticks", "``x``", '"\\u0060\\u0060x\\u0060\\u0060"'],
-    ["a new row", "x\n| y |", '"x\\n\\u007c y \\u007c"'],
-    ["HTML", "<img src=x onerror=alert(1)>", '"<img src=x onerror=alert(1)>"'],
-    ["a link", "[a](javascript:x)", '"[a](javascript:x)"'],
-    ["a mention", "@team #1 !2", '"@team #1 !2"'],
-    ["a bidirectional override", "a\u202Eb", '"a\\u202eb"'],
-    ["zero-width and tag characters", "a\u200B\u{E0041}", '"a\\u200b\\u{e0041}"'],
-    ["a terminal's escape", "\u001B[2J", '"\\u001b[2J"'],
-    ["a lone surrogate", "\uD800", '"\\ud800"'],
-    ["a long text", "x".repeat(500), `"${"x".repeat(59)}…`],
+    ["a fence", "a\n```\n@team", ["a", "``\\u0060", "@team"]],
+    ["a bidirectional override", "a\u202Eb", ["a\\u202eb"]],
+    ["zero-width and tag characters", "a\u200B\u{E0041}", ["a\\u200b\\u{e0041}"]],
+    ["a terminal's escape", "\u001B[2J", ['"\\e[2J"']],
+    ["a long text", "x".repeat(500), [`${"x".repeat(236)}… (cut)`]],
   ])("%s", (_title, live, expected) => {
     const entry = reportEntry("ConfigMap/shop/a", { live: redactStored(live) });
-    const text = renderReportMarkdown(driftReport({ entries: [entry] }), "");
-    const row = text.split("\n").find((line) => line.startsWith("| reverted"));
-    expect(row?.split(" | ").at(1)?.split(" → ").at(1)).toBe(`\`${expected}\``);
+    const lines = renderReportMarkdown(driftReport({ entries: [entry] }), "").split("\n");
+    expect(lines.filter((line) => line.startsWith("+")).map((line) => line.slice(4))).toEqual(
+      expected,
+    );
   });
 
   test("in every field that comes from the cluster", () => {
@@ -248,6 +262,7 @@ describe("untrusted text is escaped", () => {
     const text = renderReportMarkdown(
       driftReport({
         entries: [entry],
+        earlier: [{ ...entry, user: hostileText, diff: ["```", hostileText] }],
         ignored: [entry],
         held: [held],
         fights: [
@@ -281,14 +296,14 @@ test("a table is truncated before forges stop rendering it", () => {
   expect(text).toContain("\nThe JSON file has 50 more rows.\n");
 });
 
-/** Removes the code spans from Markdown text. */
+/** Removes the code blocks and spans from Markdown text. */
 function outsideOfCode(text: string): string {
-  return text.replaceAll(/`[^`\n]*`/g, "");
+  return text.replaceAll(/^```diff\n[^]*?^```$/gm, "").replaceAll(/`[^`\n]*`/g, "");
 }
 
 test("a revert that replaced pods is marked", () => {
   const entries = [reportEntry("Deployment.apps/shop/web", { rollsPods: true })];
   expect(renderReportMarkdown(driftReport({ entries }), "")).toContain(
-    "| reverted, which may have restarted its pods, `changed` |",
+    "**reverted**, which may have restarted its pods.",
   );
 });

@@ -1,6 +1,10 @@
 import { describe, expect, test } from "vitest";
-import type { ObjectStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type {
+  DriftStatus,
+  ObjectStatus,
+} from "../../../../src/core/report/documents/status-document.ts";
 import { parseReport } from "../../../../src/core/report/json-report.ts";
+import { joinReportMessages } from "../../../../src/core/report/messages/report-commits.ts";
 import { planReport, type ReportDecision } from "../../../../src/core/report/plan.ts";
 import { EMPTY_QUEUE } from "../../../../src/core/report/queue.ts";
 import { graphOf } from "../../../support/documents/report-builder.ts";
@@ -52,32 +56,41 @@ describe("the report files", () => {
       "drift-reports/demo/shop.json",
     ]);
     expect(commit?.message).toBe(
-      "Drift of shop on demo: ConfigMap/shop/a data.x by kubectl-edit\n\n1 reverted\n\nLockstep-Report: demo/shop\n",
+      "Drift of shop on demo: ConfigMap/shop/a data.x by kubectl-edit\n\n- reverted: ConfigMap/shop/a data.x by kubectl-edit\n\nLockstep-Report: demo/shop\n",
     );
   });
 
-  test("the opening and closing commit messages list up to 20 drifts, each with its manager", () => {
-    const drifts = Array.from({ length: 22 }, (_, index) => driftAt(`k${index}=1`, 0));
-    const openingDecision = planReport({ ...input, drifts, previous: undefined });
-    if (openingDecision.kind !== "commit") throw new Error(openingDecision.kind);
-    const [subject, , counts, , first, ...otherLines] = openingDecision.message.split("\n");
-    expect(subject).toMatch(/ by kubectl-edit and 21 more$/);
-    expect([counts, first]).toEqual([
-      "22 reverted",
-      "- reverted: ConfigMap/shop/k0 data.x by kubectl-edit",
-    ]);
-    expect(otherLines.slice(19)).toEqual(["- and 2 more", "", "Lockstep-Report: demo/shop", ""]);
+  function messageOf(drifts: readonly DriftStatus[]): readonly string[] {
+    const decision = planReport({ ...input, drifts, previous: undefined });
+    return decision.kind === "commit" ? decision.message.split("\n") : [];
+  }
 
-    const singleDriftCommit = commitAfter(undefined);
-    const closingDecision = planReport({
-      ...input,
-      previous: singleDriftCommit?.report,
-      drifts: [],
-    });
-    expect(closingDecision).toMatchObject({
-      message:
-        "No drift of shop on demo: 1 reverted\n\n- reverted: ConfigMap/shop/a data.x by kubectl-edit\n\nLockstep-Report: demo/shop\n",
-    });
+  test("a message lists up to 20 edits", () => {
+    const drifts = Array.from({ length: 22 }, (_, index) => driftAt(`k${index}=1`, 0));
+    const [subject, , first, ...otherLines] = messageOf(drifts);
+    expect(subject).toMatch(/ by kubectl-edit, and 21 more edits$/);
+    expect(first).toBe("- reverted: ConfigMap/shop/k0 data.x by kubectl-edit");
+    expect(otherLines.slice(19)).toEqual(["- and 2 more", "", "Lockstep-Report: demo/shop", ""]);
+  });
+
+  const edit = driftAt("a=1", 0);
+
+  test.each([
+    [[edit, { ...edit, path: "/data/y" }], "data.x and 1 more field by kubectl-edit"],
+    [[{ ...edit, class: "missing", path: "", manager: "" }], "deleted by unknown"],
+    [[{ ...edit, user: "alice@example.org" }], "data.x by alice@example.org (kubectl-edit)"],
+    [[{ ...edit, user: "@team #1", manager: "" }], "data.x by ?team??1"],
+  ])("a subject describes an edit (%#)", (drifts, text) => {
+    expect(messageOf(drifts)[0]).toBe(`Drift of shop on demo: ConfigMap/shop/a ${text}`);
+  });
+
+  test("a joined commit names the newest edit, and counts edits", () => {
+    const commits = [[edit, { ...edit, path: "/data/y" }], [driftAt("b=1", 9)], [driftAt("c=1", 5)]]
+      .map((drifts) => planReport({ ...input, drifts, previous: undefined }))
+      .filter((decision) => decision.kind === "commit");
+    expect(joinReportMessages([{ message: "Record it\n" }, ...commits]).split("\n")[0]).toBe(
+      "Drift of shop on demo: ConfigMap/shop/b data.x by kubectl-edit, and 2 more edits",
+    );
   });
 
   test.each([

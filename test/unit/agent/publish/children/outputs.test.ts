@@ -23,7 +23,11 @@ describe("the report branch", () => {
     for (const name of ["a", "b"]) edit(`${name}/${name}`, "edited");
     await clock.advance(10_000);
     expect(reportBranch.requests).toEqual(["read", "read", "commit"]);
-    expect(reportBranch.commits).toEqual(["Drift reports of 2 stacks"]);
+    expect(reportBranch.commits).toEqual([
+      expect.stringMatching(
+        /^Drift of a on \w+: ConfigMap\/a\/a data\.\w+ by \S+, and 1 more edit$/,
+      ),
+    ]);
     expect([...reportBranch.files.keys()].map((path) => path.replace(/.*\//, ""))).toEqual([
       "a.md",
       "a.json",
@@ -32,7 +36,7 @@ describe("the report branch", () => {
     ]);
   });
 
-  test("gets a 'No drift' report for a child whose drift ended while the agent was down", async () => {
+  test("gets a commit for a child whose drift ended while the agent was down", async () => {
     const agent = await runReportingParent(APPS);
     await agent.install({ prod: { ...agent.prod, mode: "observe" } });
     agent.edit("a/a", "edited");
@@ -42,7 +46,7 @@ describe("the report branch", () => {
     await agent.startReplica();
     expect(agent.reportBranch.commits).toEqual([
       expect.stringMatching(/^Drift of a /),
-      expect.stringMatching(/^No drift of a /),
+      expect.stringMatching(/^Drift of a on \w+ ended: ConfigMap/),
     ]);
   });
 

@@ -29,13 +29,7 @@ test.each<{
   readonly rows: readonly string[];
 }>([
   { what: "one revert is not a fight", changeCount: 1, atMinute: 1, rows: [] },
-  { what: "two reverts are within the budget", changeCount: 2, atMinute: 1, rows: ["2 in-budget"] },
-  {
-    what: "a fight within the budget stays listed",
-    changeCount: 2,
-    atMinute: 60,
-    rows: ["2 in-budget"],
-  },
+  { what: "a person's four edits are not a fight", changeCount: 4, atMinute: 1, rows: [] },
   { what: "a spent budget", changeCount: 5, atMinute: 2, rows: ["5 contested, contested now"] },
   {
     what: "a spent budget with onBudget: stop",
@@ -87,6 +81,26 @@ test("a path that changes again after a quiet window gets a new budget and keeps
   // The state `again` means that the path was contested earlier, and is now within a new budget.
   expect(listFights(updatedFights, context).map(formatFight)).toEqual(["6 again"]);
 });
+
+test.each([
+  { manager: "kubectl-edit", count: 2, everyMinutes: 2, rows: [] },
+  { manager: "kubectl-edit", count: 9, everyMinutes: 60, rows: [] },
+  { manager: "kubectl-edit", count: 5, everyMinutes: 8, rows: ["5 in-budget"] },
+  { manager: "painter", count: 2, everyMinutes: 2, rows: [] },
+  { manager: "painter", count: 3, everyMinutes: 2, rows: ["3 in-budget"] },
+  { manager: "painter", count: 3, everyMinutes: 60, rows: ["3 in-budget"] },
+])(
+  "$count edits by $manager, $everyMinutes minutes apart, are listed as $rows",
+  ({ manager, count, everyMinutes, rows }) => {
+    const changes = Array.from({ length: count }, (_, index) => ({
+      atMs: index * everyMinutes * MINUTE_MS,
+      managers: [manager],
+    }));
+    const nowMs = 1_000 * MINUTE_MS;
+    const { fights } = simulateFight(changes, nowMs);
+    expect(listFights(fights, { rules: FIGHT_RULES, nowMs }).map(formatFight)).toEqual(rows);
+  },
+);
 
 /** Formats a fight as `<reverts> <state>[: why it is not enforced][, contested now]`. */
 function formatFight({
