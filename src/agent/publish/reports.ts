@@ -238,12 +238,14 @@ export class ReportPublisher {
     // by now.
     this.#maskQueue();
     if (this.#branchContent !== undefined) {
-      return this.#setBranchReport(this.#maskReport(this.#branchContent.report));
+      const { report } = this.#branchContent;
+      return this.#setBranchReport(report && mapEntries(report, (each) => this.#maskDrift(each)));
     }
     const { json, markdown } = reportPaths(this.#location);
     this.#files = await this.#context.setup.ports.reportBranch.readFiles([json, markdown]);
     const rawReport = parseJson(this.#files.get(json) ?? "");
-    const report = this.#maskReport(parseReport(rawReport));
+    const stored = parseReport(rawReport);
+    const report = stored && mapEntries(stored, (each) => this.#maskDrift(redactEntry(each)));
     this.#setBranchReport(report);
     if (report === undefined) return;
     if (FIELDS_WITH_VALUES.every((list) => dequal(report[list], valueAt(rawReport, list)))) return;
@@ -265,19 +267,6 @@ export class ReportPublisher {
     );
     this.#queue = { ...this.#queue, ended, present };
     this.#mustMaskRestoredQueue = false;
-  }
-
-  #maskReport(report: DriftReport | undefined): DriftReport | undefined {
-    const mask = <Entry extends DriftStatus>(entries: readonly Entry[]): readonly Entry[] =>
-      entries.map((each) => this.#maskDrift(redactEntry(each)));
-    return (
-      report && {
-        ...report,
-        entries: mask(report.entries),
-        ...(report.earlier && { earlier: mask(report.earlier) }),
-        ignored: mask(report.ignored),
-      }
-    );
   }
 
   #maskDrift<Entry extends DriftStatus>(drift: Entry): Entry {
@@ -349,6 +338,19 @@ export class ReportPublisher {
       this.#startIfDue();
     });
   }
+}
+
+function mapEntries(
+  report: DriftReport,
+  mask: <Entry extends DriftStatus>(entry: Entry) => Entry,
+): DriftReport {
+  const { entries, earlier, ignored } = report;
+  return {
+    ...report,
+    entries: entries.map(mask),
+    ...(earlier && { earlier: earlier.map(mask) }),
+    ignored: ignored.map(mask),
+  };
 }
 
 /** Whether the queue has drift that was reverted or went away. */

@@ -180,8 +180,9 @@ function editBlock(edit: ReportEdit): string {
 function fieldLines(drift: DriftStatus): readonly string[] {
   const { class: kind, path } = drift;
   const name = path === "" ? "the whole object" : readablePath(path);
-  if (kind === "coowned" || kind === "legacy")
+  if (kind === "coowned" || kind === "legacy") {
     return [`  ${name}: only its owner differs (${kind})`];
+  }
   return [`  ${name}:${isSetByAgent(path) ? " (set by Lockstep)" : ""}`, ...driftLines(drift)];
 }
 

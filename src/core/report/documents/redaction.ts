@@ -2,7 +2,7 @@ import { WITHHELD } from "../../model/base/credential-names.ts";
 import { takeFitting, utf8Size } from "../../model/base/encoding.ts";
 import { maskCredentials, maskedName } from "../../model/base/masking.ts";
 import { escapeInvisibleCharacters } from "../../model/base/text.ts";
-import { isCredentialPath, maskValue } from "../../model/object/credentials.ts";
+import { isCredentialPath, maskLines, maskValue } from "../../model/object/credentials.ts";
 import {
   canonicalText,
   isJsonList,
@@ -151,22 +151,26 @@ interface DriftValues {
 /** Redacts a stored drift entry by the current rules. Older Lockstep versions masked less. */
 export function redactEntry<Entry extends DriftValues>(entry: Entry): Entry {
   const { path, desired, live, diff } = entry;
-  const redacted = {
+  return {
     ...entry,
     path: redactPath(path),
     desired: redactStored(maskValue(path, desired)),
     live: redactStored(maskValue(path, live)),
+    ...(diff && { diff: redactDiff(diff) }),
   };
-  if (diff === undefined) return redacted;
-  const hasCredential = diffSides(diff).some((text) => maskValue(path, text) !== text);
-  return hasCredential ? withoutDiff(redacted) : { ...redacted, diff: limitDiff(diff) };
 }
 
 const DIFF_BYTES_MAX = 2048;
+/** What precedes the text in a line of a diff. */
+const DIFF_MARK = /^[-+ ] {0,3}/;
 
-/** Limits the size of a drift's `diff`. */
-export function limitDiff(lines: readonly string[]): readonly string[] {
-  const kept = takeFitting(lines.map(escapeInvisibleCharacters), DIFF_BYTES_MAX);
+/** Masks each line of a drift's `diff`, and limits its size. */
+export function redactDiff(lines: readonly string[]): readonly string[] {
+  const masked = lines.map((line) => {
+    const [mark = ""] = DIFF_MARK.exec(line) ?? [];
+    return escapeInvisibleCharacters(mark + maskLines(maskCredentials(line.slice(mark.length))));
+  });
+  const kept = takeFitting(masked, DIFF_BYTES_MAX);
   return kept.length === lines.length ? kept : [...kept, "  … (cut)"];
 }
 
@@ -182,16 +186,11 @@ export function shownValues({ desired, live, diff }: DriftValues): {
   readonly live: Json;
 } {
   if (diff === undefined) return { desired, live };
-  const [before = "", after = ""] = diffSides(diff);
-  return { desired: [desired, before], live: [live, after] };
-}
-
-/** The text before and after a diff, without the marks. */
-function diffSides(diff: readonly string[]): readonly string[] {
-  return ["+", "-"].map((otherMark) =>
+  const [before = "", after = ""] = ["+", "-"].map((otherMark) =>
     diff
       .filter((line) => !line.startsWith(otherMark))
-      .map((line) => line.replace(/^[-+ ] {0,3}/, ""))
+      .map((line) => line.replace(DIFF_MARK, ""))
       .join("\n"),
   );
+  return { desired: [desired, before], live: [live, after] };
 }

@@ -7,7 +7,7 @@ import { compareText } from "../../model/base/text.ts";
 import { isJsonEqual } from "../../model/object/json.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { differingLines } from "../diff/drift.ts";
-import { limitDiff, maskSecrets, redactPath, redactValue } from "../documents/redaction.ts";
+import { maskSecrets, redactDiff, redactPath, redactValue } from "../documents/redaction.ts";
 import type { DriftStatus, FightStatus } from "../documents/status-document.ts";
 
 interface DriftOutcome {
@@ -49,7 +49,7 @@ function describeValues(drift: Drift): Pick<DriftStatus, "desired" | "live" | "d
     value === undefined ? null : maskSecrets(drift, value),
   );
   const isWhole = isJsonEqual(desired, values.desired) && isJsonEqual(live, values.live);
-  return isWhole ? values : { ...values, diff: limitDiff(differingLines(desired, live)) };
+  return isWhole ? values : { ...values, diff: redactDiff(differingLines(desired, live)) };
 }
 
 /** The maximum number of fights in a status. The oldest uncontested ones are dropped first. */

@@ -36,8 +36,9 @@ export function explainDriftWithValues(drift: DriftStatus): string {
   const who = writer === "helm" ? "helm upgrade or helm rollback" : writer;
   // Two long values often start alike.
   const looksSame = hasLongChange(drift) && valueText(drift.desired) === valueText(drift.live);
-  if (looksSame)
+  if (looksSame) {
     return mayComeFromGit(drift) ? `${path} differs from Git` : `${who} changed ${path}`;
+  }
   if (mayComeFromGit(drift)) {
     const live = drift.class === "removed" ? "not set" : valueText(drift.live);
     return `${path} is ${live}, but Git says ${valueText(drift.desired)}`;

@@ -6,6 +6,9 @@ import {
   revertedDrifts,
   summarizeStoredReport,
 } from "../../../support/agent/report-fixture.ts";
+import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
+import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const SECRET = `apiVersion: v1
 kind: Secret
@@ -77,21 +80,26 @@ test("credentials in an earlier release's report on the branch are left out of t
   ]);
 });
 
-test("a secret that becomes known later is left out of the earlier edits, and causes no commit", async () => {
-  const fake = openFakeStack();
-  const { reports } = fake.reconciler.readers;
-  fake.source.commit({ "a.yaml": configMapText("a", "1") });
-  await runOnce(fake);
-  reports.publish(revertedDrifts("a").map((each) => ({ ...each, diff: ["+   pasted-from-db"] })));
-  await reports.settle();
-  fake.source.commit({ "db.yaml": SECRET });
-  await runOnce(fake);
-  expect(fake.reportBranch.commits).toHaveLength(1);
+test("a secret that becomes known later is left out of the earlier edits", async () => {
+  const fake = openFakeStack({ config: ["reports: { every: 1s }"] });
+  const { clock, cluster, reportBranch, source } = fake;
+  async function edit(value: string): Promise<string> {
+    await clock.advance(5_000);
+    const live = cluster.objects.get(keyFrom("ConfigMap/shop/a")) ?? {};
+    cluster.put(editObject(live, "kubectl-edit", { data: { x: value } }));
+    await clock.advance(5_000);
+    return [...reportBranch.files.values()].join("\n");
+  }
+  const files = { "a.yaml": configMapText("a", "1") };
+  source.commit(files);
+  runFakeStack(fake);
+  expect(valuesIn(await edit("pasted-from-db"))).toEqual(["pasted-from-db"]);
+  source.commit({ ...files, "db.yaml": SECRET });
+  await clock.advance(120_000);
 
-  reports.publish(revertedDrifts("b"));
-  await reports.commitQueued();
+  const text = await edit("harmless");
 
-  const text = [...fake.reportBranch.files.values()].join("\n");
   expect(text).toContain("## Earlier edits");
-  expect(valuesIn(text)).toEqual([]);
+  expect(valuesIn(text)).toEqual(["harmless"]);
+  expect(reportBranch.commits).toHaveLength(2);
 });

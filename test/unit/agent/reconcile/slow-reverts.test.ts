@@ -48,3 +48,27 @@ test("a persistent writer is reverted five times at once, then after 1, 2 and ev
     objects: [{ conditions: [] }],
   });
 });
+
+test.each(["rival", "kubectl-patch"])(
+  "an hour's fight with %s over one value causes three report commits",
+  async (manager) => {
+    const fake = openFakeStack();
+    fake.source.commit({ "a.yaml": configMapText("a", "1") });
+    run(fake);
+    for (let round = 0; round < 360; round += 1) {
+      await fake.clock.advance(10_000);
+      const live = fake.cluster.objects.get(keyFrom(A)) ?? {};
+      if (JSON.stringify(live["data"]) === '{"x":"1"}') {
+        fake.cluster.put(editObject(live, manager, { data: { x: "2" } }));
+      }
+    }
+    await fake.clock.advance(60 * 60_000);
+    const edit = `${A} data.x by ${manager}`;
+    // The first revert, the rate limit, and the end.
+    expect(fake.reportBranch.commits).toEqual([
+      `Drift of shop on demo: ${edit}`,
+      `Drift of shop on demo: ${edit}`,
+      `Drift of shop on demo ended: ${edit}`,
+    ]);
+  },
+);

@@ -168,8 +168,9 @@ describe("the log", () => {
   test("a program that writes ever new values does not displace other edits", () => {
     const reportBranch = new ReportHistory();
     reportBranch.passAt(0, ["a=1"]);
-    for (let index = 1; index < 120; index += 1)
+    for (let index = 1; index < 120; index += 1) {
       reportBranch.passAt(index * 10, [`b=${index} reverted painter`]);
+    }
     expect(reportBranch.earlier).toContain("a=1 reverted");
   });
 

@@ -14,7 +14,10 @@ import { driftAt } from "../../../support/documents/report-history.ts";
 function queueAfter(queue: ReportQueue, ...passes: readonly (readonly string[])[]): ReportQueue {
   return passes.reduce(
     (before, driftSpecs) =>
-      enqueueDrift(before, driftSpecs.map((text) => driftAt(text, 0))),
+      enqueueDrift(
+        before,
+        driftSpecs.map((text) => driftAt(text, 0)),
+      ),
     queue,
   );
 }

@@ -121,8 +121,14 @@ describe("the stored lines of a value that is cut", () => {
     expect(driftIdentity(other)).not.toBe(driftIdentity(drift));
   });
 
-  test("survive storage", () => {
-    expect(redactEntry(drift)).toEqual(drift);
+  test.each([
+    "proxy on;",
+    "password: two-2",
+    "\tkey: a",
+    "x\n".repeat(9).replaceAll("x", "x".repeat(300)),
+  ])("survive storage (%#)", (line) => {
+    const stored = changed(configWith("proxy none;"), configWith(line));
+    expect(redactEntry(stored).diff).toEqual(stored.diff);
   });
 
   test.each<[string, () => DriftStatus]>([
@@ -140,7 +146,7 @@ describe("the stored lines of a value that is cut", () => {
       "the object is sensitive",
       () => changed(configWith("a"), configWith("hunter2"), { isSensitive: true }),
     ],
-  ])("are dropped if %s", (_title, mask) => {
+  ])("show no secret if %s", (_title, mask) => {
     expect(JSON.stringify([mask(), driftLines(mask())])).not.toContain("hunter2");
   });
 });
