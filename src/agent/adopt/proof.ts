@@ -1,11 +1,11 @@
 import type { AdoptableDrift, UnadoptedDrift } from "../../core/drift/adopt/adoption.ts";
+import { fieldSetOf, isEmptySet } from "../../core/drift/ownership/fields/field-set.ts";
+import { parsePath } from "../../core/drift/ownership/fields/path.ts";
 import {
   findNewReferences,
   storesLiveValues,
   withLiveValues,
-} from "../../core/drift/adopt/edited-object.ts";
-import { fieldSetOf, isEmptySet } from "../../core/drift/ownership/fields/field-set.ts";
-import { parsePath } from "../../core/drift/ownership/fields/path.ts";
+} from "../../core/drift/proposals/edited-object.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { ClusterError, type ClusterErrorCode } from "../../core/model/base/errors.ts";

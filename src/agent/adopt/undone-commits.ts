@@ -1,5 +1,5 @@
 import type { AdoptableDrift } from "../../core/drift/adopt/adoption.ts";
-import { declaresLiveValues } from "../../core/drift/adopt/edited-object.ts";
+import { declaresLiveValues } from "../../core/drift/proposals/edited-object.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";

@@ -1,11 +1,15 @@
 import type { Adoption } from "../../core/drift/adopt/adoption.ts";
-import { groupIntoEdits } from "../../core/drift/edits.ts";
 import {
   expiryText,
   explainUnproposed,
   renderHotfixPullRequest,
 } from "../../core/drift/proposals/hotfix.ts";
-import { driftIdentity, type ProposedDrift } from "../../core/drift/proposals/proposal.ts";
+import {
+  driftIdentity,
+  type ProposalList,
+  type ProposedDrift,
+} from "../../core/drift/proposals/proposal.ts";
+import { updateProposals } from "../../core/drift/proposals/tracking.ts";
 import { canonicalText } from "../../core/model/object/json.ts";
 import type { HotfixObservation } from "../../core/plan/hotfixes/lifecycle.ts";
 import type { HotfixRecord } from "../../core/plan/hotfixes/records.ts";
@@ -33,6 +37,8 @@ interface Entry {
   readonly publisher: BranchPullRequest;
   /** `watch` only reads the pull request's state from the forge. */
   goal: "watch" | "propose" | "close";
+  /** The hot-fix's writes. After a restart, those of one field manager count as one. */
+  writes: ProposalList;
   /** The edited fields that the pull request changes in Git, and a note about the other edits. */
   proposal?: HotfixObservation["proposal"];
 }
@@ -77,6 +83,7 @@ export class HotfixPullRequests {
       const entry = this.#entries.get(branch) ?? {
         publisher: new BranchPullRequest(this.#deps, branch),
         goal: "watch",
+        writes: [],
       };
       this.#entries.set(branch, entry);
       this.#updatePullRequest(entry, record, findEdits(record));
@@ -107,6 +114,16 @@ export class HotfixPullRequests {
       entry.publisher.close(explainClose(record, setup.ports.clock.now()));
     } else if (edits.length > 0) {
       entry.goal = "propose";
+      const candidates = toCandidates(this.#deps, edits).map(({ drift }) => ({
+        drift,
+        action: "open" as const,
+      }));
+      const scan = {
+        candidates,
+        checkedKeys: new Set([record.id]),
+        nowMs: setup.ports.clock.now(),
+      };
+      entry.writes = updateProposals(entry.writes, scan, setup.proposalRules);
       const contentKey = JSON.stringify([
         edits.map(({ drift }) => [driftIdentity(drift), canonicalText(drift.desired ?? null)]),
         record.untilMs,
@@ -129,8 +146,7 @@ export class HotfixPullRequests {
     const { setup, source } = this.#deps;
     const { desired } = source;
     if (desired === undefined) return undefined;
-    const drifts = toCandidates(this.#deps, edits).map(({ drift }) => drift);
-    const { adoption, base } = await this.#planEdits(desired, drifts);
+    const { adoption, base } = await this.#planEdits(desired, entry.writes);
     entry.proposal = {
       paths: adoption.edited.map(({ drift }) => drift.path),
       note: explainUnproposed(adoption, edits.length),
@@ -154,14 +170,17 @@ export class HotfixPullRequests {
    */
   async #planEdits(
     active: DesiredState,
-    drifts: readonly ProposedDrift[],
+    writes: ProposalList,
   ): Promise<{ readonly adoption: Adoption<ProposedDrift>; readonly base: string }> {
     const { setup, source } = this.#deps;
     const { tipRevision, target } = source;
     async function planAt(desired: DesiredState): Promise<Adoption<ProposedDrift>> {
       const budget = { remaining: PARSED_CHARACTERS_MAX };
       const context = { setup, source, desired, revision: desired.revision, budget };
-      return planStackEdits(context, groupIntoEdits(drifts));
+      return planStackEdits(
+        context,
+        writes.map(({ drifts }) => drifts),
+      );
     }
     if (target.kind === "pinned" && tipRevision !== undefined) {
       const adoption = await planAt(tipRevision.desired);

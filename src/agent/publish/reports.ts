@@ -1,13 +1,11 @@
-import { dequal } from "dequal";
 import { hideBlockerDetails, hideValues } from "../../core/drift/proposals/private-values.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
-import { parseJson, valueAt } from "../../core/model/object/json.ts";
+import { parseJson } from "../../core/model/object/json.ts";
 import type { DriftReport } from "../../core/report/documents/drift-report.ts";
 import { redactEntry } from "../../core/report/documents/redaction.ts";
 import type { DriftStatus } from "../../core/report/documents/status-document.ts";
-import { parseReport, renderReportJson } from "../../core/report/json-report.ts";
-import { renderReportMarkdown } from "../../core/report/markdown-report.ts";
+import { parseReport } from "../../core/report/json-report.ts";
 import { removedReportMessage } from "../../core/report/messages/report-commits.ts";
 import { planReport, type ReportDecision, reportPaths } from "../../core/report/plan.ts";
 import {
@@ -29,9 +27,6 @@ import { type HistoryContext, HistoryPublisher } from "./history.ts";
 const DRIFT_FOUND_MARK = "[]";
 
 const BACKOFF: Backoff = { firstMs: 30_000 };
-
-/** The fields of a report whose entries contain values. */
-const FIELDS_WITH_VALUES = ["entries", "earlier", "ignored"] as const;
 
 const EMPTY_GRAPH: Graph = {
   edges: [],
@@ -81,19 +76,6 @@ export class ReportPublisher {
     this.#history = new HistoryPublisher(context);
     this.#branchMayReportDrift = config.parent === undefined;
     this.#location = { path: config.reports.path, cluster: clusterName, stack: config.name };
-  }
-
-  /** The report's files at the tip of the branch, by path, with values masked again if needed. */
-  get files(): ReadonlyMap<string, string> {
-    return this.#files;
-  }
-
-  /** The report's files, including the entries that wait for the next commit. */
-  async readCurrentFiles(): Promise<ReadonlyMap<string, string>> {
-    await this.settle();
-    if (this.#branchContent === undefined || !this.#hasUnsentEntries) return this.#files;
-    const decision = this.#planReport(undefined, true);
-    return decision.kind === "commit" ? decision.files : this.#files;
   }
 
   get isDelivering(): boolean {
@@ -243,16 +225,9 @@ export class ReportPublisher {
     }
     const { json, markdown } = reportPaths(this.#location);
     this.#files = await this.#context.setup.ports.reportBranch.readFiles([json, markdown]);
-    const rawReport = parseJson(this.#files.get(json) ?? "");
-    const stored = parseReport(rawReport);
+    const stored = parseReport(parseJson(this.#files.get(json) ?? ""));
     const report = stored && mapEntries(stored, (each) => this.#maskDrift(redactEntry(each)));
     this.#setBranchReport(report);
-    if (report === undefined) return;
-    if (FIELDS_WITH_VALUES.every((list) => dequal(report[list], valueAt(rawReport, list)))) return;
-    this.#files = new Map([
-      [markdown, renderReportMarkdown(report, "")],
-      [json, renderReportJson(report)],
-    ]);
   }
 
   #setBranchReport(report: DriftReport | undefined): void {

@@ -1,5 +1,6 @@
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import type { StateConfigMap } from "../../core/plan/inventory/state-config-map.ts";
+import type { PlannedDrift } from "../../core/plan/model/plan.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { PassSummary } from "../../core/report/status/summary.ts";
 import type { Execution } from "../apply/executor.ts";
@@ -11,7 +12,6 @@ import { Promoter } from "../publish/promotion/promoter.ts";
 import { PullRequestPublisher } from "../publish/pull-request/publisher.ts";
 import { ReportPublisher } from "../publish/reports.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
-import type { PassSecretCollector } from "./secret-collector.ts";
 
 /** The result of a pass with a complete plan. */
 export interface AppliedPass extends PlannedPass, Omit<PassSummary, "status"> {
@@ -92,7 +92,7 @@ export class RolloutReaders {
   /** Records the manual edits that the plan reverts, because only the cluster has them. */
   async beforeWrites(
     planned: PlannedPass,
-    secrets: Pick<PassSecretCollector, "collectBeforeRevert">,
+    secrets: { collectBeforeRevert(planned: PlannedPass): Promise<ReadonlySet<PlannedDrift>> },
   ): Promise<void> {
     if (!this.pullRequests.isEnabled || !this.#deps.state.allowsWrites) return;
     const drifts = planned.plan.active

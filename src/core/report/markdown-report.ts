@@ -104,10 +104,10 @@ function describeManagers(entries: readonly ReportEntry[]): string {
  * object still does.
  */
 function describeSyncState(report: DriftReport): string {
-  const { drift, entries } = report;
+  const { entries } = report;
   if (entries.some(({ state }) => state === "open")) return "The cluster differs from Git.";
   if (countAll(report, "held") > 0) return "No drift remains, but some objects are held.";
-  return drift === "none"
+  return entries.length === 0
     ? "The cluster does not differ from Git."
     : "The cluster matches Git again.";
 }

@@ -115,7 +115,7 @@ function buildReport(
     cluster: location.cluster,
     stack: location.stack,
     revision: status.revision,
-    drift: queue.present?.length === 0 ? "none" : "found",
+    drift: lists.entries.some(({ state }) => state === "open") ? "found" : "none",
     ...lists,
     ignored: queue.ignored.toSorted(compareDrift),
     held: listHeldObjects(status),

@@ -171,11 +171,12 @@ describeParser("proposals", {
     serializeProposals({
       notes: EMPTY_PULL_REQUEST_RECORD,
       proposals: ["a", "b"].map((name) => ({
-        drift: proposedDrift(name),
+        drifts: [proposedDrift(name), proposedDrift(`${name}2`)],
         state: "open",
         foundAtMs: 1,
         pullRequest: 7,
-        isDeclined: false,
+        isOffered: true,
+        outcome: "pending",
       })),
     }),
   ],

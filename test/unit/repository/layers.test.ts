@@ -47,6 +47,7 @@ const CORE_LIBRARIES = [
   "re2js",
   "fast-json-patch",
   "diff",
+  "node-diff3",
   "@marcbachmann/cel-js",
   "@noble/hashes/legacy.js",
   "@noble/hashes/sha2.js",

@@ -3,9 +3,9 @@ import { isByProgram } from "../../../core/drift/edits.ts";
 import { isPending, markMerged } from "../../../core/drift/proposals/outcomes.ts";
 import {
   editIdentity,
-  type Proposal,
   type ProposalList,
   type ProposedDrift,
+  type ProposedEdit,
   type StoredProposals,
 } from "../../../core/drift/proposals/proposal.ts";
 import type { ShownEdit } from "../../../core/drift/proposals/pull-request.ts";
@@ -99,7 +99,7 @@ export async function planEdits(context: PullRequestContext): Promise<PlannedEdi
   });
   const budget = { remaining: PARSED_CHARACTERS_MAX };
   const files = new Map<string, string>();
-  const shown = new Map<Proposal, ShownEdit>();
+  const shown = new Map<ProposedEdit, ShownEdit>();
   const settled = new Set<string>();
   for (const { stack, proposals, desired } of stacks) {
     const { setup, source } = stack;
@@ -141,7 +141,7 @@ export async function planEdits(context: PullRequestContext): Promise<PlannedEdi
 
 /** A program's reverted change is tracked only if a removal beside it may be a person's. */
 function hasMixedWriters(
-  { drifts, state, isReverting }: Proposal,
+  { drifts, state, isReverting }: ProposedEdit,
   { setup }: EditedStack,
 ): boolean {
   const isReverted = state === "reverted" || isReverting === true;
@@ -166,7 +166,7 @@ async function findUndone(
   proposals: ProposalList,
   { source, rollouts, status }: EditedStack,
   known: PullRequestState["undoneCommits"],
-): Promise<ReadonlyMap<Proposal, string | undefined>> {
+): Promise<ReadonlyMap<ProposedEdit, string | undefined>> {
   const unknown = proposals.filter(
     (each) => !known.has(editIdentity(each)) && each.drifts.every(({ withheld }) => !withheld),
   );

@@ -1,10 +1,11 @@
 import { CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
 import { utf8Size } from "../../model/base/encoding.ts";
 import { maskedName } from "../../model/base/masking.ts";
+import { escapeInvisibleCharacters } from "../../model/base/text.ts";
 import { holdsCredential } from "../../model/object/credentials.ts";
 import { canonicalText, isJsonEqual } from "../../model/object/json.ts";
-import { pointerSegments } from "../../model/object/pointer.ts";
-import { diffLines } from "../../report/diff/lines.ts";
+import { pointerSegments, readablePath } from "../../model/object/pointer.ts";
+import { differingLines } from "../../report/diff/drift.ts";
 import { isLastAppliedAnnotationPath, isSetByAgent } from "../../report/documents/drift-entries.ts";
 import { maskSecrets, maskSetItem, redactPath } from "../../report/documents/redaction.ts";
 import type { Unadoptable, UnadoptedReason } from "../adopt/adoption.ts";
@@ -15,7 +16,6 @@ import type { ProposedDrift } from "./proposal.ts";
 
 /** The largest value that is kept, in bytes. Proposals share the state ConfigMap. */
 const VALUE_BYTES_MAX = 8 * 1024;
-const EXCERPT_LINES_MAX = 20;
 
 /** The drift classes in which the object differs from Git. In the others, only its owners do. */
 const VALUE_CLASSES: ReadonlySet<Drift["class"]> = new Set(["changed", "added", "removed"]);
@@ -80,15 +80,16 @@ function isSmall({ desired = null, live = null }: ProposedDrift): boolean {
 
 /** Keeps only the lines that differ, so that a reviewer can still commit them. */
 function withExcerpt(drift: ProposedDrift): ProposedDrift {
-  return { ...withoutValues(drift, "masked"), excerpt: diffOfDrift(drift, EXCERPT_LINES_MAX) };
+  return { ...withoutValues(drift, "masked"), excerpt: diffOfDrift(drift) };
 }
 
-export function diffOfDrift(
-  { path, desired, live }: ProposedDrift,
-  linesMax: number,
-): readonly string[] {
-  const before = desired === undefined ? {} : { before: desired };
-  return diffLines([{ path, ...before, ...(live !== undefined && { after: live }) }], linesMax);
+/** The field's path, and the lines that differ. */
+export function diffOfDrift({
+  path,
+  desired = null,
+  live = null,
+}: ProposedDrift): readonly string[] {
+  return [`  ${escapeInvisibleCharacters(readablePath(path))}:`, ...differingLines(desired, live)];
 }
 
 /** Drops a drift's values, so that it can be listed but not adopted. */

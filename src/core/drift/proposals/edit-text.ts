@@ -2,6 +2,7 @@ import { WITHHELD } from "../../model/base/credential-names.ts";
 import { countText, listText } from "../../model/base/text.ts";
 import { pointerSegments } from "../../model/object/pointer.ts";
 import { explainUnadopted } from "../../report/messages/adoption.ts";
+import { userWithTool } from "../../report/messages/drift.ts";
 import {
   markdownCode,
   markdownDiff,
@@ -15,7 +16,7 @@ import type { ProposedDrift } from "./proposal.ts";
 // How pull requests name and show one edit.
 
 /** The most lines in the diff of one edit. */
-const LINES_MAX = 30;
+const LINES_MAX = 40;
 
 /** Names an edit without its values: `the change of image in Deployment/web`. It is safe in a commit message. */
 export function nameEdit(drifts: readonly ProposedDrift[]): string {
@@ -56,12 +57,11 @@ function nameField(path: string): string {
 /** The lines that an edit changes, as a Markdown block. Empty if it has no fields, as a deletion. */
 export function renderEditDiff(drifts: readonly ProposedDrift[]): readonly string[] {
   const lines = drifts.flatMap((drift) =>
-    drift.path === "" ? [] : (drift.excerpt ?? diffOfDrift(withPlaceholders(drift), LINES_MAX)),
+    drift.path === "" ? [] : (drift.excerpt ?? diffOfDrift(withPlaceholders(drift))),
   );
-  // The last line of a cut field says how much is missing.
-  const omittedCount = lines.length - LINES_MAX - 1;
+  const omittedCount = lines.length - LINES_MAX;
   const note = omittedCount > 0 ? [`  … (cut, ${countText(omittedCount, "more line")})`] : [];
-  return lines.length === 0 ? [] : [markdownDiff([...lines.slice(0, LINES_MAX + 1), ...note])];
+  return lines.length === 0 ? [] : [markdownDiff([...lines.slice(0, LINES_MAX), ...note])];
 }
 
 function withPlaceholders(drift: ProposedDrift): ProposedDrift {
@@ -74,13 +74,17 @@ function withPlaceholders(drift: ProposedDrift): ProposedDrift {
   };
 }
 
-/** Who made an edit: `alice` with `kubectl-edit`. */
+/** Who made an edit: `alice (kubectl-edit)`, or only the tool. */
 export function describeAuthors(drifts: readonly ProposedDrift[]): string {
   const [users = "", managers = ""] = (["user", "manager"] as const).map((key) =>
-    [...new Set(drifts.flatMap((drift) => drift[key] || []))].map(markdownCode).join(" and "),
+    [...new Set(drifts.flatMap((drift) => drift[key] || []))].join(", "),
   );
-  if (users === "") return managers || "an unknown client";
-  return managers === "" ? users : `${users} with ${managers}`;
+  // A user is named only for a whole edit, because another one may have made the rest.
+  const isUserKnown = drifts.every(
+    ({ user, manager, class: kind }) => user !== undefined || (manager === "" && kind === "added"),
+  );
+  const authors = isUserKnown && users !== "" ? userWithTool(users, managers) : managers;
+  return authors === "" ? "an unknown client" : markdownCode(authors);
 }
 
 export function describeLocation({

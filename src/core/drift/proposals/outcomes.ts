@@ -5,10 +5,10 @@ import { redactValue } from "../../report/documents/redaction.ts";
 import type { DeclinedStatus } from "../../report/documents/status-document.ts";
 import {
   editIdentity,
-  type Proposal,
   type ProposalList,
   type ProposalOutcome,
-  type Review,
+  type ProposalReview,
+  type ProposedEdit,
   reviewOf,
   UNCONFIRMED_PULL_REQUEST,
   UNREVIEWED,
@@ -89,7 +89,7 @@ export function markMerged(proposals: ProposalList, settled: ReadonlySet<string>
 /** Changes what pull requests have decided. Returns `proposals` itself if nothing changes. */
 export function mapReviews(
   proposals: ProposalList,
-  change: (proposal: Proposal) => Partial<Review>,
+  change: (proposal: ProposedEdit) => Partial<ProposalReview>,
 ): ProposalList {
   const next = proposals.map((proposal) => {
     const changed = { ...proposal, ...change(proposal) };
@@ -98,7 +98,7 @@ export function mapReviews(
   return haveSameItems(next, proposals) ? proposals : next;
 }
 
-export function isPending({ outcome }: Proposal): boolean {
+export function isPending({ outcome }: ProposedEdit): boolean {
   return outcome === "pending";
 }
 

@@ -23,7 +23,7 @@ export interface ProposedDrift
   readonly at?: string;
   /** Why its values were dropped. Its edit is then only listed, never adopted. */
   readonly withheld?: UnadoptedReason;
-  /** For values that were dropped only for their size: the lines that differ, from `diffLines`. */
+  /** For values that were dropped only for their size: the result of `diffOfDrift`. */
   readonly excerpt?: readonly string[];
 }
 
@@ -36,7 +36,7 @@ export interface ProposedDrift
 export type ProposalOutcome = "pending" | "merged" | "declined" | "acknowledged";
 
 /** A manual edit, as a pull request offers or lists it. */
-export interface Proposal {
+export interface ProposedEdit {
   /** What one write changed in one object. Never empty. */
   readonly drifts: readonly ProposedDrift[];
   /** `open`: still in the cluster. `reverted`: Lockstep reverted it, but users may still want it. */
@@ -55,11 +55,11 @@ export interface Proposal {
 }
 
 /** The part of a proposal that its pull request decides. */
-export type Review = Pick<Proposal, "pullRequest" | "isOffered" | "outcome">;
+export type ProposalReview = Pick<ProposedEdit, "pullRequest" | "isOffered" | "outcome">;
 
-export const UNREVIEWED: Review = { pullRequest: 0, isOffered: false, outcome: "pending" };
+export const UNREVIEWED: ProposalReview = { pullRequest: 0, isOffered: false, outcome: "pending" };
 
-export function reviewOf({ pullRequest, isOffered, outcome }: Review): Review {
+export function reviewOf({ pullRequest, isOffered, outcome }: ProposalReview): ProposalReview {
   return { pullRequest, isOffered, outcome };
 }
 
@@ -69,7 +69,7 @@ export function reviewOf({ pullRequest, isOffered, outcome }: Review): Review {
 export const UNCONFIRMED_PULL_REQUEST = -1;
 
 /** The proposals of a stack, oldest first. This is plain data, so that it can be stored. */
-export type ProposalList = readonly Proposal[];
+export type ProposalList = readonly ProposedEdit[];
 
 /** The stored state of the stack's pull request. The field names are part of the stored format. */
 interface PullRequestRecord {
@@ -111,7 +111,7 @@ export interface StoredProposals {
 /** The most edits that are tracked, whatever their outcome. The newest are kept. */
 export const TRACKED_PROPOSALS_MAX = 1_000;
 
-export function byIdentity(proposals: ProposalList): ReadonlyMap<string, Proposal> {
+export function byIdentity(proposals: ProposalList): ReadonlyMap<string, ProposedEdit> {
   return new Map(proposals.map((each) => [editIdentity(each), each]));
 }
 
@@ -121,7 +121,7 @@ export function driftIdentity({ id, path, live }: ProposedDrift): string {
 }
 
 /** A map key that a repeat of the edit shares. Withheld values cannot be compared, so the time of the write stands for them. */
-export function editIdentity({ drifts }: Pick<Proposal, "drifts">): string {
+export function editIdentity({ drifts }: Pick<ProposedEdit, "drifts">): string {
   return drifts
     .map((drift) => driftIdentity(drift) + (drift.withheld === undefined ? "" : (drift.at ?? "")))
     .toSorted()
@@ -129,6 +129,6 @@ export function editIdentity({ drifts }: Pick<Proposal, "drifts">): string {
 }
 
 /** The key of the edited object. */
-export function objectOf({ drifts: [first] }: Pick<Proposal, "drifts">): string {
+export function objectOf({ drifts: [first] }: Pick<ProposedEdit, "drifts">): string {
   return first === undefined ? "" : objectKey(first.id);
 }

@@ -12,7 +12,7 @@ import {
   nameEdit,
   renderEditDiff,
 } from "./edit-text.ts";
-import { objectOf, type Proposal, type ProposedDrift } from "./proposal.ts";
+import { objectOf, type ProposedDrift, type ProposedEdit } from "./proposal.ts";
 
 /** The texts of a pull request and of its commit. */
 export interface RenderedPullRequest {
@@ -24,7 +24,7 @@ export interface RenderedPullRequest {
 
 /** An edit in a pull request. */
 export type ShownEdit = {
-  readonly proposal: Proposal;
+  readonly proposal: ProposedEdit;
   /** The proposal's drifts, without the values that have become private since it was recorded. */
   readonly drifts: readonly ProposedDrift[];
   /** The commit that it undoes, if it does nothing else. */
@@ -158,7 +158,7 @@ function renderSummary(edit: ShownEdit): string {
   return `**${markdownCode(objectOf(proposal))}**${ofStack}<br>${action}, and ${describeState(proposal, isDeletion)}.${where}`;
 }
 
-function describeState({ state, isReverting }: Proposal, isDeletion: boolean): string {
+function describeState({ state, isReverting }: ProposedEdit, isDeletion: boolean): string {
   const reverted = isDeletion ? "recreated" : "reverted";
   if (state === "reverted") return reverted;
   return isReverting ? `not ${reverted} yet` : `not ${reverted}`;

@@ -10,10 +10,10 @@ import { hasSecret, isPartOfEdit, withoutValues } from "./candidates.ts";
 import { isPending } from "./outcomes.ts";
 import {
   EMPTY_PULL_REQUEST_RECORD,
-  type Proposal,
   type ProposalList,
   type ProposalOutcome,
   type ProposedDrift,
+  type ProposedEdit,
   type StoredProposals,
   TRACKED_PROPOSALS_MAX,
   UNCONFIRMED_PULL_REQUEST,
@@ -135,11 +135,11 @@ export function serializeProposals({ proposals, notes }: StoredProposals): strin
   return JSON.stringify({ notes, offers });
 }
 
-function serializeProposal(proposal: Proposal): string {
+function serializeProposal(proposal: ProposedEdit): string {
   return JSON.stringify(toStoredDrifts(proposal, TRACKED_PROPOSALS_MAX));
 }
 
-function toStoredDrifts(proposal: Proposal, edit: number): readonly StoredDrift[] {
+function toStoredDrifts(proposal: ProposedEdit, edit: number): readonly StoredDrift[] {
   const { drifts, pullRequest, isOffered, outcome, ...otherFields } = proposal;
   return drifts.map(({ id, desired, live, ...drift }) => ({
     edit,
@@ -195,7 +195,7 @@ function editKeyOf({ edit, id, stack, state, foundAtMs, isDeclined }: StoredDrif
   return JSON.stringify([id, stack, edit ?? [state === "reverted" ? foundAtMs : isDeclined]]);
 }
 
-function toProposal(edit: readonly ParsedEntry[]): Proposal | [] {
+function toProposal(edit: readonly ParsedEntry[]): ProposedEdit | [] {
   const entries = edit.map(({ entry }) => entry);
   if (entries[0] === undefined) return [];
   const { state, isReverting, foundAtMs, stack } = entries[0];

@@ -10,10 +10,10 @@ import {
   driftIdentity,
   editIdentity,
   objectOf,
-  type Proposal,
   type ProposalCandidate,
   type ProposalList,
   type ProposedDrift,
+  type ProposedEdit,
   reviewOf,
   TRACKED_PROPOSALS_MAX,
   UNREVIEWED,
@@ -68,8 +68,8 @@ export function updateProposals(
   const own = proposals.filter(({ stack }) => stack === undefined);
   const earlierByObject = groupBy(own, objectOf);
   const foundByObject = groupBy(scan.candidates, ({ drift }): string => objectKey(drift.id));
-  const successors = new Map<Proposal, Proposal | undefined>();
-  const added: Proposal[] = [];
+  const successors = new Map<ProposedEdit, ProposedEdit | undefined>();
+  const added: ProposedEdit[] = [];
   for (const key of new Set([...earlierByObject.keys(), ...foundByObject.keys()])) {
     const candidates = foundByObject.get(key);
     if (candidates === undefined && !scan.checkedKeys.has(key)) continue;
@@ -90,7 +90,7 @@ export function updateProposals(
 }
 
 /** Whether a reverted edit was merged or has expired. The same write is then a new edit. */
-function hasEnded(proposal: Proposal, nowMs: number, { proposalMs }: ProposalRules): boolean {
+function hasEnded(proposal: ProposedEdit, nowMs: number, { proposalMs }: ProposalRules): boolean {
   const { stack, state, outcome, foundAtMs } = proposal;
   if (stack !== undefined || state === "open") return false;
   // `foundAtMs` may be in the future, after a clock error or an edit of the state ConfigMap.
@@ -102,8 +102,8 @@ type Context = Pick<DriftScan, "isBeforeWrites" | "nowMs"> & { readonly rules: P
 /** Matches the drift of one object with its earlier proposals. */
 class ObjectEdits {
   /** What becomes of each earlier proposal. `undefined` removes it. */
-  readonly successors = new Map<Proposal, Proposal | undefined>();
-  readonly added: Proposal[] = [];
+  readonly successors = new Map<ProposedEdit, ProposedEdit | undefined>();
+  readonly added: ProposedEdit[] = [];
   readonly #context: Context;
   /** By `driftIdentity`. */
   readonly #found = new Map<string, { drift: ProposedDrift; progress: Progress }>();
@@ -129,7 +129,7 @@ class ObjectEdits {
   }
 
   /** An earlier proposal, as the drift now shows it. */
-  #follow(proposal: Proposal): Proposal | undefined {
+  #follow(proposal: ProposedEdit): ProposedEdit | undefined {
     if (proposal.state === "reverted") return proposal;
     const { isReverting, drifts: _, state: __, ...kept } = proposal;
     const present = this.#stillPresent(proposal);
@@ -141,7 +141,7 @@ class ObjectEdits {
     const hasGitChanged = proposal.drifts.some(({ path, desired }) =>
       present.some((each) => each.path === path && !isJsonEqual(each.desired, desired)),
     );
-    const next: Proposal = {
+    const next: ProposedEdit = {
       ...kept,
       drifts,
       ...state,
@@ -155,7 +155,7 @@ class ObjectEdits {
   }
 
   /** The drifts of an edit that are still in the cluster, with Git's present values. */
-  #stillPresent({ drifts }: Proposal): readonly ProposedDrift[] {
+  #stillPresent({ drifts }: ProposedEdit): readonly ProposedDrift[] {
     return drifts.flatMap((drift) => {
       const found = this.#found.get(driftIdentity(drift))?.drift;
       if (found === undefined) return [];
@@ -172,7 +172,7 @@ class ObjectEdits {
     });
   }
 
-  #stateOf(present: readonly ProposedDrift[]): Pick<Proposal, "state" | "isReverting"> {
+  #stateOf(present: readonly ProposedDrift[]): Pick<ProposedEdit, "state" | "isReverting"> {
     const progress = present.map((drift) => this.#found.get(driftIdentity(drift))?.progress);
     if (progress.every((each) => each === "reverted")) return { state: "reverted" };
     const staysWhole = progress.every((each) => each === "stays");
@@ -211,7 +211,7 @@ class ObjectEdits {
     this.added.push(proposal);
   }
 
-  #remove(isReplaced: (proposal: Proposal) => boolean): void {
+  #remove(isReplaced: (proposal: ProposedEdit) => boolean): void {
     for (const [earlier, next] of this.successors) {
       if (next !== undefined && isReplaced(next)) this.successors.set(earlier, undefined);
     }
@@ -219,7 +219,7 @@ class ObjectEdits {
 }
 
 /** Whether later drifts give each field of an edit a new value. */
-function isCovered({ drifts }: Proposal, later: readonly ProposedDrift[]): boolean {
+function isCovered({ drifts }: ProposedEdit, later: readonly ProposedDrift[]): boolean {
   return drifts.every(({ path }) => later.some((each) => each.path === path));
 }
 

@@ -1,16 +1,10 @@
 import { escapeInvisibleCharacters, truncate } from "../../model/base/text.ts";
-import { canonicalText, type Json } from "../../model/object/json.ts";
 
 /** The length limit for untrusted text, in characters. The JSON report allows longer text. */
 const TEXT_LENGTH_MAX = 160;
 /** The length limit for a sentence, and how much of its end is kept. The end holds the advice. */
 const SENTENCE_LENGTH_MAX = 2_000;
 const SENTENCE_TAIL_LENGTH = 600;
-/**
- * The length limit for a value. Forges do not wrap code spans, and a wide table hides its last
- * columns.
- */
-const VALUE_LENGTH_MAX = 60;
 
 /** With `columns`, the rows come from `markdownRow`. Without, they are the lines of a list. */
 export interface MarkdownTable {
@@ -58,10 +52,6 @@ export function markdownDiff(lines: readonly string[]): string {
       .replace(/^ (?= *\/)/, "·"),
   );
   return ["```diff", ...code, "```"].join("\n");
-}
-
-export function codeOfValue(value: Json): string {
-  return value === null ? "not set" : codeSpan(canonicalText(value), VALUE_LENGTH_MAX);
 }
 
 /**

@@ -392,7 +392,8 @@ describe("the pull request of a hot-fix", () => {
 
     cluster.onRequest = () => undefined;
     await shop.wait(10_000);
-    expect(branch?.branchTip?.files.get("a.yaml")).toBe(manifest("a", { x: "second", w: "git" }));
+    expect(shop.status().hotfixes?.[0]?.note).toMatch(/^no pull request: .*credential/);
+    expect(branch?.branchTip?.files.get("a.yaml")).not.toContain("second");
     expect(JSON.stringify(branch?.pulls)).not.toContain(value);
   });
 

@@ -86,6 +86,6 @@ test("a password that is a common word is withheld as a value, and changes no na
     { id: "ConfigMap/shop/admin", path: "/data/admin", live: "administrator" },
     { id: "ConfigMap/shop/admin", path: "/data/x", live: "(secret)" },
   ]);
-  expect(outputs["commits"]).toContain("admin: administrator");
-  expect(outputs["commits"]).not.toContain("x: admin");
+  expect(outputs["pullRequests"]).toContain(String.raw`data.admin:\n+   administrator`);
+  expect(outputs["pullRequests"]).toContain(String.raw`data.x:\n-   (secret)\n+   (secret)`);
 });

@@ -153,7 +153,7 @@ test("the first pass's reverts are stored even before the report branch has been
   const { reconciler } = openFakeStack();
   await reconciler.restore();
   reconciler.readers.reports.publish(revertedDrifts("a"));
-  expect(reconciler.readers.reports.files.size).toBe(0);
+  expect(reconciler.readers.reports.isDelivering).toBe(true);
   expect(reconciler.readers.reports.queueToStore).toContain("ConfigMap/shop/a");
   await reconciler.readers.reports.settle();
   await reconciler.recorder.flush();

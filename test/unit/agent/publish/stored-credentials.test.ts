@@ -66,7 +66,7 @@ test("credentials that an earlier release stored are left out of the pushed repo
   ]);
 });
 
-test("credentials in an earlier release's report on the branch are left out of the report files for a pull request", async () => {
+test("credentials in an earlier release's report on the branch are left out of the next report", async () => {
   const fake = await openUpgraded(false);
   const entries = LEGACY_ENTRIES.map((each) => ({ ...each, state: "reverted" }));
   const lists = { ignored: [], held: [], fights: [], tiers: [] };
@@ -74,10 +74,10 @@ test("credentials in an earlier release's report on the branch are left out of t
   fake.reportBranch.files.set(JSON_FILE, JSON.stringify({ ...report, drift: "none", entries }));
 
   await runOnce(fake);
+  fake.reconciler.readers.reports.publish(revertedDrifts("other"));
+  await fake.reconciler.readers.reports.commitQueued();
 
-  expect(valuesIn([...fake.reconciler.readers.reports.files.values()].join("\n"))).toEqual([
-    "harmless",
-  ]);
+  expect(valuesIn([...fake.reportBranch.files.values()].join("\n"))).toEqual(["harmless"]);
 });
 
 test("a secret that becomes known later is left out of the earlier edits", async () => {

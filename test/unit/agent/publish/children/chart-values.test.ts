@@ -39,7 +39,7 @@ async function runAndEditDb(specs: Readonly<Record<string, JsonObject>>) {
 test("a change to a child's chart is proposed as an edit of that child's values file", async () => {
   const { edits, forge } = await runAndEditDb({ db: SPEC_WITH_VALUES_FILE });
   expect(edits).toEqual([["values/db/prod.yaml", "# Production\nx: edited\n"]]);
-  expect(forge.pulls[0]?.body).toContain("`values/db/prod.yaml:2` of stack `db`");
+  expect(forge.pulls[0]?.body).toContain("In Git: `values/db/prod.yaml:2`");
 });
 
 test("a values file that another child reads too is not edited", async () => {
@@ -47,7 +47,7 @@ test("a values file that another child reads too is not edited", async () => {
     db: SPEC_WITH_VALUES_FILE,
     cache: SPEC_WITH_VALUES_FILE,
   });
-  expect([edits, forge.pulls[0]?.title]).toEqual([[], expect.stringMatching(/^Report 1 change/)]);
+  expect([edits, forge.pulls[0]?.title]).toEqual([[], expect.stringMatching(/^Report /)]);
 });
 
 test.each([

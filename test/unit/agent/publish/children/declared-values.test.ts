@@ -144,7 +144,7 @@ test("the proposal for a removed application is closed, although other applicati
 test.each<[string, RegExp, Files]>([
   [
     "a variable",
-    /variable/,
+    /Variables/,
     {
       ...fluxFiles({ postBuild: { substitute: { X: "old" } } }),
       "apps/db.yaml": HELM_RELEASE_TEXT.replace("old", "${X}"),

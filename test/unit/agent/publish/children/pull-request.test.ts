@@ -31,8 +31,10 @@ test("one pull request, based on the newest commit, has the changes of the paren
   const base = await agent.push({ "README.md": "touches no child" });
   for (const id of ["shop/own", "a/a", "shop/deep"]) agent.edit(id, "edited");
   await waitForReport(agent);
-  expect(agent.forge.pulls).toMatchObject([{ title: expect.stringMatching(/^Adopt 3 changes/) }]);
-  expect(agent.forge.pulls[0]?.body).toContain("`deep/deep.yaml:4` of stack `deep`");
+  expect(agent.forge.pulls).toMatchObject([
+    { title: expect.stringMatching(/^Adopt .* and 2 more edits \(prod on demo\)$/) },
+  ]);
+  expect(agent.forge.pulls[0]?.body).toContain("`ConfigMap/shop/deep`** of stack `deep`");
   expect(agent.forge.branchTip?.base).toBe(base);
   expect(agent.forge.branchTip?.files.get("apps/a/a.yaml")).toBe(configMapText("a", "edited"));
   expect(editedFiles(agent)).toHaveLength(3);
@@ -96,8 +98,8 @@ test("a value from a child's own variables is reported, and stays out of Git", a
   agent.edit("shop/db", "https://internal.example");
   await waitForReport(agent);
   const { branchTip, pulls } = agent.forge;
-  expect(pulls).toMatchObject([{ title: expect.stringMatching(/^Report 1 change/) }]);
-  expect([...(branchTip?.files.values() ?? [])]).toEqual([expect.stringContaining("stack `db`")]);
+  expect(pulls).toMatchObject([{ title: expect.stringMatching(/^Report .*\(db on demo\)$/) }]);
+  expect(branchTip?.files.size).toBe(0);
   expect(JSON.stringify([pulls, ...(branchTip?.files ?? [])])).not.toContain("internal.example");
 });
 

@@ -69,8 +69,8 @@ test("the shared pull request names its children, whose status and message link 
   agent.edit("search/a", "edited");
   await agent.clock.advance(REPORT_INTERVAL_MS);
   const [{ title, url, body } = {}] = agent.forge.pulls;
-  expect(title).toMatch(/into stack prod \(search\)$/);
-  expect(body).toContain("reverted<br>1970-01-01T");
+  expect(title).toMatch(/\(search on demo\)$/);
+  expect(body).toContain("of stack `search`<br>Changed by");
   expect(agent.statusOf("search")?.pullRequest).toEqual({ number: 1, url, offered: 1 });
   expect(agent.statusOf("pay-api")?.pullRequest).toBeUndefined();
   expect(agent.notifications.filter(({ event }) => event === "drift")).toMatchObject([{ url }]);
@@ -91,7 +91,7 @@ test("with perChild, each child that drifts gets its own pull request, based on 
     "lockstep/demo/search-adopt",
   ]);
   const search = branches.get("lockstep/demo/search-adopt");
-  expect(search?.pulls).toMatchObject([{ title: expect.stringMatching(/into stack search$/) }]);
+  expect(search?.pulls).toMatchObject([{ title: expect.stringMatching(/\(search on demo\)$/) }]);
   expect(search?.branchTip?.base).toBe(base);
   expect([...(search?.branchTip?.files.keys() ?? [])].join()).not.toContain("pay-api");
   expect(search?.branchTip?.files.get("apps/search/a.yaml")).toBe(configMapText("a", "edited"));

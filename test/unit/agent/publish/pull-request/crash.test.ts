@@ -83,7 +83,7 @@ describe("a pull request whose creation was not confirmed", () => {
       await restarted.clock.advance(REPORT_INTERVAL_MS);
       await restarted.reconciler.readers.pullRequests.settle();
       expect(restarted.reconciler.readers.pullRequests.pullRequestState.proposals).toMatchObject([
-        { pullRequest: 1, isDeclined: true },
+        { pullRequest: 1, outcome: "declined" },
       ]);
       expect(restarted.forge.pulls).toHaveLength(1);
       await publishReverted(restarted, "3");
@@ -107,7 +107,7 @@ describe("a pull request whose creation was not confirmed", () => {
     fake.forge.editPullRequest(1, { headCommit: fake.forge.branchTip?.commit ?? "" });
     const restarted = await restartAgent(fake);
     expect(restarted.reconciler.readers.pullRequests.pullRequestState.proposals).toMatchObject([
-      { pullRequest: 2, isDeclined: false },
+      { pullRequest: 2, outcome: "pending" },
     ]);
     expect(restarted.forge.pulls.map(({ state }) => state)).toEqual(["closed", "open"]);
   });
@@ -129,6 +129,6 @@ test("after a crash that follows the agent closing its pull request, recurring d
   await restarted.reconciler.restore();
   await publishObserved(restarted, proposedDrift("x"));
   expect(restarted.reconciler.readers.pullRequests.pullRequestState.proposals).toMatchObject([
-    { isDeclined: false },
+    { outcome: "pending" },
   ]);
 });

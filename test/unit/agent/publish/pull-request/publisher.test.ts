@@ -23,7 +23,7 @@ describe("the drift pull request", () => {
     await publishObserved(fake, proposedDrift("x"));
     expect(fake.forge.writes).toEqual([
       "push a.yaml",
-      "create 1: Adopt 1 change made in demo into stack shop",
+      "create 1: Adopt the change of x in ConfigMap/a (shop on demo)",
     ]);
     expect(fake.forge.branchTip?.files.get("a.yaml")).toBe(configMapText("a", "2"));
     expect(fake.forge.labels).toEqual(["drift"]);
@@ -35,7 +35,7 @@ describe("the drift pull request", () => {
   test.each([
     ["is being committed", []],
     ["is not due yet", ["earlier"]],
-  ])("includes the newest drift in its copy of a report that %s", async (_, earlierNames) => {
+  ])("links to a report that has the newest drift, although that %s", async (_, earlierNames) => {
     const fake = await openProposalStack();
     const { reports } = fake.reconciler.readers;
     reports.publish(revertedDrifts(...earlierNames));
@@ -44,7 +44,7 @@ describe("the drift pull request", () => {
     fake.reportBranch.commit = async (change) => setImmediate().then(async () => commit(change));
     reports.publish(revertedDrifts("newest"));
     await publishObserved(fake, proposedDrift("x"));
-    expect(fake.forge.branchTip?.files.get(JSON_FILE)).toContain("ConfigMap/shop/newest");
+    expect(fake.reportBranch.files.get(JSON_FILE)).toContain("ConfigMap/shop/newest");
   });
 
   test("a burst of changes opens one pull request, rebuilt at most once per reports.every", async () => {
@@ -58,7 +58,7 @@ describe("the drift pull request", () => {
     await fake.reconciler.readers.pullRequests.settle();
     expect(fake.forge.writes.slice(2)).toEqual([
       "push a.yaml",
-      "update 1: Adopt 1 change made in demo into stack shop",
+      "update 1: Adopt the change of x in ConfigMap/a (shop on demo)",
     ]);
     expect(fake.forge.branchTip?.files.get("a.yaml")).toBe(configMapText("a", "49"));
   });
@@ -75,7 +75,7 @@ describe("the drift pull request", () => {
     await publishObserved(fake, proposedDrift("x"));
     // The branch still has this edit, so the push is left out.
     expect(fake.forge.writes.slice(4)).toEqual([
-      "create 2: Adopt 1 change made in demo into stack shop",
+      "create 2: Adopt the change of x in ConfigMap/a (shop on demo)",
     ]);
   });
 
@@ -108,11 +108,11 @@ describe("the drift pull request", () => {
     await pass(fake);
     // The key `offers` of the state ConfigMap holds the proposals.
     const text = fake.reconciler.state.current?.content.offers ?? "";
-    expect(parseProposals(text).proposals).toMatchObject([{ isDeclined: true, pullRequest: 1 }]);
+    expect(parseProposals(text).proposals).toMatchObject([{ outcome: "declined", pullRequest: 1 }]);
     const restarted = openFakeStack({ config: PROPOSAL_CONFIG, reuseFrom: fake });
     await pass(restarted);
     expect(restarted.reconciler.readers.pullRequests.pullRequestState.proposals).toMatchObject([
-      { isDeclined: true },
+      { outcome: "declined" },
     ]);
   });
 
@@ -183,7 +183,7 @@ describe("the drift pull request", () => {
       await fake.clock.advance(REPORT_INTERVAL_MS);
       await fake.reconciler.readers.pullRequests.settle();
       expect(fake.forge.pulls.map(({ title }) => title)).toEqual([
-        `${draftPrefix}Adopt 2 changes made in demo into stack shop`,
+        `${draftPrefix}Adopt the addition of y to ConfigMap/a and 1 more edit (shop on demo)`,
       ]);
     },
   );
@@ -195,7 +195,7 @@ describe("the drift pull request", () => {
     fake.reconciler.readers.pullRequests.refresh();
     await publishObserved(fake, proposedDrift("x"));
     expect(fake.reconciler.readers.pullRequests.pullRequestState.proposals).toMatchObject([
-      { isDeclined: true },
+      { outcome: "declined" },
     ]);
   });
 

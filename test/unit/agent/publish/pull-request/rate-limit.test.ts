@@ -80,7 +80,7 @@ describe("a drift that comes and goes for a day opens at most ten pull requests"
     await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.reconciler.readers.pullRequests.settle();
     expect(fake.reconciler.readers.pullRequests.pullRequestState.proposals).toMatchObject([
-      { isDeclined: true },
+      { outcome: "declined" },
     ]);
     await simulateFlappingDrift(fake, async (drifts) => {
       await publishObserved(fake, declinedDrift, ...drifts);
@@ -90,7 +90,7 @@ describe("a drift that comes and goes for a day opens at most ten pull requests"
     await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.reconciler.readers.pullRequests.settle();
     expect(fake.reconciler.readers.pullRequests.pullRequestState.proposals).toMatchObject([
-      { isDeclined: false },
+      { outcome: "pending" },
     ]);
   });
 
@@ -142,8 +142,8 @@ test("after a webhook, the agent notices that a user closed the pull request, ev
   fake.reconciler.readers.pullRequests.refresh();
   await publishObserved(fake, proposedDrift("x"), otherDrift);
   expect(fake.reconciler.readers.pullRequests.pullRequestState.proposals).toMatchObject([
-    { isDeclined: true },
-    { isDeclined: false },
+    { outcome: "declined" },
+    { outcome: "pending" },
   ]);
   expect(fake.forge.pulls).toHaveLength(2);
 });

@@ -26,7 +26,7 @@ test("drift with a credential is reported and stored without its value", async (
   expect(fake.forge.pulls).toMatchObject([
     { state: "open", body: expect.stringContaining("holds a credential") },
   ]);
-  expect(fake.forge.branchTip?.files.has("a.yaml")).toBe(false);
+  expect(fake.forge.branchTip?.files.size).toBe(0);
   expect(JSON.stringify([fake.forge.pulls, storedText])).not.toContain("hunter2");
   expect(parseProposals(storedText).proposals).toEqual(
     fake.reconciler.readers.pullRequests.pullRequestState.proposals,
@@ -48,7 +48,7 @@ test.each(["closed", "merged"] as const)(
     expect(fake.forge.pulls).toHaveLength(1);
 
     await publishObserved(fake, proposedDrift("y", { live: URL_WITH_PASSWORD }));
-    expect(fake.forge.pulls[1]?.title).toMatch(/^Report 2 changes/);
+    expect(fake.forge.pulls[1]?.title).toMatch(/^Report the change of y in ConfigMap\/a \(/);
   },
 );
 
@@ -58,7 +58,7 @@ test("a report-only pull request is closed when its drift is gone", async () => 
     fake,
     proposedDrift("x", { class: "missing", path: "", live: undefined, desired: undefined }),
   );
-  expect(fake.forge.pulls[0]?.body).toContain("the object was deleted");
+  expect(fake.forge.pulls[0]?.body).toContain("The object was deleted");
   await publishObserved(fake);
   await waitForNextPoll(fake);
   expect(fake.forge.pulls).toMatchObject([{ state: "closed" }]);

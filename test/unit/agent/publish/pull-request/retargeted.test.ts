@@ -9,7 +9,10 @@ import {
 } from "../../../../support/agent/proposal-fixture.ts";
 import { proposedDrift } from "../../../../support/documents/proposal-builder.ts";
 
-const OPENING_WRITES = ["push a.yaml", "create 1: Adopt 1 change made in demo into stack shop"];
+const OPENING_WRITES = [
+  "push a.yaml",
+  "create 1: Adopt the change of x in ConfigMap/a (shop on demo)",
+];
 
 /** A stack whose pull request a user has retargeted to the branch `release`. */
 async function openRetargeted(): Promise<FakeStack> {
@@ -65,7 +68,7 @@ describe("a pull request that a user retargeted to another branch", () => {
       await fake.reconciler.readers.pullRequests.settle();
       expect(fake.forge.writes).toEqual(OPENING_WRITES);
       expect(fake.reconciler.readers.pullRequests.pullRequestState.proposals).toMatchObject([
-        { isDeclined: true },
+        { outcome: "declined" },
       ]);
       await publishObserved(fake, proposedDrift("x", { live: "3" }));
       await fake.clock.advance(REPORT_INTERVAL_MS);

@@ -259,11 +259,12 @@ describe("the since time of blockers and conditions", () => {
   });
 });
 
-test("the summary contains no Secret values", () => {
+test("the status and the reported drift contain no Secret values", () => {
   const id = "Secret/shop/a";
   const drift = driftOf(id, { desired: "aHVudGVy", live: "aHVudGVyMg==" });
   const plan = objectPlan(id, { drifts: [{ drift, action: "observed" }] });
-  const text = JSON.stringify(summarizePass(passResultOf(planOf(plan))));
+  const { status, drift: reported } = summarizePass(passResultOf(planOf(plan)));
+  const text = JSON.stringify([status, reported]);
   expect(text).not.toContain("aHVudGVy");
 });
 

@@ -13,12 +13,12 @@ import {
   type PodTemplatePaths,
   referenceTo,
 } from "../../rollout/references/pod-references.ts";
+import type { AdoptableDrift } from "../adopt/adoption.ts";
+import { findRenderedField } from "../adopt/built/render-comparison.ts";
+import { withChange } from "../adopt/text/text-change.ts";
 import { parsePath } from "../ownership/fields/path.ts";
 import { valueIn } from "../ownership/fields/resolution.ts";
 import { isSubsetOf } from "../watched-edits.ts";
-import type { AdoptableDrift } from "./adoption.ts";
-import { findRenderedField } from "./built/render-comparison.ts";
-import { withChange } from "./text/text-change.ts";
 
 /** The manifest that Git renders once these drifts are adopted. File edits are verified against the same changes. */
 export function withLiveValues(manifest: Manifest, drifts: readonly AdoptableDrift[]): Manifest {
