@@ -2,12 +2,11 @@ import { expect, test } from "vitest";
 import { copyChildProposals } from "../../../../../src/core/drift/proposals/children.ts";
 import { proposedDrift } from "../../../../support/documents/proposal-builder.ts";
 
-// A proposal is a drifted value that Lockstep offers to commit to Git in a pull request.
 test("the proposals of a child whose state is unknown are kept until the child is certainly gone", () => {
-  const declined = { state: "open", foundAtMs: 0, pullRequest: 1, isDeclined: true } as const;
+  const declined = { state: "open", foundAtMs: 0, pullRequest: 1, outcome: "declined" } as const;
   const [ofParent, ofStartingChild, ofGoneChild] = [undefined, "starting", "gone"].map((stack) => ({
     ...declined,
-    drift: proposedDrift(stack ?? "own"),
+    drifts: [proposedDrift(stack ?? "own")],
     stack,
   }));
   // The callback says whether a child without known state may still exist.

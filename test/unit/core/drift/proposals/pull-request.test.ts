@@ -1,187 +1,188 @@
 import { describe, expect, test } from "vitest";
-import type { AdoptedDrift, UnadoptedDrift } from "../../../../../src/core/drift/adopt/adoption.ts";
-import type {
-  ProposedChange,
-  ProposedDrift,
+import { nameEdit } from "../../../../../src/core/drift/proposals/edit-text.ts";
+import {
+  type ProposedDrift,
+  UNREVIEWED,
 } from "../../../../../src/core/drift/proposals/proposal.ts";
-import { renderPullRequest } from "../../../../../src/core/drift/proposals/pull-request.ts";
-import { parseObjectId } from "../../../../../src/core/model/object/object-id.ts";
+import {
+  renderPullRequest,
+  type ShownEdit,
+} from "../../../../../src/core/drift/proposals/pull-request.ts";
+import { proposedDrift } from "../../../../support/documents/proposal-builder.ts";
 
-const BODY_MAX = 65_536;
-const STATES = ["reverted", "open"] as const;
-
-describe("the texts of a pull request", () => {
-  test("have a summary, then the changes, then what to do", () => {
-    const { title, body, message } = render({
-      edited: [drift(), drift({ path: "/data/note", manager: "", desired: undefined })],
-      refused: [drift({ id: "Service/shop/web", path: "/spec/type" })],
-    });
-    expect(title).toBe("Adopt 2 changes made in demo into stack shop");
-    expect(
-      body,
-    ).toBe(`2 values of stack \`shop\` were changed in cluster \`demo\`: 1 reverted, 1 still in the cluster.
-
-## Changes
-
-| Difference: Git → cluster | Changed by | State |
-| --- | --- | --- |
-| **\`ConfigMap/shop/colours\`**<br>\`data.sky\`<br>\`"blue"\` → \`"grey"\`<br>in \`shop/colours.yaml:7\` | \`kubectl-edit\` | reverted |
-| **\`ConfigMap/shop/colours\`**<br>\`data.note\`<br>not set → \`"grey"\`<br>in \`shop/colours.yaml:8\` | unknown | not reverted |
-
-## What to do
-
-- **Merge** to adopt the cluster's values into Git. Lockstep then reapplies the values that it reverted.
-- **Close** to keep the values in Git. The same changes are not proposed again. Values that were not reverted remain as drift.
-- **Leave it open** to decide later. Lockstep updates it when the drift changes, and closes it when nothing is left to propose.
-- To adopt only some changes, commit them yourself. Lockstep then removes them from this pull request.
-
-These values come from the cluster, so review them like an untrusted contribution: never merge automatically, and let CI treat the branch as untrusted. The full drift report is [\`drift-reports/demo/shop.md\`](https://git.example/report) on branch \`lockstep/demo/shop\`.
-
-## Not included: 1 more difference
-
-| Difference | Reason |
-| --- | --- |
-| \`Service/shop/web\` \`spec.type\` | the value shares a YAML anchor with other fields, which would change too: edit it by hand (\`shop/web.yaml:3\`) |
-`);
-    // The `Lockstep-Offer` trailer marks the commit as this stack's proposal.
-    expect(message).toBe(`${title}
-
-- ConfigMap/shop/colours data.sky
-- ConfigMap/shop/colours data.note
-
-Lockstep-Offer: demo/shop
-`);
-  });
-
-  test("name the report without a link if its URL is unknown", () => {
-    const { body } = render({ edited: [drift()], reportUrl: "" });
-    expect(body).toContain("The full drift report is `drift-reports/demo/shop.md` on branch");
-  });
-
-  test.each([
-    [
-      1,
-      ["reverted"],
-      "1 value of stack `shop` was changed in cluster `demo`, and it was reverted.",
-    ],
-    [
-      2,
-      ["reverted"],
-      "2 values of stack `shop` were changed in cluster `demo`, and they were reverted.",
-    ],
-    [
-      1,
-      ["open"],
-      "1 value of stack `shop` was changed in cluster `demo`, and still differs from Git.",
-    ],
-    [
-      2,
-      ["open"],
-      "2 values of stack `shop` were changed in cluster `demo`, and still differ from Git.",
-    ],
-  ] as const)("summarize %d changes in state %s as: %s", (count, states, firstLine) => {
-    const edited = Array.from({ length: count }, (_, index) => drift({ path: `/data/${index}` }));
-    const lines = render({ edited, states }).body.split("\n");
-    const instructionsIndex = lines.indexOf("## What to do");
-    expect(lines[0]).toBe(firstLine);
-    expect(lines[instructionsIndex + 3]).toMatch(
-      states[0] === "open" ? /remain as drift\.$/ : /not proposed again\.$/,
-    );
-    expect(lines[instructionsIndex + 2]).toMatch(
-      states[0] === "open" ? /into Git\.$/ : /reapplies the values that it reverted\.$/,
-    );
-  });
-
-  test("drop rows to fit the forge's limit, but keep the instructions", () => {
-    const edited = Array.from({ length: 90 }, (_, index) => drift({ path: `/data/key-${index}` }));
-    const { body } = render({ edited, bodyMax: 4_300 });
-    expect(body.length).toBeLessThanOrEqual(4_300);
-    expect(body).toContain("\n- **Close** ");
-    expect(body).toContain("\n\n65 more rows do not fit here.\n");
-  });
-
-  test("put untrusted text in code spans, and keep it out of the commit message", () => {
-    const hostileText = "`</code>|\n@team #1 [x](y)";
-    const { body, message } = render({
-      edited: [
-        drift({
-          desired: hostileText,
-          live: hostileText,
-          manager: hostileText,
-          path: `/data/${hostileText}`,
-        }),
-      ],
-      refused: [drift({ path: `/data/b${hostileText}` })],
-    });
-    expect(body.replaceAll(/`[^`\n]*`/g, "")).not.toMatch(/team|code>|\[x\]/);
-    expect(message).not.toMatch(/@|#|\[x\]\(/);
-  });
+const WEB = { group: "apps", kind: "Deployment", namespace: "shop", name: "web" };
+const CONTAINER = "/spec/template/spec/containers/[name=web]";
+const IMAGE = proposedDrift("", {
+  id: WEB,
+  path: `${CONTAINER}/image`,
+  desired: "web:2",
+  live: "web:1",
 });
+const WITHHELD = { desired: undefined, live: undefined };
 
-function drift(
-  overrides: Partial<Omit<ProposedDrift, "id">> & { readonly id?: string } = {},
-): ProposedDrift {
-  const { id = "ConfigMap/shop/colours", ...rest } = overrides;
-  const parsed = parseObjectId(id);
-  if (parsed === undefined) throw new Error(`no id: ${id}`);
-  return {
-    id: parsed,
-    class: "changed",
-    path: "/data/sky",
-    desired: "blue",
-    live: "grey",
-    manager: "kubectl-edit",
-    ...rest,
-  };
+function offered(drifts: readonly ProposedDrift[], fields: object = {}): ShownEdit {
+  const proposal = { drifts, state: "reverted", foundAtMs: 60_000, ...UNREVIEWED, ...fields };
+  const edited = drifts.map((drift) => ({ drift, file: "shop/web.yaml", line: 7 }));
+  return { proposal, drifts, isOffered: true, edited };
 }
 
-/** Renders a pull request. The edited drifts take the `states` in rotation. */
-function render({
-  edited,
-  refused = [],
-  states = STATES,
-  bodyMax = BODY_MAX,
-  reportUrl = "https://git.example/report",
-}: {
-  /** The drifts that were written into the manifests. */
-  readonly edited: readonly ProposedDrift[];
-  /** The drifts that could not be adopted. */
-  readonly refused?: readonly ProposedDrift[];
-  readonly states?: readonly ProposedChange["state"][];
-  readonly bodyMax?: number;
-  /** The report's URL, or empty if it is unknown. */
-  readonly reportUrl?: string;
-}): ReturnType<typeof renderPullRequest> {
-  const proposals = edited.map((each, index): [ProposedDrift, ProposedChange] => {
-    const state = states[index % states.length] ?? "open";
-    return [each, { drift: each, state, foundAtMs: 0, pullRequest: 0, isDeclined: false }];
-  });
-  const adopted = edited.map(
-    (each, index): AdoptedDrift<ProposedDrift> => ({
-      drift: each,
-      file: "shop/colours.yaml",
-      line: 7 + index,
-    }),
-  );
-  const unadopted = refused.map(
-    (each): UnadoptedDrift<ProposedDrift> => ({
-      drift: each,
-      reason: "shared-anchor",
-      file: "shop/web.yaml",
-      line: 3,
-    }),
-  );
+function listed(drifts: readonly ProposedDrift[], reason: string, fields: object = {}): ShownEdit {
+  const cause = { drift: drifts[0], reason, file: "shop/web.yaml", line: 3 };
+  return { ...offered(drifts, fields), isOffered: false, cause };
+}
+
+function render(
+  edits: readonly ShownEdit[],
+  { body = 65_536, url = "https://git.example/report" } = {},
+) {
   return renderPullRequest({
     stack: "shop",
     cluster: "demo",
-    adoption: { files: new Map(), edited: adopted, unadopted },
+    edits,
     deferredCount: 0,
-    proposals: new Map(proposals),
     report: {
       path: "drift-reports/demo/shop.md",
       branch: "lockstep/demo/shop",
-      url: reportUrl === "" ? undefined : reportUrl,
+      url: url || undefined,
     },
-    bodyMax,
+    limits: { title: 200, body },
   });
 }
+
+const PASSWORD_EDIT = listed(
+  [
+    {
+      ...IMAGE,
+      class: "added",
+      path: `${CONTAINER}/env/[name=DB_PASSWORD]/value`,
+      ...WITHHELD,
+      withheld: "credential",
+    },
+    {
+      ...IMAGE,
+      class: "removed",
+      path: `${CONTAINER}/env/[name=DB_PASSWORD]/valueFrom`,
+      desired: { secretKeyRef: { name: "db" } },
+      live: undefined,
+    },
+  ],
+  "credential",
+);
+
+describe("the texts of a pull request", () => {
+  test("show each edit with who, when, its diff and what to do", () => {
+    const undo = {
+      ...offered([{ ...IMAGE, user: "alice", at: "2026-03-02T08:00:00Z" }]),
+      undoes: "0123456789",
+    };
+    const { title, body, message } = render([undo, PASSWORD_EDIT]);
+    expect(title).toBe(
+      "Adopt the change of image in Deployment/web, and report 1 edit (shop on demo)",
+    );
+    expect(body).toMatchInlineSnapshot(`
+      "Stack \`shop\` was changed outside Git in cluster \`demo\`.
+
+      ## Merging keeps 1 edit
+
+      **\`Deployment.apps/shop/web\`**<br>Changed by \`alice (kubectl-edit)\` at 2026-03-02 08:00 UTC, and reverted. In Git: \`shop/web.yaml:7\`.
+
+      \`\`\`diff
+        spec.template.spec.containers[name=web].image:
+      -   web:2
+      +   web:1
+      \`\`\`
+
+      > **This undoes commit 0123456; to keep it, consider \`git revert 0123456\`.**
+
+      ## Not included: 1 edit
+
+      **\`Deployment.apps/shop/web\`**<br>Changed by \`kubectl-edit\` at 1970-01-01 00:01 UTC, and reverted.
+
+      \`\`\`diff
+        spec.template.spec.containers[name=web].env[name=DB_PASSWORD].value:
+      +   (secret)
+        spec.template.spec.containers[name=web].env[name=DB_PASSWORD].valueFrom:
+      -   secretKeyRef:
+      -     name: db
+      \`\`\`
+
+      > The value holds a credential, which is never written into Git: put it in a Secret and refer to that (see \`shop/web.yaml:3\`).
+
+      ## What to do
+
+      - **Merge** to adopt the cluster's values into Git. Lockstep then applies them again.
+      - **Close** to keep the values in Git. The same edits are not proposed again.
+      - To keep only some edits, or one that is not included, commit them yourself. After a merge or close, none is listed again.
+
+      The values come from the cluster, so never merge automatically, and let CI treat the branch as untrusted. Earlier edits are in [\`drift-reports/demo/shop.md\`](https://git.example/report) on branch \`lockstep/demo/shop\`.
+      "
+    `);
+    expect(message).toBe(
+      "Adopt the change of image in Deployment/web (shop on demo)\n\nLockstep-Offer: demo/shop\n",
+    );
+  });
+
+  test("say that a pull request which only lists edits changes no file", () => {
+    const deletion = { ...IMAGE, class: "missing", path: "", manager: "", ...WITHHELD };
+    const { title, body } = render([listed([deletion], "missing-object"), PASSWORD_EDIT]);
+    expect(title).toBe("Report the deletion of Deployment/web and 1 more edit (shop on demo)");
+    expect(body).toContain("Deleted by an unknown client at 1970-01-01 00:01 UTC, and recreated.");
+    expect(body).toContain("This pull request changes no file");
+    expect(body).not.toContain("**Merge**");
+  });
+
+  test("say of an edit that is still live that closing leaves it as drift", () => {
+    const { body } = render([offered([IMAGE], { state: "open" })]);
+    expect(body).toContain("and not reverted.");
+    expect(body).toContain("remain as drift");
+  });
+
+  test("name no user if a part of the edit may be another's", () => {
+    const edit = offered([{ ...IMAGE, user: "alice" }, proposedDrift("x", { id: WEB })]);
+    expect(render([edit]).body).toContain("Changed by `kubectl-edit` at");
+  });
+
+  test("name the report without a link if its URL is unknown", () => {
+    expect(render([offered([IMAGE])], { url: "" }).body).toContain(
+      "are in `drift-reports/demo/shop.md` on",
+    );
+  });
+
+  test("drop edits to fit the forge's limit, but keep the instructions", () => {
+    const edits = Array.from({ length: 90 }, (_, index) =>
+      offered([proposedDrift(`key-${index}`)]),
+    );
+    const { body } = render(edits, { body: 4_600 });
+    expect(body.length).toBeLessThanOrEqual(4_600);
+    expect(body).toContain("\n- **Close** ");
+    expect(body).toContain("There is no room here for 65 more edits.");
+  });
+
+  test("put untrusted text in code, and keep it out of the title and the commit message", () => {
+    const text = "```</code>|\n@team #1 [x](y)";
+    const drift = proposedDrift(text, {
+      desired: text,
+      live: `${text}!`,
+      manager: text,
+      user: text,
+    });
+    const { title, body, message } = render([offered([drift]), listed([drift], "tagged")]);
+    const prose = body.replaceAll(/^```diff\n.*?^```$/gms, "").replaceAll(/`[^`\n]*`/g, "");
+    expect(prose).not.toMatch(/team|code>|\[x\]/);
+    expect(title + message).not.toMatch(/@|#|\[x\]\(/);
+  });
+});
+
+test.each([
+  [["/spec/replicas"], "changed", "the change of replicas in Deployment/web"],
+  [[`${CONTAINER}/env/[name=TTL]`], "removed", "the removal of env TTL from Deployment/web"],
+  [["/metadata/labels/team"], "added", "the addition of team to Deployment/web"],
+  [
+    [`${CONTAINER}/resources/limits/memory`],
+    "changed",
+    "the change of limits.memory in Deployment/web",
+  ],
+  [["/a", "/b", "/c"], "changed", "the change of a, b and 1 more in Deployment/web"],
+])("an edit of %j that is %s is named %j", (paths, kind, name) => {
+  expect(nameEdit(paths.map((path) => ({ ...IMAGE, path, class: kind })))).toBe(name);
+});

@@ -1,109 +1,105 @@
 import { describe, expect, test } from "vitest";
 import {
-  driftIdentity,
   EMPTY_PULL_REQUEST_RECORD,
-  isProposable,
-  type ProposedDrift,
+  type ProposalList,
+  UNREVIEWED,
 } from "../../../../../src/core/drift/proposals/proposal.ts";
 import {
+  PROPOSALS_MAX,
   parseProposals,
+  selectForPullRequest,
   serializeProposals,
 } from "../../../../../src/core/drift/proposals/storage.ts";
-import {
-  applyPullRequestState,
-  assignPullRequest,
-} from "../../../../../src/core/drift/proposals/tracking.ts";
-import {
-  proposalCandidate,
-  proposalsAfterPass,
-  proposedDrift,
-} from "../../../../support/documents/proposal-builder.ts";
+import { formatProposals, proposedDrift } from "../../../../support/documents/proposal-builder.ts";
 
-// A proposal is a drifted value that Lockstep offers to commit to Git in a pull request.
-// `proposalsAfterPass` takes the earlier proposals, the day of the pass, and the drift it found.
+function edit(drifts: readonly object[], fields: object = {}) {
+  return { drifts, state: "reverted", foundAtMs: 3, ...UNREVIEWED, ...fields };
+}
+
+function roundTrip(proposals: ProposalList): ProposalList {
+  return parseProposals(serializeProposals({ proposals, notes: EMPTY_PULL_REQUEST_RECORD }))
+    .proposals;
+}
+
+/** Edits of 1 kB each, oldest first. */
+function longEdits(prefix: string, count: number, fields: object = {}) {
+  const live = "x".repeat(1_000);
+  return Array.from({ length: count }, (_, index) =>
+    edit([proposedDrift(`${prefix}${index}`, { live })], fields),
+  );
+}
+
 describe("proposals in the state ConfigMap", () => {
   test("survive a round trip", () => {
-    const values = [null, true, 7, "é\n", { a: [1, { b: null }] }, undefined];
-    const proposals = proposalsAfterPass(
-      [],
-      3,
-      values.map((live, index) =>
-        proposalCandidate(proposedDrift(`k${index}`, { live }), "observed"),
-      ),
-    );
-    const stored = {
-      proposals,
-      // `notes` is the stored state of the pull request: the last pushed commit, and the newest
-      // pull request number before it was opened.
-      notes: { ...EMPTY_PULL_REQUEST_RECORD, pushed: "0123abcd", newest: 7, isUnlabelled: true },
+    const values = [
+      null,
+      true,
+      7,
+      "é\n",
+      '"\u0001'.repeat(500),
+      { a: [1, { b: null }] },
+      undefined,
+    ];
+    const withheld = {
+      desired: undefined,
+      live: undefined,
+      withheld: "masked",
+      excerpt: ["+   a"],
     };
-    expect(parseProposals(serializeProposals(stored))).toEqual(stored);
-    expect(parseProposals(serializeProposals({ ...stored, proposals: [] }))).toEqual({
-      ...stored,
-      proposals: [],
-    });
+    const proposals = [
+      edit(values.map((live, index) => proposedDrift(`k${index}`, { live }))),
+      edit([
+        proposedDrift("x", { user: "alice", at: "2026-01-01T00:00:00Z", nextItem: "/a/[name=b]" }),
+      ]),
+      edit([proposedDrift("y", { class: "added", ...withheld })], {
+        state: "open",
+        isReverting: true,
+      }),
+      edit([proposedDrift("a")], { pullRequest: 2, isOffered: true, outcome: "declined" }),
+      edit([proposedDrift("b")], { pullRequest: 2, outcome: "acknowledged" }),
+      edit([proposedDrift("c")], { pullRequest: -1 }),
+      edit([proposedDrift("d")], { outcome: "merged", stack: "child" }),
+    ];
+    // `notes` is the stored state of the pull request.
+    const notes = {
+      ...EMPTY_PULL_REQUEST_RECORD,
+      pushed: "0123abcd",
+      newest: 7,
+      isUnlabelled: true,
+    };
+    expect(parseProposals(serializeProposals({ proposals, notes }))).toEqual({ proposals, notes });
+    expect(parseProposals(serializeProposals({ proposals: [], notes })).notes).toEqual(notes);
     expect(serializeProposals({ proposals: [], notes: EMPTY_PULL_REQUEST_RECORD })).toBe("");
   });
 
-  test.each(['"', "\n", "\u0001"])(
-    "a long value of %j, which JSON must escape, is stored along with the other entries",
-    (character) => {
-      const drift = proposedDrift("k", { live: character.repeat(1_024) });
-      expect(isProposable(drift)).toBe(true);
-      const proposals = proposalsAfterPass([], 3, [
-        proposalCandidate(proposedDrift("x"), "observed"),
-        proposalCandidate(drift, "observed"),
-      ]);
-      const stored = { proposals, notes: { ...EMPTY_PULL_REQUEST_RECORD, newest: 7 } };
-      expect(parseProposals(serializeProposals(stored))).toEqual(stored);
-    },
-  );
-
-  test("a malformed entry is dropped without affecting the others", () => {
-    const drifts = [
-      proposalCandidate(proposedDrift("x"), "observed"),
-      proposalCandidate(proposedDrift("y"), "observed"),
-    ];
-    const text = serializeProposals({
-      proposals: proposalsAfterPass([], 3, drifts),
-      notes: EMPTY_PULL_REQUEST_RECORD,
-    });
-    const { proposals } = parseProposals(text.replace('"open"', '"no-such-state"'));
-    expect(proposals.map(({ drift }) => drift.path)).toEqual(["/data/y"]);
+  test("a malformed field drops its whole edit, and no other", () => {
+    const proposals = [edit([proposedDrift("x"), proposedDrift("y")]), edit([proposedDrift("z")])];
+    const text = serializeProposals({ proposals, notes: EMPTY_PULL_REQUEST_RECORD });
+    const damaged = parseProposals(text.replace('"reverted"', '"no-such-state"')).proposals;
+    expect(formatProposals(damaged)).toEqual(["reverted /data/z=2"]);
   });
 
-  test("only the newest are stored if the list is too long", () => {
-    const live = "x".repeat(1000);
-    const drifts = Array.from({ length: 100 }, (_, index) =>
-      proposalCandidate(proposedDrift(`k${index}`, { live: live + index }), "observed"),
+  test("a pull request has the newest edits", () => {
+    const proposals = Array.from({ length: PROPOSALS_MAX + 1 }, (_, index) =>
+      edit([proposedDrift(`k${index}`)]),
     );
-    const text = serializeProposals({
-      proposals: proposalsAfterPass([], 0, drifts),
-      notes: EMPTY_PULL_REQUEST_RECORD,
-    });
-    expect(text.length).toBeLessThanOrEqual(60_000);
-    expect(parseProposals(text).proposals.at(-1)?.drift.path).toBe("/data/k99");
+    expect(selectForPullRequest(proposals)).toEqual(proposals.slice(1));
   });
 
-  test("declined changes are stored in preference to newer ones", () => {
-    const live = "x".repeat(1000);
-    const drifts = Array.from({ length: 100 }, (_, index) => proposedDrift(`k${index}`, { live }));
-    const observed = proposalsAfterPass(
-      [],
-      0,
-      drifts.map((drift) => proposalCandidate(drift, "observed")),
+  test("a full pull request that was declined is stored beside the next full one", () => {
+    const declined = selectForPullRequest(longEdits("declined", 100)).map((each) => ({
+      ...each,
+      pullRequest: 2,
+      isOffered: true,
+      outcome: "declined",
+    }));
+    const older = longEdits("older", 50, { pullRequest: 1, outcome: "acknowledged", foundAtMs: 9 });
+    const pending = longEdits("pending", 100);
+    const next = selectForPullRequest([...older, ...declined, ...pending]);
+    expect(next.length).toBeGreaterThan(20);
+    expect(roundTrip([...older, ...declined, ...pending])).toEqual(
+      expect.arrayContaining([...declined, ...next]),
     );
-    const assigned = assignPullRequest(observed, 3, new Set(drifts.slice(0, 1).map(driftIdentity)));
-    const proposals = applyPullRequestState(
-      assigned,
-      { number: 3, state: "closed", base: "main" },
-      "main",
-    );
-    const { proposals: stored } = parseProposals(
-      serializeProposals({ proposals, notes: EMPTY_PULL_REQUEST_RECORD }),
-    );
-    expect(stored[0]).toMatchObject({ drift: { path: "/data/k0" }, isDeclined: true });
-    expect(stored.at(-1)?.drift.path).toBe("/data/k99");
   });
 
   test.each([
@@ -120,40 +116,56 @@ describe("proposals in the state ConfigMap", () => {
   });
 });
 
-// Columns: title, the fields that differ from an ordinary drift, and whether it may be proposed.
-test.each<[string, Partial<ProposedDrift>, boolean]>([
-  ["a value", {}, true],
-  ["a value that is gone", { live: undefined, class: "removed" }, true],
+const LISTED = {
+  class: "missing",
+  withheld: "credential",
+  live: undefined,
+  path: "/data/y",
+  reportedIn: 4,
+};
+
+test.each<[string, readonly object[], readonly string[]]>([
   [
-    "the data of a Secret",
-    { id: { group: "", kind: "Secret", namespace: "shop", name: "a" } },
-    false,
+    "that one pass reverted are one edit, also if only a part was offered",
+    [{ pullRequest: 4 }, LISTED],
+    ["reverted /data/x=2 /data/y= in 4"],
   ],
-  ["a URL with a password", { live: "https://bot:hunter2@host" }, false],
-  ["a value that a report truncates", { live: "x".repeat(2000) }, false],
-  ["an object that is gone", { class: "missing", path: "" }, false],
-  ["a co-owned field", { class: "coowned" }, false],
-  ["an annotation of Lockstep", { path: "/metadata/annotations/lockstep.dev~1revision" }, false],
-  ["a manager that a report masks", { manager: "https://bot:hunter2@host" }, false],
-  ["a path that a report masks", { path: "/data/https:~1~1bot:hunter2@host" }, false],
-])("decides whether to propose %s", (_, drift, expected) => {
-  expect(isProposable(proposedDrift("x", drift))).toBe(expected);
+  [
+    "that were reverted at different times are two edits",
+    [{ pullRequest: 4 }, { path: "/data/y", foundAtMs: 1 }],
+    ["reverted /data/x=2 in 4", "reverted /data/y=2"],
+  ],
+  [
+    "stay declined",
+    [{ pullRequest: 4, isDeclined: true }, LISTED],
+    ["reverted /data/x=2 /data/y= in 4 declined"],
+  ],
+  [
+    "that are live are not declined with another",
+    [
+      { state: "open", pullRequest: 4, isDeclined: true },
+      { state: "open", path: "/data/y" },
+    ],
+    ["open /data/x=2 in 4 declined", "open /data/y=2"],
+  ],
+])("the single fields of an earlier release %s", (_, fields, expected) => {
+  expect(formatProposals(parseProposals(textWith(...fields)).proposals)).toEqual(expected);
 });
 
-/** The stored text of one proposal, with these fields overridden. */
-function textWith(change: Readonly<Record<string, string>>): string {
+/** The text that release 0.5.0 stores for single fields, each with these overrides. */
+function textWith(...changes: readonly object[]): string {
   const proposal = {
     id: "ConfigMap/shop/a",
     class: "changed",
     path: "/data/x",
     live: '"2"',
     manager: "kubectl",
-    state: "open",
+    state: "reverted",
     foundAtMs: 0,
     pullRequest: 0,
     isDeclined: false,
-    ...change,
   };
   // `offers` is the stored name of the proposals.
-  return JSON.stringify({ notes: EMPTY_PULL_REQUEST_RECORD, offers: [proposal] });
+  const offers = changes.map((change) => ({ ...proposal, ...change }));
+  return JSON.stringify({ notes: EMPTY_PULL_REQUEST_RECORD, offers });
 }

@@ -1,15 +1,16 @@
 import { describe, expect, test } from "vitest";
 import { compileManagerPattern } from "../../../../../src/core/drift/ownership/rules/field-managers.ts";
 import {
-  driftIdentity,
+  applyPullRequestState,
+  assignPullRequest,
+  markMerged,
+} from "../../../../../src/core/drift/proposals/outcomes.ts";
+import {
+  editIdentity,
   type ProposalCandidate,
   TRACKED_PROPOSALS_MAX,
 } from "../../../../../src/core/drift/proposals/proposal.ts";
-import {
-  applyPullRequestState,
-  assignPullRequest,
-  dropProposals,
-} from "../../../../../src/core/drift/proposals/tracking.ts";
+import { updateProposals } from "../../../../../src/core/drift/proposals/tracking.ts";
 import {
   formatProposals,
   proposalCandidate,
@@ -19,8 +20,8 @@ import {
   RULES,
 } from "../../../../support/documents/proposal-builder.ts";
 
-// A proposal is a drifted value that Lockstep offers to commit to Git in a pull request. Each
-// expected one is `state path=live [in <pull request>] [declined]`. `proposalsAfterPass` takes the
+// A proposal is a manual edit that a pull request offers to commit to Git, or lists. Each
+// expected one is `state path=live… [in <pull request>] [outcome]`. `proposalsAfterPass` takes the
 // earlier proposals, the day of the pass, and the drift it found in the ConfigMap `a`, the only
 // object that it checks. By default, drift is by kubectl-edit, and expires 7 days after its revert.
 describe("which drift is proposed", () => {
@@ -100,7 +101,7 @@ describe("which drift is proposed", () => {
   test("open drift is proposed until it ends, and reverted drift until it expires", () => {
     const proposals = proposalsAfterPass([], 0, [
       proposalCandidate(proposedDrift("x"), "observed"),
-      proposalCandidate(proposedDrift("y"), "reverted"),
+      proposalCandidate(proposedDrift("y", { manager: "k9s" }), "reverted"),
     ]);
     expect(formatProposals(proposalsAfterPass(proposals, 1, []))).toEqual(["reverted /data/y=2"]);
     expect(formatProposals(proposalsAfterPass(proposals, 6.9, []))).toEqual(["reverted /data/y=2"]);
@@ -146,20 +147,18 @@ describe("which drift is proposed", () => {
     const drifts = [proposalCandidate(proposedDrift("x"), "observed")];
     const proposals = proposalsAfterPass([], 0, drifts);
     expect(proposalsAfterPass(proposals, 1, drifts)).toBe(proposals);
-    expect(applyPullRequestState(proposals, undefined, "main")).toBe(proposals);
-    expect(
-      applyPullRequestState(proposals, { number: 3, state: "closed", base: "main" }, "main"),
-    ).toBe(proposals);
-    expect(dropProposals(proposals, new Set())).toBe(proposals);
   });
 
   test("only the newest proposals are kept if there are too many", () => {
     const drifts = Array.from({ length: TRACKED_PROPOSALS_MAX + 5 }, (_, index) =>
-      proposalCandidate(proposedDrift(`k${index}`), "observed"),
+      proposalCandidate(
+        proposedDrift("x", { id: { ...proposedDrift("x").id, name: `k${index}` } }),
+        "observed",
+      ),
     );
     const proposals = proposalsAfterPass([], 0, drifts);
     expect(proposals).toHaveLength(TRACKED_PROPOSALS_MAX);
-    expect(proposals[0]?.drift.path).toBe("/data/k5");
+    expect(proposals[0]?.drifts[0]?.id.name).toBe("k5");
   });
 });
 
@@ -169,64 +168,162 @@ test("a proposal with a time in the future expires", () => {
   expect(proposalsAfterPass(futureProposals, 1, [])).toEqual([]);
 });
 
-// The last argument of `applyPullRequestState` is the stack's source branch.
-describe("the state of the pull request", () => {
-  const proposals = proposalsAfterPass([], 0, [
-    proposalCandidate(proposedDrift("x"), "observed"),
-    proposalCandidate(proposedDrift("y"), "observed"),
-  ]);
-  const proposalIds = proposals.slice(0, 1).map(({ drift }) => driftIdentity(drift));
-  const assigned = assignPullRequest(proposals, 3, new Set(proposalIds));
+const REMOVED = { class: "removed", live: undefined, manager: "" };
 
-  test("closing it declines only the changes that it contains", () => {
-    expect(
-      formatProposals(
-        applyPullRequestState(assigned, { number: 3, state: "closed", base: "main" }, "main"),
-      ),
-    ).toEqual(["open /data/x=2 in 3 declined", "open /data/y=2"]);
+/** Drifts of one pass, as `name` or `[name, fields]`. */
+function found(action: string, ...drifts: readonly (string | readonly [string, object])[]) {
+  return drifts.map((each) => proposalCandidate(proposedDrift(...[each].flat()), action));
+}
+
+/** The proposals after one pass each day. */
+function afterPasses(...passes: readonly (readonly ProposalCandidate[])[]) {
+  return passes.reduce((proposals, drifts, day) => proposalsAfterPass(proposals, day, drifts), []);
+}
+
+describe("an edit", () => {
+  test.each<[string, readonly ProposalCandidate[], readonly string[]]>([
+    ["has all fields of one write", found("reverted", "x", "y"), ["reverted /data/x=2 /data/y=2"]],
+    [
+      "has no field of another tool",
+      found("reverted", "x", ["y", { manager: "k9s" }]),
+      ["reverted /data/x=2", "reverted /data/y=2"],
+    ],
+    [
+      "has a removal whose writer is unknown",
+      found("reverted", "x", ["y", REMOVED]),
+      ["reverted /data/x=2 /data/y="],
+    ],
+    ["may be only a removal", found("reverted", ["y", REMOVED]), ["reverted /data/y="]],
+    [
+      "may be a deletion",
+      found("reverted", ["", { ...REMOVED, class: "missing", path: "" }]),
+      ["reverted ="],
+    ],
+    [
+      "may be scaling to 0, which has no manager",
+      found("reverted", ["", { path: "/spec/replicas", live: 0, manager: "" }]),
+      ["reverted /spec/replicas=0"],
+    ],
+    ["is not a value that no client wrote", found("reverted", ["x", { manager: "" }]), []],
+    ["is not a program's removal", found("reverted", ["y", { ...REMOVED, manager: "bot" }]), []],
+    [
+      "is not a field that a program replaced",
+      found("reverted", ["x", { manager: "bot" }], ["y", REMOVED]),
+      [],
+    ],
+    [
+      "is a known user's write with any tool",
+      found("reverted", ["x", { manager: "bot", user: "alice" }]),
+      ["reverted /data/x=2"],
+    ],
+    [
+      "is not joined by a program's fight",
+      [...found("contested", ["x", { manager: "bot" }]), ...found("reverted", ["y", REMOVED])],
+      ["reverted /data/y="],
+    ],
+  ])("%s", (_, drifts, expected) => {
+    expect(formatProposals(afterPasses(drifts))).toEqual(expected);
   });
 
-  test("reopening it proposes the changes again", () => {
-    const closed = applyPullRequestState(
-      assigned,
-      { number: 3, state: "closed", base: "main" },
-      "main",
-    );
-    expect(
-      applyPullRequestState(closed, { number: 3, state: "open", base: "main" }, "main"),
-    ).toEqual(assigned);
+  test.each<[string, readonly (readonly ProposalCandidate[])[], readonly string[]]>([
+    [
+      "is separate from a later write of the same tool",
+      [found("observed", "x"), found("observed", "x", "y")],
+      ["open /data/x=2", "open /data/y=2"],
+    ],
+    [
+      "is continued by a write to one of its live fields",
+      [found("observed", "x", "y"), found("observed", "x", ["y", { live: "3", manager: "k9s" }])],
+      ["open /data/y=3 /data/x=2"],
+    ],
+    [
+      "loses a field that was undone by hand",
+      [found("observed", "x", "y"), found("observed", "x")],
+      ["open /data/x=2"],
+    ],
+    [
+      "stays whole while only a part is reverted",
+      [[...found("reverted", "x"), ...found("open", "y")], found("open", "y")],
+      ["open /data/x=2 /data/y=2"],
+    ],
+    [
+      "stays whole beside a later edit of one of its reverted fields",
+      [found("reverted", "x", "y"), found("reverted", ["y", { live: "3" }])],
+      ["reverted /data/x=2 /data/y=2", "reverted /data/y=3"],
+    ],
+    [
+      "is the same if its repeat has no known writer",
+      [found("reverted", ["y", { ...REMOVED, manager: "k9s" }]), found("reverted", ["y", REMOVED])],
+      ["reverted /data/y="],
+    ],
+    [
+      "stays one row through a fight",
+      [found("reverted", ["y", REMOVED]), found("contested", ["y", REMOVED]), []],
+      ["reverted /data/y="],
+    ],
+    [
+      "outlives the deletion of its object",
+      [found("reverted", "x"), found("reverted", ["", { ...REMOVED, class: "missing", path: "" }])],
+      ["reverted /data/x=2", "reverted ="],
+    ],
+  ])("%s", (_, passes, expected) => {
+    expect(formatProposals(afterPasses(...passes))).toEqual(expected);
   });
 
-  test("merging it declines its changes only if its base is not the source branch", () => {
-    expect(
-      applyPullRequestState(assigned, { number: 3, state: "merged", base: "main" }, "main"),
-    ).toBe(assigned);
-    const mergedElsewhere = applyPullRequestState(
-      assigned,
-      { number: 3, state: "merged", base: "next" },
-      "main",
-    );
-    expect(formatProposals(mergedElsewhere)).toEqual(
-      formatProposals(
-        applyPullRequestState(assigned, { number: 3, state: "closed", base: "main" }, "main"),
-      ),
-    );
+  test("that is recorded before its revert counts as reverted once it is gone", () => {
+    const scan = { candidates: found("reverted", "x"), checkedKeys: new Set(), nowMs: 0 };
+    const recorded = updateProposals([], { ...scan, isBeforeWrites: true }, RULES);
+    expect(formatProposals(recorded)).toEqual(["open /data/x=2"]);
+    expect(formatProposals(proposalsAfterPass(recorded, 0, []))).toEqual(["reverted /data/x=2"]);
   });
 
-  test("a change that was removed from it is not declined with it", () => {
-    const unassigned = assignPullRequest(assigned, 3, new Set());
-    expect(
-      formatProposals(
-        applyPullRequestState(unassigned, { number: 3, state: "closed", base: "main" }, "main"),
-      ),
-    ).toEqual(["open /data/x=2", "open /data/y=2"]);
+  test("that was declined does not return with a later write", () => {
+    const declined = declineAll(afterPasses(found("observed", "x", "y")));
+    const next = proposalsAfterPass(declined, 1, found("observed", "x", ["y", { live: "3" }]));
+    expect(formatProposals(next)).toEqual(["open /data/x=2 in 3 declined", "open /data/y=3"]);
+  });
+
+  test("without values is new if it was written at another time", () => {
+    const secret = {
+      live: undefined,
+      desired: undefined,
+      withheld: "secret",
+      at: "2026-01-01T00:00:00Z",
+    };
+    const finished = declineAll(afterPasses(found("reverted", ["x", secret])));
+    const later = found("reverted", ["x", { ...secret, at: "2026-01-02T00:00:00Z" }]);
+    expect(formatProposals(proposalsAfterPass(finished, 1, later))).toEqual(["reverted /data/x="]);
+  });
+
+  test("that was merged is forgotten, so that the same write is a new edit", () => {
+    const proposals = afterPasses(found("reverted", "x"));
+    const merged = markMerged(proposals, new Set(proposals.map(editIdentity)));
+    expect(proposalsAfterPass(merged, 1, [])).toEqual([]);
+    expect(formatProposals(proposalsAfterPass(merged, 1, found("reverted", "x")))).toEqual([
+      "reverted /data/x=2",
+    ]);
+  });
+
+  test("that is live and merged stays so, until Git has yet another value", () => {
+    const proposals = afterPasses(found("observed", "x"));
+    const merged = markMerged(proposals, new Set(proposals.map(editIdentity)));
+    expect(proposalsAfterPass(merged, 1, found("observed", "x"))).toBe(merged);
+    const next = proposalsAfterPass(merged, 1, found("observed", ["x", { desired: "7" }]));
+    expect(formatProposals(next)).toEqual(["open /data/x=2"]);
+  });
+
+  test("of more fields than a pull request holds is listed for the whole object", () => {
+    const names = Array.from({ length: 500 }, (_, index) => `k${index}`);
+    expect(afterPasses(found("reverted", ...names))).toMatchObject([
+      { drifts: [{ path: "", withheld: "too-large" }] },
+    ]);
   });
 });
 
 function declineAll(
   proposals: ReturnType<typeof proposalsAfterPass>,
 ): ReturnType<typeof proposalsAfterPass> {
-  const allIdentities = new Set(proposals.map(({ drift }) => driftIdentity(drift)));
+  const allIdentities = new Map(proposals.map((each) => [editIdentity(each), true]));
   return applyPullRequestState(
     assignPullRequest(proposals, 3, allIdentities),
     { number: 3, state: "closed", base: "main" },

@@ -18,7 +18,10 @@ const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1', y: '1'}" }
 const live = editObject(appliedAt(a, NEW_COMMIT), "anna", yaml("data: {x: null}"));
 
 /** The plan after the watch saw ben remove `/data/x`. Its last event had this resourceVersion. */
-function planWithEditAt(resourceVersion: string): ReturnType<typeof planWithQueryResults> {
+function planWithEditAt(
+  resourceVersion: string,
+  object = live,
+): ReturnType<typeof planWithQueryResults> {
   const writer = { manager: "ben", operation: "Update", time: "2026-01-01T00:00:00Z" } as const;
   const watchedEdits: WatchedHistory = {
     resourceVersion,
@@ -26,7 +29,7 @@ function planWithEditAt(resourceVersion: string): ReturnType<typeof planWithQuer
   };
   const snapshot = snapshotOf({
     git: [a],
-    live: [live],
+    live: [object],
     history: historyOf({ "ConfigMap/shop/a": { appliedRevision: NEW_COMMIT } }),
   });
   return planWithQueryResults({ ...snapshot, edits: new Map([[keyOf(live), watchedEdits]]) });
@@ -53,4 +56,9 @@ test("no manager is named if the watch saw another resourceVersion, because the 
   expect(linesWithEditAt("1")).toEqual([
     "revert ConfigMap/shop/a: removed /data/x reverted [Ready]",
   ]);
+});
+
+test("the manager is named although a read is ahead of the watch, while its entry is unchanged", () => {
+  const object = editObject(appliedAt(a, NEW_COMMIT), "ben", yaml("data: {x: null, y: '2'}"));
+  expect(planWithEditAt("1", object).lines.join()).toContain("removed /data/x by ben");
 });
