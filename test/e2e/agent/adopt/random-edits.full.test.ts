@@ -178,7 +178,7 @@ describeReal("Random edits of real kinds", () => {
       });
       await shop.commit(files);
       await shop.pass();
-      const outcomes = { adopted: 0, listed: [] };
+      const outcomes = { adopted: 0, listed: 0 };
       for (let round = 0; round < ROUNDS; round += 1) {
         const edits = await editAll(shop, round, seed);
         const { number, body } = await eventually("the pull request shows each edit", async () => {
@@ -199,13 +199,17 @@ describeReal("Random edits of real kinds", () => {
           const after = contentOf((await read(shop, row)).object);
           const isUnsafe = names.some((name) => name.startsWith("unsafe"));
           const isAdopted = !isUnsafe && !isDeepStrictEqual(after, before);
-          expect(after, `round ${round}, ${names}: ${body}`).toEqual(isAdopted ? edited : before);
+          expect({ round, names, after }).toEqual({
+            round,
+            names,
+            after: isAdopted ? edited : before,
+          });
           if (isAdopted) outcomes.adopted += 1;
-          else if (!isUnsafe) outcomes.listed.push(`${row[1]} ${names}`);
+          else if (!isUnsafe) outcomes.listed += 1;
         }
       }
       // A chart has no value for some fields, but refusing everything must not pass.
-      expect(outcomes.listed.length, outcomes.listed.join("; ")).toBeLessThan(outcomes.adopted);
+      expect(outcomes.listed).toBeLessThan(outcomes.adopted);
     },
     600_000,
   );

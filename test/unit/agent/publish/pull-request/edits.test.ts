@@ -183,13 +183,13 @@ describe("a finished edit", () => {
   });
 });
 
-describe("the proof of an edit", () => {
-  function failDryRuns({ cluster }, error: ClusterError): void {
-    cluster.onRequest = (line) => {
-      if (line === "dry-run ConfigMap/shop/a") throw error;
-    };
-  }
+function failDryRuns({ cluster }, error: ClusterError): void {
+  cluster.onRequest = (line) => {
+    if (line === "dry-run ConfigMap/shop/a") throw error;
+  };
+}
 
+describe("the proof of an edit", () => {
   test.each([
     ["invalid", "The API server rejects the manifest"],
     ["forbidden", "was denied or not answered"],
@@ -213,14 +213,12 @@ describe("the proof of an edit", () => {
 
   test("fails if the server would store another value", async () => {
     const shop = await runShop();
-    const [apply, create] = [shop.cluster.apply, shop.cluster.dryRunCreate];
+    const apply = shop.cluster.apply.bind(shop.cluster);
+    const create = shop.cluster.dryRunCreate.bind(shop.cluster);
     shop.cluster.apply = async (request) =>
-      apply.call(
-        shop.cluster,
-        request.isDryRun ? { ...request, body: { ...request.body, data: DATA } } : request,
-      );
+      apply(request.isDryRun ? { ...request, body: { ...request.body, data: DATA } } : request);
     shop.cluster.dryRunCreate = async (request) => ({
-      ...(await create.call(shop.cluster, request)),
+      ...(await create(request)),
       data: DATA,
     });
     await publishAllReverted(shop, [proposedDrift("x")]);
