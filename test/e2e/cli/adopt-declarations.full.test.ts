@@ -88,13 +88,21 @@ describeReal("adopt in a Flux repository", () => {
       return readFile(join(folder, "clone", path), "utf8");
     }
     expect(stdout).toMatch(/not adopted.*host: .*variable/);
-    expect(await read("prod/own/release.yaml")).toBe(
-      FILES["prod/own/release.yaml"].replace("small", "large"),
-    );
+    // One write changed the size together with the host.
+    expect(await read("prod/own/release.yaml")).toBe(FILES["prod/own/release.yaml"]);
     expect(await read("prod/patch.yaml")).toBe(
       `${FILES["prod/patch.yaml"]}  values:\n    colour: blue\n`,
     );
     expect(await read("prod/kustomization.yaml")).toMatch(/name: bare[^]*colour: black/);
     expect(await read("base/releases.yaml")).toBe(FILES["base/releases.yaml"]);
+
+    const resize = ["--field-manager=kubectl-edit", '--patch={"data":{"size":"huge"}}'];
+    expect(await kubectl(["-n", namespace, "patch", "configmap/own", ...resize])).toMatchObject({
+      code: 0,
+    });
+    await run("observe", "adopt", "--folder", "clone");
+    expect(await read("prod/own/release.yaml")).toBe(
+      FILES["prod/own/release.yaml"].replace("small", "huge"),
+    );
   }, 120_000);
 });

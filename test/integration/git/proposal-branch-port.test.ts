@@ -43,7 +43,7 @@ describe("The branch of a pull request", () => {
   test("is not pushed if unchanged, and is rebuilt when the files or the base change", async () => {
     const { folder, base, branch } = await open();
     const first = await rebuild(branch, { base, files: EDIT });
-    expect(await branch.findTip()).toEqual({ commit: first, isOurs: true });
+    expect(await branch.findTip()).toEqual({ commit: first, isOurs: true, base });
     const sameRequest = { base, files: EDIT, message: "Adopt", expected: first };
     expect(await branch.rebuild(sameRequest)).toEqual({ kind: "same", commit: first });
     const moreFiles = new Map([...EDIT, ["shop/db.yaml", "size: 2\n"]]);
@@ -94,7 +94,7 @@ describe("The branch of a pull request", () => {
     const agentCommit = await rebuild(branch, { base, files: EDIT });
     const files = { README: "mine\n" };
     const userCommit = await commitFiles(folder, { branch: BRANCH, files });
-    expect(await branch.findTip()).toEqual({ commit: userCommit, isOurs: false });
+    expect(await branch.findTip()).toEqual({ commit: userCommit, isOurs: false, base: agentCommit });
     const staleRequest = {
       base,
       files: new Map([["README", "ours\n"]]),
@@ -127,7 +127,7 @@ describe("The branch of a pull request", () => {
     const commit = await rebuild(branch, { base, files: EDIT });
     const url = `${fixture.server.url}/${folder.split("/").at(-1)}`;
     const other = fixture.openProposalBranch(url);
-    expect(await other.findTip()).toEqual({ commit, isOurs: true });
+    expect(await other.findTip()).toEqual({ commit, isOurs: true, base });
     const sameRequest = { base, files: EDIT, message: "Adopt", expected: commit };
     expect(await other.rebuild(sameRequest)).toEqual({ kind: "same", commit });
   });
@@ -147,7 +147,7 @@ describe("The branch of a pull request", () => {
     };
     await expect(restarted.findTip()).rejects.toMatchObject({ code: "unreachable" });
     fixture.server.intercept = () => false;
-    expect(await restarted.findTip()).toEqual({ commit, isOurs: true });
+    expect(await restarted.findTip()).toEqual({ commit, isOurs: true, base });
   });
 
   test("uploads only the objects of the new commit", async () => {

@@ -46,12 +46,12 @@ describeReal("A stack's pull request on Gitea", () => {
     expect(otherPulls).toEqual([]);
     expect(pull).toMatchObject({
       state: "open",
-      title: `Adopt 1 change made in test into stack ${stack.name}`,
+      title: `Adopt the change of sky in ConfigMap/colours (${stack.name} on test)`,
     });
     expect(await giteaStack.read(FILE, `lockstep/test/${stack.name}-adopt`)).toBe(
       MANIFEST.replace("sky: blue #", "sky: grey #"),
     );
-    expect(await giteaStack.diffOf(1)).toContain(`${FILE} +1 -1`);
+    expect(await giteaStack.diffOf(1)).toEqual([`${FILE} +1 -1`]);
     // `offered` counts the values that the pull request proposes.
     expect((await giteaStack.pass()).pullRequest).toMatchObject({ number: 1, offered: 1 });
 
@@ -78,7 +78,7 @@ describeReal("A stack's pull request on Gitea", () => {
     await edit(giteaStack, { sky: "grey" });
     expect(await liveSkyColour(giteaStack)).toBe("blue");
     const [pull] = await giteaStack.listPullRequests();
-    expect(pull?.body).toContain("| reverted |");
+    expect(pull?.body).toMatch(/Changed by `kubectl-patch` at .*, and reverted\./);
 
     const mark = await auditMark();
     await ownerClient.merge(repository, 1);

@@ -68,22 +68,26 @@ describeReal("Values withheld from reports and pull requests", () => {
       await giteaStack.pass();
       return !JSON.stringify(await admin().get(addressIn(namespace, blog))).includes("DB_PASSWORD");
     });
+    await editNotes(giteaStack, { motd: "thawed" });
+    await giteaStack.pass();
+    // A separate write, because an edit with a secret value is not proposed at all.
     await editNotes(giteaStack, {
-      motd: "thawed",
       a: values.inGit,
       b: `use ${values.live}`,
       c: values.unlabelled,
     });
 
-    const published = await readPublished(giteaStack, /^Adopt/);
+    const published = await readPublished(
+      giteaStack,
+      /^Report the addition .* and 1 more edit, and adopt 1 edit/,
+    );
     for (const text of published) {
       expect(Object.values(values).filter((each) => text.includes(each))).toEqual([]);
       expect(text).toContain("DB_PASSWORD");
       expect(text).toContain("thawed");
     }
-    expect(await giteaStack.listPullRequests()).toMatchObject([
-      { title: expect.stringMatching(/^Adopt 1 /) },
-    ]);
+    expect(await giteaStack.listPullRequests()).toHaveLength(1);
+    expect(await giteaStack.diffOf(1)).toEqual(["notes.json +1 -1"]);
   });
 
   test("with reports.values: false, Git gets paths only, and the status keeps the values", async () => {
@@ -93,7 +97,7 @@ describeReal("Values withheld from reports and pull requests", () => {
 
     await editNotes(giteaStack, { motd: "thawed" });
 
-    const [body, commits] = await readPublished(giteaStack, /^Report 1 change/);
+    const [body, commits] = await readPublished(giteaStack, /^Report the change of motd /);
     for (const text of [body, commits]) {
       expect(text).toContain("data.motd");
       expect(text).not.toMatch(/frozen|thawed/);
@@ -121,7 +125,8 @@ describeReal("Values withheld from reports and pull requests", () => {
     expect(await giteaStack.pass()).toMatchObject({ inSync: true, drift: [], fights: [] });
 
     expect(await giteaStack.listPullRequests()).toEqual([]);
-    expect(giteaStack.stack.reconciler.readers.reports.files.size).toBe(0);
+    const { ownerClient, repository, stack } = giteaStack;
+    expect(await ownerClient.hasBranch(repository, `lockstep/test/${stack.name}`)).toBe(false);
     const annotation = "kubectl.kubernetes.io/last-applied-configuration";
     expect(
       textAt(await admin().get(target), "metadata", "annotations", annotation),

@@ -290,12 +290,20 @@ async function summarizePublished(outage: Outage): Promise<readonly string[]> {
   return [
     `${commits.length} commit`,
     ...entries.map((entry) => entry.split(" ")[1] ?? ""),
-    ...pulls.map(({ number, state, title }) => `${number} ${state}: ${title.split(" made")[0]}`),
+    ...pulls.map(
+      ({ number, state, title }) =>
+        `${number} ${state}: ${title.replace(/ (?:in|to) ConfigMap\S+| \(.*/g, "")}`,
+    ),
   ];
 }
 
 /**
  * Results of `summarizePublished`: one report commit, the drifted paths, and open pull request 1.
  */
-const ONE_CHANGE_REPORTED = ["1 commit", "/data/sky", "1 open: Adopt 1 change"];
-const TWO_CHANGES_REPORTED = ["1 commit", "/data/sea", "/data/sky", "1 open: Adopt 2 changes"];
+const ONE_CHANGE_REPORTED = ["1 commit", "/data/sky", "1 open: Adopt the change of sky"];
+const TWO_CHANGES_REPORTED = [
+  "1 commit",
+  "/data/sea",
+  "/data/sky",
+  "1 open: Adopt the addition of sea and 1 more edit",
+];

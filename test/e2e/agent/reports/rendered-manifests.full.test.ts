@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { findDifferences } from "../../../../src/agent/operations/preview.ts";
+import { capitalize } from "../../../../src/core/model/base/sentences.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { explainUnadopted } from "../../../../src/core/report/messages/adoption.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
@@ -42,7 +43,9 @@ describeReal("Drift of overlays and charts on Gitea", () => {
     for (const name of ["built-colours", "shop-app", "plain"]) {
       await edit(giteaStack, name, { value: "grey" });
     }
-    expect((await untilPullRequest(giteaStack)).title).toMatch(/^Adopt 3 changes/);
+    expect((await untilPullRequest(giteaStack, "keeps 3 edits")).title).toMatch(
+      /^Adopt .* and 2 more edits/,
+    );
     expect(await editedFiles(giteaStack)).toEqual([
       // Each file with its numbers of added and removed lines.
       "chart/values.yaml +1 -1",
@@ -59,14 +62,16 @@ describeReal("Drift of overlays and charts on Gitea", () => {
   });
 
   test.runIf(IS_SOAK)(
-    "drift that cannot be adopted opens a pull request with the report and the reason",
+    "drift that cannot be adopted opens a pull request with the reason, and changes no file",
     async () => {
       const giteaStack = await open();
       await edit(giteaStack, "fixed", { value: "grey" });
-      const { title, body } = await untilPullRequest(giteaStack);
-      expect(title).toMatch(/^Report 1 change/);
+      const { title, body } = await untilPullRequest(giteaStack, "Not included");
+      expect(title).toMatch(/^Report the change of value in ConfigMap\/fixed /);
       // `no-value`: no Helm value sets the field, so the edit cannot be written to Git.
-      expect(body).toContain(`${explainUnadopted("no-value")} (\`chart/templates/fixed.yaml\`)`);
+      expect(body).toContain(
+        `${capitalize(explainUnadopted("no-value"))} (see \`chart/templates/fixed.yaml\`)`,
+      );
       expect(await editedFiles(giteaStack)).toEqual([]);
     },
   );
@@ -91,14 +96,16 @@ describeReal("Drift of overlays and charts on Gitea", () => {
     await edit(giteaStack, "built-colours", {
       value: `api.${domain}`,
       pasted: btoa(password),
-      sky: "grey",
     });
+    // A separate edit of the same object, which holds no secret value.
+    await giteaStack.pass();
+    await edit(giteaStack, "built-colours", { sky: "grey" });
     await edit(giteaStack, "plain", { value: password, pasted: domain });
     await edit(giteaStack, "shop-app", { value: "welcome" });
 
-    const { body } = await untilPullRequest(giteaStack);
+    const { body } = await untilPullRequest(giteaStack, "keeps 2 edits");
 
-    expect(body).toContain("Not included: 5 more differences");
+    expect(body).toContain("Not included: 3 edits");
     expect(await editedFiles(giteaStack)).toEqual([
       "chart/prod.yaml +1 -0",
       "prod/kustomization.yaml +11 -0",
@@ -129,21 +136,17 @@ async function edit({ stack }: GiteaStack, name: string, data: JsonObject): Prom
   await untilWatchDelivers(stack, addressIn(stack.namespace, configMapManifest(name, {})));
 }
 
-/** Waits until the pull request includes the drift report, and returns it. */
+/** Waits until the pull request's description has the text, and returns it. */
 async function untilPullRequest(
   giteaStack: GiteaStack,
+  text: string,
 ): Promise<{ readonly title: string; readonly body: string }> {
-  return eventually("a pull request with the report", async () => {
+  return eventually(`a pull request with "${text}"`, async () => {
     await giteaStack.pass();
-    const [pull] = await giteaStack.listPullRequests();
-    return pull !== undefined && (await giteaStack.diffOf(1)).some(isReport) ? pull : undefined;
+    return (await giteaStack.listPullRequests()).find(({ body }) => body.includes(text));
   });
 }
 
 async function editedFiles(giteaStack: GiteaStack): Promise<readonly string[]> {
-  return (await giteaStack.diffOf(1)).filter((each) => !isReport(each)).toSorted();
-}
-
-function isReport(path: string): boolean {
-  return path.startsWith("drift-reports/");
+  return (await giteaStack.diffOf(1)).toSorted();
 }

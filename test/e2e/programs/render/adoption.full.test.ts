@@ -189,7 +189,7 @@ test.each<[string, Case, string]>([
       files: appendToProdKustomization(GENERATOR),
       drifts: [configMapDrift("shop-flags-h29d89cmmt", "/data/a", "2")],
     },
-    "side-effects",
+    `${PROD_KUSTOMIZATION} literals: [a=2]`,
   ],
   [
     "a label that the overlay overwrites",
@@ -336,7 +336,7 @@ test("polling an unchanged pull request renders nothing", async () => {
   renderCount = 0;
   await fixture.clock.advance(REPORT_INTERVAL_MS);
   await fixture.reconciler.readers.pullRequests.settle();
-  expect(fixture.forge.pulls[0]?.title).toMatch(/^Adopt 1 change/);
+  expect(fixture.forge.pulls[0]?.title).toMatch(/^Adopt the change of x /);
   expect(renderCount).toBe(0);
 });
 
