@@ -24,6 +24,7 @@ const BUILDS = new Map([
   ["a0193d6", `rolldown -c && ${PAGE_BUILD}`],
   ["87d3b7f", `rolldown -c && ${PAGE_BUILD}`],
   ["5f90722", `rolldown -c && ${PAGE_BUILD}`],
+  ["069eb07", `rolldown -c && ${PAGE_BUILD}`],
 ]);
 const ROOT = join(import.meta.dirname, "../../..");
 
