@@ -110,21 +110,27 @@ async function captureCrash(): Promise<void> {
 async function capturePullRequest(): Promise<void> {
   const target = ["--kubeconfig", join(folder, "work/kubeconfig"), "--namespace", "shop"];
   for (const edit of [
-    ["scale", "deployment/web", "--replicas=5"],
+    ["delete", "service/web"],
     ["patch", "configmap", "settings", "--patch", '{"data":{"banner":"Winter sale"}}'],
   ]) {
     execFileSync(programPath("kubectl"), [...target, ...edit]);
   }
   async function listsBothEdits(): Promise<boolean> {
     const pulls = await account.request("GET", `/repos/${repository}/pulls`);
-    return ["replicas", "Winter sale"].every((value) => textAt(pulls, 0, "body")?.includes(value));
+    return ["Deleted by", "Winter sale"].every((value) =>
+      textAt(pulls, 0, "body")?.includes(value),
+    );
   }
   await eventually("the pull request", listsBothEdits, WAIT);
-  const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
+  const page = await browser.newPage({ viewport: { width: 1280, height: 1200 } });
   await page.goto(`${gitea.url}/${repository}/pulls/1`);
+  // The picture leaves out the sidebar, so the title must wrap before it.
+  await page.addStyleTag({ content: ".issue-title-header { max-width: 900px; }" });
+  const description = await page.locator(".timeline-item.comment").first().boundingBox();
+  if (description === null) throw new Error("the pull request has no description");
+  const titleTop = 142;
   await page.screenshot({
     path: join(ROOT, "docs/images/drift-pull-request.png"),
-    // From the title to the end of the table.
-    clip: { x: 22, y: 142, width: 920, height: 554 },
+    clip: { x: 22, y: titleTop, width: 920, height: description.y + description.height - titleTop },
   });
 }
