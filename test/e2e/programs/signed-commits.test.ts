@@ -112,7 +112,7 @@ describe("a signed commit", () => {
     const rebuilt = await proposalBranch.rebuild(edit);
     const commit = "commit" in rebuilt ? rebuilt.commit : "";
     expect(await verifyCommit(repository, commit, key)).toBe("G lockstep@demo");
-    expect(await proposalBranch.findTip()).toEqual({ commit, isOurs: true });
+    expect(await proposalBranch.findTip()).toEqual({ commit, isOurs: true, base });
     expect(await proposalBranch.rebuild({ ...edit, expected: commit })).toEqual({
       kind: "same",
       commit,

@@ -94,7 +94,11 @@ describe("The branch of a pull request", () => {
     const agentCommit = await rebuild(branch, { base, files: EDIT });
     const files = { README: "mine\n" };
     const userCommit = await commitFiles(folder, { branch: BRANCH, files });
-    expect(await branch.findTip()).toEqual({ commit: userCommit, isOurs: false, base: agentCommit });
+    expect(await branch.findTip()).toEqual({
+      commit: userCommit,
+      isOurs: false,
+      base: agentCommit,
+    });
     const staleRequest = {
       base,
       files: new Map([["README", "ours\n"]]),

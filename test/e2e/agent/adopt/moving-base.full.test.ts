@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { parse } from "yaml";
 import { ADOPT_BRANCH, type GiteaAgent, openGiteaAgent } from "../../../support/cli/gitea-agent.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { openGiteaClone } from "../../../support/forge/gitea-clone.ts";
@@ -17,6 +16,19 @@ data:
   size: large
 `;
 
+/** Makes an edit that is only listed. Once it shows, the pull request was updated at main's tip. */
+async function untilUpdated(shop: GiteaAgent): Promise<void> {
+  await shop.kubectl("delete configmap/settings");
+  await shop.untilPullRequest(1, "Deleted by");
+}
+
+async function untilRebuilt(shop: GiteaAgent, proposed: string): Promise<void> {
+  await shop.until(
+    "the branch is rebuilt",
+    async () => (await shop.tipOf(ADOPT_BRANCH)) !== proposed,
+  );
+}
+
 describeReal("The branch of an open drift pull request, when main moves", () => {
   const gitea = useGitea();
 
@@ -28,19 +40,6 @@ describeReal("The branch of an open drift pull request, when main moves", () => 
     await shop.kubectl('patch configmap/settings --patch={"data":{"colour":"green"}}');
     await shop.untilPullRequest(1, "green");
     return { shop, first, proposed: await shop.tipOf(ADOPT_BRANCH) };
-  }
-
-  /** Makes an edit that is only listed. Once it shows, the pull request was updated at main's tip. */
-  async function untilUpdated(shop: GiteaAgent): Promise<void> {
-    await shop.kubectl("delete configmap/settings");
-    await shop.untilPullRequest(1, "Deleted by");
-  }
-
-  async function untilRebuilt(shop: GiteaAgent, proposed: string): Promise<void> {
-    await shop.until(
-      "the branch is rebuilt",
-      async () => (await shop.tipOf(ADOPT_BRANCH)) !== proposed,
-    );
   }
 
   test("is not pushed after commits to the README and to another part of the same file", async () => {

@@ -1,11 +1,18 @@
 import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
-import { parse } from "yaml";
 import { type GiteaAgent, openGiteaAgent } from "../../../support/cli/gitea-agent.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
+import { requireFeature } from "../../../support/cluster/server-features.ts";
+import { recordUsers } from "../../../support/cluster/user-policy.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
-import { configMapManifest, deployment } from "../../../support/manifests/kube-manifests.ts";
+import { git } from "../../../support/git/git-repository.ts";
+import {
+  addressIn,
+  configMapManifest,
+  deployment,
+} from "../../../support/manifests/kube-manifests.ts";
 import { CHECKSUM_CHART, ingress, yamlFiles } from "../../../support/stack/edited-shop.ts";
+import { folderWith } from "../../../support/stack/render-stack.ts";
 
 const SETTINGS = configMapManifest("settings", { colour: "red" });
 const SECRET = {
@@ -207,6 +214,51 @@ describeReal("What a reviewer reads about drift", () => {
       await expect.poll(async () => shop.readReport(name)).toContain("design");
     },
   );
+
+  test("the report names the user of each edit whose user the pull request names", async ({
+    skip,
+  }) => {
+    requireFeature("MutatingAdmissionPolicy", skip);
+    const names = Array.from({ length: 8 }, (_, index) => `web-${index}`);
+    const deployments = Object.fromEntries(names.map((name) => [name, deployment(name)]));
+    const shop = await openGiteaAgent(gitea(), {
+      files: yamlFiles({ ...deployments, settings: SETTINGS }),
+    });
+    await recordUsers(addressIn(shop.namespace, SETTINGS));
+
+    // One at a time, so that the Deployment controller's write races with each revert.
+    for (const name of names) {
+      await shop.kubectl(
+        `set resources deployment/${name} --limits=memory=256Mi --as=alice --as-group=system:masters`,
+      );
+      await shop.untilPullRequest(1, name);
+    }
+
+    const { body } = await shop.untilPullRequest(1, ...names);
+    const named = names.filter((name) => body.includes(`${name}\`**<br>Changed by \`alice`));
+    expect(named).not.toEqual([]);
+    // The report has every earlier edit once it has a later one.
+    await shop.untilInSync();
+    await shop.kubectl(setColour("green"));
+    const report = await untilReport(shop, "green");
+    expect(named.filter((name) => !report.includes(`${name}\`\n\nEdited by \`alice`))).toEqual([]);
+  });
+
+  test("the suggested git revert works when the undone commit came in by a merge", async () => {
+    const shop = await openGiteaAgent(gitea(), { files: FILES });
+    await shop.kubectl("set image deployment/web web=web:2.0.0");
+    await shop.untilPullRequest(1, "web:2.0.0");
+    await shop.merge(1);
+
+    await shop.kubectl("rollout undo deployment/web");
+
+    const { body } = await shop.untilPullRequest(2, "git revert");
+    const [, command = ""] = /`git (revert .*?)`/.exec(body) ?? [];
+    const folder = await folderWith({});
+    await git(folder, ["clone", "--quiet", `${gitea().gitea.url}/${shop.repository}.git`, "."]);
+    await git(folder, [...command.split(" "), "--no-commit"]);
+    expect(await git(folder, ["show", ":shop/web.yaml"])).toBe(FILES["web.yaml"]);
+  });
 
   test("a field that is edited again after a merge has two edits, and no fight", async () => {
     const shop = await openGiteaAgent(gitea(), { files: FILES });
