@@ -25,8 +25,14 @@ export interface RunningStack {
     };
   };
   readonly cache: Pick<ClusterCache, "orphans" | "rollouts">;
-  /** The method starts deleting the drift report, and returns whether the attempt has ended. */
-  readonly readers: { readonly reports: { removeReportInBackground(): boolean } };
+  readonly readers: {
+    readonly reports: {
+      /** Commits the drift report now, if it has news. */
+      commitQueued(): Promise<void>;
+      /** Starts deleting the drift report, and returns whether the attempt has ended. */
+      removeReportInBackground(): boolean;
+    };
+  };
   readonly rollouts: {
     /** Newest first. */
     readonly records: readonly RolloutRecord[];

@@ -61,7 +61,10 @@ export interface PullRequestContext
     Pick<PublisherContext, "currentStatus" | "state"> {
   readonly reports: Pick<ReportPublisher, "commitQueued">;
   readonly pullRequestState: PullRequestState;
-  readonly exchange: Pick<ProposalExchange, "findEditableChildren" | "rootTip">;
+  readonly exchange: Pick<
+    ProposalExchange,
+    "commitChildReports" | "findEditableChildren" | "rootTip"
+  >;
 }
 
 /** The content of the pull request at a commit. */

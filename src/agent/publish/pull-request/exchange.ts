@@ -131,6 +131,14 @@ export class ProposalExchange {
     return editable;
   }
 
+  /** For a top-level stack: commits the drift reports of the children that these proposals are from. */
+  async commitChildReports(proposals: ProposalList): Promise<void> {
+    const names = new Set(proposals.flatMap(({ stack }) => stack ?? []));
+    await Promise.all(
+      [...names].map(async (name) => this.#localStacks.get(name)?.readers.reports.commitQueued()),
+    );
+  }
+
   /** For a top-level stack: the stack itself, and then its descendants. */
   get #family(): readonly StackConfig[] {
     const { config, stacks } = this.#setup;

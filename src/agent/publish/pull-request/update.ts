@@ -139,22 +139,29 @@ class PullRequestUpdate {
 
   async #publishOrClose(planned: PlannedEdits): Promise<UpdateOutcome> {
     const state = this.#state;
-    const { mask } = this.#context.setup;
+    const {
+      exchange,
+      reports,
+      setup: { mask },
+    } = this.#context;
     const { revision: base, files, edits } = planned;
     if (edits.length === 0) return this.#close();
     const shown = new Map(
       edits.map(({ proposal, isOffered }) => [editIdentity(proposal), isOffered]),
     );
-    const hasNewEdits = edits.some(({ proposal }) => proposal.pullRequest !== this.#open?.number);
-    // The pull request links to the report, which must have its edits.
-    if (hasNewEdits) await this.#context.reports.commitQueued();
+    const added = edits
+      .map(({ proposal }) => proposal)
+      .filter(({ pullRequest }) => pullRequest !== this.#open?.number);
+    // The pull request links to the reports, which must have its edits.
+    if (added.length > 0)
+      await Promise.all([reports.commitQueued(), exchange.commitChildReports(added)]);
     const content = await this.#render(planned);
     const message = mask.apply(content.message);
     // A pull request that only lists edits has an empty commit, so that merging it changes nothing.
     const pushResult = await this.#push({ base, files, message, allowsEmpty: true });
     if (pushResult === "lost-race") return pushResult;
     // A user's merge or close during this update must not finish edits that the user has not seen.
-    if (hasNewEdits && (await this.#hasBeenClosed())) return "lost-race";
+    if (added.length > 0 && (await this.#hasBeenClosed())) return "lost-race";
     const text = { title: mask.apply(content.title), body: mask.apply(content.body) };
     const { number, url } = this.#open ?? (await this.#create(text, shown));
     const isChanged =

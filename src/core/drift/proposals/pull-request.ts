@@ -79,25 +79,19 @@ export function renderPullRequest(content: PullRequestContent): RenderedPullRequ
   return { title: renderTitle(content), body, message: `${paragraphs.join("\n\n")}\n` };
 }
 
-/** Names the newest edit, and counts the others. */
-function renderTitle({
-  edits: [newest, ...others],
-  stack,
-  cluster,
-  limits,
-}: PullRequestContent): string {
-  const subject = `${newest?.isOffered ? "Adopt" : "Report"} ${nameEdit(newest?.drifts ?? [])}`;
-  const alike = others.filter(({ isOffered }) => isOffered === newest?.isOffered).length;
-  const unlike = others.length - alike;
-  const parts = [
-    alike === 0 ? subject : `${subject} and ${countText(alike, "more edit")}`,
-    ...(unlike === 0
-      ? []
-      : [`${newest?.isOffered ? "report" : "adopt"} ${countText(unlike, "edit")}`]),
-  ];
-  const stacks = new Set([newest, ...others].map((each) => each?.proposal.stack ?? stack));
+/** Names the newest edit that a merge adopts, or else the newest one, and counts the others. */
+function renderTitle({ edits, stack, cluster, limits }: PullRequestContent): string {
+  const offered = edits.filter(({ isOffered }) => isOffered);
+  const [newest, ...others] = offered.length === 0 ? edits : offered;
+  const listedCount = edits.length - others.length - 1;
+  const subject = [
+    `${newest?.isOffered ? "Adopt" : "Report"} ${nameEdit(newest?.drifts ?? [])}`,
+    others.length > 0 ? ` and ${countText(others.length, "more edit")}` : "",
+    listedCount > 0 ? `, and report ${countText(listedCount, "edit")}` : "",
+  ].join("");
+  const stacks = new Set(edits.map(({ proposal }) => proposal.stack ?? stack));
   const where = stacks.size === 1 ? [...stacks].join() : stack;
-  return truncate(`${parts.join(", and ")} (${where} on ${cluster})`, limits.title);
+  return truncate(`${subject} (${where} on ${cluster})`, limits.title);
 }
 
 function renderBody(content: PullRequestContent, limit: (typeof DETAIL_LIMITS)[number]): string {

@@ -38,7 +38,7 @@ const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
   masked:
     "the value is over 8 KiB, or replaces a credential: commit it by hand, or run lockstep adopt while it is live",
   credential:
-    "the value holds a credential, which is never written into Git: put it in a Secret and refer to that",
+    "the value holds a credential, which is never written into Git: store it in a Secret instead",
   "values-off":
     "reports.values is false: run lockstep drift to see the value, and lockstep adopt to keep it",
   encrypted:
@@ -77,7 +77,8 @@ const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
 /** The advice for an edit that only restores what an object was before a commit. */
 export function explainUndo(commit: string, format: (code: string) => string = String): string {
   const id = shortCommit(commit);
-  return `this undoes commit ${id}; to keep it, consider ${format(`git revert ${id}`)}`;
+  // A merge commit needs `-m 1`, and any other accepts it.
+  return `this undoes commit ${id}; to keep it, consider ${format(`git revert ${id} -m 1`)}`;
 }
 
 /**

@@ -77,10 +77,7 @@ describeReal("Values withheld from reports and pull requests", () => {
       c: values.unlabelled,
     });
 
-    const published = await readPublished(
-      giteaStack,
-      /^Report the addition .* and 1 more edit, and adopt 1 edit/,
-    );
+    const published = await readPublished(giteaStack, /^Adopt .*, and report 2 edits/);
     for (const text of published) {
       expect(Object.values(values).filter((each) => text.includes(each))).toEqual([]);
       expect(text).toContain("DB_PASSWORD");

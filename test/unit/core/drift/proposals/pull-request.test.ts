@@ -92,7 +92,7 @@ describe("the texts of a pull request", () => {
       +   web:1
       \`\`\`
 
-      > **This undoes commit 0123456; to keep it, consider \`git revert 0123456\`.**
+      > **This undoes commit 0123456; to keep it, consider \`git revert 0123456 -m 1\`.**
 
       ## Not included: 1 edit
 
@@ -106,7 +106,7 @@ describe("the texts of a pull request", () => {
       -     name: db
       \`\`\`
 
-      > The value holds a credential, which is never written into Git: put it in a Secret and refer to that (see \`shop/web.yaml:3\`).
+      > The value holds a credential, which is never written into Git: store it in a Secret instead (see \`shop/web.yaml:3\`).
 
       ## What to do
 
