@@ -36,18 +36,11 @@ export const REPORT_ENTRIES_MAX = 1000;
  * Records the drift of a pass. Drift that is no longer present moves to the list of ended drift.
  */
 export function enqueueDrift(queue: ReportQueue, drifts: readonly DriftStatus[]): ReportQueue {
-  // Any later write removes the mark that names the user, including the first one of a revert.
-  const users = new Map(
-    queue.present
-      ?.filter(({ action, user }) => action !== "reverted" && user !== undefined)
-      .map((drift) => [driftIdentity(drift), drift.user]),
+  const present = new Map(
+    drifts
+      .filter(({ action }) => action !== "ignored")
+      .map((drift) => [driftIdentity(drift), drift] as const),
   );
-  const present = new Map<string, DriftStatus>();
-  for (const drift of drifts.filter(({ action }) => action !== "ignored")) {
-    const identity = driftIdentity(drift);
-    const user = users.get(identity);
-    present.set(identity, user === undefined ? drift : { user, ...drift });
-  }
   // Deleting first moves a repeated drift to the end.
   const ended = new Map<string, DriftStatus>();
   for (const drift of [...queue.ended, ...(queue.present ?? [])]) {

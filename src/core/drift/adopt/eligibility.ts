@@ -11,6 +11,7 @@ import {
 import type { Drift } from "../drift.ts";
 import { SECURITY_GROUPS } from "../fights/security-fields.ts";
 import { parsePath } from "../ownership/fields/path.ts";
+import { replacesSecretReference } from "../secret-references.ts";
 import type { AdoptableDrift, UnadoptedReason } from "./adoption.ts";
 import { changesControlKeys, followPath, hasValueAt, pathHasControlKey } from "./paths.ts";
 
@@ -36,6 +37,7 @@ export function findUnadoptableReason(
   const reason = findExclusion(drift, includesRights);
   if (reason !== undefined) return reason;
   if (manifest === undefined) return "no-manifest";
+  if (replacesSecretReference(manifest.body, drift)) return "credential";
   if (drift.isSensitive === true || manifest.rendering?.isSensitive === true) return "encrypted";
   // A plain manifest may differ from its file, for example through variables or common metadata.
   if (!isBuilt(manifest) && manifest.rendering !== undefined) return "rendered";

@@ -1,6 +1,7 @@
 import { findUnadoptableReason } from "../../drift/adopt/eligibility.ts";
 import { readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
 import { managerRoleOf } from "../../drift/ownership/rules/allow-rules.ts";
+import { replacesSecretReference } from "../../drift/secret-references.ts";
 import { fileAndLine, type Manifest } from "../../manifests/manifest.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { isTerminating, uidOf } from "../../model/object/live-object.ts";
@@ -148,7 +149,8 @@ function warnOfSkew(
 }
 
 function markSensitive(planned: PlannedDrift, item: ObjectState): PlannedDrift {
-  if (!holdsSecrets(item)) return planned;
+  if (!holdsSecrets(item) && !replacesSecretReference(item.manifest.body, planned.drift))
+    return planned;
   return { ...planned, drift: { ...planned.drift, isSensitive: true } };
 }
 

@@ -78,7 +78,7 @@ const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
 export function explainUndo(commit: string, format: (code: string) => string = String): string {
   const id = shortCommit(commit);
   // A merge commit needs `-m 1`, and any other accepts it.
-  return `this undoes commit ${id}; to keep it, consider ${format(`git revert ${id} -m 1`)}`;
+  return `this undoes commit ${id} for these fields; to undo the whole commit, use ${format(`git revert ${id} -m 1`)}`;
 }
 
 /**

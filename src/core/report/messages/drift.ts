@@ -146,14 +146,14 @@ function explainUnknown(drift: DriftStatus): string {
  * spec.replicas`.
  */
 export function explainDriftWithoutValues(drift: DriftStatus): string {
-  const { class: kind, path, manager, attribution, sharedWith = [] } = drift;
+  const { class: kind, path, manager, user, attribution, sharedWith = [] } = drift;
   if (kind !== "changed" && kind !== "added" && kind !== "removed") {
     return explainDriftWithValues(drift);
   }
   if (mayComeFromGit(drift)) return `${readablePath(path)} differs from Git, and is ignored`;
   const isNamed = manager !== "" && attribution !== "unknown";
   const who = isNamed ? [manager, ...sharedWith].join(" or ") : "an unknown field manager";
-  return `${who} ${kind} ${readablePath(path)}`;
+  return `${user === undefined ? who : userWithTool(user, manager)} ${kind} ${readablePath(path)}`;
 }
 
 /**

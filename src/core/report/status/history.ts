@@ -113,14 +113,10 @@ function fieldKey({ id, path }: Pick<DriftStatus, "id" | "path">): string {
 }
 
 /**
- * When each unresolved drift was first seen, by identity. Drift that recurs after a revert counts
- * as new.
+ * The unresolved drift by identity, which keeps its `seenAt` and its user: any later write removes
+ * the mark that names the user. Drift that recurs after a revert counts as new.
  */
-export function findFirstSeenTimes({ drift }: StackStatus): ReadonlyMap<string, string> {
+export function indexUnresolvedDrift({ drift }: StackStatus): ReadonlyMap<string, DriftStatus> {
   const unresolved = drift.filter((each) => !isResolvedDrift(each));
-  return new Map(
-    unresolved.flatMap((each): [string, string][] =>
-      each.seenAt === undefined ? [] : [[driftIdentity(each), each.seenAt]],
-    ),
-  );
+  return new Map(unresolved.map((each) => [driftIdentity(each), each]));
 }

@@ -41,8 +41,8 @@ import { describeSkippedFiles } from "../entries/skipped-files.ts";
 import { withVerdict } from "../verdict/assessment.ts";
 import {
   addRevertTime,
-  findFirstSeenTimes,
   findStillContested,
+  indexUnresolvedDrift,
   isResolvedDrift,
   toBlockerStatus,
   toConditionStatus,
@@ -135,9 +135,9 @@ function summarizeStack(
   { objects, positions }: ObjectSummary,
 ): PassSummary {
   const { declined = [] } = pass;
-  const firstSeenTimes = findFirstSeenTimes(pass.previous);
+  const earlierDrift = indexUnresolvedDrift(pass.previous);
   // `active` has only the objects that need attention in this pass.
-  const drift = pass.plan.active.flatMap((each) => driftsOf(each, pass, firstSeenTimes));
+  const drift = pass.plan.active.flatMap((each) => driftsOf(each, pass, earlierDrift));
   const currentDrift = [...drift, ...findUncheckedDrift(pass)];
   const stillContested = findStillContested(pass.previous.drift, currentDrift, pass.fights);
   const objectErrors = pass.plan.active.flatMap((each) => errorsOf(each, pass));
@@ -172,7 +172,7 @@ function summarizeStack(
       )
       .map(({ ref }) => objectKey(ref.id)),
   );
-  const nonDeferredDrift = nonDeferredPlans.flatMap((each) => driftsOf(each, pass, firstSeenTimes));
+  const nonDeferredDrift = nonDeferredPlans.flatMap((each) => driftsOf(each, pass, earlierDrift));
   return {
     status: withVerdict(status, isVerified),
     drift: nonDeferredDrift.map(withoutRevertTime),
@@ -356,7 +356,7 @@ function startsRollout(plan: ObjectPlan, pass: PassSummaryInput): boolean {
 function driftsOf(
   plan: ObjectPlan,
   pass: PassSummaryInput,
-  firstSeenTimes: ReadonlyMap<string, string>,
+  earlierDrift: ReadonlyMap<string, DriftStatus>,
 ): DriftStatus[] {
   return plan.drifts.map((planned) => {
     const action = actionOf(planned, plan, pass);
@@ -366,8 +366,8 @@ function driftsOf(
     const drift: DriftStatus = restartedPods
       ? { ...describedDrift, rollsPods: true }
       : describedDrift;
-    const seenAt = firstSeenTimes.get(driftIdentity(drift)) ?? pass.now;
-    return addRevertTime({ ...drift, seenAt }, pass.fights);
+    const { seenAt = pass.now, user } = earlierDrift.get(driftIdentity(drift)) ?? {};
+    return addRevertTime({ ...(user && { user }), ...drift, seenAt }, pass.fights);
   });
 }
 

@@ -50,9 +50,7 @@ describeReal("Merging a drift pull request does no harm", () => {
   const gitea = useGitea();
 
   test("a password typed over a Secret's reference is listed, and no part of it is proposed", async () => {
-    const env = [
-      { name: "DB_PASSWORD", valueFrom: { secretKeyRef: { name: "db", key: "password" } } },
-    ];
+    const env = [{ name: "DB_CONN", valueFrom: { secretKeyRef: { name: "db", key: "password" } } }];
     const secret = {
       apiVersion: "v1",
       kind: "Secret",
@@ -63,7 +61,7 @@ describeReal("Merging a drift pull request does no harm", () => {
     const shop = await openGiteaAgent(gitea(), { files });
     const before = await shop.filesOfMain();
 
-    await shop.kubectl("set env deployments --all DB_PASSWORD=typed-by-hand-4711");
+    await shop.kubectl("set env deployments --all DB_CONN=typed-by-hand-4711");
 
     const { body } = await shop.untilPullRequest(1, ...NAMES);
     expect(await shop.proposedFiles()).toEqual([]);

@@ -53,11 +53,3 @@ test("published drift leaves the queue, even if a pass ran during the push", () 
     formatQueue(removeCommitted(queueAfterPush, committed)),
   ]).toEqual(["present: ; ended: a, b", "present: ; ended: b"]);
 });
-
-test.each([
-  ["open", "alice"],
-  ["reverted", undefined],
-])("if a drift that was %s is found again without a user, its user is %s", (action, user) => {
-  const first = enqueueDrift(EMPTY_QUEUE, [{ ...driftAt(`a=1 ${action}`, 0), user: "alice" }]);
-  expect(queueAfter(first, ["a=1"]).present[0].user).toBe(user);
-});

@@ -92,7 +92,7 @@ describe("the texts of a pull request", () => {
       +   web:1
       \`\`\`
 
-      > **This undoes commit 0123456; to keep it, consider \`git revert 0123456 -m 1\`.**
+      > **This undoes commit 0123456 for these fields; to undo the whole commit, use \`git revert 0123456 -m 1\`.**
 
       ## Not included: 1 edit
 

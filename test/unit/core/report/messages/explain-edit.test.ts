@@ -10,6 +10,7 @@ test.each([
     { action: "ignored", manager: "", attribution: "unknown" },
     "spec.replicas differs from Git, and is ignored",
   ],
+  [{ class: "removed", manager: "", user: "alice" }, "alice removed spec.replicas"],
   [{ action: "ignored" }, "kubectl-edit changed spec.replicas"],
   [{ class: "missing", manager: "", path: "" }, "an unknown field manager deleted it"],
   [{ class: "coowned" }, "kubectl-edit owns spec.replicas too"],

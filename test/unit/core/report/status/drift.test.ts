@@ -112,6 +112,18 @@ describe("the time at which a drift was first seen", () => {
     const { status } = summarizePass(passResultOf(planOf(now), { previous, now: late, results }));
     expect(status.drift.map((each) => each.seenAt)).toEqual(seenAt);
   });
+
+  test.each([
+    ["open", "alice"],
+    ["reverted", undefined],
+  ])("if it was %s and is found again without a user, its user is %s", (action, user) => {
+    const results = resultsOf({ [ID]: { kind: "written" } as const });
+    const drifts = [{ drift: { ...deleted.drift, user: "alice" }, action }];
+    const first = passResultOf(planOf({ ...revertPlan, drifts }), { now: early, results });
+    const { status: previous } = summarizePass(first);
+    const { drift } = summarizePass(passResultOf(planOf(revertedPlan), { previous, results }));
+    expect(drift.map((each) => each.user)).toEqual([user]);
+  });
 });
 
 test.each(["observe", "create-only"] as const)(
