@@ -7,6 +7,7 @@ import {
   type UnadoptedReason,
 } from "../../core/drift/adopt/adoption.ts";
 import { findRenderedField } from "../../core/drift/adopt/built/render-comparison.ts";
+import { findGateClosingEdits } from "../../core/drift/adopt/closed-gates.ts";
 import {
   findUnadoptableReason,
   isBuilt,
@@ -20,6 +21,7 @@ import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { setOrDelete } from "../../core/model/base/collections.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
+import type { Edge } from "../../core/rollout/graph/model/edge.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { finishInSlices } from "../runtime/turns.ts";
 import { type Fault, findFault } from "./proof.ts";
@@ -30,6 +32,7 @@ export interface EditAdoptionRequest<D extends AdoptableDrift> {
   readonly setup: StackSetup;
   /** All manifests of the commit, sorted by key. */
   readonly manifests: readonly Manifest[];
+  readonly edges: readonly Edge[];
   /** Oldest first. */
   readonly edits: readonly Edit<D>[];
   readonly includesRights: boolean;
@@ -82,6 +85,7 @@ class EditAdoption<D extends AdoptableDrift> {
       const { files, edited, unadopted } = await this.#editFiles(this.#missingFrom(proved));
       for (const each of unadopted) this.#refusals.set(each.drift, each);
       for (const edit of proved) await this.#excuseDefaults(edit);
+      this.#refuseGateClosing(proved.filter((edit) => !this.#isRefused(edit)));
       const failed = proved.filter((edit) => this.#isRefused(edit)).flat();
       // The object's other edits were proved together with the failed one, or gave way to it.
       const failedKeys = new Set(failed.map(({ id }) => objectKey(id)));
@@ -180,6 +184,15 @@ class EditAdoption<D extends AdoptableDrift> {
     for (const drift of refused) {
       this.#refusals.delete(drift);
       this.#defaults.add(drift);
+    }
+  }
+
+  #refuseGateClosing(edits: readonly Edit<D>[]): void {
+    const { manifests, edges, setup } = this.#request;
+    const commit = { manifests, edges, versionPaths: setup.rules.versionPaths };
+    for (const [edit, other] of findGateClosingEdits(edits, commit)) {
+      const fault = { reason: "closed-gate", detail: objectKey(other) } as const;
+      for (const drift of edit) this.#refusals.set(drift, this.#refuse(drift, fault));
     }
   }
 

@@ -91,6 +91,7 @@ async function adoptInStack(
   const adoption = await adoptEdits({
     setup,
     manifests,
+    edges: source.desired?.graph.edges ?? [],
     // Lockstep's own labels are listed, but keep no edit out of Git.
     edits: [...edits, ...selectedDrifts.flatMap((each) => (isPartOfEdit(each) ? [] : [[each]]))],
     includesRights,

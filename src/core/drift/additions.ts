@@ -1,7 +1,6 @@
 import { LAST_APPLIED } from "../model/base/control-keys.ts";
 import {
   isJsonEqual,
-  isJsonList,
   isJsonObject,
   type Json,
   type JsonObject,
@@ -20,7 +19,6 @@ import {
 } from "./analysis.ts";
 import { attributeValue } from "./attribution.ts";
 import type { Drift } from "./drift.ts";
-import { elementOf } from "./ownership/fields/diff.ts";
 import {
   differenceSets,
   EMPTY_SET,
@@ -35,7 +33,6 @@ import {
   unionAll,
 } from "./ownership/fields/field-set.ts";
 import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
-import { shapeOf } from "./ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
 import { matchesPattern } from "./ownership/fields/pattern.ts";
 import { setsPath, valueIn } from "./ownership/fields/resolution.ts";
@@ -181,23 +178,9 @@ function describeAddition(
     path: formatPath(path),
     desired: undefined,
     live: valueIn(analysis.input.live, path),
-    ...locateItem(analysis, path),
     ...attributeValue(owners, contributors),
   };
   return { ...asFoundDrift(drift, path), isRevertible: transfers.length > 0, transfers };
-}
-
-/** The place of an added item in its list. It matters for init containers and variables, for example. */
-function locateItem({ input, git = {} }: DriftAnalysis, path: FieldPath): Pick<Drift, "nextItem"> {
-  const [listPath, element] = [path.slice(0, -1), path.at(-1)];
-  const list = valueIn(input.live, listPath);
-  if (element?.kind !== "key" || !isJsonList(list)) return {};
-  const shape = { ...shapeOf([]), keyNames: [...element.keys.keys()] };
-  const next = list
-    .slice(list.indexOf(valueIn(list, [element]) ?? null) + 1)
-    .flatMap((item) => elementOf(item, shape) ?? [])
-    .find((each) => valueIn(git, [...listPath, each]) !== undefined);
-  return next === undefined ? {} : { nextItem: formatPath([...listPath, next]) };
 }
 
 /**

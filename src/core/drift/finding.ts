@@ -3,7 +3,7 @@ import { type DriftInput, type FoundDrift, startAnalysis } from "./analysis.ts";
 import { type AllowedChange, findChangedValues } from "./changes.ts";
 import type { Drift } from "./drift.ts";
 import { findIgnoredDrift } from "./ignored.ts";
-import { compareDrifts } from "./order.ts";
+import { compareDrifts, withNextItem } from "./order.ts";
 import { isPathPrefixOf } from "./ownership/fields/pattern.ts";
 import { findOwnershipDrift, findUnownedAdditions, isOwnEntryLost } from "./ownership-drift.ts";
 
@@ -39,9 +39,9 @@ export function findDrift(input: DriftInput): DriftFinding {
     (analysis.ownEntry === undefined && changedValues.drifts.length > 0) ||
     (isOwnEntryLost(analysis) && analysis.entries.length > 0);
   return {
-    found: [...additions, ...changesOutsideAdditions, ...ownershipDrift].toSorted((a, b) =>
-      compareDrifts(a.drift, b.drift, input.live),
-    ),
+    found: [...additions, ...changesOutsideAdditions, ...ownershipDrift]
+      .map((each) => ({ ...each, drift: withNextItem(each.drift, input.live, analysis.git) }))
+      .toSorted((a, b) => compareDrifts(a.drift, b.drift, input.live)),
     allowed: changedValues.allowed.toSorted((a, b) => compareDrifts(a.drift, b.drift, input.live)),
     ignored: findIgnoredDrift(analysis).toSorted((a, b) => compareDrifts(a, b, input.live)),
     needsDryRunCreate:

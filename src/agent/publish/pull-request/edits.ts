@@ -161,7 +161,12 @@ function judgeEdit(
   if (edited.length > 0) return { ...edit, isOffered: true, edited };
   const leftOut = adoption.unadopted.filter(({ drift }) => drifts.has(drift));
   const cause = findCause(leftOut);
-  const isSettled = leftOut.every(({ reason }) => isSettledByGit(reason));
+  // A commit overrules only an edit that was offered. Its author may not know of any other.
+  const { state, isOffered } = edit.proposal;
+  const isOverruled = isOffered || state === "open";
+  const isSettled = leftOut.every(({ reason }) =>
+    reason === "git-moved" ? isOverruled : isSettledByGit(reason),
+  );
   return isSettled || cause === undefined ? undefined : { ...edit, isOffered: false, cause };
 }
 

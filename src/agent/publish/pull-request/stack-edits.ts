@@ -88,6 +88,7 @@ export async function planStackEdits(
   return adoptEdits({
     setup,
     manifests: desired.manifests,
+    edges: desired.graph.edges,
     edits,
     budget,
     includesRights: setup.rules.proposesPermissions,

@@ -107,6 +107,7 @@ export const UNADOPTED_REASONS = [
   "rejected",
   /** The edit refers to an object that does not exist, or that will be pruned. */
   "missing-reference",
+  "closed-gate",
   /** The dry run or a referenced object is out of reach, so the edit cannot be proved. */
   "unproven",
 ] as const;

@@ -50,7 +50,8 @@ const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
   "no-manifest": "the file no longer contains this object's manifest",
   "no-file": "its file is missing, is a symbolic link, or is not editable text",
   already: "the file already has this value: commit and push it",
-  "git-moved": "the value in the file has changed since it was compared with the cluster",
+  "git-moved":
+    "a commit has changed this field too: commit the value yourself if you still want it",
   "not-in-file": "the file does not set it, so there is nothing to remove",
   "shared-anchor":
     "the value shares a YAML anchor with other fields, which would change too: edit it by hand",
@@ -68,6 +69,8 @@ const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
     "the render computes a hash in this field, and a copy in Git would go stale: change what the hash is computed from",
   rejected:
     "the API server rejects the manifest with this edit, or would store something else: write a valid one by hand",
+  "closed-gate":
+    "with this version in Git, a version gate could never open: commit the versions of both objects together",
   "missing-reference":
     "it refers to an object that does not exist, or that will be pruned: commit that object together with the edit",
   unproven:

@@ -26,6 +26,11 @@ const ACCOUNT = {
 };
 const POD = { apiVersion: "v1", kind: "Pod", metadata: { name: "web" }, spec: { containers: [] } };
 
+function podFile(name: string, annotations: object): string {
+  const spec = { containers: [{ name: "app", image: "app:2.0.0" }] };
+  return JSON.stringify({ ...POD, metadata: { name, annotations }, spec });
+}
+
 /** An enforcing agent whose repository has the ConfigMap `a`. */
 async function runShop(files: Record<string, string> = {}) {
   const fake = openFakeStack({ config: PROPOSAL_CONFIG.slice(1) });
@@ -94,6 +99,15 @@ describe("an edit", () => {
     await shop.commit({ x: "7", y: "1" });
     expect(shop.forge.pulls).toMatchObject([
       { state: "open", title: expect.stringMatching(/^Report/) },
+    ]);
+  });
+
+  test("is listed if Git has changed its field before it could be offered", async () => {
+    const shop = await runShop();
+    await publishAllReverted(shop, [proposedDrift("x", { desired: "0" })]);
+    await shop.wait();
+    expect(shop.forge.pulls).toMatchObject([
+      { state: "open", body: expect.stringContaining("A commit has changed this field too") },
     ]);
   });
 
@@ -237,6 +251,28 @@ describe("the proof of an edit", () => {
     await publishAllReverted(shop, [
       proposedDrift("", { id, class: "added", path, desired: undefined, live: "other" }),
     ]);
+    expect(shop.forge.pulls[0]?.title).toMatch(title);
+  });
+
+  test.each([
+    [{ db: "1.0.0" }, /^Report/],
+    [{ web: "3.0.0" }, /^Report/],
+    [{ db: "3.0.0" }, /^Adopt/],
+    [{ db: "3.0.0", web: "3.0.0" }, /^Adopt .* 1 more edit \(/],
+  ])("decides on the versions %j if web is gated on db", async (versions, title) => {
+    const shop = await runShop({
+      "db.json": podFile("db", {}),
+      "web.json": podFile("web", { "lockstep.dev/after": "Pod/shop/db@lockstep" }),
+    });
+    const drifts = Object.entries(versions).map(([name, version]) =>
+      proposedDrift("", {
+        id: { group: "", kind: "Pod", namespace: "shop", name },
+        path: "/spec/containers/[name=app]/image",
+        desired: "app:2.0.0",
+        live: `app:${version}`,
+      }),
+    );
+    await publishAllReverted(shop, drifts);
     expect(shop.forge.pulls[0]?.title).toMatch(title);
   });
 });
