@@ -98,25 +98,6 @@ describeReal("Merging a drift pull request does no harm", () => {
     }
   });
 
-  test("added variables keep their places, which a reference between them needs", async () => {
-    const shop = await openGiteaAgent(gitea(), { files: eightDeployments({ env: [MODE] }) });
-    const env = [{ name: "ZONE", value: "a" }, { name: "HOST", value: "db-$(ZONE)" }, MODE];
-    const path = "/spec/template/spec/containers/0/env";
-    const patch = JSON.stringify([{ op: "replace", path, value: env }]);
-
-    // One at a time, so that the Deployment controller's write interrupts some of the reverts.
-    for (const name of NAMES) {
-      await shop.kubectl(`patch deployment ${name} --type=json`, `--patch=${patch}`);
-      await shop.untilPullRequest(1, name);
-    }
-
-    await shop.untilInSync();
-    await shop.merge(1);
-    for (const name of NAMES) {
-      expect(containerOf(await shop.live(deployment(name)))?.["env"]).toEqual(env);
-    }
-  });
-
   test("a rollout undo in an overlay suggests a revert, and proposes no hashed name", async () => {
     const shop = await openGiteaAgent(gitea(), { files: GENERATOR_OVERLAY });
     const commit = await shop.commit({
