@@ -7,7 +7,6 @@ import {
   type UnadoptedReason,
 } from "../../core/drift/adopt/adoption.ts";
 import { findRenderedField } from "../../core/drift/adopt/built/render-comparison.ts";
-import { findGateClosingEdits } from "../../core/drift/adopt/closed-gates.ts";
 import {
   findUnadoptableReason,
   isBuilt,
@@ -24,6 +23,7 @@ import { objectKey } from "../../core/model/object/object-id.ts";
 import type { Edge } from "../../core/rollout/graph/model/edge.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { finishInSlices } from "../runtime/turns.ts";
+import { findGateClosingEdits } from "./closed-gates.ts";
 import { type Fault, findFault } from "./proof.ts";
 
 type Edit<D> = readonly D[];

@@ -115,7 +115,7 @@ function buildReport(
     cluster: location.cluster,
     stack: location.stack,
     revision: status.revision,
-    drift: lists.entries.some(({ state }) => state === "open") ? "found" : "none",
+    drift: queue.present?.length === 0 ? "none" : "found",
     ...lists,
     ignored: queue.ignored.toSorted(compareDrift),
     held: listHeldObjects(status),

@@ -20,7 +20,7 @@ import { lockstep, MAIN, type RunningLockstep, spawnLockstep } from "./run-locks
 import { openWorkspace } from "./workspace.ts";
 
 export const ADOPT_BRANCH = "lockstep/test/shop-adopt";
-export const REPORT_BRANCH = "lockstep/test/shop";
+const REPORT_BRANCH = "lockstep/test/shop";
 
 /** Texts by their path in the stack's folder, `shop`. */
 type StackFiles = Readonly<Record<string, string>>;

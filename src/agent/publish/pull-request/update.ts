@@ -153,8 +153,9 @@ class PullRequestUpdate {
       .map(({ proposal }) => proposal)
       .filter(({ pullRequest }) => pullRequest !== this.#open?.number);
     // The pull request links to the reports, which must have its edits.
-    if (added.length > 0)
+    if (added.length > 0) {
       await Promise.all([reports.commitQueued(), exchange.commitChildReports(added)]);
+    }
     const content = await this.#render(planned);
     const message = mask.apply(content.message);
     // A pull request that only lists edits has an empty commit, so that merging it changes nothing.

@@ -149,8 +149,9 @@ function warnOfSkew(
 }
 
 function markSensitive(planned: PlannedDrift, item: ObjectState): PlannedDrift {
-  if (!holdsSecrets(item) && !replacesSecretReference(item.manifest.body, planned.drift))
+  if (!holdsSecrets(item) && !replacesSecretReference(item.manifest.body, planned.drift)) {
     return planned;
+  }
   return { ...planned, drift: { ...planned.drift, isSensitive: true } };
 }
 

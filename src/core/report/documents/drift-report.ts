@@ -39,8 +39,8 @@ export const driftReportSchema = z.object({
   /** The commit that the cluster was compared with; empty before the first one. */
   revision: z.string(),
   /**
-   * `none`: no drift remains, and `entries` lists what appeared and ended since the previous
-   * report.
+   * `none`: the last pass found no drift, and `entries` lists what appeared and ended since the
+   * previous report. No report follows only to say `none`: an entry's `state` says if it has ended.
    */
   drift: z.enum(["found", "none"]),
   /** Sorted by identity: object, path, manager and live value. */

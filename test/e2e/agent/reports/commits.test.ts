@@ -91,7 +91,7 @@ describeReal("The drift report in the repository", () => {
       ]);
       expect(driftReport.report).toMatchObject({
         revision: stack.reconciler.source.tip,
-        drift: "none",
+        drift: "found",
         entries: [
           {
             id: idIn(stack.namespace, COLOURS),

@@ -5,8 +5,8 @@ const DAY_MINUTES = 24 * 60;
 
 // `passAt(minute, drifts)` runs a pass, or only retries the push if `drifts` is omitted. Each drift
 // is `name=value [action]`, and the action defaults to `reverted`. The result is `keep` (no
-// commit), `wait until <minute>`, `commit found: <entries>`, or `commit none: <entries>` if no
-// drift is open. The interval between commits is five minutes.
+// commit), `wait until <minute>`, `commit found: <entries>`, or `commit none: <entries>` if the
+// pass found no drift. The interval between commits is five minutes.
 describe("when a report is committed", () => {
   test("no report is written if there was never any drift", () => {
     const reportBranch = new ReportHistory();
@@ -24,7 +24,7 @@ describe("when a report is committed", () => {
       reportBranch.passAt(1, []),
       reportBranch.passAt(5),
       reportBranch.passAt(60, []),
-    ]).toEqual(["commit none: a=1 reverted", "keep", "keep", "keep"]);
+    ]).toEqual(["commit found: a=1 reverted", "keep", "keep", "keep"]);
   });
 
   test.each([
@@ -48,7 +48,7 @@ describe("when a report is committed", () => {
     reportBranch.passAt(0, [`a=1 reverted ${manager}`]);
     reportBranch.passAt(1, []);
     expect(reportBranch.passAt(minute, [`a=1 reverted ${manager}`])).toBe(
-      "commit none: a=1 reverted",
+      "commit found: a=1 reverted",
     );
     expect(reportBranch.earlier).toEqual(["a=1 reverted"]);
   });
@@ -58,7 +58,7 @@ describe("when a report is committed", () => {
     for (let index = 0; index < 50; index += 1) reportBranch.passAt(index / 50, [`d${index}=1`]);
     for (let minute = 1; minute < 60; minute += 1) reportBranch.passAt(minute, []);
     expect(reportBranch.commits.map((line) => line.split(":")[0])).toEqual([
-      "commit none",
+      "commit found",
       "commit none",
     ]);
     const reportedDrifts = new Set(reportBranch.commits.join(" ").match(/d\d+=1 reverted/g));
@@ -97,9 +97,9 @@ describe("when a report is committed", () => {
       reportBranch.passAt(15),
     ]).toEqual([
       "commit found: a=1 open",
-      "commit none: a=1 reverted",
+      "commit found: a=1 reverted",
       "wait until 15",
-      "commit none: a=2 reverted",
+      "commit found: a=2 reverted",
     ]);
   });
 
@@ -127,7 +127,7 @@ describe("when a report is committed", () => {
     expect([
       reportBranch.passAt(0, ["a=1 ignored"]),
       reportBranch.passAt(9, ["b=1", "a=1 ignored"]),
-    ]).toEqual(["keep", "commit none: b=1 reverted"]);
+    ]).toEqual(["keep", "commit found: b=1 reverted"]);
   });
 });
 
@@ -274,7 +274,7 @@ describe("the agent was restarted", () => {
 
 test("in a suspended stack, a reverted edit that recurs is reported as open without delay", () => {
   const reportBranch = new ReportHistory();
-  expect(reportBranch.passAt(0, ["a=1 reverted"])).toBe("commit none: a=1 reverted");
+  expect(reportBranch.passAt(0, ["a=1 reverted"])).toBe("commit found: a=1 reverted");
   expect(reportBranch.passAt(1, ["a=1 open"])).toBe("wait until 5");
   reportBranch.isSuspended = true;
   expect(reportBranch.passAt(2, ["a=1 open"])).toBe("commit found: a=1 open");

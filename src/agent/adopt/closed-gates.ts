@@ -1,13 +1,13 @@
-import type { Manifest } from "../../manifests/manifest.ts";
-import { indexOfKey } from "../../manifests/parsing/reassembly.ts";
-import { groupBy } from "../../model/base/group-by.ts";
-import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
-import { findVersionConflict } from "../../plan/stacks/graph/versions.ts";
-import { declaredVersion, type VersionPaths } from "../../rollout/graph/declared-version.ts";
-import { type Edge, unmergeEdge } from "../../rollout/graph/model/edge.ts";
-import { parseVersion, type Version } from "../../rollout/versions/version.ts";
-import { withLiveValues } from "../proposals/edited-object.ts";
-import type { AdoptableDrift } from "./adoption.ts";
+import type { AdoptableDrift } from "../../core/drift/adopt/adoption.ts";
+import { withLiveValues } from "../../core/drift/proposals/edited-object.ts";
+import type { Manifest } from "../../core/manifests/manifest.ts";
+import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
+import { groupBy } from "../../core/model/base/group-by.ts";
+import { type ObjectId, objectKey } from "../../core/model/object/object-id.ts";
+import { findVersionConflict } from "../../core/plan/stacks/graph/versions.ts";
+import { declaredVersion, type VersionPaths } from "../../core/rollout/graph/declared-version.ts";
+import { type Edge, unmergeEdge } from "../../core/rollout/graph/model/edge.ts";
+import { parseVersion, type Version } from "../../core/rollout/versions/version.ts";
 
 interface Commit {
   /** Sorted by key. */
