@@ -1,5 +1,6 @@
 import type { AdoptableDrift } from "../../core/drift/adopt/adoption.ts";
 import { withLiveValues } from "../../core/drift/proposals/edited-object.ts";
+import { objectOf } from "../../core/drift/proposals/proposal.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
@@ -24,7 +25,7 @@ export function findGateClosingEdits<Edit extends readonly AdoptableDrift[]>(
   edits: readonly Edit[],
   { manifests, edges, versionPaths }: Commit,
 ): ReadonlyMap<Edit, ObjectId> {
-  const byObject = groupBy(edits, ([first]) => first && objectKey(first.id));
+  const byObject = groupBy(edits, (drifts) => objectOf({ drifts }));
   function editsOf(id: ObjectId): readonly Edit[] {
     return byObject.get(objectKey(id)) ?? [];
   }

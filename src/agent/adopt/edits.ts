@@ -15,6 +15,7 @@ import {
 import type { ParseBudget } from "../../core/drift/adopt/parse-budget.ts";
 import { joinAdoptions, planAdoption } from "../../core/drift/adopt/plan.ts";
 import { editsOverlap } from "../../core/drift/edits.ts";
+import { objectOf } from "../../core/drift/proposals/proposal.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { setOrDelete } from "../../core/model/base/collections.ts";
@@ -84,7 +85,7 @@ class EditAdoption<D extends AdoptableDrift> {
       const proved = candidates.filter((edit) => !edit.some((drift) => faults.has(drift)));
       const { files, edited, unadopted } = await this.#editFiles(this.#missingFrom(proved));
       for (const each of unadopted) this.#refusals.set(each.drift, each);
-      for (const edit of proved) await this.#excuseDefaults(edit);
+      for (const edit of proved) await this.#omitServerDefaults(edit);
       this.#refuseGateClosing(proved.filter((edit) => !this.#isRefused(edit)));
       const failed = proved.filter((edit) => this.#isRefused(edit)).flat();
       // The object's other edits were proved together with the failed one, or gave way to it.
@@ -151,7 +152,7 @@ class EditAdoption<D extends AdoptableDrift> {
     const refuse = (edit: Edit<D>, fault: Fault): void => {
       for (const drift of edit) faults.set(drift, this.#refuse(drift, fault));
     };
-    for (const ofObject of groupBy(edits, ([first]) => first && objectKey(first.id)).values()) {
+    for (const ofObject of groupBy(edits, (drifts) => objectOf({ drifts })).values()) {
       const current: Edit<D>[] = [];
       for (const edit of ofObject.toReversed()) {
         if (editsOverlap(edit, current.flat())) refuse(edit, { reason: "superseded" });
@@ -172,7 +173,7 @@ class EditAdoption<D extends AdoptableDrift> {
    * An edit includes the defaults that it brought, as when a Service becomes a NodePort. It is whole
    * without them, if the server adds them again.
    */
-  async #excuseDefaults(edit: Edit<D>): Promise<void> {
+  async #omitServerDefaults(edit: Edit<D>): Promise<void> {
     const refused = edit.filter((drift) => this.#isRefused([drift]));
     const drifts = this.#missingFrom([edit]);
     const manifest = drifts[0] && this.#manifestOf(drifts[0]);

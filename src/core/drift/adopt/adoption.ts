@@ -107,6 +107,7 @@ export const UNADOPTED_REASONS = [
   "rejected",
   /** The edit refers to an object that does not exist, or that will be pruned. */
   "missing-reference",
+  /** With the edit's version in Git, a version gate could never open. */
   "closed-gate",
   /** The dry run or a referenced object is out of reach, so the edit cannot be proved. */
   "unproven",
@@ -128,7 +129,7 @@ export interface UnadoptedDrift<D extends AdoptableDrift = AdoptableDrift> {
   /** The location of the manifest, if there is one. */
   readonly file?: string;
   readonly line?: number;
-  /** The fields that the API server named, or the id of the referenced object. */
+  /** The fields that the API server named, or the id of the other object concerned. */
   readonly detail?: string;
 }
 
@@ -137,7 +138,7 @@ export function isSettledByGit(reason: UnadoptedReason): boolean {
   return isInGit(reason) || reason === "git-moved" || reason === "no-manifest";
 }
 
-/** The field that keeps an edit out of Git. The others only share its fate. */
+/** The field that keeps an edit out of Git. The others are left out only because of it. */
 export function findCause<Each extends Pick<UnadoptedDrift, "reason">>(
   fields: readonly Each[],
 ): Each | undefined {

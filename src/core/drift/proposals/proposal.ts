@@ -129,6 +129,10 @@ export function editIdentity({ drifts }: Pick<ProposedEdit, "drifts">): string {
 }
 
 /** The key of the edited object. */
-export function objectOf({ drifts: [first] }: Pick<ProposedEdit, "drifts">): string {
+export function objectOf({
+  drifts: [first],
+}: {
+  readonly drifts: readonly Pick<Drift, "id">[];
+}): string {
   return first === undefined ? "" : objectKey(first.id);
 }

@@ -8,6 +8,7 @@ import { valueIn } from "../../drift/ownership/fields/resolution.ts";
 import { RELEASE_MARKER_MANAGER } from "../../drift/ownership/release.ts";
 import { isPersonLike } from "../../drift/ownership/rules/field-managers.ts";
 import { maskedName } from "../../model/base/masking.ts";
+import { once } from "../../model/base/memoize.ts";
 import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
 import { isLastAppliedAnnotationPath } from "../../report/documents/drift-entries.ts";
 import { redactPath } from "../../report/documents/redaction.ts";
@@ -34,7 +35,8 @@ import { revertRollsPods } from "./pod-replacement.ts";
 export function planDrifts(item: ObjectState, decision: Decision): readonly PlannedDrift[] {
   if (item.mode.mode === "off") return [];
   const { kept: hotfixEdits, ended: endedHotfixEdits } = decision.hotfix;
-  const lastEdit = item.live && readLastEdit(item.live, item.watchedEdits.ownManager);
+  // The mark may stay on an object that has no drift, so it is parsed only when needed.
+  const lastEdit = once(() => item.live && readLastEdit(item.live, item.watchedEdits.ownManager));
   const found = markPodReplacements(
     item,
     decision.step,
@@ -44,7 +46,7 @@ export function planDrifts(item: ObjectState, decision: Decision): readonly Plan
       .filter((each) => !isOwnAnnotation(each.drift) && !isReleaseMarker(each, item))
       .map((each): PlannedDrift => {
         const comparedDrift = compareWithGit(each, item);
-        const user = findUser(each, lastEdit);
+        const user = findUser(each, lastEdit());
         const drift = { ...attributeDrift(comparedDrift, item), ...(user && { user }) };
         if (hotfixEdits.includes(each)) return { drift, action: "hotfix" };
         const rule = endedHotfixEdits.includes(each) && { rule: HOTFIX_RULE };

@@ -65,7 +65,8 @@ export function redactStored(value: Json): RedactedValue {
   return limitSize(maskLeaves(value, 0));
 }
 
-function limitSize(masked: Json): RedactedValue {
+/** @param masked A value without secrets, such as the result of `maskSecrets`. */
+export function limitSize(masked: Json): RedactedValue {
   const text = typeof masked === "string" ? masked : canonicalText(masked);
   const sizeBytes = utf8Size(text);
   const result = sizeBytes <= BYTES_MAX ? masked : truncateToLimit(text, sizeBytes);

@@ -7,7 +7,7 @@ import { compareText } from "../../model/base/text.ts";
 import { isJsonEqual } from "../../model/object/json.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { differingLines } from "../diff/drift.ts";
-import { maskSecrets, redactDiff, redactPath, redactValue } from "../documents/redaction.ts";
+import { limitSize, maskSecrets, redactDiff, redactPath } from "../documents/redaction.ts";
 import type { DriftStatus, FightStatus } from "../documents/status-document.ts";
 
 interface DriftOutcome {
@@ -41,13 +41,10 @@ export function describeDrift(
 
 /** The lines that differ are kept if a value is cut, because they may come after the cut. */
 function describeValues(drift: Drift): Pick<DriftStatus, "desired" | "live" | "diff"> {
-  const values = {
-    desired: redactValue(drift, drift.desired),
-    live: redactValue(drift, drift.live),
-  };
   const [desired = null, live = null] = [drift.desired, drift.live].map((value) =>
     value === undefined ? null : maskSecrets(drift, value),
   );
+  const values = { desired: limitSize(desired), live: limitSize(live) };
   const isWhole = isJsonEqual(desired, values.desired) && isJsonEqual(live, values.live);
   return isWhole ? values : { ...values, diff: redactDiff(differingLines(desired, live)) };
 }

@@ -1,3 +1,4 @@
+import { invariant } from "../../model/base/invariant.ts";
 import { compareUtf16, countText, truncate } from "../../model/base/text.ts";
 import { readablePath } from "../../model/object/pointer.ts";
 import { findDriftTime, groupEdits, type ReportEdit } from "../documents/drift-entries.ts";
@@ -33,7 +34,7 @@ export function describeReportCommit(
 ): ReportCommit {
   const edits = groupEdits(news).toSorted(([a], [b]) => Number(isEnding(a)) - Number(isEnding(b)));
   const [newest] = edits;
-  if (newest === undefined) throw new Error("a report commit needs an edit");
+  invariant(newest !== undefined, "a report commit needs an edit");
   const hasEnded = isEnding(newest[0]);
   const headline = `Drift of ${stack} on ${cluster}${hasEnded ? " ended" : ""}: ${editText(newest)}`;
   const lines = edits.slice(0, LINES_MAX).map((edit) => `- ${edit[0].state}: ${editText(edit)}`);
