@@ -72,6 +72,8 @@ interface PlanContext {
   readonly stacks: StackSet;
   /** Returns the new rollout history if the steps change it. It is stored before the steps run. */
   readonly rollouts?: () => Promise<string | undefined>;
+  /** Returns the histories of the objects' images, which are stored before the steps too. */
+  readonly images?: () => string | undefined;
 }
 
 /** A write or delete that continues in the background, with the plan entry that started it. */
@@ -179,6 +181,9 @@ export class Executor {
         jobs: listJobResults(plan),
         release: source.inputs.storedRelease?.revision.toString(),
         rollouts: onlyReverts ? undefined : await context.rollouts?.(),
+        images: steps.some(({ why }) => why === "change" || why === "recreate")
+          ? context.images?.()
+          : undefined,
       },
       mayWrite,
     );

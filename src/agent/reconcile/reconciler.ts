@@ -480,7 +480,12 @@ export class Reconciler {
     if (mayWrite) await readers.beforeWrites(planned, this.#secretCollector);
     const rawExecution = await executor.execute(
       planned.plan,
-      { scope: planned.index.scope, stacks, rollouts: async () => this.rollouts.prepare(planned) },
+      {
+        scope: planned.index.scope,
+        stacks,
+        rollouts: async () => this.rollouts.prepare(planned),
+        images: () => planning.history.imagesToStore(planned.plan),
+      },
       () =>
         mayWrite &&
         this.setup.term?.isValid === true &&

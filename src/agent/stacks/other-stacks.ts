@@ -35,6 +35,7 @@ import { readStoredStatus } from "../state/stored-status.ts";
 import { ForeignInstability } from "./foreign-instability.ts";
 import { findLoadFailure, UNKNOWN_CHILDREN } from "./load-failures.ts";
 import { findFaults, type RegisteredStack, type StackRegistry } from "./registry.ts";
+import { ReturnOrder } from "./return-order.ts";
 import { type SourceView, StackReader } from "./stack-reader.ts";
 
 const NO_MANIFESTS: OtherStack["manifests"] = [];
@@ -70,6 +71,7 @@ export class OtherStacks {
   readonly #planReadOnly: PlanReadOnly;
   readonly #reader: StackReader;
   readonly #instability: ForeignInstability;
+  readonly #returnOrder: ReturnOrder;
   /** The tips of awaited stacks, cached because those stacks are checked every few seconds. */
   readonly #tips = new WeakMap<StackConfig, CachedTip>();
   /** Whether the other stacks' secrets have been read since the last `invalidate`. */
@@ -82,6 +84,7 @@ export class OtherStacks {
     this.#planReadOnly = planReadOnly;
     this.#reader = new StackReader(setup, registry);
     this.#instability = new ForeignInstability(setup, registry);
+    this.#returnOrder = new ReturnOrder(setup, registry, this.#reader);
     this.#isPreview = setup.isUnmerged === true;
   }
 
@@ -100,6 +103,8 @@ export class OtherStacks {
       foreign: {
         find: (key) => this.#findObject(key),
         findInstability: (key, owner) => this.#instability.find(key, owner),
+        findReturnWaits: (keys) =>
+          this.#isPreview ? undefined : this.#returnOrder.findWaits(keys),
         needsCheck: this.#isPreview,
       },
     };

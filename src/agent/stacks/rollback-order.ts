@@ -14,7 +14,7 @@ import type { StackSetup } from "../runtime/setup.ts";
  * How long a dependent may take to show the rollback in its status. The wait is limited, because a
  * dependent with its own source may never roll back.
  */
-const REPORT_WAIT_MS = 15_000;
+export const REPORT_WAIT_MS = 15_000;
 
 /** When an ancestor rolls back, orders the rollbacks of its descendants: dependents go first. */
 export class RollbackOrder {
@@ -50,7 +50,10 @@ export class RollbackOrder {
       waitedMs >= rules.progressDeadlineMs ||
       withoutReady(ownStatus.objects).some(({ phase }) => phase === "Stalled");
     if (this.#wait.isOver) return [];
-    const unfinishedDependent = this.#listDependents(inheritedFrom).find(({ name }) => {
+    const dependents = listDependentStacks(this.#setup).filter((each) =>
+      descendsFrom(each, inheritedFrom),
+    );
+    const unfinishedDependent = dependents.find(({ name }) => {
       const status = this.#statusOf(name);
       const hasReported = status?.rollback?.since === since && status.tip === status.revision;
       if (!hasReported) return waitedMs < REPORT_WAIT_MS;
@@ -65,22 +68,19 @@ export class RollbackOrder {
       ? [createStackWait(unfinishedDependent.name, "DependentFirst", "it is not back yet")]
       : [];
   }
+}
 
-  /** The stacks that depend on this one, directly or indirectly, and descend from `ancestor`. */
-  #listDependents(ancestor: string): readonly StackConfig[] {
-    const { config, stacks } = this.#setup;
-    const pairs = stacks.current.all.flatMap((stack) =>
-      (stack.dependsOn ?? []).map((target) => ({ stack, target })),
-    );
-    const byTarget = groupBy(pairs, ({ target }) => target);
-    const reachedStacks = new Map([[config.name, config]]);
-    for (const name of reachedStacks.keys()) {
-      for (const { stack } of byTarget.get(name) ?? []) reachedStacks.set(stack.name, stack);
-    }
-    return [...reachedStacks.values()].filter(
-      (each) => each.name !== config.name && descendsFrom(each, ancestor),
-    );
+/** The stacks that have this one in `dependsOn`, directly or indirectly. */
+export function listDependentStacks({ config, stacks }: StackSetup): readonly StackConfig[] {
+  const pairs = stacks.current.all.flatMap((stack) =>
+    (stack.dependsOn ?? []).map((target) => ({ stack, target })),
+  );
+  const byTarget = groupBy(pairs, ({ target }) => target);
+  const reachedStacks = new Map([[config.name, config]]);
+  for (const name of reachedStacks.keys()) {
+    for (const { stack } of byTarget.get(name) ?? []) reachedStacks.set(stack.name, stack);
   }
+  return [...reachedStacks.values()].slice(1);
 }
 
 /**

@@ -56,6 +56,7 @@ interface WriteAhead {
   readonly hooks?: string | undefined;
   readonly release?: string | undefined;
   readonly rollouts?: string | undefined;
+  readonly images?: string | undefined;
   /** The outcomes of the Jobs that are about to be deleted, by object key. */
   readonly jobs?: ReadonlyMap<string, JobResults>;
 }
@@ -229,11 +230,12 @@ export class StateStore {
    * - hook outcomes, because the hook objects may be deleted;
    * - the revision, so that no later leader starts from an older one;
    * - the revision of the Helm release, for the same reason;
-   * - the rollout that the steps belong to, so that it is known to have begun.
+   * - the rollout that the steps belong to, so that it is known to have begun;
+   * - the images that they replace, so that a return to them is recognized.
    * @returns false if a write was needed but not allowed.
    */
   async writeAhead(
-    { revision, scope, hooks, release, rollouts, jobs = new Map() }: WriteAhead,
+    { revision, scope, hooks, release, rollouts, images, jobs = new Map() }: WriteAhead,
     mayWrite: () => boolean,
   ): Promise<boolean> {
     const { content } = await this.read();
@@ -243,6 +245,7 @@ export class StateStore {
       (hooks ?? content.hooks) === content.hooks &&
       (release ?? content.release) === content.release &&
       (rollouts ?? content.rollouts) === content.rollouts &&
+      (images ?? content.images) === content.images &&
       (jobs.size === 0 ||
         isSameStoredState(content, { ...content, ...withJobResults(content, jobs) }));
     if (areScopeAndRevisionStored && areOtherFieldsStored) return true;
@@ -256,6 +259,7 @@ export class StateStore {
         hooks: hooks ?? newest.hooks,
         release: release ?? newest.release,
         rollouts: rollouts ?? newest.rollouts,
+        images: images ?? newest.images,
         scope: unionScopes(newest.scope, scope ?? newest.scope),
       };
     });
@@ -431,8 +435,10 @@ export class StateStore {
     if (former?.source.url !== url || former.source.path !== path) return EMPTY_STORED_STATE;
     const id = stateConfigMapId(former.name, agentNamespace);
     const live = await readStateObject(ports.agentCluster, id);
-    const { rollouts, reportedRollouts, rollback, failure, target } = readIntactState(live ?? {});
-    const copied = { rollback, copiedRollback: markRollback(former.name, rollback) };
+    const { rollouts, reportedRollouts, images, rollback, failure, target } = readIntactState(
+      live ?? {},
+    );
+    const copied = { images, rollback, copiedRollback: markRollback(former.name, rollback) };
     return { ...EMPTY_STORED_STATE, ...copied, rollouts, reportedRollouts, failure, target };
   }
 

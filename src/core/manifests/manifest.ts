@@ -133,6 +133,8 @@ export interface Warning {
   readonly what: string;
   /** Warnings with the same topic are counted as repeats. Defaults to `what`. */
   readonly topic?: string;
+  /** The objects whose changes it concerns. A preview of such a change shows it. */
+  readonly objects?: readonly string[];
 }
 
 /** Input from which no object was read. */

@@ -105,10 +105,10 @@ function recordDelete(
   return [[key, { ...(previousHistory ?? NO_HISTORY), ...jobResults }]];
 }
 
-/** The history that is kept after a delete: the object's mode and its fights. */
+/** The history that is kept after a delete: the object's mode, its fights and its earlier images. */
 function historyAfterDelete(previousHistory: ObjectHistory | undefined): ObjectHistory {
-  const { ownMode, fights } = previousHistory ?? NO_HISTORY;
-  return { ...NO_HISTORY, ownMode, fights };
+  const { ownMode, fights, images } = previousHistory ?? NO_HISTORY;
+  return { ...NO_HISTORY, ownMode, fights, ...(images && { images }) };
 }
 
 function recordOutcome(

@@ -20,6 +20,11 @@ export interface EdgeEndpoint {
    */
   readonly desired: JsonObject | undefined;
   /**
+   * What Lockstep last applied, which a manual edit does not change. `undefined` if this stack has
+   * not applied the object, and `lost` if that manifest is unavailable.
+   */
+  readonly applied?: JsonObject | "lost" | undefined;
+  /**
    * The state of Lockstep's change to the object.
    *
    * - `none`: there is nothing to apply.
@@ -60,7 +65,7 @@ export interface EdgeEndpoint {
   /** Something that Lockstep applied was changed or removed, and is not reverted yet. */
   readonly isDrifted: boolean;
   /**
-   * The object waits for a dependent to be downgraded or rolled back first. To avoid a deadlock,
+   * The object goes back after a dependent, in a downgrade, a revert or a rollback. To avoid a deadlock,
    * its dependents then do not wait for its write. That includes its other dependents, because
    * three objects can deadlock when a status reports only the lowest version.
    */

@@ -172,7 +172,8 @@ export const REASONS = {
   },
   DependentFirst: {
     label: "rolls back first",
-    cause: "A rollback waits until this dependent is back.",
+    cause:
+      "A rollback, or a commit that returns to earlier images, waits until this dependent is back.",
     nextStep: "Wait.",
     endsBy: "progress",
     failsPreview: "never",

@@ -15,6 +15,7 @@ import {
   versionText,
 } from "./desired-spec.ts";
 import type { Random } from "./random.ts";
+import { containersOf, type Tagging } from "./tagging.ts";
 
 /** The desired state at one commit. */
 export interface Commit {
@@ -28,12 +29,8 @@ export interface Commit {
   readonly desired: DesiredState;
 }
 
-const KINDS: readonly [SimKind, ...SimKind[]] = [
-  "Elasticsearch",
-  "Kibana",
-  "StatefulSet.apps",
-  "Deployment.apps",
-];
+const WORKLOAD_KINDS = ["StatefulSet.apps", "Deployment.apps"] as const;
+const KINDS: readonly [SimKind, ...SimKind[]] = ["Elasticsearch", "Kibana", ...WORKLOAD_KINDS];
 
 /** The number of different configurations per object. */
 const CONFIG_COUNT = 3;
@@ -45,9 +42,13 @@ const VERSION_MAX = 4;
  * Generates two to six objects. Small stacks are more likely, because they find more bugs per
  * second.
  */
-export function drawIdentities(random: Random): readonly ObjectIdentity[] {
+export function drawIdentities(random: Random, tagging?: Tagging): readonly ObjectIdentity[] {
   const count = random.chance(0.9) ? 2 + random.int(2) : 2 + random.int(5);
-  return Array.from({ length: count }, (_, index) => ({ index, kind: random.pick(KINDS) }));
+  return Array.from({ length: count }, (_, index) => ({
+    index,
+    kind: random.pick(tagging ? WORKLOAD_KINDS : KINDS),
+    tagging,
+  }));
 }
 
 export function drawVersion(random: Random): number {
@@ -235,7 +236,7 @@ function drawSpec(
   };
 }
 
-function firstSpec(random: Random, identity: ObjectIdentity): DesiredSpec {
+export function firstSpec(random: Random, identity: ObjectIdentity): DesiredSpec {
   return {
     version: drawVersion(random),
     config: random.int(CONFIG_COUNT),
@@ -307,7 +308,7 @@ function lockstepTargetVersions(
 
 const NO_ASSOCIATIONS: readonly Association[] = [];
 
-function commitOf(
+export function commitOf(
   identities: readonly ObjectIdentity[],
   specs: readonly (DesiredSpec | undefined)[],
 ): Commit {
@@ -341,6 +342,11 @@ export function drawEdit(random: Random, identity: ObjectIdentity): JsonObject {
 }
 
 export function editVersion(identity: ObjectIdentity, minorVersion: number): JsonObject {
+  if (identity.tagging !== undefined) {
+    return {
+      spec: { template: { spec: { containers: containersOf(identity.tagging, minorVersion) } } },
+    };
+  }
   const version = versionText(minorVersion);
   return hasHiddenPods(identity)
     ? { spec: { version } }

@@ -8,6 +8,7 @@ import {
 } from "../../../src/core/model/object/json.ts";
 import type { ObjectId } from "../../../src/core/model/object/object-id.ts";
 import { idFrom } from "../../support/plan/graph-builders.ts";
+import { containersOf, readBuild, type Tagging } from "./tagging.ts";
 
 /**
  * The simulated kinds. The agent sees the pods of StatefulSets and Deployments, but not those of
@@ -20,6 +21,8 @@ export interface ObjectIdentity {
   /** Its position in the scenario. The object is named `o<index>`. */
   readonly index: number;
   readonly kind: SimKind;
+  /** Without it, the object's version is semver. */
+  readonly tagging?: Tagging | undefined;
 }
 
 /** An edge to an object with a smaller index. */
@@ -96,7 +99,7 @@ export function manifestOf(
         config: configText(desiredSpec),
         ...ref,
       }
-    : workloadSpec(id.name, desiredSpec);
+    : workloadSpec(id.name, desiredSpec, identity.tagging);
   const body: JsonObject = { apiVersion, kind: id.kind, metadata, spec };
   return { id, apiVersion, body, location: { file: "stack.yaml", line: 1, column: 1 } };
 }
@@ -121,13 +124,17 @@ function afterText(edge: SimEdge, identities: readonly ObjectIdentity[]): string
   return `${kind}.${group}/${name}@${edge.gate === "range" ? range : edge.gate}`;
 }
 
-function workloadSpec(app: string, desiredSpec: DesiredSpec): JsonObject {
-  const labels = { app, "app.kubernetes.io/version": versionText(desiredSpec.version) };
+function workloadSpec(app: string, desiredSpec: DesiredSpec, tagging?: Tagging): JsonObject {
+  const { version } = desiredSpec;
+  const labels = { app, ...(!tagging && { "app.kubernetes.io/version": versionText(version) }) };
   return {
     replicas: desiredSpec.replicas,
     ...(desiredSpec.isPaused ? { paused: true } : {}),
     selector: { matchLabels: { app } },
-    template: { metadata: { labels, annotations: { config: configText(desiredSpec) } } },
+    template: {
+      metadata: { labels, annotations: { config: configText(desiredSpec) } },
+      ...(tagging && { spec: { containers: containersOf(tagging, version) } }),
+    },
   };
 }
 
@@ -163,7 +170,7 @@ function parseSpec(live: JsonObject): LiveSpec {
   const version =
     textAt(live, "spec", "version") ??
     textAt(live, ...template, "labels", "app.kubernetes.io/version") ??
-    "";
+    versionText(readBuild(live) ?? Number.NaN);
   const config =
     textAt(live, "spec", "config") ?? textAt(live, ...template, "annotations", "config") ?? "";
   return {

@@ -1,6 +1,7 @@
 import { type JsonObject, numberAt, textAt } from "../../../src/core/model/object/json.ts";
 import { generationOf, isTerminating } from "../../../src/core/model/object/live-object.ts";
 import { applyObject } from "../../support/agent/server-side-apply.ts";
+import { drawBuildCommit } from "./build-commits.ts";
 import {
   type Commit,
   type CommitOptions,
@@ -29,6 +30,8 @@ export interface SimEnvironment {
    * id even if its manifests equal those of an earlier commit.
    */
   readonly drawMessage?: (() => string) | undefined;
+  /** The versions or builds that the agent has applied to an object, in the order in which they first came. */
+  readonly appliedBuilds: (object: SimObject) => readonly number[];
   /** Adds a line to the trace. The text is built only when tracing is on. */
   readonly trace: (text: () => string) => void;
 }
@@ -99,7 +102,26 @@ export function randomObject({ random, server }: SimEnvironment): SimObject {
 export function addCommit(environment: SimEnvironment, options: CommitOptions): void {
   const { commits, random, server } = environment;
   const identities = server.objects.map(({ identity }) => identity);
-  pushCommit(environment, drawCommit(random, identities, { before: commits.at(-1), ...options }));
+  const commit = identities[0]?.tagging
+    ? drawBuildCommit(environment, options.isHealthy)
+    : drawCommit(random, identities, { before: commits.at(-1), ...options });
+  pushCommit(environment, commit);
+}
+
+/** Sets a version on an object whose change is not applied yet, and sometimes on its targets too. */
+export function editHeldObject(environment: SimEnvironment): void {
+  const { commits, random, server, trace } = environment;
+  const held = server.objects.filter((each) => each.live && !isWritten(environment, each));
+  const object = held[random.int(held.length)];
+  if (object === undefined) return;
+  // Any earlier version, the held one, or one that Git has never had.
+  const version = random.int(Math.max(commits.length, 4) + 2);
+  const edges = random.chance(0.3) ? (desiredSpecOf(environment, object)?.edges ?? []) : [];
+  for (const each of [object, ...edges.flatMap(({ target }) => server.objects[target] ?? [])]) {
+    server.edit(each, editVersion(each.identity, version));
+    trace(() => `a user sets o${each.identity.index} to ${version}`);
+    if (random.chance(0.3)) runUntilSettled(environment, each);
+  }
 }
 
 export function pushCommit(environment: SimEnvironment, generatedCommit: Commit): void {
@@ -144,7 +166,8 @@ export function editExternally(environment: SimEnvironment): void {
   const object = randomObject(environment);
   const name = `o${object.identity.index}`;
   if (object.live === undefined) {
-    if (random.chance(0.5)) createAsUser(environment, object);
+    // What someone else ran before the first apply has come first, whatever its build.
+    if (random.chance(0.5) && !object.identity.tagging) createAsUser(environment, object);
   } else if (random.chance(0.25)) {
     server.remove(object, { isForeground: random.chance(0.5) });
     trace(() => `a user deletes ${name}`);

@@ -42,6 +42,10 @@ export interface ObservedWrite {
   readonly before: ObjectState;
   /** The version that was written. */
   readonly version: number;
+  /** The version that the agent last applied to an object. */
+  readonly lastBuild: (object: SimObject) => number | undefined;
+  /** Whether more than a manual edit may keep a target from going down to this version. */
+  readonly isHeldByGit: (target: SimObject, version: number) => boolean;
   /** The object's edges at the commit that was active when the write was planned. */
   readonly edges: readonly SimEdge[];
   /** Live objects with a lockstep edge to it. */
@@ -101,9 +105,14 @@ export class Observer {
       write.before.lowestPodVersion,
       write.before.reportedVersion,
     );
+    // A change is measured against the last apply too, so that no manual edit excuses it.
+    const applied = (write.isChange ? write.lastBuild(write.object) : undefined) ?? version;
+    const hasVersions = write.object.identity.tagging === undefined;
+    const raises = version > highestRunning || version > applied;
+    const lowers = version < lowestRunning || version < applied;
     return [
-      ...(version > highestRunning ? this.#checkUpgrade(write, version) : []),
-      ...(write.before.isActive && version < lowestRunning
+      ...(hasVersions && raises ? this.#checkUpgrade(write, version) : []),
+      ...(hasVersions && write.before.isActive && lowers
         ? this.#checkDowngrade(write, version)
         : []),
       ...(write.isChange ? this.#checkGates(write) : []),
@@ -148,15 +157,19 @@ export class Observer {
       ? reportedVersion
       : Number.NEGATIVE_INFINITY;
     const isDowngrade =
-      write.version < Math.max(highestVersion(write.before), reportedVersionOrNone);
+      write.object.identity.tagging === undefined &&
+      write.version < Math.max(highestVersion(write.before), reportedVersionOrNone) &&
+      write.version < (write.lastBuild(write.object) ?? Infinity);
     return write.edges.flatMap((edge) => {
       const target = write.target(edge.target);
       if (target === undefined || (edge.gate === "lockstep" && isDowngrade)) return [];
       const statesSinceRead = this.statesSince(target, write.readAt(target));
       const desired = write.desiredVersion(edge.target);
-      const isTargetDowngrading = statesSinceRead.some(
-        (each) => highestVersion(each) > (desired?.version ?? highestVersion(each)),
-      );
+      const isTargetDowngrading =
+        desired !== undefined &&
+        (desired.version < (write.lastBuild(target) ?? 0) ||
+          (write.isHeldByGit(target, desired.version) &&
+            statesSinceRead.some((each) => highestVersion(each) > desired.version)));
       const isTargetRollbackPending =
         write.isRollback &&
         edge.gate !== "exists" &&

@@ -10,6 +10,7 @@ import {
   disruptOperator,
   disruptPod,
   editExternally,
+  editHeldObject,
   isAllWritten,
   isWritten,
   matchesGit,
@@ -38,6 +39,7 @@ import { SimClock } from "./sim-clock.ts";
 import type { SimObject } from "./sim-object.ts";
 import { SimPort, type SimRequest, WRITE_VERBS } from "./sim-port.ts";
 import { SimServer } from "./sim-server.ts";
+import { TAGGINGS } from "./tagging.ts";
 import { WriteMonitor } from "./write-monitor.ts";
 
 /** The outcome of one scenario. */
@@ -94,20 +96,34 @@ export class Scenario {
   /** Whether something has happened since the latest pass began that the agent may not have seen. */
   #mayHaveUnseenChange = false;
 
-  constructor(seed: number, { isTraced }: { readonly isTraced: boolean }) {
+  /** Whether the scenario is about tags and the edits of held objects. It then has no incidents. */
+  readonly #isAboutTags: boolean;
+
+  constructor(
+    seed: number,
+    {
+      isTraced,
+      isAboutTags = false,
+    }: { readonly isTraced: boolean; readonly isAboutTags?: boolean },
+  ) {
+    this.#isAboutTags = isAboutTags;
+    // One in five has semver.
+    const tagging = isAboutTags ? TAGGINGS[seed % (TAGGINGS.length + 1)] : undefined;
     this.#random = seededRandom(seed);
     this.#faultInjector = new FaultInjector(this.#random);
-    this.#server = new SimServer(drawIdentities(this.#random), () => ({
+    this.#server = new SimServer(drawIdentities(this.#random, tagging), () => ({
       hasFinalizer: this.#random.chance(0.25),
       updatesObservedGenerationEarly: this.#random.chance(0.4),
     }));
-    this.#monitor = new WriteMonitor(this.#server);
-    const policy = seed % INCIDENT_SEED_INTERVAL === 0 ? drawPolicy(this.#random) : undefined;
+    this.#monitor = new WriteMonitor(this.#server, this.#clock);
+    const policy =
+      seed % INCIDENT_SEED_INTERVAL === 0 && !isAboutTags ? drawPolicy(this.#random) : undefined;
     this.#environment = {
       drawMessage: policy && (() => (this.#random.chance(0.25) ? OVERRIDE_MESSAGE : "change")),
       random: this.#random,
       server: this.#server,
       commits: this.#commits,
+      appliedBuilds: (object) => this.#monitor.returns.appliedBuilds(object),
       trace: (text) => {
         if (isTraced) this.#trace.push(text());
       },
@@ -135,6 +151,7 @@ export class Scenario {
       await this.#onCall.runFaultFreeIncident();
       this.#faultInjector.isStopped = false;
     }
+    if (this.#isAboutTags) await this.#releaseWithoutFaults();
     const eventCount = 8 + this.#random.int(14);
     for (let step = 0; step < eventCount; step += 1) {
       await this.#runRandomEvent();
@@ -146,17 +163,36 @@ export class Scenario {
     return { violations, trace: this.#trace, writes, deletes, passes: this.#passes };
   }
 
+  /** Gives the stack a history to return to. */
+  async #releaseWithoutFaults(): Promise<void> {
+    this.#faultInjector.isStopped = true;
+    for (let count = 0; count < 3; count += 1) {
+      addFinalCommit(this.#environment);
+      await this.#runUntilInSync();
+    }
+    this.#faultInjector.isStopped = false;
+  }
+
   async #runRandomEvent(): Promise<void> {
+    if (this.#isAboutTags && this.#random.chance(0.3)) {
+      editHeldObject(this.#environment);
+      await this.#passIfTriggered();
+    }
     if (this.#onCall !== undefined && this.#random.chance(0.3)) {
       this.#onCall.actRandomly();
       if (this.#random.chance(0.5)) await this.#passIfTriggered();
     }
-    if (this.#random.chance(POD_FAULT_PROBABILITY)) disruptPod(this.#environment);
+    if (this.#random.chance(this.#podFaultProbability)) disruptPod(this.#environment);
     const roll = this.#random.int(100);
     if (roll < 29) await this.#passIfUseful();
     else if (roll < 48) runRandomOperatorSteps(this.#environment, OPERATOR_STEPS_MAX.perEvent);
     else if (roll < 62) addRandomCommit(this.#environment);
     else this.#injectFault();
+  }
+
+  /** A target with failing pods may go back first, so frequent faults would leave little to judge. */
+  get #podFaultProbability(): number {
+    return this.#isAboutTags ? POD_FAULT_PROBABILITY / 10 : POD_FAULT_PROBABILITY;
   }
 
   #injectFault(): void {
@@ -316,7 +352,12 @@ export class Scenario {
     if (!this.#faultInjector.isStopped && this.#random.chance(0.06)) {
       this.#interleaveEvent(request, agent);
     }
-    this.#faultInjector.maybeReject(request);
+    try {
+      this.#faultInjector.maybeReject(request);
+    } catch (error) {
+      this.#monitor.returns.noteRejection(this.#server.find(request.key));
+      throw error;
+    }
   }
 
   /** Injects a random event between two requests of a pass. */
@@ -324,7 +365,7 @@ export class Scenario {
     const roll = this.#random.int(this.#onCall === undefined ? 9 : 12);
     this.#environment.trace(() => "  meanwhile:");
     this.#mayHaveUnseenChange = true;
-    if (this.#random.chance(POD_FAULT_PROBABILITY)) disruptPod(this.#environment);
+    if (this.#random.chance(this.#podFaultProbability)) disruptPod(this.#environment);
     if (roll >= 9) this.#onCall?.actRandomly();
     else if (roll < 4) {
       runRandomOperatorSteps(this.#environment, OPERATOR_STEPS_MAX.betweenRequests);

@@ -1,5 +1,14 @@
 import { describe, expect, test } from "vitest";
-import { CAUSES, FAMILY, ONE_STACK, RELEASES, runSeeds, seedRangesOfShard, WAVE } from "./seeds.ts";
+import {
+  CAUSES,
+  FAMILY,
+  ONE_STACK,
+  RELEASES,
+  runSeeds,
+  seedRangesOfShard,
+  TAGS,
+  WAVE,
+} from "./seeds.ts";
 
 describe("no write raises a dependent's version above its target's, and every stack gets in sync once Git satisfies its gates", () => {
   test.each(seedRangesOfShard(ONE_STACK, 2))(
@@ -7,6 +16,16 @@ describe("no write raises a dependent's version above its target's, and every st
     { timeout: 300_000 },
     async (range) => {
       expect(await runSeeds(ONE_STACK, range)).toEqual([]);
+    },
+  );
+});
+
+describe("whatever the tags, dependents go back first, and no manual edit opens a gate", () => {
+  test.each(seedRangesOfShard(TAGS, 2))(
+    "seeds $from to $to",
+    { timeout: 300_000 },
+    async (range) => {
+      expect(await runSeeds(TAGS, range)).toEqual([]);
     },
   );
 });

@@ -23,6 +23,11 @@ export const ONE_STACK: Simulation = {
   play: async (seed, options) => new Scenario(seed, options).run(),
 };
 
+export const TAGS: Simulation = {
+  seedCount: suiteSize({ sample: 40, soak: 2000 }),
+  play: async (seed, options) => new Scenario(seed, { ...options, isAboutTags: true }).run(),
+};
+
 export const FAMILY: Simulation = {
   seedCount: suiteSize({ sample: 8, soak: 2000 }),
   play: async (seed) => new FamilyScenario(seed).run(),

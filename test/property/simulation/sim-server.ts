@@ -18,6 +18,7 @@ import {
 import { hasHiddenPods, type ObjectIdentity, objectIdOf, versionText } from "./desired-spec.ts";
 import { POD_SPEC, statusOfPod } from "./sim-kubelet.ts";
 import { newObject, podsOf, replicaSetName, type SimObject, type SimPod } from "./sim-object.ts";
+import { containersOf } from "./tagging.ts";
 
 /** The API server, which holds the true state. */
 export class SimServer {
@@ -227,6 +228,7 @@ function isLabelled(object: JsonObject, label: string, value: string | undefined
 
 function podBody(identity: ObjectIdentity, pod: SimPod): JsonObject {
   const name = `o${identity.index}`;
+  const { tagging } = identity;
   const isStatefulSet = identity.kind === "StatefulSet.apps";
   const owner = isStatefulSet
     ? { kind: "StatefulSet", name, uid: pod.ownerUid, controller: true }
@@ -243,11 +245,12 @@ function podBody(identity: ObjectIdentity, pod: SimPod): JsonObject {
     uid: `pod-${pod.serial}`,
     labels: {
       app: name,
-      "app.kubernetes.io/version": versionText(pod.version),
+      ...(!tagging && { "app.kubernetes.io/version": versionText(pod.version) }),
       ...(isStatefulSet ? { "controller-revision-hash": pod.revision } : {}),
     },
     ownerReferences: [owner],
     ...(pod.isTerminating ? { deletionTimestamp: "2026-01-01T00:00:00Z" } : {}),
   };
-  return { apiVersion: "v1", kind: "Pod", metadata, spec: POD_SPEC, status: statusOfPod(pod) };
+  const spec = tagging ? { ...POD_SPEC, containers: containersOf(tagging, pod.version) } : POD_SPEC;
+  return { apiVersion: "v1", kind: "Pod", metadata, spec, status: statusOfPod(pod) };
 }

@@ -17,8 +17,10 @@ import {
   type ObjectState,
   Observer,
 } from "./observer.ts";
+import { ReturnLaw } from "./return-law.ts";
 import type { SimAgent } from "./sim-agent.ts";
-import type { SimObject } from "./sim-object.ts";
+import type { SimClock } from "./sim-clock.ts";
+import { podsOf, type SimObject } from "./sim-object.ts";
 import type { SimServer } from "./sim-server.ts";
 
 interface AppliedRecord {
@@ -36,6 +38,7 @@ export class WriteMonitor {
   deletes = 0;
   /** Set in a scenario with incidents. */
   incidentChecker: IncidentChecker | undefined;
+  readonly returns: ReturnLaw;
   readonly #server: SimServer;
   readonly #observer = new Observer();
   /** The agent's last apply of each object. */
@@ -43,9 +46,13 @@ export class WriteMonitor {
   /** For each object, the server's change counter (`serial`) after the agent's last write. */
   readonly #lastWriteSerials = new Map<SimObject, number>();
 
-  constructor(server: SimServer) {
+  constructor(server: SimServer, clock: SimClock) {
     this.#server = server;
-    server.onChange = (object) => this.#observer.record(object, server.serial);
+    this.returns = new ReturnLaw(server.objects, clock);
+    server.onChange = (object) => {
+      this.#observer.record(object, server.serial);
+      this.returns.noteChange(object);
+    };
     for (const object of server.objects) this.#observer.record(object, 0);
   }
 
@@ -118,17 +125,25 @@ export class WriteMonitor {
       writer: agent,
     });
     const isChange = lastApply?.text !== text;
+    const { version } = readSpec(object.live ?? body);
+    // The agent has also seen its own writes since the read.
+    const readAt = (other: SimObject): number =>
+      Math.max(reads.get(other) ?? this.#server.serial, this.#lastWriteSerials.get(other) ?? 0);
+    if (commit !== undefined && object.identity.tagging !== undefined && before.isActive) {
+      const statesOf = (other: SimObject) => this.#observer.statesSince(other, readAt(other));
+      this.violations.push(...this.returns.check(object, version, commit, statesOf));
+    }
     const violations = this.#observer.checkWrite({
       object,
       before,
-      version: readSpec(object.live ?? body).version,
+      version,
+      lastBuild: (other) => this.returns.lastBuild(other),
+      isHeldByGit: (target, build) => this.#isHeldByGit(target, build, commit),
       edges,
       dependents: this.#dependentsOf(object, commit),
       target: (index) => this.#server.objects[index],
       desiredVersion: (index) => this.#desiredVersionOf(commit, index),
-      // The agent has also seen its own writes since the read.
-      readAt: (other) =>
-        Math.max(reads.get(other) ?? this.#server.serial, this.#lastWriteSerials.get(other) ?? 0),
+      readAt,
       isChange,
       isRollback: this.incidentChecker?.isRollback(keyOf(object), agent) === true,
     });
@@ -142,6 +157,22 @@ export class WriteMonitor {
       isChange ? { edges, text, writer: agent, previousApply: lastApply } : lastApply,
     );
     this.#lastWriteSerials.set(object, this.#server.serial);
+    this.returns.noteWrite(object, version);
+  }
+
+  /** Whether more than a manual edit may keep the target from going down to its version in Git. */
+  #isHeldByGit(target: SimObject, version: number, commit: Commit | undefined): boolean {
+    const { returns } = this;
+    if (this.incidentChecker !== undefined || version < (returns.lastBuild(target) ?? Infinity))
+      return true;
+    return this.#dependentsOf(target, commit).some(
+      (each) =>
+        !isMember(each) ||
+        commit?.specs[each.identity.index] === undefined ||
+        returns.isFailing(each) ||
+        returns.appliedBuilds(each).some((build) => build > version && runsBuild(each, build)) ||
+        (returns.lastBuild(each) ?? Infinity) > version,
+    );
   }
 
   #serializeApply(object: SimObject, body: JsonObject, agent: SimAgent): string {
@@ -189,6 +220,10 @@ function lastVisibleApply(
   const isUnrecorded =
     last?.writer !== write.writer && !write.wasPresent && last?.previousApply?.text === write.text;
   return isUnrecorded ? last?.previousApply : last;
+}
+
+function runsBuild(object: SimObject, build: number): boolean {
+  return podsOf(object).some(({ version }) => version === build);
 }
 
 function edgeTo(

@@ -3,17 +3,20 @@ import { parseHookState } from "../../../core/manifests/hooks/state.ts";
 import { UNKNOWN_DIGEST } from "../../../core/manifests/inputs/render-digest.ts";
 import { setOrDelete } from "../../../core/model/base/collections.ts";
 import { parseTime } from "../../../core/model/base/time.ts";
-import type { ObjectKey } from "../../../core/model/object/object-id.ts";
+import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type { Observation } from "../../../core/model/object/observation.ts";
+import { renderImageHistories } from "../../../core/plan/images/stored.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import { readFights, renderFights } from "../../../core/plan/inventory/stored-fights.ts";
 import { listPossiblyChanged } from "../../../core/plan/inventory/unfinished-work.ts";
+import type { Plan } from "../../../core/plan/model/plan.ts";
 import { NO_HISTORY, type ObjectHistory } from "../../../core/plan/model/snapshot.ts";
 import { restoreProgress } from "../../../core/plan/result/standstill.ts";
 import { listProving } from "../../../core/release/judgement/workloads.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { restoreCrashLog } from "../../../core/rollout/crashes/streak.ts";
+import type { ImageHistory } from "../../../core/rollout/versions/image-history.ts";
 
 /** The planner's history of each object, and the part of it that the state ConfigMap stores. */
 export class ObjectHistoryStore {
@@ -26,6 +29,7 @@ export class ObjectHistoryStore {
   readonly #nonTrivialEntries = new Map<ObjectKey, ObjectHistory>();
   /** The objects that the last leader may have changed after it last stored its status. */
   readonly #possiblyChanged = new Set<string>();
+  readonly #images = new Map<ObjectKey, ImageHistory>();
   #plannedAtMs = 0;
 
   constructor(onChange: (key: ObjectKey) => void) {
@@ -60,6 +64,15 @@ export class ObjectHistoryStore {
     return { fights: renderFights(this.fights), restarts: renderFights(repeatedRestarts) };
   }
 
+  /** The histories of images, with what the plan adds. `undefined` if there are none. */
+  imagesToStore({ active }: Plan): string | undefined {
+    const histories = new Map(this.#images);
+    for (const { ref, nextHistory } of active) {
+      setOrDelete(histories, objectKey(ref.id), nextHistory.images);
+    }
+    return histories.size === 0 ? undefined : renderImageHistories(histories);
+  }
+
   /**
    * Whether a rejected write still waits for an early retry, which `attempts === 0` marks. A write
    * is retried early when a prune may have freed its port, name or quota, or an admission webhook
@@ -90,6 +103,7 @@ export class ObjectHistoryStore {
     const nonTrivialPart =
       entry && (entry.fights.whole ?? entry.restarts.whole ?? entry.ended ?? entry.refused);
     setOrDelete(this.#nonTrivialEntries, key, nonTrivialPart && entry);
+    setOrDelete(this.#images, key, entry?.images);
     this.#onChange(key);
   }
 
@@ -125,6 +139,10 @@ export class ObjectHistoryStore {
     for (const part of ["fights", "restarts"] as const) {
       for (const [id, each] of readFights(stored[part])) this.#update(id, { [part]: each });
     }
+  }
+
+  restoreImages(histories: ReadonlyMap<string, ImageHistory>): void {
+    for (const [id, images] of histories) this.#update(id, { images });
   }
 
   /** Adds the Job outcomes that other stacks recorded, unless this stack has its own outcome for the Job. */

@@ -11,6 +11,7 @@ import { queryKey } from "../../../core/plan/context/plan-context.ts";
 import { withLookupValues } from "../../../core/plan/desired/live-release.ts";
 import { ownedDigest } from "../../../core/plan/drift/detection.ts";
 import { findHistoryUpdates } from "../../../core/plan/history.ts";
+import { readImageHistories } from "../../../core/plan/images/stored.ts";
 import { Receipts } from "../../../core/plan/inventory/receipts.ts";
 import { listUndoneRollouts } from "../../../core/plan/inventory/rollback-target.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
@@ -198,6 +199,7 @@ export class PlannerState {
 
   restore(status: StackStatus | undefined, stored: StoredState, storedAtMs?: number): void {
     this.history.restore(status, stored, storedAtMs);
+    this.history.restoreImages(readImageHistories(stored, this.#setup.ports.digest));
     this.#provenance.restore(status);
     this.stateAge.restore(stored);
     this.receipts.restore(stored.receipts);

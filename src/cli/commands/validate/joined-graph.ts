@@ -42,6 +42,8 @@ export async function readJoinedGraph(
         (!declaresChildren(each.config) || children?.get(each.config.name)?.rejected.length === 0),
     );
   const graph = joinGraphs(rendered, isComplete);
-  const findings = graph.findings.filter((each) => each.stacks.some((name) => selected.has(name)));
+  const findings = [...graph.findings, ...graph.findBlindGates()].filter((each) =>
+    each.stacks.some((name) => selected.has(name)),
+  );
   return { ...graph, findings, isComplete };
 }

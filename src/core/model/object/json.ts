@@ -190,3 +190,15 @@ function countKeys(value: Json): number {
   const ownKeyCount = isJsonList(value) ? 0 : members.length;
   return members.reduce<number>((sum, each) => sum + countKeys(each), ownKeyCount);
 }
+
+/** Adds entries to the map at `path`, and creates the map if it is missing. */
+export function mergeAt(
+  body: JsonObject,
+  path: readonly string[],
+  entries: readonly (readonly [string, string])[],
+): JsonObject {
+  if (entries.length === 0) return body;
+  const [field, ...remainingPath] = path;
+  if (field === undefined) return { ...body, ...Object.fromEntries(entries) };
+  return { ...body, [field]: mergeAt(objectAt(body, field) ?? {}, remainingPath, entries) };
+}

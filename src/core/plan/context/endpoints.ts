@@ -42,6 +42,7 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
     memos,
     ...observed,
     desired: isNeverUpdated ? undefined : item?.wanted.expected,
+    applied: isNeverUpdated ? undefined : findApplied(item),
     change: change === "none" && inputChange === "pending" ? inputChange : change,
     operatorLag:
       INPUT_LAGS[inputChange] ?? findOperatorLag(item, observed.rollout, context.snapshot),
@@ -53,6 +54,12 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
     ...(plan === undefined ? NOT_PLANNED_YET : describePlannedEndpoint(context, plan)),
     ...(isNeverUpdated || isSyncedByOthers ? { isDrifted: false } : {}),
   };
+}
+
+function findApplied(item: ObjectState | undefined): EdgeEndpoint["applied"] {
+  const { lastApplied } = item ?? {};
+  if (lastApplied === undefined || lastApplied.kind === "none") return undefined;
+  return lastApplied.kind === "known" ? lastApplied.desired.expected : "lost";
 }
 
 /** A hook is judged all the same, because its result decides whether the rollout goes on. */
@@ -266,17 +273,24 @@ function findFreshQuery(snapshot: Snapshot, ref: ObjectRef): Query | undefined {
   }
 }
 
-/** Whether the object waits for a dependent to be downgraded or rolled back first. */
+/** Whether the object waits for a dependent to go back first. */
 function isDowngradeHeld(context: PlanContext, plan: ObjectPlan): boolean {
-  if (plan.blockers.length === 0) return false;
-  if (waitsForRollback(plan)) return true;
-  const blockingKeys = new Set(plan.blockers.map((each) => objectKey(each.to)));
-  return findLockstepEdgesTo(context, objectKey(plan.ref.id)).some((edge) =>
-    blockingKeys.has(objectKey(edge.dependent)),
-  );
+  return waitsForRollback(plan) || findHoldingDependents(context, plan).length > 0;
 }
 
-/** Whether a rollback holds the object until one of its dependents has been rolled back. */
+/** The dependents whose versions hold the object's write. */
+export function findHoldingDependents(
+  context: PlanContext,
+  plan: ObjectPlan,
+): readonly ObjectKey[] {
+  if (plan.blockers.length === 0) return [];
+  const blockingKeys = new Set(plan.blockers.map((each) => objectKey(each.to)));
+  return findLockstepEdgesTo(context, objectKey(plan.ref.id))
+    .map(({ dependent }) => objectKey(dependent))
+    .filter((each) => blockingKeys.has(each));
+}
+
+/** Whether a rollback or a revert in Git holds the object until one of its dependents has gone back. */
 export function waitsForRollback({ blockers }: ObjectPlan): boolean {
   return blockers.some(({ reason }) => reason === "DependentFirst");
 }

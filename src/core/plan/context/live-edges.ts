@@ -29,7 +29,7 @@ import type { PlanContext } from "./plan-context.ts";
  * last applied states. An edge that Git has dropped still counts, because one commit may both
  * remove an edge and downgrade its target.
  */
-function findLiveOnlyEdges(context: PlanContext): readonly Edge[] {
+export function findLiveOnlyEdges(context: PlanContext): readonly Edge[] {
   const { desired, members, rules } = context.snapshot;
   const input = { manifests: desired.manifests, associations: rules.associations };
   const referringObjects = [...context.select(selectWithReferences).values()];

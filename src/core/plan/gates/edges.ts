@@ -7,18 +7,20 @@ import type { ResolvedEdge, SkewWrite } from "../../rollout/gates/resolved-edge.
 import type { GateOverride, GateResult } from "../../rollout/gates/result.ts";
 import { checkSkew } from "../../rollout/gates/skew.ts";
 import { waveEdge } from "../../rollout/graph/annotations/waves.ts";
-import { declaredVersion } from "../../rollout/graph/declared-version.ts";
-import { type Edge, edgeKey, unmergeEdge } from "../../rollout/graph/model/edge.ts";
+import { declaredVersion, withVersionContainerOf } from "../../rollout/graph/declared-version.ts";
+import { type Edge, edgeKey, isReversible, unmergeEdge } from "../../rollout/graph/model/edge.ts";
 import { findStatusQueries, resolveEndpoint } from "../context/endpoints.ts";
 import { findGitLockstepEdgesTo, findLockstepEdgesTo } from "../context/live-edges.ts";
 import { type PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { withoutReadinessWaits } from "../hooks/readiness.ts";
-import type { ObjectPlan, Query } from "../model/plan.ts";
+import { isReturning } from "../images/change.ts";
+import { earliest, type ObjectPlan, type Query } from "../model/plan.ts";
 import type { DesiredState } from "../model/snapshot.ts";
 import { withoutRepairBlockingEdges } from "../webhooks/repair.ts";
 import { type ExternalLookup, findExternal } from "./external.ts";
 import { withProducerWaits } from "./produced-secrets.ts";
+import { findEditDeadline } from "./undone-edits.ts";
 
 /** The write whose gates are checked. */
 export type GatedWrite = Pick<SkewWrite, "kind" | "body" | "isRecreate">;
@@ -36,6 +38,8 @@ export interface WriteEdges {
   readonly externals: readonly ExternalLookup[];
   /** Reads of the rollout statuses that the endpoints lack. */
   readonly queries: readonly Query[];
+  /** When a closed gate may open without an event. */
+  readonly untilMs: number | undefined;
 }
 
 export function evaluateEdges(
@@ -43,7 +47,7 @@ export function evaluateEdges(
   context: PlanContext,
   write: GatedWrite,
 ): WriteEdges {
-  const self = resolveEndpoint(context, item.manifest.id);
+  const self = withComparableVersions(resolveEndpoint(context, item.manifest.id));
   const dependents = findDependentEdges(item, context, { self, ...write }).map((edge) =>
     resolveEdge(context, edge, edge.dependent),
   );
@@ -59,7 +63,12 @@ export function evaluateEdges(
       : [];
     const ids = [...dependents, ...targets].map(({ endpoint }) => endpoint.id);
     const queries = findStatusQueries(context, [self.id, ...ids]);
-    return { self, targets, dependents, gates, skew, externals, queries };
+    const untilMs = earliest(
+      targets
+        .map(({ edge }) => findEditDeadline(objectKey(edge.target), context))
+        .filter((each) => each !== Infinity),
+    );
+    return { self, targets, dependents, gates, skew, externals, queries, untilMs };
   }
   const gitEdges = withProducerWaits(context.edgesFrom.get(item.key) ?? [], context);
   const edges = isChange
@@ -69,7 +78,7 @@ export function evaluateEdges(
         context,
       )
     : gitEdges;
-  const resolvedEdges = edges.map((edge) => resolveEdge(context, edge, edge.target));
+  const resolvedEdges = edges.map((edge) => resolveTarget(item, edge, context));
   const withoutExternalResults = evaluate(resolvedEdges, []);
   if (edges.every(({ externalKind }) => externalKind === "")) return withoutExternalResults;
   // An edge to a target outside the cluster points at the Secret that says how to reach it. Query
@@ -152,10 +161,39 @@ function findDependentEdges(
   return needsLiveEdges ? findLockstepEdgesTo(context, key) : findGitLockstepEdgesTo(context, key);
 }
 
+/** Resolves an edge of the item, and decides whether its target goes back after it. */
+function resolveTarget(item: ObjectState, edge: Edge, context: PlanContext): ResolvedEdge {
+  const { snapshot, states } = context;
+  const resolved = resolveEdge(context, edge, edge.target);
+  const key = objectKey(edge.target);
+  // A target that goes back without waiting, because it is stalled, must not hold the item at its later version.
+  const isDowngradeHeld =
+    resolved.endpoint.isDowngradeHeld === true
+      ? findEditDeadline(key, context) === undefined
+      : snapshot.isRollback !== true &&
+        isReversible(edge) &&
+        [item, states.get(key)].every((each) => isReturning(each, snapshot));
+  return { ...resolved, endpoint: { ...resolved.endpoint, isDowngradeHeld } };
+}
+
 function resolveEdge(context: PlanContext, edge: Edge, endpointId: ObjectId): ResolvedEdge {
   return {
     edge: withUnknownVersionPolicy(context, edge),
-    endpoint: asSeenBy(edge.dependent, resolveEndpoint(context, endpointId)),
+    endpoint: asSeenBy(
+      edge.dependent,
+      withComparableVersions(resolveEndpoint(context, endpointId)),
+    ),
+  };
+}
+
+function withComparableVersions(endpoint: EdgeEndpoint): EdgeEndpoint {
+  const { applied, change, desired, rollout } = endpoint;
+  if (change === "none" || desired === undefined || rollout === undefined) return endpoint;
+  const object = withVersionContainerOf(desired, rollout.object);
+  return {
+    ...endpoint,
+    rollout: object === rollout.object ? rollout : { ...rollout, object },
+    applied: typeof applied === "object" ? withVersionContainerOf(desired, applied) : applied,
   };
 }
 
@@ -179,10 +217,8 @@ function withUnknownVersionPolicy(context: PlanContext, edge: Edge): Edge {
  * neighbouring waves, so without these a change in wave 2 would overtake wave 0 whenever wave 1 has
  * nothing to do.
  */
-function findEarlierWaveEdges(
-  { key, manifest }: ObjectState,
-  context: PlanContext,
-): readonly Edge[] {
+function findEarlierWaveEdges(item: ObjectState, context: PlanContext): readonly Edge[] {
+  const { key, manifest } = item;
   const { waves } = context.snapshot.desired.graph;
   const objectWave = waves?.byObject.get(key);
   if (waves === undefined || objectWave === undefined) return [];
@@ -198,7 +234,8 @@ function findEarlierWaveEdges(
   const earlierWaveEdges = directEdges.filter(
     ({ target }) => (waves.byObject.get(objectKey(target)) ?? objectWave) < objectWave,
   );
-  if (earlierWaveEdges.length === 0 || isHeldByPendingTargets(earlierWaveEdges, context)) return [];
+  if (earlierWaveEdges.length === 0 || isHeldByPendingTargets(item, earlierWaveEdges, context))
+    return [];
   return context
     .findPlans(waveIfUnsettled, objectWave)
     .filter(({ ref }) => !awaitedKeys.has(objectKey(ref.id)))
@@ -211,13 +248,16 @@ function findEarlierWaveEdges(
  * needs no extra edges. A pending change alone does not close a gate: the target may be only
  * observed, and already match Git.
  */
-function isHeldByPendingTargets(edges: readonly Edge[], context: PlanContext): boolean {
+function isHeldByPendingTargets(
+  item: ObjectState,
+  edges: readonly Edge[],
+  context: PlanContext,
+): boolean {
   const { versionPaths } = context.snapshot.rules;
   return (
     edges.every(({ target }) => context.states.get(objectKey(target))?.isPending) &&
     edges.some(
-      (edge) =>
-        evaluateGate(resolveEdge(context, edge, edge.target), versionPaths).blockers.length > 0,
+      (edge) => evaluateGate(resolveTarget(item, edge, context), versionPaths).blockers.length > 0,
     )
   );
 }

@@ -1,5 +1,6 @@
 import { formatLocation, type Manifest, type Warning } from "../../manifests/manifest.ts";
 import { indexOfKey } from "../../manifests/parsing/reassembly.ts";
+import { uniqueBy } from "../../model/base/collections.ts";
 import { explainProblem } from "../../model/base/problem.ts";
 import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import { indexManifests } from "../../rollout/graph/input.ts";
@@ -34,7 +35,7 @@ export function findGraphWarnings(context: PlanContext): readonly Warning[] {
     return { where: formatLocation(manifest.location), what };
   });
   const skews = context.findPlans(hasSkew).flatMap(({ skewWarnings = [] }) => skewWarnings);
-  return [...skews, ...cycleWarnings, ...findTargetWarnings(context)];
+  return [...uniqueBy(skews, ({ what }) => what), ...cycleWarnings, ...findTargetWarnings(context)];
 }
 
 function hasSkew({ skewWarnings }: ObjectPlan): boolean {

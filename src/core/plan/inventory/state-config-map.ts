@@ -110,6 +110,8 @@ export interface StoredState {
   readonly restoredAt?: string | undefined;
   /** The latest rollouts (`parseRollouts`). */
   readonly rollouts?: string | undefined;
+  /** The order in which the objects' versions and images came (`readImageHistories`). */
+  readonly images?: string | undefined;
   /** The newest rollout that the report branch has (`reportedRolloutsMarkerOf`). */
   readonly reportedRollouts?: string | undefined;
   /** Set while the stack is rolled back (`parseRollback`). */
@@ -257,6 +259,8 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     waveReports: { ...optionalList("waveReports"), damage: "tolerated" },
     // Forgotten records are left in place.
     helmRecords: { ...optionalList("helmRecords"), damage: "tolerated" },
+    // It is built again from the rollouts.
+    images: { ...optionalText("images"), damage: "tolerated" },
     // Losing these costs a dry run, a count, an entry of the history or a repeated message.
     receipts: { ...text("receipts"), damage: "tolerated" },
     fights: { ...text("fights"), damage: "tolerated" },

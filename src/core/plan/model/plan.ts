@@ -185,6 +185,8 @@ export interface ObjectPlan {
   readonly isActiveHook?: true;
   /** It would be ready, but for `stableFor` or a check. */
   readonly isUnproven?: true;
+  /** A commit takes it back to earlier images, and its targets wait until it is there. */
+  readonly isGoingBack?: true;
   /** Whether the step replaces pods; `undefined` if that is unknown or the object has none. */
   readonly restartsPods?: boolean | undefined;
   readonly pending?: PendingChange | undefined;
@@ -195,7 +197,7 @@ export interface ObjectPlan {
   readonly outage?: OutageStatus;
   readonly disruptions?: DisruptionStatus;
   readonly standstill?: StandstillStatus;
-  /** Set while it runs a higher version than a `lockstep` target, or several builds of a tag. */
+  /** Set while it runs a higher version than a `lockstep` target or several builds of a tag, or a gate cannot see its version. */
   readonly skewWarnings?: readonly Warning[];
   readonly mode: ChosenMode;
   /** Set while a label or annotation on the live object stops all writes. */

@@ -32,6 +32,7 @@ import type { ConfigSourceView } from "../../rollout/restart/source-view.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import type { Blocker, Verdict } from "../../rollout/verdict.ts";
 import type { ExternalStatus } from "../../rollout/versions/external.ts";
+import type { ImageHistory } from "../../rollout/versions/image-history.ts";
 import type { Version } from "../../rollout/versions/version.ts";
 import type { ReceiptCheck, Verification } from "../inventory/receipts.ts";
 import type { OtherAnnouncements } from "./announcement.ts";
@@ -137,6 +138,11 @@ export interface ForeignObjects {
   readonly find: (key: ObjectKey) => ForeignObject | undefined;
   /** Why the stack `owner` does not count its object as rolled out, even while it looks ready. */
   readonly findInstability?: (key: ObjectKey, owner: string) => Verdict | undefined;
+  /**
+   * The wait for a stack that goes back before this one: one with it in `dependsOn`, or the owner of
+   * one of these dependents. Empty if there is no wait, and `undefined` if there is no such stack.
+   */
+  readonly findReturnWaits?: (dependents: readonly ObjectKey[]) => readonly Blocker[] | undefined;
   /** The other stacks are not loaded before an `other-stacks` query, as in a preview. */
   readonly needsCheck: boolean;
 }
@@ -479,7 +485,9 @@ export interface ObjectHistory {
   readonly crashes?: CrashLog | undefined;
   /** Restored from the status. */
   readonly outage?: OutageStatus | undefined;
-  /** The active rollback cannot apply this object's change, so the object's targets do not wait for it. */
+  /** Also stored in the state ConfigMap, before the write that it describes. */
+  readonly images?: ImageHistory | undefined;
+  /** The change that takes the object back cannot be applied, so its targets do not wait for it. */
   readonly isRollbackStuck?: true;
   /** A change that the active rollback has given up. `id` has the object's uid, revision and digest. */
   readonly droppedChange?: {

@@ -25,6 +25,7 @@ import {
 import { dryRunBody } from "../desired/request-body.ts";
 import { chooseReceiptKind } from "../drift/detection.ts";
 import { isWritable } from "../drift/revert.ts";
+import { updateImageHistory } from "../images/change.ts";
 import { modeInManifest } from "../model/mode.ts";
 import {
   earliest,
@@ -35,6 +36,7 @@ import {
 } from "../model/plan.ts";
 import type { ObjectHistory, Snapshot, StackRules } from "../model/snapshot.ts";
 import { findUnappliedProtection } from "../policy/keep.ts";
+import { warnOfBlindGates } from "./blind-gates.ts";
 import { describeConditions } from "./conditions.ts";
 import type { Decision } from "./decision.ts";
 import { describeFight, planDrifts } from "./drifts.ts";
@@ -143,6 +145,7 @@ function warnOfSkew(
 ): Pick<ObjectPlan, "skewWarnings"> {
   const skewWarnings = [
     ...warnOfExistingSkew(item, versions, context),
+    ...warnOfBlindGates(item, context),
     ...warnOfMixedBuilds(item, context.snapshot),
   ];
   return skewWarnings.length === 0 ? {} : { skewWarnings };
@@ -180,12 +183,15 @@ function updateHistory(
   item: ObjectState,
   decision: Decision,
   updates: Pick<ObjectHistory, "progress" | "crashes" | "outage" | "fights" | "restarts">,
-  { rules, nowMs }: Snapshot,
+  snapshot: Snapshot,
 ): ObjectHistory {
+  const { rules, nowMs } = snapshot;
   const ownLive = findOwnLiveObject(item);
+  const images = updateImageHistory(item, snapshot);
   return {
     ...item.history,
     ...updates,
+    ...(images && { images }),
     verified: decision.drift.verified,
     receipt: chooseReceiptKind(item, decision.drift),
     uid: ownLive === undefined ? item.history.uid : uidOf(ownLive),

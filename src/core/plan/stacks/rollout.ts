@@ -56,6 +56,7 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
     return wait("NotObserved", "it has not reported on a new version yet");
   }
   if (rollout === undefined) return wait(...explainNotStarted(dependency));
+  if (letsDependentsGoFirst(status)) return undefined;
   if (status.manualRepairs) return wait("Stalled", "it was changed by hand during its rollout");
 
   const tiersInThisStack: ReadonlyMap<string, number> = graph.tiers;
@@ -72,6 +73,16 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
   if (tooNewKeys.length === 0) return wait(...explainUnfinished(dependency));
   const exempt = findObjectsToDowngradeFirst(tooNewKeys, graph);
   return { ...wait("RollingOut", `its downgrade follows that of ${tooNewKeys[0]}`), exempt };
+}
+
+/** Whether the stack has done all that it can, until the stacks that depend on it have gone back. */
+function letsDependentsGoFirst({ objects }: StackStatus): boolean {
+  const waitsForStack = objects.some(({ blockers }) =>
+    blockers.some(({ origin, reason }) => reason === "DependentFirst" && origin === STACK_ORIGIN),
+  );
+  return (
+    waitsForStack && objects.every((each) => isSettled(each) || each.phase === "DelayingChanges")
+  );
 }
 
 /** A blocker's reason code, and its text for what was observed. */

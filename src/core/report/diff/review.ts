@@ -8,8 +8,12 @@ import {
   type StackStatus,
 } from "../documents/status-document.ts";
 import { explainHeld } from "../messages/blockers.ts";
+import { markdownCode } from "../messages/markdown.ts";
 import { createObjectNamer, type ObjectNamer } from "../messages/objects.ts";
 import { describeMissingPermissions, isMissingPermission } from "../messages/permissions.ts";
+
+/** The most warnings about gates in the review of one stack. The status has the others. */
+const WARNINGS_MAX = 10;
 
 /** Something that would stop a sync, or a part of it. */
 export interface PredictedFailure {
@@ -38,11 +42,15 @@ export interface Review {
 
 export function reviewPlan(status: StackStatus): Review {
   const isValid = status.problems.length === 0;
+  const changes = status.objects.filter(
+    ({ action }) => isValid && action !== "keep" && action !== "skip",
+  );
+  const blindGates = status.lints.filter(({ objects }) =>
+    objects?.some((key) => changes.some(({ id }) => id === key)),
+  );
   return {
     name: createObjectNamer(status),
-    changes: status.objects.filter(
-      ({ action }) => isValid && action !== "keep" && action !== "skip",
-    ),
+    changes,
     orphans: isValid ? status.orphans : [],
     failures: findFailures(status),
     notes: [
@@ -52,6 +60,9 @@ export function reviewPlan(status: StackStatus): Review {
       status.suspended === undefined
         ? []
         : ["The stack is suspended. Nothing is applied until it is resumed."],
+      blindGates
+        .slice(0, WARNINGS_MAX)
+        .map(({ where, what }) => `**Warning:** ${markdownCode(`${where}: ${what}`)}`),
     ].flat(),
   };
 }

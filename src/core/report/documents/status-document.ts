@@ -185,6 +185,8 @@ const object = z.object({
   outage: outageSchema.exactOptional(),
   disruptions: disruptionsSchema.exactOptional(),
   standstill: standstillSchema.exactOptional(),
+  /** A commit takes it back to earlier images, and what it depends on waits until it is there. */
+  goingBack: z.literal(true).exactOptional(),
   /** The commit that was last applied to the object; empty if none was. */
   appliedRevision: z.string(),
   /**
@@ -571,7 +573,14 @@ export const stackSchema = z.object({
   /** Validation errors. */
   problems: z.array(validationError),
   /** Warnings, which block nothing. */
-  lints: z.array(z.object({ where: z.string(), what: z.string() })),
+  lints: z.array(
+    z.object({
+      where: z.string(),
+      what: z.string(),
+      /** For a gate that cannot see a version: the objects whose changes it concerns. */
+      objects: z.array(z.string()).exactOptional(),
+    }),
+  ),
   /** Files of the active revision that yield no Kubernetes objects. Absent if there are none. */
   leftOut: leftOut.exactOptional(),
   /** Errors from the API server, Git or the forge. */

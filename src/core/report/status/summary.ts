@@ -279,6 +279,7 @@ function summarizeObject(
     phase: phaseOf(plan, pass),
     ...(plan.isNotRun && { notRun: true }),
     ...(plan.isActiveHook && { activeHook: true }),
+    ...(plan.isGoingBack && { goingBack: true }),
     action: plan.action,
     ...describeWrites(plan, pass),
     ...describeChange(plan, pass),

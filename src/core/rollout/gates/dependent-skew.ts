@@ -21,7 +21,13 @@ import {
   unknownVersionGate,
 } from "./result.ts";
 import { assessPresence } from "./rolled-out.ts";
-import { knownVersions, maxVersionOf, type VersionBound } from "./version-bounds.ts";
+import {
+  appliedVersionOf,
+  isExemptFromComparison,
+  knownVersions,
+  maxVersionOf,
+  type VersionBound,
+} from "./version-bounds.ts";
 
 type VersionWrite = Pick<SkewWrite, "kind" | "self" | "body" | "isRecreate">;
 
@@ -44,6 +50,7 @@ export function checkDowngradeRule(
   if (maxVersion.kind === "absent" || !mayGoBelowLowestVersion(write, edge, newVersion, paths)) {
     return OPEN;
   }
+  if (isExemptFromComparison(edge, { dependent: endpoint, target: write.self }, paths)) return OPEN;
   if (endpoint.observation === "unreadable") {
     return gateOfVerdict(resolvedEdge, assessPresence(endpoint), versionString);
   }
@@ -105,7 +112,10 @@ export function mayLowerMaxVersion(
   { self, body, isRecreate }: VersionWrite,
   paths: VersionPaths,
 ): boolean {
-  const highest = highestOf(knownVersions(self, dependentOptions(paths)));
+  const highest = highestOf([
+    ...knownVersions(self, dependentOptions(paths)),
+    ...[appliedVersionOf(self, paths) ?? []].flat(),
+  ]);
   const newVersion = parseVersion(declaredVersion(body, paths));
   if (newVersion === undefined) return highest !== undefined;
   if (highest === undefined || isRecreate === true) return self.rollout !== undefined;
@@ -132,8 +142,9 @@ function dependentOptions(paths: VersionPaths): VersionOptions {
 }
 
 /**
- * Whether the new version may be below the object's lowest known one. Removing the version counts
- * too, and so does writing any version in a recreate, or while none is known.
+ * Whether the new version may be below the object's lowest known one, or below the last applied one,
+ * which a manual edit may have lowered since. Removing the version counts too, and so does writing any
+ * version in a recreate, or while none is known.
  */
 function mayGoBelowLowestVersion(
   write: VersionWrite,
@@ -143,7 +154,11 @@ function mayGoBelowLowestVersion(
 ): boolean {
   if (write.self.rollout === undefined && write.self.change !== "sent") return false;
   const lowestKnownVersion = lowestOf(knownVersions(write.self, { paths, trust: edge.trust }));
-  if (newVersion === undefined) return lowestKnownVersion !== undefined;
-  if (lowestKnownVersion === undefined || write.isRecreate === true) return true;
-  return mayExceed(lowestKnownVersion, newVersion, edge.compare);
+  const earlier = [lowestKnownVersion, appliedVersionOf(write.self, paths)].flatMap(
+    (each) => each ?? [],
+  );
+  if (newVersion === undefined) return earlier.length > 0;
+  const isUnknown = lowestKnownVersion === undefined || write.self.applied === "lost";
+  if (isUnknown || write.isRecreate === true) return true;
+  return earlier.some((each) => mayExceed(each, newVersion, edge.compare));
 }

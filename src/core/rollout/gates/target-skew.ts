@@ -10,7 +10,6 @@ import {
   parseVersion,
   type Version,
 } from "../versions/version.ts";
-import { checkDowngradeRule } from "./dependent-skew.ts";
 import { checkExternal } from "./external.ts";
 import { rolledOutGate } from "./gate.ts";
 import type { ResolvedEdge, SkewWrite } from "./resolved-edge.ts";
@@ -25,14 +24,15 @@ import {
 } from "./result.ts";
 import { assessPresence } from "./rolled-out.ts";
 import {
+  appliedVersionOf,
   desiredVersionOf,
   highestCertainVersion,
+  isExemptFromComparison,
   knownVersions,
   minVersionOf,
 } from "./version-bounds.ts";
 
 interface TargetCheck extends ResolvedEdge {
-  readonly write: SkewWrite;
   readonly paths: VersionPaths;
   readonly newVersion: Version;
   readonly direction: Direction;
@@ -53,15 +53,20 @@ export function checkUpgradeAndRolloutRules(
 ): GateResult {
   const { edge, endpoint } = resolvedEdge;
   const isChange = write.kind === "change";
-  const newVersion = parseVersion(declaredVersion(write.body, paths));
+  const isExempt =
+    edge.externalKind === "" &&
+    isExemptFromComparison(edge, { dependent: write.self, target: endpoint }, paths);
+  const newVersion = isExempt ? undefined : parseVersion(declaredVersion(write.body, paths));
   const direction = findDirection(write, newVersion, edge.compare, paths);
   const error = isChange ? findBlockingError(resolvedEdge, direction, paths) : undefined;
   if (error !== undefined) return rejectedGate(resolvedEdge, error);
   if (endpoint.hasNothingToRun === true) return OPEN;
   if (direction !== "raises" && !isChange) return OPEN;
   if (edge.externalKind !== "") return checkExternalTarget(resolvedEdge, newVersion, direction);
-  if (newVersion === undefined) return rolledOutGate(resolvedEdge, paths);
-  const check = { edge, endpoint, write, paths, newVersion, direction };
+  if (newVersion === undefined) {
+    return endpoint.isDowngradeHeld === true ? OPEN : rolledOutGate(resolvedEdge, paths);
+  }
+  const check = { edge, endpoint, paths, newVersion, direction };
   return isChange ? checkChange(check) : checkUpgrade(check);
 }
 
@@ -111,7 +116,8 @@ function checkChange(check: TargetCheck): GateResult {
   }
   if (direction === "lowers") return OPEN;
   const upgrade = checkUpgrade(check);
-  if (upgrade.blockers.length > 0 || isTargetHeldByDependents(check)) return upgrade;
+  // The rollout rule could deadlock with a target that waits for its dependents.
+  if (upgrade.blockers.length > 0 || endpoint.isDowngradeHeld === true) return upgrade;
   const rollout = checkRollout(check);
   return rollout.blockers.length === 0 && upgrade.overrides.length > 0 ? upgrade : rollout;
 }
@@ -169,37 +175,25 @@ function checkRollout(check: TargetCheck): GateResult {
   return unknownVersionGate(check, undefined, { detail });
 }
 
-/**
- * Whether the target waits for one of its dependents to be downgraded or rolled back. The rollout
- * rule then does not apply, because it could deadlock. The target's write may be a change from Git
- * or a revert.
- */
-function isTargetHeldByDependents({ edge, endpoint, write, paths }: TargetCheck): boolean {
-  if (endpoint.isDowngradeHeld === true) return true;
-  const needsWrite =
-    endpoint.change === "pending" || (endpoint.change === "none" && endpoint.isDrifted);
-  if (!needsWrite || endpoint.desired === undefined || endpoint.rollout === undefined) return false;
-  const targetWrite = { kind: "revert", self: endpoint, body: endpoint.desired } as const;
-  return checkDowngradeRule(targetWrite, { edge, endpoint: write.self }, paths).blockers.length > 0;
-}
-
 /** What a write does to the highest version of its object. */
 type Direction = "raises" | "keeps" | "lowers";
 
 /**
- * Compares the new version with the highest that the dependent certainly runs. A write without a
- * valid version is `keeps`. Otherwise, a recreate or an unknown highest version is `raises`.
+ * Compares the new version with the highest that the dependent certainly runs, and with the one that
+ * was last applied. The stricter result counts, so that no manual edit opens a gate. A write without a
+ * valid version is `keeps`. Otherwise, a recreate or an unknown earlier version is `raises`.
  */
 function findDirection(
-  write: SkewWrite,
+  { isRecreate, self }: SkewWrite,
   newVersion: Version | undefined,
   compare: Edge["compare"],
   paths: VersionPaths,
 ): Direction {
   if (newVersion === undefined) return "keeps";
-  if (write.isRecreate === true) return "raises";
-  const highest = highestCertainVersion(write.self, { paths, trust: "status" });
-  if (highest === undefined) return "raises";
-  if (mayExceed(newVersion, highest, compare)) return "raises";
-  return compareVersions(newVersion, highest, "full") < 0 ? "lowers" : "keeps";
+  if (isRecreate === true || self.applied === "lost") return "raises";
+  const highest = highestCertainVersion(self, { paths, trust: "status" });
+  const earlier = self.applied === undefined ? [highest] : [highest, appliedVersionOf(self, paths)];
+  if (earlier.some((each) => !each || mayExceed(newVersion, each, compare))) return "raises";
+  const isLower = earlier.every((each) => each && compareVersions(newVersion, each, "full") < 0);
+  return isLower ? "lowers" : "keeps";
 }

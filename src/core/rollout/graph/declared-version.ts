@@ -8,7 +8,14 @@ import {
 } from "../../catalogue/expression/expression.ts";
 import { compileExpression, compilePath } from "../../catalogue/schema/entries.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
-import { type Json, type JsonObject, listAt, numberAt, textAt } from "../../model/object/json.ts";
+import {
+  type Json,
+  type JsonObject,
+  listAt,
+  mergeAt,
+  numberAt,
+  textAt,
+} from "../../model/object/json.ts";
 import {
   isBuiltInKind,
   podTemplateOrPodOf,
@@ -70,7 +77,7 @@ const BUILT_IN_RULES: VersionPaths = new Map(
   }),
 );
 const VERSION_LABEL = "app.kubernetes.io/version";
-const DEFAULT_CONTAINER_ANNOTATION = "kubectl.kubernetes.io/default-container";
+export const DEFAULT_CONTAINER_ANNOTATION = "kubectl.kubernetes.io/default-container";
 
 /**
  * The version that a manifest, desired object or live object declares, as written. It might not be
@@ -135,6 +142,25 @@ export function versionAt(pod: JsonObject, location: VersionLocation): string | 
   if (location.kind === "annotation") return annotationOf(pod, CONTROL_KEYS.version) || undefined;
   if (location.kind === "label") return labelOf(pod, VERSION_LABEL) || undefined;
   return imageVersion(textAt(containerOf(pod, location.container), "image") ?? "");
+}
+
+/**
+ * An earlier state of a workload, with its version in the container that has it in `desired`. Otherwise a
+ * commit that names the main container would compare that container's version with a sidecar's.
+ */
+export function withVersionContainerOf(desired: JsonObject, earlier: JsonObject): JsonObject {
+  const [wanted, template = {}] = [desired, earlier].map(podTemplateOrPodOf);
+  const [after, before] = [wanted ?? {}, template].map((each) => findVersionLocation(each));
+  if (after?.kind !== "image" || before?.kind !== "image") return earlier;
+  if (after.container === before.container || !containerOf(template, after.container))
+    return earlier;
+  const isCronJob = workloadFamilyOf(earlier) === "CronJob";
+  const path = [...(isCronJob ? ["spec", "jobTemplate"] : []), "spec", "template", "metadata"];
+  return mergeAt(
+    earlier,
+    [...path, "annotations"],
+    [[DEFAULT_CONTAINER_ANNOTATION, after.container]],
+  );
 }
 
 /** Whether the spec asks for zero replicas. */

@@ -2,7 +2,7 @@ import { isOwnEntry } from "../../drift/ownership/fields/manager-entry.ts";
 import { fieldPath } from "../../drift/ownership/fields/path.ts";
 import { CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
 import type { Digest } from "../../model/base/digest.ts";
-import { type JsonObject, objectAt, textAt } from "../../model/object/json.ts";
+import { type JsonObject, mergeAt, objectAt, textAt } from "../../model/object/json.ts";
 import { findFieldOwners } from "../../plan/inventory/membership.ts";
 import type { ConfigReference } from "../references/config-references.ts";
 
@@ -143,16 +143,4 @@ export function withMarks(
     labels,
   );
   return mergeAt(withBaselines, templateAnnotationsPath(templatePath), templateMarks);
-}
-
-/** Adds entries to the map at `path`, and creates the map if it is missing. */
-function mergeAt(
-  body: JsonObject,
-  path: readonly string[],
-  entries: readonly (readonly [string, string])[],
-): JsonObject {
-  if (entries.length === 0) return body;
-  const [field, ...remainingPath] = path;
-  if (field === undefined) return { ...body, ...Object.fromEntries(entries) };
-  return { ...body, [field]: mergeAt(objectAt(body, field) ?? {}, remainingPath, entries) };
 }

@@ -95,5 +95,5 @@ export function readExternalVersion(endpoint: EndpointEntry, response: Json): st
   const version = VERSION_PATTERN.exec(
     textAt(fieldAt(response, compilePath(endpoint.version))) ?? "",
   )?.[1];
-  return parseVersion(version) === undefined ? undefined : version;
+  return parseVersion(version)?.isExtended === false ? version : undefined;
 }

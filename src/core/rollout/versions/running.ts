@@ -259,6 +259,6 @@ function locationsOf(
  * An image's name without its registry, path and tag. A mirroring webhook may rewrite the registry and
  * path.
  */
-function imageName(image: string): string | undefined {
+export function imageName(image: string): string | undefined {
   return image.slice(image.lastIndexOf("/") + 1).split(/[:@]/)[0];
 }

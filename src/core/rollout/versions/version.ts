@@ -21,10 +21,14 @@ export interface Version {
   readonly isMajorOnly: boolean;
   readonly major: number;
   readonly minor: number;
+  /** The last number of `1.4.0.41`. It counts only against another version that has one. */
+  readonly fourth: number | undefined;
+  /** It has four parts, or leading zeros as in `2025.01.0`. Semver allows neither. */
+  readonly isExtended: boolean;
 }
 
 const VERSION =
-  /^v?(?<numbers>\d+(?:\.\d+){0,2})(?<suffix>[-_a-zA-Z][\w.-]*)?(?:\+(?<build>[\w.-]+))?$/;
+  /^v?(?<numbers>\d+(?:\.\d+){0,3})(?<suffix>[-_a-zA-Z][\w.-]*)?(?:\+(?<build>[\w.-]+))?$/;
 
 const PRERELEASE =
   /^(?:(?:alpha|beta|rc|cr|ea|pre|preview|prerelease|dev|devel|snapshot|nightly|canary|next|unstable|milestone)(?:\d+)?|[abm]\d{1,2})(?:\.\w+)*$/i;
@@ -41,7 +45,7 @@ const DATE_OR_HASH = /^(?:[-_]\d|[-_]g?[\da-f]{7,}$|[\da-f]+$)/;
 /**
  * Parses a version or an image tag. A leading `v` is dropped and `X.Y` means `X.Y.0`. Unlike in
  * semver, only known suffixes (`-rc.1`, `beta2`) are prereleases, because tags also use suffixes
- * for variants (`-alpine`). Words, dates, hashes and numbers with leading zeros are not versions.
+ * for variants (`-alpine`). Words, hashes and dates without dots are not versions.
  *
  * @see https://semver.org/#spec-item-11 for the order
  */
@@ -50,11 +54,12 @@ export function parseVersion(text = ""): Version | undefined {
   const suffixParts = splitSuffix(suffix);
   if (numbers === undefined || suffixParts === undefined) return undefined;
   const isOneNumber = !numbers.includes(".");
-  if (isOneNumber && (numbers.length > MAJOR_ONLY_DIGITS_MAX || DATE_OR_HASH.test(suffix))) {
-    return undefined;
-  }
+  const isPadded = /\b0\d/.test(numbers);
+  const isTooLong = numbers.length > MAJOR_ONLY_DIGITS_MAX;
+  if (isOneNumber && (isPadded || isTooLong || DATE_OR_HASH.test(suffix))) return undefined;
   const { prerelease, variant } = suffixParts;
-  const threePartVersion = `${numbers}.0.0`.split(".", 3).join(".");
+  const parts = numbers.split(".").map(Number);
+  const threePartVersion = [...parts, 0, 0].slice(0, 3).join(".");
   const parsed = semver.parse(
     prerelease === "" ? threePartVersion : `${threePartVersion}-${prerelease}`,
   );
@@ -67,6 +72,8 @@ export function parseVersion(text = ""): Version | undefined {
     variant,
     major,
     minor,
+    fourth: parts[3],
+    isExtended: isPadded || parts.length > 3,
     isMajorOnly: isOneNumber && prerelease === "",
   };
 }
@@ -104,8 +111,12 @@ export function compareVersions(a: Version, b: Version, precision: Edge["compare
 }
 
 function compareCanonical(a: Version, b: Version, precision: Edge["compare"]): number {
-  if (precision === "full") return semver.compare(a.canonical, b.canonical);
-  return a.major - b.major || a.minor - b.minor;
+  if (precision !== "full") return a.major - b.major || a.minor - b.minor;
+  const byNumbers =
+    a.fourth === undefined || b.fourth === undefined
+      ? 0
+      : new semver.SemVer(a.canonical).compareMain(b.canonical) || a.fourth - b.fourth;
+  return byNumbers || semver.compare(a.canonical, b.canonical);
 }
 
 /**

@@ -5,5 +5,5 @@ import { type ApplyCheck, blockWith, type GateSubject } from "./subject.ts";
  * a dependent. Only edges with the `lockstep` gate count.
  */
 export function checkVersionSkew({ edges }: GateSubject): ApplyCheck {
-  return blockWith(edges.skew.blockers, "event");
+  return blockWith(edges.skew.blockers, edges.untilMs ?? "event");
 }

@@ -1,4 +1,5 @@
 import { formatLocation } from "../../../manifests/manifest.ts";
+import { uniqueBy } from "../../../model/base/collections.ts";
 import { groupBy } from "../../../model/base/group-by.ts";
 import { Memos, once } from "../../../model/base/memoize.ts";
 import { type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
@@ -17,7 +18,7 @@ import { findDuplicates } from "./duplicates.ts";
 import type { GraphFinding } from "./finding.ts";
 import { findReversedEdges, type OutgoingEdge } from "./stack-order.ts";
 import { findMisspelledTarget } from "./targets.ts";
-import { findClosedGates } from "./versions.ts";
+import { findBlindGates, findClosedGates } from "./versions.ts";
 
 /** What the graphs of several stacks show together. Each stack's own errors are not repeated. */
 export interface JoinedGraph {
@@ -25,6 +26,8 @@ export interface JoinedGraph {
   /** The cycles through more than one stack. */
   readonly cycles: readonly Cycle[];
   readonly findings: readonly GraphFinding[];
+  /** The version gates that cannot see. They are apart from `findings`, because a plan has them already. */
+  readonly findBlindGates: () => readonly GraphFinding[];
 }
 
 type Definitions = ReadonlyMap<ObjectKey, readonly Definition[]>;
@@ -52,11 +55,15 @@ export function joinGraphs(stacks: readonly RenderedStack[], isComplete: boolean
   const objects = once(() =>
     indexManifests({ manifests: all.map(({ manifest }) => manifest), associations: [] }),
   );
+  function findTarget(edge: Edge, dependent: Definition): Definition | undefined {
+    const candidates = definitions.get(objectKey(edge.target)) ?? [];
+    return (
+      candidates.find(({ stack }) => stack === dependent.stack) ?? chooseDefinition(candidates)
+    );
+  }
   function checkEdge(edge: Edge, dependent: Definition): readonly GraphFinding[] {
     const key = objectKey(edge.target);
-    const candidates = definitions.get(key) ?? [];
-    const target =
-      candidates.find(({ stack }) => stack === dependent.stack) ?? chooseDefinition(candidates);
+    const target = findTarget(edge, dependent);
     if (target !== undefined) return findClosedGates(edge, dependent, target);
     const isMissing = isComplete && !definitions.has(key) && edge.target.kind !== "Namespace";
     if (!isMissing) return [];
@@ -74,6 +81,13 @@ export function joinGraphs(stacks: readonly RenderedStack[], isComplete: boolean
       ...findReversedEdges(outgoing, stacks),
       ...all.flatMap((each) => each.edges.flatMap((edge) => checkEdge(edge, each))),
     ],
+    findBlindGates: () =>
+      uniqueBy(
+        all.flatMap((each) =>
+          each.edges.flatMap((edge) => findBlindGates(edge, each, findTarget(edge, each))),
+        ),
+        ({ problem }) => problem.what,
+      ),
   };
 }
 

@@ -1,6 +1,8 @@
 import { formatLocation } from "../../../manifests/manifest.ts";
 import { objectKey } from "../../../model/object/object-id.ts";
+import { findBlindSpots } from "../../../rollout/gates/blind.ts";
 import { type Edge, formatGate, unmergeEdge } from "../../../rollout/graph/model/edge.ts";
+import { compileHealth } from "../../../rollout/health/configured-rules.ts";
 import { REASONS } from "../../../rollout/reasons.ts";
 import { compareVersions, isOutOfRange, type Version } from "../../../rollout/versions/version.ts";
 import { type Definition, mayBeSecret, modeIn, publicVersionOf } from "./definition.ts";
@@ -61,5 +63,24 @@ export function findClosedGates(
         expected: "",
       },
     };
+  });
+}
+
+/** Reports the version gates of an edge that cannot see a version. */
+export function findBlindGates(
+  edge: Edge,
+  dependent: Definition,
+  target: Definition | undefined,
+): readonly GraphFinding[] {
+  if (target === undefined || modeIn(dependent) === "off") return [];
+  // A variable from the cluster may hold the version.
+  if (dependent.stack.lacksInputs === true || target.stack.lacksInputs === true) return [];
+  const isSameStack = dependent.stack === target.stack;
+  const bodies = { dependent: dependent.manifest.body, target: target.manifest.body, isSameStack };
+  const { versionPaths } = compileHealth(dependent.stack.config.health);
+  return findBlindSpots(edge, bodies, versionPaths).map(({ key, what }) => {
+    const { manifest, stack } = key === objectKey(edge.target) ? target : dependent;
+    const problem = { where: formatLocation(manifest.location), what, expected: "" };
+    return { kind: "version", severity: "warning", key, stacks: [stack.config.name], problem };
   });
 }

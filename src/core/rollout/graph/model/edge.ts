@@ -123,9 +123,27 @@ export function parseGate(text: string): Gate | undefined {
     case "lockstep":
       return { kind: trimmed };
     default:
-      // Validate here, because `semver.satisfies` silently returns false for an invalid range.
-      return semver.validRange(trimmed) === null ? undefined : { kind: "range", range: trimmed };
+      return parseRange(trimmed);
   }
+}
+
+function parseRange(text: string): Gate | undefined {
+  // Semver rejects the leading zero of `>=2025.01`.
+  const range = text.replaceAll(/(?<=\d\.)0+(?=\d)/g, "");
+  // Validate here, because `semver.satisfies` silently returns false for an invalid range.
+  return semver.validRange(range) === null ? undefined : { kind: "range", range };
+}
+
+/**
+ * Whether the edge orders two rollouts, so that they go back in reverse. A built-in `ready` edge is a
+ * prerequisite in both directions, such as a CRD, and a range says itself which versions it accepts.
+ */
+export function isReversible(edge: Edge): boolean {
+  return unmergeEdge(edge).some(({ gate: { kind }, origin }) => {
+    if (origin.startsWith("hook:")) return false;
+    const isDeclaredReady = kind === "ready" && origin.includes("annotation:");
+    return kind === "rolled-out" || kind === "lockstep" || isDeclaredReady;
+  });
 }
 
 /** The two objects of an edge. */

@@ -35,16 +35,18 @@ describe("parseVersion", () => {
     9.1.0+build.5         | 9.1.0
     9                     | 9.0.0
     v9                    | 9.0.0
-    9.1.0.4               | none
+    9.1.0.4               | 9.1.0
+    9.1.0.4.2             | none
     latest                | none
     main-1a2b3c4          | none
     2024-01-15            | none
     20240115              | none
-    2024.01.15            | none
+    2024.01.15            | 2024.1.15
     sha256:3f1e9b         | none
     3f1e9b0               | none
     9.x                   | none
-    09.1.0                | none
+    24.04                 | 24.4.0
+    007                   | none
     99999999999999999.1.0 | none
     `),
   )("parses %s as %s", (text = "", expected = "") => {

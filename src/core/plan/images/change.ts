@@ -1,0 +1,103 @@
+import type { JsonObject } from "../../model/object/json.ts";
+import { findUnversionedChange } from "../../rollout/gates/blind.ts";
+import { withVersionContainerOf } from "../../rollout/graph/declared-version.ts";
+import { findLivePods } from "../../rollout/pods/owned-pods.ts";
+import type { RolloutStatus } from "../../rollout/rollout-status.ts";
+import {
+  entryOf,
+  goesBack,
+  type ImageChange,
+  type ImageHistory,
+  type ImageSet,
+  imageSetOf,
+  recordChange,
+} from "../../rollout/versions/image-history.ts";
+import { readVersions } from "../../rollout/versions/running.ts";
+import type { ObjectState } from "../desired/object-state.ts";
+import type { Snapshot } from "../model/snapshot.ts";
+
+/**
+ * What Git's pending change does to an object's version and images. It starts from what was last applied,
+ * so that a manual edit has no say in the order.
+ */
+function findImageChange(item: ObjectState, snapshot: Snapshot): ImageChange | undefined {
+  const { isPending, lastApplied, live, manifest, wanted } = item;
+  if (!isPending || manifest.hook !== undefined) return undefined;
+  const before = lastApplied.kind === "known" ? lastApplied.desired.expected : live;
+  return (
+    before && {
+      from: imagesOf(withVersionContainerOf(wanted.expected, before), snapshot),
+      to: imagesOf(wanted.expected, snapshot),
+    }
+  );
+}
+
+/** Whether Git's pending change takes the object back, as `git revert` does. */
+export function isReturning(item: ObjectState | undefined, snapshot: Snapshot): boolean {
+  const change = item && findImageChange(item, snapshot);
+  return change !== undefined && goesBack(change, item?.history.images, snapshot.digest);
+}
+
+/** Whether the object's live spec or one of its pods has something later than Git wants. */
+export function runsLaterImages(
+  { history: { images: history }, wanted }: ObjectState,
+  rollout: RolloutStatus,
+  snapshot: Snapshot,
+): boolean {
+  const { digest, memos, rules } = snapshot;
+  const to = imagesOf(wanted.expected, snapshot);
+  const paths = rules.versionPaths;
+  const { all, hasVisiblePods } = readVersions(rollout, { paths, trust: "pods" }, memos);
+  const others = all.filter((each) => each !== to.version).map((version) => ({ ...to, version }));
+  if (!hasVisiblePods) {
+    // A status shows only the lowest version, so it can only prove that the object goes forward.
+    const hasRunBefore = history?.order.includes(entryOf(to.version ?? "", digest)) === true;
+    return (
+      hasRunBefore && !others.some((each) => goesBack({ from: to, to: each }, history, digest))
+    );
+  }
+  // A pod may have an injected sidecar first, so its own version means nothing.
+  const running =
+    others.length > 0
+      ? others
+      : [rollout.object, ...findLivePods(rollout, paths)].map((each) => ({
+          ...imageSetOf(each, paths),
+          version: to.version,
+        }));
+  return running.some((from) => goesBack({ from, to }, history, digest));
+}
+
+/** The object's history of images, with its pending change. */
+export function updateImageHistory(
+  item: ObjectState,
+  snapshot: Snapshot,
+): ImageHistory | undefined {
+  const change = findImageChange(item, snapshot);
+  const history = change
+    ? recordChange(item.history.images, change, snapshot)
+    : item.history.images;
+  const container = change && findUnversionedChange(item.wanted.expected, change);
+  if (history === undefined || container === undefined) return history;
+  const entry = entryOfContainer(item, container, snapshot);
+  return history.unversioned?.entry === entry
+    ? history
+    : { ...history, unversioned: { container, entry } };
+}
+
+/** The container that got its image in Git without a new version. */
+export function findUnversionedContainer(
+  item: ObjectState,
+  snapshot: Snapshot,
+): string | undefined {
+  const { container, entry } = updateImageHistory(item, snapshot)?.unversioned ?? {};
+  return container && entry === entryOfContainer(item, container, snapshot) ? container : undefined;
+}
+
+function entryOfContainer({ wanted }: ObjectState, container: string, snapshot: Snapshot): string {
+  const { version, images } = imagesOf(wanted.expected, snapshot);
+  return entryOf(`${version} ${images.get(container)}`, snapshot.digest);
+}
+
+export function imagesOf(body: JsonObject, { memos, rules }: Snapshot): ImageSet {
+  return memos.call(imageSetOf, body, rules.versionPaths);
+}
