@@ -156,10 +156,11 @@ export class Observer {
     const reportedVersionOrNone = Number.isFinite(reportedVersion)
       ? reportedVersion
       : Number.NEGATIVE_INFINITY;
+    const goesBack = write.version < (write.lastBuild(write.object) ?? Infinity);
     const isDowngrade =
       write.object.identity.tagging === undefined &&
       write.version < Math.max(highestVersion(write.before), reportedVersionOrNone) &&
-      write.version < (write.lastBuild(write.object) ?? Infinity);
+      goesBack;
     return write.edges.flatMap((edge) => {
       const target = write.target(edge.target);
       if (target === undefined || (edge.gate === "lockstep" && isDowngrade)) return [];
@@ -168,7 +169,7 @@ export class Observer {
       const isTargetDowngrading =
         desired !== undefined &&
         (desired.version < (write.lastBuild(target) ?? 0) ||
-          (write.isHeldByGit(target, desired.version) &&
+          ((goesBack || write.isHeldByGit(target, desired.version)) &&
             statesSinceRead.some((each) => highestVersion(each) > desired.version)));
       const isTargetRollbackPending =
         write.isRollback &&

@@ -19,8 +19,9 @@ interface Pod {
   written?: string;
 }
 
+/** The tag or digest of the last container, which follows any sidecars. */
 export function tagOf(live: JsonObject | undefined): string {
-  return /"image":"[^:]+:([^"]+)/.exec(JSON.stringify(live?.["spec"] ?? {}))?.[1] ?? "";
+  return /.*"image":"[^:]+:([^"]+)/.exec(JSON.stringify(live?.["spec"] ?? {}))?.[1] ?? "";
 }
 
 /** The controller and kubelet of StatefulSets with one pod. A container is ready while it runs. */

@@ -5,6 +5,7 @@ import { mayLowerMaxVersion, mayLowerMinVersion } from "../../rollout/gates/depe
 import { evaluateGate } from "../../rollout/gates/gate.ts";
 import type { ResolvedEdge, SkewWrite } from "../../rollout/gates/resolved-edge.ts";
 import type { GateOverride, GateResult } from "../../rollout/gates/result.ts";
+import { assessPresence } from "../../rollout/gates/rolled-out.ts";
 import { checkSkew } from "../../rollout/gates/skew.ts";
 import { waveEdge } from "../../rollout/graph/annotations/waves.ts";
 import { declaredVersion, withVersionContainerOf } from "../../rollout/graph/declared-version.ts";
@@ -166,14 +167,19 @@ function resolveTarget(item: ObjectState, edge: Edge, context: PlanContext): Res
   const { snapshot, states } = context;
   const resolved = resolveEdge(context, edge, edge.target);
   const key = objectKey(edge.target);
+  const { endpoint } = resolved;
   // A target that goes back without waiting, because it is stalled, must not hold the item at its later version.
+  const goBackTogether =
+    snapshot.isRollback !== true &&
+    isReversible(edge) &&
+    [item, states.get(key)].every((each) => isReturning(each, snapshot)) &&
+    endpoint.rollout !== undefined &&
+    assessPresence(endpoint).kind === "ok";
   const isDowngradeHeld =
-    resolved.endpoint.isDowngradeHeld === true
+    endpoint.isDowngradeHeld === true
       ? findEditDeadline(key, context) === undefined
-      : snapshot.isRollback !== true &&
-        isReversible(edge) &&
-        [item, states.get(key)].every((each) => isReturning(each, snapshot));
-  return { ...resolved, endpoint: { ...resolved.endpoint, isDowngradeHeld } };
+      : goBackTogether;
+  return { ...resolved, endpoint: { ...endpoint, isDowngradeHeld } };
 }
 
 function resolveEdge(context: PlanContext, edge: Edge, endpointId: ObjectId): ResolvedEdge {

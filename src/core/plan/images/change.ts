@@ -24,12 +24,14 @@ function findImageChange(item: ObjectState, snapshot: Snapshot): ImageChange | u
   const { isPending, lastApplied, live, manifest, wanted } = item;
   if (!isPending || manifest.hook !== undefined) return undefined;
   const before = lastApplied.kind === "known" ? lastApplied.desired.expected : live;
-  return (
-    before && {
-      from: imagesOf(withVersionContainerOf(wanted.expected, before), snapshot),
-      to: imagesOf(wanted.expected, snapshot),
-    }
-  );
+  return before && changeBetween(before, wanted.expected, snapshot);
+}
+
+function changeBetween(before: JsonObject, after: JsonObject, snapshot: Snapshot): ImageChange {
+  return {
+    from: imagesOf(withVersionContainerOf(after, before), snapshot),
+    to: imagesOf(after, snapshot),
+  };
 }
 
 /** Whether Git's pending change takes the object back, as `git revert` does. */
@@ -38,7 +40,13 @@ export function isReturning(item: ObjectState | undefined, snapshot: Snapshot): 
   return change !== undefined && goesBack(change, item?.history.images, snapshot.digest);
 }
 
-/** Whether the object's live spec or one of its pods has something later than Git wants. */
+/** Whether the live spec has something later than Git wants, as after a manual edit. */
+export function hasLaterSpec({ history, live, wanted }: ObjectState, snapshot: Snapshot): boolean {
+  if (history.images === undefined || live === undefined) return false;
+  return goesBack(changeBetween(live, wanted.expected, snapshot), history.images, snapshot.digest);
+}
+
+/** Whether the object runs something later than Git wants. */
 export function runsLaterImages(
   { history: { images: history }, wanted }: ObjectState,
   rollout: RolloutStatus,
@@ -60,7 +68,7 @@ export function runsLaterImages(
   const running =
     others.length > 0
       ? others
-      : [rollout.object, ...findLivePods(rollout, paths)].map((each) => ({
+      : findLivePods(rollout, paths).map((each) => ({
           ...imageSetOf(each, paths),
           version: to.version,
         }));

@@ -13,7 +13,7 @@ import type { PlanContext } from "../../context/plan-context.ts";
 import { hasChange } from "../../desired/hook-runs.ts";
 import { isObservedOrSkipped } from "../../desired/live-match.ts";
 import type { ObjectState } from "../../desired/object-state.ts";
-import { isReturning, runsLaterImages } from "../../images/change.ts";
+import { hasLaterSpec, isReturning, runsLaterImages } from "../../images/change.ts";
 import type { ObjectPlan } from "../../model/plan.ts";
 import { NOTHING_DECIDED } from "../../result/decision.ts";
 import { choosePhase, phaseOfRollout } from "../../result/phase.ts";
@@ -81,6 +81,14 @@ function isTakenBack(item: ObjectState, { snapshot }: PlanContext): boolean {
   return snapshot.isRollback === true || isReturning(item, snapshot);
 }
 
+/** Whether a change from Git, or the revert of a manual edit, is still to take the object back. */
+function awaitsWriteBack(item: ObjectState, context: PlanContext): boolean {
+  const { snapshot } = context;
+  return (
+    (hasChange(item, snapshot.memos) && isTakenBack(item, context)) || hasLaterSpec(item, snapshot)
+  );
+}
+
 /** A CronJob has no rollout to wait with, but its next Job must not start at the later version. */
 function isAwaitable(item: ObjectState, context: PlanContext): boolean {
   return isWorkload(item, context) || (item.live !== undefined && isCronJob(item));
@@ -141,9 +149,9 @@ function findRollingBackDependents(context: PlanContext): ReadonlyMap<ObjectKey,
  * waiting would not help.
  */
 function describeUnfinishedRollback(item: ObjectState, context: PlanContext): string | undefined {
-  const { isRollback, memos, rollouts } = context.snapshot;
+  const { isRollback, rollouts } = context.snapshot;
   if (!isAwaitable(item, context) || isObservedOrSkipped(item)) return undefined;
-  if (hasChange(item, memos) && isTakenBack(item, context)) {
+  if (awaitsWriteBack(item, context)) {
     return item.history.isRollbackStuck === true ? undefined : "it is not applied yet";
   }
   const rollout = rollouts.get(item.key);
@@ -175,7 +183,7 @@ export function withRollbackProgress(
   context: PlanContext,
 ): ObjectPlan {
   const wasStuck = item.history.isRollbackStuck === true;
-  const isStuck = item.isPending && isTakenBack(item, context) && isHeldIndefinitely(plan, context);
+  const isStuck = awaitsWriteBack(item, context) && isHeldIndefinitely(plan, context);
   const { isRollbackStuck: _, ...otherHistory } = plan.nextHistory;
   const nextHistory = isStuck ? { ...otherHistory, isRollbackStuck: isStuck } : otherHistory;
   const isGoingBack =
