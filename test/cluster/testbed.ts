@@ -2,7 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { programPath } from "../support/real/programs.ts";
 import { earlierAgentImage, IMAGES } from "./images/built-images.ts";
-import { SHOP_VERSIONS, shopImage } from "./images/small-images.ts";
+import { hashTagOf, SHOP_VERSIONS, shopImage } from "./images/small-images.ts";
 import { findObstacle } from "./node/contained-node.ts";
 import { Cluster } from "./support/cluster.ts";
 import { createRepository } from "./support/git-server.ts";
@@ -46,6 +46,7 @@ A real node runs, with no route out and no DNS. Ctrl-C removes it. Its logs are 
 
 Images:   ${IMAGES.agent} (this checkout), ${IMAGES.earlierAgent}, registry.example/busybox:1,
           ${shopImage(`{${SHOP_VERSIONS.join(",")}}`)} (with the argument db or api; serves / and /ready on 8080)
+          The same versions have the tags ${SHOP_VERSIONS.map(hashTagOf).join(", ")}.
           Add one with: ${node.loadImage} ARCHIVE
 Git:      ${repository.httpsUrl} (empty; any user, with the password $GIT_TOKEN)
           ${repository.sshUrl}

@@ -1,5 +1,5 @@
 import { test } from "vitest";
-import { shopImage } from "./images/small-images.ts";
+import { hashTagOf, shopImage } from "./images/small-images.ts";
 import { addressOf, type Cluster, isReady, until } from "./support/cluster.ts";
 import { openScenario } from "./support/scenario.ts";
 import { deployment, imageOf, settled } from "./support/shop.ts";
@@ -70,6 +70,55 @@ test.for(ROLLOUTS)(
     expect(total(ungatedCounts, "409")).toBeGreaterThan(0);
   },
 );
+
+test("with hash tags, no request meets an older database in a release, a manual edit and the release's revert", async (context) => {
+  const { expect } = context;
+  const scenario = await openScenario("hashes", context);
+  const { cluster, namespace, repository, source } = scenario;
+  const [before = "", after = "", unreleased = ""] = ["1.4.0", "1.5.0", "1.6.0"].map(hashTagOf);
+  await cluster.createService({ namespace, name: "db" }, 8080);
+  const address = await cluster.createService({ namespace, name: "api" }, 8080);
+  // The api starts slowly, so that a db that does not wait always overtakes it on the way back.
+  const first = shop(before, "api");
+  await scenario.install({ stacks: [{ name: "shop", source }] });
+  await scenario.inSync("shop", await repository.commit({ "shop.yaml": first }));
+  const agent = await scenario.agentPod();
+  const args = ["load", `http://${address}:8080/`];
+  await cluster.startPod({ namespace, name: "load" }, { image: shopImage(before), args });
+  await untilAnswered(cluster, namespace, "200 api=1.4.0 db=1.4.0");
+
+  async function imageInSpec(name: string): Promise<string> {
+    const path = "jsonpath={.spec.template.spec.containers[0].image}";
+    return cluster.kubectl(["-n", namespace, "get", "deployment", name, "-o", path]);
+  }
+  const release = await repository.commit({ "shop.yaml": shop(after, "db") });
+  await until("db is applied", async () => (await imageInSpec("db")) === shopImage(after));
+  await cluster.kubectl([
+    "-n",
+    namespace,
+    "set",
+    "image",
+    "deployment/api",
+    `api=${shopImage(unreleased)}`,
+  ]);
+  await until(
+    "the edit is reverted",
+    async () => (await imageInSpec("api")) !== shopImage(unreleased),
+  );
+  expect(await imageInSpec("api")).toBe(shopImage(before));
+  await scenario.inSync("shop", release);
+  await untilAnswered(cluster, namespace, "200 api=1.5.0 db=1.5.0");
+
+  // The next agent knows the order only from what this one has stored.
+  await cluster.api.delete({ apiVersion: "v1", kind: "Pod", ...addressOf(agent) });
+  await scenario.agentPod(agent);
+  await scenario.inSync("shop", await repository.commit({ "shop.yaml": first }));
+  await settled(cluster, namespace, 2 * REPLICAS, before);
+
+  const counts = await untilAnswered(cluster, namespace, "200 api=1.4.0 db=1.5.0");
+  await context.annotate(summary(counts));
+  expect(total(counts, "409")).toBe(0);
+});
 
 /** The number of each answer, such as `200 api=1.4.0 db=1.5.0`. The api answers 409 if its db is older. */
 type Counts = Readonly<Record<string, unknown>>;

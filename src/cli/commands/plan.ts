@@ -18,6 +18,7 @@ import {
   withChildren,
 } from "../../core/report/status/children.ts";
 import { withGraphFindings } from "../../core/report/status/graph-findings.ts";
+import { withReturnOrder } from "../../core/report/status/return-order.ts";
 import type { PreviewSource } from "../arguments/command.ts";
 import { oneStackRequiredProblem } from "../arguments/problems.ts";
 import type { LoadedConfig } from "../context/config.ts";
@@ -45,8 +46,14 @@ export async function showPlan(invocation: InvocationOf<"plan">): Promise<number
     });
   });
   const rendered = results.flatMap((each) => each.rendered ?? []);
-  const { findings } = joinGraphs(rendered, rendered.length === loaded.config.stacks.length);
-  const plans = results.map(({ plan }) => plan);
+  const { findings, outgoing } = joinGraphs(
+    rendered,
+    rendered.length === loaded.config.stacks.length,
+  );
+  const plans = withReturnOrder(
+    results.map(({ plan }) => plan),
+    outgoing,
+  );
   const stacks = withChildSummaries(withGraphFindings(plans, findings), loaded);
   const ref = command.ref && shellQuote(command.ref);
   invocation.show({ stacks }, (document, view) => {

@@ -9,7 +9,7 @@ import { buildImage, engineInputs, saveImage } from "./engine.ts";
 export const ROOT = join(import.meta.dirname, "../../..");
 
 /** The release from which an upgrade is tested. */
-export const EARLIER_RELEASE = "5f90722";
+export const EARLIER_RELEASE = "069eb07";
 
 export const IMAGES = {
   agent: "registry.example/lockstep:test",

@@ -16,12 +16,19 @@ export function shopImage(version: string): string {
   return `registry.example/shop:${version}`;
 }
 
+/** The other tag of a version's image, which says nothing about its order. */
+export function hashTagOf(version: string): string {
+  return `sha-${createHash("sha256").update(version).digest("hex").slice(0, 7)}`;
+}
+
 /** An archive with each version of the test application. */
 export async function shopImages(): Promise<string> {
-  const configs = SHOP_VERSIONS.map((version) => [
-    shopImage(version),
-    { Entrypoint: ["/bin/shop"], Env: [`VERSION=${version}`], User: "65534" },
-  ]);
+  const configs = SHOP_VERSIONS.flatMap((version) =>
+    [version, hashTagOf(version)].map((tag) => [
+      shopImage(tag),
+      { Entrypoint: ["/bin/shop"], Env: [`VERSION=${version}`], User: "65534" },
+    ]),
+  );
   return archive("shop", goProgramPath("shop"), Object.fromEntries(configs));
 }
 

@@ -22,7 +22,10 @@ const MISSING_TARGETS_MAX = 10;
  */
 export function findGraphWarnings(context: PlanContext): readonly Warning[] {
   const { desired, foreign, memos } = context.snapshot;
-  if (foreign?.needsCheck === true || context.queries.size > 0) return [];
+  if (context.queries.size > 0) return [];
+  const all = context.findPlans(hasSkew).flatMap(({ skewWarnings = [] }) => skewWarnings);
+  const skews = uniqueBy(all, ({ what }) => what);
+  if (foreign?.needsCheck === true) return skews.filter(({ objects }) => objects !== undefined);
   const { graph, manifests } = desired;
   const cycles = foreign && memos.call(findCycles, foreign, memos.call(findExits, graph), graph);
   const cycleWarnings = (cycles ?? []).flatMap(({ ids, text }): Warning | [] => {
@@ -34,8 +37,7 @@ export function findGraphWarnings(context: PlanContext): readonly Warning[] {
     const what = `${key} is in a dependency cycle: ${text}; a new cluster gets none of them, so remove one of these references`;
     return { where: formatLocation(manifest.location), what };
   });
-  const skews = context.findPlans(hasSkew).flatMap(({ skewWarnings = [] }) => skewWarnings);
-  return [...uniqueBy(skews, ({ what }) => what), ...cycleWarnings, ...findTargetWarnings(context)];
+  return [...skews, ...cycleWarnings, ...findTargetWarnings(context)];
 }
 
 function hasSkew({ skewWarnings }: ObjectPlan): boolean {

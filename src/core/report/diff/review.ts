@@ -8,7 +8,7 @@ import {
   type StackStatus,
 } from "../documents/status-document.ts";
 import { explainHeld } from "../messages/blockers.ts";
-import { markdownCode } from "../messages/markdown.ts";
+import { markdownSentence } from "../messages/markdown.ts";
 import { createObjectNamer, type ObjectNamer } from "../messages/objects.ts";
 import { describeMissingPermissions, isMissingPermission } from "../messages/permissions.ts";
 
@@ -62,7 +62,7 @@ export function reviewPlan(status: StackStatus): Review {
         : ["The stack is suspended. Nothing is applied until it is resumed."],
       blindGates
         .slice(0, WARNINGS_MAX)
-        .map(({ where, what }) => `**Warning:** ${markdownCode(`${where}: ${what}`)}`),
+        .map(({ where, what }) => `**Warning:** ${markdownSentence(`${where}: ${what}`)}`),
     ].flat(),
   };
 }

@@ -77,10 +77,11 @@ function explainMissingVersion(
   if (text === undefined && !edge.origin.includes("annotation:")) return undefined;
   const [key, targetKey] = [objectKey(edge.dependent), objectKey(edge.target)];
   const unversioned = [
-    ...(isDependentBlind ? [{ key, body: bodies.dependent }] : []),
-    ...(target === undefined ? [{ key: targetKey, body: bodies.target }] : []),
+    ...(isDependentBlind ? [{ name: "it", body: bodies.dependent }] : []),
+    ...(target === undefined ? [{ name: "its target", body: bodies.target }] : []),
   ];
-  const cause = `${unversioned.map((each) => each.key).join(" and ")} ${unversioned.length > 1 ? "have" : "has"} no version such as 1.2.3`;
+  const cause =
+    unversioned.length > 1 ? "neither it nor its target has a" : `${unversioned[0]?.name} has no`;
   const isHeld = isRange || (dependent !== undefined && !dependent.isExtended);
   const order = bodies.isSameStack
     ? "It still waits for the rollout of its target and goes back first in a revert"
@@ -90,9 +91,9 @@ function explainMissingVersion(
     : `${order}, ${NO_SKEW_CHECK}`;
   const hasTemplates = unversioned.every(({ body }) => podTemplateOrPodOf(body) !== undefined);
   const fix = hasTemplates
-    ? `To compare versions, annotate each such pod template with ${VERSION_LINE}. `
+    ? `To compare versions, annotate the pod templates with ${VERSION_LINE}. `
     : "";
-  return `the gate @${formatGate(edge.gate)} of ${key} compares nothing, because ${cause}. ${effect}. ${fix}To keep only the order, write ${CONTROL_KEYS.after}: ${targetKey}@rolled-out`;
+  return `${key}: its gate @${formatGate(edge.gate)} compares nothing, because ${cause} version such as 1.2.3. ${effect}. ${fix}To keep only the order, write ${CONTROL_KEYS.after}: ${targetKey}@rolled-out`;
 }
 
 /** Says that the object's version does not follow the image of a container. */

@@ -198,3 +198,27 @@ test("the JSON names a target's stack, and gives a cycle to each of its stacks",
   const edges = expect.arrayContaining([expect.objectContaining({ to: DB, stack: "db" })]);
   expect(stacks).toMatchObject([{ cycles: [] }, { name: "api", edges, cycles }, { cycles }]);
 });
+
+test.for([
+  [
+    "hashes",
+    "sha-9f2c1de",
+    "sha-9f2c1de",
+    "neither it nor its target has a version such as 1.2.3. It still goes back first",
+  ],
+  [
+    "a target with a hash",
+    "sha-9f2c1de",
+    "1.0.0",
+    "its target has no version such as 1.2.3. That holds its changes",
+  ],
+])("validate warns of a gate between %s, and passes", async ([, db, api, text]) => {
+  const { code, stdout } = await run("validate", {
+    "apps/db/db.yaml": workload("db", db),
+    "apps/api/api.yaml": workload("api", api, after(`${DB}@lockstep`)),
+  });
+  expect(stdout).toContain(
+    `apps/api/api.yaml:1:1: ${API}: its gate @lockstep compares nothing, because ${text}`,
+  );
+  expect(code).toBe(0);
+});

@@ -75,11 +75,15 @@ describe("an object that is recreated", () => {
       title: "a dependent may be recreated if both are downgraded",
       dependent: { spec: "9.1.0", git: "9.0.0" },
       target: { spec: "9.1.0", git: "9.0.0" },
+      isDowngradeHeld: true,
       onUpdate: "open",
       onRecreate: "open",
     },
   ])("upgrade and rollout rules: $title", (row) => {
-    const [target, dependent] = [endpoint(ES, row.target), endpoint(KB, row.dependent)];
+    const [target, dependent] = [
+      endpoint(ES, row.target, { isDowngradeHeld: row.isDowngradeHeld }),
+      endpoint(KB, row.dependent),
+    ];
     expect(checkDependentWrite(dependent, target)).toBe(row.onUpdate);
     expect(checkDependentWrite(dependent, target, RECREATE)).toBe(row.onRecreate);
   });

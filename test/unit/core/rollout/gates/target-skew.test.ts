@@ -255,7 +255,7 @@ describe("rollout rule: a dependent's change waits for its target's change", () 
         { spec: "8.19.2", status: "8.19.2", otherStatusFields: RED },
         { change: "pending" },
       ),
-      endpoint(ES, { git: "8.19.2", spec: "9.1.0" }),
+      endpoint(ES, { git: "8.19.2", spec: "9.1.0" }, { isDowngradeHeld: true }),
       "open",
     ],
     [

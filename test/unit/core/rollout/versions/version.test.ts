@@ -69,6 +69,10 @@ describe("the order of versions", () => {
     9.1.0+a        | = | 9.1.0  | full
     9.1.0-alpine   | = | 9.1.0  | full
     9.2.0          | < | 9.10.0 | full
+    2024.12.1      | < | 2025.01.0 | full
+    1.4.0.9        | < | 1.4.0.10 | full
+    1.4.0.99       | < | 1.4.1.1 | full
+    1.4.0.41       | = | 1.4.0  | full
     9.1.0          | = | 9.1.7  | minor
     8.1.0-SNAPSHOT | = | 8.1.0  | minor
     8.19.9         | < | 9.0.0  | minor
