@@ -19,7 +19,7 @@ test("a gate between hashes says what it still guarantees, and what to add", asy
   const agent = await runTaggedShop(shop("sha-9f2c1de", "sha-9f2c1de"));
   expect(warningsOf(agent)).toMatchInlineSnapshot(`
     [
-      "the gate @lockstep of StatefulSet.apps/shop/api compares nothing, because StatefulSet.apps/shop/api and StatefulSet.apps/shop/db have no version such as 1.2.3. It still waits for the rollout of its target and goes back first in a revert, but nothing holds a commit that changes only one of the two. To compare versions, annotate each such pod template with lockstep.dev/version: "1.2.3". To keep only the order, write lockstep.dev/after: StatefulSet.apps/shop/db@rolled-out",
+      "StatefulSet.apps/shop/api: its gate @lockstep compares nothing, because neither it nor its target has a version such as 1.2.3. It still waits for the rollout of its target and goes back first in a revert, but nothing holds a commit that changes only one of the two. To compare versions, annotate the pod templates with lockstep.dev/version: "1.2.3". To keep only the order, write lockstep.dev/after: StatefulSet.apps/shop/db@rolled-out",
     ]
   `);
   expect(agent.statusOf("shop").inSync).toBe(true);
