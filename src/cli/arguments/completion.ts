@@ -1,5 +1,5 @@
 import type { Option, Command as Program } from "commander";
-import { shellQuote } from "../terminal/shell-quote.ts";
+import { shellQuote } from "../../core/model/base/shell-quote.ts";
 
 export const SHELLS: readonly string[] = ["bash", "zsh", "fish"];
 

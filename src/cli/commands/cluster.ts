@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
+import { shellQuote } from "../../core/model/base/shell-quote.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
-import { shellQuote } from "../terminal/shell-quote.ts";
 
 /**
  * Starts the embedded cluster, prints how to connect, and waits until the command is stopped. If

@@ -5,6 +5,7 @@ import { rootNameOf } from "../../core/config/children/tree.ts";
 import { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
+import { shellQuote } from "../../core/model/base/shell-quote.ts";
 import { isInvalidInput } from "../../core/plan/stacks/graph/finding.ts";
 import { joinGraphs } from "../../core/plan/stacks/graph/graph.ts";
 import { MARKDOWN_LENGTH_MAX, renderReview } from "../../core/report/diff/markdown.ts";
@@ -25,7 +26,6 @@ import type { LoadedConfig } from "../context/config.ts";
 import { type Invocation, type InvocationOf } from "../invocation/invocation.ts";
 import { chooseExitCode, EXIT_CODES } from "../output/exit-code.ts";
 import { renderPlan, withoutUnchangedChildren } from "../status/plan.ts";
-import { shellQuote } from "../terminal/shell-quote.ts";
 
 export async function showPlan(invocation: InvocationOf<"plan">): Promise<number> {
   const { command, loaded, context } = invocation;

@@ -5,6 +5,7 @@ import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { describeRef } from "../../core/config/git/ref.ts";
 import { urlOfListener } from "../../core/config/values/network.ts";
+import { shellQuote } from "../../core/model/base/shell-quote.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isStackOff } from "../../core/report/documents/status-predicates.ts";
 import { reportPaths } from "../../core/report/plan.ts";
@@ -15,7 +16,6 @@ import { ConfigWatcher } from "../context/config-watcher.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { type ProgressDisplay, startProgress } from "../progress/display.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
-import { shellQuote } from "../terminal/shell-quote.ts";
 import { openStackQueries } from "./page-queries.ts";
 
 /**

@@ -21,6 +21,7 @@ import { uniqueBy } from "../../../core/model/base/collections.ts";
 import { AgentError } from "../../../core/model/base/errors.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
+import { shellQuote } from "../../../core/model/base/shell-quote.ts";
 import { countText, shortCommit } from "../../../core/model/base/text.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { describeApiError, describeValidationError } from "../../../core/report/messages/errors.ts";
@@ -35,7 +36,6 @@ import { showDocument } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";
-import { shellQuote } from "../../terminal/shell-quote.ts";
 import { runAnalysisOnce } from "./analysis.ts";
 import { type StacksByRef, withStacksByRef } from "./commits.ts";
 import {

@@ -17,6 +17,7 @@ import {
 } from "../../../core/config/install/user-policy.ts";
 import { isLoopback } from "../../../core/config/values/network.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
+import { shellQuote } from "../../../core/model/base/shell-quote.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { CommandOf } from "../../arguments/command.ts";
@@ -26,7 +27,6 @@ import { renderJson } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { paintLines } from "../../terminal/line.ts";
-import { shellQuote } from "../../terminal/shell-quote.ts";
 import { withStacksByRef } from "./commits.ts";
 import { clusterWideRoles, deriveRoles } from "./roles.ts";
 import { adaptToWorkstation } from "./stack-content.ts";

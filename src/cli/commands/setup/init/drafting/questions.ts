@@ -1,10 +1,10 @@
 import type { ClusterChoice } from "../../../../../core/config/init/argocd/clusters.ts";
 import { withoutUnset } from "../../../../../core/config/values/settings.ts";
+import { shellQuote } from "../../../../../core/model/base/shell-quote.ts";
 import { escapeInvisibleCharacters } from "../../../../../core/model/base/text.ts";
 import { objectAt, textAt, textsAt } from "../../../../../core/model/object/json.ts";
 import { type CommandOf, DEFAULT_CONFIG } from "../../../../arguments/command.ts";
 import type { CommandContext } from "../../../../context/command-context.ts";
-import { shellQuote } from "../../../../terminal/shell-quote.ts";
 
 export type InitCommand = CommandOf<"init">;
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { shellQuote } from "../../../../src/cli/terminal/shell-quote.ts";
+import { shellQuote } from "../../../../../src/core/model/base/shell-quote.ts";
 
 test.each([
   [".lockstep/kubeconfig", ".lockstep/kubeconfig"],
