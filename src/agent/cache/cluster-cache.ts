@@ -313,11 +313,10 @@ export class ClusterCache {
    * revision.
    */
   relatedReadsOf(key: ObjectKey, object: JsonObject): RelatedReads | undefined {
-    return findRelatedReads(
-      object,
-      this.#setup.rules.versionPaths,
-      this.#revision?.index.versionGatedKeys.has(key) === true,
-    );
+    const isGated = this.#revision?.index.versionGatedKeys.has(key) === true;
+    // A CronJob that this stack does not watch is a dependent whose gate is in another stack.
+    const isForeignCronJob = key.startsWith("CronJob.batch/") && !this.#observations.has(key);
+    return findRelatedReads(object, this.#setup.rules.versionPaths, isGated || isForeignCronJob);
   }
 
   /** The resource whose primary serves in place of a workload, as of the last observation. */

@@ -51,7 +51,7 @@ export interface RolloutStatus {
   readonly replicaSets: readonly JsonObject[];
   /**
    * The objects picked by `findRelatedReads`: a custom resource's pods, a pending claim's
-   * StorageClass, or a StatefulSet's claims and the StorageClasses.
+   * StorageClass, a StatefulSet's claims and the StorageClasses, or the Jobs in a CronJob's namespace.
    */
   readonly related?: readonly JsonObject[] | undefined;
   /** Absent for a built-in kind, and for a custom resource that runs nothing. */

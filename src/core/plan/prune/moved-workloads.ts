@@ -1,9 +1,10 @@
 import type { Manifest } from "../../manifests/manifest.ts";
 import { groupBy } from "../../model/base/group-by.ts";
-import { type JsonObject, listAt, textAt } from "../../model/object/json.ts";
+import { type JsonObject, listAt } from "../../model/object/json.ts";
 import { podTemplateOrPodOf } from "../../model/object/kind-family.ts";
 import { createdAt, idOf } from "../../model/object/live-object.ts";
 import { kindKey, objectKey } from "../../model/object/object-id.ts";
+import { imageRepositoryOf } from "../../rollout/pods/owned-pods.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import { findLive } from "../model/snapshot.ts";
 
@@ -34,10 +35,7 @@ function groupByImages(manifests: readonly Manifest[]): ReadonlyMap<string, read
 /** The kind and the images without tags or digests. Empty for an object without containers. */
 export function imagesKey(body: JsonObject): string {
   const repositories = listAt(podTemplateOrPodOf(body), "spec", "containers").flatMap(
-    (each) =>
-      textAt(each, "image")
-        ?.split("@")[0]
-        ?.replace(/:[^:/]*$/, "") ?? [],
+    (each) => imageRepositoryOf(each) ?? [],
   );
   return repositories.length === 0
     ? ""

@@ -6,7 +6,7 @@ import {
   textAt,
   valueAt,
 } from "../../model/object/json.ts";
-import { workloadFamilyOf } from "../../model/object/kind-family.ts";
+import { podTemplateOrPodOf, workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { matchesLabelSelector } from "../../model/object/label-index.ts";
 import { idOf, labelOf, uidOf } from "../../model/object/live-object.ts";
 import { type VersionPaths, versionRuleOf } from "../graph/declared-version.ts";
@@ -44,7 +44,7 @@ export function findAllOwnedPods(
     case "Pod":
       return [object];
     case "CronJob":
-      return pods.filter((pod) => belongsToCronJob(pod, object));
+      return pods.filter((pod) => belongsToCronJob(pod, rollout));
     case "Deployment":
       return selectedPods(rollout).filter((pod) => isOwnedThroughReplicaSet(pod, rollout));
     case "StatefulSet":
@@ -95,28 +95,56 @@ function isOwnedThroughReplicaSet(pod: JsonObject, rollout: RolloutStatus): bool
 }
 
 /**
- * Whether the pod's Job is listed as active or has a name that the CronJob generates. The list
- * alone is not enough: it lags behind new Jobs, and drops those whose pods still terminate.
+ * Whether the CronJob owns the pod's Job, as it does one from `kubectl create job --from`.
+ *
+ * That Job may be unknown: it was deleted while its pods terminate, or Jobs are not or cannot be
+ * listed. Then a scheduled Job is recognized by the active list or its name. A manual one is never
+ * in that list and has any name, so only its pods' containers can show where it came from.
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/#job-name
+ * @see https://github.com/kubernetes/kubectl/blob/v0.33.4/pkg/cmd/create/create_job.go
  */
-function belongsToCronJob(pod: JsonObject, cronJob: JsonObject): boolean {
+function belongsToCronJob(pod: JsonObject, rollout: RolloutStatus): boolean {
+  const { object: cronJob, related: jobs } = rollout;
   const owner = controllerOf(pod);
   if (textAt(owner, "kind") !== "Job") return false;
   const [uid, name = ""] = [textAt(owner, "uid"), textAt(owner, "name")];
-  const isActive = listAt(cronJob, "status", "active").some((each) => textAt(each, "uid") === uid);
   const cronJobName = idOf(cronJob).name;
-  return (
-    isActive ||
-    (name.startsWith(`${cronJobName}-`) && SCHEDULE_SUFFIX.test(name.slice(cronJobName.length)))
+  const job = jobs?.find((each) => uidOf(each) === uid);
+  if (job !== undefined) {
+    return listAt(job, "metadata", "ownerReferences").some(
+      (each) => textAt(each, "kind") === "CronJob" && textAt(each, "name") === cronJobName,
+    );
+  }
+  if (listAt(cronJob, "status", "active").some((each) => textAt(each, "uid") === uid)) return true;
+  if (SCHEDULE_SUFFIX.test(name)) return name.replace(SCHEDULE_SUFFIX, "") === cronJobName;
+  return jobs !== undefined && hasContainersOf(pod, cronJob);
+}
+
+/** Tags are not compared, because the template may have changed since the pod started. */
+function hasContainersOf(pod: JsonObject, cronJob: JsonObject): boolean {
+  const containers = listAt(pod, "spec", "containers");
+  return listAt(podTemplateOrPodOf(cronJob), "spec", "containers").every((wanted) =>
+    containers.some(
+      (each) =>
+        textAt(each, "name") === textAt(wanted, "name") &&
+        imageRepositoryOf(each) === imageRepositoryOf(wanted),
+    ),
   );
+}
+
+/** A container's image without its tag and digest. */
+export function imageRepositoryOf(container: Json): string | undefined {
+  return textAt(container, "image")
+    ?.split("@")[0]
+    ?.replace(/:[^:/]*$/, "");
 }
 
 /**
  * The suffix that the CronJob controller appends to each Job's name: the scheduled time in minutes
- * since 1970.
+ * since 1970. It does not match what people append: a date such as 20250104, or a time in seconds.
  */
-const SCHEDULE_SUFFIX = /^-\d{8,}$/;
+const SCHEDULE_SUFFIX = /-(?!20)\d{8}$/;
 
 export function controllerOf(body: JsonObject): Json | undefined {
   return listAt(body, "metadata", "ownerReferences").find(

@@ -10,6 +10,14 @@ import { isVersionInPods, type VersionPaths, versionRuleOf } from "../graph/decl
 import { OWNED_KINDS, OwnerIndex } from "./owner-index.ts";
 
 const STORAGE_CLASS = { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", namespace: "" };
+/** Optional, because the roles of earlier releases do not let the agent watch Jobs. */
+const JOBS = {
+  apiVersion: "batch/v1",
+  kind: "Job",
+  name: "",
+  isOptional: true,
+  isDenialSilent: true,
+};
 
 /** Other objects that are needed to assess one object. */
 export interface RelatedReads {
@@ -46,6 +54,9 @@ export function findRelatedReads(
     return { sources: [{ ...STORAGE_CLASS, name: className }], pick: (classes) => classes };
   }
   if (claimTemplatesOf(object).length > 0) return claimReadsOf(object);
+  if (isVersionGated && kindKey(id) === "CronJob.batch") {
+    return { sources: [{ ...JOBS, namespace: id.namespace }], pick: (jobs) => jobs };
+  }
   const needsPods = isVersionGated && id.namespace !== "" && isVersionInPods(object, versionPaths);
   // Pods with a `podLabel` are already listed through `podSelectionOf`.
   if (!needsPods || versionRuleOf(object, versionPaths).podLabel !== undefined) return undefined;
