@@ -2,8 +2,11 @@ import { hasForceMark } from "../../catalogue/protections/force-marks.ts";
 import { findPlatformEntry } from "../../drift/unmanaged/platform-objects.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { joinSentences } from "../../model/base/sentences.ts";
-import { isJsonEqual, objectAt } from "../../model/object/json.ts";
+import { shellQuote } from "../../model/base/shell-quote.ts";
+import { isJsonEqual, type JsonObject, objectAt } from "../../model/object/json.ts";
+import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
+import { kindKey } from "../../model/object/object-id.ts";
 import { adviseOnError } from "../../report/messages/errors.ts";
 import type { PlanContext, Queried } from "../context/plan-context.ts";
 import type { CandidateWrite, DesiredObject } from "../desired/desired-object.ts";
@@ -15,7 +18,7 @@ import {
   type StackRules,
   type WriteError,
 } from "../model/snapshot.ts";
-import { findDataLoss } from "../policy/data-loss.ts";
+import { findDataLoss, holdsData } from "../policy/data-loss.ts";
 import { findDeleteProtection, isProtectedKind } from "../policy/keep.ts";
 import { canKeepPods, deleteKeepingPodsCommand } from "../statefulsets/claims.ts";
 
@@ -73,16 +76,43 @@ const RECREATE_ANNOTATION = `${CONTROL_KEYS.recreate}: "allowed"`;
 /** Adds the changed field and the remedies, the safe one first, to the error about an immutable field. */
 export function explainImmutable(
   item: ObjectState,
-  write: CandidateWrite,
+  write: Pick<CandidateWrite, "kind">,
   error: WriteError,
   rules: StackRules,
 ): WriteError {
   if (error.code !== "immutable" || error.isReplacementRejected === true) return error;
   if (item.live === undefined) return asCreateError(error);
-  if (write.kind === "revert") return error;
-  const evidence = [error.message, ...describeChangedFields(item, error.message)].join("; ");
-  const remedies = [adviseOnError(error.code), ...describeReplacement(item, rules)];
+  const isRevert = write.kind === "revert";
+  const changedFields = isRevert ? [] : describeChangedFields(item, error.message);
+  const remedies = [
+    adviseOnError(error.code),
+    ...(isRevert ? [] : describeReplacement(item, rules)),
+    // In both cases, the live value is not one that Lockstep applied.
+    ...(isRevert || !item.isMember ? offerDeletion(item, item.live, rules) : []),
+  ];
+  const evidence = [error.message, ...changedFields].join("; ");
   return { ...error, message: joinSentences([evidence, ...remedies]) };
+}
+
+/** How to get Git's object back by hand, unless it must not be deleted or would not be created again. */
+function offerDeletion(item: ObjectState, live: JsonObject, rules: StackRules): readonly string[] {
+  const { id, body } = item.manifest;
+  const protection =
+    findPlatformEntry(live, rules) ?? findDeleteProtection(live) ?? findDeleteProtection(body);
+  if (protection !== undefined || item.mode.mode === "observe") return [];
+  const mayHoldData =
+    holdsData(live, rules) || !isBuiltInKind(live) || ["Secret", "ConfigMap"].includes(id.kind);
+  const loss = findDataLoss(live, rules) ?? "it may hold data that is not in Git";
+  const namespace = id.namespace === "" ? "" : ` -n ${id.namespace}`;
+  const command = `kubectl delete ${kindKey(id).toLowerCase()} ${shellQuote(id.name)}${namespace}`;
+  const offer = "delete the object, so that Lockstep creates it again from Git";
+  return mayHoldData
+    ? [
+        `or ${offer}`,
+        `warning: this can destroy data, because ${loss}`,
+        `back it up, then run: ${command}`,
+      ]
+    : [`or ${offer}, which may cause downtime: ${command}`];
 }
 
 /** Turns an `immutable` error into `invalid`, because a create cannot change an immutable field. */

@@ -135,11 +135,30 @@ function decideWrites(
   const candidates = listCandidateWrites(item, { drift, fight }).flatMap((each) =>
     withKeptEdits(each.write, item, { drift, hotfix }).map((write) => ({ ...each, write })),
   );
-  return candidates.reduce<Decision>(
+  const decision = candidates.reduce<Decision>(
     (before, candidate) =>
       isDecided(before) ? before : decideWriteAfterHooks({ item, ...candidate, before }, context),
     { ...NOTHING_DECIDED, ...initialFields, hotfix, hasQueries: drift.hasQueries },
   );
+  return withReplacementAdvice(item, decision, context);
+}
+
+/**
+ * If someone else changed an immutable field, says how to repair that. The drift check already shows
+ * that the revert will fail, so a preview and a single sync give the advice too.
+ */
+function withReplacementAdvice(
+  item: ObjectState,
+  decision: Decision,
+  { snapshot }: PlanContext,
+): Decision {
+  const { drift, error, step } = decision;
+  const isAffected = error === undefined ? step?.why === "revert" : error.code === "immutable";
+  if (drift.immutableError === undefined || !isAffected) return decision;
+  return {
+    ...decision,
+    error: explainImmutable(item, { kind: "revert" }, drift.immutableError, snapshot.rules),
+  };
 }
 
 /**

@@ -445,7 +445,10 @@ function withPermissionErrors(
 
 function errorsOf(plan: ObjectPlan, pass: PassSummaryInput): ErrorStatus[] {
   const result = resultOf(plan, pass);
-  const error = result?.kind === "refused" ? result.error : plan.error;
+  const refusal = result?.kind === "refused" ? result.error : undefined;
+  // The plan's error about an immutable field has the remedies too.
+  const isForeseen = refusal?.code === "immutable" && plan.error?.code === "immutable";
+  const error = isForeseen ? plan.error : (refusal ?? plan.error);
   if (error === undefined || result?.kind === "written") return [];
   return [{ id: objectKey(plan.ref.id), code: error.code, message: error.message }];
 }

@@ -1,7 +1,9 @@
 import { expect, test } from "vitest";
+import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
   listAgentWrites,
   RECREATE_ALLOWED,
@@ -15,6 +17,7 @@ import {
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { passUntil } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 /** Labels that another field manager adds to the object. */
 const FOREIGN_LABELS = { labels: { evil: "yes" } };
@@ -92,4 +95,33 @@ describeReal("Immutable objects with foreign changes", () => {
     await passUntil(stack, "the object is recreated", (status) => status.inSync);
     expect(uidOf(await admin().get(target))).not.toBe(uidOf(existing));
   });
+
+  test.each([{ keepsMarks: true }, { keepsMarks: false }])(
+    "after kubectl replace --force with another selector, the offered command restores Git's object (keeps Lockstep's marks: $keepsMarks)",
+    async ({ keepsMarks }) => {
+      const stack = await openTestStack();
+      const inGit = twoPodDeployment("web", "1.0.0");
+      const target = addressIn(stack.namespace, inGit);
+      await stack.commit(manifestFiles(inGit));
+      await stack.sync();
+      const { labels = {}, annotations = {} } =
+        objectAt(await admin().get(target), "metadata") ?? {};
+      const other = twoPodDeployment("web", "1.0.0", { labels: { app: "other" } });
+      const input = JSON.stringify(withMetadata(other, keepsMarks ? { labels, annotations } : {}));
+      await runKubectl(["replace", "--force", "-f", "-", "-n", stack.namespace], { input });
+      if (keepsMarks) await untilWatchDelivers(stack, target);
+
+      const { refusals } = await stack.sync();
+      const command = ["delete", "deployment.apps", "web", "-n", stack.namespace];
+      expect(refusals[0]?.message).toContain(
+        `which may cause downtime: kubectl ${command.join(" ")}`,
+      );
+
+      await runKubectl(command);
+      await passUntil(stack, "it is created again", ({ inSync }) => inSync);
+      expect(objectAt(await admin().get(target), "spec", "selector")).toEqual({
+        matchLabels: { app: "web" },
+      });
+    },
+  );
 });

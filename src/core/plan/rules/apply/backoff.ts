@@ -23,7 +23,7 @@ export function checkWriteBackoff(subject: WriteSubject): ApplyCheck {
 
 /**
  * The error of the last write, until its retry time. A change of the desired object or the removal
- * of an orphan ends the wait.
+ * of an orphan ends the wait, and so does deleting an object whose immutable field was the cause.
  */
 export function findBackoff(
   item: ObjectState,
@@ -34,6 +34,7 @@ export function findBackoff(
   const isWaiting =
     refused?.desiredHash === write.desired.hash &&
     context.snapshot.nowMs < refused.retryAtMs &&
+    !(refused.error.code === "immutable" && item.observation?.kind === "absent") &&
     !wasOrphanRemovedSince(refused, context.snapshot);
   return isWaiting ? refused.error : undefined;
 }

@@ -13,6 +13,7 @@ import {
 import {
   appliedAt,
   historyOf,
+  NEW_COMMIT,
   OLD_COMMIT,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -176,3 +177,67 @@ test.each([
     expect(plan.objects[0]?.step?.why).toBe(step);
   },
 );
+
+describe("the advice for an immutable field", () => {
+  /** The error in the status after the pass whose revert is refused. */
+  function adviceFor(id: string, annotations = {}): string | undefined {
+    const object = manifest(id, { annotations, spec: "{tag: '1'}" });
+    const live = editObject(
+      appliedAt(object, NEW_COMMIT),
+      "kubectl-replace",
+      yaml("spec: {tag: '2'}"),
+    );
+    const { plan } = planWithQueryResults(snapshotOf({ git: [object], live: [live] }), {
+      rejections: { [`query dry-run ${id}`]: "immutable" },
+    });
+    const error = { code: "immutable", message: "refused", retry: "after-change" } as const;
+    const results = resultsOf({ [id]: { kind: "refused", error } });
+    return summarizePass(passResultOf(plan, { results })).status.refusals[0]?.message;
+  }
+
+  test.each([
+    ["Deployment.apps/shop/web", "kubectl delete deployment.apps web -n shop"],
+    [
+      "ClusterRoleBinding.rbac.authorization.k8s.io/a;b",
+      "kubectl delete clusterrolebinding.rbac.authorization.k8s.io 'a;b'",
+    ],
+  ])("offers to delete %s if someone else changed it", (id, command) => {
+    expect(adviceFor(id)).toContain(
+      `To keep the object as it is, put its live value in Git. Or delete the object, so that Lockstep creates it again from Git, which may cause downtime: ${command}`,
+    );
+  });
+
+  test.each(["PersistentVolumeClaim", "StatefulSet.apps", "Secret", "Silo.example.com"])(
+    "warns before the command for a %s",
+    (kind) => {
+      expect(adviceFor(`${kind}/shop/x`)).toMatch(
+        /Warning: this can destroy data.*Back it up, then run: kubectl delete/,
+      );
+    },
+  );
+
+  test("offers no delete if Git made the change", () => {
+    const { plan } = planImmutableChange({}, { rejections: { [PREFLIGHT]: "immutable" } });
+    expect(plan.objects[0]?.error?.message).not.toContain("kubectl delete");
+  });
+
+  test("offers the delete if someone else changed it while Git has a change too", () => {
+    const rejections = { [PREFLIGHT]: "immutable", [DRIFT_CHECK]: "immutable" };
+    const { plan } = planImmutableChange({}, { rejections });
+    expect(plan.objects[0]?.error?.message).toContain("kubectl delete service x -n shop");
+  });
+
+  test("works at once: after the object is deleted, it is created without waiting for the backoff", () => {
+    const git = [manifest(ID, { spec: "{tag: '1'}" })];
+    const { plan } = planWithQueryResults(snapshotOf({ git, absent: [ID] }));
+    const desiredHash = plan.objects[0]?.step?.desiredHash ?? "";
+    const error = { code: "immutable", message: "refused", retry: "after-change" } as const;
+    const refused = { desiredHash, error, attempts: 5, retryAtMs: Number.MAX_SAFE_INTEGER };
+    const snapshot = snapshotOf({ git, absent: [ID], history: historyOf({ [ID]: { refused } }) });
+    expect(planWithQueryResults(snapshot).plan.objects[0]?.step?.why).toBe("create");
+  });
+
+  test("offers no delete of a protected object", () => {
+    expect(adviceFor(ID, { "lockstep.dev/prune": "disabled" })).not.toContain("delete");
+  });
+});
