@@ -1,9 +1,11 @@
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { findDifferingIndexes } from "../../core/model/base/memoize.ts";
+import { joinSentences } from "../../core/model/base/sentences.ts";
 import { listText } from "../../core/model/base/text.ts";
 import { uidOf } from "../../core/model/object/live-object.ts";
 import type { ObjectPlan } from "../../core/plan/model/plan.ts";
+import { fieldKey, isRevertDelayed } from "../../core/report/documents/drift-entries.ts";
 import type {
   DriftStatus,
   FightStatus,
@@ -12,7 +14,11 @@ import type {
   StackStatus,
 } from "../../core/report/documents/status-document.ts";
 import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
-import { explainDriftWithoutValues, explainFight } from "../../core/report/messages/drift.ts";
+import {
+  explainAction,
+  explainDriftWithoutValues,
+  explainFight,
+} from "../../core/report/messages/drift.ts";
 import { createObjectNamer, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import { explainRestart, explainSkip } from "../../core/report/messages/outcomes.ts";
 import type { PassSummary, PassSummaryInput } from "../../core/report/status/summary.ts";
@@ -39,6 +45,7 @@ export async function recordEvents(
   if (status === previous && drift.length === 0) return;
   const drifts = groupBy(drift, (each) => each.id);
   const fights = groupBy(findNewFightReverts(status, previous), (each) => each.id);
+  const delays = groupBy(findNewDelays(status, previous), (each) => each.id);
   const restarts = (status.restarts ?? []).filter((each) => !previous.restarts?.includes(each));
   // Each restart is logged, so that it can be found by the name of the Secret or ConfigMap.
   for (const restart of restarts) {
@@ -48,6 +55,7 @@ export async function recordEvents(
   const affectedIds = new Set([
     ...drifts.keys(),
     ...fights.keys(),
+    ...delays.keys(),
     ...restarts.flatMap(({ consumers }) => consumers),
   ]);
   // The indexes of the entries in `status.objects` that changed or are in `affectedIds`. Entries
@@ -75,6 +83,7 @@ export async function recordEvents(
         ...skipEvents(object, before),
         ...driftEvents(drifts.get(id)),
         ...fightEvents(fights.get(id)),
+        ...delayEvents(delays.get(id)),
         ...restartEvents(restarts.filter(({ consumers }) => consumers.includes(id))),
         ...slowedRestartEvents(object, before),
       ].map((each) => ({ id, ...each }));
@@ -91,19 +100,20 @@ export async function recordEvents(
   );
 }
 
-/**
- * The contested fields (those in a fight) that this pass reverted. A pass that only waits for the backoff
- * records no Event.
- */
+/** The drift that has begun to wait for its revert. Further changes during that wait are not new. */
+function findNewDelays({ drift }: StackStatus, previous: StackStatus): readonly DriftStatus[] {
+  const waiting = new Set(previous.drift.filter(isRevertDelayed).map(fieldKey));
+  return drift.filter((each) => isRevertDelayed(each) && !waiting.has(fieldKey(each)));
+}
+
+/** The contested fields (those in a fight) that this pass reverted. */
 function findNewFightReverts(
   { fights }: StackStatus,
   previous: Pick<StackStatus, "fights">,
 ): readonly FightStatus[] {
-  const previousCounts = new Map(
-    previous.fights.map(({ id, path, count }) => [`${id}\n${path}`, count]),
-  );
+  const previousCounts = new Map(previous.fights.map((each) => [fieldKey(each), each.count]));
   return fights.filter(
-    ({ id, path, count, contested }) => contested && previousCounts.get(`${id}\n${path}`) !== count,
+    (each) => each.contested && previousCounts.get(fieldKey(each)) !== each.count,
   );
 }
 
@@ -157,6 +167,16 @@ function fightEvents(fights: readonly FightStatus[] = []): Events {
   if (fights.length === 0) return [];
   const note = explainFirst(fights, explainFight);
   return [{ type: "Warning", reason: "Contested", note, isSeries: true }];
+}
+
+function delayEvents(drift: readonly DriftStatus[] = []): Events {
+  const [first] = drift;
+  if (first === undefined) return [];
+  const note = joinSentences([
+    explainFirst(drift, explainDriftWithoutValues),
+    explainAction(first),
+  ]);
+  return [{ type: "Warning", reason: "RevertDelayed", note, isSeries: true }];
 }
 
 function explainFirst<Item>(items: readonly Item[], explain: (item: Item) => string): string {

@@ -35,12 +35,6 @@ export function describeBlocker(blocker: BlockerStatus, { name, nowMs }: TextOpt
   return explainHeld(blocker, name) + (age === "" || age === "0s" ? "" : ` (held for ${age})`);
 }
 
-/** The wording of drift actions in a plan. */
-const PLANNED_ACTIONS: ReadonlyMap<string, string> = new Map([
-  ["reverted", "would be reverted"],
-  ["contested", "would be reverted after a backoff, because another client keeps changing it"],
-]);
-
 interface DriftTextOptions extends TextOptions {
   readonly tense: "done" | "planned";
 }
@@ -53,11 +47,21 @@ export function describeDrift(
   drift: DriftStatus,
   { name, nowMs, tense }: DriftTextOptions,
 ): string {
-  const planned = tense === "planned" ? PLANNED_ACTIONS.get(drift.action) : undefined;
+  const isPlannedRevert = tense === "planned" && drift.action === "reverted";
   return joinSentences([
     `${name(drift.id)}: ${explainDriftWithValues(drift)}${driftAgeSuffix(drift, nowMs)}`,
-    planned ?? explainAction(drift),
+    isPlannedRevert ? "would be reverted" : explainAction(drift, nextRevertText(drift, nowMs)),
   ]);
+}
+
+/** When a delayed revert is due: `in 47s` or `now`. Empty if none is. */
+export function nextRevertText(
+  { nextRevertAt = "" }: Pick<DriftStatus, "nextRevertAt">,
+  nowMs: number,
+): string {
+  const nextMs = Date.parse(nextRevertAt);
+  if (Number.isNaN(nextMs)) return "";
+  return nextMs > nowMs ? `in ${durationText(nextMs - nowMs)}` : "now";
 }
 
 /** The lines that differ, to print below a drift whose values are too long for its sentence. */

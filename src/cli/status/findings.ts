@@ -1,4 +1,4 @@
-import { countText, durationText } from "../../core/model/base/text.ts";
+import { countText } from "../../core/model/base/text.ts";
 import type {
   FightStatus,
   RestartStatus,
@@ -18,6 +18,7 @@ import {
   describeDrift,
   groupOrphans,
   longChangeLines,
+  nextRevertText,
   type OrphanGroup,
   type TextOptions,
 } from "./descriptions.ts";
@@ -101,15 +102,9 @@ function listOrphanGroup([text, ids]: OrphanGroup, name: ObjectNamer): readonly 
 }
 
 function describeFight(fight: FightStatus, { name, nowMs }: TextOptions): string {
-  const last = `last change ${ageText(fight.last, nowMs)} ago`;
-  return `${name(fight.id)}: ${explainFight(fight)} (${last}${nextRevertSuffix(fight, nowMs)})`;
-}
-
-/** The time of the next revert, if it is deferred. */
-function nextRevertSuffix({ nextRevertAt = "" }: FightStatus, nowMs: number): string {
-  const nextMs = Date.parse(nextRevertAt);
-  if (Number.isNaN(nextMs)) return "";
-  return nextMs > nowMs ? `, next revert in ${durationText(nextMs - nowMs)}` : ", next revert now";
+  const next = nextRevertText(fight, nowMs);
+  const times = `last revert ${ageText(fight.last, nowMs)} ago${next && `, next revert ${next}`}`;
+  return `${name(fight.id)}: ${explainFight(fight)} (${times})`;
 }
 
 function describeRestart(restart: RestartStatus, { name, nowMs }: TextOptions): string {

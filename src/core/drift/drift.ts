@@ -40,9 +40,11 @@ export function isHotfixDrift(drift: {
   return drift.action === "hotfix" || drift.rule === HOTFIX_RULE;
 }
 
+export const REPLICAS_PATH = "/spec/replicas";
+
 /** Whether a workload was scaled to 0. The `scale` subresource then records no field manager. */
 export function isScaledToZero(drift: { readonly path: string; readonly live?: unknown }): boolean {
-  return drift.path === "/spec/replicas" && drift.live === 0;
+  return drift.path === REPLICAS_PATH && drift.live === 0;
 }
 
 /** Modes that detect drift but do not revert it. */

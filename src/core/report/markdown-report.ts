@@ -1,5 +1,6 @@
 import { utf8Size } from "../model/base/encoding.ts";
 import { groupBy } from "../model/base/group-by.ts";
+import { capitalize } from "../model/base/sentences.ts";
 import { countText, escapeInvisibleCharacters, listText } from "../model/base/text.ts";
 import { readablePath } from "../model/object/pointer.ts";
 import { isSelfBlocker } from "../rollout/verdict.ts";
@@ -8,13 +9,14 @@ import {
   compareNewest,
   findDriftTime,
   groupEdits,
+  isRevertDelayed,
   isSetByAgent,
   type ReportEdit,
 } from "./documents/drift-entries.ts";
 import type { DriftReport, HeldObject, ReportEntry } from "./documents/drift-report.ts";
 import type { DriftStatus, FightStatus, RestartStatus } from "./documents/status-document.ts";
 import { explainUnadopted } from "./messages/adoption.ts";
-import { ALLOW_HINT, explainFightState, userWithTool } from "./messages/drift.ts";
+import { ALLOW_HINT, explainAction, explainFightState, userWithTool } from "./messages/drift.ts";
 import {
   codeOrUnknown,
   type MarkdownTable,
@@ -228,7 +230,7 @@ function timeText(drift: DriftStatus): string {
 function fightLine(fight: FightStatus): string {
   const { id, path, managers, count, first, last, left } = fight;
   const who = managers.length === 0 ? "somebody" : managers.map(markdownCode).join(", ");
-  const when = `first ${markdownCode(first)}, last ${markdownCode(last)}`;
+  const when = `first revert ${markdownCode(first)}, last ${markdownCode(last)}`;
   const stateNote = explainFightState(
     left === undefined ? fight : { ...fight, left: markdownCode(left) },
   );
@@ -245,11 +247,20 @@ function restartLine({ at, consumers, source }: RestartStatus): string {
 }
 
 function stateText(edit: ReportEdit): string {
-  const [{ state, action }] = edit;
+  const [first] = edit;
+  const { state, action } = first;
   if (action === "ignored") return "ignored";
   const actionSuffix = action === state ? "" : ` (${markdownCode(action)})`;
   const hasRolledPods = edit.some(({ rollsPods }) => rollsPods === true);
-  return `**${state}**${actionSuffix}${hasRolledPods ? ", which may have restarted its pods" : ""}`;
+  return `**${state}**${actionSuffix}${hasRolledPods ? ", which may have restarted its pods" : ""}${state === "open" ? openReasonSuffix(first) : ""}`;
+}
+
+/** Never says that a contested value was reverted, because its return causes no new report. */
+function openReasonSuffix(drift: DriftStatus): string {
+  const { leftAtZero, nextRevertAt, rule = "" } = drift;
+  if (leftAtZero === true) return `. Not reverted: ${markdownSentence(rule)}`;
+  if (!isRevertDelayed(drift)) return "";
+  return `. ${capitalize(explainAction(drift, nextRevertAt ? `at ${markdownCode(nextRevertAt)}` : ""))}`;
 }
 
 function managerText(drift: DriftStatus): string {

@@ -207,7 +207,7 @@ function renderEntries(entries: readonly PageNode[]): PageNode {
 }
 
 function renderDrift(drift: DriftStatus, context: StackContext): PageNode {
-  const { id, at, seenAt, operation, attribution, path, manager } = drift;
+  const { id, at, seenAt, operation, attribution, path, manager, nextRevertAt } = drift;
   const tone = driftTone(drift);
   // When the cluster recorded the drift, or else when the agent saw it.
   const when = findDriftTime(drift);
@@ -220,7 +220,8 @@ function renderDrift(drift: DriftStatus, context: StackContext): PageNode {
     html.p(objectLink(context, id), ": ", explainDriftWithValues(drift)),
     hasLongChange(drift) && renderDiff(driftLines(drift)),
     entryDetails(
-      html.span({ class: "tag" }, capitalize(explainAction(drift))),
+      html.span({ class: "tag" }, capitalize(explainAction(drift, ""))),
+      nextRevertAt !== undefined && html.span("next revert ", timeLeft(nextRevertAt)),
       when && html.span(when.kind === "seen" && "seen ", ago(when.time)),
       operation !== "" && html.span(operation),
       html.span(ATTRIBUTIONS.get(attribution) ?? attribution),
@@ -260,7 +261,7 @@ function renderFight(fight: FightStatus, context: StackContext): PageNode {
         capitalize(`${contested ? "contested: " : ""}${explainFightState(fight)}`),
       ),
       nextRevertAt !== undefined && html.span("next revert ", timeLeft(nextRevertAt)),
-      html.span("last ", ago(last)),
+      html.span("last revert ", ago(last)),
       html.span("first ", ago(first)),
     ),
   );

@@ -65,6 +65,11 @@ export function listFights(
   for (const [path, fight] of paths) {
     if (isFight(fight)) rows.set(path, toListedFight(path, fight, objectNextRevertMs, options));
   }
+  // The first path that is due reverts the others too.
+  const firstDueMs = Math.min(...[...rows.values()].flatMap((row) => row.nextRevertMs ?? []));
+  for (const [path, row] of rows) {
+    if (row.nextRevertMs !== undefined) rows.set(path, { ...row, nextRevertMs: firstDueMs });
+  }
   if (whole?.hasExhaustedBudget === true) {
     const row = toListedFight("", whole, objectNextRevertMs, objectOptions);
     rows.set("", areAllRevertsStopped(paths, options) ? { ...row, nextRevertMs: undefined } : row);

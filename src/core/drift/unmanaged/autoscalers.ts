@@ -46,7 +46,7 @@ export const AUTOSCALERS = {
 export type Scaler = ObjectKey | (ScalingPolicies & { readonly key: ObjectKey });
 
 /** Workloads that have replicas whether or not Git sets them. */
-const KINDS_WITH_REPLICAS: ReadonlySet<string> = new Set([
+export const KINDS_WITH_REPLICAS: ReadonlySet<string> = new Set([
   "Deployment.apps",
   "ReplicaSet.apps",
   "StatefulSet.apps",
@@ -87,6 +87,19 @@ const SCALE_SUBRESOURCE_KINDS = Object.values(AUTOSCALERS);
 
 function usesScaleSubresource(id: ObjectId): boolean {
   return SCALE_SUBRESOURCE_KINDS.some(({ group, kind }) => kind === id.kind && group === id.group);
+}
+
+/**
+ * Whether an autoscaler may scale to zero and back. Any other HPA is disabled while its target is at
+ * zero. One that has an owner, such as a ScaledObject, leaves that step to its owner.
+ * @see https://kubernetes.io/docs/concepts/workloads/autoscaling/horizontal-pod-autoscale/#implicit-maintenance-mode-deactivation
+ */
+export function mayScaleToZero(autoscaler: JsonObject): boolean {
+  return (
+    idOf(autoscaler).kind !== AUTOSCALERS.horizontal.kind ||
+    valueAt(autoscaler, "spec", "minReplicas") === 0 ||
+    listAt(autoscaler, "metadata", "ownerReferences").length > 0
+  );
 }
 
 /** Indexes autoscalers by the key of the object that they scale. Other objects are skipped. */

@@ -6,6 +6,7 @@ import {
   type JsonObject,
 } from "../../model/object/json.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { type Drift, REPLICAS_PATH } from "../drift.ts";
 import { itemsByName } from "../ownership/fields/atomic-values.ts";
 import {
   EMPTY_SET,
@@ -44,11 +45,14 @@ import {
   type IgnoreRule,
   type UnmanagedPath,
 } from "./unmanaged-path.ts";
+import { findLeftAtZero } from "./zero-replicas.ts";
 
 /** The inputs that decide which paths are unmanaged. */
 export interface UnmanagedPathInputs {
   /** The autoscalers in Git and in the cluster, by the object that they scale. */
   readonly autoscalers: ReadonlyMap<ObjectKey, readonly Scaler[]>;
+  /** Those of `autoscalers` that may scale to zero. */
+  readonly zeroScalers?: ReadonlyMap<ObjectKey, readonly Scaler[]>;
   /** Namespaces in which live autoscalers cannot be listed, with the reason. */
   readonly autoscalerListErrors: ReadonlyMap<string, string>;
   readonly ignore: readonly IgnoreRule[];
@@ -83,11 +87,11 @@ export interface UnmanagedPaths {
   readonly revertedInStrictMode?: readonly UnmanagedPath[];
   readonly exemptions?: ObjectExemptions;
   readonly sharedList?: AmendedList | undefined;
+  /** A scale to zero that is reported, but not reverted. */
+  readonly leftAtZero?: Drift;
 }
 
 const NO_UNMANAGED_PATHS: UnmanagedPaths = { paths: [], atomicAncestors: [] };
-
-const REPLICAS_PATH = "/spec/replicas";
 
 /** The field manager of the HorizontalPodAutoscaler controller. */
 const HPA_MANAGER = "kube-controller-manager";
@@ -111,7 +115,7 @@ export function findUnmanagedPaths(
 ): UnmanagedPaths {
   const { live, appliedBody, formerOperators = [] } = object;
   const { ownership } = inputs;
-  const found = findPaths(object, inputs, memos);
+  const found = withLeftAtZero(findPaths(object, inputs, memos), object, inputs);
   if (live === undefined || ownership === undefined) return found;
   const entry = findPlatformEntry(live, ownership);
   if (entry === undefined || (ownership.isStrict === true && entry.overridesStrict !== true)) {
@@ -121,6 +125,19 @@ export function findUnmanagedPaths(
   const isListIgnored = sharedList && findUnmanaged(found.paths, `/${sharedList.path.join("/")}`);
   const exemptions = { platform: entry.platform, formerOperators };
   return { ...found, exemptions, sharedList: isListIgnored ? undefined : sharedList };
+}
+
+function withLeftAtZero(
+  found: UnmanagedPaths,
+  { id, body, appliedBody, live }: DesiredLiveAndApplied,
+  { autoscalerListErrors, ownership, zeroScalers }: UnmanagedPathInputs,
+): UnmanagedPaths {
+  if (live === undefined || ownership === undefined || found.ignoresAllDrift === true) return found;
+  const mayAutoscaleToZero =
+    autoscalerListErrors.has(id.namespace) || zeroScalers?.has(objectKey(id)) === true;
+  const workload = { live, body, appliedBody, unmanaged: found.paths, mayAutoscaleToZero };
+  const leftAtZero = findLeftAtZero(workload, ownership);
+  return leftAtZero === undefined ? found : { ...found, leftAtZero };
 }
 
 function findPaths(

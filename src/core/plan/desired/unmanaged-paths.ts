@@ -2,7 +2,7 @@ import { isEmptySet } from "../../drift/ownership/fields/field-set.ts";
 import { isOwnEntry, readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
 import { shapeOf } from "../../drift/ownership/fields/merge-shape.ts";
 import { valueIn } from "../../drift/ownership/fields/resolution.ts";
-import { indexAutoscalers } from "../../drift/unmanaged/autoscalers.ts";
+import { indexAutoscalers, mayScaleToZero } from "../../drift/unmanaged/autoscalers.ts";
 import type { UnmanagedPathInputs, UnmanagedPaths } from "../../drift/unmanaged/detection.ts";
 import { withLiveValues, withoutCopiedValues } from "../../drift/unmanaged/live-values.ts";
 import { withSharedItems } from "../../drift/unmanaged/platform-objects.ts";
@@ -112,9 +112,10 @@ export function findUnmanagedPathInputs({
   readonly desired: Pick<DesiredState, "manifests">;
   readonly rules: StackRules;
 }): UnmanagedPathInputs {
-  const inGit = desired.manifests.map(({ body }) => body);
+  const bodies = [...desired.manifests.map(({ body }) => body), ...autoscalers.live];
   return {
-    autoscalers: indexAutoscalers([...inGit, ...autoscalers.live], rules.autoscalers),
+    autoscalers: indexAutoscalers(bodies, rules.autoscalers),
+    zeroScalers: indexAutoscalers(bodies.filter(mayScaleToZero), rules.autoscalers),
     autoscalerListErrors: autoscalers.listFailed,
     replicasPaths: autoscalers.replicasPaths,
     ignore: rules.ignore,

@@ -150,7 +150,7 @@ export class StateTable {
     ) {
       return;
     }
-    const previousAutoscalers = this.#unmanagedInputs?.autoscalers ?? new Map<ObjectKey, unknown>();
+    const previous = this.#unmanagedInputs;
     this.#autoscalers = { ...settings, live: [...live], listFailed: new Map(settings.listFailed) };
     const desired = { manifests: this.#findAutoscalers(snapshot.desired.manifests) };
     this.#unmanagedInputs = findUnmanagedPathInputs({
@@ -158,10 +158,14 @@ export class StateTable {
       desired,
       autoscalers: this.#autoscalers,
     });
+    const changedKeys = (["autoscalers", "zeroScalers"] as const).flatMap((index) =>
+      findDifferentKeys(
+        previous?.[index] ?? new Map(),
+        this.#unmanagedInputs?.[index] ?? new Map(),
+      ),
+    );
     const affected = areSettingsSame
-      ? findDifferentKeys(previousAutoscalers, this.#unmanagedInputs.autoscalers).flatMap(
-          (key) => this.#entries.get(key) ?? [],
-        )
+      ? changedKeys.flatMap((key) => this.#entries.get(key) ?? [])
       : this.#entries.inManifestOrder;
     for (const entry of affected) this.#dirty.add(entry);
   }

@@ -234,6 +234,8 @@ export interface PlannedDrift {
   readonly action: DriftAction;
   /** For the action `observed`: the mode that leaves the drift unreverted. */
   readonly mode?: NonEnforcingMode;
+  /** For the action `ignored`: a scale to zero, which the status and the report list as `observed`. */
+  readonly leftAtZero?: true;
   /** Reverting the drift changes the pod template, so the workload replaces its pods. */
   readonly rollsPods?: true;
   /**

@@ -55,6 +55,8 @@ export function planDrifts(item: ObjectState, decision: Decision): readonly Plan
   );
   const ignored = [...(decision.step?.retainedFields ?? []), ...decision.drift.ignored];
   const ignoredDrifts = ignored.map((drift): PlannedDrift => ({ drift, action: "ignored" }));
+  const { leftAtZero } = item.unmanaged;
+  if (leftAtZero) ignoredDrifts.push({ drift: leftAtZero, action: "ignored", leftAtZero: true });
   // An unreadable object does not count as deleted.
   const isAbsent = item.observation?.kind === "absent";
   const hasJobEnded = item.jobOutcome !== undefined;

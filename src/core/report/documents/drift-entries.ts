@@ -17,6 +17,10 @@ export function driftIdentity(
   return JSON.stringify([id, path, manager, canonicalText(live), ...diff]);
 }
 
+export function fieldKey({ id, path }: Pick<DriftStatus, "id" | "path">): string {
+  return `${id}\n${path}`;
+}
+
 /** The fields that one write changed in one object, and that had the same outcome. */
 export type ReportEdit = readonly [ReportEntry, ...ReportEntry[]];
 
@@ -60,9 +64,12 @@ export function compareNewest(a: DriftStatus, b: DriftStatus): number {
   return compareUtf16(findDriftTime(b)?.time ?? "", findDriftTime(a)?.time ?? "");
 }
 
-/**
- * Removes the time of the next revert. Reports omit it, because it changes without any new drift.
- */
+/** Whether a fight keeps the drift's value live. */
+export function isRevertDelayed({ action, ended }: Pick<DriftStatus, "action" | "ended">): boolean {
+  return action === "contested" && ended !== true;
+}
+
+/** Removes the time of the next revert, which changes without any new drift. */
 export function withoutRevertTime<Entry extends { readonly nextRevertAt?: string }>(
   entry: Entry,
 ): Omit<Entry, "nextRevertAt"> {

@@ -269,6 +269,13 @@ export const driftSchema = z.object({
   rollsPods: z.literal(true).exactOptional(),
   /** With `contested`: when the next revert is due (RFC 3339). */
   nextRevertAt: z.string().exactOptional(),
+  /** With `contested`: the value is no longer live. The entry stays while the fight lasts. */
+  ended: z.literal(true).exactOptional(),
+  /**
+   * With `observed`: the workload was scaled to zero, and Lockstep does not set its replicas. `rule`
+   * says why. The stack stays in sync.
+   */
+  leftAtZero: z.literal(true).exactOptional(),
   /** Why the live value cannot be adopted or proposed in a pull request. Absent if it can. */
   unadoptable: z.object({ reason: unadoptedReason, where: z.string() }).exactOptional(),
 });

@@ -8,12 +8,13 @@ export function isStackOff({ objects }: StackStatus): boolean {
 }
 
 /**
- * Whether a drift is unresolved. Differences in field ownership alone, and changes that
- * `create-only` allows, do not count.
+ * Whether a drift is unresolved. Differences in field ownership alone, changes that
+ * `create-only` allows, and a scale to zero that Lockstep leaves, do not count.
  */
 export function isOpenDrift(drift: DriftStatus): boolean {
   const isOwnershipOnly = drift.class === "coowned" || drift.class === "legacy";
-  const isAllowed = drift.action === "observed" && drift.mode === "create-only";
+  const isAllowed =
+    drift.action === "observed" && (drift.mode === "create-only" || drift.leftAtZero === true);
   return (
     !isOwnershipOnly && !isAllowed && !["reverted", "ignored", "skipped"].includes(drift.action)
   );

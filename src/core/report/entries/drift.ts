@@ -14,12 +14,13 @@ interface DriftOutcome {
   readonly action: DriftAction;
   readonly mode?: NonEnforcingMode;
   readonly unadoptable?: Unadoptable;
+  readonly leftAtZero?: true;
 }
 
 /** Converts a drift and its outcome to a redacted status entry. */
 export function describeDrift(
   drift: Drift,
-  { action, mode, unadoptable }: DriftOutcome,
+  { action, mode, unadoptable, leftAtZero }: DriftOutcome,
 ): DriftStatus {
   return {
     id: objectKey(drift.id),
@@ -33,6 +34,7 @@ export function describeDrift(
     attribution: drift.attribution,
     ...(drift.sharedWith.length === 0 ? {} : { sharedWith: drift.sharedWith.map(maskedName) }),
     action,
+    ...(leftAtZero && { action: "observed", leftAtZero }),
     ...(drift.rule === undefined ? {} : { rule: drift.rule }),
     ...(mode === undefined ? {} : { mode }),
     ...(unadoptable === undefined ? {} : { unadoptable }),

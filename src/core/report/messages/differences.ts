@@ -20,12 +20,14 @@ export function describeDifferences(
   storedStatus: StackStatus | undefined,
 ): StackDifferences {
   const { name, revision, tip, problems, refusals, suspended } = preview;
-  const currentDifferences = preview.drift.map((drift) =>
+  const present = preview.drift.filter(({ ended }) => ended !== true);
+  const currentDifferences = present.map((drift) =>
     describeDifference(drift, { state: "present", outcome: explainOutcome(drift, preview) }),
   );
-  const presentIdentities = new Set(preview.drift.map(driftIdentity));
+  const presentIdentities = new Set(present.map(driftIdentity));
   const pastDifferences = (storedStatus?.drift ?? [])
-    .filter((drift) => drift.action === "reverted" && !presentIdentities.has(driftIdentity(drift)))
+    .filter(({ action, ended }) => action === "reverted" || ended === true)
+    .filter((drift) => !presentIdentities.has(driftIdentity(drift)))
     .map((drift) => describeDifference(drift, { state: "past", outcome: "it was reverted" }));
   const unapplied =
     preview.objects.filter(

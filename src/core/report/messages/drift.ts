@@ -2,7 +2,7 @@ import { isScaledToZero } from "../../drift/drift.ts";
 import { joinSentences } from "../../model/base/sentences.ts";
 import { countText, listText } from "../../model/base/text.ts";
 import { readablePath } from "../../model/object/pointer.ts";
-import { isSetByAgent } from "../documents/drift-entries.ts";
+import { isRevertDelayed, isSetByAgent } from "../documents/drift-entries.ts";
 import type { RedactedValue } from "../documents/redaction.ts";
 import type { DriftStatus, FightStatus, ObjectStatus } from "../documents/status-document.ts";
 
@@ -18,11 +18,23 @@ const ACTION_TEXTS: ReadonlyMap<string, string> = new Map([
   ["open", "not reverted yet"],
 ]);
 
-/** Describes what was done about a drift: `reverted`, `left unchanged (mode create-only)`. */
+/**
+ * Describes what was done about a drift: `reverted`, `left unchanged (mode create-only)`.
+ * @param nextRevert When a delayed revert is due, such as `in 47s`. Empty to leave that out.
+ */
 export function explainAction(
-  drift: Pick<DriftStatus, "action" | "mode" | "rollsPods" | "rule">,
+  drift: Pick<
+    DriftStatus,
+    "action" | "mode" | "rollsPods" | "rule" | "ended" | "leftAtZero" | "nextRevertAt"
+  >,
+  nextRevert: string = drift.nextRevertAt === undefined ? "" : `at ${drift.nextRevertAt}`,
 ): string {
   const { action, mode, rollsPods, rule } = drift;
+  if (isRevertDelayed(drift)) {
+    const due = nextRevert === "" ? "" : `; next revert ${nextRevert}`;
+    return `not reverted yet, because another client keeps changing it${due}`;
+  }
+  if (drift.leftAtZero === true) return `not reverted: ${rule}`;
   const actionText = ACTION_TEXTS.get(action) ?? action;
   if (rollsPods === true) return `${actionText}, which may have restarted its pods`;
   if (rule !== undefined) return `${actionText} (${rule})`;
@@ -34,6 +46,7 @@ export function explainDriftWithValues(drift: DriftStatus): string {
   const path = readablePath(drift.path);
   const writer = describeWriter(drift);
   const who = writer === "helm" ? "helm upgrade or helm rollback" : writer;
+  if (drift.leftAtZero === true) return `${who} scaled it to zero`;
   // Two long values often start alike.
   const looksSame = hasLongChange(drift) && valueText(drift.desired) === valueText(drift.live);
   if (looksSame) {
@@ -147,7 +160,7 @@ function explainUnknown(drift: DriftStatus): string {
  */
 export function explainDriftWithoutValues(drift: DriftStatus): string {
   const { class: kind, path, manager, user, attribution, sharedWith = [] } = drift;
-  if (kind !== "changed" && kind !== "added" && kind !== "removed") {
+  if (!["changed", "added", "removed"].includes(kind) || drift.leftAtZero === true) {
     return explainDriftWithValues(drift);
   }
   if (mayComeFromGit(drift)) return `${readablePath(path)} differs from Git, and is ignored`;

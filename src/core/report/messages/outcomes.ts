@@ -10,6 +10,7 @@ import type {
   StackStatus,
 } from "../documents/status-document.ts";
 import { explainHeld } from "./blockers.ts";
+import { explainAction } from "./drift.ts";
 import { describeApiError } from "./errors.ts";
 import { createObjectNamer } from "./objects.ts";
 
@@ -22,7 +23,7 @@ export function explainOutcome(drift: DriftStatus, stack: StackStatus): string {
         ? "the next sync reverts it"
         : "it is reverted when the stack is resumed";
     case "contested":
-      return "the next sync reverts it, with increasing delay: another client keeps changing it";
+      return explainAction(drift);
     case "skipped":
       return `not reverted: ${object?.skip === undefined ? "the object is skipped" : explainSkip(object.skip)}`;
     case "hotfix":

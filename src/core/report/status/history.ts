@@ -2,7 +2,7 @@ import { objectKey } from "../../model/object/object-id.ts";
 import type { Condition } from "../../plan/model/plan.ts";
 import { STATE_UNCHECKED } from "../../rollout/reasons.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
-import { driftIdentity, withoutRevertTime } from "../documents/drift-entries.ts";
+import { driftIdentity, fieldKey, withoutRevertTime } from "../documents/drift-entries.ts";
 import {
   type BlockerStatus,
   type ConditionStatus,
@@ -96,20 +96,21 @@ export function findStillContested(
         // the last round.
         (contestedFields.has(fieldKey({ id: each.id, path: "" })) && !currentIds.has(each.id)),
     )
-    .map(withoutRevertTime);
+    .map((each) => ({ ...withoutRevertTime(each), ended: true }));
 }
 
-/** Adds the time of the next revert to contested drift. */
-export function addRevertTime(drift: DriftStatus, fights: readonly FightStatus[]): DriftStatus {
+/** Adds to contested drift that this pass has reverted it, or else when it will be. */
+export function addRevertProgress(
+  drift: DriftStatus,
+  fights: readonly FightStatus[],
+  isReverted: boolean,
+): DriftStatus {
   if (drift.action !== "contested") return drift;
+  if (isReverted) return { ...drift, ended: true };
   const fieldFight = fights.find((each) => fieldKey(each) === fieldKey(drift));
   const objectFight = fights.find((each) => each.id === drift.id && each.path === "");
   const nextRevertAt = (fieldFight?.contested === true ? fieldFight : objectFight)?.nextRevertAt;
   return nextRevertAt === undefined ? drift : { ...drift, nextRevertAt };
-}
-
-function fieldKey({ id, path }: Pick<DriftStatus, "id" | "path">): string {
-  return `${id}\n${path}`;
 }
 
 /**

@@ -10,6 +10,7 @@ import { mayDeclareVersion } from "../../model/object/kind-family.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { NO_SELF_HEAL } from "../../plan/model/mode.ts";
 import {
+  isBookkeeping,
   isRevertOrBookkeeping,
   listWrites,
   type ObjectPlan,
@@ -20,7 +21,7 @@ import {
 import { CONFLICTS_MAX, type WriteError } from "../../plan/model/snapshot.ts";
 import { hasStatus } from "../../rollout/status-fields.ts";
 import { diffManifests } from "../diff/change.ts";
-import { driftIdentity, withoutRevertTime } from "../documents/drift-entries.ts";
+import { driftIdentity } from "../documents/drift-entries.ts";
 import { maskSetItem } from "../documents/redaction.ts";
 import type {
   DeclinedStatus,
@@ -40,7 +41,7 @@ import { describeDrift } from "../entries/drift.ts";
 import { describeSkippedFiles } from "../entries/skipped-files.ts";
 import { withVerdict } from "../verdict/assessment.ts";
 import {
-  addRevertTime,
+  addRevertProgress,
   findStillContested,
   indexUnresolvedDrift,
   isResolvedDrift,
@@ -175,7 +176,7 @@ function summarizeStack(
   const nonDeferredDrift = nonDeferredPlans.flatMap((each) => driftsOf(each, pass, earlierDrift));
   return {
     status: withVerdict(status, isVerified),
-    drift: nonDeferredDrift.map(withoutRevertTime),
+    drift: nonDeferredDrift,
     stillContested,
     proposalCandidates: nonDeferredPlans.flatMap((each) => proposalCandidatesOf(each, pass)),
     positions,
@@ -359,6 +360,10 @@ function driftsOf(
   pass: PassSummaryInput,
   earlierDrift: ReadonlyMap<string, DriftStatus>,
 ): DriftStatus[] {
+  const isApplied =
+    plan.step !== undefined &&
+    !isBookkeeping(plan.step) &&
+    resultOf(plan, pass)?.kind === "written";
   return plan.drifts.map((planned) => {
     const action = actionOf(planned, plan, pass);
     const maskedDrift = maskPastedSecret(planned, pass);
@@ -368,7 +373,7 @@ function driftsOf(
       ? { ...describedDrift, rollsPods: true }
       : describedDrift;
     const { seenAt = pass.now, user } = earlierDrift.get(driftIdentity(drift)) ?? {};
-    return addRevertTime({ ...(user && { user }), ...drift, seenAt }, pass.fights);
+    return addRevertProgress({ ...(user && { user }), ...drift, seenAt }, pass.fights, isApplied);
   });
 }
 

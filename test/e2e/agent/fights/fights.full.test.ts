@@ -18,6 +18,7 @@ import {
   reconcile,
 } from "../../../support/drift/fight-fixture.ts";
 import { readReportBranch } from "../../../support/git/report-branch-content.ts";
+import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import { addressIn, configMapManifest, idIn } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";
 
@@ -134,6 +135,24 @@ describeReal("Fights", () => {
     expect(markdown).toMatch(
       /`painter` changed `data\.sky` 10 times .*; contested earlier, since then reverted within the budget/,
     );
+  });
+
+  test("while a revert waits, the status, an Event and the report say when it is due", async () => {
+    const fixture = await openSky(["reports: { every: 1s }"]);
+    const { clock, stack, target } = fixture;
+    await exhaustBudget(fixture);
+    const patch = '--patch={"data":{"sky":"red"}}';
+    await runKubectl(["patch", "configmap", "colours", patch, "-n", stack.namespace]);
+    const { status } = await reconcile(fixture, target);
+    const dueAt = status.fights[0]?.nextRevertAt;
+    const text = "Not reverted yet, because another client keeps changing it; next revert at";
+    expect(await liveSkyColour(fixture)).toBe("red");
+    expect(status.drift[0]).toMatchObject({ live: "red", nextRevertAt: dueAt });
+    expect((await eventsOf(fixture, "RevertDelayed")).join()).toContain(`${text} ${dueAt}`);
+    await readReportBranch(stack);
+    clock.move(5_000);
+    await runPasses(stack, 1);
+    expect((await readReportBranch(stack)).markdown).toContain(`${text} \`${dueAt}\``);
   });
 
   test("with onBudget: stop, images and Roles are still reverted", async () => {

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
-import { explainFight } from "../../../../src/core/report/messages/drift.ts";
+import { describeStoredDifferences } from "../../../../src/core/report/messages/differences.ts";
+import { explainAction, explainFight } from "../../../../src/core/report/messages/drift.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { loseLease } from "../../../support/agent/leadership.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
@@ -169,4 +170,33 @@ test("an object that is deleted repeatedly is recreated at a slower rate", async
   await clock.advance(MINUTE_MS);
   await reconcile(fake);
   expect(cluster.objects.has(keyFrom(A))).toBe(true);
+});
+
+test("a contested value is called reverted only while it is not live", async () => {
+  const fake = await openContested();
+  const { drift, fights } = fake.reconciler.status;
+  expect(drift.map((each) => explainAction(each))[0]).toBe(
+    `not reverted yet, because another client keeps changing it; next revert at ${fights[0]?.nextRevertAt}`,
+  );
+
+  await fake.clock.advance(MINUTE_MS);
+  for (const _ of ["the pass that reverts", "a later pass"]) {
+    const { status } = await fake.reconciler.pass();
+    expect(status.drift.map((each) => explainAction(each))[0]).toMatch(/^reverted, but/);
+    expect(describeStoredDifferences(status).open).toBe(0);
+  }
+
+  edit(fake, "rival", { data: { x: "rival-5" } });
+  expect((await reconcile(fake)).drift.map((each) => explainAction(each))[0]).toMatch(
+    /^not reverted yet/,
+  );
+});
+
+test("one Event for each wait says when the value will be reverted", async () => {
+  const fake = await openContested();
+  await editRepeatedly(fake, 2);
+  const delays = fake.cluster.events.filter(({ reason }) => reason === "RevertDelayed");
+  expect(delays.map(({ note }) => note)).toEqual([
+    `rival changed data.x. Not reverted yet, because another client keeps changing it; next revert at ${fake.reconciler.status.fights[0]?.nextRevertAt}`,
+  ]);
 });

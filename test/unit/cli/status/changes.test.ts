@@ -61,8 +61,12 @@ const rows: readonly (readonly [DriftOverrides, string])[] = [
     "an unknown field manager removed Lockstep's field ownership. Reverted",
   ],
   [
-    { live: "x".repeat(100), action: "contested", at: ago(90_000) },
+    { live: "x".repeat(100), action: "contested", ended: true, at: ago(90_000) },
     `kubectl-edit changed spec.replicas from 3 to "${"x".repeat(59)}…, 1d ago. Reverted, but another client keeps changing it`,
+  ],
+  [
+    { action: "contested", nextRevertAt: ago(-47) },
+    "kubectl-edit changed spec.replicas from 3 to 5, 2m ago. Not reverted yet, because another client keeps changing it; next revert in 47s",
   ],
   // An unknown class and action are printed verbatim.
   [{ class: "new", action: "other" }, "new spec.replicas by kubectl-edit, 2m ago. Other"],
@@ -75,7 +79,7 @@ test.each(rows)("%j → %s", (overrides, expected) => {
 
 test.each([
   ["reverted", "Would be reverted"],
-  ["contested", "Would be reverted after a backoff, because another client keeps changing it"],
+  ["contested", "Not reverted yet, because another client keeps changing it"],
   ["observed", "Left unchanged"],
 ])("in a plan, the action %s is described as %j", (action, expected) => {
   const drift = driftStatus("A/b", { action, at: "" });

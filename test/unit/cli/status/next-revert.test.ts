@@ -15,7 +15,7 @@ const FIGHT: FightStatus = {
 };
 
 const FIGHT_TEXT =
-  "painter changed data.x 7 times. Further reverts are rate-limited (last change 1m ago";
+  "painter changed data.x 7 times. Further reverts are rate-limited (last revert 1m ago";
 
 /** The status line of a fight. */
 function fightLine(fight: FightStatus): string {

@@ -117,7 +117,7 @@ Edited by \`kubectl-edit\` (\`Update, recorded\`), \`${ago(120)}\`: **reverted**
 
 ## Fights
 
-- \`Deployment.apps/shop/web\`: \`k9s\`, \`kubectl-scale\` changed \`spec.replicas\` 7 times (first \`${ago(500)}\`, last \`${ago(12)}\`); further reverts are rate-limited
+- \`Deployment.apps/shop/web\`: \`k9s\`, \`kubectl-scale\` changed \`spec.replicas\` 7 times (first revert \`${ago(500)}\`, last \`${ago(12)}\`); further reverts are rate-limited
 
 ## Restarts
 

@@ -307,7 +307,7 @@ test("a fight shows the managers, and whether reverts continue", () => {
   // The first two lines are a drift entry, which uses the same CSS class.
   expect(textOfClass(fightPage(), "entries", "drift").slice(2)).toEqual([
     "Deployment/elastic/web: k9s and kubectl-scale changed spec.replicas 7 times",
-    "Contested: further reverts are rate-limited last 12s ago first 8m ago",
+    "Contested: further reverts are rate-limited last revert 12s ago first 8m ago",
   ]);
   const fight = { id: "ConfigMap/shop/a", count: 3, first: ago(480), last: ago(12) };
   const fights = [
@@ -317,12 +317,20 @@ test("a fight shows the managers, and whether reverts continue", () => {
   ];
   expect(textOfClass(shopPage({ fights }), "entries", "drift")).toEqual([
     "ConfigMap/shop/a: k9s changed data 3 times",
-    "Contested: reverts are paused until the changes stop last 12s ago first 8m ago",
+    "Contested: reverts are paused until the changes stop last revert 12s ago first 8m ago",
     "ConfigMap/shop/a: an unknown field manager changed the whole object 3 times",
-    "Contested: further reverts are rate-limited next revert in 0s last 12s ago first 8m ago",
+    "Contested: further reverts are rate-limited next revert in 0s last revert 12s ago first 8m ago",
     "ConfigMap/shop/a: k9s changed data.x 3 times",
-    "Not contested now last 12s ago first 8m ago",
+    "Not contested now last revert 12s ago first 8m ago",
   ]);
+});
+
+test("a value that waits for its revert says so, and when that is due", () => {
+  const waiting = { action: "contested", nextRevertAt: "2026-01-01T00:00:00Z" };
+  const drift = [driftStatus("ConfigMap/shop/a", waiting)];
+  expect(textOfClass(shopPage({ drift }), "entry-facts", "drift")[0]).toContain(
+    "Not reverted yet, because another client keeps changing it next revert in 0s",
+  );
 });
 
 test("the list of passes shows what each did, and counts the idle ones", () => {

@@ -195,7 +195,7 @@ function matchesRule(rule: AllowRule, entry: ManagerEntry, target: RuleTarget): 
   );
 }
 
-function matchesKindAndPath(rule: AllowRule, target: RuleTarget): boolean {
+export function matchesKindAndPath(rule: AllowRule, target: RuleTarget): boolean {
   return (
     (rule.kinds.length === 0 || rule.kinds.includes(kindKey(target.id))) &&
     (rule.paths.length === 0 || rule.paths.some((path) => matchesPattern(path, target.path)))

@@ -236,3 +236,17 @@ test("a check that finds nothing new returns the same history object", () => {
 function delayedBy(byMs: number): (change: TimedChange) => TimedChange {
   return (change) => ({ ...change, atMs: change.atMs + byMs });
 }
+
+test("every waiting path shows the time of the first revert, which restores them all", () => {
+  const { fights } = simulateFight(changesEvery(15_000, 75_000), 2 * MINUTE_MS);
+  const paths = new Map(
+    [...fights.paths.values()].flatMap((fight) =>
+      [0, 2].map(
+        (delayedCount) =>
+          [`/x${delayedCount}`, { ...fight, delayedCount, isDrifted: true }] as const,
+      ),
+    ),
+  );
+  const rows = listFights({ ...fights, paths }, { rules: FIGHT_RULES, nowMs: 90_000 });
+  expect(rows.map(({ nextRevertMs }) => nextRevertMs)).toEqual([2 * MINUTE_MS, 2 * MINUTE_MS]);
+});

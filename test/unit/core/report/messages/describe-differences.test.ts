@@ -15,8 +15,8 @@ const DB = "Deployment.apps/shop/db";
 const rows: readonly (readonly [DriftOverrides, outcome: string])[] = [
   [{}, "open: the next sync reverts it"],
   [
-    { action: "contested" },
-    "open: the next sync reverts it, with increasing delay: another client keeps changing it",
+    { action: "contested", nextRevertAt: "2026-01-01T00:01:00Z" },
+    "open: not reverted yet, because another client keeps changing it; next revert at 2026-01-01T00:01:00Z",
   ],
   [{ action: "observed", mode: "observe" }, "open: not reverted: mode observe"],
   [{ action: "observed", mode: "create-only" }, "harmless: not reverted: mode create-only"],
