@@ -6,7 +6,6 @@ import {
   type JsonObject,
 } from "../../model/object/json.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import { type Drift, REPLICAS_PATH } from "../drift.ts";
 import { itemsByName } from "../ownership/fields/atomic-values.ts";
 import {
   EMPTY_SET,
@@ -45,7 +44,6 @@ import {
   type IgnoreRule,
   type UnmanagedPath,
 } from "./unmanaged-path.ts";
-import { findLeftAtZero } from "./zero-replicas.ts";
 
 /** The inputs that decide which paths are unmanaged. */
 export interface UnmanagedPathInputs {
@@ -87,11 +85,11 @@ export interface UnmanagedPaths {
   readonly revertedInStrictMode?: readonly UnmanagedPath[];
   readonly exemptions?: ObjectExemptions;
   readonly sharedList?: AmendedList | undefined;
-  /** A scale to zero that is reported, but not reverted. */
-  readonly leftAtZero?: Drift;
 }
 
 const NO_UNMANAGED_PATHS: UnmanagedPaths = { paths: [], atomicAncestors: [] };
+
+const REPLICAS_PATH = "/spec/replicas";
 
 /** The field manager of the HorizontalPodAutoscaler controller. */
 const HPA_MANAGER = "kube-controller-manager";
@@ -115,7 +113,7 @@ export function findUnmanagedPaths(
 ): UnmanagedPaths {
   const { live, appliedBody, formerOperators = [] } = object;
   const { ownership } = inputs;
-  const found = withLeftAtZero(findPaths(object, inputs, memos), object, inputs);
+  const found = findPaths(object, inputs, memos);
   if (live === undefined || ownership === undefined) return found;
   const entry = findPlatformEntry(live, ownership);
   if (entry === undefined || (ownership.isStrict === true && entry.overridesStrict !== true)) {
@@ -125,19 +123,6 @@ export function findUnmanagedPaths(
   const isListIgnored = sharedList && findUnmanaged(found.paths, `/${sharedList.path.join("/")}`);
   const exemptions = { platform: entry.platform, formerOperators };
   return { ...found, exemptions, sharedList: isListIgnored ? undefined : sharedList };
-}
-
-function withLeftAtZero(
-  found: UnmanagedPaths,
-  { id, body, appliedBody, live }: DesiredLiveAndApplied,
-  { autoscalerListErrors, ownership, zeroScalers }: UnmanagedPathInputs,
-): UnmanagedPaths {
-  if (live === undefined || ownership === undefined || found.ignoresAllDrift === true) return found;
-  const mayAutoscaleToZero =
-    autoscalerListErrors.has(id.namespace) || zeroScalers?.has(objectKey(id)) === true;
-  const workload = { live, body, appliedBody, unmanaged: found.paths, mayAutoscaleToZero };
-  const leftAtZero = findLeftAtZero(workload, ownership);
-  return leftAtZero === undefined ? found : { ...found, leftAtZero };
 }
 
 function findPaths(

@@ -154,10 +154,10 @@ function withReplacementAdvice(
 ): Decision {
   const { drift, error, step } = decision;
   const isAffected = error === undefined ? step?.why === "revert" : error.code === "immutable";
-  if (drift.immutableError === undefined || !isAffected) return decision;
+  if (drift.dryRunError?.code !== "immutable" || !isAffected) return decision;
   return {
     ...decision,
-    error: explainImmutable(item, { kind: "revert" }, drift.immutableError, snapshot.rules),
+    error: explainImmutable(item, { kind: "revert" }, drift.dryRunError, snapshot.rules),
   };
 }
 

@@ -1,3 +1,4 @@
+import type { Drift } from "../../drift/drift.ts";
 import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import { wasReleased } from "../../drift/ownership/release.ts";
 import { readDataWriters } from "../../drift/ownership/rules/controller-fields.ts";
@@ -9,6 +10,7 @@ import {
 import { findFormerOperators } from "../../drift/unmanaged/operator-fields.ts";
 import { findFilledPlaceholders } from "../../drift/unmanaged/placeholders.ts";
 import { editsExplaining, type WatchedEdit } from "../../drift/watched-edits.ts";
+import { findLeftAtZero } from "../../drift/zero-replicas.ts";
 import {
   appliedDigestOf,
   isAnyDigestSensitive,
@@ -107,7 +109,7 @@ export interface ObjectState {
   readonly wanted: DesiredObject;
   readonly lastApplied: LastApplied;
   /** The fields that are left to a controller or ignored by a rule. */
-  readonly unmanaged: UnmanagedPaths;
+  readonly unmanaged: UnmanagedPaths & { readonly leftAtZero?: Drift };
   /** Warnings about unmanaged paths and shared objects. */
   readonly warnings: DesiredWithoutUnmanaged["warnings"];
   /** Our Apply entry still owns unmanaged paths. */
@@ -356,9 +358,10 @@ function buildDesiredObjects(
     live,
     unmanaged,
   );
+  const leftAtZero = findLeftAtZero(subject, unmanaged, inputs);
   const fromGit = {
     wanted: withMarks(desired, manifest, dataWriters),
-    unmanaged,
+    unmanaged: leftAtZero === undefined ? unmanaged : { ...unmanaged, leftAtZero },
     warnings: sharing === undefined ? warnings : [...warnings, ...sharing.warnings],
     ownsUnmanagedPaths,
   };

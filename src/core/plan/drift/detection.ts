@@ -64,10 +64,10 @@ export interface DriftDecision {
   /** The error of dry-running the last applied state. */
   readonly error: WriteError | undefined;
   /**
-   * Set if the dry run of the last applied state failed on an immutable field. Someone has replaced
-   * the object, and an apply cannot revert that.
+   * Like `error`, but also if there is drift to revert. The code `immutable` means that someone has
+   * replaced the object, and an apply cannot revert that.
    */
-  readonly immutableError: WriteError | undefined;
+  readonly dryRunError: WriteError | undefined;
   /** Another client wrote during the check, so the drift is unknown. */
   readonly isDriftUnknown: boolean;
   /**
@@ -90,7 +90,7 @@ export const NO_DRIFT: DriftDecision = {
   formerlyOwned: EMPTY_SET,
   byVersion: NO_VERSIONS,
   error: undefined,
-  immutableError: undefined,
+  dryRunError: undefined,
   isDriftUnknown: false,
   verified: undefined,
 };
@@ -133,7 +133,7 @@ export function decideDrift(
     transfers: found.flatMap((each) => each.transfers),
     // Revertible drift may be the cause of the error.
     error: found.some(needsRevert) ? undefined : error,
-    immutableError: error?.code === "immutable" ? error : undefined,
+    dryRunError: error,
     unownedPaths: unionAll(found.map((each) => each.unownedPaths)),
     formerlyOwned: findFormerlyOwned(subject, dryRunApplied),
     verified: hasNothingToRevert

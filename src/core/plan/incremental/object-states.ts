@@ -158,11 +158,9 @@ export class StateTable {
       desired,
       autoscalers: this.#autoscalers,
     });
+    const none = new Map<ObjectKey, unknown>();
     const changedKeys = (["autoscalers", "zeroScalers"] as const).flatMap((index) =>
-      findDifferentKeys(
-        previous?.[index] ?? new Map(),
-        this.#unmanagedInputs?.[index] ?? new Map(),
-      ),
+      findDifferentKeys(previous?.[index] ?? none, this.#unmanagedInputs?.[index] ?? none),
     );
     const affected = areSettingsSame
       ? changedKeys.flatMap((key) => this.#entries.get(key) ?? [])

@@ -44,8 +44,7 @@ export function explainAction(
 /** Describes a drift with its values: `kubectl-edit changed spec.replicas from 3 to 5`. */
 export function explainDriftWithValues(drift: DriftStatus): string {
   const path = readablePath(drift.path);
-  const writer = describeWriter(drift);
-  const who = writer === "helm" ? "helm upgrade or helm rollback" : writer;
+  const who = describeWriter(drift).replace(/^helm$/, "helm upgrade or helm rollback");
   if (drift.leftAtZero === true) return `${who} scaled it to zero`;
   // Two long values often start alike.
   const looksSame = hasLongChange(drift) && valueText(drift.desired) === valueText(drift.live);

@@ -8,6 +8,6 @@ import type { ApplyCheck, RecreateSubject } from "./subject.ts";
  */
 export function checkRevertibleDrift({ item, drift }: RecreateSubject): ApplyCheck {
   const hasForeignFields = drift.transfers.length > 0 && drift.found.some(needsRevert);
-  const canRevert = item.lastApplied.kind === "known" && drift.immutableError === undefined;
+  const canRevert = item.lastApplied.kind === "known" && drift.dryRunError?.code !== "immutable";
   return hasForeignFields && canRevert ? holdWith({}, "event") : PASS;
 }

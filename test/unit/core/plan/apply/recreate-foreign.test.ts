@@ -178,23 +178,23 @@ test.each([
   },
 );
 
-describe("the advice for an immutable field", () => {
-  /** The error in the status after the pass whose revert is refused. */
-  function adviceFor(id: string, annotations = {}): string | undefined {
-    const object = manifest(id, { annotations, spec: "{tag: '1'}" });
-    const live = editObject(
-      appliedAt(object, NEW_COMMIT),
-      "kubectl-replace",
-      yaml("spec: {tag: '2'}"),
-    );
-    const { plan } = planWithQueryResults(snapshotOf({ git: [object], live: [live] }), {
-      rejections: { [`query dry-run ${id}`]: "immutable" },
-    });
-    const error = { code: "immutable", message: "refused", retry: "after-change" } as const;
-    const results = resultsOf({ [id]: { kind: "refused", error } });
-    return summarizePass(passResultOf(plan, { results })).status.refusals[0]?.message;
-  }
+/** The error in the status after the pass whose revert is refused. */
+function adviceFor(id: string, annotations = {}): string | undefined {
+  const object = manifest(id, { annotations, spec: "{tag: '1'}" });
+  const live = editObject(
+    appliedAt(object, NEW_COMMIT),
+    "kubectl-replace",
+    yaml("spec: {tag: '2'}"),
+  );
+  const { plan } = planWithQueryResults(snapshotOf({ git: [object], live: [live] }), {
+    rejections: { [`query dry-run ${id}`]: "immutable" },
+  });
+  const error = { code: "immutable", message: "refused", retry: "after-change" } as const;
+  const results = resultsOf({ [id]: { kind: "refused", error } });
+  return summarizePass(passResultOf(plan, { results })).status.refusals[0]?.message;
+}
 
+describe("the advice for an immutable field", () => {
   test.each([
     ["Deployment.apps/shop/web", "kubectl delete deployment.apps web -n shop"],
     [
