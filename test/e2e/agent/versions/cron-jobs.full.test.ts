@@ -80,6 +80,33 @@ async function userWithoutJobs(): Promise<TestUser> {
 }
 
 describeReal("CronJobs and versions", () => {
+  test("with hash tags, a target goes back after its CronJob's later Jobs are gone", async () => {
+    const stack = await openTestStack();
+    const { namespace } = stack;
+    for (const tag of ["sha-9f2c1de", "sha-04be7aa"]) {
+      const commit = await stack.commit(filesAt(tag));
+      await passUntil(
+        stack,
+        "both are applied",
+        ({ inSync, revision }) => inSync && revision === commit,
+      );
+    }
+    await runKubectl(["create", "job", "now", "--from=cronjob/dump", `--namespace=${namespace}`]);
+    await eventually("the Job's pod exists", async () => {
+      const pods = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
+      return pods.some((pod) => labelOf(pod, "job-name") === "now");
+    });
+
+    await stack.commit(filesAt("sha-9f2c1de"));
+    await runPasses(stack, 5);
+    expect(blockersOf(stack, idIn(namespace, db("")))).toEqual([
+      "CronJob/dump DependentFirst wants rolled back has a Job of the later version still runs",
+    ]);
+
+    await runKubectl(["delete", "job", "now", `--namespace=${namespace}`]);
+    await passUntil(stack, "both are back", ({ inSync }) => inSync);
+  });
+
   test("a target is downgraded after its CronJob's higher-version Jobs are gone", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
