@@ -220,6 +220,7 @@ export class Recorder {
     return {
       status: this.#serializedStatus.text,
       ...this.#deps.planning.stateAge.fieldsToStore,
+      ...this.#deps.planning.history.readsToStore,
       receipts: this.#deps.planning.receipts.text,
       offers: pullRequests.proposalsToStore,
       queue: reports.queueToStore,

@@ -2,6 +2,7 @@ import { warnOfAutoscalerListErrors } from "../drift/unmanaged/warnings.ts";
 import type { Warning } from "../manifests/manifest.ts";
 import { type ObjectKey, objectKey } from "../model/object/object-id.ts";
 import {
+  warnOfLostSources,
   warnOfSourceLimit,
   warnOfUnwatchedSources,
   warnOfWatchLabelMismatch,
@@ -79,6 +80,7 @@ function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Qu
     snapshot.family?.removal !== undefined &&
     snapshot.desired.manifests.length === 0 &&
     decisions.orphans.every(({ step }) => !step);
+  const lostSources = context.findPlans(hasLostSources).flatMap((each) => each.lostSources ?? []);
   return {
     revision: snapshot.desired.revision,
     queries: [...context.queries.values()],
@@ -91,13 +93,19 @@ function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Qu
       ? undefined
       : withPauseRecord(state.hookState, pause, decisions.active),
     externalTargets: [...context.externalTargets.values()],
+    lostSources,
     warnings: [
+      ...warnOfLostSources(lostSources, snapshot.rules.manager).slice(0, WARNINGS_MAX),
       ...warnOfDeleteHooks(decisions.orphans, snapshot),
       ...warnOfRemovedAutoscalers(decisions.orphans, context).slice(0, WARNINGS_MAX),
       ...findWarnings(context, snapshot),
     ],
     requeueAtMs: earliest(requeueTimesMs),
   };
+}
+
+function hasLostSources({ lostSources }: ObjectPlan): boolean {
+  return lostSources !== undefined;
 }
 
 type PlanDecisions = Pick<Plan, "objects" | "active" | "orphans" | "forgotten">;

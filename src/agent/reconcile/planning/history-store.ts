@@ -9,6 +9,7 @@ import { renderImageHistories } from "../../../core/plan/images/stored.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import { readFights, renderFights } from "../../../core/plan/inventory/stored-fights.ts";
+import { renderReads, restoreReads } from "../../../core/plan/inventory/stored-reads.ts";
 import { listPossiblyChanged } from "../../../core/plan/inventory/unfinished-work.ts";
 import type { Plan } from "../../../core/plan/model/plan.ts";
 import { NO_HISTORY, type ObjectHistory } from "../../../core/plan/model/snapshot.ts";
@@ -30,6 +31,9 @@ export class ObjectHistoryStore {
   /** The objects that the last leader may have changed after it last stored its status. */
   readonly #possiblyChanged = new Set<string>();
   readonly #images = new Map<ObjectKey, ImageHistory>();
+  readonly #reads = new Map<ObjectKey, NonNullable<ObjectHistory["sourceReads"]>>();
+  /** `undefined` after a change of `#reads`. */
+  #renderedReads: Pick<StoredState, "reads"> | undefined;
   #plannedAtMs = 0;
 
   constructor(onChange: (key: ObjectKey) => void) {
@@ -73,6 +77,11 @@ export class ObjectHistoryStore {
     return histories.size === 0 ? undefined : renderImageHistories(histories);
   }
 
+  get readsToStore(): Pick<StoredState, "reads"> {
+    this.#renderedReads ??= { reads: renderReads(this.#reads) };
+    return this.#renderedReads;
+  }
+
   /**
    * Whether a rejected write still waits for an early retry, which `attempts === 0` marks. A write
    * is retried early when a prune may have freed its port, name or quota, or an admission webhook
@@ -104,6 +113,7 @@ export class ObjectHistoryStore {
       entry && (entry.fights.whole ?? entry.restarts.whole ?? entry.ended ?? entry.refused);
     setOrDelete(this.#nonTrivialEntries, key, nonTrivialPart && entry);
     setOrDelete(this.#images, key, entry?.images);
+    if (setOrDelete(this.#reads, key, entry?.sourceReads)) this.#renderedReads = undefined;
     this.#onChange(key);
   }
 
@@ -136,6 +146,8 @@ export class ObjectHistoryStore {
     }
     for (const [id, ended] of endedJobs) this.#update(id, { ended });
     for (const [id, undone] of undoneJobs) this.#update(id, { undone });
+    for (const [id, sourceReads] of restoreReads(stored.reads ?? ""))
+      this.#update(id, { sourceReads });
     for (const part of ["fights", "restarts"] as const) {
       for (const [id, each] of readFights(stored[part])) this.#update(id, { [part]: each });
     }

@@ -138,7 +138,7 @@ export class PlannerState {
   readonly #findImplicitNamespaces = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.flatMap(({ id, apiVersion, isImplicit }) => (isImplicit ? [{ id, apiVersion }] : [])),
   );
-  /** Objects outside the stack that one of its writes is waiting for. */
+  /** Objects outside the stack that a write or a warning is waiting for. */
   #blockerRefs: readonly ObjectRef[] = [];
   /** Objects that changed since `updateHistory` last ran. */
   readonly #changedKeys = new Set<ObjectKey>();
@@ -313,6 +313,7 @@ export class PlannerState {
     this.#blockerRefs = [
       ...findUnmanagedBlockers(plan, snapshot),
       ...this.#generatedValues.awaitedRefs,
+      ...(plan.lostSources ?? []).map(({ id }) => ({ id, apiVersion: "v1" })),
     ];
     // Requeue for a new watch: the object may change before the watch starts, and no event would
     // report that.

@@ -28,6 +28,7 @@ import {
   objectKey,
 } from "../../model/object/object-id.ts";
 import type { Observation } from "../../model/object/observation.ts";
+import type { LostSource } from "../../rollout/restart/warnings.ts";
 import { findSharedCrd } from "../crds/sharing.ts";
 import { isMember, isOwnPath } from "../inventory/membership.ts";
 import { type ChosenMode, LEFT_DELETED, modeOf } from "../model/mode.ts";
@@ -184,6 +185,8 @@ export interface RestartState {
   readonly recordedSources: RecordedSources | undefined;
   /** The workload's change waits, because this pass writes a source with an unknown result. */
   readonly waitsForConfigWrite: boolean;
+  readonly sourceReads?: ObjectHistory["sourceReads"];
+  readonly lostSources?: readonly LostSource[];
 }
 
 const NO_RESTART: RestartState = {

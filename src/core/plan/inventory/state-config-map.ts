@@ -73,6 +73,8 @@ export interface StoredState {
   readonly queue: string;
   /** The history of restarts for changed Secrets and ConfigMaps, in the same format as `fights`. */
   readonly restarts: string;
+  /** What the pods have read from their Secrets and ConfigMaps (`renderReads`). */
+  readonly reads?: string | undefined;
   /** The latest run of each hook (`serializeHookState`); empty if the stack has no hooks. */
   readonly hooks: string;
   /** The delete hooks in a child's stored revision (`formatDeleteHooks`). */
@@ -261,6 +263,8 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     helmRecords: { ...optionalList("helmRecords"), damage: "tolerated" },
     // It is built again from the rollouts.
     images: { ...optionalText("images"), damage: "tolerated" },
+    // The pods are then taken to have the content that their workload's marks name.
+    reads: { ...optionalText("reads"), damage: "tolerated" },
     // Losing these costs a dry run, a count, an entry of the history or a repeated message.
     receipts: { ...text("receipts"), damage: "tolerated" },
     fights: { ...text("fights"), damage: "tolerated" },

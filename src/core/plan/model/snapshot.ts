@@ -27,6 +27,7 @@ import type { AwaitedReaction } from "../../rollout/owned/operator-reaction.ts";
 import type { WarningEvent } from "../../rollout/owned/warning-event.ts";
 import type { RestartMarks } from "../../rollout/restart/marks.ts";
 import type { RestartRateLimit } from "../../rollout/restart/rate-limit.ts";
+import type { SourceReads } from "../../rollout/restart/reads.ts";
 import type { RestartRules } from "../../rollout/restart/rules.ts";
 import type { ConfigSourceView } from "../../rollout/restart/source-view.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
@@ -516,6 +517,8 @@ export interface ObjectHistory {
    * the current content of the Secrets and ConfigMaps as its baseline.
    */
   readonly recordedSources: RecordedSources | undefined;
+  /** What its pods have read from each Secret or ConfigMap, by slot. Also stored in the state ConfigMap. */
+  readonly sourceReads?: ReadonlyMap<string, SourceReads> | undefined;
   /**
    * Consecutive drift checks and writes that failed because another client wrote at the same time.
    */
@@ -556,6 +559,7 @@ export const NO_HISTORY: ObjectHistory = {
   unappliedMark: undefined,
   sourcesChangedAtMs: undefined,
   recordedSources: undefined,
+  sourceReads: undefined,
   conflictCount: 0,
   acceptedRevertManager: "",
   transferred: [],

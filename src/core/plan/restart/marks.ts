@@ -1,3 +1,4 @@
+import { setOrDelete } from "../../model/base/collections.ts";
 import { isJsonEqual, objectAt } from "../../model/object/json.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { indexAssociations } from "../../rollout/graph/associations/association-index.ts";
@@ -15,6 +16,7 @@ import {
   withoutBaselines,
 } from "../../rollout/restart/marks.ts";
 import { findDeferredUntil, rateLimitRules } from "../../rollout/restart/rate-limit.ts";
+import type { SourceReads } from "../../rollout/restart/reads.ts";
 import {
   podTemplatePathOf,
   restartAnnotationOf,
@@ -37,7 +39,8 @@ import {
 } from "../desired/object-state.ts";
 import type { RecordedSources } from "../model/snapshot.ts";
 import { phaseOfRollout } from "../result/phase.ts";
-import { type ObservedSource, observeConfigSource } from "./sources.ts";
+import { observeReads } from "./pods.ts";
+import { findLoss, type ObservedSource, observeConfigSource } from "./sources.ts";
 
 /**
  * Adds the restart state to a workload, and the restart marks: labels and annotations that record
@@ -57,7 +60,10 @@ export function withRestartState(item: ObjectState, context: PlanContext): Queri
   if (!canHaveSources || item.mode.mode === "off") return withoutQueries(item);
   const templatePath = podTemplatePath ?? [];
   const liveMarks = live && readMarks(live, { managers: [manager, ...renamedFrom], templatePath });
-  const consumer = { item, marks: liveMarks };
+  const consumer = {
+    item,
+    marks: chooseHistoryOrLiveMarks(item.history.recordedSources, liveMarks),
+  };
   const podSources =
     podTemplatePath === undefined
       ? []
@@ -74,10 +80,28 @@ export function withRestartState(item: ObjectState, context: PlanContext): Queri
     return withoutQueries(item);
   }
   const inputs = { item, templatePath, liveMarks, observedSources, labelOnly };
+  const { sources, sourceReads } = withPodReads(inputs, context);
+  const decided = withRestartDecision({ ...inputs, observedSources: sources }, context);
+  const lostSources = observedSources.flatMap((each) => findLoss(each, consumer, context));
   return {
-    value: withRestartDecision(inputs, context),
+    value: { ...decided, restart: { ...decided.restart, sourceReads, lostSources } },
     queries: [...observedSources, ...operatorSources].flatMap(({ queries }) => queries),
   };
+}
+
+/** The sources with what the pods have read from them, and the record of that for the history. */
+function withPodReads(
+  inputs: RestartInputs,
+  context: PlanContext,
+): Pick<RestartState, "sourceReads"> & { readonly sources: readonly ObservedSource[] } {
+  const consumer = { item: inputs.item, marks: findBaselineMarks(inputs, context) };
+  const sourceReads = new Map<string, SourceReads>();
+  const sources = inputs.observedSources.map((each) => {
+    const { source: current, reads } = observeReads(each.current, consumer, context);
+    setOrDelete(sourceReads, current.slot, reads);
+    return { ...each, current };
+  });
+  return { sources, sourceReads: sourceReads.size === 0 ? undefined : sourceReads };
 }
 
 function isUnmarked({ bySlot, uids }: RestartMarks): boolean {

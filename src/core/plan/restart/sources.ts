@@ -1,6 +1,7 @@
 import { findProducedSecret, SECRET_PRODUCERS } from "../../catalogue/security/secret-producers.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
-import { idOf } from "../../model/object/live-object.ts";
+import { idOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import type { ConfigSource, ConfigSourceState } from "../../rollout/restart/decision.ts";
 import { ABSENT, NOT_WATCHED, type RestartMarks, slotOf } from "../../rollout/restart/marks.ts";
@@ -8,6 +9,7 @@ import {
   hasWatchLabel,
   restartAnnotationOf,
   restartSettingOf,
+  WATCH_OFF,
 } from "../../rollout/restart/rules.ts";
 import {
   type ConfigSourceRead,
@@ -15,6 +17,7 @@ import {
   listKey,
 } from "../../rollout/restart/source-view.ts";
 import type { UsedConfigSource } from "../../rollout/restart/sources.ts";
+import type { LostSource } from "../../rollout/restart/warnings.ts";
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { isBookkeeping, type Query, type WriteStep } from "../model/plan.ts";
@@ -37,6 +40,33 @@ interface Consumer {
   readonly marks: RestartMarks | undefined;
 }
 
+/** A consumer, with its mark for one source. */
+interface SourceUse extends Consumer {
+  readonly slot: string;
+  /** The mark shows that the source existed and was watched. */
+  readonly wasWatched: boolean;
+}
+
+function wasWatched(slot: string, { marks }: Consumer): boolean {
+  const { baseline = NOT_WATCHED } = marks?.bySlot.get(slot) ?? {};
+  return baseline !== NOT_WATCHED && baseline !== ABSENT;
+}
+
+/** Says so if a source that was watched has lost its label, or is gone and not about to be restored. */
+export function findLoss(
+  { current, predicted }: ObservedSource,
+  consumer: Consumer,
+  { snapshot }: PlanContext,
+): readonly LostSource[] {
+  const { key, manifest } = consumer.item;
+  const lost = { id: configSourceId(current, manifest.id.namespace), consumer: key };
+  const { state, slot, isOptional } = current;
+  if (state.kind === "present" && state.hasLostLabel) return [{ ...lost, loss: "unlabelled" }];
+  const isRestored = predicted !== undefined && snapshot.isSuspended !== true;
+  if (state.kind !== "absent" || isRestored || !wasWatched(slot, consumer)) return [];
+  return [{ ...lost, loss: isOptional ? "optional" : "deleted" }];
+}
+
 export function observeConfigSource(
   usedSource: UsedConfigSource,
   consumer: Consumer,
@@ -47,7 +77,8 @@ export function observeConfigSource(
   const { memos, digest } = context.snapshot;
   // `slot` is the hash that identifies the source in annotation keys.
   const source = { kind, name, isOptional, slot: memos.call(slotOf, usedSource, digest) };
-  const { value: state, queries } = findState(usedSource, id, consumer, context);
+  const use = { ...consumer, slot: source.slot, wasWatched: wasWatched(source.slot, consumer) };
+  const { value: state, queries } = findState(usedSource, id, use, context);
   const current = { ...source, state };
   const step = context.decided.get(objectKey(id))?.step;
   if (step === undefined || isBookkeeping(step)) {
@@ -57,10 +88,7 @@ export function observeConfigSource(
   if (prediction === undefined) {
     return { current, predicted: undefined, isContentUnknown: true, queries };
   }
-  const predictedState: ConfigSourceState = triggersRestarts(prediction, consumer.item, context)
-    ? { kind: "present", object: prediction, isLive: false }
-    : { kind: "unwatched" };
-  const predicted = { ...source, state: predictedState };
+  const predicted = { ...source, state: stateOfObject(prediction, use, context, false) };
   return { current, predicted, isContentUnknown: false, queries };
 }
 
@@ -78,10 +106,10 @@ function predictContent(step: WriteStep, { snapshot }: PlanContext): JsonObject 
 function findState(
   usedSource: UsedConfigSource,
   id: ObjectId,
-  consumer: Consumer,
+  consumer: SourceUse,
   context: PlanContext,
 ): Queried<ConfigSourceState> {
-  const { rules, sources } = context.snapshot;
+  const { observations, rules, sources } = context.snapshot;
   const isOff =
     rules.restarts.watch === "off" || restartAnnotationOf(consumer.item.manifest.body) === "off";
   if (isOff) return withoutQueries({ kind: "unwatched" });
@@ -89,17 +117,24 @@ function findState(
   if (sources?.keys === undefined) return withoutQueries({ kind: "unknown" });
   const key = objectKey(id);
   const directRead = sources.read.get(key);
+  // A lost source is watched by name, because the list by label does not show what becomes of it.
+  const byName = consumer.wasWatched ? observations.get(key) : undefined;
   // A source that is in Git is watched whatever its labels are.
   const cached = sources.watched.get(key) ?? context.states.get(key)?.live;
   // A failed read does not override the cache.
   const isFreshlyRead =
     directRead?.isFresh === true && directRead.observation.kind !== "unreadable";
   if (cached !== undefined && !isFreshlyRead) {
-    return withoutQueries(stateOfObject(cached, consumer.item, context));
+    return withoutQueries(stateOfObject(cached, consumer, context));
   }
-  return directRead === undefined
+  if (!isFreshlyRead && (byName?.kind === "present" || byName?.kind === "absent")) {
+    return withoutQueries(stateOfRead(byName, consumer, context));
+  }
+  // An earlier read has no data, which the comparison with the baseline needs.
+  const lacksData = !isFreshlyRead && directRead?.observation.kind === "present";
+  return directRead === undefined || (lacksData && consumer.wasWatched)
     ? stateOfUnlisted(usedSource, id, consumer, context)
-    : withoutQueries(stateOfRead(directRead.observation, consumer.item, context));
+    : withoutQueries(stateOfRead(directRead.observation, consumer, context));
 }
 
 /**
@@ -109,7 +144,7 @@ function findState(
 function stateOfUnlisted(
   usedSource: UsedConfigSource,
   id: ObjectId,
-  consumer: Consumer,
+  consumer: SourceUse,
   context: PlanContext,
 ): Queried<ConfigSourceState> {
   const { rules, sources } = context.snapshot;
@@ -117,13 +152,13 @@ function stateOfUnlisted(
   if (sources?.lists.get(listKey(id)) !== "") return withoutQueries({ kind: "unknown" });
   if (rules.restarts.watch === "all") return withoutQueries({ kind: "absent" });
   const query = { type: "config-source", ref: { id, apiVersion: "v1" } } as const;
-  const queries = needsDirectRead(usedSource, consumer, context) ? [query] : [];
+  const queries = needsDirectRead(usedSource, consumer) ? [query] : [];
   return { value: { kind: "unknown" }, queries };
 }
 
 function stateOfRead(
   observation: ConfigSourceRead["observation"],
-  item: ObjectState,
+  consumer: SourceUse,
   context: PlanContext,
 ): ConfigSourceState {
   switch (observation.kind) {
@@ -134,17 +169,22 @@ function stateOfRead(
     case "present":
       return observation.object === undefined
         ? { kind: "unwatched" }
-        : stateOfObject(observation.object, item, context);
+        : stateOfObject(observation.object, consumer, context);
   }
 }
 
 function stateOfObject(
   object: JsonObject,
-  item: ObjectState,
+  consumer: SourceUse,
   context: PlanContext,
+  isLive = true,
 ): ConfigSourceState {
-  return triggersRestarts(object, item, context)
-    ? { kind: "present", object, isLive: true }
+  const { item, slot } = consumer;
+  if (triggersRestarts(object, item, context)) return { kind: "present", object, isLive };
+  // A watch that the configuration or the workload's annotation ends needs no warning.
+  const hadLabel = consumer.wasWatched && item.history.sourceReads?.get(slot)?.isLabelled !== false;
+  return hadLabel && labelOf(object, CONTROL_KEYS.watchedBy) !== WATCH_OFF
+    ? { kind: "present", object, isLive, hasLostLabel: true }
     : { kind: "unwatched" };
 }
 
@@ -170,18 +210,11 @@ function triggersRestarts(
  * Whether to read a source by name. A list by label cannot distinguish a deleted source from an
  * unlabelled one, which matters if the source was watched before, or is optional and has no mark.
  */
-function needsDirectRead(
-  usedSource: UsedConfigSource,
-  { item, marks }: Consumer,
-  context: PlanContext,
-): boolean {
+function needsDirectRead(usedSource: UsedConfigSource, consumer: SourceUse): boolean {
+  const { item, marks, slot } = consumer;
   if (item.mode.mode !== "enforce") return false;
   if (usedSource.isLabelOnly === true) return (marks?.uids.size ?? 0) > 0;
-  const mark = marks?.bySlot.get(
-    context.snapshot.memos.call(slotOf, usedSource, context.snapshot.digest),
-  );
-  if (mark === undefined) return usedSource.isOptional;
-  return mark.baseline !== NOT_WATCHED && mark.baseline !== ABSENT;
+  return marks?.bySlot.has(slot) === true ? consumer.wasWatched : usedSource.isOptional;
 }
 
 /**

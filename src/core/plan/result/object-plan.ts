@@ -113,6 +113,7 @@ export function buildObjectPlan(
     ...pods.fields,
     ...standstill.fields,
     ...warnOfSkew(item, versions, context),
+    ...(item.restart.lostSources?.[0] && { lostSources: item.restart.lostSources }),
     mode: item.mode,
     skip: item.mode.mode === "off" ? undefined : item.skipStatus.skip,
     step: permittedDecision.step,
@@ -211,6 +212,7 @@ function updateHistory(
         ? undefined
         : (item.history.sourcesChangedAtMs ?? nowMs),
     recordedSources: item.restart.recordedSources,
+    sourceReads: item.restart.sourceReads,
   };
 }
 

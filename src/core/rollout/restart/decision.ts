@@ -2,7 +2,16 @@ import { setOrDelete } from "../../model/base/collections.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { uidOf } from "../../model/object/live-object.ts";
 import type { ConfigReference } from "../references/config-references.ts";
-import { ABSENT, NOT_WATCHED, type RestartMark, type RestartMarks } from "./marks.ts";
+import {
+  ABSENT,
+  chooseTemplateValue,
+  hasBaseline,
+  NOT_WATCHED,
+  type RestartMark,
+  type RestartMarks,
+  UNKNOWN_CONTENT,
+  UNLABELLED,
+} from "./marks.ts";
 import type { ContentDigester } from "./source-view.ts";
 
 /** The state of a Secret or ConfigMap that a workload uses. */
@@ -12,6 +21,8 @@ export type ConfigSourceState =
       readonly object: JsonObject;
       /** False if `object` is the predicted result of a write in this pass. */
       readonly isLive: boolean;
+      /** It was watched by its label. The write that removed the label is the last one that counts. */
+      readonly hasLostLabel?: true;
     }
   | { readonly kind: "absent" }
   /** Changes to this Secret or ConfigMap do not restart the workload. */
@@ -28,6 +39,10 @@ export interface ConfigSource {
   /** All references to it are optional, so the pods can start without it. */
   readonly isOptional: boolean;
   readonly state: ConfigSourceState;
+  /** Whether a pod that stays may have read another content. `undefined` if the pods are not known. */
+  readonly hasStalePods?: boolean;
+  /** The values of its template annotation that live pods have. */
+  readonly carried?: readonly (string | undefined)[];
 }
 
 /**
@@ -40,8 +55,7 @@ export interface MarkDecision {
   /** The marks to write to restart the pods. They put the changed digests on the pod template. */
   readonly ifRestarted: RestartMarks;
   /**
-   * The sources whose content differs from the recorded digest (the baseline), in the order of
-   * their references.
+   * The sources that need a restart, in the order of their references.
    */
   readonly changed: readonly ConfigSource[];
 }
@@ -64,9 +78,9 @@ export interface MarkInputs {
  * Decides a workload's restart marks.
  *
  * The first time a source (a Secret or ConfigMap) is seen, its digest is recorded as the baseline
- * without touching the pod template. Only content that differs from the baseline restarts the pods. If
- * the baseline is missing or its digest key is unknown, a new baseline is recorded. Recreating a source
- * with the same content is not a change.
+ * without touching the pod template. From then on, the pods restart if one of them is stale, or, where
+ * they are not known, if the content differs from the baseline. If the baseline is missing or its digest
+ * key is unknown, a new baseline is recorded.
  */
 export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs): MarkDecision {
   const { liveMarks, keys } = inputs;
@@ -79,12 +93,17 @@ export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs
       setOrDelete(kept, slot, decideWithoutDigest(source, mark));
       continue;
     }
-    const baseline = keys.digest(state.object);
-    if (mark !== undefined && isChanged(state.object, mark, keys)) {
+    const digest = keys.digest(state.object);
+    const baseline = state.hasLostLabel === true ? UNLABELLED : digest;
+    if (
+      hasBaseline(mark) &&
+      (source.hasStalePods ?? isOtherContent(state.object, mark.baseline, keys))
+    ) {
+      const content = chooseTemplateValue(digest, [mark.content, ...(source.carried ?? [])]);
       kept.set(slot, mark);
-      restarted.set(slot, { baseline, content: baseline });
+      restarted.set(slot, { baseline, content });
     } else {
-      kept.set(slot, { baseline, content: liveMarks === undefined ? baseline : mark?.content });
+      kept.set(slot, { baseline, content: liveMarks === undefined ? digest : mark?.content });
     }
   }
   // A source that Git no longer references keeps its annotation on the pod template until Git changes the
@@ -120,11 +139,11 @@ function decideWithoutDigest(
   }
 }
 
-function isChanged(object: JsonObject, { baseline }: RestartMark, keys: ContentDigester): boolean {
-  if (baseline === NOT_WATCHED) return false;
+/** Whether a recorded digest stands for another content than the object's. */
+export function isOtherContent(object: JsonObject, digest: string, keys: ContentDigester): boolean {
   // `isSame` is `undefined` if the baseline's key no longer exists, which is not a change. The
   // baseline is recorded again under the newest key.
-  return baseline === ABSENT || keys.isSame(object, baseline) === false;
+  return digest === ABSENT || digest === UNKNOWN_CONTENT || keys.isSame(object, digest) === false;
 }
 
 /**

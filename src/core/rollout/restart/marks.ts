@@ -9,12 +9,13 @@ import type { ConfigReference } from "../references/config-references.ts";
 /** What a workload's annotations record about one Secret or ConfigMap (a "source"). */
 export interface RestartMark {
   /**
-   * The digest of the last known content. It is `absent` if the source did not exist, and `none` if
-   * it is not watched.
+   * The digest of the last known content. It is `absent` if the source did not exist, `none` if
+   * it is not watched, and `unlabelled` if it lost its label.
    */
   readonly baseline: string;
   /**
-   * The digest on the pod template. `undefined` if the template has no annotation for this source.
+   * The digest on the pod template, with a count if it was used before (`k1.ab12+2`). `undefined` if
+   * the template has no annotation for this source.
    */
   readonly content: string | undefined;
 }
@@ -37,6 +38,25 @@ export interface RestartMarks {
 export const NOT_WATCHED = "none";
 /** The baseline of an optional source that did not exist. */
 export const ABSENT = "absent";
+/** The baseline of a source whose watch ended with its label. It keeps the warning up. */
+export const UNLABELLED = "unlabelled";
+/** Stands for the digest of what a pod has read, if that cannot be known. */
+export const UNKNOWN_CONTENT = "unknown";
+
+/** Whether the mark names a content that the pods started with. */
+export function hasBaseline(mark: RestartMark | undefined): mark is RestartMark {
+  return mark !== undefined && mark.baseline !== NOT_WATCHED && mark.baseline !== UNLABELLED;
+}
+
+/**
+ * The value for the pod template that replaces every pod. A value that the template or a pod has
+ * already would leave that pod running.
+ */
+export function chooseTemplateValue(digest: string, used: readonly (string | undefined)[]): string {
+  let value = digest;
+  for (let count = 2; used.includes(value); count += 1) value = `${digest}+${count}`;
+  return value;
+}
 
 const SLOT_LENGTH = 16;
 
@@ -97,7 +117,9 @@ export function readMarks(
   }
   const onTemplate = entriesAt(templateAnnotationsPath(templatePath), CONTROL_PREFIXES.content);
   // The digest on the template is used as both the baseline and the content.
-  const bySlot = new Map(onTemplate.map(([slot, text]) => [slot, parseMark(`${text} ${text}`)]));
+  const bySlot = new Map(
+    onTemplate.map(([slot, text]) => [slot, parseMark(`${text.split("+")[0]} ${text}`)]),
+  );
   // The workload's `lockstep.dev/seen-<slot>` annotation overrides the mark from the template.
   for (const [slot, text] of entriesAt(ANNOTATIONS_PATH, CONTROL_PREFIXES.seen)) {
     bySlot.set(slot, parseMark(text));

@@ -85,6 +85,9 @@ export function hasWatchLabel(source: JsonObject, agent: string): boolean {
   return labelOf(source, CONTROL_KEYS.watchedBy) === agent;
 }
 
+/** The value of the `watched-by` label that ends a watch without a warning. */
+export const WATCH_OFF = "off";
+
 /** Indexes the configured pod template paths by kind. */
 export function indexPodTemplatePaths(rules: Pick<RestartSettings, "templates">): PodTemplatePaths {
   return new Map(rules.templates.map(({ kind, path }) => [kind, path]));

@@ -1,9 +1,11 @@
 import { formatLocation, type Manifest, type Warning } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { groupBy } from "../../model/base/group-by.ts";
+import { listText } from "../../model/base/text.ts";
 import { labelOf } from "../../model/object/live-object.ts";
-import { objectKey } from "../../model/object/object-id.ts";
+import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { ReadFailure } from "../../model/object/observation.ts";
-import { podTemplatePathOf, type RestartRules, restartAnnotationOf } from "./rules.ts";
+import { podTemplatePathOf, type RestartRules, restartAnnotationOf, WATCH_OFF } from "./rules.ts";
 import type { ConfigSourceView } from "./source-view.ts";
 import { findAllConfigSources, SOURCES_MAX } from "./sources.ts";
 
@@ -27,6 +29,30 @@ export function warnOfUnwatchedSources(sources: ConfigSourceView | undefined): r
     ),
     ...(unwatchedCount === 0 ? [] : [{ where: "", what: explainWatchLimit(unwatchedCount) }]),
   ];
+}
+
+/** A Secret or ConfigMap that was watched for a workload, and has lost its label or was deleted. */
+export interface LostSource {
+  readonly id: ObjectId;
+  readonly consumer: ObjectKey;
+  /** `optional`: it was deleted, but the pods can start without it. */
+  readonly loss: "unlabelled" | "deleted" | "optional";
+}
+
+/** The maximum number of workloads that one warning names. */
+const CONSUMERS_MAX = 10;
+
+/** Warns once about each lost source, and names its consumers. */
+export function warnOfLostSources(lost: readonly LostSource[], agent: string): readonly Warning[] {
+  const reported = lost.filter(({ loss }) => loss !== "optional");
+  return [...groupBy(reported, ({ id }) => objectKey(id))].map(([key, group]) => {
+    const consumers = listText(group.map(({ consumer }) => consumer).toSorted(), CONSUMERS_MAX);
+    const label = CONTROL_KEYS.watchedBy;
+    const what = group.some(({ loss }) => loss === "deleted")
+      ? `${key} was deleted, so new pods of ${consumers} cannot start; create it again`
+      : `${key} has lost its label ${label}, so further changes do not restart ${consumers}; label it ${label}=${agent} again, or ${label}=${WATCH_OFF} to end this warning`;
+    return { where: "", what };
+  });
 }
 
 /** The warning for workloads that reference more sources than can be watched individually. */
@@ -59,7 +85,7 @@ export function warnOfWatchLabelMismatch(
     const isSecretOrConfigMap =
       id.group === "" && (id.kind === "Secret" || id.kind === "ConfigMap");
     const labelValue = isSecretOrConfigMap ? labelOf(body, CONTROL_KEYS.watchedBy) : undefined;
-    if (labelValue === undefined || labelValue === agent) return [];
+    if (labelValue === undefined || labelValue === agent || labelValue === WATCH_OFF) return [];
     const what = `${objectKey(id)}: label ${CONTROL_KEYS.watchedBy} is "${labelValue}", but this agent is "${agent}", so it restarts no pods when the object changes`;
     return [{ where: formatLocation(location), what }];
   });

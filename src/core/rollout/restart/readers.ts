@@ -1,0 +1,76 @@
+import { RESTARTED_AT } from "../../model/base/control-keys.ts";
+import type { Digest } from "../../model/base/digest.ts";
+import { parseTime } from "../../model/base/time.ts";
+import { type Json, type JsonObject, listAt, textAt } from "../../model/object/json.ts";
+import { createdAt, isTerminating, podTemplateOf, uidOf } from "../../model/object/live-object.ts";
+import { listContainers } from "../pods/containers.ts";
+import { type ConfigReference, findConfigReferences } from "../references/config-references.ts";
+import { conditionOf } from "../status-fields.ts";
+
+/** Something that has read a Secret or ConfigMap: one run of a container, or a pod's volumes. */
+export interface Reader {
+  readonly id: string;
+  readonly pod: JsonObject;
+  /** The container's name; `undefined` for the volumes. */
+  readonly container: string | undefined;
+  /** It read no earlier than this, by the API server's clock. */
+  readonly earliestMs: number;
+}
+
+/** Times are cut to whole seconds, and the kubelet builds the environment before the start. */
+const START_SLACK_MS = 2_000;
+
+/** The readers of a pod. A container that has not started yet has read nothing. */
+export function listReaders(pod: JsonObject, digest: Digest): readonly Reader[] {
+  const scheduledAt = textAt(conditionOf(pod, "PodScheduled"), "lastTransitionTime");
+  const scheduledMs = parseTime(scheduledAt ?? createdAt(pod)) ?? 0;
+  // The kubelet sets `startTime` after the scheduling, so its clock is ahead by at most this much.
+  const aheadMs =
+    (parseTime(textAt(pod, "status", "startTime") ?? "") ?? scheduledMs) - scheduledMs;
+  function readerOf(container: string | undefined, startMs: number, restarts: number): Reader {
+    const id = digest(`${uidOf(pod)} ${container} ${startMs} ${restarts}`).slice(0, 8);
+    const earliestMs = Math.max(
+      scheduledMs,
+      startMs === 0 ? 0 : startMs - aheadMs - START_SLACK_MS,
+    );
+    return { id, pod, container, earliestMs };
+  }
+  const isRunning = textAt(pod, "status", "phase") === "Running";
+  const runs = listContainers(pod).flatMap(({ name, runningSinceMs, lastRun, restarts, state }) => {
+    const startMs = runningSinceMs ?? lastRun?.fromMs;
+    const hasStarted = startMs !== undefined || state === "Running" || (isRunning && state === "");
+    return hasStarted ? [readerOf(name, startMs ?? 0, restarts)] : [];
+  });
+  return [readerOf(undefined, 0, 0), ...runs];
+}
+
+/**
+ * The readers that use a source. A volume counts for the pod and for each container: it is mounted
+ * before they start, and the kubelet refreshes it later.
+ */
+export function selectReadersOf(
+  { kind, name }: Pick<ConfigReference, "kind" | "name">,
+  workload: JsonObject,
+  readers: readonly Reader[],
+): readonly Reader[] {
+  function isUsedIn(spec: JsonObject): boolean {
+    return findConfigReferences(spec).some((each) => each.kind === kind && each.name === name);
+  }
+  function listOf(field: string): readonly Json[] {
+    return listAt(podTemplateOf(workload), "spec", field);
+  }
+  if (isUsedIn({ volumes: listOf("volumes"), imagePullSecrets: listOf("imagePullSecrets") })) {
+    return readers;
+  }
+  const users = [...listOf("initContainers"), ...listOf("containers")]
+    .filter((each) => isUsedIn({ containers: [each] }))
+    .map((each) => textAt(each, "name"));
+  return readers.filter(({ container }) => users.includes(container));
+}
+
+/** Whether a pod is on its way out: it is deleted, or a restart by hand has not reached it yet. */
+export function isLeaving(pod: JsonObject, workload: JsonObject, isRolling: boolean): boolean {
+  const path = ["metadata", "annotations", RESTARTED_AT];
+  const isOutdated = textAt(pod, ...path) !== textAt(podTemplateOf(workload), ...path);
+  return isTerminating(pod) || (isRolling && isOutdated);
+}

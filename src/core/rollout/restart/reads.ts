@@ -1,0 +1,131 @@
+import { readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
+import { ownsData } from "../../drift/ownership/rules/controller-fields.ts";
+import { CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
+import type { Digest } from "../../model/base/digest.ts";
+import { parseTime } from "../../model/base/time.ts";
+import { type JsonObject, objectAt } from "../../model/object/json.ts";
+import { annotationOf, createdAt, resourceVersionOf } from "../../model/object/live-object.ts";
+import { isOtherContent } from "./decision.ts";
+import { ABSENT, type RestartMark, UNKNOWN_CONTENT } from "./marks.ts";
+import type { Reader } from "./readers.ts";
+import type { ContentDigester } from "./source-view.ts";
+
+/** What the pods of one workload have read from one Secret or ConfigMap (a source). */
+export interface SourceReads extends SourceVersion {
+  /** The digest of the content at `version`. */
+  readonly content: string;
+  /** Since when it has that content, by the API server's clock. 0 if no reader can be older. */
+  readonly sinceMs: number;
+  /** The mark's value on the pod template, or empty. It changes when Lockstep restarts the pods. */
+  readonly template: string;
+  /** It is watched because of its label. */
+  readonly isLabelled: boolean;
+  /** The digest of what each reader has read, by its id. */
+  readonly readers: ReadonlyMap<string, string>;
+  /** It comes from the stored state, which may lack the last writes of the previous agent. */
+  readonly isRestored?: true;
+}
+
+/** What shows whether a source was written, and when. */
+interface SourceVersion {
+  readonly version: string;
+  /** When a manager of its data last wrote to it, by the API server's clock. */
+  readonly writtenMs: number;
+  readonly keyCount: number;
+  /** A hash of the names and write times of its labels and annotations. It covers no value. */
+  readonly metadata: string;
+}
+
+export interface ReadsInputs {
+  /** `undefined` for an optional source that does not exist. */
+  readonly object: JsonObject | undefined;
+  readonly slot: string;
+  /** `undefined` if the source was not watched until now. */
+  readonly mark: RestartMark | undefined;
+  readonly readers: readonly Reader[];
+  readonly isLabelled: boolean;
+  readonly keys: ContentDigester;
+  readonly manager: string;
+  readonly digest: Digest;
+}
+
+/**
+ * Notes what each new reader has read. That is the present content if the source was not written
+ * since the last look, or if the reader started after the write. Otherwise nobody knows, and the
+ * reader counts as stale.
+ */
+export function updateReads(before: SourceReads | undefined, inputs: ReadsInputs): SourceReads {
+  const { object, mark, keys, isLabelled } = inputs;
+  const content = object === undefined ? ABSENT : keys.digest(object);
+  /** Spells the present content with the newest key. */
+  function normalize(read: string): string {
+    return object === undefined || isOtherContent(object, read, keys) ? read : content;
+  }
+  const now = { ...versionOf(object ?? {}, inputs.digest), content, template: mark?.content ?? "" };
+  const baseline = normalize(mark?.baseline ?? content);
+  if (before === undefined || mark === undefined) {
+    // Pods that were never watched are trusted, so that a new label or an upgrade restarts nothing.
+    const readers = inputs.readers.map(({ id, earliestMs }): [string, string] => {
+      const isInDoubt = baseline !== content && earliestMs >= now.writtenMs;
+      return [id, isInDoubt ? UNKNOWN_CONTENT : baseline];
+    });
+    return { ...now, isLabelled, sinceMs: 0, readers: new Map(readers) };
+  }
+  const last = { ...before, content: normalize(before.content) };
+  const wasRestarted = last.template !== now.template;
+  const provenFromMs = findProvenTime(last, now, inputs);
+  function readBy({ id, pod, earliestMs }: Reader): string {
+    // A restart settles the pods that it replaces, even if their controller never gets to them.
+    const carried = annotationOf(pod, `${CONTROL_PREFIXES.content}${inputs.slot}`) ?? "";
+    if (wasRestarted && carried !== now.template) return baseline;
+    const known = last.readers.get(id);
+    if (known !== undefined) return normalize(known);
+    // Lockstep writes a source before the template, so its own pods are later even in the same second.
+    const isOwn = wasRestarted && last.content !== content && baseline === content;
+    return earliestMs >= (isOwn ? now.writtenMs : provenFromMs) ? content : UNKNOWN_CONTENT;
+  }
+  const readers = new Map(inputs.readers.map((each) => [each.id, readBy(each)]));
+  const changedMs = last.content === content ? last.sinceMs : now.writtenMs;
+  return { ...now, isLabelled, sinceMs: wasRestarted ? 0 : changedMs, readers };
+}
+
+/** The time from which a reader that is new since the last look has surely read the present content. */
+function findProvenTime(
+  last: SourceReads,
+  now: SourceVersion & Pick<SourceReads, "content" | "template">,
+  { object, manager }: ReadsInputs,
+): number {
+  // The pods of a restart are newer than what caused it, whatever the clocks say. So none loops.
+  const sinceMs = last.template === now.template ? last.sinceMs : 0;
+  if (last.version === now.version) return sinceMs;
+  const isSame = last.content === now.content;
+  // The API server dates no update that only removes a field (`managedFieldsUpdater.Update`).
+  if (now.writtenMs <= last.writtenMs || now.keyCount < last.keyCount) {
+    return isSame && last.metadata !== now.metadata ? sinceMs : Infinity;
+  }
+  // Lockstep writes only over a version that it has looked at.
+  const isOwnWrite = readManagerEntries(object ?? {})
+    .entries.filter(ownsData)
+    .every((each) => each.manager === manager || timeOf(each.time) <= last.writtenMs);
+  return isSame && isOwnWrite && last.isRestored !== true ? sinceMs : now.writtenMs + 1_000;
+}
+
+function versionOf(object: JsonObject, digest: Digest): SourceVersion {
+  const { entries } = readManagerEntries(object);
+  function keysAt(...path: readonly string[]): readonly string[] {
+    return Object.keys(objectAt(object, ...path) ?? {});
+  }
+  const names = [...keysAt("metadata", "labels"), ...keysAt("metadata", "annotations")];
+  const otherTimes = entries.filter((each) => !ownsData(each)).map(({ time }) => time);
+  const dataTimes = entries.filter(ownsData).map(({ time }) => timeOf(time));
+  return {
+    version: resourceVersionOf(object),
+    writtenMs: Math.max(timeOf(createdAt(object)), ...dataTimes),
+    keyCount: keysAt("data").length + keysAt("binaryData").length,
+    metadata: digest([...names, ...otherTimes].join()).slice(0, 8),
+  };
+}
+
+function timeOf(text: string | undefined): number {
+  return parseTime(text ?? "") ?? 0;
+}
