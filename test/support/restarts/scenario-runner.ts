@@ -82,6 +82,7 @@ export async function runScenario(
     await runBurst(run, burst);
     expected = expectedStateAfter(expected, burst, { scenario, state: run.state });
     await settle(run);
+    expected = withSparedRestarts(expected, run);
     const stepDescription = `after ${burst.agentAction}; ${burst.events.map(formatEvent).join("; ")}`;
     run.trace.push(stepDescription);
     violations.push(...(await compareTemplateCounts(run, expected, stepDescription)));
@@ -90,6 +91,14 @@ export async function runScenario(
     violations: [...violations, ...(await findUnexpectedWrites(run, auditPosition))],
     trace: run.trace,
   };
+}
+
+function withSparedRestarts(expected: ExpectedState, { templates }: Run): ExpectedState {
+  const counts = [...expected.templateCounts].map(([name, count]) => {
+    const isSpared = expected.maybeSpared?.has(name) === true && templates.count(name) < count;
+    return [name, isSpared ? count - 1 : count] as const;
+  });
+  return { ...expected, templateCounts: new Map(counts) };
 }
 
 /** Finds writes to Secrets and ConfigMaps that are not in Git. */

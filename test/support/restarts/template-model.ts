@@ -20,6 +20,11 @@ type Baseline =
 export interface ExpectedState {
   /** By workload: how many pod templates it has had. */
   readonly templateCounts: ReadonlyMap<string, number>;
+  /**
+   * The workloads that may have had one template fewer: the pods of their restart by hand may have
+   * read the new content, which depends on the order within the burst.
+   */
+  readonly maybeSpared?: ReadonlySet<string>;
   /** The baseline against which changes are detected, by workload and Secret or ConfigMap. */
   readonly baselines: ReadonlyMap<string, Baseline>;
   /** The numbers of the digest keys, newest last. */
@@ -74,10 +79,12 @@ export function expectedStateAfter(
       name: workload.name,
       count: count + (isRestartedManually ? 1 : 0),
       baselines: update.baselines,
+      isMaybeSpared: isRestartedManually && update.isChanged && !hasTemplateCommit,
     };
   });
   return {
     templateCounts: new Map(results.map(({ name, count }) => [name, count])),
+    maybeSpared: new Set(results.filter((each) => each.isMaybeSpared).map(({ name }) => name)),
     baselines: new Map(results.flatMap(({ baselines }) => [...baselines])),
     keys,
   };

@@ -367,11 +367,17 @@ function writeField<Name extends Field>(name: Name, value: StoredState[Name]): J
 const DATA_BYTES_MAX = 1_000_000;
 
 /** Adds as many `receipts` as still fit. They only save dry runs, so all other data comes first. */
-function withReceipts(allReceipts: string, data: JsonObject): JsonObject {
-  const sizes = Object.values(data).map((each) => (typeof each === "string" ? utf8Size(each) : 0));
-  const roomBytes = sizes.reduce((room, size) => room - size, DATA_BYTES_MAX);
-  const receipts = fitReceipts(allReceipts, roomBytes);
+function withReceipts(allReceipts: string, allData: JsonObject): JsonObject {
+  // `reads` gives way next: without it, restarts still follow the marks.
+  const { reads: _, ...withoutReads } = allData;
+  const data = roomBytesIn(allData) < 0 ? withoutReads : allData;
+  const receipts = fitReceipts(allReceipts, roomBytesIn(data));
   return receipts === "" ? data : { ...data, receipts };
+}
+
+function roomBytesIn(data: JsonObject): number {
+  const sizes = Object.values(data).map((each) => (typeof each === "string" ? utf8Size(each) : 0));
+  return sizes.reduce((room, size) => room - size, DATA_BYTES_MAX);
 }
 
 /** Parses the state ConfigMap. Before acting on it, check `findDamage` and `hasInventory`. */

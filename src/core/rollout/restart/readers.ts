@@ -2,7 +2,13 @@ import { RESTARTED_AT } from "../../model/base/control-keys.ts";
 import type { Digest } from "../../model/base/digest.ts";
 import { parseTime } from "../../model/base/time.ts";
 import { type Json, type JsonObject, listAt, textAt } from "../../model/object/json.ts";
-import { createdAt, isTerminating, podTemplateOf, uidOf } from "../../model/object/live-object.ts";
+import {
+  annotationOf,
+  createdAt,
+  isTerminating,
+  podTemplateOf,
+  uidOf,
+} from "../../model/object/live-object.ts";
 import { listContainers } from "../pods/containers.ts";
 import { type ConfigReference, findConfigReferences } from "../references/config-references.ts";
 import { conditionOf } from "../status-fields.ts";
@@ -68,9 +74,12 @@ export function selectReadersOf(
   return readers.filter(({ container }) => users.includes(container));
 }
 
+/** The template annotations of `lockstep restart` and `kubectl rollout restart`. */
+const BY_HAND = [RESTARTED_AT, "kubectl.kubernetes.io/restartedAt"];
+
 /** Whether a pod is on its way out: it is deleted, or a restart by hand has not reached it yet. */
 export function isLeaving(pod: JsonObject, workload: JsonObject, isRolling: boolean): boolean {
-  const path = ["metadata", "annotations", RESTARTED_AT];
-  const isOutdated = textAt(pod, ...path) !== textAt(podTemplateOf(workload), ...path);
+  const template = podTemplateOf(workload) ?? {};
+  const isOutdated = BY_HAND.some((key) => annotationOf(pod, key) !== annotationOf(template, key));
   return isTerminating(pod) || (isRolling && isOutdated);
 }

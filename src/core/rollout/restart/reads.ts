@@ -43,11 +43,16 @@ export interface ReadsInputs {
   /** `undefined` if the source was not watched until now. */
   readonly mark: RestartMark | undefined;
   readonly readers: readonly Reader[];
+  /** The controller is making pods, so one may exist that the watch has not delivered yet. */
+  readonly isMakingPods: boolean;
   readonly isLabelled: boolean;
   readonly keys: ContentDigester;
   readonly manager: string;
   readonly digest: Digest;
 }
+
+/** Kubernetes cuts its times to whole seconds. */
+const SECOND_MS = 1_000;
 
 /**
  * Notes what each new reader has read. That is the present content if the source was not written
@@ -85,8 +90,10 @@ export function updateReads(before: SourceReads | undefined, inputs: ReadsInputs
     return earliestMs >= (isOwn ? now.writtenMs : provenFromMs) ? content : UNKNOWN_CONTENT;
   }
   const readers = new Map(inputs.readers.map((each) => [each.id, readBy(each)]));
-  const changedMs = last.content === content ? last.sinceMs : now.writtenMs;
-  return { ...now, isLabelled, sinceMs: wasRestarted ? 0 : changedMs, readers };
+  // A pod that appears after this look is later than the write, even if it is of the same second.
+  const changedMs = now.writtenMs + (inputs.isMakingPods ? SECOND_MS : 0);
+  const sinceMs = last.content === content ? last.sinceMs : changedMs;
+  return { ...now, isLabelled, sinceMs: wasRestarted ? 0 : sinceMs, readers };
 }
 
 /** The time from which a reader that is new since the last look has surely read the present content. */
@@ -107,7 +114,7 @@ function findProvenTime(
   const isOwnWrite = readManagerEntries(object ?? {})
     .entries.filter(ownsData)
     .every((each) => each.manager === manager || timeOf(each.time) <= last.writtenMs);
-  return isSame && isOwnWrite && last.isRestored !== true ? sinceMs : now.writtenMs + 1_000;
+  return isSame && isOwnWrite && last.isRestored !== true ? sinceMs : now.writtenMs + SECOND_MS;
 }
 
 function versionOf(object: JsonObject, digest: Digest): SourceVersion {

@@ -3,7 +3,7 @@ import { findConsumers } from "../../../../src/agent/operations/consumers.ts";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { addressIn, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
+import { addressIn, idIn, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import {
   installThirdPartyCrd,
   thirdPartyObject,
@@ -19,7 +19,12 @@ import {
 } from "../../../support/plan/restart-fixture.ts";
 import { elasticObject } from "../../../support/rollout/elastic-objects.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { runPasses, shortId, writesSince } from "../../../support/stack/stack-helpers.ts";
+import {
+  passUntil,
+  runPasses,
+  shortId,
+  writesSince,
+} from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 const WEB = secretConsumer("web", "db");
@@ -98,6 +103,12 @@ describeReal("Custom kinds, and kinds whose pods are not replaced", () => {
     await installThirdPartyCrd("Engine");
     const notRestarted = [ENGINE, job("Job"), job("CronJob"), ELASTICSEARCH];
     const stack = await openWithManifests([WEB, ...notRestarted], "secrets: { window: 300ms }");
+    // A pod that has not started yet would read the new content, and need no restart.
+    await passUntil(
+      stack,
+      "web runs",
+      () => stack.object(idIn(stack.namespace, WEB))?.phase === "Ready",
+    );
     const mark = await auditMark();
     await setData(stack, "db", { a: "two" });
     await eventually("web restarts", async () => {

@@ -74,6 +74,7 @@ describeReal("restarts among other changes", () => {
     });
     const stack = await openInSync([web], [secret("db", { a: "one" })]);
     await runKubectl(["rollout", "restart", "deployment/web", `--namespace=${stack.namespace}`]);
+    await passUntilRolled(stack, [web], 2);
     await setData(stack, "db", { a: "two" });
     // The first pod template, kubectl's restart, and Lockstep's restart.
     await passUntilRolled(stack, [web], 3);
