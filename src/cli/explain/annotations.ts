@@ -132,7 +132,7 @@ export const LIVE_ANNOTATIONS: readonly Setting[] = [
     key: CONTROL_KEYS.watchedBy,
     type: "label",
     on: "a Secret or ConfigMap, live or in Git",
-    values: "the value of `agent.name`",
+    values: "the value of `agent.name`, or `off`",
     default: "`secrets.watch`",
     meaning: "[Restarts](../concepts/restarts.md) the workloads that use it when it changes.",
   },
@@ -200,7 +200,8 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
   {
     key: `${CONTROL_PREFIXES.seen}…`,
     on: "a workload",
-    meaning: "The baseline digest of a watched Secret or ConfigMap.",
+    meaning:
+      "The baseline digest of a watched Secret or ConfigMap, or `unlabelled` once it has lost its label.",
   },
   {
     key: `${CONTROL_PREFIXES.source}…`,
@@ -211,7 +212,7 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
   {
     key: `${CONTROL_PREFIXES.content}…`,
     on: "a pod template",
-    meaning: "The digest that triggered the last restart.",
+    meaning: "The digest that triggered the last restart, with a count if it was used before.",
   },
   {
     key: RESTARTED_AT,

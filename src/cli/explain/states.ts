@@ -120,7 +120,7 @@ export const CONDITION_TEXTS: Readonly<Record<ConditionType, CodeText>> = {
     nextStep: "If it failed, fix the cause and run `lockstep retry`.",
   },
   RestartDue: {
-    cause: "A Secret or ConfigMap that it uses has changed.",
+    cause: "A Secret or ConfigMap that it uses has changed since a pod started.",
     nextStep: "Wait, or end what holds the restart.",
   },
   RestartsSlowed: {
