@@ -91,6 +91,7 @@ test.each(SEEDS)("seed %i: in sync has no stale pod, and no restart is needless"
   world.startAgent();
   await world.suspend(false);
   await world.settle();
-  expect(world.faults, log.join("\n")).toEqual([]);
-  expect(world.status.inSync, JSON.stringify(world.status.objects)).toBe(true);
+  // The log is long, so it is printed only on failure.
+  if (world.faults.length > 0) throw new Error([...world.faults, ...log].join("\n"));
+  expect(world.status.inSync).toBe(true);
 });

@@ -93,7 +93,7 @@ function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Qu
       ? undefined
       : withPauseRecord(state.hookState, pause, decisions.active),
     externalTargets: [...context.externalTargets.values()],
-    lostSources,
+    lostSourceRefs: lostSources.map(({ id }) => ({ id, apiVersion: "v1" })),
     warnings: [
       ...warnOfLostSources(lostSources, snapshot.rules.manager).slice(0, WARNINGS_MAX),
       ...warnOfDeleteHooks(decisions.orphans, snapshot),

@@ -1,4 +1,4 @@
-import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
+import { canonicalText, type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
 import type { Pod, Run } from "./workload.ts";
 
 /** A write to a Secret or ConfigMap. */
@@ -14,7 +14,7 @@ const CLOSE_MS = 4_000;
 
 function annotationsOf(template: JsonObject, prefix: string): string {
   const annotations = Object.entries(objectAt(template, "metadata", "annotations") ?? {});
-  return JSON.stringify(annotations.filter(([key]) => key.startsWith(prefix)).toSorted());
+  return canonicalText(Object.fromEntries(annotations.filter(([key]) => key.startsWith(prefix))));
 }
 
 /** The annotations with which Lockstep restarts pods. */
@@ -55,8 +55,8 @@ export class Judge {
     pods: readonly Pod[],
     { isStored, isRolling }: { readonly isStored: boolean; readonly isRolling: boolean },
   ): void {
-    for (const event of isRolling ? this.#events.slice(this.#seenCount) : [])
-      this.#seenInRollout.add(event);
+    const unseen = isRolling ? this.#events.slice(this.#seenCount) : [];
+    for (const event of unseen) this.#seenInRollout.add(event);
     for (const { runs, createdMs } of pods) {
       const run = runs.at(-1);
       if (run !== undefined && this.#isInDoubt(run, createdMs)) this.#doubtful.add(run);
@@ -96,12 +96,10 @@ export class Judge {
       const isClose = run.startedMs - write.atMs < CLOSE_MS;
       const writeSecond = Math.floor(write.atMs / 1_000);
       const podSecond = Math.floor(podCreatedMs / 1_000);
-      if (index < this.#seenCount)
-        return (
-          write.changesContent &&
-          isClose &&
-          podSecond < writeSecond + Number(this.#seenInRollout.has(write))
-        );
+      const lastSecond = writeSecond - (this.#seenInRollout.has(write) ? 0 : 1);
+      if (index < this.#seenCount) {
+        return write.changesContent && isClose && podSecond <= lastSecond;
+      }
       return index > position || write.isUndated || (isClose && podSecond <= writeSecond);
     });
   }

@@ -36,7 +36,7 @@ export class World {
 
   constructor(kind: WorkloadKind) {
     const ports = openFakeStack();
-    const nowMs = (): number => ports.clock.now();
+    const nowMs = ports.clock.now.bind(ports.clock);
     const cluster = new DatedCluster(() => nowMs() + this.sourceSkewMs);
     cluster.namespaces.add("agents");
     cluster.onSourceWrite = (name, isDated) => this.#recordWrite(name, isDated);

@@ -9,7 +9,6 @@ import { renderImageHistories } from "../../../core/plan/images/stored.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import { readFights, renderFights } from "../../../core/plan/inventory/stored-fights.ts";
-import { renderReads, restoreReads } from "../../../core/plan/inventory/stored-reads.ts";
 import { listPossiblyChanged } from "../../../core/plan/inventory/unfinished-work.ts";
 import type { Plan } from "../../../core/plan/model/plan.ts";
 import { NO_HISTORY, type ObjectHistory } from "../../../core/plan/model/snapshot.ts";
@@ -18,6 +17,7 @@ import { listProving } from "../../../core/release/judgement/workloads.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { restoreCrashLog } from "../../../core/rollout/crashes/streak.ts";
 import type { ImageHistory } from "../../../core/rollout/versions/image-history.ts";
+import { renderReads, restoreReads } from "../../../core/rollout/restart/stored-reads.ts";
 
 /** The planner's history of each object, and the part of it that the state ConfigMap stores. */
 export class ObjectHistoryStore {
@@ -146,8 +146,9 @@ export class ObjectHistoryStore {
     }
     for (const [id, ended] of endedJobs) this.#update(id, { ended });
     for (const [id, undone] of undoneJobs) this.#update(id, { undone });
-    for (const [id, sourceReads] of restoreReads(stored.reads ?? ""))
+    for (const [id, sourceReads] of restoreReads(stored.reads ?? "")) {
       this.#update(id, { sourceReads });
+    }
     for (const part of ["fights", "restarts"] as const) {
       for (const [id, each] of readFights(stored[part])) this.#update(id, { [part]: each });
     }

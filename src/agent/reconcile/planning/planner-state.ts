@@ -313,7 +313,7 @@ export class PlannerState {
     this.#blockerRefs = [
       ...findUnmanagedBlockers(plan, snapshot),
       ...this.#generatedValues.awaitedRefs,
-      ...(plan.lostSources ?? []).map(({ id }) => ({ id, apiVersion: "v1" })),
+      ...plan.lostSourceRefs,
     ];
     // Requeue for a new watch: the object may change before the watch starts, and no event would
     // report that.

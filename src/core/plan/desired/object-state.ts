@@ -186,7 +186,7 @@ export interface RestartState {
   /** The workload's change waits, because this pass writes a source with an unknown result. */
   readonly waitsForConfigWrite: boolean;
   readonly sourceReads?: ObjectHistory["sourceReads"];
-  readonly lostSources?: readonly LostSource[];
+  readonly lostSources?: readonly LostSource[] | undefined;
 }
 
 const NO_RESTART: RestartState = {

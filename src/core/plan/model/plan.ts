@@ -200,8 +200,8 @@ export interface ObjectPlan {
   readonly standstill?: StandstillStatus;
   /** Set while it runs a higher version than a `lockstep` target or several builds of a tag, or a gate cannot see its version. */
   readonly skewWarnings?: readonly Warning[];
-  /** Absent if there are none. */
-  readonly lostSources?: readonly LostSource[];
+  /** `undefined` if there are none. */
+  readonly lostSources?: readonly LostSource[] | undefined;
   readonly mode: ChosenMode;
   /** Set while a label or annotation on the live object stops all writes. */
   readonly skip: Skip | undefined;
@@ -251,7 +251,7 @@ export interface PlannedDrift {
 /** The plan of one pass. While it has queries, nothing else in it may be acted on. */
 export interface Plan {
   /** The Secrets and ConfigMaps to watch by name, because no list by label shows them any more. */
-  readonly lostSources?: readonly LostSource[];
+  readonly lostSourceRefs: readonly ObjectRef[];
   readonly revision: string;
   readonly queries: readonly Query[];
   /** Sorted by tier, then by object key. */

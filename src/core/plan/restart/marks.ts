@@ -82,7 +82,8 @@ export function withRestartState(item: ObjectState, context: PlanContext): Queri
   const inputs = { item, templatePath, liveMarks, observedSources, labelOnly };
   const { sources, sourceReads } = withPodReads(inputs, context);
   const decided = withRestartDecision({ ...inputs, observedSources: sources }, context);
-  const lostSources = observedSources.flatMap((each) => findLoss(each, consumer, context));
+  const lost = observedSources.flatMap((each) => findLoss(each, consumer, context));
+  const lostSources = lost.length === 0 ? undefined : lost;
   return {
     value: { ...decided, restart: { ...decided.restart, sourceReads, lostSources } },
     queries: [...observedSources, ...operatorSources].flatMap(({ queries }) => queries),

@@ -1,5 +1,5 @@
 import { CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
-import { numberAt } from "../../model/object/json.ts";
+import { type JsonObject, numberAt } from "../../model/object/json.ts";
 import { ROLLING_KINDS } from "../../model/object/kind-family.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
 import { kindKey, objectKey } from "../../model/object/object-id.ts";
@@ -9,7 +9,7 @@ import { findLivePods } from "../../rollout/pods/owned-pods.ts";
 import type { ConfigSource } from "../../rollout/restart/decision.ts";
 import { hasBaseline, type RestartMarks } from "../../rollout/restart/marks.ts";
 import { isLeaving, listReaders, selectReadersOf } from "../../rollout/restart/readers.ts";
-import { type SourceReads, updateReads } from "../../rollout/restart/reads.ts";
+import { type ReadsInputs, type SourceReads, updateReads } from "../../rollout/restart/reads.ts";
 import { hasWatchLabel } from "../../rollout/restart/rules.ts";
 import { configSourceId } from "../../rollout/restart/source-view.ts";
 import { isLiveRolledOut } from "../context/endpoints.ts";
@@ -25,35 +25,65 @@ export function observeReads(
   { item, marks }: { readonly item: ObjectState; readonly marks: RestartMarks | undefined },
   context: PlanContext,
 ): { readonly source: ConfigSource; readonly reads: SourceReads | undefined } {
-  const { digest, memos, rollouts, rules, sources } = context.snapshot;
+  const { digest, memos, rules, sources } = context.snapshot;
   const { slot, state } = source;
-  const { live, history, manifest } = item;
   const anyMark = marks?.bySlot.get(slot);
   const mark = hasBaseline(anyMark) ? anyMark : undefined;
-  const before = mark && history.sourceReads?.get(slot);
-  const rollout = ROLLING_KINDS.has(kindKey(manifest.id)) ? rollouts.get(item.key) : undefined;
+  const before = mark && item.history.sourceReads?.get(slot);
+  const workload = observeWorkload(item, before !== undefined, context);
   const isVisible = state.kind === "present" || (state.kind === "absent" && source.isOptional);
-  const unseen = { source, reads: before };
-  if (!isVisible || !live || !sources?.keys || !rollout || rollout.awaitsPodList) return unseen;
-  const pods = findLivePods(rollout);
-  if (!before && pods.length === 0 && numberAt(live, "spec", "replicas") !== 0) return unseen;
-  const podReaders = pods.flatMap((pod) => memos.call(listReaders, pod, digest));
-  const readers = selectReadersOf(source, live, podReaders);
-  const object = state.kind === "present" ? state.object : undefined;
+  if (!isVisible || !workload || !sources?.keys) return { source, reads: before };
+  const { live, pods, isMakingPods } = workload;
+  const readers = selectReadersOf(
+    source,
+    live,
+    pods.flatMap((pod) => memos.call(listReaders, pod, digest)),
+  );
   const { manager } = rules;
-  const isLabelled =
-    state.kind !== "present" || state.hasLostLabel === true || hasWatchLabel(state.object, manager);
-  const inputs = { object, slot, mark, readers, isLabelled, keys: sources.keys, manager, digest };
-  const isRolling = !isPausedByStrategy(live) && !isLiveRolledOut(manifest.id, context);
-  const isMakingPods = isRolling && isGenerationObserved(rollout);
-  const reads = updateReads(before, { ...inputs, isMakingPods });
-  if (mark === undefined) return { source, reads };
+  const inputs = { slot, mark, readers, isMakingPods, keys: sources.keys, manager, digest };
+  const reads = updateReads(before, { ...inputs, ...describeSource(source, manager) });
+  if (mark === undefined || workload.isScaledToZero) return { source, reads };
   const isDoomed = isContentReverted(source, item, context);
   const hasStalePods = readers
-    .filter(({ pod }) => !isLeaving(pod, live, isRolling))
+    .filter(({ pod }) => !isLeaving(pod, live, workload.isRolling))
     .some(({ id }) => isDoomed || reads.readers.get(id) !== reads.content);
   const carried = pods.map((pod) => annotationOf(pod, `${CONTROL_PREFIXES.content}${slot}`));
   return { source: { ...source, hasStalePods, carried }, reads };
+}
+
+interface ObservedWorkload extends Pick<ReadsInputs, "isMakingPods"> {
+  readonly live: JsonObject;
+  readonly pods: readonly JsonObject[];
+  readonly isRolling: boolean;
+  /** A change of its template then replaces no pod. */
+  readonly isScaledToZero: boolean;
+}
+
+/** `undefined` if its pods are not known. Until a pod has been seen, an empty list may only be late. */
+function observeWorkload(
+  { key, live, ref }: ObjectState,
+  hasRecord: boolean,
+  context: PlanContext,
+): ObservedWorkload | undefined {
+  const rollout = ROLLING_KINDS.has(kindKey(ref.id))
+    ? context.snapshot.rollouts.get(key)
+    : undefined;
+  if (!live || !rollout || rollout.awaitsPodList) return undefined;
+  const pods = findLivePods(rollout);
+  const isScaledToZero = pods.length === 0 && numberAt(live, "spec", "replicas") === 0;
+  if (pods.length === 0 && !hasRecord && !isScaledToZero) return undefined;
+  const isRolling = !isPausedByStrategy(live) && !isLiveRolledOut(ref.id, context);
+  const isMakingPods = isRolling && isGenerationObserved(rollout);
+  return { live, pods, isRolling, isMakingPods, isScaledToZero };
+}
+
+function describeSource(
+  { state }: ConfigSource,
+  manager: string,
+): Pick<ReadsInputs, "object" | "isLabelled"> {
+  if (state.kind !== "present") return { object: undefined, isLabelled: true };
+  const { object, hasLostLabel = false } = state;
+  return { object, isLabelled: hasLostLabel || hasWatchLabel(object, manager) };
 }
 
 /** Whether this pass reverts the source's data. Having the present content then does not help a pod. */

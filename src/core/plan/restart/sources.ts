@@ -2,7 +2,7 @@ import { findProducedSecret, SECRET_PRODUCERS } from "../../catalogue/security/s
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { idOf, labelOf } from "../../model/object/live-object.ts";
-import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { ConfigSource, ConfigSourceState } from "../../rollout/restart/decision.ts";
 import { ABSENT, NOT_WATCHED, type RestartMarks, slotOf } from "../../rollout/restart/marks.ts";
 import {
@@ -109,7 +109,7 @@ function findState(
   consumer: SourceUse,
   context: PlanContext,
 ): Queried<ConfigSourceState> {
-  const { observations, rules, sources } = context.snapshot;
+  const { rules, sources } = context.snapshot;
   const isOff =
     rules.restarts.watch === "off" || restartAnnotationOf(consumer.item.manifest.body) === "off";
   if (isOff) return withoutQueries({ kind: "unwatched" });
@@ -117,24 +117,29 @@ function findState(
   if (sources?.keys === undefined) return withoutQueries({ kind: "unknown" });
   const key = objectKey(id);
   const directRead = sources.read.get(key);
-  // A lost source is watched by name, because the list by label does not show what becomes of it.
-  const byName = consumer.wasWatched ? observations.get(key) : undefined;
-  // A source that is in Git is watched whatever its labels are.
-  const cached = sources.watched.get(key) ?? context.states.get(key)?.live;
   // A failed read does not override the cache.
   const isFreshlyRead =
     directRead?.isFresh === true && directRead.observation.kind !== "unreadable";
-  if (cached !== undefined && !isFreshlyRead) {
-    return withoutQueries(stateOfObject(cached, consumer, context));
-  }
-  if (!isFreshlyRead && (byName?.kind === "present" || byName?.kind === "absent")) {
-    return withoutQueries(stateOfRead(byName, consumer, context));
-  }
+  const observation =
+    (isFreshlyRead ? undefined : findCached(key, consumer, context)) ?? directRead?.observation;
   // An earlier read has no data, which the comparison with the baseline needs.
-  const lacksData = !isFreshlyRead && directRead?.observation.kind === "present";
-  return directRead === undefined || (lacksData && consumer.wasWatched)
+  const lacksData = observation?.kind === "present" && observation.object === undefined;
+  return observation === undefined || (lacksData && consumer.wasWatched)
     ? stateOfUnlisted(usedSource, id, consumer, context)
-    : withoutQueries(stateOfRead(directRead.observation, consumer, context));
+    : withoutQueries(stateOfRead(observation, consumer, context));
+}
+
+function findCached(
+  key: ObjectKey,
+  consumer: SourceUse,
+  { snapshot, states }: PlanContext,
+): ConfigSourceRead["observation"] | undefined {
+  // A source that is in Git is watched whatever its labels are.
+  const object = snapshot.sources?.watched.get(key) ?? states.get(key)?.live;
+  if (object !== undefined) return { kind: "present", object };
+  // A lost source is watched by name, because the list by label does not show what becomes of it.
+  const byName = consumer.wasWatched ? snapshot.observations.get(key) : undefined;
+  return byName?.kind === "present" || byName?.kind === "absent" ? byName : undefined;
 }
 
 /**

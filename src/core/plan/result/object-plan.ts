@@ -113,7 +113,7 @@ export function buildObjectPlan(
     ...pods.fields,
     ...standstill.fields,
     ...warnOfSkew(item, versions, context),
-    ...(item.restart.lostSources?.[0] && { lostSources: item.restart.lostSources }),
+    lostSources: item.restart.lostSources,
     mode: item.mode,
     skip: item.mode.mode === "off" ? undefined : item.skipStatus.skip,
     step: permittedDecision.step,

@@ -95,11 +95,8 @@ export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs
     }
     const digest = keys.digest(state.object);
     const baseline = state.hasLostLabel === true ? UNLABELLED : digest;
-    if (
-      hasBaseline(mark) &&
-      (source.hasStalePods ?? isOtherContent(state.object, mark.baseline, keys))
-    ) {
-      const content = chooseTemplateValue(digest, [mark.content, ...(source.carried ?? [])]);
+    if (hasBaseline(mark) && needsRestart(source, state.object, mark, keys)) {
+      const content = chooseTemplateValue(digest, mark, source.carried);
       kept.set(slot, mark);
       restarted.set(slot, { baseline, content });
     } else {
@@ -137,6 +134,15 @@ function decideWithoutDigest(
     case "unknown":
       return mark;
   }
+}
+
+function needsRestart(
+  { hasStalePods }: ConfigSource,
+  object: JsonObject,
+  { baseline }: RestartMark,
+  keys: ContentDigester,
+): boolean {
+  return hasStalePods ?? isOtherContent(object, baseline, keys);
 }
 
 /** Whether a recorded digest stands for another content than the object's. */

@@ -52,7 +52,12 @@ export function hasBaseline(mark: RestartMark | undefined): mark is RestartMark 
  * The value for the pod template that replaces every pod. A value that the template or a pod has
  * already would leave that pod running.
  */
-export function chooseTemplateValue(digest: string, used: readonly (string | undefined)[]): string {
+export function chooseTemplateValue(
+  digest: string,
+  { content }: RestartMark,
+  carried: readonly (string | undefined)[] = [],
+): string {
+  const used = [content, ...carried];
   let value = digest;
   for (let count = 2; used.includes(value); count += 1) value = `${digest}+${count}`;
   return value;

@@ -3,7 +3,7 @@ import { takeFitting } from "../../model/base/encoding.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { compareText } from "../../model/base/text.ts";
 import { parseStrictJson } from "../../model/object/json.ts";
-import type { SourceReads } from "../../rollout/restart/reads.ts";
+import type { SourceReads } from "./reads.ts";
 
 /** The size limit. After a restart of the agent, a workload that did not fit has only its marks. */
 const TEXT_BYTES_MAX = 100_000;
@@ -34,9 +34,9 @@ export function renderReads(workloads: ReadsByWorkload): string | undefined {
   return stored.length === 0 ? undefined : JSON.stringify(takeFitting(stored, TEXT_BYTES_MAX));
 }
 
-function toStored({ isRestored: _, ...reads }: SourceReads): z.output<typeof readsSchema> {
+function toStored(reads: SourceReads): z.output<typeof readsSchema> {
   const groups = groupBy([...reads.readers], ([, read]) => (read === reads.content ? null : read));
-  // The schema puts the fields in a fixed order, so that equal records cause no write.
+  // The schema drops `isRestored` and puts the fields in a fixed order, so that equal records cause no write.
   return readsSchema.parse({
     ...reads,
     readers: [...groups].map(([read, readers]) => [read, readers.map(([id]) => id)]),
