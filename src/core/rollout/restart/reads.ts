@@ -22,8 +22,6 @@ export interface SourceReads extends SourceVersion {
   readonly isLabelled: boolean;
   /** The digest of what each reader has read, by its id. */
   readonly readers: ReadonlyMap<string, string>;
-  /** It comes from the stored state, which may lack the last writes of the previous agent. */
-  readonly isRestored?: true;
 }
 
 /** What shows whether a source was written, and when. */
@@ -34,6 +32,11 @@ interface SourceVersion {
   readonly keyCount: number;
   /** A hash of the names and write times of its labels and annotations. It covers no value. */
   readonly metadata: string;
+  /**
+   * A hash of their values, which may hold secrets and so is never stored. A record without it comes from
+   * an earlier agent, which may have seen more than it stored.
+   */
+  readonly metadataValues?: string;
 }
 
 export interface ReadsInputs {
@@ -106,6 +109,10 @@ function findProvenTime(
   const sinceMs = last.template === now.template ? last.sinceMs : 0;
   if (last.version === now.version) return sinceMs;
   const isSame = last.content === now.content;
+  const isWatchedThrough = isSame && last.metadataValues !== undefined;
+  // A manager of the data may keep writing an annotation, and doubt about each such write would loop.
+  const isAnnotated = last.metadata === now.metadata && last.metadataValues !== now.metadataValues;
+  if (isWatchedThrough && isAnnotated) return sinceMs;
   // The API server dates no update that only removes a field (`managedFieldsUpdater.Update`).
   if (now.writtenMs <= last.writtenMs || now.keyCount < last.keyCount) {
     return isSame && last.metadata !== now.metadata ? sinceMs : Infinity;
@@ -114,22 +121,23 @@ function findProvenTime(
   const isOwnWrite = readManagerEntries(object ?? {})
     .entries.filter(ownsData)
     .every((each) => each.manager === manager || timeOf(each.time) <= last.writtenMs);
-  return isSame && isOwnWrite && last.isRestored !== true ? sinceMs : now.writtenMs + SECOND_MS;
+  return isWatchedThrough && isOwnWrite ? sinceMs : now.writtenMs + SECOND_MS;
 }
 
 function versionOf(object: JsonObject, digest: Digest): SourceVersion {
   const { entries } = readManagerEntries(object);
-  function keysAt(...path: readonly string[]): readonly string[] {
-    return Object.keys(objectAt(object, ...path) ?? {});
-  }
-  const names = [...keysAt("metadata", "labels"), ...keysAt("metadata", "annotations")];
+  const labels = objectAt(object, "metadata", "labels");
+  const annotations = objectAt(object, "metadata", "annotations");
+  const names = Object.keys({ ...labels, ...annotations });
   const otherTimes = entries.filter((each) => !ownsData(each)).map(({ time }) => time);
   const dataTimes = entries.filter(ownsData).map(({ time }) => timeOf(time));
   return {
     version: resourceVersionOf(object),
     writtenMs: Math.max(timeOf(createdAt(object)), ...dataTimes),
-    keyCount: keysAt("data").length + keysAt("binaryData").length,
+    keyCount: Object.keys({ ...objectAt(object, "data"), ...objectAt(object, "binaryData") })
+      .length,
     metadata: digest([...names, ...otherTimes].join()).slice(0, 8),
+    metadataValues: digest(JSON.stringify([labels, annotations])),
   };
 }
 

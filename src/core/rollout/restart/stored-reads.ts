@@ -36,7 +36,7 @@ export function renderReads(workloads: ReadsByWorkload): string | undefined {
 
 function toStored(reads: SourceReads): z.output<typeof readsSchema> {
   const groups = groupBy([...reads.readers], ([, read]) => (read === reads.content ? null : read));
-  // The schema drops `isRestored` and puts the fields in a fixed order, so that equal records cause no write.
+  // The schema drops `metadataValues` and puts the fields in a fixed order, so that equal records cause no write.
   return readsSchema.parse({
     ...reads,
     readers: [...groups].map(([read, readers]) => [read, readers.map(([id]) => id)]),
@@ -58,5 +58,5 @@ function restore(stored: z.output<typeof readsSchema>): SourceReads {
   const readers = stored.readers.flatMap(([read, ids]) =>
     ids.map((id) => [id, read ?? stored.content] as const),
   );
-  return { ...stored, readers: new Map(readers), isRestored: true };
+  return { ...stored, readers: new Map(readers) };
 }

@@ -66,10 +66,23 @@ describe("a restart follows what the pods read", () => {
     expect(world.status.inSync).toBe(true);
   });
 
-  test("the stored record does not have the Secret's value", async () => {
+  test("a manager of the data that keeps writing an annotation restarts nothing", async () => {
+    const world = await World.open();
+    world.patch("db", { data: { value: "second" }, metadata: { annotations: { beat: "0" } } });
+    await world.settle();
+    for (const beat of ["1", "2"]) {
+      STEPS.crash(world);
+      world.patch("db", { metadata: { annotations: { beat } } });
+      await world.settle();
+    }
+    expect(world.restarts).toBe(1);
+  });
+
+  test("the stored record has neither the Secret's value nor a hash of its annotations", async () => {
     const world = await World.open();
     expect(world.storedReads).toContain("Deployment.apps/shop/web");
     expect(world.storedReads).not.toContain("first");
+    expect(world.storedReads).not.toContain("metadataValues");
   });
 });
 
