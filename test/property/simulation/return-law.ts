@@ -32,6 +32,13 @@ export class ReturnLaw {
     this.#lastBuilds.set(object, build);
   }
 
+  /** The agent may forget its last apply of an object that Git has dropped, and take it over like any other. */
+  noteCommit({ specs }: Commit): void {
+    for (const object of this.#objects) {
+      if (specs[object.identity.index] === undefined) this.#lastBuilds.delete(object);
+    }
+  }
+
   noteChange(object: SimObject): void {
     const nowMs = this.#clock.now();
     if (isSettled(object)) this.#unsettledSinceMs.delete(object);

@@ -88,6 +88,7 @@ export class Scenario {
   #leader: SimAgent;
   #agentCount = 0;
   #passes = 0;
+  #notedCommits = 0;
   readonly #clock = new SimClock();
   /** The simulated on-call engineer, in a scenario with incidents. */
   readonly #onCall: OnCall | undefined;
@@ -228,6 +229,9 @@ export class Scenario {
   }
 
   async #pass(agent: SimAgent): Promise<void> {
+    for (const commit of this.#commits.slice(this.#notedCommits))
+      this.#monitor.returns.noteCommit(commit);
+    this.#notedCommits = this.#commits.length;
     fetchCommits(agent, this.#commits);
     if (this.#faultInjector.lateRequests.isEmpty()) this.#monitor.trimHistory();
     this.#monitor.incidentChecker?.onStateSeen();

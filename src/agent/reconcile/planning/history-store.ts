@@ -16,8 +16,8 @@ import { restoreProgress } from "../../../core/plan/result/standstill.ts";
 import { listProving } from "../../../core/release/judgement/workloads.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { restoreCrashLog } from "../../../core/rollout/crashes/streak.ts";
-import type { ImageHistory } from "../../../core/rollout/versions/image-history.ts";
 import { renderReads, restoreReads } from "../../../core/rollout/restart/stored-reads.ts";
+import type { ImageHistory } from "../../../core/rollout/versions/image-history.ts";
 
 /** The planner's history of each object, and the part of it that the state ConfigMap stores. */
 export class ObjectHistoryStore {

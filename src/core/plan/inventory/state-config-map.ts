@@ -368,9 +368,9 @@ const DATA_BYTES_MAX = 1_000_000;
 
 /** Adds as many `receipts` as still fit. They only save dry runs, so all other data comes first. */
 function withReceipts(allReceipts: string, allData: JsonObject): JsonObject {
-  // `reads` gives way next: without it, restarts still follow the marks.
-  const { reads: _, ...withoutReads } = allData;
-  const data = roomBytesIn(allData) < 0 ? withoutReads : allData;
+  // These give way next. Restarts then still follow the marks, and reverts the rollouts.
+  const { reads: _, images: __, ...essential } = allData;
+  const data = roomBytesIn(allData) < 0 ? essential : allData;
   const receipts = fitReceipts(allReceipts, roomBytesIn(data));
   return receipts === "" ? data : { ...data, receipts };
 }
