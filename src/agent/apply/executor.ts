@@ -63,6 +63,7 @@ interface ExecutorDeps {
   readonly cache: Pick<ClusterCache, "recordWrite" | "recordDelete">;
   readonly requests: SlowRequests;
   readonly announcer: Pick<Announcer, "send">;
+  readonly history: { imagesToStore(plan: Plan): string | undefined };
 }
 
 interface PlanContext {
@@ -72,8 +73,6 @@ interface PlanContext {
   readonly stacks: StackSet;
   /** Returns the new rollout history if the steps change it. It is stored before the steps run. */
   readonly rollouts?: () => Promise<string | undefined>;
-  /** Returns the histories of the objects' images, which are stored before the steps too. */
-  readonly images?: () => string | undefined;
 }
 
 /** A write or delete that continues in the background, with the plan entry that started it. */
@@ -182,7 +181,7 @@ export class Executor {
         release: source.inputs.storedRelease?.revision.toString(),
         rollouts: onlyReverts ? undefined : await context.rollouts?.(),
         images: steps.some(({ why }) => why === "change" || why === "recreate")
-          ? context.images?.()
+          ? this.#deps.history.imagesToStore(plan)
           : undefined,
       },
       mayWrite,

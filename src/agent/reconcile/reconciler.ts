@@ -136,7 +136,7 @@ export class Reconciler {
       newestRollout: () => this.rollouts.records[0],
       createPlanner: () => overrides.planner ?? new Planner(),
     });
-    this.executor = new Executor(setup, deps);
+    this.executor = new Executor(setup, { ...deps, history: this.planning.history });
     this.rollouts = new RolloutRecorder({ ...deps, stateAge: this.planning.stateAge });
     const { executor, hotfixes, planning, rollouts } = this;
 
@@ -480,12 +480,7 @@ export class Reconciler {
     if (mayWrite) await readers.beforeWrites(planned, this.#secretCollector);
     const rawExecution = await executor.execute(
       planned.plan,
-      {
-        scope: planned.index.scope,
-        stacks,
-        rollouts: async () => this.rollouts.prepare(planned),
-        images: () => planning.history.imagesToStore(planned.plan),
-      },
+      { scope: planned.index.scope, stacks, rollouts: async () => this.rollouts.prepare(planned) },
       () =>
         mayWrite &&
         this.setup.term?.isValid === true &&

@@ -4,7 +4,7 @@ import { createStackWait } from "../../core/plan/stacks/rollout.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import type { Blocker } from "../../core/rollout/verdict.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import type { StackRegistry } from "./registry.ts";
+import type { RegisteredStack, StackRegistry } from "./registry.ts";
 import { listDependentStacks, REPORT_WAIT_MS } from "./rollback-order.ts";
 import type { StackReader } from "./stack-reader.ts";
 
@@ -33,8 +33,10 @@ export class ReturnOrder {
       ),
     ];
     if (candidates.length === 0) return undefined;
-    const revision = this.#registry.get(config.name)?.source.desired?.revision;
-    if (this.#wait === undefined || this.#wait.revision !== revision) {
+    const own = this.#registry.get(config.name);
+    const revision = own?.source.desired?.revision;
+    // The limits do not run while the stack is suspended or waits for approval.
+    if (!this.#wait || this.#wait.revision !== revision || own?.state.allowsWrites === false) {
       this.#wait = { revision, startMs: ports.clock.now() };
     }
     const waitedMs = ports.clock.now() - this.#wait.startMs;
@@ -52,10 +54,7 @@ export class ReturnOrder {
     if (local === undefined && !this.#registry.isInTransition(name)) return undefined;
     const { fault, isAtTip } = this.#reader.cachedViewOf(stack);
     if (fault !== undefined || local?.state.allowsWrites === false) return undefined;
-    const { objects = [], revision, rollout } = local?.status ?? {};
-    const hasReported =
-      isAtTip && rollout !== undefined && revision === local?.source.desired?.revision;
-    const isGoingBack = withoutReady(objects).some(
+    const isGoingBack = withoutReady(local?.status.objects ?? []).some(
       ({ goingBack, id, phase }) =>
         goingBack === true &&
         (key ?? id) === id &&
@@ -63,8 +62,14 @@ export class ReturnOrder {
         (phase === "ApplyingChanges" || waitedMs < this.#setup.rules.progressDeadlineMs),
     );
     if (isGoingBack) return createStackWait(name, "DependentFirst", "it is not back yet").blocker;
-    if (hasReported || waitedMs >= REPORT_WAIT_MS) return undefined;
+    if ((isAtTip && hasReported(local)) || waitedMs >= REPORT_WAIT_MS) return undefined;
     return createStackWait(name, "NotObserved", "it has not shown whether it goes back too")
       .blocker;
   }
+}
+
+function hasReported(stack: RegisteredStack | undefined): boolean {
+  return (
+    stack?.status.rollout !== undefined && stack.status.revision === stack.source.desired?.revision
+  );
 }

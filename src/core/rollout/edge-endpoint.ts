@@ -20,8 +20,8 @@ export interface EdgeEndpoint {
    */
   readonly desired: JsonObject | undefined;
   /**
-   * What Lockstep last applied, which a manual edit does not change. `undefined` if this stack has
-   * not applied the object, and `lost` if that manifest is unavailable.
+   * What Lockstep last applied, which a manual edit does not change. `undefined` if the live spec
+   * stands for it, and `lost` if that manifest is unavailable and someone else has set the version.
    */
   readonly applied?: JsonObject | "lost" | undefined;
   /**

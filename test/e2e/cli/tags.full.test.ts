@@ -37,6 +37,14 @@ function shop(tag: string) {
   };
 }
 
+/** `RELEASE` did not compare these, so their build numbers could be out of order. */
+function tools(build: number) {
+  return {
+    "queue.json": app("queue", `1.4.0.${build}`),
+    "worker.json": app("worker", `1.4.0.${build + 24}`, "queue"),
+  };
+}
+
 /** The writes of workloads, and the deletions of their pods, since a mark. */
 async function eventsSince(mark, namespace: string): Promise<readonly string[]> {
   const events = (await auditSince(mark, { namespace, isWrite: true })).flatMap((entry) => {
@@ -56,13 +64,6 @@ describeReal("Tags that are not semver", () => {
   test(`an upgrade from ${RELEASE} restarts and holds nothing, and then reverts its release in order`, async () => {
     const login = secret("login", { a: "one" });
     login.metadata.labels = { "lockstep.dev/watched-by": "lockstep" };
-    // That release did not compare these, so their build numbers could be out of order.
-    function tools(build: number) {
-      return {
-        "queue.json": app("queue", `1.4.0.${build}`),
-        "worker.json": app("worker", `1.4.0.${build + 24}`, "queue"),
-      };
-    }
     const files = { ...shop(A), ...tools(17), "login.json": JSON.stringify(login) };
     const agent = await openGiteaAgent(gitea(), { files, main: mainOf(RELEASE) });
     const { namespace } = agent;
@@ -120,7 +121,7 @@ describeReal("Tags that are not semver", () => {
     await commit(A);
 
     const plan = await lockstep(["plan"], workspace);
-    expect(plan.stdout.match(/compares\s+nothing/g), plan.stdout).toHaveLength(2);
+    expect(plan.stdout.match(/compares\s+nothing/g)).toHaveLength(2);
     expect(plan.stdout.match(/\d\. change \S+/g).map((each) => each.replace(/ .*\//, " "))).toEqual(
       ["1. web", "2. api", "3. db"],
     );

@@ -43,8 +43,9 @@ export class ReturnLaw {
     const nowMs = this.#clock.now();
     if (isSettled(object)) this.#unsettledSinceMs.delete(object);
     else if (!this.#unsettledSinceMs.has(object)) this.#unsettledSinceMs.set(object, nowMs);
-    if (podsOf(object).some(({ replay }) => replay !== undefined))
+    if (podsOf(object).some(({ replay }) => replay !== undefined)) {
       this.#failedAtMs.set(object, nowMs);
+    }
   }
 
   noteRejection(object: SimObject | undefined): void {
@@ -64,15 +65,17 @@ export class ReturnLaw {
   check(
     target: SimObject,
     build: number,
-    commit: Commit,
+    commit: Commit | undefined,
     statesSinceRead: (object: SimObject) => readonly ObjectState[],
   ): readonly string[] {
+    if (commit === undefined || target.identity.tagging === undefined) return [];
     if (!this.#returns(target, build) || build >= (this.lastBuild(target) ?? 0)) return [];
     return this.#objects.flatMap((dependent) => {
       const { edges = [], version = 0 } = commit.specs[dependent.identity.index] ?? {};
       const gate = edges.find((edge) => edge.target === target.identity.index)?.gate;
-      if ((gate !== "lockstep" && gate !== "rolled-out") || !this.#returns(dependent, version))
+      if ((gate !== "lockstep" && gate !== "rolled-out") || !this.#returns(dependent, version)) {
         return [];
+      }
       const later = this.appliedBuilds(dependent).filter((each) => each > version);
       const runsLater = statesSinceRead(dependent).every(
         (each) => each.isActive && later.includes(highestVersion(each)),

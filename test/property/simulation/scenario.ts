@@ -229,8 +229,9 @@ export class Scenario {
   }
 
   async #pass(agent: SimAgent): Promise<void> {
-    for (const commit of this.#commits.slice(this.#notedCommits))
+    for (const commit of this.#commits.slice(this.#notedCommits)) {
       this.#monitor.returns.noteCommit(commit);
+    }
     this.#notedCommits = this.#commits.length;
     fetchCommits(agent, this.#commits);
     if (this.#faultInjector.lateRequests.isEmpty()) this.#monitor.trimHistory();

@@ -129,8 +129,8 @@ export class WriteMonitor {
     // The agent has also seen its own writes since the read.
     const readAt = (other: SimObject): number =>
       Math.max(reads.get(other) ?? this.#server.serial, this.#lastWriteSerials.get(other) ?? 0);
-    if (commit !== undefined && object.identity.tagging !== undefined && before.isActive) {
-      const statesOf = (other: SimObject) => this.#observer.statesSince(other, readAt(other));
+    const statesOf = (other: SimObject) => this.#observer.statesSince(other, readAt(other));
+    if (before.isActive) {
       this.violations.push(...this.returns.check(object, version, commit, statesOf));
     }
     const violations = this.#observer.checkWrite({
@@ -163,8 +163,9 @@ export class WriteMonitor {
   /** Whether more than a manual edit may keep the target from going down to its version in Git. */
   #isHeldByGit(target: SimObject, version: number, commit: Commit | undefined): boolean {
     const { returns } = this;
-    if (this.incidentChecker !== undefined || version < (returns.lastBuild(target) ?? Infinity))
+    if (this.incidentChecker !== undefined || version < (returns.lastBuild(target) ?? Infinity)) {
       return true;
+    }
     return this.#dependentsOf(target, commit).some(
       (each) =>
         !isMember(each) ||

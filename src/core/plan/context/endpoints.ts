@@ -1,4 +1,7 @@
 import { hasIgnoreHealthMark } from "../../catalogue/protections/health-mark.ts";
+import { leavesOf } from "../../drift/ownership/fields/field-set.ts";
+import { isOwnEntry, readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
+import { formatPath } from "../../drift/ownership/fields/path.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { idOf, labelOf, refOf } from "../../model/object/live-object.ts";
@@ -41,8 +44,9 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
     id,
     memos,
     ...observed,
-    desired: isNeverUpdated ? undefined : item?.wanted.expected,
-    applied: isNeverUpdated ? undefined : findApplied(item),
+    ...(isNeverUpdated || item === undefined
+      ? { desired: undefined }
+      : { desired: item.wanted.expected, applied: findApplied(item, context.snapshot) }),
     change: change === "none" && inputChange === "pending" ? inputChange : change,
     operatorLag:
       INPUT_LAGS[inputChange] ?? findOperatorLag(item, observed.rollout, context.snapshot),
@@ -56,11 +60,17 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
   };
 }
 
-function findApplied(item: ObjectState | undefined): EdgeEndpoint["applied"] {
-  const { lastApplied } = item ?? {};
-  if (lastApplied === undefined || lastApplied.kind === "none") return undefined;
-  return lastApplied.kind === "known" ? lastApplied.desired.expected : "lost";
+/** Without the last applied manifest, the live spec stands for it, unless someone else has set its version. */
+function findApplied(item: ObjectState, { rules }: Snapshot): EdgeEndpoint["applied"] {
+  if (item.lastApplied.kind === "none") return undefined;
+  if (item.lastApplied.kind === "known") return item.lastApplied.desired.expected;
+  const isEdited = readManagerEntries(item.live ?? {})
+    .entries.filter((entry) => entry.subresource === "" && !isOwnEntry(entry, rules.manager))
+    .some(({ fields }) => leavesOf(fields).some((path) => VERSION_PATH.test(formatPath(path))));
+  return isEdited ? "lost" : undefined;
 }
+
+const VERSION_PATH = /\/(?:image|version)$/;
 
 /** A hook is judged all the same, because its result decides whether the rollout goes on. */
 export function isHealthIgnored(item: ObjectState | undefined, { rules }: Snapshot): boolean {
@@ -234,7 +244,7 @@ function describePlannedEndpoint(context: PlanContext, plan: ObjectPlan): Planne
         action !== "ignored" &&
         // A hot-fix counts as drift only if it changes an image or version, because dependents
         // expect the version in Git.
-        (action !== "hotfix" || /\/(?:image|version)$/.test(drift.path)) &&
+        (action !== "hotfix" || VERSION_PATH.test(drift.path)) &&
         ["changed", "removed", "missing"].includes(drift.class),
     ),
     error: plan.error?.message,

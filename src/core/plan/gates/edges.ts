@@ -240,8 +240,8 @@ function findEarlierWaveEdges(item: ObjectState, context: PlanContext): readonly
   const earlierWaveEdges = directEdges.filter(
     ({ target }) => (waves.byObject.get(objectKey(target)) ?? objectWave) < objectWave,
   );
-  if (earlierWaveEdges.length === 0 || isHeldByPendingTargets(item, earlierWaveEdges, context))
-    return [];
+  if (earlierWaveEdges.length === 0) return [];
+  if (isHeldByPendingTargets(item, earlierWaveEdges, context)) return [];
   return context
     .findPlans(waveIfUnsettled, objectWave)
     .filter(({ ref }) => !awaitedKeys.has(objectKey(ref.id)))

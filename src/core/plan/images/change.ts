@@ -18,7 +18,7 @@ import type { Snapshot } from "../model/snapshot.ts";
 
 /**
  * What Git's pending change does to an object's version and images. It starts from what was last applied,
- * so that a manual edit has no say in the order.
+ * where that is known, so that a manual edit has no say in the order.
  */
 function findImageChange(item: ObjectState, snapshot: Snapshot): ImageChange | undefined {
   const { isPending, lastApplied, live, manifest, wanted } = item;

@@ -13,7 +13,7 @@ import type { ObjectState } from "../desired/object-state.ts";
 import { hasWorkOrReport, type ObjectPlan, type Plan } from "../model/plan.ts";
 import { isSameHistory, type Snapshot } from "../model/snapshot.ts";
 import { withRestartState } from "../restart/marks.ts";
-import { withRollbackProgress } from "../rules/apply/dependents-first.ts";
+import { withRollbackProgress } from "../rules/apply/way-back.ts";
 import type { Entries } from "./entries.ts";
 import { byRank, type Entry } from "./entries.ts";
 import type { StateTable } from "./object-states.ts";

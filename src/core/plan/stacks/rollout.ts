@@ -76,13 +76,14 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
 }
 
 /** Whether the stack has done all that it can, until the stacks that depend on it have gone back. */
-function letsDependentsGoFirst({ objects }: StackStatus): boolean {
-  const waitsForStack = objects.some(({ blockers }) =>
-    blockers.some(({ origin, reason }) => reason === "DependentFirst" && origin === STACK_ORIGIN),
+function letsDependentsGoFirst({ objects, suspended }: StackStatus): boolean {
+  const waitsForStack = objects.some(
+    ({ blockers, mode }) =>
+      mode === undefined &&
+      blockers.some(({ origin, reason }) => reason === "DependentFirst" && origin === STACK_ORIGIN),
   );
-  return (
-    waitsForStack && objects.every((each) => isSettled(each) || each.phase === "DelayingChanges")
-  );
+  const isIdle = objects.every((each) => isSettled(each) || each.phase === "DelayingChanges");
+  return waitsForStack && isIdle && suspended === undefined;
 }
 
 /** A blocker's reason code, and its text for what was observed. */

@@ -27,6 +27,10 @@ export interface EdgeBodies {
   readonly isSameStack: boolean;
 }
 
+const HELD = "That holds its changes, unless gates.unknownVersion is allow";
+const ORDERED = "It still waits for the rollout of its target and goes back first in a revert";
+const ORDERED_ACROSS_STACKS =
+  "It still goes back first in a revert, and waits for the rollout of its target if dependsOn names that stack";
 const NO_SKEW_CHECK = "but nothing holds a commit that changes only one of the two";
 const VERSION_LINE = `${CONTROL_KEYS.version}: "1.2.3"`;
 
@@ -47,8 +51,9 @@ export function findBlindSpots(
     .filter(comparesVersions)
     .flatMap((each) => {
       const ends = [{ id: each.target, body: target, other: dependent }];
-      if (each.gate.kind === "lockstep")
+      if (each.gate.kind === "lockstep") {
         ends.push({ id: each.dependent, body: dependent, other: target });
+      }
       const sidecars = ends.flatMap(({ id, body, other }) => {
         const container = findOverlookedContainer(body, other);
         return container === undefined
@@ -80,15 +85,12 @@ function explainMissingVersion(
     ...(isDependentBlind ? [{ name: "it", body: bodies.dependent }] : []),
     ...(target === undefined ? [{ name: "its target", body: bodies.target }] : []),
   ];
-  const cause =
-    unversioned.length > 1 ? "neither it nor its target has a" : `${unversioned[0]?.name} has no`;
+  const names = unversioned.map(({ name }) => name).join(" nor ");
+  const cause = unversioned.length > 1 ? `neither ${names} has a` : `${names} has no`;
   const isHeld = isRange || (dependent !== undefined && !dependent.isExtended);
-  const order = bodies.isSameStack
-    ? "It still waits for the rollout of its target and goes back first in a revert"
-    : "It still goes back first in a revert, and waits for the rollout of its target if dependsOn names that stack";
   const effect = isHeld
-    ? "That holds its changes, unless gates.unknownVersion is allow"
-    : `${order}, ${NO_SKEW_CHECK}`;
+    ? HELD
+    : `${bodies.isSameStack ? ORDERED : ORDERED_ACROSS_STACKS}, ${NO_SKEW_CHECK}`;
   const hasTemplates = unversioned.every(({ body }) => podTemplateOrPodOf(body) !== undefined);
   const fix = hasTemplates
     ? `To compare versions, annotate the pod templates with ${VERSION_LINE}. `

@@ -112,10 +112,8 @@ export function mayLowerMaxVersion(
   { self, body, isRecreate }: VersionWrite,
   paths: VersionPaths,
 ): boolean {
-  const highest = highestOf([
-    ...knownVersions(self, dependentOptions(paths)),
-    ...[appliedVersionOf(self, paths) ?? []].flat(),
-  ]);
+  const applied = appliedVersionOf(self, paths);
+  const highest = highestOf(knownVersions(self, dependentOptions(paths)).concat(applied ?? []));
   const newVersion = parseVersion(declaredVersion(body, paths));
   if (newVersion === undefined) return highest !== undefined;
   if (highest === undefined || isRecreate === true) return self.rollout !== undefined;

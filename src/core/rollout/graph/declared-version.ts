@@ -152,8 +152,9 @@ export function withVersionContainerOf(desired: JsonObject, earlier: JsonObject)
   const [wanted, template = {}] = [desired, earlier].map(podTemplateOrPodOf);
   const [after, before] = [wanted ?? {}, template].map((each) => findVersionLocation(each));
   if (after?.kind !== "image" || before?.kind !== "image") return earlier;
-  if (after.container === before.container || !containerOf(template, after.container))
+  if (after.container === before.container || !containerOf(template, after.container)) {
     return earlier;
+  }
   const isCronJob = workloadFamilyOf(earlier) === "CronJob";
   const path = [...(isCronJob ? ["spec", "jobTemplate"] : []), "spec", "template", "metadata"];
   return mergeAt(

@@ -33,11 +33,8 @@ const VERSION =
 const PRERELEASE =
   /^(?:(?:alpha|beta|rc|cr|ea|pre|preview|prerelease|dev|devel|snapshot|nightly|canary|next|unstable|milestone)(?:\d+)?|[abm]\d{1,2})(?:\.\w+)*$/i;
 
-/**
- * The maximum number of digits in a major-only version. A longer number is a year, a date, a build number or a
- * commit hash.
- */
-const MAJOR_ONLY_DIGITS_MAX = 3;
+/** A major-only version. A longer or padded number is a year, a date, a build number or a commit hash. */
+const MAJOR_ONLY = /^(?:0|[1-9]\d{0,2})$/;
 
 /** Matches the suffix of a date (`24-01-15`) or of a build with a commit hash (`117-3f1e9b0`). */
 const DATE_OR_HASH = /^(?:[-_]\d|[-_]g?[\da-f]{7,}$|[\da-f]+$)/;
@@ -54,9 +51,7 @@ export function parseVersion(text = ""): Version | undefined {
   const suffixParts = splitSuffix(suffix);
   if (numbers === undefined || suffixParts === undefined) return undefined;
   const isOneNumber = !numbers.includes(".");
-  const isPadded = /\b0\d/.test(numbers);
-  const isTooLong = numbers.length > MAJOR_ONLY_DIGITS_MAX;
-  if (isOneNumber && (isPadded || isTooLong || DATE_OR_HASH.test(suffix))) return undefined;
+  if (isOneNumber && (!MAJOR_ONLY.test(numbers) || DATE_OR_HASH.test(suffix))) return undefined;
   const { prerelease, variant } = suffixParts;
   const parts = numbers.split(".").map(Number);
   const threePartVersion = [...parts, 0, 0].slice(0, 3).join(".");
@@ -73,7 +68,7 @@ export function parseVersion(text = ""): Version | undefined {
     major,
     minor,
     fourth: parts[3],
-    isExtended: isPadded || parts.length > 3,
+    isExtended: /\b0\d/.test(numbers) || parts.length > 3,
     isMajorOnly: isOneNumber && prerelease === "",
   };
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { tagOf } from "../../../support/agent/fake-node.ts";
-import { requestRollback } from "../../../support/agent/pins.ts";
+import { requestRollback, setStateText } from "../../../support/agent/pins.ts";
 import { AFTER_DB, runTaggedShop, tagged } from "../../../support/agent/tagged-shop.ts";
 
 const [A, B, C] = ["sha-9f2c1de", "sha-04be7aa", "sha-c0ffee1"];
@@ -109,16 +109,16 @@ describe("a commit that returns to earlier hashes", () => {
   });
 });
 
-describe("across stacks", () => {
-  function stacks(db: string, api: string, { annotations = {}, dependsOn = [] }) {
-    return {
-      "clusters/prod/db.json": stackDocument("db", { source: { path: "db" } }),
-      "clusters/prod/api.json": stackDocument("api", { source: { path: "api" }, dependsOn }),
-      "db/db.json": tagged("db", db),
-      "api/api.json": tagged("api", api, { annotations }),
-    };
-  }
+function stacks(db: string, api: string, { annotations = {}, dependsOn = [] }) {
+  return {
+    "clusters/prod/db.json": stackDocument("db", { source: { path: "db" } }),
+    "clusters/prod/api.json": stackDocument("api", { source: { path: "api" }, dependsOn }),
+    "db/db.json": tagged("db", db),
+    "api/api.json": tagged("api", api, { annotations }),
+  };
+}
 
+describe("across stacks", () => {
   test.each([
     ["dependsOn", { dependsOn: ["db"] }],
     ["a gate", { annotations: AFTER_DB }],
@@ -129,6 +129,16 @@ describe("across stacks", () => {
     await agent.restart();
     expect(await agent.release(stacks(A, A, order))).toBe("api, db");
     expect(agent.statusOf("prod").inSync).toBe(true);
+  });
+
+  test("the dependent goes back first after a suspension that outlasts the deadline", async () => {
+    const order = { dependsOn: ["db"] };
+    const agent = await runTaggedShop(stacks(A, A, order), { gates: { progressDeadline: "30s" } });
+    await agent.release(stacks(B, B, order));
+    await agent.editState("db", { suspendedSince: "2026-01-01T00:00:00Z" });
+    expect(await agent.release(stacks(A, A, order), 60_000)).toBe("");
+    setStateText(agent.cluster, "db", "suspendedSince", "");
+    expect(await agent.play()).toBe("api, db");
   });
 
   test.each([
@@ -185,17 +195,18 @@ describe("a manual edit opens no gate", () => {
   });
 });
 
-test("naming the main container in a release does not make it look like a downgrade", async () => {
-  function withSidecar(tag: string, isNamed: boolean) {
-    function optionsOf(name: string) {
-      const annotations = isNamed ? { "kubectl.kubernetes.io/default-container": name } : {};
-      return { sidecars: ["envoy:v1.30.1"], podMetadata: { annotations } };
-    }
-    return {
-      "apps/shop/db.json": tagged("db", tag, optionsOf("db")),
-      "apps/shop/api.json": tagged("api", tag, { ...optionsOf("api"), annotations: AFTER_DB }),
-    };
+function withSidecar(tag: string, isNamed: boolean) {
+  function optionsOf(name: string) {
+    const annotations = isNamed ? { "kubectl.kubernetes.io/default-container": name } : {};
+    return { sidecars: ["envoy:v1.30.1"], podMetadata: { annotations } };
   }
+  return {
+    "apps/shop/db.json": tagged("db", tag, optionsOf("db")),
+    "apps/shop/api.json": tagged("api", tag, { ...optionsOf("api"), annotations: AFTER_DB }),
+  };
+}
+
+test("naming the main container in a release does not make it look like a downgrade", async () => {
   const agent = await runTaggedShop(withSidecar("1.1.0", false));
   expect(await agent.release(withSidecar("1.2.0", true))).toBe("db, api");
 });

@@ -73,6 +73,25 @@ describe("one commit changes both ends of a lockstep edge", () => {
       ],
     },
     {
+      title: "a manual edit opens no gate even if the last applied manifest is lost",
+      snapshot: {
+        git: [es("9.1.0"), kb("9.1.0")],
+        before: "lost",
+        live: [
+          runningAt(es("8.19.2"), OLD_COMMIT, "8.19.2"),
+          editObject(
+            runningAt(kb("8.19.2"), OLD_COMMIT, "8.19.2"),
+            "kubectl-edit",
+            yaml("spec: {version: 9.2.0}"),
+          ),
+        ],
+      },
+      lines: [
+        "apply Elasticsearch/shop/es change [ApplyingChanges]",
+        expect.stringMatching(/^hold Kibana\/shop\/kb: Elasticsearch\/shop\/es VersionBehind/),
+      ],
+    },
+    {
       title: "a planned downgrade of the target holds a revert that would raise the dependent",
       snapshot: {
         git: [es("8.18.0"), kb("8.18.0", { extraFields: "nonsense: true" })],
