@@ -201,7 +201,7 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
     key: `${CONTROL_PREFIXES.seen}…`,
     on: "a workload",
     meaning:
-      "The baseline digest of a watched Secret or ConfigMap, or `unlabelled` once it has lost its label.",
+      "The baseline digest of a watched Secret or ConfigMap, after `unlabelled:` once it has lost its label.",
   },
   {
     key: `${CONTROL_PREFIXES.source}…`,

@@ -10,7 +10,6 @@ import {
   type RestartMark,
   type RestartMarks,
   UNKNOWN_CONTENT,
-  UNLABELLED,
 } from "./marks.ts";
 import type { ContentDigester } from "./source-view.ts";
 
@@ -89,18 +88,21 @@ export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs
   for (const source of sources) {
     const { slot, state } = source;
     const mark = liveMarks?.bySlot.get(slot);
-    if (state.kind !== "present" || keys === undefined) {
+    if (
+      state.kind !== "present" ||
+      keys === undefined ||
+      (state.hasLostLabel && mark?.isUnlabelled)
+    ) {
       setOrDelete(kept, slot, decideWithoutDigest(source, mark));
       continue;
     }
     const digest = keys.digest(state.object);
-    const baseline = state.hasLostLabel === true ? UNLABELLED : digest;
+    const seen = { baseline: digest, ...(state.hasLostLabel && { isUnlabelled: true as const }) };
     if (hasBaseline(mark) && needsRestart(source, state.object, mark, keys)) {
-      const content = chooseTemplateValue(digest, mark, source.carried);
       kept.set(slot, mark);
-      restarted.set(slot, { baseline, content });
+      restarted.set(slot, { ...seen, content: chooseTemplateValue(digest, mark, source.carried) });
     } else {
-      kept.set(slot, { baseline, content: liveMarks === undefined ? digest : mark?.content });
+      kept.set(slot, { ...seen, content: liveMarks === undefined ? digest : mark?.content });
     }
   }
   // A source that Git no longer references keeps its annotation on the pod template until Git changes the

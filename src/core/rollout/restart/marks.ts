@@ -9,10 +9,12 @@ import type { ConfigReference } from "../references/config-references.ts";
 /** What a workload's annotations record about one Secret or ConfigMap (a "source"). */
 export interface RestartMark {
   /**
-   * The digest of the last known content. It is `absent` if the source did not exist, `none` if
-   * it is not watched, and `unlabelled` if it lost its label.
+   * The digest of the last known content. It is `absent` if the source did not exist, and `none` if
+   * it is not watched.
    */
   readonly baseline: string;
+  /** The source has lost its label. The baseline stays, to catch up when the label is back. */
+  readonly isUnlabelled?: true;
   /**
    * The digest on the pod template, with a count if it was used before (`k1.ab12+2`). `undefined` if
    * the template has no annotation for this source.
@@ -38,14 +40,14 @@ export interface RestartMarks {
 export const NOT_WATCHED = "none";
 /** The baseline of an optional source that did not exist. */
 export const ABSENT = "absent";
-/** The baseline of a source whose watch ended with its label. It keeps the warning up. */
-export const UNLABELLED = "unlabelled";
+/** In an annotation, the prefix of the baseline for `isUnlabelled`. */
+const UNLABELLED = "unlabelled:";
 /** Stands for the digest of what a pod has read, if that cannot be known. */
 export const UNKNOWN_CONTENT = "unknown";
 
 /** Whether the mark names a content that the pods started with. */
 export function hasBaseline(mark: RestartMark | undefined): mark is RestartMark {
-  return mark !== undefined && mark.baseline !== NOT_WATCHED && mark.baseline !== UNLABELLED;
+  return mark !== undefined && mark.baseline !== NOT_WATCHED;
 }
 
 /**
@@ -136,11 +138,15 @@ export function readMarks(
 /** Parses `<baseline>` or `<baseline> <template digest>`, such as `k1.ab12 k1.00ff`. */
 function parseMark(text: string): RestartMark {
   const [baseline = "", content] = text.split(" ");
+  if (baseline.startsWith(UNLABELLED)) {
+    return { baseline: baseline.slice(UNLABELLED.length), content, isUnlabelled: true };
+  }
   return { baseline: baseline === "" ? NOT_WATCHED : baseline, content };
 }
 
-function formatMark({ baseline, content }: RestartMark): string {
-  return content === undefined ? baseline : `${baseline} ${content}`;
+function formatMark({ baseline, content, isUnlabelled }: RestartMark): string {
+  const text = isUnlabelled ? UNLABELLED + baseline : baseline;
+  return content === undefined ? text : `${text} ${content}`;
 }
 
 /** Formats marks canonically, for comparison. */

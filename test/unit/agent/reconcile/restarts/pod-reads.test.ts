@@ -105,9 +105,13 @@ describe("a watch that ends is reported", () => {
     expect(world.warnings).toEqual([expect.stringContaining("Secret/shop/db has lost its label")]);
   });
 
-  test.each(["off", "lockstep"])(
-    "the warning outlasts the agent, until the label is %s",
-    async (value) => {
+  test.each([
+    ["off", 0, []],
+    ["lockstep", 1, []],
+    ["lockstep", 0, ["restart by hand"]],
+  ])(
+    "the warning outlasts the agent, until the label is %s, which gives %i restarts after a rotation and %j",
+    async (value, restarts, steps) => {
       const world = await World.open();
       world.patch("db", { metadata: { labels: { [label]: null } } });
       await world.settle();
@@ -117,8 +121,11 @@ describe("a watch that ends is reported", () => {
       await world.settle();
       expect(world.restarts).toBe(0);
       expect(world.warnings).toHaveLength(1);
+      for (const step of steps) STEPS[step](world);
+      await world.settle();
       world.patch("db", { metadata: { labels: { [label]: value } } });
       await world.settle();
+      expect(world.restarts).toBe(restarts);
       expect(world.warnings).toEqual([]);
     },
   );

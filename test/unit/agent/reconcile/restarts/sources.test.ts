@@ -108,11 +108,10 @@ describe("changes that restart nothing, and do not hide the next change", () => 
       },
     ],
     [
-      "the Secret changes while it has no label, and is labelled again",
+      "the Secret loses its label, and is labelled again",
       async (stack) => {
         await stack.changeSecret("db", "initial", NO_LABELS);
-        await stack.changeSecret("db", "unwatched", NO_LABELS);
-        stack.putSecret("db", "unwatched");
+        stack.putSecret("db", "initial");
       },
     ],
     ["the agent restarts", async (stack) => stack.restartAgent()],
