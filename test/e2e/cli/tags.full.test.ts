@@ -6,8 +6,10 @@ import { openWorkspace } from "../../support/cli/workspace.ts";
 import { auditMark, auditSince, isFinalPodDelete } from "../../support/cluster/audit-log.ts";
 import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { useGitea } from "../../support/forge/use-gitea.ts";
+import { runKubectl } from "../../support/kubectl/user-command.ts";
 import { deployment } from "../../support/manifests/kube-manifests.ts";
 import { fromSecret, secret } from "../../support/plan/restart-fixture.ts";
+import { eventually } from "../../support/runner/eventually.ts";
 
 /** The last release that ordered a revert only by comparing versions. */
 const RELEASE = "069eb07";
@@ -94,6 +96,35 @@ describeReal("Tags that are not semver", () => {
       "worker written",
       "worker pod gone",
     ]);
+  });
+
+  test("the first commit after a take-over is a revert, and the next reverts that", async ({
+    onTestFinished,
+  }) => {
+    const workspace = await openWorkspace();
+    onTestFinished(async () => workspace.close());
+    const { namespace } = workspace;
+    for (const tag of [A, B]) {
+      for (const [name, input] of [
+        ["db", app("db", tag)],
+        ["api", app("api", tag, "db")],
+      ]) {
+        await runKubectl(["-n", namespace, "apply", "--server-side", "-f", "-"], { input });
+        await runKubectl(["-n", namespace, "rollout", "status", `deployment/${name}`]);
+      }
+      // Two ReplicaSets of the same second have no order.
+      const second = Math.floor(Date.now() / 1000);
+      await eventually("the next second has begun", () => Date.now() >= (second + 1) * 1000);
+    }
+    async function sync(tag: string): Promise<readonly string[]> {
+      await workspace.commit({ "db.json": app("db", tag), "api.json": app("api", tag, "db") });
+      const mark = await auditMark();
+      expect(await lockstep(["sync"], workspace)).toMatchObject({ code: 0 });
+      return (await eventsSince(mark, namespace)).filter((each) => each.endsWith("gone"));
+    }
+    await sync(B);
+    expect(await sync(A)).toEqual(["api pod gone", "db pod gone"]);
+    expect(await sync(B)).toEqual(["db pod gone", "api pod gone"]);
   });
 
   test("plan and sync follow a revert through dependsOn, and plan says what the gate cannot see", async ({

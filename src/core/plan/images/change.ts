@@ -1,7 +1,9 @@
+import { compareText } from "../../model/base/text.ts";
 import type { JsonObject } from "../../model/object/json.ts";
+import { createdAt } from "../../model/object/live-object.ts";
 import { findUnversionedChange } from "../../rollout/gates/blind.ts";
 import { withVersionContainerOf } from "../../rollout/graph/declared-version.ts";
-import { findLivePods } from "../../rollout/pods/owned-pods.ts";
+import { findLivePods, findOwnedReplicaSets } from "../../rollout/pods/owned-pods.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import {
   entryOf,
@@ -10,7 +12,9 @@ import {
   type ImageHistory,
   type ImageSet,
   imageSetOf,
+  listChangedImages,
   recordChange,
+  withEarlierImages,
 } from "../../rollout/versions/image-history.ts";
 import { readVersions } from "../../rollout/versions/running.ts";
 import type { ObjectState } from "../desired/object-state.ts";
@@ -37,7 +41,22 @@ function changeBetween(before: JsonObject, after: JsonObject, snapshot: Snapshot
 /** Whether Git's pending change takes the object back, as `git revert` does. */
 export function isReturning(item: ObjectState | undefined, snapshot: Snapshot): boolean {
   const change = item && findImageChange(item, snapshot);
-  return change !== undefined && goesBack(change, item?.history.images, snapshot.digest);
+  if (item === undefined || change === undefined) return false;
+  return goesBack(change, findHistory(item, change, snapshot), snapshot.digest);
+}
+
+/** The history before a change. A Deployment's ReplicaSets reach further back than Lockstep's own records. */
+function findHistory(
+  { history, key }: ObjectState,
+  change: ImageChange,
+  snapshot: Snapshot,
+): ImageHistory | undefined {
+  const rollout = snapshot.rollouts.get(key);
+  if (rollout === undefined || listChangedImages(change).length === 0) return history.images;
+  const templates = findOwnedReplicaSets(rollout)
+    .toSorted((a, b) => compareText(createdAt(a), createdAt(b)))
+    .map((each) => imagesOf(each, snapshot));
+  return withEarlierImages(history.images, { current: change.from, templates }, snapshot.digest);
 }
 
 /** Whether the live spec has something later than Git wants, as after a manual edit. */
@@ -82,7 +101,7 @@ export function updateImageHistory(
 ): ImageHistory | undefined {
   const change = findImageChange(item, snapshot);
   const history = change
-    ? recordChange(item.history.images, change, snapshot)
+    ? recordChange(findHistory(item, change, snapshot), change, snapshot)
     : item.history.images;
   const container = change && findUnversionedChange(item.wanted.expected, change);
   if (history === undefined || container === undefined) return history;

@@ -151,14 +151,15 @@ function findOverlookedContainer(body: JsonObject, other: JsonObject): string | 
   return main === location.container ? undefined : main;
 }
 
-/** The container that the annotation names, or the one that is named after the workload. */
+/** The container that the annotation names, or the one that is named after the workload, or by convention. */
 function findMainContainer(body: JsonObject): string | undefined {
   const annotated = annotationOf(podTemplateOrPodOf(body) ?? {}, DEFAULT_CONTAINER_ANNOTATION);
   const containers = listContainers(body);
   const { name: workload } = idOf(body);
   const main =
     containers.find(({ name }) => name === annotated) ??
-    containers.find(({ image, name }) => [name, image].includes(workload));
+    containers.find(({ image, name }) => [name, image].includes(workload)) ??
+    containers.find(({ name }) => name === "app" || name === "main");
   return main?.name;
 }
 

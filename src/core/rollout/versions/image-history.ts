@@ -1,4 +1,5 @@
 import type { Digest } from "../../model/base/digest.ts";
+import { haveSameItems } from "../../model/base/memoize.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -61,6 +62,33 @@ export function entryOf(text: string, digest: Digest): string {
   return digest(text).slice(0, 8);
 }
 
+function entriesOf({ version, images }: ImageSet, digest: Digest): readonly string[] {
+  return [version ?? [], ...images.values()].flat().map((text) => entryOf(text, digest));
+}
+
+/**
+ * Begins a history with what an object ran before `current`, under another tool or an earlier Lockstep. Once
+ * the history has one of those images, it has seen them come, and the others were manual edits.
+ * @param templates What it has run, oldest first.
+ */
+export function withEarlierImages(
+  history: ImageHistory | undefined,
+  { current, templates }: { readonly current: ImageSet; readonly templates: readonly ImageSet[] },
+  digest: Digest,
+): ImageHistory | undefined {
+  const { order = [], changedAtMs = 0 } = history ?? {};
+  const own = entriesOf(current, digest);
+  const index = templates.findIndex((each) => haveSameItems(entriesOf(each, digest), own));
+  const earlier = templates.slice(0, Math.max(index, 0));
+  const images = earlier.flatMap((each) => entriesOf({ ...each, version: undefined }, digest));
+  if (earlier.length === 0 || images.some((each) => order.includes(each))) return history;
+  const known = new Set([...order, ...own]);
+  const added = earlier
+    .flatMap((each) => entriesOf(each, digest))
+    .filter((each) => !known.has(each));
+  return { ...history, changedAtMs, order: [...new Set(added), ...order] };
+}
+
 /** A change of what an object runs. */
 export interface ImageChange {
   readonly from: ImageSet;
@@ -115,13 +143,10 @@ export function recordChange(
 ): ImageHistory | undefined {
   const { from, to } = change;
   if (from.version === to.version && listChangedImages(change).length === 0) return history;
-  function entriesOf({ version, images }: ImageSet): readonly string[] {
-    return [version ?? [], ...images.values()].flat().map((text) => entryOf(text, digest));
-  }
-  const order = [...new Set([...(history?.order ?? []), ...entriesOf(from)])];
+  const order = [...new Set([...(history?.order ?? []), ...entriesOf(from, digest)])];
   if (order.length === (history?.order.length ?? 0)) return history;
   // An image that is still in use must keep its place, or it would return as the latest.
-  const inUse = new Set([from, to].flatMap(entriesOf));
+  const inUse = new Set([from, to].flatMap((each) => entriesOf(each, digest)));
   const excess = Math.max(order.length - ORDER_MAX, 0);
   const dropped = order.filter((each) => !inUse.has(each)).slice(0, excess);
   const kept = order.filter((each) => !dropped.includes(each));
