@@ -160,6 +160,7 @@ describeReal("Tags that are not semver", () => {
     expect(markdown.stdout).toMatch(
       /Warning.*compares nothing.*lockstep.dev\/version.*db@rolled-out/,
     );
+    expect(markdown.stdout).toMatch(/\| 1 \| \S+\/web`.*\n\| 2 \| \S+\/api`/);
     const mark = await auditMark();
     const sync = await lockstep(["sync"], workspace);
     expect(sync).toMatchObject({ code: 0 });

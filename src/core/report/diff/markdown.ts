@@ -17,6 +17,7 @@ import {
   type Review,
   summarizeReview,
 } from "./review.ts";
+import { waitsForDependent } from "./steps.ts";
 
 /**
  * The length limit of a plan, so that it fits a comment on every forge. GitHub has the lowest
@@ -72,7 +73,7 @@ function renderTables(tables: readonly Table[], rowsMax: number): string {
 
 function listTables(review: Review): readonly Table[] {
   const { changes, orphans, name } = review;
-  const tiers = [...new Set(changes.map(({ tier }) => tier))];
+  const steps = numberSteps(changes);
   const hasWaits = changes.some((each) => waitsText(each, review) !== "");
   return [
     {
@@ -82,9 +83,9 @@ function listTables(review: Review): readonly Table[] {
     {
       title: "Rollout order",
       columns: ["Step", "Object", "Action", ...(hasWaits ? ["Waits for"] : [])],
-      rows: changes.map((each) =>
+      rows: steps.map(([each, step]) =>
         markdownRow([
-          String(tiers.indexOf(each.tier) + 1),
+          String(step),
           markdownCode(name(each.id)),
           actionText(each),
           ...(hasWaits ? [waitsText(each, review)] : []),
@@ -96,6 +97,20 @@ function listTables(review: Review): readonly Table[] {
       rows: orphans.map((each) => orphanText(each, review)),
     },
   ];
+}
+
+/** The changes in order, each with its step. Those that wait for dependents come last, in reverse. */
+function numberSteps(
+  changes: Review["changes"],
+): readonly (readonly [Review["changes"][number], number])[] {
+  const lastTier = changes.reduce((max, { tier }) => Math.max(max, tier), 0);
+  const ranked = changes
+    .map(
+      (each) => [each, waitsForDependent(each) ? 2 * lastTier + 1 - each.tier : each.tier] as const,
+    )
+    .toSorted(([, a], [, b]) => a - b);
+  const ranks = [...new Set(ranked.map(([, rank]) => rank))];
+  return ranked.map(([each, rank]) => [each, ranks.indexOf(rank) + 1]);
 }
 
 function orphanText(orphan: Review["orphans"][number], { name }: Review): string {

@@ -107,6 +107,6 @@ function findUnnamedWaits(
     : [];
 }
 
-function waitsForDependent({ blockers }: ObjectStatus): boolean {
+export function waitsForDependent({ blockers }: ObjectStatus): boolean {
   return blockers.some(({ reason }) => reason === "DependentFirst" || reason === "VersionAhead");
 }

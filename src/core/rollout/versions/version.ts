@@ -36,6 +36,9 @@ const PRERELEASE =
 /** A major-only version. A longer or padded number is a year, a date, a build number or a commit hash. */
 const MAJOR_ONLY = /^(?:0|[1-9]\d{0,2})$/;
 
+/** The dot in `dev.3f1e9b0`. A commit hash has no order, so it is a variant and no part of a prerelease. */
+const BEFORE_HASH = /\.(?=g?(?:\d{7}|(?=\d*[a-f])[\da-f]{7,})$)/;
+
 /** Matches the suffix of a date (`24-01-15`) or of a build with a commit hash (`117-3f1e9b0`). */
 const DATE_OR_HASH = /^(?:[-_]\d|[-_]g?[\da-f]{7,}$|[\da-f]+$)/;
 
@@ -83,11 +86,13 @@ function splitSuffix(
 ): { readonly prerelease: string; readonly variant: string } | undefined {
   const [attachedWord = "", ...otherWords] = suffix.split(/[-_]/);
   if (attachedWord !== "" && !PRERELEASE.test(attachedWord)) return undefined;
-  const words = attachedWord === "" ? otherWords : [attachedWord, ...otherWords];
+  const words = (attachedWord === "" ? otherWords : [attachedWord, ...otherWords]).flatMap((word) =>
+    word.split(BEFORE_HASH),
+  );
   const prereleaseIndex = words.findIndex((word) => PRERELEASE.test(word));
   if (prereleaseIndex < 0) return { prerelease: "", variant: words.join("-") };
   // rc10, rc-10 and rc.10 are the same, and come after rc2.
-  const prereleaseWordCount = /^[1-9]\d*$/.test(words[prereleaseIndex + 1] ?? "") ? 2 : 1;
+  const prereleaseWordCount = /^(?!\d{7}$)[1-9]\d*$/.test(words[prereleaseIndex + 1] ?? "") ? 2 : 1;
   const prerelease = words
     .splice(prereleaseIndex, prereleaseWordCount)
     .join(".")

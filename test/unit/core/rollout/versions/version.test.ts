@@ -70,6 +70,10 @@ describe("the order of versions", () => {
     9.1.0-alpine   | = | 9.1.0  | full
     9.2.0          | < | 9.10.0 | full
     2024.12.1      | < | 2025.01.0 | full
+    3.0.0-dev.e4b860b | = | 3.0.0-dev.af4dc09 | full
+    3.0.0-dev.1234567 | = | 3.0.0-dev.af4dc09 | full
+    3.0.0-dev.9.ge4b860b | < | 3.0.0-dev.10.gaf4dc09 | full
+    3.0.0-dev.20241101 | < | 3.0.0-dev.20241202 | full
     1.4.0.9        | < | 1.4.0.10 | full
     1.4.0.99       | < | 1.4.1.1 | full
     1.4.0.41       | = | 1.4.0  | full
