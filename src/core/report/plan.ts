@@ -177,11 +177,11 @@ function chooseEntries(
   log: ReportLog,
 ): Pick<DriftReport, "entries" | "dropped"> {
   const presentEntries = (queue.present ?? []).map((drift) => entryOf(drift, "open"));
-  const endedEntries = queue.ended.map((drift) => entryOf(drift, "gone"));
+  const endedEntries = queue.ended.map((drift) => entryOf(drift, drift.ended ?? "gone"));
   const queuedEntries = byIdentity([...presentEntries, ...endedEntries]);
   const goneEntries = (previous?.entries ?? [])
     .filter((entry) => entry.state === "open" && !queuedEntries.has(driftIdentity(entry)))
-    .map((entry): ReportEntry => ({ ...entry, state: "gone" }));
+    .map((entry): ReportEntry => ({ ...entry, state: entry.ended ?? "gone" }));
   const newlyEndedEntries = [...goneEntries, ...endedEntries].filter((entry) => log.isNews(entry));
   // The most important entries come last, because truncation keeps the end.
   const all = [
@@ -200,7 +200,7 @@ function chooseEntries(
   };
 }
 
-function entryOf(drift: DriftStatus, state: "open" | "gone"): ReportEntry {
+function entryOf(drift: DriftStatus, state: ReportEntry["state"]): ReportEntry {
   return { ...drift, state: drift.action === "reverted" ? "reverted" : state };
 }
 

@@ -75,8 +75,8 @@ export class World {
   }
 
   /** Commits the ConfigMap with this value, and with `note` as an annotation. */
-  commit(value: string, note = ""): void {
-    const metadata = { labels: WATCH_LABEL, annotations: { note } };
+  commit(value: string, note = "", labels: JsonObject = WATCH_LABEL): void {
+    const metadata = { labels, annotations: { note } };
     this.#stack.source.commit({
       "settings.yaml": JSON.stringify(configMapManifest("settings", { value }, metadata)),
       "web.yaml": JSON.stringify(this.workload.manifest),
@@ -89,6 +89,11 @@ export class World {
     const metadata = { name: "db", namespace: "shop", labels };
     const object = { ...secret("db", {}), metadata, data: { value } };
     this.#cluster.put(applyObject(undefined, object, "kubectl-create"), "kubectl-create");
+  }
+
+  deleteWorkload(): void {
+    for (const pod of this.workload.pods) this.workload.deletePod(pod);
+    this.#cluster.remove("Deployment.apps/shop/web");
   }
 
   deleteSecret(): void {

@@ -1,4 +1,5 @@
-import { CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
+import { metadataPath } from "../../drift/ownership/fields/path.ts";
+import { CONTROL_KEYS, CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
 import { type JsonObject, numberAt } from "../../model/object/json.ts";
 import { ROLLING_KINDS } from "../../model/object/kind-family.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
@@ -6,7 +7,7 @@ import { kindKey, objectKey } from "../../model/object/object-id.ts";
 import { isPausedByStrategy } from "../../rollout/health/workloads.ts";
 import { isGenerationObserved } from "../../rollout/observed-generation.ts";
 import { findLivePods } from "../../rollout/pods/owned-pods.ts";
-import type { ConfigSource } from "../../rollout/restart/decision.ts";
+import { type ConfigSource, isOtherContent } from "../../rollout/restart/decision.ts";
 import { hasBaseline, type RestartMarks } from "../../rollout/restart/marks.ts";
 import { isLeaving, listReaders, selectReadersOf } from "../../rollout/restart/readers.ts";
 import { type ReadsInputs, type SourceReads, updateReads } from "../../rollout/restart/reads.ts";
@@ -15,6 +16,7 @@ import { configSourceId } from "../../rollout/restart/source-view.ts";
 import { isLiveRolledOut } from "../context/endpoints.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
+import { isOwnPath } from "../inventory/membership.ts";
 
 /**
  * Adds to a source what the workload's pods have read from it. While the source or the pods cannot
@@ -40,14 +42,23 @@ export function observeReads(
     pods.flatMap((pod) => memos.call(listReaders, pod, digest)),
   );
   const { manager } = rules;
-  const inputs = { slot, mark, readers, isMakingPods, keys: sources.keys, manager, digest };
+  const inputs = { mark, readers, isMakingPods, keys: sources.keys, manager, digest };
   const reads = updateReads(before, { ...inputs, ...describeSource(source, manager) });
   if (mark === undefined || workload.isScaledToZero) return { source, reads };
   const isDoomed = isContentReverted(source, item, context);
-  const hasStalePods = readers
-    .filter(({ pod }) => !isLeaving(pod, live, workload.isRolling))
-    .some(({ id }) => isDoomed || reads.readers.get(id) !== reads.content);
-  const carried = pods.map((pod) => annotationOf(pod, `${CONTROL_PREFIXES.content}${slot}`));
+  const stalePods = readers
+    .filter(({ id }) => isDoomed || reads.readers.get(id) !== reads.content)
+    .map(({ pod }) => pod);
+  // The value of the other pods may return, as when a bad Secret is reverted. They then keep running.
+  const carried = stalePods.map((pod) => annotationOf(pod, `${CONTROL_PREFIXES.content}${slot}`));
+  // The pods with another value have had their restart, even if their controller never gets to them.
+  const wasRestarted =
+    state.kind === "present" && !isOtherContent(state.object, mark.baseline, sources.keys);
+  const hasStalePods = stalePods.some(
+    (pod, index) =>
+      !(wasRestarted && carried[index] !== mark.content) &&
+      !isLeaving(pod, live, workload.isRolling),
+  );
   return { source: { ...source, hasStalePods, carried }, reads };
 }
 
@@ -77,13 +88,17 @@ function observeWorkload(
   return { live, pods, isRolling, isMakingPods, isScaledToZero };
 }
 
+const LABEL_PATH = metadataPath("labels", CONTROL_KEYS.watchedBy);
+
 function describeSource(
   { state }: ConfigSource,
   manager: string,
 ): Pick<ReadsInputs, "object" | "isLabelled"> {
   if (state.kind !== "present") return { object: undefined, isLabelled: true };
   const { object, hasLostLabel = false } = state;
-  return { object, isLabelled: hasLostLabel || hasWatchLabel(object, manager) };
+  // A label from Git is restored if it is lost, so it goes only on purpose.
+  const isByHand = hasWatchLabel(object, manager) && !isOwnPath(object, LABEL_PATH, manager);
+  return { object, isLabelled: hasLostLabel || isByHand };
 }
 
 /** Whether this pass reverts the source's data. Having the present content then does not help a pod. */
@@ -93,6 +108,6 @@ function isContentReverted(
   context: PlanContext,
 ): boolean {
   const plan = context.decided.get(objectKey(configSourceId(source, ref.id.namespace)));
-  if (plan?.step?.why !== "revert") return false;
+  if (plan?.step?.why !== "revert" || context.snapshot.isSuspended === true) return false;
   return plan.drifts.some(({ drift }) => /^\/(?:data|binaryData)(?:\/|$)/.test(drift.path));
 }

@@ -47,8 +47,13 @@ interface SourceUse extends Consumer {
   readonly wasWatched: boolean;
 }
 
-function wasWatched(slot: string, { marks }: Consumer): boolean {
-  const { baseline = NOT_WATCHED } = marks?.bySlot.get(slot) ?? {};
+function wasWatched(slot: string, { item, marks }: Consumer): boolean {
+  // The marks of a deleted workload are gone, but the record of its pods is still there.
+  const baseline =
+    marks === undefined
+      ? item.history.sourceReads?.get(slot)?.content
+      : marks.bySlot.get(slot)?.baseline;
+  if (baseline === undefined) return false;
   return baseline !== NOT_WATCHED && baseline !== ABSENT;
 }
 
@@ -219,7 +224,7 @@ function needsDirectRead(usedSource: UsedConfigSource, consumer: SourceUse): boo
   const { item, marks, slot } = consumer;
   if (item.mode.mode !== "enforce") return false;
   if (usedSource.isLabelOnly === true) return (marks?.uids.size ?? 0) > 0;
-  return marks?.bySlot.has(slot) === true ? consumer.wasWatched : usedSource.isOptional;
+  return consumer.wasWatched || (usedSource.isOptional && marks?.bySlot.has(slot) !== true);
 }
 
 /**

@@ -66,7 +66,7 @@ export function compareNewest(a: DriftStatus, b: DriftStatus): number {
 
 /** Whether a fight keeps the drift's value live. */
 export function isRevertDelayed({ action, ended }: Pick<DriftStatus, "action" | "ended">): boolean {
-  return action === "contested" && ended !== true;
+  return action === "contested" && ended === undefined;
 }
 
 /** Removes the time of the next revert, which changes without any new drift. */

@@ -269,8 +269,8 @@ export const driftSchema = z.object({
   rollsPods: z.literal(true).exactOptional(),
   /** With `contested`: when the next revert is due (RFC 3339). */
   nextRevertAt: z.string().exactOptional(),
-  /** With `contested`: the value is no longer live. The entry stays while the fight lasts. */
-  ended: z.literal(true).exactOptional(),
+  /** With `contested`: the value is no longer live, and how that came. The entry stays while the fight lasts. */
+  ended: z.enum(["reverted", "gone"]).exactOptional(),
   /**
    * With `observed`: the workload was scaled to zero, and Lockstep does not set its replicas. `rule`
    * says why. The stack stays in sync.

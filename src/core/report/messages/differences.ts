@@ -20,13 +20,13 @@ export function describeDifferences(
   storedStatus: StackStatus | undefined,
 ): StackDifferences {
   const { name, revision, tip, problems, refusals, suspended } = preview;
-  const present = preview.drift.filter(({ ended }) => ended !== true);
+  const present = preview.drift.filter(({ ended }) => ended === undefined);
   const currentDifferences = present.map((drift) =>
     describeDifference(drift, { state: "present", outcome: explainOutcome(drift, preview) }),
   );
   const presentIdentities = new Set(present.map(driftIdentity));
   const pastDifferences = (storedStatus?.drift ?? [])
-    .filter(({ action, ended }) => action === "reverted" || ended === true)
+    .filter(({ action, ended }) => action === "reverted" || ended === "reverted")
     .filter((drift) => !presentIdentities.has(driftIdentity(drift)))
     .map((drift) => describeDifference(drift, { state: "past", outcome: "it was reverted" }));
   const unapplied =

@@ -17,8 +17,12 @@ import { createObjectNamer } from "./objects.ts";
 /** Explains what Lockstep will do about present drift, or why it will do nothing. */
 export function explainOutcome(drift: DriftStatus, stack: StackStatus): string {
   const object = stack.objects.find(({ id }) => id === drift.id);
+  const isImmutable = stack.refusals.some(
+    ({ code, id }) => id === drift.id && code === "immutable",
+  );
   switch (drift.action) {
     case "reverted":
+      if (isImmutable) return "it cannot be reverted, because an immutable field differs";
       return stack.suspended === undefined || stack.suspended.manual === true
         ? "the next sync reverts it"
         : "it is reverted when the stack is resumed";

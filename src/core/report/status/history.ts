@@ -96,7 +96,7 @@ export function findStillContested(
         // the last round.
         (contestedFields.has(fieldKey({ id: each.id, path: "" })) && !currentIds.has(each.id)),
     )
-    .map((each) => ({ ...withoutRevertTime(each), ended: true }));
+    .map((each) => ({ ...withoutRevertTime(each), ended: each.ended ?? "gone" }));
 }
 
 /** Adds to contested drift that this pass has reverted it, or else when it will be. */
@@ -106,7 +106,7 @@ export function addRevertProgress(
   isReverted: boolean,
 ): DriftStatus {
   if (drift.action !== "contested") return drift;
-  if (isReverted) return { ...drift, ended: true };
+  if (isReverted) return { ...drift, ended: "reverted" };
   const fieldFight = fights.find((each) => fieldKey(each) === fieldKey(drift));
   const objectFight = fights.find((each) => each.id === drift.id && each.path === "");
   const nextRevertAt = (fieldFight?.contested === true ? fieldFight : objectFight)?.nextRevertAt;

@@ -40,7 +40,7 @@ export interface ConfigSource {
   readonly state: ConfigSourceState;
   /** Whether a pod that stays may have read another content. `undefined` if the pods are not known. */
   readonly hasStalePods?: boolean;
-  /** The values of its template annotation that live pods have. */
+  /** The values of its template annotation that stale pods have. */
   readonly carried?: readonly (string | undefined)[];
 }
 

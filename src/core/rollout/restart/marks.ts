@@ -51,7 +51,7 @@ export function hasBaseline(mark: RestartMark | undefined): mark is RestartMark 
 }
 
 /**
- * The value for the pod template that replaces every pod. A value that the template or a pod has
+ * The value for the pod template that replaces every stale pod. A value that the template or a stale pod has
  * already would leave that pod running.
  */
 export function chooseTemplateValue(

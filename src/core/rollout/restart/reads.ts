@@ -1,10 +1,9 @@
 import { readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
 import { ownsData } from "../../drift/ownership/rules/controller-fields.ts";
-import { CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
 import type { Digest } from "../../model/base/digest.ts";
 import { parseTime } from "../../model/base/time.ts";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
-import { annotationOf, createdAt, resourceVersionOf } from "../../model/object/live-object.ts";
+import { createdAt, resourceVersionOf } from "../../model/object/live-object.ts";
 import { isOtherContent } from "./decision.ts";
 import { ABSENT, type RestartMark, UNKNOWN_CONTENT } from "./marks.ts";
 import type { Reader } from "./readers.ts";
@@ -18,7 +17,7 @@ export interface SourceReads extends SourceVersion {
   readonly sinceMs: number;
   /** The mark's value on the pod template, or empty. It changes when Lockstep restarts the pods. */
   readonly template: string;
-  /** It is watched because of its label. */
+  /** It is watched because of a label that is not from Git. */
   readonly isLabelled: boolean;
   /** The digest of what each reader has read, by its id. */
   readonly readers: ReadonlyMap<string, string>;
@@ -42,7 +41,6 @@ interface SourceVersion {
 export interface ReadsInputs {
   /** `undefined` for an optional source that does not exist. */
   readonly object: JsonObject | undefined;
-  readonly slot: string;
   /** `undefined` if the source was not watched until now. */
   readonly mark: RestartMark | undefined;
   readonly readers: readonly Reader[];
@@ -82,10 +80,7 @@ export function updateReads(before: SourceReads | undefined, inputs: ReadsInputs
   const last = { ...before, content: normalize(before.content) };
   const wasRestarted = last.template !== now.template;
   const provenFromMs = findProvenTime(last, now, inputs);
-  function readBy({ id, pod, earliestMs }: Reader): string {
-    // A restart settles the pods that it replaces, even if their controller never gets to them.
-    const carried = annotationOf(pod, `${CONTROL_PREFIXES.content}${inputs.slot}`) ?? "";
-    if (wasRestarted && carried !== now.template) return baseline;
+  function readBy({ id, earliestMs }: Reader): string {
     const known = last.readers.get(id);
     if (known !== undefined) return normalize(known);
     // Lockstep writes a source before the template, so its own pods are later even in the same second.

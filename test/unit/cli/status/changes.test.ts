@@ -61,7 +61,7 @@ const rows: readonly (readonly [DriftOverrides, string])[] = [
     "an unknown field manager removed Lockstep's field ownership. Reverted",
   ],
   [
-    { live: "x".repeat(100), action: "contested", ended: true, at: ago(90_000) },
+    { live: "x".repeat(100), action: "contested", ended: "reverted", at: ago(90_000) },
     `kubectl-edit changed spec.replicas from 3 to "${"x".repeat(59)}…, 1d ago. Reverted, but another client keeps changing it`,
   ],
   [

@@ -57,6 +57,29 @@ describe("a restart follows what the pods read", () => {
     expect(world.status.inSync).toBe(true);
   });
 
+  test("a rotation that is undone in mid-rollout keeps the pods that never had it", async () => {
+    const world = await World.open();
+    world.workload.scaleUp();
+    await world.settle();
+    STEPS.rotate(world);
+    for (let count = 0; count < 3; count += 1) {
+      await world.pass();
+      await world.wait(2_000);
+    }
+    for (let count = 0; count < 3; count += 1) world.workload.step();
+    const [untouched] = world.workload.pods;
+    await world.pass();
+    await world.wait(2_000);
+    STEPS["rotate back"](world);
+    for (let count = 0; count < 3; count += 1) {
+      await world.pass();
+      await world.wait(2_000);
+    }
+    await world.settle();
+    expect(world.faults).toEqual([]);
+    expect(world.workload.pods).toContain(untouched);
+  });
+
   test("a source with a time in the future restarts the pods once", async () => {
     const world = await World.open();
     world.sourceSkewMs = 3_600_000;
@@ -103,6 +126,22 @@ describe("a watch that ends is reported", () => {
     await world.settle();
     expect(world.restarts).toBe(restarts);
     expect(world.warnings).toEqual([expect.stringContaining("Secret/shop/db has lost its label")]);
+  });
+
+  test("the warning outlasts the workload", async () => {
+    const world = await World.open();
+    world.patch("db", { metadata: { labels: { [label]: null } } });
+    await world.settle();
+    world.deleteWorkload();
+    await world.settle();
+    expect(world.warnings).toEqual([expect.stringContaining("Secret/shop/db has lost its label")]);
+  });
+
+  test("a commit that removes the label ends the watch on purpose", async () => {
+    const world = await World.open();
+    world.commit("git", "", {});
+    await world.settle();
+    expect(world.warnings).toEqual([]);
   });
 
   test.each([
