@@ -105,13 +105,8 @@ export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs
       kept.set(slot, { ...seen, content: liveMarks === undefined ? digest : mark?.content });
     }
   }
-  // A source that Git no longer references keeps its annotation on the pod template until Git changes the
-  // template, because removing it would restart the pods.
-  const slots = new Set(sources.map(({ slot }) => slot));
-  for (const [slot, mark] of liveMarks?.bySlot ?? []) {
-    if (!slots.has(slot) && !inputs.isTemplateChanging) {
-      setOrDelete(kept, slot, withoutBaseline(mark));
-    }
+  for (const [slot, mark] of findLeftoverMarks(sources, inputs)) {
+    setOrDelete(kept, slot, withoutBaseline(mark));
   }
   const uids = findUids(sources, inputs);
   return {
@@ -119,6 +114,21 @@ export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs
     ifRestarted: { bySlot: new Map([...kept, ...restarted]), uids },
     changed: sources.filter(({ slot }) => restarted.has(slot)),
   };
+}
+
+/**
+ * A source that Git no longer references keeps its annotation on the pod template until Git changes the
+ * template, because removing it would restart the pods.
+ */
+function findLeftoverMarks(
+  sources: readonly ConfigSource[],
+  { liveMarks, isTemplateChanging }: MarkInputs,
+): readonly (readonly [slot: string, mark: RestartMark])[] {
+  if (liveMarks === undefined || isTemplateChanging) {
+    return [];
+  }
+  const slots = new Set(sources.map(({ slot }) => slot));
+  return [...liveMarks.bySlot].filter(([slot]) => !slots.has(slot));
 }
 
 function decideWithoutDigest(
