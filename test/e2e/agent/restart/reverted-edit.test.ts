@@ -24,6 +24,9 @@ describeReal("an edit of a ConfigMap from Git is reverted", () => {
     const first = await openInSync([SETTINGS, WEB, BYSTANDER], []);
     const namespace = `--namespace=${first.namespace}`;
     await suspendStack(first.reconciler, { reason: "incident", until: "" });
+    await runPasses(first, 2);
+    // An agent that stops stores its state, and with it what the pods have read.
+    await first.reconciler.recorder.flush();
     await first.reconciler.close();
     await runKubectl(["patch", "configmap/settings", namespace, '-p={"data":{"colour":"red"}}']);
     await runKubectl(["rollout", "restart", "deployment/web", namespace]);
