@@ -80,8 +80,9 @@ test("with hash tags, no request meets an older database in a release, a manual 
   const address = await cluster.createService({ namespace, name: "api" }, 8080);
   // The api starts slowly, so that a db that does not wait always overtakes it on the way back.
   const first = shop(before, "api");
+  const start = await repository.commit({ "shop.yaml": first });
   await scenario.install({ stacks: [{ name: "shop", source }] });
-  await scenario.inSync("shop", await repository.commit({ "shop.yaml": first }));
+  await scenario.inSync("shop", start);
   const agent = await scenario.agentPod();
   const args = ["load", `http://${address}:8080/`];
   await cluster.startPod({ namespace, name: "load" }, { image: shopImage(before), args });
