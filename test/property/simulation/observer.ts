@@ -161,10 +161,14 @@ export class Observer {
       write.object.identity.tagging === undefined &&
       write.version < Math.max(highestVersion(write.before), reportedVersionOrNone) &&
       goesBack;
+    function mayPassLockstep(targetStates: readonly ObjectState[]): boolean {
+      return isDowngrade || (goesBack && endsSkew(write, targetStates));
+    }
     return write.edges.flatMap((edge) => {
       const target = write.target(edge.target);
-      if (target === undefined || (edge.gate === "lockstep" && isDowngrade)) return [];
+      if (target === undefined) return [];
       const statesSinceRead = this.statesSince(target, write.readAt(target));
+      if (edge.gate === "lockstep" && mayPassLockstep(statesSinceRead)) return [];
       const desired = write.desiredVersion(edge.target);
       const isTargetDowngrading =
         desired !== undefined &&
@@ -268,4 +272,12 @@ export function absentState(serial: number): ObjectState {
     targets: [],
     oldTargets: [],
   };
+}
+
+/** The dependent is ahead of its target, and comes down to a build that the target has. A wait would prolong the skew. */
+function endsSkew(write: ObservedWrite, targetStates: readonly ObjectState[]): boolean {
+  return targetStates.every(
+    (each) =>
+      each.specVersion >= write.version && highestVersion(each) < highestVersion(write.before),
+  );
 }
