@@ -99,7 +99,8 @@ export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs
     const digest = keys.digest(state.object);
     const seen = { baseline: digest, ...(state.hasLostLabel && { isUnlabelled: true as const }) };
     if (hasBaseline(mark) && needsRestart(source, state.object, mark, keys)) {
-      kept.set(slot, mark);
+      // The label may be back, which must count even if it goes again before the restart.
+      kept.set(slot, { baseline: mark.baseline, content: mark.content });
       restarted.set(slot, { ...seen, content: chooseTemplateValue(digest, mark, source.carried) });
     } else {
       kept.set(slot, { ...seen, content: liveMarks === undefined ? digest : mark?.content });
