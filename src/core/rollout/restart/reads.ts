@@ -57,8 +57,8 @@ const SECOND_MS = 1_000;
 
 /**
  * Notes what each new reader has read. That is the present content if the source was not written
- * since the last look, or if the reader started after the write. Otherwise nobody knows, and the
- * reader counts as stale.
+ * since the last pass, or if the reader started after the write. Otherwise the content that it read
+ * is unknown, and the reader counts as stale.
  */
 export function updateReads(before: SourceReads | undefined, inputs: ReadsInputs): SourceReads {
   const { object, mark, keys, isLabelled } = inputs;

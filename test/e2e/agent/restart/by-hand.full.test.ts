@@ -33,7 +33,7 @@ describeReal("a person changes a watched Secret", () => {
     await stack.until("the change is seen", ({ inSync }) => !inSync);
     await runKubectl(["rollout", "restart", "deployment/web", `--namespace=${stack.namespace}`]);
     await stack.stop();
-    // Nobody restarts `api` by hand, so its restart shows that the window has passed.
+    // `api` is not restarted by hand, so its restart shows that the window has passed.
     await passUntilRolled(stack, [API], 2);
     await runPasses(stack, 3);
     expect(await countRollouts(stack, WEB)).toBe(2);
