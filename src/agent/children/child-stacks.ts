@@ -16,6 +16,8 @@ import { SourceError } from "../../core/model/base/errors.ts";
 import { Memos, memoize } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { Slots } from "../../core/model/base/slots.ts";
+import { readStoredState } from "../../core/plan/inventory/state-config-map.ts";
+import { keepsRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { ChildrenStatus } from "../../core/report/documents/children-status.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
@@ -285,6 +287,21 @@ export class ChildStacks {
               { ...this.#lookup, source: ports.source },
             )
           : new Set(),
+      hasOpenRequest: () =>
+        this.#listChildren(config).some(
+          ({ name }) =>
+            this.#lookup.isInTransition(name) ||
+            this.#lookup.running(name)?.source.pins.parentRollback.openRequest,
+        ),
+      isKeptByChild: (since) =>
+        this.#listChildren(config).some(({ name }) => {
+          const { content } = this.#lookup.running(name)?.state.current ?? {};
+          return keepsRollback(
+            content ?? readStoredState(this.#lookup.stateConfigMapOf(name) ?? {}),
+            since,
+          );
+        }),
+      onParentFollowed: () => this.#lookup.running(config.parent?.name ?? "")?.queue.requestPass(),
       findTip: async () => {
         const tip = await this.findTip(config, ports.source);
         // An instance that is being replaced keeps its tip, because the new commit may be the one that
@@ -365,7 +382,7 @@ export class ChildStacks {
   summarize(parent: StackConfig): ChildrenStatus | undefined {
     if (!declaresChildren(parent) || !this.runsChildren) return undefined;
     const children = this.#tree.children.get(parent.name);
-    const { stacks = this.#listUnread(parent), rejected = [] } = children ?? {};
+    const { stacks = this.#listChildren(parent), rejected = [] } = children ?? {};
     const states = stacks.map((each) => ({ child: each, state: this.#childStateOf(each) }));
     for (const { state } of states) this.#reportedStates.set(state.name, state);
     // An environment decides nothing about its set, or about the stacks above.
@@ -397,7 +414,7 @@ export class ChildStacks {
     return !isLeaf(this.#tree, stack.name) || !dequal(status.children, this.summarize(stack));
   }
 
-  #listUnread({ name }: StackConfig): readonly StackConfig[] {
+  #listChildren({ name }: StackConfig): readonly StackConfig[] {
     return this.#tree.stacks.filter(({ parent }) => parent?.name === name);
   }
 
@@ -525,11 +542,17 @@ export class ChildStacks {
 }
 
 /**
- * The child's status, or `undefined` if it comes from a pass that began before the child's newest commit or
- * manual sync.
+ * The child's status, or `undefined` if it comes from a pass that began before the child's newest commit, manual
+ * sync or answer to its parent's rollback.
  */
 export function currentStatusOf({ source, state, status }: RunningStack): StackStatus | undefined {
-  return status.tip === source.tip && !statusPredatesSync({ state, status }) ? status : undefined;
+  const { parentRollback, requestedRollback } = source.pins;
+  const { inheritedFrom, since } = requestedRollback ?? {};
+  const predatesRollback =
+    parentRollback.openRequest !== undefined ||
+    (inheritedFrom !== undefined && status.rollback?.since !== since);
+  const isOutdated = predatesRollback || statusPredatesSync({ state, status });
+  return status.tip === source.tip && !isOutdated ? status : undefined;
 }
 
 /** Whether a manual stack's status is from before the sync that is now running. */

@@ -1,5 +1,6 @@
 import pLimit from "p-limit";
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { pathsInDeclaration } from "../../core/config/children/declarations.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { TreeChanges } from "../../core/manifests/files/footprint.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
@@ -7,7 +8,7 @@ import type { ChangedStacks } from "../../core/target/facts.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { Checkout } from "../source/checkout.ts";
 import type { CompareOptions } from "../source/comparer.ts";
-import { declarationsByName, pathsInDeclaration } from "../source/revision-content.ts";
+import { declarationsByName } from "../source/revision-content.ts";
 import { type StackLookup } from "./removal-holds.ts";
 import type { RunningStack } from "./running-stack.ts";
 
@@ -43,9 +44,14 @@ export async function compareChildren(
   { running, isInTransition, source }: Deps,
 ): Promise<ChangedStacks> {
   const { revision } = after.desired;
+  function isInScope({ name }: { readonly name: string }): boolean {
+    return options.onlyChildren?.includes(name) ?? true;
+  }
   const declarationsAfter = declarationsByName(after);
   if (before === revision || declarationsAfter.size + children.length === 0) return new Set();
-  const declaredChildren = children.filter(({ parent }) => parent?.isRemoved !== true);
+  const declaredChildren = children.filter(
+    (each) => each.parent?.isRemoved !== true && isInScope(each),
+  );
   if (
     active === undefined ||
     declaredChildren.some(({ name }) => isInTransition(name) || isStarting(running(name)))
@@ -63,7 +69,7 @@ export async function compareChildren(
   const changesFromActiveToBefore = activeTree && new TreeChanges(activeTree, treeBefore);
   const activeDeclarations = declarationsByName(active);
   const unrenderableChangedChildren = [...declarationsAfter].flatMap(([name, each]) => {
-    const paths = pathsInDeclaration(each);
+    const paths = isInScope(each) ? pathsInDeclaration(each) : [];
     const hasRendered = running(name)?.source.active !== undefined;
     const canRender =
       hasRendered && paths.join() === pathsInDeclaration(activeDeclarations.get(name)).join();
@@ -78,7 +84,8 @@ export async function compareChildren(
       declaresChildren(config) ||
       [changes, changesFromActiveToBefore].some((each) => each?.touches(footprint) ?? true);
     if (!mayHaveChanged) return new Set<string>();
-    const result = await child.pins.comparer.compareCommits(before, revision, options);
+    const whole = { ...options, onlyChildren: undefined };
+    const result = await child.pins.comparer.compareCommits(before, revision, whole);
     if (result === "unknown" && options.countsUnknown === true && changes.touches(footprint)) {
       return new Set([config.name]);
     }

@@ -6,12 +6,14 @@ import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { pause } from "../runtime/timers.ts";
 import { type Family, findUntouched, listAffected, readChanges } from "./affected-children.ts";
+import { AheadTracker } from "./ahead.ts";
 import { AnnouncedRollouts } from "./announced-rollouts.ts";
 import {
   commitFor,
   comparePins,
   explainHold,
   FIRST_RECORD,
+  holdFor,
   isNewCommit,
   nextRecord,
   type ParentRecord,
@@ -41,6 +43,7 @@ export class ParentFeed {
   readonly #name: string;
   readonly #family: Family;
   readonly #onDeclarationsChanged: (previous: ParentRecord) => void;
+  readonly #ahead = new AheadTracker();
   #record = FIRST_RECORD;
   /** The children that were refused a commit. */
   readonly #heldChildren = new Set<string>();
@@ -72,10 +75,16 @@ export class ParentFeed {
     return this.#requestFetch !== undefined;
   }
 
-  /** Whether the record is that of the parent's tip, or of its pin. */
-  get isAtTip(): boolean {
+  /** Whether the children have been offered the parent's tip, or the commit at which it holds them. */
+  get hasPassedOn(): boolean {
     const { commit, state } = this.#target ?? {};
     return state === "reached" && commit === this.#record.commit;
+  }
+
+  /** Like `hasPassedOn`, but the commit is valid too, so that it declares no other children. */
+  get isAtTip(): boolean {
+    const isRejected = this.#record.ahead && this.#target?.tip.state === "invalid";
+    return this.hasPassedOn && isRejected !== true;
   }
 
   /** Whether the parent may have a tip that it has not published. False while it is pinned. */
@@ -88,7 +97,7 @@ export class ParentFeed {
 
   /** Whether `tip` is the child's commit for the parent's tip or pin. */
   isCurrent(child: string, tip: string): boolean {
-    return this.isAtTip && commitFor(this.#record, child, tip) === tip;
+    return this.hasPassedOn && commitFor(this.#record, child, tip) === tip;
   }
 
   /**
@@ -114,7 +123,7 @@ export class ParentFeed {
 
   /** @throws {SourceError} while the parent has no commit to give. */
   async findTip(child: string): Promise<string> {
-    const { hold } = (await this.requestFetch()) ?? FIRST_RECORD;
+    const hold = holdFor((await this.requestFetch()) ?? FIRST_RECORD, child);
     const commit = commitFor(this.#record, child, this.#family.running(child)?.source.tip ?? "");
     if (hold !== undefined || commit === undefined) {
       this.#heldChildren.add(child);
@@ -149,7 +158,8 @@ export class ParentFeed {
       if (request === undefined || signal.aborted) return;
       // The parent's own pass reports API errors.
       await parent.source.activate().catch(tolerate(ClusterError));
-      const hold = this.isAtTip ? undefined : explainHold(targetForChildren(parent.source.target));
+      const target = targetForChildren(parent.source.target, this.#record.ahead !== undefined);
+      const hold = this.hasPassedOn ? undefined : explainHold(target);
       this.#record = { ...this.#record, hold };
       request.answered.abort();
     };
@@ -185,7 +195,12 @@ export class ParentFeed {
     isUpgradeAwaited: boolean,
   ): Promise<void> {
     const { active, pins } = parent.source;
-    const target = targetForChildren(parent.source.target);
+    const { target: own } = parent.source;
+    const { windows = [] } = this.#family.tree().byName.get(this.#name) ?? {};
+    const given = { declarations: this.#record.declarations, mayRemove: windows.length === 0 };
+    const found = await this.#ahead.update(parent, given);
+    const ahead = found?.declarations && { ...found, pinnedCommit: own.commit };
+    const target = targetForChildren(own, ahead !== undefined);
     const { commit } = target;
     const previous = this.#record;
     const isNew = isNewCommit(previous, target);
@@ -199,7 +214,8 @@ export class ParentFeed {
       declarations: active?.declarations,
       environments: parent.environments?.publish(previous.declarations),
       staysAt: untouched ?? previous.staysAt,
-      overrides: findWindowOverrides(this.#name, parent, this.#family),
+      ahead,
+      overrides: ahead ? undefined : findWindowOverrides(this.#name, parent, this.#family),
     });
     this.#recordUnchanged(previous, record);
     this.#record = {
@@ -210,8 +226,8 @@ export class ParentFeed {
     };
     const keys = ["declarations", "hasFirstResult", "isStalled"] as const;
     if (keys.some((key) => record[key] !== previous[key])) this.#onDeclarationsChanged(previous);
-    // A pin that ends before Git has ever been read leaves each child at a commit that is not the tip.
-    const isOutdated = record.isPinned && target.state === "failed" && commit === "";
+    // A pin that ends before Git has ever been read leaves its children at a commit that is not the tip.
+    const isOutdated = previous.hold === undefined && target.state === "failed" && commit === "";
     this.#wakeChildren(previous, isOutdated ? new Map() : untouched);
     this.#endDelay(parent);
   }
@@ -247,7 +263,7 @@ export class ParentFeed {
 
   get #target(): ParentTarget | undefined {
     const parent = this.#family.running(this.#name);
-    return parent && targetForChildren(parent.source.target);
+    return parent && targetForChildren(parent.source.target, this.#record.ahead !== undefined);
   }
 
   async #addDelayed(delayed: Set<string>, tip: string, source: SourcePort): Promise<void> {
@@ -269,9 +285,12 @@ export class ParentFeed {
       if (child === undefined) continue;
       if (hasPinChanged(name)) child.queue.requestPass();
       if (!parent.sharesCommit) continue;
-      if (record.hold === undefined) this.#giveCommit(name, child);
+      if (holdFor(record, name) === undefined) this.#giveCommit(name, child);
       // The fetch fails with `held-by-parent`, which the child then reports.
-      else if (untouched?.has(name) === false && !this.#heldChildren.has(name)) {
+      else if (
+        (untouched?.has(name) === false || previous.ahead?.pinned.has(name)) &&
+        !this.#heldChildren.has(name)
+      ) {
         child.source.fetchTrigger.fire();
       }
     }
@@ -285,7 +304,10 @@ export class ParentFeed {
       source.observeTip(commit);
       this.woken.add(name);
     }
-    if (this.#heldChildren.has(name) && this.isAtTip) {
+    if (
+      this.#heldChildren.has(name) &&
+      (this.hasPassedOn || this.#record.ahead?.pinned.has(name))
+    ) {
       this.#heldChildren.delete(name);
       source.fetchTrigger.fire();
     }

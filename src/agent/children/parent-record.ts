@@ -8,6 +8,7 @@ import type { RolloutRecord } from "../../core/report/documents/rollout-record.t
 import { explainUnreadTip } from "../../core/report/messages/errors.ts";
 import type { PinForChildren } from "../../core/target/facts.ts";
 import { hasTipFailed, type Target } from "../../core/target/target.ts";
+import type { Ahead } from "./ahead.ts";
 
 /** A child's part of the parent's tip. */
 interface Release {
@@ -15,14 +16,24 @@ interface Release {
   readonly declaration: Declaration;
 }
 
+/** How a parent that is invalid or rolled back treats its children. */
+interface ChildrenOfPin {
+  /** The children that go back to the commit of its rollback. The others follow the tip. */
+  readonly pinned: ReadonlySet<string>;
+  readonly pinnedCommit: string;
+  /** The others whose declaration the rollback undoes. */
+  readonly changed: ReadonlySet<string>;
+}
+
 /** What a parent publishes to its children. A change replaces the whole record. */
 export interface ParentRecord {
   /**
-   * The parent's pinned commit, or its newest valid tip. It is never an older revision that the parent fell
-   * back to, because a child may already be ahead of that revision.
+   * The tip, unless a window or an upgrade holds the parent together with its children. It is never an older
+   * revision that the parent fell back to, because a child may already be ahead of that revision.
    */
   readonly commit: string;
-  readonly isPinned: boolean;
+  /** Set while the parent does not run `commit`. */
+  readonly ahead?: ChildrenOfPin | undefined;
   /** The earlier commit of each child that `commit` does not concern. Staying there saves work and writes. */
   readonly staysAt: ReadonlyMap<string, string>;
   /**
@@ -34,7 +45,7 @@ export interface ParentRecord {
   readonly begunOverride?: string | undefined;
   /** Why the parent has no commit to give. */
   readonly hold: string | undefined;
-  /** A newer tip that is invalid or unreadable, or else empty. */
+  /** A newer tip that the parent cannot pass on, or else empty. */
   readonly rejectedTip: string;
   readonly declarations: Declarations | undefined;
   /** Whether the parent has read a revision, has failed to, or waits for a window without one. */
@@ -56,7 +67,6 @@ const NOT_READ = "is still reading the newest commit";
 
 export const FIRST_RECORD: ParentRecord = {
   commit: "",
-  isPinned: false,
   staysAt: new Map(),
   released: new Map(),
   hold: NOT_READ,
@@ -84,18 +94,23 @@ export interface WindowOverrides {
 
 export type ParentTarget = Pick<Target<unknown>, "kind" | "commit" | "state" | "tip" | "pin">;
 
-/** An unusable tip holds the children that it changes, even if a window holds an earlier commit. */
-export function targetForChildren(target: Target<unknown>): ParentTarget {
-  const { tip } = target;
-  const isRejected = target.kind === "pinned" && target.cause === "window" && target.isTipUnusable;
-  return isRejected
-    ? { ...target, kind: "last-good", commit: tip.commit, state: "failed" }
-    : target;
+/**
+ * The commit that the children should be at. Those that are ahead of their parent get its tip, even an invalid
+ * one. Otherwise an unreadable tip holds the children that it changes, even if a window holds an earlier commit.
+ */
+export function targetForChildren(target: Target<unknown>, isAhead: boolean): ParentTarget {
+  const { kind, tip } = target;
+  const isRejected = kind === "pinned" && target.cause === "window" && target.isTipUnusable;
+  if (!isAhead && !isRejected) return target;
+  const isRead = isAhead && kind !== "superseded" && ["valid", "invalid"].includes(tip.state);
+  const state = isRead ? "reached" : hasTipFailed(tip) ? "failed" : "pending";
+  return { ...target, kind: "last-good", commit: tip.commit, state };
 }
 
 /** A parent after an activation. */
 interface ParentFacts extends Pick<ParentRecord, "declarations" | "staysAt"> {
   readonly target: ParentTarget;
+  readonly ahead?: (Ahead & { readonly pinnedCommit: string }) | undefined;
   readonly overrides?: WindowOverrides | undefined;
   readonly environments?: Declarations["environments"] | undefined;
 }
@@ -106,19 +121,24 @@ export function nextRecord(previous: ParentRecord, facts: ParentFacts): ParentRe
   const released = findReleases(previous, facts);
   // A fallback revision may be older than the children, so its declarations only fill a gap.
   const inGit =
-    state === "reached"
+    facts.ahead?.declarations ??
+    (state === "reached"
       ? withReleases(facts.declarations, released)
-      : (previous.declarations ?? facts.declarations);
+      : (previous.declarations ?? facts.declarations));
   const wanted = withEnvironments(inGit, facts.environments);
   const declarations = areSame(previous.declarations, wanted) ? previous.declarations : wanted;
   const hasFirstResult = previous.hasFirstResult || declarations !== undefined || cannotRun(target);
   const isStalled = declarations === undefined && (previous.isStalled || state === "failed");
-  const common = { declarations, hasFirstResult, isStalled };
+  const ahead = facts.ahead && {
+    pinned: new Set(facts.ahead.rollback?.pinned),
+    pinnedCommit: facts.ahead.pinnedCommit,
+    changed: new Set(facts.ahead.rollback?.changed),
+  };
+  const common = { declarations, hasFirstResult, isStalled, ahead };
   if (state === "reached") {
     const window = pin.window && { window: { commit: target.tip.commit, ...pin.window } };
     const given = {
       commit,
-      isPinned: target.kind === "pinned",
       staysAt,
       released,
       begunOverride: facts.overrides?.tip?.hasBegun ? facts.overrides.tip.commit : undefined,
@@ -131,8 +151,8 @@ export function nextRecord(previous: ParentRecord, facts: ParentFacts): ParentRe
     ...common,
     hold: explainHold(target),
     rejectedTip: isNewCommit(previous, target) ? commit : previous.rejectedTip,
-    // The children keep their commit and their pin. Only the end of a rollback reaches them at once.
-    pin: { ...previous.pin, rollback: pin.rollback && previous.pin.rollback },
+    // The children keep their commit and their pin. Only a rollback and its end reach them at once.
+    pin: ahead ? pin : { ...previous.pin, rollback: pin.rollback && previous.pin.rollback },
   };
 }
 
@@ -187,11 +207,19 @@ function withReleases(
  * @param tip The child's tip. It is empty after a start, when it may have missed commits.
  */
 export function commitFor(record: ParentRecord, child: string, tip: string): string | undefined {
+  if (record.ahead?.pinned.has(child)) return record.ahead.pinnedCommit;
   if (record.released.has(child)) return record.released.get(child)?.commit;
   return record.staysAt.get(child) === tip ? tip : record.commit;
 }
 
-export function pinFor({ pin, released }: ParentRecord, child: string): PinForChildren {
+/** Why the parent has no commit for this child. A rollback needs no Git. */
+export function holdFor({ ahead, hold }: ParentRecord, child: string): string | undefined {
+  return ahead?.pinned.has(child) ? undefined : hold;
+}
+
+export function pinFor(record: ParentRecord, child: string): PinForChildren {
+  const { ahead, pin, released } = record;
+  if (ahead?.pinned.has(child) === false) return pinOfChildAhead(record, ahead.changed.has(child));
   if (!released.has(child)) return pin;
   const { commit } = released.get(child) ?? {};
   // The child's declaration is from another commit, so a change of it is a change in Git.
@@ -204,6 +232,21 @@ export function pinFor({ pin, released }: ParentRecord, child: string): PinForCh
     origin,
     isSourceUnread: pin.isSourceUnread,
     ...(window && { window }),
+  };
+}
+
+/** The parent's own window holds no such child, which has the same windows itself. */
+function pinOfChildAhead(
+  { commit, pin }: ParentRecord,
+  isDeclarationChanged: boolean,
+): PinForChildren {
+  const { history, isSourceUnread, origin, rollback, window } = pin;
+  return {
+    isReleased: true,
+    origin: origin && { ...origin, declared: [...origin.declared, commit] },
+    isSourceUnread,
+    request: rollback && { rollback, history, isDeclarationChanged },
+    ...(window?.status.inheritedFrom !== undefined && { window, isBehindTip: true }),
   };
 }
 
@@ -225,6 +268,7 @@ export function comparePins(a: ParentRecord, b: ParentRecord): (child: string) =
   const heldStacks = commit === a.pin.window?.commit ? undefined : stacks;
   return (child) =>
     concernsAll ||
+    (a.ahead?.pinned.has(child) === true) !== (b.ahead?.pinned.has(child) === true) ||
     heldStacks?.has(child) === true ||
     a.released.has(child) !== b.released.has(child) ||
     (b.released.has(child) && a.begunOverride !== b.begunOverride);

@@ -6,6 +6,7 @@ import { parseRollback, type StoredRollback } from "../../core/plan/inventory/st
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import type { RollbackDocument } from "../../core/report/documents/rollback-document.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
@@ -43,6 +44,11 @@ export async function requestRollback(
 /** @throws {ClusterError} */
 export async function endRollback({ state }: Reconciler): Promise<void> {
   await state.request(() => ({ rollback: "" }));
+}
+
+/** Ends the rollbacks that children have kept since Git ended their parent's. @throws {ClusterError} */
+export async function endKeptRollbacks({ state }: Reconciler): Promise<void> {
+  await state.request(() => ({ keptRollbacks: undefined }));
 }
 
 type RollbackOutcome = Exclude<RollbackDocument["outcome"], "planned">;
@@ -103,7 +109,9 @@ export async function checkRollback(
   stack.state.invalidate();
   const status = (await readStatusWithLiveness(stack)) ?? lastStatus;
   const stored = parseRollback(stack.state.current?.content.rollback);
-  const outcome = isSameRequest(stored, rollback) ? assessRollback(status, rollback) : "ended";
+  const outcome = isSameRequest(stored, rollback)
+    ? assessRollback(status, rollback, stack.state.rollouts[0])
+    : "ended";
   const progress = await withUnfinishedDescendants(stack, { outcome, status });
   return { ...progress, isAcknowledged: isSameRequest(status.rollback, rollback) };
 }
@@ -147,10 +155,16 @@ function isSameRequest(a: RollbackIdentity | undefined, b: RollbackIdentity): bo
   return a?.since === b.since && a.to === b.to;
 }
 
-function assessRollback(status: StackStatus, rollback: RollbackIdentity): RollbackOutcome {
+function assessRollback(
+  status: StackStatus,
+  rollback: RollbackIdentity,
+  newest: RolloutRecord | undefined,
+): RollbackOutcome {
   const isAcknowledged = isSameRequest(status.rollback, rollback);
   const hasBegun = isAcknowledged && status.revision === rollback.to;
-  if (hasBegun && rolloutOf(status) === "complete") return "rolled-back";
+  // A child that the rollback leaves as it is may keep its parent's status incomplete.
+  const isBack = newest?.trigger === "rollback" && newest.commit === rollback.to && newest.partial;
+  if (hasBegun && (rolloutOf(status) === "complete" || isBack)) return "rolled-back";
   // `manual` means that the stack only waits for `lockstep sync`.
   if (status.suspended !== undefined && status.suspended.manual !== true) return "suspended";
   if (isAcknowledged && !hasBegun) return cannotBegin(status) ? "failed" : "in-progress";

@@ -1,5 +1,6 @@
 import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import type { HealthConfig, StackConfig } from "../../core/config/agent-config.ts";
+import type { Declarations } from "../../core/config/children/declarations.ts";
 import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import type { Digests } from "../../core/manifests/inputs/render-digest.ts";
 import {
@@ -66,6 +67,8 @@ export type CheckOutResult =
       readonly skippedInputs: readonly SkippedInput[];
       /** When to try again, if a problem may go away without a new commit. */
       readonly retryAtMs?: number | undefined;
+      /** The children that the readable part declares. Absent if the render has failed as a whole. */
+      readonly declarations?: Declarations | undefined;
     };
 
 /**
@@ -105,7 +108,10 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
       // Dependency errors, such as cycles.
       ...[...graph.refused.values()].flat(),
     ].slice(0, PROBLEMS_MAX);
-    return secretValues.maskMessages({ ok: false, problems, skippedInputs, retryAtMs });
+    return {
+      ...secretValues.maskMessages({ ok: false, problems, skippedInputs, retryAtMs } as const),
+      declarations: await readSoundDeclarations(fullContent, options, secretValues),
+    };
   }
   const { skipped } = assembly.value;
   const manifests = await addDigests(assembly.value.manifests, options);
@@ -149,6 +155,35 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const messages = secretValues.maskMessages({ warnings, skippedInputs });
   const inputs = { footprint: content.footprint, apiUses: content.apiUses };
   return { ok: true, value: { ...messages, unknownKinds, desired, declarations, ...inputs } };
+}
+
+/** What an invalid commit still says about a parent's children. */
+async function readSoundDeclarations(
+  content: ParsedContent,
+  options: CheckOutOptions,
+  secrets: SecretValues,
+): Promise<Declarations | undefined> {
+  const { children, objects, unparsedFiles } = content;
+  if (options.children === undefined || unparsedFiles === undefined) return undefined;
+  function isPermitted(documents: Partial<ParsedContent["children"]>): boolean {
+    return findProjectViolations({ ...NO_CONTENT.children, ...documents }, options).length === 0;
+  }
+  const sound = {
+    ...children,
+    documents: children.documents.filter((each) => isPermitted({ documents: [each] })),
+    toolDocuments: children.toolDocuments.filter((each) => isPermitted({ toolDocuments: [each] })),
+    unparsed: options.children.from.includes("lockstep")
+      ? [...children.unparsed, ...unparsedFiles]
+      : [],
+  };
+  const cache = options.cache.declarations;
+  return {
+    ...(await finishInSlices(cache.read(sound, options, secrets))),
+    ...(await finishInSlices(cache.readDataObjects(objects, options))),
+    ...readArgoObjects(content, options),
+    defaultBranch: await readDefaultBranch(options),
+    isComplete: false,
+  };
 }
 
 /**

@@ -5,7 +5,11 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "./checkout.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 import type { ReleaseRenderer } from "./release-renderer.ts";
-import { findChildrenWithChangedDeclaration, haveSameContent } from "./revision-content.ts";
+import {
+  findChildrenWithChangedDeclaration,
+  haveSameContent,
+  haveSameObjects,
+} from "./revision-content.ts";
 import type { RevisionLoader } from "./revision-loader.ts";
 
 /** How long to wait before a failed comparison is repeated. */
@@ -19,6 +23,8 @@ export interface CompareOptions {
   readonly ignoresSuffix?: boolean;
   /** Whether a child counts as changed if its files differ, but are invalid or cannot be compared. */
   readonly countsUnknown?: boolean;
+  /** Limits the comparison to the stack's own objects and these children. */
+  readonly onlyChildren?: readonly string[] | undefined;
 }
 
 /** Compares the children that share the stack's commits. */
@@ -61,6 +67,7 @@ export class Comparer {
       after.inputs,
       options.ignoresSuffix,
       options.countsUnknown,
+      JSON.stringify(options.onlyChildren),
     ].join();
     if (before.commit === after.commit && before.inputs === after.inputs) return NO_DIFFERENCE;
     const { clock } = this.#setup.ports;
@@ -104,9 +111,13 @@ export class Comparer {
       if (before === "unknown" || after === "unknown") return "unknown";
       const { name } = this.#setup.config;
       if (before === "invalid") return new Set([name]);
-      const directlyChanged = haveSameContent(before, after)
-        ? []
-        : [name, ...findChildrenWithChangedDeclaration(before, after)];
+      const { onlyChildren } = options;
+      const directlyChanged = [
+        ...((onlyChildren ? haveSameObjects : haveSameContent)(before, after) ? [] : [name]),
+        ...findChildrenWithChangedDeclaration(before, after).filter(
+          (each) => onlyChildren?.includes(each) ?? true,
+        ),
+      ];
       const changedChildren = await this.#deps.compareChildren(
         before.desired.revision,
         after,

@@ -22,7 +22,6 @@ import {
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { type StoredState, stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
-import { isGoodRollout } from "../../core/report/documents/rollout-record.ts";
 import { readOrUnreadable } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { createAgentNamespace } from "../state/store.ts";
@@ -221,7 +220,7 @@ export class InputHistory {
       return wanted.flatMap((id) => entries[ids.indexOf(id ?? "")] ?? []);
     }
     const lastSuccessfulRollouts = rollouts
-      .filter((each) => isGoodRollout(each) && !each.doubt)
+      .filter((each) => each.outcome === "succeeded" && !each.doubt)
       .slice(0, 2);
     const byPriority = new Set([
       ...entries.slice(0, 1),

@@ -3,6 +3,10 @@ import type { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { memoizeLast } from "../../core/model/base/memoize.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
+import {
+  type ChildrenAhead,
+  parseChildrenAhead,
+} from "../../core/plan/inventory/children-ahead.ts";
 import { parseRollback, type StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type { ActivationFacts, PinForChildren, WindowDecision } from "../../core/target/facts.ts";
 import { inheritRollback } from "../../core/target/inheritance.ts";
@@ -10,10 +14,17 @@ import type { TargetNeed } from "../../core/target/target.ts";
 import { NOTICE } from "../../ports/log-port.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import type { Checkout } from "./checkout.ts";
-import { COMPARISON_RETRY_MS, type CompareChildren, Comparer } from "./comparer.ts";
+import {
+  COMPARISON_RETRY_MS,
+  type CompareChildren,
+  Comparer,
+  isKnownUnchanged,
+} from "./comparer.ts";
 import type { StackInputs } from "./inputs.ts";
+import { ParentRollbackFollower } from "./parent-rollback.ts";
 import type { ReleaseRenderer } from "./release-renderer.ts";
 import type { LoadedRevision } from "./revision.ts";
 import type { RevisionLoader } from "./revision-loader.ts";
@@ -30,6 +41,7 @@ export interface PinDeps extends UpgradeHoldDeps {
     | "allowsWrites"
     | "ancestorHistories"
     | "current"
+    | "hasResumed"
     | "isWritable"
     | "read"
     | "readStatus"
@@ -38,12 +50,17 @@ export interface PinDeps extends UpgradeHoldDeps {
     | "write"
   >;
   readonly errors: StackErrors;
+  readonly queue: Pick<WorkQueue, "requestPass">;
   readonly calendar: WindowCalendar;
   /** The pin that came with the stack's commit and declaration. */
   readonly parentPin: () => PinForChildren | undefined;
   /** The pins of all ancestors. `undefined` if the stack is about to restart with a changed declaration. */
   readonly ancestorPins: () => readonly PinForChildren[] | undefined;
   readonly compareChildren: CompareChildren;
+  /** Whether a child has yet to answer this stack's rollback. */
+  readonly hasOpenRequest: () => boolean;
+  /** Whether a child, or a stack below it, is still in the rollback that began at this time. */
+  readonly isKeptByChild: (since: string) => boolean;
 }
 
 interface Parts {
@@ -61,6 +78,7 @@ type Facts = ActivationFacts<LoadedRevision>;
 export class Pins {
   readonly comparer: Comparer;
   readonly upgradeHold: UpgradeHold;
+  readonly parentRollback: ParentRollbackFollower;
   readonly #setup: StackSetup;
   readonly #deps: PinDeps;
   readonly #parts: Parts;
@@ -79,6 +97,10 @@ export class Pins {
     this.comparer = new Comparer(setup, { ...parts, compareChildren: deps.compareChildren });
     const reviewDeps = { ...deps, inputs: parts.inputs, comparer: this.comparer };
     this.upgradeHold = new UpgradeHold(setup, { ...reviewDeps, loader: parts.loader });
+    this.parentRollback = new ParentRollbackFollower(setup, {
+      ...reviewDeps,
+      loader: parts.loader,
+    });
     this.#rollbackReview = new RollbackReview(setup, reviewDeps);
   }
 
@@ -103,8 +125,10 @@ export class Pins {
   }
 
   /** Whether a rollback was requested or has ended since these facts were read. */
-  hasRollbackChanged({ rollback }: Facts): boolean {
-    return !isSameRollback(this.requestedRollback, rollback);
+  hasRollbackChanged({ parent, rollback }: Facts): boolean {
+    const asked = this.parentRollback.openRequest?.rollback;
+    const isNewRequest = asked !== undefined && !isSameRollback(asked, parent?.request?.rollback);
+    return isNewRequest || !isSameRollback(this.requestedRollback, rollback);
   }
 
   warningsOf({ rollback }: Facts): Checkout["warnings"] {
@@ -164,7 +188,9 @@ export class Pins {
       this.#loadFailure = undefined;
       this.#deps.errors.clear("pin");
     }
-    const origin = revision && declaresChildren(config) ? originOf(revision, config) : undefined;
+    // The children of a stack that is rolled back get the newest declarations.
+    const declaring = (facts.rollback && facts.newest) ?? revision;
+    const origin = declaring && declaresChildren(config) ? originOf(declaring, config) : undefined;
     return { ...facts, origin };
   }
 
@@ -182,7 +208,9 @@ export class Pins {
     const rollback = this.requestedRollback;
     if (rollback === undefined) return false;
     const adjusted = this.upgradeHold.adjustRollback(rollback, rendered);
-    if (adjusted === undefined) return false;
+    if (adjusted === undefined || (rollback.seen && this.#deps.hasOpenRequest())) return false;
+    if (await this.#unpinChangedChildren(rollback, rendered)) return true;
+    this.#rollbackReview.onlyChildren = await this.#findPinnedScope(rollback);
     const updatedRollback = await this.#rollbackReview.assess(
       adjusted,
       tip,
@@ -190,11 +218,12 @@ export class Pins {
       async () => (await this.#decideWindow(rendered)).kind === "held",
     );
     if (updatedRollback === adjusted) return false;
-    const isWritten = await this.#deps.state.write((latestState) =>
-      isSameRollback(parseRollback(latestState.rollback), rollback)
-        ? { rollback: updatedRollback === undefined ? "" : JSON.stringify(updatedRollback) }
-        : {},
-    );
+    const isWritten = await this.#deps.state.write(({ keptRollbacks = [], ...latestState }) => {
+      if (!isSameRollback(parseRollback(latestState.rollback), rollback)) return {};
+      if (updatedRollback !== undefined) return { rollback: JSON.stringify(updatedRollback) };
+      const kept = [...keptRollbacks, rollback.since].filter(this.#deps.isKeptByChild);
+      return { rollback: "", keptRollbacks: kept.length > 0 ? kept : undefined };
+    });
     if (!isWritten) return false;
     await this.upgradeHold.onRollbackReviewed();
     if (updatedRollback !== undefined) {
@@ -206,6 +235,48 @@ export class Pins {
       commit: tip,
     });
     return true;
+  }
+
+  get #childrenAhead(): ChildrenAhead | undefined {
+    return parseChildrenAhead(this.#deps.state.current?.content.childrenAhead);
+  }
+
+  /** Lets each pinned child follow the tip again once Git has changed it. @returns whether there was one. */
+  async #unpinChangedChildren(
+    { seen }: StoredRollback,
+    rendered: LoadedRevision | undefined,
+  ): Promise<boolean> {
+    const ahead = this.#childrenAhead;
+    const { rollback } = ahead ?? {};
+    if (!ahead || !rollback || rollback.pinned.length === 0 || !seen || !rendered) return false;
+    const inputs = await this.#parts.inputs.idOf(rendered.inputs);
+    const changed = await this.comparer.compare(
+      { commit: seen.commit, inputs },
+      { commit: rendered.commit, inputs },
+      { ignoresSuffix: true, onlyChildren: rollback.pinned },
+    );
+    const pinned = rollback.pinned.filter(
+      (name) => typeof changed === "string" || !changed.has(name),
+    );
+    if (pinned.length === rollback.pinned.length) return false;
+    this.#deps.queue.requestPass();
+    const childrenAhead = JSON.stringify({ ...ahead, rollback: { ...rollback, pinned } });
+    return this.#deps.state.write(() => ({ childrenAhead }));
+  }
+
+  /**
+   * A parent's rollback holds its own objects and its pinned children, so only their change ends it. If it
+   * holds neither, the next change of any child does, and the tree's history goes on.
+   */
+  async #findPinnedScope(rollback: StoredRollback): Promise<readonly string[] | undefined> {
+    const { pinned } = this.#childrenAhead?.rollback ?? {};
+    if (pinned === undefined || pinned.length > 0) return pinned;
+    const difference = await this.comparer.compare(
+      { commit: rollback.to, inputs: rollback.toInputs },
+      { commit: rollback.from, inputs: rollback.fromInputs },
+      { ignoresSuffix: true, onlyChildren: [] },
+    );
+    return isKnownUnchanged(difference) ? undefined : [];
   }
 
   async #decideWindow(newest: LoadedRevision | undefined): Promise<WindowDecision> {
@@ -256,6 +327,8 @@ export class Pins {
   }
 }
 
-function isSameRollback(a: StoredRollback | undefined, b: StoredRollback | undefined): boolean {
+type RollbackIdentity = Pick<StoredRollback, "to" | "toInputs" | "since">;
+
+function isSameRollback(a: RollbackIdentity | undefined, b: RollbackIdentity | undefined): boolean {
   return a?.to === b?.to && a?.toInputs === b?.toInputs && a?.since === b?.since;
 }

@@ -1,7 +1,10 @@
 import { dequal } from "dequal";
 import type { ToolObject } from "../../core/compat/tool.ts";
-import type { Declaration, Declarations } from "../../core/config/children/declarations.ts";
-import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
+import {
+  type Declaration,
+  type Declarations,
+  settingsOf,
+} from "../../core/config/children/declarations.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
@@ -52,12 +55,18 @@ export function mayContainSecret({ secrets = [], problems = [] }: ToolObject): b
 
 /** Whether two checkouts have the same objects and declarations, wherever in the files they are. */
 export function haveSameContent(a: Checkout, b: Checkout): boolean {
+  return (
+    haveSameObjects(a, b) &&
+    dequal(toolBodiesOf(a), toolBodiesOf(b)) &&
+    findChildrenWithChangedDeclaration(a, b).length === 0
+  );
+}
+
+export function haveSameObjects(a: Checkout, b: Checkout): boolean {
   const [before, after] = [a.desired.manifests, b.desired.manifests];
   return (
     before.length === after.length &&
-    before.every((each, index) => isSameManifest(each, after[index])) &&
-    dequal(toolBodiesOf(a), toolBodiesOf(b)) &&
-    findChildrenWithChangedDeclaration(a, b).length === 0
+    before.every((each, index) => isSameManifest(each, after[index]))
   );
 }
 
@@ -71,19 +80,6 @@ export function findChildrenWithChangedDeclaration(a: Checkout, b: Checkout): re
 
 export function declarationsByName({ declarations }: Checkout): ReadonlyMap<string, Declaration> {
   return new Map(declarations?.children.map((each) => [each.name, each]));
-}
-
-/**
- * The paths that a declaration may read in its parent's repository: the value of each `path` or `chart`
- * key.
- */
-export function pathsInDeclaration(declaration: Declaration | undefined): readonly string[] {
-  const text = JSON.stringify(settingsOf(declaration) ?? {});
-  return (text.match(/(?<="(?:path|chart)":")[^"]+/g) ?? []).map(normalizeFolder);
-}
-
-function settingsOf(declaration: Declaration | undefined): unknown {
-  return declaration?.object?.body ?? declaration?.spec;
 }
 
 function toolBodiesOf({ declarations }: Checkout): ReadonlyMap<string, ToolObject["body"]> {

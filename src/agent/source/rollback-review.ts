@@ -58,6 +58,8 @@ export class RollbackReview {
   readonly #deps: Deps;
   #hasComparisonFailed = false;
   #hasNewInputs = false;
+  /** For a parent: the children whose change may end the rollback, unless all may. */
+  onlyChildren: readonly string[] | undefined;
 
   constructor(setup: Pick<StackSetup, "config" | "ports">, deps: Deps) {
     this.#setup = setup;
@@ -228,7 +230,10 @@ export class RollbackReview {
   }
 
   async #compare(before: CommitWithInputs, after: CommitWithInputs): Promise<ChangedStacks> {
-    return this.#deps.comparer.compare(before, after, { ignoresSuffix: true });
+    return this.#deps.comparer.compare(before, after, {
+      ignoresSuffix: true,
+      onlyChildren: this.onlyChildren,
+    });
   }
 
   /** Whether the source is a mirror that may not have the rolled-back commit (`from`) yet. */

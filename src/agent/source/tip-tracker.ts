@@ -1,3 +1,4 @@
+import type { Declarations } from "../../core/config/children/declarations.ts";
 import { needsDefaultBranch } from "../../core/config/children/default-branch.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
@@ -40,6 +41,7 @@ interface RejectedTip {
   readonly problems: readonly Problem[];
   /** Set if the errors may go away without a new commit. */
   readonly retryAtMs: number | undefined;
+  readonly declarations?: Declarations | undefined;
 }
 
 /** A checkout of the tip that has not been activated yet. */
@@ -89,6 +91,11 @@ export class TipTracker {
 
   get retryAtMs(): number | undefined {
     return this.#rejected?.retryAtMs ?? this.#deps.chart.retryAtMs;
+  }
+
+  /** The children that the tip declares, as far as it can be read. */
+  get declarations(): Declarations | undefined {
+    return this.isNewestTip ? this.newest?.checkout.declarations : this.#rejected?.declarations;
   }
 
   /** Whether the newest valid revision is of the tip, even if Git has failed since. */
@@ -277,7 +284,7 @@ export class TipTracker {
       if (tip === undefined) return;
       this.#rejected = result.ok
         ? undefined
-        : { commit: tip, problems: result.problems, retryAtMs: result.retryAtMs };
+        : { ...result, commit: tip, retryAtMs: result.retryAtMs };
       if (tip === this.#unreadableCommit) this.#clearSourceError();
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;

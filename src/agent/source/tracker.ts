@@ -38,15 +38,24 @@ import { type TipDeps, TipTracker } from "./tip-tracker.ts";
 export interface SourceLink
   extends Pick<
       PinDeps,
-      "parentPin" | "ancestorPins" | "compareChildren" | "compareDeclarations" | "isHeldByParent"
+      | "parentPin"
+      | "ancestorPins"
+      | "compareChildren"
+      | "compareDeclarations"
+      | "isHeldByParent"
+      | "hasOpenRequest"
+      | "isKeptByChild"
     >,
     Pick<TipDeps, "findTip" | "onTipMoved"> {
   readonly awaitsParentCommit: () => boolean;
+  /** Called when the stack has stored what its parent's rollback means for it. */
+  readonly onParentFollowed: () => void;
   /** Called after each activation, before the next one begins. */
   readonly onActivated: () => Promise<void>;
 }
 
 interface Deps extends PinDeps, TipDeps, SourceLink {
+  readonly queue: TipDeps["queue"];
   readonly state: PinDeps["state"] & Pick<StateStore, "addToNextWrite">;
   readonly secrets: StackSecrets;
   readonly checkOut: typeof checkOut;
@@ -185,6 +194,11 @@ export class SourceTracker {
     return this.#tip.rendered?.checkout;
   }
 
+  /** The children that the tip declares, as far as it can be read. */
+  get tipDeclarations(): ActiveRevision["declarations"] {
+    return this.#tip.declarations;
+  }
+
   /** The values in the active revision that must not be published. */
   get privateValues(): PrivateValues {
     const { secrets, activeOptions } = this.inputs;
@@ -317,13 +331,19 @@ export class SourceTracker {
   }
 
   /**
-   * Ends a rollback if the tip has changed the stack since the rollback began.
-   * @returns whether `activate` must be called again, because the rollback has ended or its end waits for a
-   * window.
+   * Follows the parent's rollback, and ends a rollback if the tip has changed the stack since it began.
+   * @returns whether `activate` must be called again, because a rollback has begun or ended, or its end waits
+   * for a window.
    * @throws {ClusterError}
    */
   async reviewRollback(): Promise<boolean> {
     if (this.pins.hasRollbackChanged(this.#facts)) return false;
+    if (await this.pins.parentRollback.update(this.#tip.newest)) {
+      this.#deps.onParentFollowed();
+      await this.activate();
+      await this.reviewRollback();
+      return true;
+    }
     const isTipReliable = this.#isChartFinal && !this.#deps.errors.has("source");
     const rendered = isTipReliable ? this.#tip.rendered : undefined;
     return this.pins.endRollbackIfSuperseded(this.tip, rendered);

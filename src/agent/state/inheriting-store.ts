@@ -18,7 +18,11 @@ import {
   type Suspension,
   stateConfigMapId,
 } from "../../core/plan/inventory/state-config-map.ts";
-import { markRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import {
+  keepsRollback,
+  markRollback,
+  type StoredRollback,
+} from "../../core/plan/inventory/stored-rollback.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import { inheritSuspension, suspensionAfterMove } from "../../core/report/status/suspension.ts";
@@ -116,12 +120,24 @@ export class InheritingStateStore extends StateStore {
     return lineage.map((name) => this.#stateOf(name)?.rollouts ?? []);
   }
 
+  /** Whether this is a rollback that an ancestor asked for, and a user has since resumed or replaced that one. */
+  hasResumed({ inheritedFrom = "", since }: StoredRollback): boolean {
+    const { lineage = [] } = this.#setup.config.parent ?? {};
+    const index = lineage.indexOf(inheritedFrom);
+    return (index < 0 ? [] : lineage.slice(index)).some((name) => {
+      const content = this.#contentOf(name);
+      return content !== undefined && !keepsRollback(content, since);
+    });
+  }
+
   /** A rollback needs no approval, unless a parent that is not manual leads to files that the stack never ran. */
   get #isInApprovedRollback(): boolean {
     const { config, stacks } = this.#setup;
     const { pin, revision } = this.#runningStacks.get(config.name)?.source.target ?? {};
     const { name = "", sharesCommit } = config.parent ?? {};
-    if (!sharesCommit || !pin?.rollback?.inheritedFrom) return pin?.rollback !== undefined;
+    const isStored = Boolean(this.#lastKnownState?.rollback);
+    if (isStored || !sharesCommit || !pin?.rollback?.inheritedFrom)
+      return pin?.rollback !== undefined;
     return revision?.isSubstitute === true || stacks.current.get(name)?.apply.manual === true;
   }
 
@@ -250,7 +266,8 @@ export class InheritingStateStore extends StateStore {
         each?.requestedSync,
         each?.approvedContent,
         each?.keptBecause,
-        config.parent?.isRemoved && each?.rollback,
+        config.parent?.isRemoved ? each?.rollback : Boolean(each?.rollback),
+        each?.keptRollbacks,
       ]),
     );
     if (previous !== undefined && before === now) return;

@@ -435,10 +435,11 @@ export class StateStore {
     if (former?.source.url !== url || former.source.path !== path) return EMPTY_STORED_STATE;
     const id = stateConfigMapId(former.name, agentNamespace);
     const live = await readStateObject(ports.agentCluster, id);
-    const { rollouts, reportedRollouts, images, rollback, failure, target } = readIntactState(
-      live ?? {},
-    );
-    const copied = { images, rollback, copiedRollback: markRollback(former.name, rollback) };
+    const state = readIntactState(live ?? {});
+    const { answeredRollback, keptRollbacks, rollback } = state;
+    const { rollouts, reportedRollouts, images, failure, target } = state;
+    const copiedRollback = markRollback(former.name, rollback);
+    const copied = { images, rollback, copiedRollback, answeredRollback, keptRollbacks };
     return { ...EMPTY_STORED_STATE, ...copied, rollouts, reportedRollouts, failure, target };
   }
 

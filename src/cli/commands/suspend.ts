@@ -1,5 +1,5 @@
 import { suspendStack } from "../../agent/operations/controls.ts";
-import { endRollback } from "../../agent/operations/rollback.ts";
+import { endKeptRollbacks, endRollback } from "../../agent/operations/rollback.ts";
 import { identityOfStack, requireStackInCluster } from "../../agent/operations/stack-identity.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import { findClosedWindow } from "../../agent/source/window-hold.ts";
@@ -50,7 +50,7 @@ export async function suspendOrResumeStack(
  */
 export async function resume(
   stack: Reconciler,
-): Promise<Pick<SuspensionResult, "inherited" | "rollback">> {
+): Promise<Pick<SuspensionResult, "inherited" | "rollback" | "endedChildRollbacks">> {
   const { content } = await stack.state.read();
   const wasSuspended = stack.state.suspension !== undefined;
   const ownRollback = parseRollback(content.rollback);
@@ -78,6 +78,10 @@ export async function resume(
       inherited,
       rollback: { to, from, toChange, fromChange, isEnded, failure, closedWindow },
     };
+  }
+  if (content.keptRollbacks !== undefined && !wasSuspended) {
+    await endKeptRollbacks(stack);
+    return { inherited, endedChildRollbacks: true };
   }
   if (statusRollback?.inheritedFrom === undefined) return { inherited };
   const { to, from, inheritedFrom, toChange = to, fromChange = from } = statusRollback;
@@ -107,6 +111,8 @@ export interface SuspensionResult {
    * end it.
    */
   readonly inherited?: SuspensionResult["suspension"];
+  /** Set if `resume` ended the rollbacks that children had kept from an earlier one of this stack. */
+  readonly endedChildRollbacks?: true;
   /** The rollback that was active when `resume` ran. `isEnded` says whether `resume` ended it. */
   readonly rollback?: Pick<
     RollbackStatus,
@@ -121,14 +127,19 @@ export interface SuspensionResult {
 
 /** Renders the result as text, or as a JSON document. */
 export function renderSuspension(
-  { stack, suspension, inherited, rollback }: SuspensionResult,
+  { stack, suspension, inherited, rollback, endedChildRollbacks }: SuspensionResult,
   output: "text" | "json",
 ): string {
   const suspensionInEffect = suspension ?? inherited;
   if (output === "json") {
     const field = rollback?.isEnded === true ? "endedRollbackTo" : "rolledBackTo";
     const rollbackFields = rollback && { [field]: rollback.to, failure: rollback.failure };
-    return renderJson({ name: stack, suspended: suspensionInEffect ?? null, ...rollbackFields });
+    return renderJson({
+      name: stack,
+      suspended: suspensionInEffect ?? null,
+      ...rollbackFields,
+      endedChildRollbacks,
+    });
   }
   const rollbackNote =
     rollback === undefined
@@ -136,6 +147,9 @@ export function renderSuspension(
       : `; ${explainRollback(rollback, stack, inherited !== undefined)
           .map((line) => printable(line))
           .join("\n  ")}`;
+  if (endedChildRollbacks) {
+    return `${stack}: resumed; children that were still rolled back with it will apply the newest commit again\n`;
+  }
   if (suspensionInEffect === undefined) return `${stack}: resumed${rollbackNote}\n`;
   const until =
     suspensionInEffect.until === "" ? "" : ` until ${timeText(suspensionInEffect.until)}`;

@@ -39,6 +39,14 @@ export interface HistoryAtTarget {
   readonly kept: readonly RolloutRecord[];
 }
 
+/** A parent's rollback, as a child that follows the newest commit gets it. */
+export interface ParentRollback {
+  readonly rollback: RollbackStatus;
+  readonly history: HistoryAtTarget | undefined;
+  /** Whether the child's declaration has changed since the rollback's target. */
+  readonly isDeclarationChanged: boolean;
+}
+
 /** What a parent passes on to its children about its pin. */
 export interface PinForChildren {
   /**
@@ -63,8 +71,10 @@ export interface PinForChildren {
   readonly overrodeWindow?: boolean;
   /** Set while a window holds a commit after the one that is passed on, even before it is compared. */
   readonly isBehindTip?: true;
-  /** Set for a child that a trailer has released from the window that holds its parent. */
+  /** Set for a child that is ahead of its parent, which is invalid, rolled back or held by a window. */
   readonly isReleased?: true;
+  /** Asks a released child to go back to an earlier rollout of its own. */
+  readonly request?: ParentRollback | undefined;
   readonly origin?: DeclarationsOrigin | undefined;
   /** Set if the commit is from a stored revision, and the ancestor has not read Git since it started. */
   readonly isSourceUnread?: true | undefined;

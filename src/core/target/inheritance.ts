@@ -15,11 +15,14 @@ export function findPinForChildren(
   isAtTip: boolean,
 ): PinForChildren {
   const { rollback, rollouts, window, origin } = facts;
-  const ownRollback = rollback && { rolledBackAt: rollback.since, rollback: statusOf(rollback) };
+  const ownRollback = rollback && {
+    rolledBackAt: rollback.since,
+    rollback: statusOf(rollback, facts.parent),
+  };
   const rolledBack: PinForChildren | undefined =
     ownRollback ?? (isAtTip ? inheritRollback(facts, commit) : findEndedRollback(rollouts, commit));
   const windowHold = window?.kind === "held" ? windowHoldOf(window) : inheritWindow(facts);
-  const history = rolledBack && (rolledBack.history ?? splitAtTarget(rollouts, commit));
+  const history = rolledBack && (rolledBack.history ?? splitAtTarget(rollouts, commit, rollback));
   const isBehindTip = window?.kind === "held" || isCommitBehindTip(facts);
   return {
     ...(rolledBack && { ...rolledBack, history }),
@@ -91,11 +94,17 @@ function findEndedRollback(
 function splitAtTarget(
   rollouts: readonly RolloutRecord[],
   commit: string | undefined,
+  rollback: StoredRollback | undefined,
 ): HistoryAtTarget | undefined {
   // The newest records may be those of this rollback.
   const first = rollouts.findIndex((each) => each.commit !== commit || each.trigger !== "rollback");
   const earlier = rollouts.slice(Math.max(0, first));
-  const index = earlier.findIndex((each) => each.commit === commit && each.outcome === "succeeded");
+  const index = earlier.findIndex(
+    (each) =>
+      each.commit === commit &&
+      each.outcome === "succeeded" &&
+      (rollback === undefined || each.inputs === rollback.toInputs),
+  );
   return index < 0 ? undefined : { undone: earlier.slice(0, index), kept: earlier.slice(index) };
 }
 
@@ -114,7 +123,9 @@ function windowHoldOf({
   return { status, stacks: difference };
 }
 
-function statusOf(rollback: StoredRollback): RollbackStatus {
-  const { toInputs: _, fromInputs: __, seen: ___, follows: ____, ...status } = rollback;
-  return status;
+/** A rollback that outlasts the parent's is shown as the child's own, so that it is still reported. */
+function statusOf(rollback: StoredRollback, parent: PinForChildren | undefined): RollbackStatus {
+  const { toInputs: _, fromInputs: __, seen: ___, follows: ____, inheritedFrom, ...own } = rollback;
+  const isRequested = inheritedFrom !== undefined && parent?.request?.rollback.since === own.since;
+  return isRequested ? { ...own, inheritedFrom } : own;
 }

@@ -2,7 +2,6 @@ import { stackPath } from "../../agent/runtime/page-paths.ts";
 import type { Action } from "../../core/config/access/verbs.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { changeOf, nameRollout } from "../../core/report/documents/named-commit.ts";
-import { isGoodRollout } from "../../core/report/documents/rollout-record.ts";
 import { listFailedHooks } from "../../core/report/documents/status-predicates.ts";
 import { adviseAgainstRollback } from "../../core/report/messages/incidents.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
@@ -194,7 +193,9 @@ function renderTargets(
   to: string | undefined,
 ): ElementContent {
   const links = parseRollouts(stack?.rollouts)
-    .filter((each) => isGoodRollout(each) && ![stack?.status.revision, to].includes(each.commit))
+    .filter(
+      (each) => each.outcome === "succeeded" && ![stack?.status.revision, to].includes(each.commit),
+    )
     .map((each) =>
       html.li(
         html.a(

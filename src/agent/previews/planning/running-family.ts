@@ -110,7 +110,8 @@ export class RunningFamily {
   tipCheckoutOf(name: string): PreviewedStack["source"]["active"] {
     const { active, target, tipRevision } = this.get(name)?.source ?? {};
     const { rollback, window } = target?.status ?? {};
-    const isHeldByAncestor = (rollback?.inheritedFrom ?? window?.inheritedFrom) !== undefined;
+    const isHeldByAncestor =
+      target?.kind !== "pinned" && (rollback?.inheritedFrom ?? window?.inheritedFrom) !== undefined;
     return isHeldByAncestor ? undefined : (tipRevision ?? active);
   }
 

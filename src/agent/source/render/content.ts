@@ -10,6 +10,7 @@ import {
 import {
   type AutomationNeeds,
   scanUnreadDeclaration,
+  type UnreadDeclaration,
 } from "../../../core/config/children/declarations.ts";
 import {
   needsDefaultBranch,
@@ -99,6 +100,8 @@ export interface ParsedContent {
   readonly decryptedValues: readonly string[];
   readonly retryAtMs: number | undefined;
   readonly children: ChildContent;
+  /** Set if nothing has failed as a whole, so that the declarations count even if `problems` has any. */
+  readonly unparsedFiles?: readonly UnreadDeclaration[];
   readonly automation?: AutomationNeeds;
   readonly footprint: Footprint;
   readonly apiUses: readonly ApiUse[];
@@ -189,7 +192,7 @@ async function readOwnContent(options: Reading): Promise<ParsedContent> {
   if (stack?.resourceSet !== undefined) return readResourceSetContent(options);
   const folders = await findChildFolders(commit, options);
   const selection = await selectOwnFiles(folders, options);
-  const { parsed, rendered, warnings, brokenDeclarations } = await parseSelection(
+  const { parsed, rendered, warnings, brokenDeclarations, unparsedFiles } = await parseSelection(
     selection,
     options,
   );
@@ -208,6 +211,7 @@ async function readOwnContent(options: Reading): Promise<ParsedContent> {
       unparsed: brokenDeclarations.map(({ path, text }) => scanUnreadDeclaration(path, text)),
       problems: brokenDeclarations.flatMap(({ problems }) => problems),
     },
+    ...(selection.problems.length + rendered.problems.length === 0 && { unparsedFiles }),
     footprint: footprintOf(options, rendered, selection),
     apiUses: rendered.apiUses,
     objects: withNamespace(objects, options),
@@ -366,6 +370,7 @@ async function parseSelection(
   readonly rendered: RenderOutputs;
   readonly warnings: readonly Warning[];
   readonly brokenDeclarations: readonly BrokenDeclarations[];
+  readonly unparsedFiles: readonly UnreadDeclaration[];
 }> {
   const { cache, commit, conventions, variables } = options;
   // One slot for each plain file, in order. `cached` is filled in once the file is parsed.
@@ -382,6 +387,7 @@ async function parseSelection(
   const pendingSlots = new Map(uncachedSlots.map((slot) => [slot.file.path, slot]));
   const builtFiles: ParsedFile[] = [];
   const brokenDeclarations: BrokenDeclarations[] = [];
+  const unparsedFiles: UnreadDeclaration[] = [];
   let objectCount = 0;
   for (const output of rendered.files) {
     // Stop early: a revision with this many objects is rejected anyway.
@@ -400,7 +406,8 @@ async function parseSelection(
     objectCount += objectsOf(parsed).length;
     if (slot === undefined) builtFiles.push(parsed);
     else slot.cached = cached;
-    if (slot !== undefined && !isBuilt && !mayUseVariables(text)) {
+    if (!parsed.ok && options.children) unparsedFiles.push(scanUnreadDeclaration(path, text));
+    else if (slot !== undefined && !isBuilt && !mayUseVariables(text)) {
       cache.blobs.set(path, slot.file.entry.oid, cached);
       cache.renders.delete(path);
     }
@@ -419,7 +426,13 @@ async function parseSelection(
     ...selection.builds.flatMap(({ path }) => warnIfExcluded(path, false, selection, conventions)),
   ];
   const parsed = includedSlots.flatMap(({ cached }) => cached?.parsed ?? []);
-  return { parsed: [...parsed, ...builtFiles], rendered, warnings, brokenDeclarations };
+  return {
+    parsed: [...parsed, ...builtFiles],
+    rendered,
+    warnings,
+    brokenDeclarations,
+    unparsedFiles,
+  };
 }
 
 function dropBuiltTexts({ builds }: SourceSelection, { cache }: Reading): void {

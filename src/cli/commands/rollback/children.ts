@@ -6,13 +6,13 @@ import { findChildrenFromState } from "../../../core/config/children/recorded.ts
 import { buildStackTree, declaresChildren } from "../../../core/config/children/tree.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import { Memos } from "../../../core/model/base/memoize.ts";
+import { findChildTarget, listUndoneInChild } from "../../../core/plan/inventory/child-rollback.ts";
 import { reverseVersions } from "../../../core/plan/inventory/rollback-target.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import { readStoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import type { StoredRollback } from "../../../core/plan/inventory/stored-rollback.ts";
 import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
-import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { type ChildStateConfigMap, listChildStates } from "../../context/children/recorded.ts";
 import type { Invocation } from "../../invocation/invocation.ts";
@@ -62,24 +62,6 @@ export function findRestoredChildren(
   return { restoredChildren: declared.flatMap(({ name }) => (states.has(name) ? [] : name)) };
 }
 
-/**
- * Whether a child's rollout goes back with its parent's `undone` rollouts. A child stays at the last commit
- * that changed it, and the parent has no rollout of a commit that was held, so the times decide too.
- */
-function isUndone(
-  { commit, end, overrodeWindow, removedBy, start, trigger }: RolloutRecord,
-  target: RolloutRecord,
-  undone: readonly RolloutRecord[],
-): boolean {
-  if (start <= (target.end ?? target.start)) return false;
-  if (removedBy !== undefined) return undone.some((each) => each.commit === removedBy);
-  if (undone.some((each) => each.commit === commit)) return true;
-  if (trigger === "inputs") return undone.some(({ inputs }) => inputs !== target.inputs);
-  if (trigger !== "commit" || commit === target.commit) return false;
-  // One that ended before the parent moved on only caught up with the target, as after a suspension.
-  return overrodeWindow === true || end === undefined || undone.some((each) => each.start <= end);
-}
-
 /** The descendants that changed in the rollouts to undo, with the version changes that the rollback makes in each. */
 export function findChildrenToRollBack(
   parent: StackConfig,
@@ -95,7 +77,7 @@ export function findChildrenToRollBack(
     if (!followers.has(state.parent) || !sharesCommitOf(state)) return [];
     followers.add(name);
     const { rollouts, status } = readStoredState(live);
-    const undoneRollouts = parseRollouts(rollouts).filter((each) => isUndone(each, target, undone));
+    const undoneRollouts = listUndoneInChild(parseRollouts(rollouts), { target, undone });
     if (undoneRollouts.length === 0) return [];
     // The child was created by an undone rollout. The trigger `found` marks a stack that already
     // existed when its history began.
@@ -123,7 +105,7 @@ export function findChildRollbacks(
     names.add(state.parent);
     const records = parseRollouts(readStoredState(state.live).rollouts);
     const { commit = target.commit, inputs } =
-      records.find((each) => !isUndone(each, target, undone)) ?? {};
+      findChildTarget(records, listUndoneInChild(records, { target, undone })) ?? {};
     const { from, reason, since } = rollback;
     rollbacks.set(name, {
       from,

@@ -42,7 +42,7 @@ import {
 } from "./children.ts";
 import { describeActiveHooks, describeChoice, renderOutcome, renderPreview } from "./output.ts";
 import { addPlans, withStoredObstacles } from "./plans.ts";
-import { readUnappliedCommit } from "./unapplied.ts";
+import { findUnappliedCommit } from "./unapplied.ts";
 
 /**
  * Shows the plan of a rollback, stores the request, and follows it to its end.
@@ -194,7 +194,7 @@ async function describeRollback(
   const statuses = storedStatus === undefined ? [] : [storedStatus, ...listStatuses(states)];
   const described = {
     ...document,
-    ...(await readUnappliedCommit(setup, document, statuses)),
+    ...findUnappliedCommit(document, statuses),
     ...findChildrenToRollBack(setup.config, document, states),
   };
   if (choice.kind !== "chosen") return withStoredObstacles(described, statuses);
@@ -227,16 +227,16 @@ function chooseExitCode(
 }
 
 /**
- * Why the stack cannot be rolled back: it follows an ancestor's rollback, or enforces none of its
+ * Why the stack cannot be rolled back: an ancestor's rollback pins its declaration, or it enforces none of its
  * objects.
  */
 function findRollbackProblem(
-  { setup }: Reconciler,
+  { setup, state }: Reconciler,
   status: StackStatus | undefined,
 ): Problem | undefined {
   const { mode, modes, name } = setup.config;
   const ancestor = status?.rollback?.inheritedFrom;
-  if (ancestor !== undefined) {
+  if (ancestor !== undefined && !state.current?.content.rollback) {
     const what = `stack ${name} follows the rollback of stack ${ancestor}; run "lockstep rollback ${ancestor} --to <commit>" or "lockstep resume ${ancestor}"`;
     return { where: "", what, expected: "" };
   }

@@ -183,3 +183,16 @@ export function readDeclaration(
 export function declaredPathOf({ spec }: Pick<Declaration, "spec">): string | undefined {
   return textAt(spec, "source", "url") === undefined ? textAt(spec, "source", "path") : undefined;
 }
+
+/**
+ * The paths that a declaration may read in its parent's repository: the value of each `path` or `chart`
+ * key.
+ */
+export function pathsInDeclaration(declaration: Declaration | undefined): readonly string[] {
+  const text = JSON.stringify(settingsOf(declaration) ?? {});
+  return (text.match(/(?<="(?:path|chart)":")[^"]+/g) ?? []).map(normalizeFolder);
+}
+
+export function settingsOf(declaration: Declaration | undefined): unknown {
+  return declaration?.object?.body ?? declaration?.spec;
+}

@@ -68,7 +68,7 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
   const from = current === undefined ? newest : revisionOf(current.from, current.fromInputs);
   const target =
     to === undefined
-      ? findLastGood(records, { from, comparesContent })
+      ? findLastGood(records, { from, comparesContent, isAutomatic: request.isAutomatic })
       : findRolloutOfCommit(request, to, from);
   if (target === undefined) {
     return refuse(
@@ -157,7 +157,7 @@ function findRolloutOfCommit(
     return refuse("ambiguous-commit", `${quoted(to)} matches several commits: ${names}`);
   }
   const name = shortCommit(recordedCommit(records, commit));
-  const goodMatches = matches.filter(isGoodRollout);
+  const goodMatches = matches.filter(({ outcome }) => outcome === "succeeded");
   const target = goodMatches.find((each) => !isSameRevision(each, from));
   if (target !== undefined) return target;
   if (goodMatches.length === 0) {

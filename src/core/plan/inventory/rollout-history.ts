@@ -114,6 +114,8 @@ interface GoodRolloutOptions {
    * children.
    */
   readonly comparesContent?: boolean | undefined;
+  /** Set if the stack's own objects are failing, so that they must go back too. */
+  readonly isAutomatic?: boolean | undefined;
 }
 
 /** The newest rollout that succeeded, ran well, and was not rolled back later. */
@@ -143,10 +145,17 @@ export function mayHaveFailed(newest: RolloutRecord, earlier: readonly RolloutRe
 /** One rollout for each good pair of commit and inputs, newest first. */
 export function listGood(
   records: readonly RolloutRecord[],
-  { from, comparesContent }: GoodRolloutOptions = {},
+  { from, comparesContent, isAutomatic }: GoodRolloutOptions = {},
 ): readonly RolloutRecord[] {
   function keysOf({ commit, inputs, content }: Revision): readonly string[] {
     return [`${commit} ${inputs}`, ...(comparesContent === true && content ? [content] : [])];
+  }
+  /** Each child goes back to a good rollout of its own, so only the parent's own objects count. */
+  function isGoodForParent({ content, partial }: RolloutRecord, index: number): boolean {
+    if (partial !== true) return false;
+    if (content === from?.content) return isAutomatic !== true;
+    const end = records.findIndex((each, at) => at > index && each.content !== content);
+    return records.at(end < 0 ? -1 : end - 1)?.outcome === "succeeded";
   }
   const excludedKeys = new Set(from && keysOf(from));
   return records.filter((record, index) => {
@@ -155,7 +164,7 @@ export function listGood(
     const newer = records[index - 1];
     const wasRolledBack = newer?.trigger === "rollback" && newer.number === record.number + 1;
     const isGood =
-      isGoodRollout(record) &&
+      (isGoodRollout(record) || isGoodForParent(record, index)) &&
       !record.doubt &&
       !wasRolledBack &&
       !keys.some((each) => excludedKeys.has(each));

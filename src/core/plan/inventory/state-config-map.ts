@@ -118,6 +118,12 @@ export interface StoredState {
   readonly reportedRollouts?: string | undefined;
   /** Set while the stack is rolled back (`parseRollback`). */
   readonly rollback?: string | undefined;
+  /** For a child, the last rollback of its parent that it has acted on (`rollbackKeyOf`). */
+  readonly answeredRollback?: string | undefined;
+  /** For a parent, the start times of its rollbacks that Git has ended, and that children still keep. */
+  readonly keptRollbacks?: readonly string[] | undefined;
+  /** For a parent, set while its children follow commits that it does not run (`parseChildrenAhead`). */
+  readonly childrenAhead?: string | undefined;
   /** For a renamed child, the rollback of its former name that it last copied (`markRollback`). */
   readonly copiedRollback?: string | undefined;
   /** What `onFailure` has done about the last failed rollout. */
@@ -227,6 +233,17 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
         risk: "ends the rollback",
       },
     },
+    keptRollbacks: {
+      ...optionalList("keptRollbacks"),
+      damage: {
+        key: "keptRollbacks",
+        isIntact: (list) => splitList(list).every((since) => !Number.isNaN(Date.parse(since))),
+        risk: "ends the rollbacks of children",
+      },
+    },
+    // The child then answers again, and any text keeps the children at the newest commit.
+    answeredRollback: { ...optionalText("answeredRollback"), damage: "tolerated" },
+    childrenAhead: { ...optionalText("childrenAhead"), damage: "tolerated" },
     hotfixes: {
       ...optionalText("hotfixes"),
       damage: { key: "hotfixes", isIntact: areHotfixesIntact, risk: "ends every hot-fix" },

@@ -22,42 +22,57 @@ const baselineSchema = z.object({
 });
 export type InputsBaseline = Readonly<z.output<typeof baselineSchema>>;
 
-const storedRollbackSchema = rollbackSchema
-  .omit({ inheritedFrom: true, toChange: true, fromChange: true })
-  .extend({
-    /** The ids of the inputs with which the commits `to` and `from` were rolled out. */
-    toInputs: z.string().exactOptional(),
-    fromInputs: z.string().exactOptional(),
-    /** The stack whose automatic rollback waited for this one. This rollback ends when that one does. */
-    follows: z.string().exactOptional(),
-    /**
-     * The tip and its inputs when the leader first saw the rollback. They may be newer than `from`.
-     * Later checks update only `baseline` and `isHeld`.
-     */
-    seen: z
-      .object({
-        commit: z.string(),
-        inputs: z.string().exactOptional(),
-        baseline: baselineSchema.exactOptional(),
-        /**
-         * Whether the newest commit would end the rollback, but a deployment window holds it. Absent
-         * until that commit has been compared with `from`.
-         */
-        isHeld: z.boolean().exactOptional(),
-      })
-      .exactOptional(),
-  });
+const storedRollbackSchema = rollbackSchema.omit({ toChange: true, fromChange: true }).extend({
+  /** The ids of the inputs with which the commits `to` and `from` were rolled out. */
+  toInputs: z.string().exactOptional(),
+  fromInputs: z.string().exactOptional(),
+  /** The stack whose automatic rollback waited for this one. This rollback ends when that one does. */
+  follows: z.string().exactOptional(),
+  /**
+   * The tip and its inputs when the leader first saw the rollback. They may be newer than `from`.
+   * Later checks update only `baseline` and `isHeld`.
+   */
+  seen: z
+    .object({
+      commit: z.string(),
+      inputs: z.string().exactOptional(),
+      baseline: baselineSchema.exactOptional(),
+      /**
+       * Whether the newest commit would end the rollback, but a deployment window holds it. Absent
+       * until that commit has been compared with `from`.
+       */
+      isHeld: z.boolean().exactOptional(),
+    })
+    .exactOptional(),
+});
 
-/** What `lockstep rollback` or `onFailure.rollback` stores for the leader. */
+/** What `lockstep rollback` or `onFailure.rollback` stores for the leader, or a child for its parent's rollback. */
 export type StoredRollback = Readonly<z.output<typeof storedRollbackSchema>>;
 
-/** Identifies a stack's rollback, or that it has none. It leaves out what the leader adds later. */
+/** Identifies a rollback. It leaves out what the leader adds later. */
+export function rollbackKeyOf({ since, to }: Pick<StoredRollback, "since" | "to">): string {
+  return `${since} ${to}`;
+}
+
+/** Identifies a stack's rollback, or that it has none. */
 export function markRollback(stack: string, text: string | undefined): string {
-  const { since = "", to = "" } = parseRollback(text) ?? {};
-  return `${stack} ${since} ${to}`;
+  return `${stack} ${rollbackKeyOf(parseRollback(text) ?? { since: "", to: "" })}`;
 }
 
 /** Parses the stored rollback. `undefined` if there is none, or if the text was edited and is invalid. */
 export function parseRollback(text = ""): StoredRollback | undefined {
   return text === "" ? undefined : storedRollbackSchema.safeParse(parseJson(text)).data;
+}
+
+/** Whether a stack, or a descendant on its behalf, is still in the rollback that began at `since`. */
+export function keepsRollback(
+  state: {
+    readonly rollback?: string | undefined;
+    readonly keptRollbacks?: readonly string[] | undefined;
+  },
+  since: string,
+): boolean {
+  return (
+    parseRollback(state.rollback)?.since === since || state.keptRollbacks?.includes(since) === true
+  );
 }

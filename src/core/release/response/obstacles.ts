@@ -27,7 +27,7 @@ export function findHistoryObstacle(facts: RollbackFacts): string | undefined {
   const { dependencies = [], hasChildren, records, rolledBack = [], stack } = facts;
   const [failed] = records;
   const request = { stack, records, reason: "", nowMs: 0, comparesContent: !hasChildren };
-  const choice = chooseRollback(request);
+  const choice = chooseRollback({ ...request, isAutomatic: true });
   if (choice.kind !== "chosen") {
     const doubted = records.slice(1).find(({ doubt }) => doubt !== undefined);
     return doubted === undefined

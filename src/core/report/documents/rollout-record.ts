@@ -74,7 +74,7 @@ export const rolloutRecordSchema = z.object({
 });
 export type RolloutRecord = ReadonlyOutput<typeof rolloutRecordSchema>;
 
-/** Whether it has succeeded, so that a person may roll back to it. For a parent, that needs every child. */
+/** Whether it has succeeded. For a parent, that needs every child. */
 export function isGoodRollout(record: RolloutRecord | undefined): boolean {
   return record?.outcome === "succeeded" && record.partial !== true;
 }

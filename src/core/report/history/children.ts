@@ -149,7 +149,7 @@ export function changesOwnObjects(
 }
 
 /**
- * The descendants that one of `commits` changes, or may change. A rollback is judged by all of them.
+ * The descendants that one of `commits` changes, or may change. A rollback is judged by those that follow it.
  * @param records The parent's rollouts.
  */
 export function findChangedDescendants(
@@ -159,7 +159,11 @@ export function findChangedDescendants(
 ): readonly ChildRollout[] {
   const descendants = listDescendants(children);
   const isNewestOfCommits = commits.includes(records[0]?.commit ?? "");
-  if (isNewestOfCommits && records[0]?.trigger === "rollback") return descendants;
+  if (isNewestOfCommits && records[0]?.trigger === "rollback") {
+    return descendants.filter(
+      ({ status }) => status === undefined || status.rollback?.inheritedFrom,
+    );
+  }
   // New inputs or a new declaration of the parent start rollouts, but may leave `changedBy` as it is.
   const caused = new Set(isNewestOfCommits ? findChildChanges(descendants, records) : []);
   return descendants.filter((child) => {

@@ -182,7 +182,7 @@ export function noteRollback(
   const end =
     inheritedFrom === undefined
       ? ". Push a fix to end it"
-      : ". A commit that changes any stack in that rollback ends it for all, so agree on the fix first";
+      : ". A commit that changes this stack ends it here";
   return {
     label: "rollback",
     parts: [

@@ -43,7 +43,8 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
   const isStopped = progress === "stops" && !reasons.includes("Reconciling");
   const isInSync = reasons.length === 0;
   // A rollback or a deployment window pins a stack to a revision before its newest commit (`tip`).
-  const isAssessed = (revision === tip || isPinned(status)) && rollout !== undefined;
+  const isAtTarget = [tip, status.rollback?.to].includes(revision) || isPinned(status);
+  const isAssessed = isAtTarget && rollout !== undefined;
   return {
     name,
     ...(hold && { hold }),
