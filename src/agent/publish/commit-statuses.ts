@@ -12,6 +12,7 @@ import {
 } from "../../core/report/history/children.ts";
 import {
   type CommitState,
+  describeCommitOfChildren,
   describeCommitStatuses,
   describeEarlierCommit,
   describeLateOutcome,
@@ -46,6 +47,7 @@ type Rollouts = Pick<ChildRollout, "children" | "records">;
 
 interface Context extends Pick<PublisherContext, "setup" | "currentStatus" | "errors"> {
   readonly rollouts: Rollouts;
+  readonly source: { readonly isTipForChildren: boolean };
 }
 
 type DesiredStatus = PostedStatus & {
@@ -159,7 +161,12 @@ export class CommitStatusPublisher {
     }
     const lengthMax = forge.limits.description;
     const changed = findChangedDescendants(children, [status.revision], records);
-    const currentStatuses = describeCommitStatuses(status, lengthMax, changed, records);
+    const ofChildren = this.#context.source.isTipForChildren
+      ? describeCommitOfChildren(status, lengthMax, rollouts)
+      : undefined;
+    const currentStatuses = describeCommitStatuses(status, lengthMax, changed, records).map(
+      (each) => (each.commit === ofChildren?.commit ? ofChildren : each),
+    );
     for (const { commit, awaited } of currentStatuses) this.#track(commit).awaited = awaited;
     return [...this.#commits.values()].toReversed().flatMap((trackedCommit) => {
       const desiredStatus =

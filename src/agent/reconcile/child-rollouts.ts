@@ -29,6 +29,7 @@ export function listChildRollouts(
       isObserved: mode === "observe" || mode === "off",
       isStopped: child === undefined && !registry.isInTransition(name),
       status,
+      isTipForChildren: child?.source.isTipForChildren,
       state: registry.children.stateOf(name, status),
       changedBy: child?.rollouts.lastChange.commit,
       records,

@@ -12,6 +12,7 @@ import type { Variables } from "../../core/manifests/inputs/variables/substituti
 import type { Manifest, ScopeOf, SkippedInput } from "../../core/manifests/manifest.ts";
 import { mergeRepeatedWarnings } from "../../core/manifests/repeated-warnings.ts";
 import type { Parsed, Problem } from "../../core/model/base/problem.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
 import { kindKey, parseKind } from "../../core/model/object/object-id.ts";
 import type { Checkout } from "../../core/revisions/checkout.ts";
 import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
@@ -69,6 +70,8 @@ export type CheckOutResult =
       readonly retryAtMs?: number | undefined;
       /** The children that the readable part declares. Absent if the render has failed as a whole. */
       readonly declarations?: Declarations | undefined;
+      /** A parent's own objects, as far as they can be read. */
+      readonly readable?: readonly JsonObject[] | undefined;
     };
 
 /**
@@ -111,6 +114,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     return {
       ...secretValues.maskMessages({ ok: false, problems, skippedInputs, retryAtMs } as const),
       declarations: await readSoundDeclarations(fullContent, options, secretValues),
+      readable: options.children && content.objects.flat().map(({ body }) => body),
     };
   }
   const { skipped } = assembly.value;

@@ -43,6 +43,12 @@ export class ParentRollbackFollower {
     return answered === rollbackKeyOf(request.rollback) ? undefined : request;
   }
 
+  /** Whether the child has found that it need not follow the rollback that began at `since`. */
+  staysOutOf(since: string): boolean {
+    const { answeredRollback = "", rollback } = this.#deps.state.current?.content ?? {};
+    return answeredRollback.startsWith(`${since} `) && parseRollback(rollback)?.since !== since;
+  }
+
   /**
    * @param newest The child's newest valid revision.
    * @returns whether the state has changed.

@@ -1,7 +1,9 @@
+import { dequal } from "dequal";
 import type { Declarations } from "../../core/config/children/declarations.ts";
 import { needsDefaultBranch } from "../../core/config/children/default-branch.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
 import type { PinForChildren, Tip } from "../../core/target/facts.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackErrors } from "../runtime/errors.ts";
@@ -42,6 +44,9 @@ interface RejectedTip {
   /** Set if the errors may go away without a new commit. */
   readonly retryAtMs: number | undefined;
   readonly declarations?: Declarations | undefined;
+  readonly readable?: readonly JsonObject[] | undefined;
+  /** The earlier commit that had the same errors and objects, if this process has seen one. */
+  readonly sameAs?: string | undefined;
 }
 
 /** A checkout of the tip that has not been activated yet. */
@@ -96,6 +101,11 @@ export class TipTracker {
   /** The children that the tip declares, as far as it can be read. */
   get declarations(): Declarations | undefined {
     return this.isNewestTip ? this.newest?.checkout.declarations : this.#rejected?.declarations;
+  }
+
+  /** Whether the tip is invalid only because of an earlier commit, and changes none of the stack's own objects. */
+  get inheritsErrors(): boolean {
+    return this.#isRejected && this.#rejected?.sameAs !== undefined;
   }
 
   /** Whether the newest valid revision is of the tip, even if Git has failed since. */
@@ -282,9 +292,7 @@ export class TipTracker {
       if (result === undefined) return;
       if (result.ok) this.newest = result.value;
       if (tip === undefined) return;
-      this.#rejected = result.ok
-        ? undefined
-        : { ...result, commit: tip, retryAtMs: result.retryAtMs };
+      this.#rejected = result.ok ? undefined : rejectTip(tip, result, this.#rejected);
       if (tip === this.#unreadableCommit) this.#clearSourceError();
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
@@ -298,4 +306,15 @@ export class TipTracker {
     this.#unreadableCommit = undefined;
     if (this.#deps.errors.clear("source")) this.#deps.queue.requestPass();
   }
+}
+
+function rejectTip(
+  commit: string,
+  { declarations, problems, readable, retryAtMs }: Extract<LoadResult, { ok: false }>,
+  previous: RejectedTip | undefined,
+): RejectedTip {
+  const isSame = dequal([problems, readable], [previous?.problems, previous?.readable]);
+  const earlier = ["", commit].includes(previous?.commit ?? "") ? undefined : previous?.commit;
+  const sameAs = isSame ? (previous?.sameAs ?? earlier) : undefined;
+  return { commit, problems, retryAtMs, declarations, readable, sameAs };
 }

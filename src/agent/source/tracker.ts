@@ -199,6 +199,15 @@ export class SourceTracker {
     return this.#tip.declarations;
   }
 
+  /** Whether the stack does not run its tip, but the tip changes none of its own objects either. */
+  get isTipForChildren(): boolean {
+    const rollback = this.pins.requestedRollback;
+    const isAfterRollback = rollback?.seen !== undefined && rollback.seen.commit !== this.tip;
+    return this.#tip.state === "valid"
+      ? isAfterRollback && !rollback.seen?.isHeld
+      : this.#tip.inheritsErrors;
+  }
+
   /** The values in the active revision that must not be published. */
   get privateValues(): PrivateValues {
     const { secrets, activeOptions } = this.inputs;

@@ -78,7 +78,7 @@ export class StackDependencies {
     this.#deps = deps;
     this.overrides = new SourceOverrides(deps.setup, deps.otherStacks);
     this.cleared = new ClearedCommit(deps);
-    this.#rollbackOrder = new RollbackOrder(deps.setup, (name) => deps.registry.get(name)?.status);
+    this.#rollbackOrder = new RollbackOrder(deps.setup, (name) => deps.registry.get(name));
     this.#startedAtMs = deps.setup.ports.clock.now();
   }
 

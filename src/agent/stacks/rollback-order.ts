@@ -8,6 +8,7 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
 import { reasonInfo } from "../../core/rollout/reasons.ts";
+import type { RunningStack } from "../children/running-stack.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
 /**
@@ -19,16 +20,16 @@ export const REPORT_WAIT_MS = 15_000;
 /** When an ancestor rolls back, orders the rollbacks of its descendants: dependents go first. */
 export class RollbackOrder {
   readonly #setup: StackSetup;
-  readonly #statusOf: (name: string) => StackStatus | undefined;
+  readonly #stackOf: (name: string) => RunningStack | undefined;
   /**
    * The wait for one rollback. Once it is over it does not start again, because this stack's rollout may
    * make its dependents unready.
    */
   #wait: { readonly since: string; readonly startMs: number; isOver: boolean } | undefined;
 
-  constructor(setup: StackSetup, statusOf: (name: string) => StackStatus | undefined) {
+  constructor(setup: StackSetup, stackOf: (name: string) => RunningStack | undefined) {
     this.#setup = setup;
-    this.#statusOf = statusOf;
+    this.#stackOf = stackOf;
   }
 
   /**
@@ -54,8 +55,11 @@ export class RollbackOrder {
       descendsFrom(each, inheritedFrom),
     );
     const unfinishedDependent = dependents.find(({ name }) => {
-      const status = this.#statusOf(name);
-      const hasReported = status?.rollback?.since === since && status.tip === status.revision;
+      const { source, status } = this.#stackOf(name) ?? {};
+      if (source?.pins.parentRollback.staysOutOf(since)) return false;
+      const hasReported =
+        status?.rollback?.since === since &&
+        [status.tip, status.rollback.to].includes(status.revision);
       if (!hasReported) return waitedMs < REPORT_WAIT_MS;
       return (
         rolloutOf(status) === "incomplete" &&

@@ -72,7 +72,10 @@ export function selectEntriesToKeep<Stored extends Entry>(
   const from = facts.beginsRollout ? running : (rollouts[0] ?? running);
   const wanted = [
     ...rollouts.slice(0, 1),
-    ...listGood(rollouts, { from, comparesContent }).slice(0, facts.targetsMax),
+    ...listGood(rollouts, { from, comparesContent, rollback: "requested" }).slice(
+      0,
+      facts.targetsMax,
+    ),
     // An ancestor's last good commit is older than this stack's own while another child fails.
     ...facts.ancestorHistories.flatMap((each) => findRolloutsAtLastGood(each, rollouts)),
     // A new commit is compared with this one, to see whether it ends the rollback.

@@ -400,6 +400,8 @@ async function parseSelection(
     const parsed = await parseRendered(output, cache, variables, options);
     if (!parsed.ok && slot !== undefined && !isBuilt && containsOnlyDeclarations(text, options)) {
       brokenDeclarations.push({ path, text, problems: parsed.problems });
+      const value = { manifests: parsed.readableManifests, skippedInputs: [], warnings: [] };
+      builtFiles.push({ ok: true, value });
       continue;
     }
     const cached = { parsed, textLength: text.length, hasSkipMarker };

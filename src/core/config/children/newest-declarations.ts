@@ -119,7 +119,17 @@ export function listChangedChildren(a: Declarations, b: Declarations): readonly 
 
 /** The keys that choose a release. A child's own rollback undoes them, because its stored revision has them. */
 const RELEASE_KEYS: ReadonlySet<string> = new Set([
-  ...["helm", "kustomize", "substitute", "commonMetadata", "branch", "tag", "commit", "semver"],
+  ...[
+    "helm",
+    "kustomize",
+    "substitute",
+    "commonMetadata",
+    "branch",
+    "tag",
+    "commit",
+    "semver",
+    "revision",
+  ],
   ...["targetRevision", "directory"],
   ...[
     "chart",

@@ -57,5 +57,5 @@ export function findChildTarget(
   const inPlace = earlier.filter(
     ({ location }) => location?.namespace === ranThen?.location?.namespace,
   );
-  return findLastGood(inPlace) ?? ranThen;
+  return findLastGood(inPlace, { rollback: "requested" }) ?? ranThen;
 }

@@ -68,7 +68,11 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
   const from = current === undefined ? newest : revisionOf(current.from, current.fromInputs);
   const target =
     to === undefined
-      ? findLastGood(records, { from, comparesContent, isAutomatic: request.isAutomatic })
+      ? findLastGood(records, {
+          from,
+          comparesContent,
+          rollback: request.isAutomatic ? "automatic" : "requested",
+        })
       : findRolloutOfCommit(request, to, from);
   if (target === undefined) {
     return refuse(

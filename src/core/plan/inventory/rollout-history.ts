@@ -114,8 +114,11 @@ interface GoodRolloutOptions {
    * children.
    */
   readonly comparesContent?: boolean | undefined;
-  /** Set if the stack's own objects are failing, so that they must go back too. */
-  readonly isAutomatic?: boolean | undefined;
+  /**
+   * Set to find the target of a rollback, which may be a parent's `partial` rollout. An `automatic` one must
+   * undo a change of the stack's own objects.
+   */
+  readonly rollback?: "requested" | "automatic";
 }
 
 /** The newest rollout that succeeded, ran well, and was not rolled back later. */
@@ -129,7 +132,10 @@ export function findLastGood(
 /** Whether a rollback from `revision` has a rollout to return to. That of `revision` may not be recorded yet. */
 export function hasRollbackTarget(records: readonly RolloutRecord[], revision: string): boolean {
   const [from] = records;
-  return findLastGood(records, from?.commit === revision ? { from } : {}) !== undefined;
+  return (
+    findLastGood(records, { ...(from?.commit === revision && { from }), rollback: "requested" }) !==
+    undefined
+  );
 }
 
 /**
@@ -145,15 +151,15 @@ export function mayHaveFailed(newest: RolloutRecord, earlier: readonly RolloutRe
 /** One rollout for each good pair of commit and inputs, newest first. */
 export function listGood(
   records: readonly RolloutRecord[],
-  { from, comparesContent, isAutomatic }: GoodRolloutOptions = {},
+  { from, comparesContent, rollback }: GoodRolloutOptions = {},
 ): readonly RolloutRecord[] {
   function keysOf({ commit, inputs, content }: Revision): readonly string[] {
     return [`${commit} ${inputs}`, ...(comparesContent === true && content ? [content] : [])];
   }
   /** Each child goes back to a good rollout of its own, so only the parent's own objects count. */
   function isGoodForParent({ content, partial }: RolloutRecord, index: number): boolean {
-    if (partial !== true) return false;
-    if (content === from?.content) return isAutomatic !== true;
+    if (partial !== true || rollback === undefined) return false;
+    if (content === from?.content) return rollback === "requested";
     const end = records.findIndex((each, at) => at > index && each.content !== content);
     return records.at(end < 0 ? -1 : end - 1)?.outcome === "succeeded";
   }

@@ -19,6 +19,8 @@ export interface ChildRollout {
   readonly isStopped?: boolean;
   /** Without the stacks in `children`. `undefined` while it is starting, or has not assessed its commit. */
   readonly status: StackStatus | undefined;
+  /** Set if it is invalid or rolled back, and its tip changes only stacks below it. */
+  readonly isTipForChildren?: boolean | undefined;
   /** The summary of `status`. */
   readonly state: ChildState;
   /** The commit of the parent that last changed it. `undefined` while that is unknown. */
@@ -187,10 +189,11 @@ export function isStillChangedBy({ changedBy, status }: ChildRollout, commit: st
 
 /** A child with children of its own also records the commits that change only them. */
 function onlyPassesOn(
-  { children, records: [newest], status }: ChildRollout,
+  { children, isTipForChildren, records: [newest], status }: ChildRollout,
   commits: readonly string[],
 ): boolean {
   if (children.length === 0 || status === undefined || newest?.trigger === "inputs") return false;
+  if (isTipForChildren === true) return commits.includes(status.tip);
   return status.revision === status.tip && !changesOwnObjects(status, commits);
 }
 

@@ -12,7 +12,7 @@ import { createObjectNamer, groupByTier } from "../messages/objects.ts";
 import { describeStack } from "../messages/overview.ts";
 import { type ChildState, childStateOf, summarizeChildren } from "../status/children.ts";
 import { assess } from "../verdict/assessment.ts";
-import { type ChildRollout, changesOwnObjects } from "./children.ts";
+import { type ChildRollout, changesOwnObjects, findChangedDescendants } from "./children.ts";
 import { findLateFailureOf, withoutUnblamed } from "./commit-blame.ts";
 
 /** Forges cut a description short, and the cause follows the names of the children. */
@@ -81,6 +81,20 @@ export function describeEarlierCommit(
   { children, records }: Pick<ChildRollout, "children" | "records">,
 ): CommitState {
   return toCommitState(commit, describeCommit(stack, commit, children, records), lengthMax);
+}
+
+/**
+ * The commit status of a tip that only the children roll out, while their parent is invalid or rolled back.
+ * `undefined` if it changes none of them, or one that stays rolled back.
+ */
+export function describeCommitOfChildren(
+  stack: StackStatus,
+  lengthMax: number,
+  { children, records }: Pick<ChildRollout, "children" | "records">,
+): CommitState | undefined {
+  const changed = findChangedDescendants(children, [stack.tip], records);
+  if (changed.length === 0 || changed.some(({ status }) => status?.rollback)) return undefined;
+  return describeEarlierCommit(stack, lengthMax, stack.tip, { children: changed, records });
 }
 
 /**

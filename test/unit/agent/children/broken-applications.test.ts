@@ -93,7 +93,7 @@ test.each<[string, Record<string, string>, Record<string, string>, string]>([
     "an invalid parent whose child gets an object",
     BROKEN_PARENT,
     { "team/x.yaml": NAMELESS, "db/y.yaml": CLAIM },
-    "pgdata reader",
+    "reader",
   ],
 ])("an application with %s holds only what it could own", async (_, files, changes, held) => {
   const agent = await runArgoParent({ ...WEB, ...ORPHANS, ...files }, SETTINGS);

@@ -137,23 +137,6 @@ describe("a parent stack", () => {
     });
   });
 
-  test("holds the children that a commit changes while its own files in that commit are invalid", async () => {
-    const agent = await runParent(FOLDER_CHILD_FILES);
-    await agent.push({
-      "clusters/prod/x.yaml": "apiVersion: v1\nkind: Secret\ndata: [",
-      "apps/a/a.yaml": configMapText("a", "2"),
-    });
-    expect(liveValue(agent, "a/a")).toBe("1");
-    expect(agent.statusOf("a")).toMatchObject({
-      inSync: false,
-      refusals: [{ code: "held-by-parent" }],
-    });
-    expect(agent.statusOf("b")?.inSync).toBe(true);
-    await agent.push({ "clusters/prod/x.yaml": null });
-    expect(liveValue(agent, "a/a")).toBe("2");
-    expect(agent.statusOf("prod")?.inSync).toBe(true);
-  });
-
   test("in observe mode lets none of its descendants write", async () => {
     const agent = await runParent(
       {

@@ -92,7 +92,7 @@ describe("after a restart, a child with an invalid declaration", () => {
   test("still runs its own children", async () => {
     const agent = await runParent({ ...child("team", PARENT), ...child("db", {}, "team") });
     await agent.restart({ ...child("team", { sorce: {} }), ...NEW_VALUE });
-    expect(await deleteAndReadRestoredValue(agent)).toBe("1");
+    expect(await deleteAndReadRestoredValue(agent)).toBe("2");
     expect(agent.deletes()).toEqual([]);
   });
 

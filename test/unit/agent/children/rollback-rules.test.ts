@@ -89,7 +89,7 @@ test("a child is rolled back before the children that it depends on", async () =
   expect(applied).toEqual(["web", "api", "db"]);
 });
 
-test("a parent that is rolled back while it renders a commit does not pass that on", async () => {
+test("a parent that is rolled back while it renders a commit keeps its child from applying that", async () => {
   const agent = await runParent({
     ...child("db"),
     "clusters/prod/own.yaml": configMapText("own", "1"),
@@ -106,11 +106,11 @@ test("a parent that is rolled back while it renders a commit does not pass that 
   requestRollback(agent.cluster, "prod", agent.clock.now());
   await agent.clock.advance(500);
   agent.repository("prod").onRequest = () => undefined;
-  const tips = new Set();
-  agent.cluster.onRequest = () => void tips.add(agent.stackOf("db").source.tip);
+  const values = new Set();
+  agent.cluster.onRequest = () => void values.add(valueOfDb(agent));
   render.fire();
   await agent.clock.advance(30_000);
-  expect(tips).not.toContain(agent.repository("prod").tip);
+  expect(values).not.toContain("3");
   expect(valueOfDb(agent)).toBe("1");
 });
 

@@ -105,15 +105,3 @@ test("the children are listed after ten seconds if Git hangs", async () => {
   await agent.clock.advance(3_000);
   expect(agent.shown("web")).toMatchObject({ inSync: false, notEnforcing: {} });
 });
-
-test("an invalid commit of a grandparent is not reported as an unreadable repository", async () => {
-  const agent = await runFamily();
-  await agent.restart({
-    "clusters/prod/bad.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata: {}",
-  });
-  await agent.clock.advance(60_000);
-  expect(agent.shown("team")?.refusals[0]?.message).toContain("stack prod, rejects commit");
-  expect(agent.shown("one")?.refusals).toMatchObject([
-    { message: "its parent, stack team, waits for its own parent" },
-  ]);
-});

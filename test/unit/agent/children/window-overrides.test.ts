@@ -95,14 +95,24 @@ test("a released child is not in sync while the window holds its removal", async
   expect(agent.statusOf("web")).toMatchObject({ inSync: false, window: { inheritedFrom: "prod" } });
 });
 
-test("a parent that restarts at an invalid tip records no rollout for a released child", async () => {
+test("behind an invalid parent, children keep to its window, and a trailer still releases one", async () => {
   const agent = await runFrozen();
-  await agent.push({ ...app("mail", "1"), "NOTES.md": "" });
-  await agent.push({ ...app("mail", "2"), ...app("web", "fix") }, overriding("web"));
   await agent.push({ "clusters/prod/bad.yaml": "kind: ConfigMap" });
-  await agent.openWindow();
+  await agent.push(app("web", "fix"), overriding("web"));
   await agent.restart();
-  expect(agent.stackOf("prod")?.rollouts.records).toHaveLength(1);
+  expect(agent.values()).toEqual(["1", "fix"]);
+  await agent.openWindow();
+  expect(agent.values()).toEqual(["2", "fix"]);
+});
+
+test("a parent that is repaired in a closed window does not take its children back", async () => {
+  const agent = await runFrozen();
+  await agent.push({ "clusters/prod/bad.yaml": "kind: ConfigMap" });
+  await agent.push({ ...app("web", "fix"), ...app("new", "1") }, overriding("prod"));
+  await agent.restart({ "clusters/prod/bad.yaml": configMapText("own", "1") });
+  await agent.clock.advance(30_000);
+  expect(agent.values(["web/a", "new/a", "shop/own"])).toEqual(["fix", "1", undefined]);
+  expect(agent.statusOf("new")?.removed).toBeUndefined();
 });
 
 test("a released child is not written again when the window opens", async () => {

@@ -196,7 +196,7 @@ test("a failed first rollout is not rolled back, because there is no earlier one
   expect(agent.pulls()).toEqual([]);
 });
 
-test("a parent whose own object fails is rolled back, and its children start no rollback of their own", async () => {
+test("a parent whose own object fails is rolled back, and takes its changed children along", async () => {
   const agent = await runFailingParent(FILES);
   await agent.pushAndWait({
     "clusters/prod/own.yaml": configMapText("own", "bad"),
@@ -204,7 +204,7 @@ test("a parent whose own object fails is rolled back, and its children start no 
     "apps/db/a.yaml": configMapText("a", "2"),
   });
   expect(agent.statusOf("prod")?.rollback).toMatchObject({ automatic: true });
-  expect(agent.stackOf("db")?.state.current?.content.rollback ?? "").toBe("");
+  expect(agent.statusOf("db")?.rollback).toMatchObject({ inheritedFrom: "prod" });
   expect(Object.keys(agent.proposed())).toEqual(["clusters/prod/own.yaml"]);
 });
 

@@ -320,3 +320,29 @@ test("a parent's unmet health check fails the release of a child, whose objects 
   expect(prod.statusOf("prod")?.healthChecks).toHaveLength(1);
   expect(prod.finalStatesOf(commit).at(-1)).toBe("failure");
 });
+
+test("behind an invalid parent, a commit to a child is judged by that child", async () => {
+  const agent = await runProd();
+  const typo = await agent.push({ "clusters/prod/own.yaml": INVALID });
+  const fix = await agent.push(release("web", "2"));
+  const mixed = await agent.push({
+    ...release("web", "3"),
+    "clusters/prod/more.yaml": configMapText("more", "1"),
+  });
+  expect([typo, fix, mixed].map(agent.finalStatesOf)).toEqual([
+    ["failure"],
+    ["success"],
+    ["failure"],
+  ]);
+});
+
+test.each([
+  ["a child", release("mail", "2")],
+  ["the parent's objects", { "clusters/prod/own.yaml": configMapText("own", "2") }],
+])("after a rollback of %s, a commit to another child succeeds", async (_, change) => {
+  const agent = await runProd({ "clusters/prod/own.yaml": configMapText("own", "1") });
+  await agent.push(change);
+  requestRollback(agent.cluster, "prod", agent.clock.now());
+  await agent.clock.advance(20_000);
+  expect(agent.finalStatesOf(await agent.push(release("web", "2")))).toEqual(["success"]);
+});

@@ -74,18 +74,28 @@ test("a parent's rollback also rolls back its children and their declarations, u
 });
 
 test.each([
-  ["a child's file", webFilesWith("fixed")],
-  ["a declaration", dbChartAt("2.0.1")],
-  ["a child that the rollback has removed", { "apps/new/a.yaml": configMapText("a", "fixed") }],
-])("a change of %s ends the parent's rollback", async (_, change) => {
+  ["a child's file", webFilesWith("fixed"), ["1.0.0", "fixed", undefined]],
+  ["a declaration", dbChartAt("2.0.1"), ["2.0.1", "good", undefined]],
+  [
+    "a child that the rollback has removed",
+    { "apps/new/a.yaml": configMapText("a", "fixed") },
+    ["1.0.0", "good", "fixed"],
+  ],
+])("a change of %s ends the parent's rollback for that child alone", async (_, change, values) => {
   const agent = await runParentWithBadCommit();
   await agent.rollBack("prod");
   await agent.push(change);
+  await agent.restart();
+  expect(agent.values()).toEqual(values);
+});
+
+test("the parent is in sync again once Git has changed each child of its rollback", async () => {
+  const agent = await runParentWithBadCommit();
+  await agent.rollBack("prod");
+  await agent.push({ ...webFilesWith("fixed"), ...dbChartAt("2.0.1"), "apps/new/a.yaml": null });
   await agent.clock.advance(10_000);
-  expect([agent.statusOf("prod")?.rollback, agent.statusOf("prod")?.inSync]).toEqual([
-    undefined,
-    true,
-  ]);
+  expect(agent.values()).toEqual(["2.0.1", "fixed", undefined]);
+  expect(agent.statusOf("prod")?.inSync).toBe(true);
 });
 
 test("a commit that is invalid for a child does not end the parent's rollback", async () => {
@@ -148,13 +158,13 @@ test("a chart child can be rolled back on its own, until its declaration changes
   expect([agent.values()[0], agent.statusOf("prod")?.inSync]).toEqual(["2.0.1", true]);
 });
 
-test("during a rollback, a preview compares with the base commit, not the rolled-back revision", async () => {
+test("during a rollback, a preview shows what the merge changes in the rolled-back child", async () => {
   const agent = await runPreviewedParent();
   await agent.advanceBase({ "apps/a/a.yaml": configMapText("a", "bad") });
   requestRollback(agent.cluster, "prod", agent.clock.now());
   await agent.clock.advance(20_000);
   const comment = await agent.preview({ "apps/a/a.yaml": configMapText("a", "fixed") });
-  expect(comment).toMatch(/- +bad\n\+ +fixed/);
+  expect(comment).toMatch(/- +old\n\+ +fixed/);
   expect([liveValue(agent.cluster, "a/a"), agent.statusOf("prod")?.rollback?.to]).toEqual([
     "old",
     agent.firstCommit,

@@ -161,7 +161,7 @@ test.each(["db", "prod"])(
   },
 );
 
-test("a child with its own repository still follows that repository during the parent's rollback, and can be rolled back on its own", async () => {
+test("a child with its own repository goes back with its declaration until that repository changes it, and can be rolled back on its own", async () => {
   const url = "https://git.example/team/other";
   const children = { from: ["lockstep"], allow: { repositories: [url] } };
   const prod = await runProd(parentFilesWith("good"), { children });
@@ -183,12 +183,12 @@ test("a child with its own repository still follows that repository during the p
     "prod",
   ]);
   await pushOther("2 ${X}");
-  expect([prod.value("b"), prod.statusOf("web")?.rollback]).toEqual(["2 good", undefined]);
+  expect([prod.value("b"), prod.statusOf("web")?.rollback]).toEqual(["2 bad", undefined]);
   expect(prod.statusOf("prod")?.rollback).toBeDefined();
   await prod.rollBack("web");
   await pushOther("2 ${X}", { "README.md": "" });
   await prod.restart();
   expect(prod.value("b")).toBe("1 good");
   await pushOther("3 ${X}");
-  expect(prod.value("b")).toBe("3 good");
+  expect(prod.value("b")).toBe("3 bad");
 });

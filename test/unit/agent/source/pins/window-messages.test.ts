@@ -62,6 +62,7 @@ describe("a fix that a window holds when the stack is rolled back", () => {
     const fixWaitingText = `${prod.fixCommit.slice(0, 7)} ${WAITING_TEXT}`;
     expect(prod.takeNotifications()).toMatchObject([
       { event: "rollback", next: expect.stringContaining(fixWaitingText) },
+      { event: "held", summary: `child web: ${fixWaitingText}` },
     ]);
     await prod.restart();
     const { status } = prod.stack();

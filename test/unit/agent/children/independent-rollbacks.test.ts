@@ -1,0 +1,179 @@
+import { assert, expect, test } from "vitest";
+import { checkRollback } from "../../../../src/agent/operations/rollback.ts";
+import { resume } from "../../../../src/cli/commands/suspend.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
+import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { parseRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
+import { stackDocument } from "../../../support/agent/child-stacks.ts";
+import { runFailingParent } from "../../../support/agent/failing-parent.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { stateText } from "../../../support/agent/pins.ts";
+
+function app(name: string, value: string) {
+  return { [`apps/${name}/a.yaml`]: configMapText("a", value) };
+}
+
+function own(value: string) {
+  return { "clusters/prod/own.yaml": configMapText("own", value) };
+}
+
+function declare(name: string, spec: JsonObject) {
+  const source = { path: `apps/${name}` };
+  return { [`clusters/prod/${name}.yaml`]: stackDocument(name, { source, ...spec }) };
+}
+
+/** The parent `prod` with the children `a` and `b`. The cluster rejects the values "bad" and "worse". */
+async function runTeams(files = {}) {
+  const agent = await runFailingParent(
+    { ...app("a", "1"), ...app("b", "1"), ...own("1"), ...files },
+    { onFailure: {} },
+  );
+  return {
+    ...agent,
+    values: () => ["a/a", "b/a"].map(agent.valueOf),
+    /** @returns the outcome that `lockstep rollback` reports. */
+    async rollBack(stack = "prod", to?: string): Promise<string> {
+      const choice = chooseRollback({
+        stack,
+        to,
+        records: parseRollouts(stateText(agent.cluster, stack, "rollouts")),
+        current: parseRollback(stateText(agent.cluster, stack, "rollback")),
+        reason: "",
+        nowMs: agent.clock.now(),
+      });
+      assert(choice.kind === "chosen");
+      await agent.editState(stack, { rollback: JSON.stringify(choice.rollback) });
+      const progress = checkRollback(agent.stackOf(stack), choice.rollback);
+      await agent.clock.advance(1_000);
+      return (await progress).outcome;
+    },
+    async resume(stack: string): Promise<void> {
+      const resumed = resume(agent.stackOf(stack));
+      await agent.clock.advance(10_000);
+      await resumed;
+    },
+  };
+}
+
+test.each(["prod", "a"])(
+  "a sibling's release leaves a child rolled back, until %s is resumed",
+  async (stack) => {
+    const agent = await runTeams();
+    await agent.push(app("a", "2"));
+    expect(await agent.rollBack()).toBe("rolled-back");
+    await agent.push(app("b", "2"));
+    await agent.restart(app("b", "3"));
+    expect(agent.values()).toEqual(["1", "3"]);
+    expect(agent.stackOf("a").health.isRolledBack).toBe(true);
+    await agent.resume(stack);
+    expect(agent.values()).toEqual(["2", "3"]);
+    expect(agent.statusOf("prod")?.inSync).toBe(true);
+  },
+);
+
+test("a child that the undone commit did not change is not rolled back", async () => {
+  const agent = await runTeams();
+  await agent.push(app("a", "2"));
+  await agent.rollBack();
+  expect(agent.statusOf("b")?.inSync).toBe(true);
+});
+
+test("a child's release leaves the parent's own objects rolled back, until Git changes those", async () => {
+  const agent = await runTeams();
+  await agent.push({ ...own("2"), ...app("a", "2") });
+  await agent.rollBack();
+  await agent.push({ ...app("b", "2"), ...app("c", "1") });
+  await agent.restart();
+  expect(["shop/own", "b/a", "c/a"].map(agent.valueOf)).toEqual(["1", "2", "1"]);
+  await agent.push(own("3"));
+  expect(["shop/own", "a/a"].map(agent.valueOf)).toEqual(["3", "1"]);
+});
+
+test("beside a broken sibling, a child goes back by one release", async () => {
+  const agent = await runTeams();
+  await agent.pushAndWait(app("a", "bad"));
+  for (const value of ["1.1", "1.2", "1.3"]) await agent.pushAndWait(app("b", value));
+  expect(await agent.rollBack()).toBe("rolled-back");
+  expect(agent.values()).toEqual(["1", "1.2"]);
+});
+
+test("a second rollback of the parent undoes only the newer release, and so does its end", async () => {
+  const agent = await runTeams();
+  await agent.push(app("a", "2"));
+  await agent.rollBack();
+  await agent.push(app("b", "2"));
+  await agent.push(app("b", "3"));
+  expect(await agent.rollBack()).toBe("rolled-back");
+  expect(agent.values()).toEqual(["1", "2"]);
+  await agent.resume("prod");
+  expect(agent.values()).toEqual(["1", "3"]);
+});
+
+test("children follow when the parent's rollback gets another target", async () => {
+  const agent = await runTeams();
+  const second = await agent.push(app("a", "2"));
+  await agent.push(app("b", "2"));
+  await agent.rollBack("prod", agent.firstCommit);
+  expect(agent.values()).toEqual(["1", "1"]);
+  await agent.rollBack("prod", second);
+  expect(agent.values()).toEqual(["2", "1"]);
+});
+
+test("a child never goes back to a commit that it missed while it was suspended", async () => {
+  const agent = await runTeams();
+  await agent.editState("b", { suspendedSince: new Date(agent.clock.now()).toISOString() });
+  await agent.push({ ...app("a", "2"), ...app("b", "missed") });
+  await agent.push({ ...app("a", "3"), ...app("b", "3") });
+  await agent.editState("b", { suspendedSince: "" });
+  await agent.rollBack();
+  expect(agent.values()).toEqual(["2", "1"]);
+});
+
+test("a child that waited for the undone release does not go on to its own part of it", async () => {
+  const agent = await runTeams(declare("b", { dependsOn: ["a"] }));
+  await agent.pushAndWait({ ...app("a", "bad"), ...app("b", "2") });
+  await agent.rollBack();
+  await agent.push(app("a", "3"));
+  expect(agent.values()).toEqual(["3", "1"]);
+});
+
+test("a change that waited since before the target is not held by the rollback", async () => {
+  const agent = await runTeams();
+  await agent.editState("b", { suspendedSince: new Date(agent.clock.now()).toISOString() });
+  await agent.push({ ...app("a", "2"), ...app("b", "2") });
+  await agent.push(app("a", "3"));
+  await agent.rollBack();
+  await agent.editState("b", { suspendedSince: "" });
+  expect(agent.values()).toEqual(["2", "2"]);
+});
+
+test("a child that moved to another namespace goes back with its declaration, and stays", async () => {
+  const agent = await runTeams();
+  await agent.push(declare("a", { namespace: "moved" }));
+  await agent.rollBack();
+  await agent.push(app("b", "2"));
+  await agent.restart();
+  expect(["a/a", "moved/a", "b/a"].map(agent.valueOf)).toEqual(["1", undefined, "2"]);
+});
+
+test("a grandchild stays rolled back while its sibling releases, until the root is resumed", async () => {
+  const children = { folders: ["/team/*"] };
+  const team = stackDocument("team", { source: { path: "empty" }, children });
+  function member(name: string, value: string) {
+    return { [`team/${name}/a.yaml`]: configMapText("a", value) };
+  }
+  const agent = await runTeams({
+    "clusters/prod/team.yaml": team,
+    "empty/README.md": "",
+    ...member("x", "1"),
+    ...member("y", "1"),
+  });
+  await agent.push(member("x", "2"));
+  expect(await agent.rollBack()).toBe("rolled-back");
+  await agent.push(member("y", "2"));
+  await agent.restart();
+  expect(["x/a", "y/a"].map(agent.valueOf)).toEqual(["1", "2"]);
+  await agent.resume("prod");
+  expect(agent.valueOf("x/a")).toBe("2");
+});

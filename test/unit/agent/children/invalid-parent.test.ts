@@ -1,0 +1,133 @@
+import { describe, expect, test } from "vitest";
+import { RenderError } from "../../../../src/core/manifests/render/error.ts";
+import type { Renderer } from "../../../../src/ports/renderer.ts";
+import { application, runArgoParent } from "../../../support/agent/argocd-parent.ts";
+import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { liveValue } from "../../../support/agent/pins.ts";
+import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
+
+const TYPO = "apiVersion: v1\nkind: ConfigMap\ndata: [";
+
+function app(name: string, value: string) {
+  return { [`apps/${name}/a.yaml`]: configMapText("a", value) };
+}
+
+function own(value: string) {
+  return { "clusters/prod/own.yaml": configMapText("own", value) };
+}
+
+function withVariable(name: string, X: string): string {
+  const spec = { source: { path: name }, substitute: { vars: { X } } };
+  return stackDocument(name, spec);
+}
+
+describe.each(["push", "restart"] as const)(
+  "after a %s with a typo in a parent's manifest",
+  (step) => {
+    test("children follow Git and new ones are installed, but its objects stay", async () => {
+      const agent = await runParent({ ...own("1"), ...app("a", "1") });
+      await agent.push({ "clusters/prod/typo.yaml": TYPO, ...own("2") });
+      await agent[step]({ ...app("a", "fix"), ...app("new", "1") });
+      const values = ["shop/own", "a/a", "new/a"].map((id) => liveValue(agent.cluster, id));
+      expect(values).toEqual(["1", "fix", "1"]);
+      expect(agent.statusOf("a")?.inSync).toBe(true);
+      expect(agent.statusOf("prod")).toMatchObject({ inSync: false, problems: [{}] });
+    });
+
+    test("no child is removed until it is repaired", async () => {
+      const agent = await runParent({ ...app("a", "1"), ...app("b", "1") });
+      await agent[step]({ "clusters/prod/typo.yaml": TYPO, "apps/a/a.yaml": null });
+      expect(agent.deletes()).toEqual([]);
+      await agent.push({ "clusters/prod/typo.yaml": null });
+      expect(agent.has("ConfigMap/a/a")).toBe(false);
+    });
+
+    test("a new folder that the unreadable file names gets no default settings", async () => {
+      const agent = await runParent(app("a", "1"));
+      await agent[step]({ "clusters/prod/typo.yaml": `${TYPO}\npath: apps/db`, ...app("db", "1") });
+      expect(agent.configOf("db")).toBeUndefined();
+    });
+  },
+);
+
+describe("an app of apps with an unreadable file", () => {
+  const FILES = {
+    "clusters/prod/web.yaml": application("web"),
+    "web/a.yaml": configMapText("web", "1"),
+  };
+
+  test("installs a sound Application, and a running one releases", async () => {
+    const agent = await runArgoParent(FILES);
+    await agent.push({ "clusters/prod/broken.yaml": "kind: Application\nspec: [" });
+    await agent.push({
+      "clusters/prod/new.yaml": application("new"),
+      "new/a.yaml": configMapText("new", "1"),
+      "web/a.yaml": configMapText("web", "2"),
+    });
+    expect(agent.values()).toEqual({ new: "1", web: "2" });
+  });
+
+  test("keeps the last valid form of the Application in it, also after a restart", async () => {
+    const agent = await runArgoParent(FILES);
+    await agent.push({ "clusters/prod/web.yaml": "kind: Application\nspec: [" });
+    await agent.restart({ "web/a.yaml": configMapText("web", "2") });
+    expect(agent.values()).toEqual({ web: "2" });
+  });
+});
+
+test("a restart never returns a child to a declaration that it has left behind an invalid parent", async () => {
+  const agent = await runParent({
+    "clusters/prod/db.yaml": withVariable("db", "old"),
+    "db/a.yaml": configMapText("a", "${X}"),
+  });
+  await agent.push({
+    "clusters/prod/typo.yaml": TYPO,
+    "clusters/prod/db.yaml": withVariable("db", "new"),
+  });
+  expect(liveValue(agent.cluster, "shop/a")).toBe("new");
+  await agent.restart({ "clusters/prod/db.yaml": TYPO });
+  await agent.restart();
+  expect(liveValue(agent.cluster, "shop/a")).toBe("new");
+});
+
+test("if the parent's render fails as a whole, its children keep their declarations and follow Git", async () => {
+  const kustomize: Renderer = {
+    markers: ["kustomization.yaml"],
+    async prepare({ path }, { commit, source }) {
+      const more = await source.findFile(commit, "clusters/prod/k/more.yaml");
+      async function run() {
+        if (more) throw new RenderError({ where: path, what: "fails", expected: "" });
+        return [{ path, text: withVariable("db", "kept"), isBuilt: true }];
+      }
+      return { key: commit, accessedPaths: new Set(), run };
+    },
+  };
+  const manager = runFakeManager();
+  manager.hooks.renderers = [kustomize, ...PLAIN_RENDERERS];
+  const files = {
+    "clusters/prod/k/kustomization.yaml": "",
+    "db/a.yaml": configMapText("a", "${X}"),
+  };
+  const agent = await runParent(files, {}, manager);
+  await agent.restart({
+    "clusters/prod/k/more.yaml": "",
+    "db/a.yaml": configMapText("a", "${X} 2"),
+  });
+  expect(agent.statusOf("prod")?.problems).toHaveLength(1);
+  expect(liveValue(agent.cluster, "shop/a")).toBe("kept 2");
+});
+
+test("a typo in one document of a file stops only that declaration", async () => {
+  const sound = `apiVersion: lockstep.dev/v1\nkind: Stack\nmetadata: { name: db }\nspec: { source: { path: db } }\n`;
+  const agent = await runParent({
+    "clusters/prod/all.yaml": sound,
+    "db/a.yaml": configMapText("a", "1"),
+  });
+  await agent.push({
+    "clusters/prod/all.yaml": `${sound}---\napiVersion: lockstep.dev/v1\nkind: Stack\nspec: [`,
+    "db/a.yaml": configMapText("a", "2"),
+  });
+  expect(liveValue(agent.cluster, "shop/a")).toBe("2");
+});
