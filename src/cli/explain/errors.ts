@@ -81,7 +81,7 @@ const AGENT_ERRORS: Readonly<Record<AgentErrorCode, ErrorText>> = {
     "Change what the error names.",
   ],
   "held-by-parent": [
-    "A child waits for a commit that its parent has not read, rejects or may not apply.",
+    "A child waits for a commit that its parent has not read, or cannot pass on.",
   ],
   "lost-race": ["Every push was rejected, because another client had pushed first."],
   "push-refused": [

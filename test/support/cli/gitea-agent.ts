@@ -131,6 +131,7 @@ export async function openGiteaAgent(
   return {
     repository,
     namespace,
+    push,
     start,
     stop,
     until,
@@ -138,6 +139,11 @@ export async function openGiteaAgent(
     listPullRequests,
     /** Runs another command of the CLI. */
     run: async (...args: string[]) => lockstep(args, { folder, env, main }),
+    /** The statuses on the page, by name. */
+    async statuses() {
+      const { stacks } = await (await fetch(`${workspace.pageUrl}/status.json`)).json();
+      return Object.fromEntries(stacks.map((each) => [each.name, each]));
+    },
     /** Runs kubectl in the stack's namespace. A string is split at its spaces. */
     kubectl: async (command: string, ...more: string[]) =>
       runKubectl(["-n", namespace, ...command.split(" "), ...more]),
