@@ -12,11 +12,14 @@ import {
   parseChildrenAhead,
 } from "../../core/plan/inventory/children-ahead.ts";
 import { rollbackKeyOf } from "../../core/plan/inventory/stored-rollback.ts";
+import type { Target } from "../../core/target/target.ts";
+import type { Checkout } from "../source/checkout.ts";
+import type { SourceTracker } from "../source/tracker.ts";
 import type { RunningStack } from "./running-stack.ts";
 
 /** What the children get while they follow commits that their parent does not run. */
 export interface Ahead extends ChildrenAhead {
-  readonly declarations: Declarations | undefined;
+  readonly declarations: Declarations;
 }
 
 interface Given {
@@ -28,85 +31,89 @@ interface Given {
 
 /** Lets the children go on with the newest commit while their parent is invalid or rolled back. */
 export class AheadTracker {
-  #last: { readonly key: readonly unknown[]; readonly ahead: Ahead } | undefined;
+  #last: { readonly key: readonly unknown[]; readonly ahead: Ahead | undefined } | undefined;
 
   /**
    * Call it after each activation of the parent. It stores what a restart must know before it returns.
    * @returns `undefined` if the children get the parent's own commit.
    * @throws {ClusterError}
    */
-  async update(parent: RunningStack, given: Given): Promise<Ahead | undefined> {
-    const { source, state } = parent;
-    const { active, target, tipDeclarations } = source;
+  async update({ source, state }: RunningStack, given: Given): Promise<Ahead | undefined> {
     const { childrenAhead: text = "", revision } = (await state.read()).content;
-    const rollback =
-      target.kind === "pinned" && target.cause === "rollback"
-        ? source.pins.requestedRollback
-        : undefined;
-    const isUpgradePin = target.kind === "pinned" && target.cause === "upgrade";
-    const isAhead =
-      rollback !== undefined || text !== "" || (target.tip.state === "invalid" && !isUpgradePin);
-    if (!isAhead || target.kind === "tip") {
+    const { active, target, tipDeclarations } = source;
+    if (target.kind === "superseded") return this.#last?.ahead;
+    if (target.kind === "tip" || (text === "" && !letsChildrenGo(target))) {
       this.#last = undefined;
       // Until the tip is recorded, a restart would return to the earlier revision.
-      if (text !== "" && revision === target.commit)
+      if (text !== "" && revision === target.commit) {
         await state.write(() => ({ childrenAhead: undefined }));
+      }
       return undefined;
     }
-    const rollbackKey = rollback && rollbackKeyOf(rollback);
-    const key = [active, tipDeclarations, target.tip.state, rollbackKey];
-    if (this.#last && haveSameItems(this.#last.key, [...key, text])) return this.#last.ahead;
-    const { declarations, ...stored } = await findAhead(
-      parent,
-      given,
-      parseChildrenAhead(text),
-      rollbackKey,
-    );
-    // Most stacks of Flux and Argo CD may have children, but have none.
-    if (text === "" && stored.newer.length + (declarations?.children.length ?? 0) === 0)
-      return undefined;
-    const childrenAhead = JSON.stringify(stored);
+    const rollback = source.pins.requestedRollback;
+    const key = [active, tipDeclarations, target.tip.state, rollback && rollbackKeyOf(rollback)];
+    if (haveSameItems(this.#last?.key ?? [], [...key, text])) return this.#last?.ahead;
+    const ahead = await findAhead(source, given, parseChildrenAhead(text));
+    const childrenAhead = ahead ? JSON.stringify({ ...ahead, declarations: undefined }) : text;
     await state.write(() => ({ childrenAhead }));
-    this.#last = { key: [...key, childrenAhead], ahead: { ...stored, declarations } };
-    return this.#last.ahead;
+    this.#last = { key: [...key, childrenAhead], ahead };
+    return ahead;
   }
 }
 
-async function findAhead(
-  parent: RunningStack,
-  given: Given,
-  stored: ChildrenAhead | undefined,
-  rollbackKey: string | undefined,
-): Promise<Ahead> {
-  const { active, target, tipDeclarations } = parent.source;
-  const own = active?.declarations;
-  const isDivided = rollbackKey === undefined || stored?.rollback?.key === rollbackKey;
-  const isValid = target.tip.state === "valid";
-  const earlier =
-    given.declarations ?? (isDivided || isValid ? undefined : await readUndone(parent));
-  const readNames = new Set(tipDeclarations?.children.map(({ name }) => name));
-  const unread = new Set(isValid ? [] : stored?.newer.filter((name) => !readNames.has(name)));
-  const lastValid = earlier ?? (own && withUnreadChildren(own, unread));
-  // A rollback brings back the children that its undone commits have removed.
-  const isComplete = isValid && (given.mayRemove || !isDivided);
-  const newest = isComplete ? tipDeclarations : overlayDeclarations(lastValid, tipDeclarations);
-  if (own === undefined || newest === undefined)
-    return { newer: [], ...stored, declarations: newest };
-  const rollback =
-    rollbackKey === undefined
-      ? undefined
-      : isDivided
-        ? stored?.rollback
-        : divide(rollbackKey, own, newest);
-  const declarations = replaceDeclarations(newest, new Set(rollback?.pinned), own);
-  const newer = new Set([...listChangedChildren(own, declarations), ...(earlier ? [] : unread)]);
-  return { newer: [...newer].toSorted(), ...(rollback && { rollback }), declarations };
+/** A window with a valid tip, and an upgrade of the agent, hold the children together with their parent. */
+function letsChildrenGo(target: Target<unknown>): boolean {
+  const cause = target.kind === "pinned" ? target.cause : undefined;
+  return cause === "rollback" || (target.tip.state === "invalid" && cause !== "upgrade");
 }
 
-/** The declarations that the rollback undoes, for a process that has not read them from Git. */
-async function readUndone({ source }: RunningStack): Promise<Declarations | undefined> {
-  const { from = "", fromInputs } = source.pins.requestedRollback ?? {};
-  return (await source.loader.readToCompare({ commit: from, inputs: fromInputs }))?.declarations;
+async function findAhead(
+  source: SourceTracker,
+  given: Given,
+  stored: ChildrenAhead | undefined,
+): Promise<Ahead | undefined> {
+  const own = source.active?.declarations;
+  const requested = source.pins.requestedRollback;
+  const key = requested && rollbackKeyOf(requested);
+  const isNewRollback = key !== undefined && key !== stored?.rollback?.key;
+  const { newest, unread } = await findNewest(source, given, stored, isNewRollback);
+  if (newest === undefined) return undefined;
+  // Without its revision, the parent cannot tell what its rollback means for the children.
+  if (own === undefined) return { newer: unread, ...stored, declarations: newest };
+  const rollback = isNewRollback ? divide(key, own, newest) : requested && stored?.rollback;
+  // Most stacks of Flux and Argo CD may have children, but have none.
+  if (stored === undefined && own.children.length + newest.children.length === 0) return undefined;
+  const declarations = replaceDeclarations(newest, new Set(rollback?.pinned), own);
+  const newer = [...new Set([...listChangedChildren(own, declarations), ...unread])].toSorted();
+  return { newer, ...(rollback && { rollback }), declarations };
+}
+
+/** The newest valid form of each declaration, and the children for which this process knows none. */
+async function findNewest(
+  source: SourceTracker,
+  given: Given,
+  stored: ChildrenAhead | undefined,
+  isNewRollback: boolean,
+): Promise<{ readonly newest: Declarations | undefined; readonly unread: string[] }> {
+  const { target, tipDeclarations } = source;
+  if (target.tip.state === "valid" && (given.mayRemove || isNewRollback)) {
+    return { newest: tipDeclarations, unread: [] };
+  }
+  const own = (await readFallback(source, isNewRollback && !given.declarations))?.declarations;
+  const earlier = given.declarations ?? (own && withUnreadChildren(own, new Set(stored?.newer)));
+  const newest = overlayDeclarations(earlier, tipDeclarations);
+  const names = new Set(newest?.children.map(({ name }) => name));
+  return { newest, unread: stored?.newer.filter((name) => !names.has(name)) ?? [] };
+}
+
+/** The parent's newest stored revision. At the start of a rollback, that is the one which it undoes. */
+async function readFallback(
+  { active, loader, pins }: SourceTracker,
+  readsUndone: boolean,
+): Promise<Checkout | undefined> {
+  const { from = "", fromInputs } = pins.requestedRollback ?? {};
+  const at = { commit: from, inputs: fromInputs };
+  return (readsUndone ? await loader.readToCompare(at) : undefined) ?? active;
 }
 
 function divide(

@@ -549,7 +549,7 @@ export function currentStatusOf({ source, state, status }: RunningStack): StackS
   const { parentRollback, requestedRollback } = source.pins;
   const { inheritedFrom, since } = requestedRollback ?? {};
   const predatesRollback =
-    parentRollback.openRequest !== undefined ||
+    parentRollback.isAboutToAnswer ||
     (inheritedFrom !== undefined && status.rollback?.since !== since);
   const isOutdated = predatesRollback || statusPredatesSync({ state, status });
   return status.tip === source.tip && !isOutdated ? status : undefined;

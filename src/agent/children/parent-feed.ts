@@ -15,6 +15,7 @@ import {
   FIRST_RECORD,
   holdFor,
   isNewCommit,
+  isPinnedChild,
   nextRecord,
   type ParentRecord,
   type ParentTarget,
@@ -83,7 +84,7 @@ export class ParentFeed {
 
   /** Like `hasPassedOn`, but the commit is valid too, so that it declares no other children. */
   get isAtTip(): boolean {
-    const isRejected = this.#record.ahead && this.#target?.tip.state === "invalid";
+    const isRejected = this.#record.isAhead && this.#target?.tip.state === "invalid";
     return this.hasPassedOn && isRejected !== true;
   }
 
@@ -158,7 +159,7 @@ export class ParentFeed {
       if (request === undefined || signal.aborted) return;
       // The parent's own pass reports API errors.
       await parent.source.activate().catch(tolerate(ClusterError));
-      const target = targetForChildren(parent.source.target, this.#record.ahead !== undefined);
+      const target = targetForChildren(parent.source.target, this.#record.isAhead === true);
       const hold = this.hasPassedOn ? undefined : explainHold(target);
       this.#record = { ...this.#record, hold };
       request.answered.abort();
@@ -196,10 +197,7 @@ export class ParentFeed {
   ): Promise<void> {
     const { active, pins } = parent.source;
     const { target: own } = parent.source;
-    const { windows = [] } = this.#family.tree().byName.get(this.#name) ?? {};
-    const given = { declarations: this.#record.declarations, mayRemove: windows.length === 0 };
-    const found = await this.#ahead.update(parent, given);
-    const ahead = found?.declarations && { ...found, pinnedCommit: own.commit };
+    const ahead = await this.#ahead.update(parent, this.#given);
     const target = targetForChildren(own, ahead !== undefined);
     const { commit } = target;
     const previous = this.#record;
@@ -215,6 +213,7 @@ export class ParentFeed {
       environments: parent.environments?.publish(previous.declarations),
       staysAt: untouched ?? previous.staysAt,
       ahead,
+      ownCommit: own.commit,
       overrides: ahead ? undefined : findWindowOverrides(this.#name, parent, this.#family),
     });
     this.#recordUnchanged(previous, record);
@@ -226,10 +225,13 @@ export class ParentFeed {
     };
     const keys = ["declarations", "hasFirstResult", "isStalled"] as const;
     if (keys.some((key) => record[key] !== previous[key])) this.#onDeclarationsChanged(previous);
-    // A pin that ends before Git has ever been read leaves its children at a commit that is not the tip.
-    const isOutdated = previous.hold === undefined && target.state === "failed" && commit === "";
-    this.#wakeChildren(previous, isOutdated ? new Map() : untouched);
+    this.#wakeChildren(previous, untouched);
     this.#endDelay(parent);
+  }
+
+  get #given(): Parameters<AheadTracker["update"]>[1] {
+    const { windows = [] } = this.#family.tree().byName.get(this.#name) ?? {};
+    return { declarations: this.#record.declarations, mayRemove: windows.length === 0 };
   }
 
   #endDelay({ source }: RunningStack): void {
@@ -263,7 +265,7 @@ export class ParentFeed {
 
   get #target(): ParentTarget | undefined {
     const parent = this.#family.running(this.#name);
-    return parent && targetForChildren(parent.source.target, this.#record.ahead !== undefined);
+    return parent && targetForChildren(parent.source.target, this.#record.isAhead === true);
   }
 
   async #addDelayed(delayed: Set<string>, tip: string, source: SourcePort): Promise<void> {
@@ -280,6 +282,11 @@ export class ParentFeed {
     }
     this.#requeue(listRelabelled(previous, record));
     const hasPinChanged = comparePins(previous, record);
+    /** A pin that ends before Git has been read leaves its children at a commit that is not the tip. */
+    function isOutdated(name: string): boolean {
+      const wasPinned = holdFor(previous, name) === undefined && record.pin.isSourceUnread === true;
+      return untouched?.has(name) === false || wasPinned || isPinnedChild(previous, name);
+    }
     for (const { name, parent } of this.#family.tree().children.get(this.#name)?.stacks ?? []) {
       const child = this.#family.running(name);
       if (child === undefined) continue;
@@ -287,10 +294,7 @@ export class ParentFeed {
       if (!parent.sharesCommit) continue;
       if (holdFor(record, name) === undefined) this.#giveCommit(name, child);
       // The fetch fails with `held-by-parent`, which the child then reports.
-      else if (
-        (untouched?.has(name) === false || previous.ahead?.pinned.has(name)) &&
-        !this.#heldChildren.has(name)
-      ) {
+      else if (isOutdated(name) && !this.#heldChildren.has(name)) {
         child.source.fetchTrigger.fire();
       }
     }
@@ -304,10 +308,7 @@ export class ParentFeed {
       source.observeTip(commit);
       this.woken.add(name);
     }
-    if (
-      this.#heldChildren.has(name) &&
-      (this.hasPassedOn || this.#record.ahead?.pinned.has(name))
-    ) {
+    if (this.#heldChildren.has(name) && (this.hasPassedOn || isPinnedChild(this.#record, name))) {
       this.#heldChildren.delete(name);
       source.fetchTrigger.fire();
     }

@@ -16,12 +16,14 @@ interface Release {
   readonly declaration: Declaration;
 }
 
-/** How a parent that is invalid or rolled back treats its children. */
-interface ChildrenOfPin {
-  /** The children that go back to the commit of its rollback. The others follow the tip. */
+/** How a parent's rollback divides its children. */
+interface Division {
+  /** The children that go back to its commit. The others follow the tip. */
   readonly pinned: ReadonlySet<string>;
-  readonly pinnedCommit: string;
-  /** The others whose declaration the rollback undoes. */
+  readonly commit: string;
+  /** Those that were pinned until Git changed them. */
+  readonly unpinned: ReadonlySet<string>;
+  /** The others whose declaration it undoes. */
   readonly changed: ReadonlySet<string>;
 }
 
@@ -33,7 +35,8 @@ export interface ParentRecord {
    */
   readonly commit: string;
   /** Set while the parent does not run `commit`. */
-  readonly ahead?: ChildrenOfPin | undefined;
+  readonly isAhead?: boolean;
+  readonly division?: Division | undefined;
   /** The earlier commit of each child that `commit` does not concern. Staying there saves work and writes. */
   readonly staysAt: ReadonlyMap<string, string>;
   /**
@@ -103,14 +106,21 @@ export function targetForChildren(target: Target<unknown>, isAhead: boolean): Pa
   const isRejected = kind === "pinned" && target.cause === "window" && target.isTipUnusable;
   if (!isAhead && !isRejected) return target;
   const isRead = isAhead && kind !== "superseded" && ["valid", "invalid"].includes(tip.state);
-  const state = isRead ? "reached" : hasTipFailed(tip) ? "failed" : "pending";
-  return { ...target, kind: "last-good", commit: tip.commit, state };
+  const unreadState = hasTipFailed(tip) ? "failed" : "pending";
+  return {
+    ...target,
+    kind: "last-good",
+    commit: tip.commit,
+    state: isRead ? "reached" : unreadState,
+  };
 }
 
 /** A parent after an activation. */
 interface ParentFacts extends Pick<ParentRecord, "declarations" | "staysAt"> {
   readonly target: ParentTarget;
-  readonly ahead?: (Ahead & { readonly pinnedCommit: string }) | undefined;
+  readonly ahead?: Ahead | undefined;
+  /** The commit that the parent itself should be at. */
+  readonly ownCommit?: string;
   readonly overrides?: WindowOverrides | undefined;
   readonly environments?: Declarations["environments"] | undefined;
 }
@@ -119,22 +129,12 @@ export function nextRecord(previous: ParentRecord, facts: ParentFacts): ParentRe
   const { target, staysAt } = facts;
   const { commit, pin, state } = target;
   const released = findReleases(previous, facts);
-  // A fallback revision may be older than the children, so its declarations only fill a gap.
-  const inGit =
-    facts.ahead?.declarations ??
-    (state === "reached"
-      ? withReleases(facts.declarations, released)
-      : (previous.declarations ?? facts.declarations));
-  const wanted = withEnvironments(inGit, facts.environments);
-  const declarations = areSame(previous.declarations, wanted) ? previous.declarations : wanted;
-  const hasFirstResult = previous.hasFirstResult || declarations !== undefined || cannotRun(target);
-  const isStalled = declarations === undefined && (previous.isStalled || state === "failed");
-  const ahead = facts.ahead && {
-    pinned: new Set(facts.ahead.rollback?.pinned),
-    pinnedCommit: facts.ahead.pinnedCommit,
-    changed: new Set(facts.ahead.rollback?.changed),
+  const isAhead = facts.ahead !== undefined;
+  const common = {
+    ...nextDeclarations(previous, facts, released),
+    isAhead,
+    division: divisionOf(facts),
   };
-  const common = { declarations, hasFirstResult, isStalled, ahead };
   if (state === "reached") {
     const window = pin.window && { window: { commit: target.tip.commit, ...pin.window } };
     const given = {
@@ -152,8 +152,40 @@ export function nextRecord(previous: ParentRecord, facts: ParentFacts): ParentRe
     hold: explainHold(target),
     rejectedTip: isNewCommit(previous, target) ? commit : previous.rejectedTip,
     // The children keep their commit and their pin. Only a rollback and its end reach them at once.
-    pin: ahead ? pin : { ...previous.pin, rollback: pin.rollback && previous.pin.rollback },
+    pin: isAhead ? pin : { ...previous.pin, rollback: pin.rollback && previous.pin.rollback },
   };
+}
+
+function nextDeclarations(
+  previous: ParentRecord,
+  { ahead, environments, target, declarations: own }: ParentFacts,
+  released: ParentRecord["released"],
+): Pick<ParentRecord, "declarations" | "hasFirstResult" | "isStalled"> {
+  // A fallback revision may be older than the children, so its declarations only fill a gap.
+  const inGit =
+    target.state === "reached" ? withReleases(own, released) : (previous.declarations ?? own);
+  const wanted = withEnvironments(ahead?.declarations ?? inGit, environments);
+  const declarations = areSame(previous.declarations, wanted) ? previous.declarations : wanted;
+  const hasFirstResult = previous.hasFirstResult || declarations !== undefined || cannotRun(target);
+  const isStalled = declarations === undefined && (previous.isStalled || target.state === "failed");
+  return { declarations, hasFirstResult, isStalled };
+}
+
+function divisionOf({ ahead, ownCommit = "" }: ParentFacts): Division | undefined {
+  const { changed, pinned, unpinned } = ahead?.rollback ?? {};
+  return (
+    pinned && {
+      pinned: new Set(pinned),
+      commit: ownCommit,
+      unpinned: new Set(unpinned),
+      changed: new Set(changed),
+    }
+  );
+}
+
+/** Whether the parent's rollback keeps the child at its commit. */
+export function isPinnedChild({ division }: ParentRecord, child: string): boolean {
+  return division?.pinned.has(child) === true;
 }
 
 /** Whether the tip is invalid or unreadable, or a window keeps the stack from having any revision. */
@@ -207,19 +239,19 @@ function withReleases(
  * @param tip The child's tip. It is empty after a start, when it may have missed commits.
  */
 export function commitFor(record: ParentRecord, child: string, tip: string): string | undefined {
-  if (record.ahead?.pinned.has(child)) return record.ahead.pinnedCommit;
+  if (isPinnedChild(record, child)) return record.division?.commit;
   if (record.released.has(child)) return record.released.get(child)?.commit;
   return record.staysAt.get(child) === tip ? tip : record.commit;
 }
 
 /** Why the parent has no commit for this child. A rollback needs no Git. */
-export function holdFor({ ahead, hold }: ParentRecord, child: string): string | undefined {
-  return ahead?.pinned.has(child) ? undefined : hold;
+export function holdFor(record: ParentRecord, child: string): string | undefined {
+  return isPinnedChild(record, child) ? undefined : record.hold;
 }
 
 export function pinFor(record: ParentRecord, child: string): PinForChildren {
-  const { ahead, pin, released } = record;
-  if (ahead?.pinned.has(child) === false) return pinOfChildAhead(record, ahead.changed.has(child));
+  const { isAhead, pin, released } = record;
+  if (isAhead && !isPinnedChild(record, child)) return pinOfChildAhead(record, child);
   if (!released.has(child)) return pin;
   const { commit } = released.get(child) ?? {};
   // The child's declaration is from another commit, so a change of it is a change in Git.
@@ -237,15 +269,19 @@ export function pinFor(record: ParentRecord, child: string): PinForChildren {
 
 /** The parent's own window holds no such child, which has the same windows itself. */
 function pinOfChildAhead(
-  { commit, pin }: ParentRecord,
-  isDeclarationChanged: boolean,
+  { commit, division, hold, pin }: ParentRecord,
+  child: string,
 ): PinForChildren {
+  const isAsked = division?.unpinned.has(child) === false;
+  const isDeclarationChanged = division?.changed.has(child) === true;
   const { history, isSourceUnread, origin, rollback, window } = pin;
   return {
     isReleased: true,
     origin: origin && { ...origin, declared: [...origin.declared, commit] },
     isSourceUnread,
-    request: rollback && { rollback, history, isDeclarationChanged },
+    request: isAsked
+      ? rollback && { rollback, history, isDeclarationChanged, isTipMissing: hold !== undefined }
+      : undefined,
     ...(window?.status.inheritedFrom !== undefined && { window, isBehindTip: true }),
   };
 }
@@ -263,12 +299,15 @@ export function comparePins(a: ParentRecord, b: ParentRecord): (child: string) =
       isSourceUnread,
     ],
   );
-  const concernsAll = !dequal(before, after);
+  const concernsAll =
+    !dequal(before, after) ||
+    a.division?.commit !== b.division?.commit ||
+    (b.division !== undefined && a.hold !== b.hold);
   const { commit, stacks } = b.pin.window ?? {};
   const heldStacks = commit === a.pin.window?.commit ? undefined : stacks;
   return (child) =>
     concernsAll ||
-    (a.ahead?.pinned.has(child) === true) !== (b.ahead?.pinned.has(child) === true) ||
+    isPinnedChild(a, child) !== isPinnedChild(b, child) ||
     heldStacks?.has(child) === true ||
     a.released.has(child) !== b.released.has(child) ||
     (b.released.has(child) && a.begunOverride !== b.begunOverride);

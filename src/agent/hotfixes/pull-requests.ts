@@ -156,8 +156,9 @@ export class HotfixPullRequests {
     const pin = source.target.status ?? {};
     // If the pin is inherited, the child's `tip` is the commit that its parent is pinned to, not
     // the head of the branch. So the base counts as behind even if it equals `tip`.
-    const isBehindTip =
-      base !== source.tip || (pin.rollback ?? pin.window)?.inheritedFrom !== undefined;
+    const isInherited =
+      source.target.kind !== "pinned" && (pin.rollback ?? pin.window) !== undefined;
+    const isBehindTip = base !== source.tip || isInherited;
     const texts = renderHotfixPullRequest({ ...names, hotfix, adoption, pin, isBehindTip });
     return { base, files: adoption.files, ...texts };
   }

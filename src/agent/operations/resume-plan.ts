@@ -38,7 +38,7 @@ export async function planResume(root: Reconciler, signal: AbortSignal): Promise
   let childCount = 0;
   async function record(stack: Reconciler): Promise<Declarations | undefined> {
     const { name } = stack.setup.config;
-    const { caveat, plan } = await planStack(stack, stack === root);
+    const { caveat, plan } = await planStack(stack, root);
     if (caveat) caveats.set(name, caveat);
     if (plan) plans.set(name, plan);
     return plan && stack.source.active?.declarations;
@@ -75,13 +75,14 @@ export async function planResume(root: Reconciler, signal: AbortSignal): Promise
 /** A resume ends the root's suspension, or else its rollback. Every other hold stays. */
 async function planStack(
   stack: Reconciler,
-  isRoot: boolean,
+  root: Reconciler,
 ): Promise<{ readonly plan?: StackStatus; readonly caveat?: ResumeCaveat }> {
+  const isRoot = stack === root;
   const { config, ports } = stack.setup;
   const { content } = await stack.state.read();
   const isSuspended = activeSuspension(content, ports.clock.now()) !== undefined;
   if (isSuspended && !isRoot) return { caveat: "suspended" };
-  const own = parseRollback(content.rollback);
+  const own = findLastingRollback(stack, root);
   const status = readStatus(content.status);
   const rollback = isRoot ? isSuspended && (own ?? status?.rollback) : own;
   const plan = await previewStack(stack, { hasDiffs: true });
@@ -89,6 +90,15 @@ async function planStack(
   return own && (await mayEndRollback(stack, own, status?.tip ?? own.from))
     ? { plan, caveat: "rollback-may-end" }
     : { caveat: "rolled-back" };
+}
+
+/** The stack's stored rollback, unless it is a descendant's that ends with the root's. */
+function findLastingRollback(stack: Reconciler, root: Reconciler): StoredRollback | undefined {
+  const [own, ofRoot] = [stack, root].map(({ state }) =>
+    parseRollback(state.current?.content.rollback),
+  );
+  const endsWithRoot = own?.inheritedFrom !== undefined && own.since === ofRoot?.since;
+  return stack !== root && endsWithRoot ? undefined : own;
 }
 
 /**

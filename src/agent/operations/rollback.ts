@@ -162,15 +162,20 @@ function assessRollback(
 ): RollbackOutcome {
   const isAcknowledged = isSameRequest(status.rollback, rollback);
   const hasBegun = isAcknowledged && status.revision === rollback.to;
-  // A child that the rollback leaves as it is may keep its parent's status incomplete.
-  const isBack = newest?.trigger === "rollback" && newest.commit === rollback.to && newest.partial;
-  if (hasBegun && (rolloutOf(status) === "complete" || isBack)) return "rolled-back";
+  if (hasBegun && isComplete(status, newest)) return "rolled-back";
   // `manual` means that the stack only waits for `lockstep sync`.
   if (status.suspended !== undefined && status.suspended.manual !== true) return "suspended";
   if (isAcknowledged && !hasBegun) return cannotBegin(status) ? "failed" : "in-progress";
   return hasBegun && status.rollout !== undefined && assess(status).isQuiescent
     ? "failed"
     : "in-progress";
+}
+
+/** A child that the rollback leaves as it is may keep its parent's status incomplete. */
+function isComplete(status: StackStatus, newest: RolloutRecord | undefined): boolean {
+  const { commit, partial, trigger } = newest ?? {};
+  const isBack = trigger === "rollback" && commit === status.revision && partial === true;
+  return isBack || rolloutOf(status) === "complete";
 }
 
 /**

@@ -4,6 +4,7 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import type { ChildRollout } from "../../core/report/history/children.ts";
 import { summarizeChildren, withChildren } from "../../core/report/status/children.ts";
 import { currentStatusOf } from "../children/child-stacks.ts";
+import { type ParentRecord, pinFor } from "../children/parent-record.ts";
 import type { RegisteredStack, StackRegistry } from "../stacks/registry.ts";
 
 export type RolloutRegistry = Pick<StackRegistry, "children" | "get" | "isInTransition">;
@@ -14,6 +15,7 @@ export function listChildRollouts(
   parentRecords: ChildRollout["records"],
   registry: RolloutRegistry,
 ): readonly ChildRollout[] {
+  const { record } = registry.children.feedOf(parent.name);
   return registry.children.listFollowers(parent).flatMap((config) => {
     const { name, mode } = config;
     const child = registry.get(name);
@@ -29,6 +31,7 @@ export function listChildRollouts(
       isObserved: mode === "observe" || mode === "off",
       isStopped: child === undefined && !registry.isInTransition(name),
       status,
+      followsRollback: followsRollback(config, status, record),
       isTipForChildren: child?.source.isTipForChildren,
       state: registry.children.stateOf(name, status),
       changedBy: child?.rollouts.lastChange.commit,
@@ -37,6 +40,15 @@ export function listChildRollouts(
       children,
     };
   });
+}
+
+function followsRollback(
+  { name, parent }: StackConfig,
+  status: StackStatus | undefined,
+  record: ParentRecord,
+): boolean {
+  const isPinned = parent?.sharesCommit === true && pinFor(record, name).rollback !== undefined;
+  return isPinned || status?.rollback?.inheritedFrom !== undefined;
 }
 
 function statusOf(child: RegisteredStack, hasListedChildren: boolean): StackStatus | undefined {

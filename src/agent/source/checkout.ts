@@ -113,8 +113,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     ].slice(0, PROBLEMS_MAX);
     return {
       ...secretValues.maskMessages({ ok: false, problems, skippedInputs, retryAtMs } as const),
-      declarations: await readSoundDeclarations(fullContent, options, secretValues),
-      readable: options.children && content.objects.flat().map(({ body }) => body),
+      ...(await readSoundParts(fullContent, options, secretValues)),
     };
   }
   const { skipped } = assembly.value;
@@ -161,14 +160,14 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   return { ok: true, value: { ...messages, unknownKinds, desired, declarations, ...inputs } };
 }
 
-/** What an invalid commit still says about a parent's children. */
-async function readSoundDeclarations(
+/** What an invalid commit still says about a parent's children and objects. */
+async function readSoundParts(
   content: ParsedContent,
   options: CheckOutOptions,
   secrets: SecretValues,
-): Promise<Declarations | undefined> {
+): Promise<Pick<Extract<CheckOutResult, { ok: false }>, "declarations" | "readable">> {
   const { children, objects, unparsedFiles } = content;
-  if (options.children === undefined || unparsedFiles === undefined) return undefined;
+  if (options.children === undefined || unparsedFiles === undefined) return {};
   function isPermitted(documents: Partial<ParsedContent["children"]>): boolean {
     return findProjectViolations({ ...NO_CONTENT.children, ...documents }, options).length === 0;
   }
@@ -181,13 +180,14 @@ async function readSoundDeclarations(
       : [],
   };
   const cache = options.cache.declarations;
-  return {
+  const declarations = {
     ...(await finishInSlices(cache.read(sound, options, secrets))),
     ...(await finishInSlices(cache.readDataObjects(objects, options))),
     ...readArgoObjects(content, options),
     defaultBranch: await readDefaultBranch(options),
     isComplete: false,
   };
+  return { declarations, readable: objects.flat().map(({ body }) => body) };
 }
 
 /**

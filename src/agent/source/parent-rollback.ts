@@ -22,6 +22,13 @@ interface Deps extends ParentRollbackDeps {
   readonly loader: Pick<RevisionLoader, "digestContent">;
 }
 
+interface ChildTip {
+  /** Empty if the child has got none since the agent started. */
+  readonly commit: string;
+  /** Its newest valid revision. */
+  readonly newest: LoadedRevision | undefined;
+}
+
 /**
  * Turns a parent's rollback into an ordinary one of this child, if it has changed since the parent's target.
  * Git ends that like any other, and so does `lockstep resume` of the parent.
@@ -29,6 +36,8 @@ interface Deps extends ParentRollbackDeps {
 export class ParentRollbackFollower {
   readonly #setup: Pick<StackSetup, "config">;
   readonly #deps: Deps;
+  /** The request for which the child has found nothing to undo, as far as it can tell without Git. */
+  #postponed: string | undefined;
 
   constructor(setup: Pick<StackSetup, "config">, deps: Deps) {
     this.#setup = setup;
@@ -43,6 +52,13 @@ export class ParentRollbackFollower {
     return answered === rollbackKeyOf(request.rollback) ? undefined : request;
   }
 
+  /** Whether the child's next pass may begin a rollback. */
+  get isAboutToAnswer(): boolean {
+    const request = this.openRequest;
+    if (request === undefined) return false;
+    return !request.isTipMissing || this.#postponed !== rollbackKeyOf(request.rollback);
+  }
+
   /** Whether the child has found that it need not follow the rollback that began at `since`. */
   staysOutOf(since: string): boolean {
     const { answeredRollback = "", rollback } = this.#deps.state.current?.content ?? {};
@@ -50,18 +66,21 @@ export class ParentRollbackFollower {
   }
 
   /**
-   * @param newest The child's newest valid revision.
    * @returns whether the state has changed.
    * @throws {ClusterError}
    */
-  async update(newest: LoadedRevision | undefined): Promise<boolean> {
+  async update(tip: ChildTip): Promise<boolean> {
     const { state } = this.#deps;
     const request = this.openRequest;
     const text = state.current?.content.rollback;
     const stored = parseRollback(text);
     const isResumed = stored !== undefined && state.hasResumed(stored);
     if (request === undefined && !isResumed) return false;
-    const answer = request && (await this.#answer(request, stored, isResumed, newest));
+    const answer = request && (await this.#answer(request, stored, isResumed, tip));
+    if (request?.isTipMissing && this.#sharesCommit && (answer ?? stored) === undefined) {
+      this.#postponed = rollbackKeyOf(request.rollback);
+      return false;
+    }
     const rollback = answer === undefined ? "" : JSON.stringify(answer);
     const mark = request && { answeredRollback: rollbackKeyOf(request.rollback) };
     return state.write((latest) => (latest.rollback === text ? { ...mark, rollback } : {}));
@@ -72,20 +91,30 @@ export class ParentRollbackFollower {
     request: ParentRollback,
     stored: StoredRollback | undefined,
     isReplaced: boolean,
-    newest: LoadedRevision | undefined,
+    tip: ChildTip,
   ): Promise<StoredRollback | undefined> {
     const { rollouts } = this.#deps.state;
     const current = isReplaced ? undefined : stored;
-    const [last] = rollouts;
     const first = rollouts.findIndex(({ inheritedFrom }) => inheritedFrom === undefined);
     const ownRollouts = rollouts.slice(Math.max(0, first));
+    const [last] = rollouts;
     // Earlier versions of the agent took a child back to the parent's commit, and stored nothing.
-    const isBack = last?.inheritedFrom !== undefined && last.commit === request.rollback.to;
-    if (isBack && stored === undefined)
+    if (stored === undefined && first > 0 && last?.commit === request.rollback.to) {
       return this.#rollbackOf(request, last, ownRollouts[0] ?? last);
-    const records = isReplaced ? ownRollouts : rollouts;
+    }
+    return this.#choose(request, isReplaced ? ownRollouts : rollouts, current, tip);
+  }
+
+  /** @param current A rollback that the child is in already. It stays, but may have to go further back. */
+  async #choose(
+    request: ParentRollback,
+    records: readonly RolloutRecord[],
+    current: StoredRollback | undefined,
+    tip: ChildTip,
+  ): Promise<StoredRollback | undefined> {
     const undone = this.#listUndone(request, records);
-    const target = findChildTarget(records, undone) ?? this.#findForgottenTarget(request);
+    const target =
+      findChildTarget(records, undone, request.rollback) ?? this.#findForgottenTarget(request);
     const [from] = records;
     if (target === undefined || from === undefined) return current;
     if (current !== undefined) {
@@ -94,10 +123,8 @@ export class ParentRollbackFollower {
       return isFarEnough ? current : { ...own, ...targetFieldsOf(target) };
     }
     if (undone.length > 0) return this.#rollbackOf(request, target, from);
-    const isWaiting = newest !== undefined && (await this.#isUndoneWaiting(request, newest, from));
-    return isWaiting
-      ? this.#rollbackOf(request, target, { commit: newest.commit, inputs: newest.inputsId })
-      : undefined;
+    const waiting = await this.#findUndoneWaiting(request, tip, from);
+    return waiting && this.#rollbackOf(request, target, waiting);
   }
 
   #listUndone(
@@ -116,18 +143,25 @@ export class ParentRollbackFollower {
     return isTruncated && this.#sharesCommit ? { commit: rollback.to } : undefined;
   }
 
-  /** Whether an undone commit has a change that the child has not begun, as behind a gate. It must not follow. */
-  async #isUndoneWaiting(
+  /** The tip, if an undone commit has a change that the child has not begun, as behind a gate. */
+  async #findUndoneWaiting(
     { isDeclarationChanged, rollback }: ParentRollback,
-    { checkout, commit }: LoadedRevision,
+    { commit: tip, newest }: ChildTip,
     last: RolloutRecord,
-  ): Promise<boolean> {
+  ): Promise<CommitWithInputs | undefined> {
     const { comparer, loader } = this.#deps;
-    const isLeaf = (checkout.declarations?.children.length ?? 0) === 0;
-    if (isLeaf && last.content === loader.digestContent(checkout.desired)) return false;
-    if (isDeclarationChanged || !this.#sharesCommit) return isDeclarationChanged;
-    const options = { ignoresSuffix: true };
-    return !isKnownUnchanged(await comparer.compareCommits(rollback.to, commit, options));
+    if (newest === undefined) return undefined;
+    const { declarations, desired } = newest.checkout;
+    const commit = tip || newest.commit;
+    const isLeafAtTip = commit === newest.commit && (declarations?.children.length ?? 0) === 0;
+    if (isLeafAtTip && last.content === loader.digestContent(desired)) return undefined;
+    const isChanged =
+      isDeclarationChanged ||
+      (this.#sharesCommit &&
+        !isKnownUnchanged(
+          await comparer.compareCommits(rollback.to, commit, { ignoresSuffix: true }),
+        ));
+    return isChanged ? { commit, inputs: newest.inputsId } : undefined;
   }
 
   #rollbackOf(
@@ -135,7 +169,7 @@ export class ParentRollbackFollower {
     target: CommitWithInputs,
     from: CommitWithInputs,
   ): StoredRollback {
-    const { automatic, reason, requestedBy, since } = rollback;
+    const { automatic, oneStep, reason, requestedBy, since } = rollback;
     return {
       ...targetFieldsOf(target),
       from: from.commit,
@@ -144,6 +178,7 @@ export class ParentRollbackFollower {
       reason,
       ...(requestedBy !== undefined && { requestedBy }),
       ...(automatic && { automatic }),
+      ...(oneStep && { oneStep }),
       inheritedFrom: rollback.inheritedFrom ?? this.#setup.config.parent?.name ?? "",
     };
   }

@@ -260,7 +260,11 @@ export class Pins {
     );
     if (pinned.length === rollback.pinned.length) return false;
     this.#deps.queue.requestPass();
-    const childrenAhead = JSON.stringify({ ...ahead, rollback: { ...rollback, pinned } });
+    const unpinned = [
+      rollback.unpinned ?? [],
+      rollback.pinned.filter((name) => !pinned.includes(name)),
+    ].flat();
+    const childrenAhead = JSON.stringify({ ...ahead, rollback: { ...rollback, pinned, unpinned } });
     return this.#deps.state.write(() => ({ childrenAhead }));
   }
 

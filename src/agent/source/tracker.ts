@@ -347,7 +347,7 @@ export class SourceTracker {
    */
   async reviewRollback(): Promise<boolean> {
     if (this.pins.hasRollbackChanged(this.#facts)) return false;
-    if (await this.pins.parentRollback.update(this.#tip.newest)) {
+    if (await this.pins.parentRollback.update(this.#tip)) {
       this.#deps.onParentFollowed();
       await this.activate();
       await this.reviewRollback();

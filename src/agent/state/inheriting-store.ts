@@ -136,8 +136,9 @@ export class InheritingStateStore extends StateStore {
     const { pin, revision } = this.#runningStacks.get(config.name)?.source.target ?? {};
     const { name = "", sharesCommit } = config.parent ?? {};
     const isStored = Boolean(this.#lastKnownState?.rollback);
-    if (isStored || !sharesCommit || !pin?.rollback?.inheritedFrom)
+    if (isStored || !sharesCommit || !pin?.rollback?.inheritedFrom) {
       return pin?.rollback !== undefined;
+    }
     return revision?.isSubstitute === true || stacks.current.get(name)?.apply.manual === true;
   }
 

@@ -45,6 +45,8 @@ export interface ParentRollback {
   readonly history: HistoryAtTarget | undefined;
   /** Whether the child's declaration has changed since the rollback's target. */
   readonly isDeclarationChanged: boolean;
+  /** Set while the parent cannot pass its tip on, so that the child may have missed an undone commit. */
+  readonly isTipMissing: boolean;
 }
 
 /** What a parent passes on to its children about its pin. */

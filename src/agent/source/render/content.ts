@@ -408,8 +408,8 @@ async function parseSelection(
     objectCount += objectsOf(parsed).length;
     if (slot === undefined) builtFiles.push(parsed);
     else slot.cached = cached;
-    if (!parsed.ok && options.children) unparsedFiles.push(scanUnreadDeclaration(path, text));
-    else if (slot !== undefined && !isBuilt && !mayUseVariables(text)) {
+    if (!parsed.ok) unparsedFiles.push(scanUnreadDeclaration(path, text));
+    else if (slot !== undefined && isPlainText(output)) {
       cache.blobs.set(path, slot.file.entry.oid, cached);
       cache.renders.delete(path);
     }
@@ -435,6 +435,11 @@ async function parseSelection(
     brokenDeclarations,
     unparsedFiles,
   };
+}
+
+/** Whether the file's content alone decides its objects. */
+function isPlainText({ isBuilt, text }: RenderOutputs["files"][number]): boolean {
+  return isBuilt !== true && !mayUseVariables(text);
 }
 
 function dropBuiltTexts({ builds }: SourceSelection, { cache }: Reading): void {

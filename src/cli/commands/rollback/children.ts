@@ -65,7 +65,7 @@ export function findRestoredChildren(
 /** The descendants that changed in the rollouts to undo, with the version changes that the rollback makes in each. */
 export function findChildrenToRollBack(
   parent: StackConfig,
-  { target, undone }: RollbackDocument,
+  { rollback, target, undone }: RollbackDocument,
   states: ChildStates | undefined,
 ): Pick<RollbackDocument, "children"> {
   if (!declaresChildren(parent)) return {};
@@ -77,14 +77,18 @@ export function findChildrenToRollBack(
     if (!followers.has(state.parent) || !sharesCommitOf(state)) return [];
     followers.add(name);
     const { rollouts, status } = readStoredState(live);
-    const undoneRollouts = listUndoneInChild(parseRollouts(rollouts), { target, undone });
+    const records = parseRollouts(rollouts);
+    const undoneRollouts = listUndoneInChild(records, { target, undone });
     if (undoneRollouts.length === 0) return [];
     // The child was created by an undone rollout. The trigger `found` marks a stack that already
     // existed when its history began.
     const isNew = undoneRollouts.some(({ number, trigger }) => number === 1 && trigger !== "found");
+    const ownTarget = isNew ? undefined : findChildTarget(records, undoneRollouts, rollback);
     return {
       name,
-      versions: reverseVersions(undoneRollouts),
+      versions: reverseVersions(
+        ownTarget ? records.slice(0, records.indexOf(ownTarget)) : undoneRollouts,
+      ),
       ...(isNew && { isNew }),
       ...describeActiveHooks(readStatus(status)),
     };
@@ -105,7 +109,7 @@ export function findChildRollbacks(
     names.add(state.parent);
     const records = parseRollouts(readStoredState(state.live).rollouts);
     const { commit = target.commit, inputs } =
-      findChildTarget(records, listUndoneInChild(records, { target, undone })) ?? {};
+      findChildTarget(records, listUndoneInChild(records, { target, undone }), rollback) ?? {};
     const { from, reason, since } = rollback;
     rollbacks.set(name, {
       from,

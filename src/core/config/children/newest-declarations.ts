@@ -119,28 +119,27 @@ export function listChangedChildren(a: Declarations, b: Declarations): readonly 
 
 /** The keys that choose a release. A child's own rollback undoes them, because its stored revision has them. */
 const RELEASE_KEYS: ReadonlySet<string> = new Set([
-  ...[
-    "helm",
-    "kustomize",
-    "substitute",
-    "commonMetadata",
-    "branch",
-    "tag",
-    "commit",
-    "semver",
-    "revision",
-  ],
-  ...["targetRevision", "directory"],
-  ...[
-    "chart",
-    "chartRef",
-    "values",
-    "valuesFrom",
-    "postRenderers",
-    "images",
-    "patches",
-    "postBuild",
-  ],
+  // Stack documents
+  "helm",
+  "kustomize",
+  "substitute",
+  "commonMetadata",
+  "branch",
+  "tag",
+  "commit",
+  "semver",
+  "revision",
+  "directory",
+  // Argo CD and Flux
+  "targetRevision",
+  "chart",
+  "chartRef",
+  "values",
+  "valuesFrom",
+  "postRenderers",
+  "images",
+  "patches",
+  "postBuild",
 ]);
 
 /** The children that are missing on one side, or whose declaration differs in more than the release. */

@@ -1,5 +1,6 @@
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import { findLastGood } from "./rollout-history.ts";
+import type { StoredRollback } from "./stored-rollback.ts";
 
 /** The rollouts of a parent that its rollback undoes, newest first, and the one that it returns to. */
 interface UndoneInParent {
@@ -49,8 +50,9 @@ function isUndone(
 export function findChildTarget(
   records: readonly RolloutRecord[],
   undone: readonly RolloutRecord[],
+  { oneStep }: Pick<StoredRollback, "oneStep">,
 ): RolloutRecord | undefined {
-  const oldest = undone.at(-1);
+  const oldest = undone.at(oneStep ? 0 : -1);
   if (oldest === undefined) return records[0];
   const earlier = records.slice(records.indexOf(oldest) + 1);
   const [ranThen] = earlier;

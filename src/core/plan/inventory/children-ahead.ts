@@ -12,6 +12,8 @@ const childrenAheadSchema = z.object({
       key: z.string(),
       /** Those that it adds, removes or moves. They go back to the parent's commit and declaration. */
       pinned: z.array(z.string()),
+      /** Those that were pinned until Git changed them. The rollback is over for them. */
+      unpinned: z.array(z.string()).exactOptional(),
       /** The others whose declaration has changed since its target. */
       changed: z.array(z.string()),
     })

@@ -55,7 +55,7 @@ export type ChosenRollback = Extract<RollbackChoice, { kind: "chosen" }>;
 
 /** Chooses the rollout to return to, and builds the rollback record that the leader acts on. */
 export function chooseRollback(request: RollbackRequest): RollbackChoice {
-  const { records, current, to, stack, comparesContent } = request;
+  const { records, current, to, stack } = request;
   if (current !== undefined && (to === undefined || current.to === to)) {
     return { kind: "unchanged", rollback: current };
   }
@@ -67,13 +67,7 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
   // commits are compared with `from` to decide whether the rollback ends.
   const from = current === undefined ? newest : revisionOf(current.from, current.fromInputs);
   const target =
-    to === undefined
-      ? findLastGood(records, {
-          from,
-          comparesContent,
-          rollback: request.isAutomatic ? "automatic" : "requested",
-        })
-      : findRolloutOfCommit(request, to, from);
+    to === undefined ? findDefaultTarget(request, from) : findRolloutOfCommit(request, to, from);
   if (target === undefined) {
     return refuse(
       "no-earlier-commit",
@@ -92,6 +86,7 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
     reason: request.reason,
     ...(request.requestedBy !== undefined && { requestedBy: request.requestedBy }),
     ...(request.isAutomatic === true && { automatic: true as const }),
+    ...oneStepField(request, undone),
     ...changedSecretsField(undone),
     ...(target.inputs !== undefined && { toInputs: target.inputs }),
     ...(from.inputs !== undefined && { fromInputs: from.inputs }),
@@ -118,6 +113,24 @@ export function explainNamespaceOrPathChange(
     key &&
     `its ${setting} has changed from ${before[key]} to ${now[key]} since ${nameRollout(target)}`
   );
+}
+
+/** The failures of one child push a parent's target back, which must not take its siblings further. */
+function oneStepField(
+  { comparesContent, to }: RollbackRequest,
+  undone: readonly RolloutRecord[],
+): Pick<StoredRollback, "oneStep"> {
+  return to === undefined && comparesContent === false && undone.length > 1
+    ? { oneStep: true }
+    : {};
+}
+
+function findDefaultTarget(
+  { comparesContent, isAutomatic, records }: RollbackRequest,
+  from: Revision,
+): RolloutRecord | undefined {
+  const rollback = isAutomatic === true ? "automatic" : "requested";
+  return findLastGood(records, { from, comparesContent, rollback });
 }
 
 /** The rollouts at a commit, or else those that the history shows under it. */

@@ -21,6 +21,8 @@ export interface ChildRollout {
   readonly status: StackStatus | undefined;
   /** Set if it is invalid or rolled back, and its tip changes only stacks below it. */
   readonly isTipForChildren?: boolean | undefined;
+  /** Set if it goes back with an ancestor, even if it has no revision to go back to. */
+  readonly followsRollback?: boolean;
   /** The summary of `status`. */
   readonly state: ChildState;
   /** The commit of the parent that last changed it. `undefined` while that is unknown. */
@@ -162,9 +164,7 @@ export function findChangedDescendants(
   const descendants = listDescendants(children);
   const isNewestOfCommits = commits.includes(records[0]?.commit ?? "");
   if (isNewestOfCommits && records[0]?.trigger === "rollback") {
-    return descendants.filter(
-      ({ status }) => status === undefined || status.rollback?.inheritedFrom,
-    );
+    return descendants.filter(({ followsRollback, status }) => followsRollback || !status);
   }
   // New inputs or a new declaration of the parent start rollouts, but may leave `changedBy` as it is.
   const caused = new Set(isNewestOfCommits ? findChildChanges(descendants, records) : []);

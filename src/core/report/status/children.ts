@@ -38,13 +38,11 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
       unsyncedDescendants: [],
     };
   }
-  const { revision, tip, rollout } = status;
+  const { rollout } = status;
   const { hold, isQuiescent, progress, reasons } = assess(status);
   const isStopped = progress === "stops" && !reasons.includes("Reconciling");
   const isInSync = reasons.length === 0;
-  // A rollback or a deployment window pins a stack to a revision before its newest commit (`tip`).
-  const isAtTarget = [tip, status.rollback?.to].includes(revision) || isPinned(status);
-  const isAssessed = isAtTarget && rollout !== undefined;
+  const isAssessed = isAtTarget(status) && rollout !== undefined;
   return {
     name,
     ...(hold && { hold }),
@@ -58,6 +56,11 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
       .flatMap((each) => [...(each.below ?? []), each.name])
       .slice(0, DESCENDANT_NAMES_MAX),
   };
+}
+
+/** A rollback or a deployment window pins a stack to a revision before its newest commit (`tip`). */
+function isAtTarget(status: StackStatus): boolean {
+  return [status.tip, status.rollback?.to].includes(status.revision) || isPinned(status);
 }
 
 export function summarizeChildren(

@@ -14,6 +14,10 @@ function app(name: string, value: string) {
   return { [`apps/${name}/a.yaml`]: configMapText("a", value) };
 }
 
+function member(name: string, value: string) {
+  return { [`team/${name}/a.yaml`]: configMapText("a", value) };
+}
+
 function own(value: string) {
   return { "clusters/prod/own.yaml": configMapText("own", value) };
 }
@@ -40,6 +44,7 @@ async function runTeams(files = {}) {
         records: parseRollouts(stateText(agent.cluster, stack, "rollouts")),
         current: parseRollback(stateText(agent.cluster, stack, "rollback")),
         reason: "",
+        comparesContent: stack !== "prod",
         nowMs: agent.clock.now(),
       });
       assert(choice.kind === "chosen");
@@ -96,6 +101,14 @@ test("beside a broken sibling, a child goes back by one release", async () => {
   for (const value of ["1.1", "1.2", "1.3"]) await agent.pushAndWait(app("b", value));
   expect(await agent.rollBack()).toBe("rolled-back");
   expect(agent.values()).toEqual(["1", "1.2"]);
+});
+
+test("a child goes back by one release, although its sibling failed each of those commits", async () => {
+  const agent = await runTeams();
+  await agent.pushAndWait({ ...app("a", "bad"), ...app("b", "1.1") });
+  await agent.pushAndWait({ ...app("a", "worse"), ...app("b", "1.2") });
+  await agent.rollBack();
+  expect(agent.values()).toEqual(["1", "1.1"]);
 });
 
 test("a second rollback of the parent undoes only the newer release, and so does its end", async () => {
@@ -157,12 +170,17 @@ test("a child that moved to another namespace goes back with its declaration, an
   expect(["a/a", "moved/a", "b/a"].map(agent.valueOf)).toEqual(["1", undefined, "2"]);
 });
 
+test("a change of a moved child ends its rollback, although the parent's own stays", async () => {
+  const agent = await runTeams();
+  await agent.push({ ...declare("a", { namespace: "moved" }), ...own("2") });
+  await agent.rollBack();
+  await agent.push(app("a", "2"));
+  expect(["moved/a", "shop/own"].map(agent.valueOf)).toEqual(["2", "1"]);
+});
+
 test("a grandchild stays rolled back while its sibling releases, until the root is resumed", async () => {
   const children = { folders: ["/team/*"] };
   const team = stackDocument("team", { source: { path: "empty" }, children });
-  function member(name: string, value: string) {
-    return { [`team/${name}/a.yaml`]: configMapText("a", value) };
-  }
   const agent = await runTeams({
     "clusters/prod/team.yaml": team,
     "empty/README.md": "",

@@ -68,28 +68,27 @@ describe("while the stack is rolled back", () => {
     return { ...agent, tip };
   }
 
-  test("the pull request is based on the tip, and says that a merge ends the rollback", async () => {
-    const agent = await runRolledBack();
-    await agent.edit("web/a", { data: { w: "fix" } });
-    expect(agent.find("web/a")["data"]).toEqual({ x: "old", w: "fix" });
-    expect(newestProposal(agent)).toEqual({
-      base: agent.tip,
-      text: manifest("new", "fix"),
-      body: expect.stringContaining("Merging ends the rollback"),
-    });
-    expect(newestProposal(agent).body).not.toContain("conflict");
-  });
+  test.each(["web", "prod"])(
+    "by %s, the pull request is based on the tip, and says that a merge ends the rollback",
+    async (stack) => {
+      const agent = await runRolledBack(stack);
+      await agent.edit("web/a", { data: { w: "fix" } });
+      expect(agent.find("web/a")["data"]).toEqual({ x: "old", w: "fix" });
+      expect(newestProposal(agent)).toEqual({
+        base: agent.tip,
+        text: manifest("new", "fix"),
+        body: expect.stringContaining("Merging ends the rollback"),
+      });
+      expect(newestProposal(agent).body).not.toContain("conflict");
+    },
+  );
 
-  // Columns: title, the stack that is rolled back, the hot-fix edit, the proposed manifest.
-  test.each([
-    ["the tip changes the same field", "web", { x: "fix" }, manifest("fix")],
-    ["its parent is rolled back", "prod", { w: "fix" }, manifest("old", "fix")],
-  ])("the pull request warns of a conflict if %s", async (_, stack, data, text) => {
-    const agent = await runRolledBack(stack);
-    await agent.edit("web/a", { data });
+  test("the pull request warns of a conflict if the tip changes the same field", async () => {
+    const agent = await runRolledBack();
+    await agent.edit("web/a", { data: { x: "fix" } });
     expect(newestProposal(agent)).toEqual({
       base: agent.firstCommit,
-      text,
+      text: manifest("fix"),
       body: expect.stringMatching(/Merging ends the rollback.*may conflict/s),
     });
   });

@@ -14,9 +14,9 @@ const BROKEN_TIP = { tip: "b", problems: [{ where: "a.yaml", what: "no kind", ex
 function openPublisher(...pullRequestLines: readonly string[]) {
   const config = [...PROPOSAL_CONFIG, ...pullRequestLines.map((line) => `    ${line}`)];
   const { reconciler, forge, clock } = openFakeStack({ config });
-  const { setup, errors, rollouts } = reconciler;
+  const { setup, errors, rollouts, source } = reconciler;
   let currentStatus = reconciler.status;
-  const context = { setup, errors, rollouts, currentStatus: () => currentStatus };
+  const context = { setup, errors, rollouts, source, currentStatus: () => currentStatus };
   let publisher = new CommitStatusPublisher(context);
   return {
     forge,

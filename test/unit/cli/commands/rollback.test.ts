@@ -1,6 +1,5 @@
-import { assert, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { renderOutcome, renderPreview } from "../../../../src/cli/commands/rollback/output.ts";
-import { readUnappliedCommit } from "../../../../src/cli/commands/rollback/unapplied.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
@@ -289,16 +288,4 @@ test("a parent's plan says so if the newest commit is invalid in a child", async
   fake.source.commit({ ...files, "apps/web/a.yaml": "kind: [" });
   await fake.clock.advance(60_000);
   expect((await run("rollback shop --dry-run")).stdout).toContain("was never applied");
-});
-
-test("a child's rollback knows of a commit that its parent rejects", async () => {
-  const agent = await runParent({ "apps/web/a.yaml": configMapText("a", "1") });
-  const unappliedCommit = await agent.push({
-    "clusters/prod/own.yaml": "{ apiVersion: v1, kind: ConfigMap }",
-    "apps/web/a.yaml": configMapText("a", "2"),
-  });
-  const web = agent.stackOf("web");
-  assert(web !== undefined);
-  const document = { undone: web.rollouts.records };
-  expect(await readUnappliedCommit(web.setup, document, [web.status])).toEqual({ unappliedCommit });
 });

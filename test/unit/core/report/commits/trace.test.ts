@@ -101,13 +101,13 @@ test("an invalid commit is rejected only in its stack, even if a later one arriv
   ]);
 });
 
-test("a commit waits behind one that the parent rejects", async () => {
+test("a commit to a child is live although the parent rejects an earlier one", async () => {
   const agent = await start();
   const bad = await agent.deploy({ "clusters/prod/a.yaml": "kind: [" });
   const held = await agent.deploy(release("web", "1.1.0"));
   expect([await statesOf(agent, bad), await statesOf(agent, held)]).toEqual([
     "prod rejected",
-    "web waiting",
+    "web live",
   ]);
 });
 

@@ -106,10 +106,10 @@ test.each([
   expect(listIncidentNotes(stackStatus(fields)).map(noteText)[0]).toContain(advice);
 });
 
-test("a child that follows its parent's rollback is told that its own commit ends it for all", () => {
+test("a child that follows its parent's rollback is told that its own commit ends it there", () => {
   const rollback = { from: "b", to: "a", since: "", reason: "", inheritedFrom: "prod" };
   const [note] = listIncidentNotes(stackStatus({ rollback })).map(noteText);
-  expect(note).toContain("ends it for all");
+  expect(note).toContain("changes this stack ends it here");
 });
 
 test("the reason for a rollback from the page is given once", () => {
