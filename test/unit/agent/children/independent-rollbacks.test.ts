@@ -163,7 +163,7 @@ test("a change that waited since before the target is not held by the rollback",
 
 test("a child that moved to another namespace goes back with its declaration, and stays", async () => {
   const agent = await runTeams();
-  await agent.push(declare("a", { namespace: "moved" }));
+  await agent.push(declare("a", { namespace: "moved", createNamespace: true }));
   await agent.rollBack();
   await agent.push(app("b", "2"));
   await agent.restart();
@@ -172,7 +172,7 @@ test("a child that moved to another namespace goes back with its declaration, an
 
 test("a change of a moved child ends its rollback, although the parent's own stays", async () => {
   const agent = await runTeams();
-  await agent.push({ ...declare("a", { namespace: "moved" }), ...own("2") });
+  await agent.push({ ...declare("a", { namespace: "moved", createNamespace: true }), ...own("2") });
   await agent.rollBack();
   await agent.push(app("a", "2"));
   expect(["moved/a", "shop/own"].map(agent.valueOf)).toEqual(["2", "1"]);
