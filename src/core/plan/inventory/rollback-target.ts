@@ -86,7 +86,7 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
     reason: request.reason,
     ...(request.requestedBy !== undefined && { requestedBy: request.requestedBy }),
     ...(request.isAutomatic === true && { automatic: true as const }),
-    ...oneStepField(request, undone),
+    ...oneStepField(request),
     ...changedSecretsField(undone),
     ...(target.inputs !== undefined && { toInputs: target.inputs }),
     ...(from.inputs !== undefined && { fromInputs: from.inputs }),
@@ -115,14 +115,9 @@ export function explainNamespaceOrPathChange(
   );
 }
 
-/** The failures of one child push a parent's target back, which must not take its siblings further. */
-function oneStepField(
-  { comparesContent, to }: RollbackRequest,
-  undone: readonly RolloutRecord[],
-): Pick<StoredRollback, "oneStep"> {
-  return to === undefined && comparesContent === false && undone.length > 1
-    ? { oneStep: true }
-    : {};
+/** A parent's target may be far back, as after failures of one child. That must not take its siblings further. */
+function oneStepField({ comparesContent, to }: RollbackRequest): Pick<StoredRollback, "oneStep"> {
+  return to === undefined && comparesContent === false ? { oneStep: true } : {};
 }
 
 function findDefaultTarget(

@@ -23,7 +23,7 @@ export const rollbackSchema = z.object({
   automatic: z.literal(true).exactOptional(),
   /** The ids of the Secrets that get earlier values again. Bounded. */
   secrets: z.array(z.string()).exactOptional(),
-  /** Set for a parent that undoes several rollouts without `--to`. Each child then undoes only its newest. */
+  /** Set for a parent that goes back without `--to`. Each child then undoes only its newest rollout. */
   oneStep: z.literal(true).exactOptional(),
   /** For a child that follows the rollback of an ancestor, the ancestor's name. */
   inheritedFrom: z.string().exactOptional(),
