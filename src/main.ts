@@ -218,7 +218,8 @@ function createCommandContext(): CommandContext {
     },
     async openManagerPorts(config) {
       const { lease } = await connectOnce(config);
-      return { clock, digest: digests.digest, lease, log, mask, registry, schedule: cronSchedule };
+      const { digest } = digests;
+      return { clock, digest, lease, log, mask, metrics, registry, schedule: cronSchedule };
     },
     async openStack(config, stack, preview, place) {
       const request = { config, stack, preview, ...place };

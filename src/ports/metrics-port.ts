@@ -69,6 +69,11 @@ export interface WebhookMetrics {
   webhookHandled(outcome: WebhookOutcome): void;
 }
 
+export interface InternalErrorMetrics {
+  /** It also ends the stack's running pass, if there is one. */
+  internalErrorCaught(stack: string): void;
+}
+
 export interface NotificationMetrics {
   notified(sample: { readonly stack: string; readonly outcome: "sent" | "dropped" }): void;
 }

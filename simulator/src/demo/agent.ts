@@ -2,6 +2,7 @@ import { Replica } from "../../../src/agent/manager/replica.ts";
 import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import type { CommandContext } from "../../../src/cli/context/command-context.ts";
 import type { AgentConfig } from "../../../src/core/config/agent-config.ts";
+import { InternalError } from "../../../src/core/model/base/errors.ts";
 import { invariant } from "../../../src/core/model/base/invariant.ts";
 import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import type { GraphDocument } from "../../../src/core/rollout/graph/document.ts";
@@ -41,7 +42,7 @@ export async function openDemoAgent(
       if (parent !== undefined) feed.publish(mergeChildren(parent, children));
     },
     onStartError(_, error) {
-      throw error;
+      throw error instanceof InternalError ? error.cause : error;
     },
     onStopped: () => undefined,
   });

@@ -1,12 +1,17 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
 import type {
+  InternalErrorMetrics,
   MetricsPort,
   NotificationMetrics,
   StackHealth,
   WebhookMetrics,
 } from "../../ports/metrics-port.ts";
 
-interface ScrapedMetrics extends MetricsPort, WebhookMetrics, NotificationMetrics {
+interface ScrapedMetrics
+  extends MetricsPort,
+    InternalErrorMetrics,
+    WebhookMetrics,
+    NotificationMetrics {
   /**
    * Registers the function that returns the running stacks. Each scrape removes the series of all
    * other stacks.
@@ -61,6 +66,12 @@ export function createMetrics(): ScrapedMetrics {
       passAge.set({ stack }, 0);
       instruments.passes.inc({ stack, outcome });
       instruments.duration.observe({ stack }, durationMs / 1000);
+    },
+    internalErrorCaught(stack) {
+      stacksWithSeries.add(stack);
+      passStartMsByStack.delete(stack);
+      passAge.set({ stack }, 0);
+      instruments.internalErrors.inc({ stack });
     },
     written: ({ stack, verb, count }) => instruments.writes.inc({ stack, verb }, count),
     driftFound: ({ stack, class: driftClass, action }) =>
@@ -164,6 +175,12 @@ function createInstruments(registry: Registry) {
       help: "Duration of reconciliation passes in seconds",
       labelNames: ["stack"],
       buckets: [0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30, 60, 300],
+      registers,
+    }),
+    internalErrors: new Counter({
+      name: "lockstep_internal_errors_total",
+      help: "Internal errors that stopped a stack",
+      labelNames: ["stack"],
       registers,
     }),
     writes: new Counter({

@@ -50,7 +50,7 @@ export class CheckRunner {
   #start(check: AnalysisCheck): void {
     const loop = new AbortController();
     this.#loops.set(check.name, loop);
-    void this.#repeat(check, loop.signal);
+    this.#deps.setup.background.watch(this.#repeat(check, loop.signal));
   }
 
   async #repeat(check: AnalysisCheck, signal: AbortSignal): Promise<void> {

@@ -347,7 +347,7 @@ export class ChildStacks {
   /** Lists the recorded children of a parent whose first fetch hangs. */
   onSlowStart(setup: StackSetup): void {
     if (!declaresChildren(setup.config)) return;
-    void this.#watchStates(setup);
+    setup.background.watch(this.#watchStates(setup));
     this.feedOf(setup.config.name).onStalled();
   }
 

@@ -113,6 +113,7 @@ export class EnvironmentSet {
     this.#wake.abort();
     if (this.#loop !== undefined) return;
     this.#loop = this.#run();
+    this.#setup.background.watch(this.#loop);
     await pause(this.#setup.ports.clock, FIRST_LIST_MS, this.#listedOnce.signal);
   }
 

@@ -88,6 +88,7 @@ export class EnvironmentStatuses {
     this.#delivery ??= this.#deliver().finally(() => {
       this.#delivery = undefined;
     });
+    this.#deps.setup.background.watch(this.#delivery);
   }
 
   async settle(): Promise<void> {

@@ -1,7 +1,7 @@
 import { accessNamespaceOf } from "../../core/config/access/stack-namespace.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
-import type { AgentError } from "../../core/model/base/errors.ts";
+import { type AgentError, InternalError } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import { memoize, once } from "../../core/model/base/memoize.ts";
 import type { Masked, OutputMask } from "../../core/model/masking/output-mask.ts";
@@ -92,10 +92,12 @@ export class LiveViewStore implements LiveView {
     for (const onChange of this.#listeners) onChange();
   }
 
-  showStartError(name: string, { code, message }: AgentError): void {
-    const refusals = [{ id: "", code, message: `the stack cannot start: ${message}` }];
+  showStartError(name: string, error: AgentError): void {
+    const prefix = error instanceof InternalError ? "" : "the stack cannot start: ";
+    const refusals = [{ id: "", code: error.code, message: prefix + error.message }];
     const status = { ...initialStatus(this.#configs.get(name) ?? { name }), refusals };
     this.#change(name, {
+      ...this.#detailsOf(undefined),
       readStatus: once(() => this.#agent.mask.apply(status)),
       isStandby: false,
     });

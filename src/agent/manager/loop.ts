@@ -72,12 +72,15 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
       source.chart.isFollowing || source.rendersOnSchedule || source.dependsOnCrds;
     if (signal.aborted || (stack.followsParent && !needsSchedule)) return;
     const expression = pollScheduleOf(setup.config.schedule, setup.clusterName);
-    stopSchedule ??= options.schedule.repeat(expression, () => {
-      source.chart.startVersionCheck();
-      void warnOnApiError(setup.ports.log, setup.config.name, async () => source.recheckApis());
-      if (stack.followsParent) source.recheckLookups();
-      else wake();
-    });
+    stopSchedule ??= options.schedule.repeat(expression, () => setup.background.run(poll));
+  }
+  function poll(): void {
+    source.chart.startVersionCheck();
+    setup.background.watch(
+      warnOnApiError(setup.ports.log, setup.config.name, async () => source.recheckApis()),
+    );
+    if (stack.followsParent) source.recheckLookups();
+    else wake();
   }
   function onStatus(status: StackStatus, outcome?: PassOutcome): void {
     startScheduleIfNeeded();
@@ -89,21 +92,24 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
     // Fetch before the first pass, so that an older revision is not applied.
     source.fetchTrigger.fire();
     const firstFetch = source.fetchTrigger.wait().then(fetch);
-    await Promise.all([
+    const firstSlot = acquireSlotIfEdited(stack, options.slots);
+    const loops = [
       firstFetch.then(async () => fetchLoop(stack, fetch, signal)),
-      Promise.all([
-        acquireSlotIfEdited(stack, options.slots),
-        awaitFirstFetch(stack, firstFetch, options),
-      ])
-        .then(async ([release]) =>
-          passLoop(stack, { ...options, onStatus }, signal, release).finally(release),
-        )
+      Promise.all([firstSlot, awaitFirstFetch(stack, firstFetch, options)])
+        .then(async ([release]) => passLoop(stack, { ...options, onStatus }, signal, release))
+        .finally(async () => (await firstSlot)?.())
         .finally(stopRun),
       // A one-shot `lockstep sync` ends with the rollout, so it cannot observe the healthy period
       // that a promotion needs.
       options.isDone === undefined ? stack.readers.promoter?.run(signal) : undefined,
       stack.planning.external.poll(signal, () => queue.requestPass()),
-    ]);
+    ].filter((each) => each !== undefined);
+    for (const loop of loops) setup.background.watch(loop);
+    // If one loop fails, a pass may still be writing.
+    await Promise.all(loops).finally(async () => {
+      stopRun();
+      await Promise.allSettled(loops);
+    });
   } finally {
     stopRun();
     options.signal.removeEventListener("abort", stopRun);

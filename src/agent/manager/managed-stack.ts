@@ -1,7 +1,7 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { pollScheduleOf } from "../../core/config/values/schedule.ts";
-import { AgentError } from "../../core/model/base/errors.ts";
+import { AgentError, ClusterError, InternalError } from "../../core/model/base/errors.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
@@ -11,18 +11,20 @@ import type { PreviewPublisher } from "../previews/publisher.ts";
 import type { PassOutcome } from "../reconcile/pass.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
+import type { StackSetup } from "../runtime/setup.ts";
 import { pause } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
 import type { LeaseClaim, StackLeases } from "../state/stack-leases.ts";
 import { letChildrenGoFirst } from "./children-first.ts";
 import { yieldToEarlierLease } from "./earlier-lease.ts";
+import { storeErrorStatus } from "./error-status.ts";
 import type { KeptWatches } from "./kept-watches.ts";
 import { runStack } from "./loop.ts";
 import type { WebhookRouter } from "./webhooks.ts";
 
-/** The delay before a stack that failed to start is tried again. */
-const START_BACKOFF: Backoff = { firstMs: 5_000, maxMs: 300_000 };
+/** The delay before a stack that failed is opened again. One that ran for `maxMs` starts over at `firstMs`. */
+const START_BACKOFF = { firstMs: 5_000, maxMs: 300_000 } satisfies Backoff;
 
 export interface RunnableStack {
   readonly stack: Reconciler;
@@ -44,12 +46,10 @@ export interface ManagedStackDeps {
   readonly open: (config: StackConfig) => Promise<RunnableStack>;
   /** Called after each pass with its outcome, and without one when the status changes during a pass. */
   readonly onStatus: (stack: Reconciler, status: StackStatus, outcome?: PassOutcome) => void;
+  /** Called when a stack cannot start, or an `InternalError` stops it. The stack is tried again. */
   readonly onStartError: (config: StackConfig, error: AgentError) => void;
-}
-
-interface OpenStack {
-  readonly stack: Reconciler;
-  readonly previews: PreviewPublisher | undefined;
+  /** Called when a stack that failed has closed, and the others must read it from Git. */
+  readonly onFailedStackClosed: (config: StackConfig) => void;
 }
 
 /** A stack with one version of its settings, from its start until its last write. */
@@ -59,6 +59,8 @@ export class ManagedStack {
   readonly #abortController = new AbortController();
   readonly #passesEnded = new Trigger();
   #reconciler: Reconciler | undefined;
+  /** The newest attempt to run the stack. An error aborts it, and is the reason. */
+  #attempt: AbortController | undefined;
   #isRestarting = false;
   /**
    * Claimed in the constructor, so that the Lease is not released when the instance with the old
@@ -72,7 +74,7 @@ export class ManagedStack {
     this.#leaseClaim = deps.leases.claimFor(config);
   }
 
-  /** `undefined` until the stack has started. */
+  /** `undefined` until the stack has started, and after it has failed. */
   get reconciler(): Reconciler | undefined {
     return this.#reconciler;
   }
@@ -81,8 +83,15 @@ export class ManagedStack {
   async run(mayStart: Promise<unknown>): Promise<void> {
     try {
       await mayStart;
-      const opened = await this.#open();
-      if (opened !== undefined) await this.#run(opened);
+      const { clock, leases } = this.#deps;
+      const { signal } = this.#abortController;
+      for (let count = 1; !signal.aborted && !leases.hasEnded; count += 1) {
+        const startedAtMs = clock.now();
+        if (!(await this.#runOnce())) return;
+        if (clock.now() - startedAtMs > START_BACKOFF.maxMs) count = 1;
+        this.#leaveLease();
+        await pause(clock, nextAttemptAtMs(START_BACKOFF, { atMs: 0, count }), signal);
+      }
     } finally {
       this.#passesEnded.fire();
       this.#leaveLease();
@@ -100,41 +109,64 @@ export class ManagedStack {
     this.#abortController.abort();
   }
 
-  /** Tries until the stack opens. @returns `undefined` if it was stopped first. */
-  async #open(): Promise<OpenStack | undefined> {
-    const { clock, onStartError, registry } = this.#deps;
-    const { signal } = this.#abortController;
-    for (let count = 1; !signal.aborted; count += 1) {
-      const result = await this.#tryOpen();
-      this.#setInTransition(false);
-      if (!(result instanceof AgentError)) return result;
-      if (!signal.aborted) {
-        onStartError(this.config, result);
-        registry.children.onStatus(this.config);
-      }
-      this.#leaveLease();
-      await pause(clock, nextAttemptAtMs(START_BACKOFF, { atMs: 0, count }), signal);
-    }
-    return undefined;
+  /** Stops the stack for an internal error. It is then opened again, because its memory may be inconsistent. */
+  fail(error: unknown): void {
+    this.#deps.registry.collectSecrets();
+    const secrets = this.#reconciler?.source.inputs.secrets;
+    this.#endAttempt(new InternalError(error, (text) => secrets?.maskValue(text) ?? text));
   }
 
-  async #tryOpen(): Promise<OpenStack | AgentError | undefined> {
+  #endAttempt(error: AgentError): void {
+    if (this.#attempt?.signal.aborted !== false) return;
+    this.#attempt.abort(error);
+    this.#setInTransition(true);
+    // Nobody waits for the start of a stack that was stopped, but a bug is always reported.
+    if (error instanceof InternalError || !this.#abortController.signal.aborted) {
+      this.#deps.onStartError(this.config, error);
+    }
+  }
+
+  /** Opens the stack, and runs it until it is stopped or fails. @returns whether it failed. */
+  async #runOnce(): Promise<boolean> {
+    const { leases, onFailedStackClosed, open } = this.#deps;
+    const attempt = (this.#attempt = new AbortController());
+    const signal = AbortSignal.any([this.#abortController.signal, attempt.signal]);
     let opened: RunnableStack | undefined;
     try {
-      await this.#waitForLeases();
-      if (this.#abortController.signal.aborted || this.#deps.leases.hasEnded) return undefined;
-      opened = await this.#deps.open(this.config);
-      return { stack: opened.stack, previews: opened.openPreviews?.() };
+      await this.#waitForLeases(signal);
+      if (signal.aborted || leases.hasEnded) return attempt.signal.aborted;
+      opened = await open(this.config);
+      opened.stack.setup.background.onError = (error) => {
+        if (this.#attempt === attempt) this.fail(error);
+      };
+      await this.#run(opened, signal);
     } catch (error) {
-      await opened?.stack.close();
-      if (error instanceof AgentError) return error;
-      throw error;
+      if (error instanceof AgentError && this.#reconciler === undefined) this.#endAttempt(error);
+      else this.fail(error);
+    } finally {
+      await opened?.stack.close().catch((error: unknown) => this.fail(error));
+      await this.#storeInternalError(attempt.signal.reason, opened?.stack.setup);
+      this.#reconciler = undefined;
+      this.#setInTransition(false);
+      if (attempt.signal.aborted) onFailedStackClosed(this.config);
     }
+    return attempt.signal.aborted;
   }
 
-  async #waitForLeases(): Promise<void> {
+  async #storeInternalError(error: unknown, setup: StackSetup | undefined): Promise<void> {
+    const { leases, log, registry } = this.#deps;
+    const { name, parent } = this.config;
+    const writer = setup ?? (parent && registry.get(parent.name)?.setup);
+    const mayWrite = leases.isValid && this.#leaseClaim?.isGranted === true;
+    if (!(error instanceof InternalError) || writer === undefined || !mayWrite) return;
+    await storeErrorStatus(this.config, error, writer).catch((cause: unknown) => {
+      const { code } = cause instanceof AgentError ? cause : error;
+      log.warn("cannot store the internal error in the stack's status", { stack: name, code });
+    });
+  }
+
+  async #waitForLeases(signal: AbortSignal): Promise<void> {
     const { leases, log, standBy } = this.#deps;
-    const { signal } = this.#abortController;
     const claim = (this.#leaseClaim ??= leases.claimFor(this.config));
     claim.isUnneeded = () => this.#reconciler?.state.isReleased === true;
     await leases.waitUntil(() => claim.isGranted || claim.leases.every(isPolled), signal);
@@ -157,12 +189,13 @@ export class ManagedStack {
     this.#deps.registry.setInTransition(this.config.name, isInTransition);
   }
 
-  async #run({ stack, previews }: OpenStack): Promise<void> {
+  async #run({ stack, openPreviews }: RunnableStack, signal: AbortSignal): Promise<void> {
     const { clock, keptWatches, leases, onStatus, registry, schedule, webhooks } = this.#deps;
+    const previews = openPreviews?.();
     this.#reconciler = stack;
-    const { signal } = this.#abortController;
+    this.#setInTransition(false);
     const stopPreviews = previews?.start(schedule);
-    const asParent = declaresChildren(this.config) ? this.#serveChildren(stack) : undefined;
+    const asParent = declaresChildren(this.config) ? this.#serveChildren(stack, signal) : undefined;
     const { name, parent } = this.config;
     const slots = parent && registry.children.sharedPassSlots(clock);
     const removeRoute = stack.followsParent
@@ -170,7 +203,7 @@ export class ManagedStack {
       : webhooks?.add(stack, () => previews?.refresh());
     try {
       await yieldToEarlierLease(stack, leases, signal, () => this.#setInTransition(true));
-      this.#setInTransition(false);
+      this.#setInTransition(signal.aborted);
       await runStack(stack, {
         signal,
         schedule,
@@ -182,6 +215,7 @@ export class ManagedStack {
         },
         slots,
         onStatus: (status, outcome) => {
+          if (this.#attempt?.signal.aborted === true) return;
           onStatus(stack, status, outcome);
           if (stack.cache.version > 0) keptWatches.release(status.name);
           // Tell the parent mid-pass, so that it is not shown as in sync while this child is not.
@@ -192,26 +226,28 @@ export class ManagedStack {
           previews?.onPassEnded();
         },
       });
+    } catch (error) {
+      this.fail(error);
     } finally {
       removeRoute?.();
-      this.#passesEnded.fire();
+      if (this.#abortController.signal.aborted) this.#passesEnded.fire();
       if (leases.lost.aborted) stack.readers.notifier?.endUnstoredOutage();
       await asParent?.stop();
       await stopPreviews?.();
-      if (this.#isRestarting && stack.ownStatus.inSync) {
+      if (this.#isRestarting && stack.ownStatus.inSync && !this.#attempt?.signal.aborted) {
         keptWatches.keep(
           this.config.name,
           stack.cache.detachWatches(),
           stack.source.renderOptions.cache,
         );
       }
-      await stack.close();
     }
   }
 
   /** Starts what a parent does for its children besides its passes. */
   #serveChildren(
     stack: Reconciler,
+    signal: AbortSignal,
   ): Record<"fetch" | "stop", () => Promise<void>> & Pick<ParentFeed, "woken"> {
     const { clock, registry, schedule } = this.#deps;
     const { name, parent } = this.config;
@@ -222,10 +258,13 @@ export class ManagedStack {
         ? schedule.repeat(expression, () => registry.children.requeueOutOfSync(name))
         : undefined;
     const stopStoring = feed.announcedRollouts.serve(async (starts) =>
-      stack.rollouts.recordForChildren(starts),
+      stack.rollouts.recordForChildren(starts).catch((error: unknown) => {
+        if (error instanceof ClusterError) throw error;
+        this.fail(error);
+      }),
     );
     return {
-      fetch: feed.serve(stack, clock, this.#abortController.signal),
+      fetch: feed.serve(stack, clock, signal),
       woken: feed.woken,
       async stop() {
         stopRequeuing?.();

@@ -2,7 +2,7 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
 import type { OutputMask } from "../../core/model/masking/output-mask.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
-import type { StackHealth } from "../../ports/metrics-port.ts";
+import type { InternalErrorMetrics, StackHealth } from "../../ports/metrics-port.ts";
 import type { Reconciler, StackPlace } from "../reconcile/reconciler.ts";
 import { ConfiguredStacks } from "../runtime/configured-stacks.ts";
 import { untilAborted, withDeadline } from "../runtime/timers.ts";
@@ -16,6 +16,7 @@ export interface ManagerPorts
   readonly lease: LeasePort;
   readonly digest: Digest;
   readonly mask: OutputMask;
+  readonly metrics?: InternalErrorMetrics;
 }
 
 export interface ManagerCallbacks extends Pick<ManagedStackDeps, "onStartError" | "onStatus"> {
@@ -76,6 +77,10 @@ export class StackManager {
     const { leases, registry, view } = options;
     const place = { stacks: this.#allStacks, registry, term: leases };
     registry.children.onChange = () => this.#update();
+    registry.failStack = (name, error) => {
+      this.#stacks.get(name)?.fail(error);
+      return this.#stacks.has(name);
+    };
     leases.onValidityChanged = () => {
       for (const { queue } of this.#reconcilers) queue.requestPass();
     };
@@ -90,8 +95,18 @@ export class StackManager {
         options.onStatus(stack, status, outcome);
       },
       onStartError: (config, error) => {
-        view?.showStartError(config.name, error);
-        options.onStartError(config, error);
+        if (this.#stacks.get(config.name)?.config === config)
+          view?.showStartError(config.name, error);
+        this.#clearAncestorsInSync(config);
+        try {
+          options.onStartError(config, error);
+        } catch (fatalError) {
+          this.#internalError.abort(fatalError);
+        }
+      },
+      onFailedStackClosed: (config) => {
+        registry.children.onStatus(config);
+        for (const stack of this.#reconcilers) stack.onStacksChanged(false);
       },
     };
   }
@@ -183,8 +198,8 @@ export class StackManager {
   }
 
   /**
-   * Renews the Leases until the signal aborts or one is lost, and then stops all stacks. An internal error stops
-   * them too, and is thrown.
+   * Renews the Leases until the signal aborts or one is lost, and then stops all stacks. So does an internal error
+   * outside the stacks, or whatever `onStartError` throws. It is then thrown.
    * @param handOver For an agent. It is called once the Leases are released.
    */
   async run(handOver?: () => Promise<void>): Promise<void> {

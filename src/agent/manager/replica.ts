@@ -1,5 +1,5 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { SourceError } from "../../core/model/base/errors.ts";
+import { type AgentError, InternalError } from "../../core/model/base/errors.ts";
 import { healthOfStatus } from "../../core/report/status/health.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
@@ -63,7 +63,7 @@ export class Replica {
       open: async (config, stacks) =>
         (await options.open(config, { stacks, registry: new StackRegistry() })).stack,
       onChildrenChanged: () => this.#listStacks(),
-      onInternalError: (error) => this.#internalError.abort(error),
+      onInternalError: (config, error) => this.#onStackError(config, new InternalError(error)),
     });
     this.webhooks = new WebhookRouter({
       listOthers: () => this.#standby.fetchingStacks,
@@ -141,7 +141,7 @@ export class Replica {
     this.#run.manager.setConfigRejected(isRejected);
   }
 
-  /** Call it after `setStacks`. It runs until the signal aborts. An internal error stops all stacks, and is thrown. */
+  /** Call it after `setStacks`. It runs until the signal aborts. An internal error outside the stacks is thrown. */
   async run(): Promise<void> {
     const { log, signal } = this.#options;
     for (;;) {
@@ -184,6 +184,7 @@ export class Replica {
       leases,
       webhooks: this.webhooks,
       signal: AbortSignal.any([options.signal, end, this.#internalError.signal]),
+      onStartError: (config, error) => this.#onStackError(config, error),
       standBy: async (...wait) => this.#standby.show(...wait),
       view: {
         setStacks: () => this.#listStacks(),
@@ -197,6 +198,16 @@ export class Replica {
       },
     });
     return { manager, leases, registry, deposed };
+  }
+
+  #onStackError(config: StackConfig, error: AgentError): void {
+    const { log, metrics, onStartError } = this.#options;
+    if (error instanceof InternalError) {
+      const { code, stack: trace } = error;
+      log.error(`internal error; please report it: ${trace}`, { stack: config.name, code });
+      metrics?.internalErrorCaught(config.name);
+    }
+    onStartError(config, error);
   }
 
   #listStacks(): void {
@@ -239,10 +250,8 @@ export class Replica {
     const results = await Promise.all(
       this.#selected.map(async ({ name }) => {
         const stack = this.#run.manager.get(name) ?? this.#standby.rootOf(name);
-        return stack?.setup.ports.source.findTip().catch((error: unknown) => {
-          if (!(error instanceof SourceError)) this.#internalError.abort(error);
-          return undefined;
-        });
+        // The stack's own fetch reports the error.
+        return stack?.setup.ports.source.findTip().catch(() => undefined);
       }),
     );
     return results.filter((tip) => tip === undefined).length;

@@ -41,7 +41,7 @@ interface Deps {
   readonly open: (config: StackConfig, stacks: ConfiguredStacks) => Promise<Reconciler>;
   /** It must call `setStacks` before it returns. */
   readonly onChildrenChanged: () => void;
-  readonly onInternalError: (error: unknown) => void;
+  readonly onInternalError: (config: StackConfig, error: unknown) => void;
 }
 
 interface Family {

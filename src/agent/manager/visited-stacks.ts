@@ -20,10 +20,11 @@ interface Deps {
   readonly open: (config: StackConfig) => Promise<Reconciler>;
   /** Called when a stack has more to show, or has been closed. */
   readonly onChange: (name: string) => void;
-  readonly onInternalError: (error: unknown) => void;
+  readonly onInternalError: (config: StackConfig, error: unknown) => void;
 }
 
 interface Visit {
+  readonly onInternalError: (error: unknown) => void;
   /** Changes when the leader has stored another revision. */
   readonly version: string;
   readonly idleTimer: Timer;
@@ -71,7 +72,7 @@ export class VisitedStacks {
     this.#deps.onChange(name);
     Promise.allSettled([visit.loading, ...visit.details.values()])
       .then(async () => visit.stack?.close())
-      .catch(this.#deps.onInternalError);
+      .catch(visit.onInternalError);
   }
 
   #begin(config: StackConfig, version: string): void {
@@ -91,6 +92,7 @@ export class VisitedStacks {
       end: new AbortController(),
       loading: this.#loads(load).catch(tolerate(AgentError)),
       details: new Map(),
+      onInternalError: (error) => this.#deps.onInternalError(config, error),
     };
     this.#visits.set(config.name, visit);
   }
@@ -104,7 +106,7 @@ export class VisitedStacks {
       return;
     }
     await this.#observe(stack);
-    this.#follow(stack, end.signal).catch(this.#deps.onInternalError);
+    this.#follow(stack, end.signal).catch(visit.onInternalError);
   }
 
   async #follow(stack: Reconciler, signal: AbortSignal): Promise<void> {

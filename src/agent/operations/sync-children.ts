@@ -1,5 +1,5 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { ClusterError } from "../../core/model/base/errors.ts";
+import { ClusterError, InternalError } from "../../core/model/base/errors.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import type { RunnableStack } from "../manager/managed-stack.ts";
@@ -66,8 +66,9 @@ export class SyncWithChildren {
         const needsRequeue = outcome?.needsRequeue ?? true;
         this.#progress.set(status.name, { config, stack, needsRequeue });
       },
-      onStartError: (config, { code, message }) => {
-        const refusals = [{ id: "", code, message }];
+      onStartError: (config, error) => {
+        if (error instanceof InternalError) throw error.cause;
+        const refusals = [{ id: "", code: error.code, message: error.message }];
         const startErrorStatus = { ...emptyStatus(config.name), refusals };
         this.#progress.set(config.name, { config, startErrorStatus });
       },

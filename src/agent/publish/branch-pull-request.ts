@@ -155,6 +155,7 @@ export class BranchPullRequest {
         this.#delivery = undefined;
         if (this.#failureCount === 0) this.#startIfDue();
       });
+    this.#deps.setup.background.watch(this.#delivery);
   }
 
   async #deliver(ports: PullRequestPorts, goal: Goal): Promise<void> {
@@ -253,13 +254,13 @@ export class BranchPullRequest {
   #handleError(error: unknown): void {
     this.#isDue = true;
     if (error instanceof AbandonedAttempt) return;
+    this.#failureCount += 1;
     if (!(error instanceof AgentError)) throw error;
     if (this.#isStopped) return;
     const { errors, queue, setup } = this.#deps;
     const message = `cannot update the pull request of branch ${this.branch}: ${error.message}`;
     if (errors.set("branchPullRequest", { code: error.code, message })) queue.requestPass();
     this.#lastError = errors.get("branchPullRequest");
-    this.#failureCount += 1;
     const atMs = setup.ports.clock.now();
     this.#schedule(nextAttemptAtMs(BACKOFF, { atMs, count: this.#failureCount, error }) - atMs);
   }

@@ -105,10 +105,12 @@ export class CommitStatusPublisher {
       this.#timer.set(waitMs, () => this.onPass());
       return;
     }
-    this.#delivery = this.#deliver(proposals.forge, next).finally(() => {
-      this.#delivery = undefined;
-      this.onPass();
-    });
+    this.#delivery = this.#deliver(proposals.forge, next)
+      .finally(() => {
+        this.#delivery = undefined;
+      })
+      .then(() => this.onPass());
+    this.#context.setup.background.watch(this.#delivery);
   }
 
   /**

@@ -95,6 +95,7 @@ export class HistoryPublisher {
       // The next pass shows or clears the error in the status, and schedules the next commit.
       this.#context.queue.requestPass();
     });
+    this.#context.setup.background.watch(this.#delivery);
   }
 
   async #deliver(): Promise<void> {

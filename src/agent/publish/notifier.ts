@@ -242,6 +242,7 @@ export class Notifier {
    */
   #storeInBackground(): void {
     this.#writes = this.#writes.then(async () => this.#write());
+    this.#deps.setup.background.watch(this.#writes);
   }
 
   async #write(): Promise<void> {

@@ -90,7 +90,9 @@ export class Outbox {
         return this.#timer.set(linkWaitMs - ageMs, () => this.#sendDue(linkWaitMs));
       }
       this.#unsent = this.#unsent.slice(1);
-      this.#deliveries.set(notification, this.#deliver(notification, link.url));
+      const delivery = this.#deliver(notification, link.url);
+      this.#deliveries.set(notification, delivery);
+      setup.background.watch(delivery);
     }
   }
 

@@ -155,6 +155,7 @@ export class ReportPublisher {
       this.#context.errors.clear("history");
       this.#context.queue.requestPass();
     });
+    this.#context.setup.background.watch(this.#delivery);
     return false;
   }
 
@@ -172,6 +173,7 @@ export class ReportPublisher {
       this.#delivery = undefined;
       if (this.#needsDelivery) this.#startIfDue();
     });
+    this.#context.setup.background.watch(this.#delivery);
   }
 
   async #deleteFiles(runningDelivery: Promise<void> | undefined): Promise<void> {

@@ -387,12 +387,15 @@ export class Reconciler {
     this.source.inputs.close();
     this.unregister();
     this.readers.stop();
-    await this.flush();
-    // A delivery that ended meanwhile may have set a timer.
-    for (const part of [this.hotfixes, this.errors, this.recorder, this.rollouts, this.readers]) {
-      part.stop();
+    try {
+      await this.flush();
+    } finally {
+      // A delivery that ended meanwhile may have set a timer.
+      for (const part of [this.hotfixes, this.errors, this.recorder, this.rollouts, this.readers]) {
+        part.stop();
+      }
+      await Promise.all([closePorts(ports), this.otherStacks.close(), this.environments?.close()]);
     }
-    await Promise.all([closePorts(ports), this.otherStacks.close(), this.environments?.close()]);
   }
 
   async #pass({ isPreview = false, isSinglePass = false }: PassOptions): Promise<PassResult> {

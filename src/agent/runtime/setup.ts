@@ -43,6 +43,7 @@ import type { ScriptPort } from "../../ports/script-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StatusReaderPort } from "../../ports/status-reader-port.ts";
 import { ScopedCluster } from "./access/scoped-cluster.ts";
+import { BackgroundWork } from "./background-work.ts";
 import { ConfiguredStacks } from "./configured-stacks.ts";
 import { StackHealthRules } from "./health-rules.ts";
 import { stackPath } from "./page-paths.ts";
@@ -102,6 +103,7 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   /** Everything that the stack publishes passes through it. */
   readonly mask: OutputMask;
   readonly ports: StackPorts;
+  readonly background: BackgroundWork;
   readonly cryptography: Cryptography;
   readonly policy: AccessPolicy;
   /** Returns the cluster with the identity and access policy of the given stack. */
@@ -234,7 +236,9 @@ export function createSetup(
     ]);
   }
   const renderSet = new Memos();
+  const background = new BackgroundWork();
   return {
+    background,
     config: stack,
     credentials,
     mask: new OutputMask(credentials.known),
@@ -274,6 +278,7 @@ export function createSetup(
       applySetId(stateConfigMapId(name, config.agent.namespace), options.sha256),
     ports: {
       ...options.ports,
+      clock: background.watchTimers(options.ports.clock),
       cluster: scopedClusterOf(stack),
       agentCluster: fenceCluster(options.ports.cluster, term),
     },

@@ -34,7 +34,7 @@ interface FailedCheck {
 
 /** Resolves one floating version in the background, so that a repository that hangs delays no pass. */
 export class VersionCheck {
-  readonly #setup: Pick<StackSetup, "config" | "ports">;
+  readonly #setup: Pick<StackSetup, "background" | "config" | "ports">;
   readonly #deps: CheckDeps;
   readonly #subject: Subject;
   /** The result of the last successful check. */
@@ -44,7 +44,11 @@ export class VersionCheck {
   #startedAtMs = -Infinity;
   #hasAwaitedFirstCheck = false;
 
-  constructor(setup: Pick<StackSetup, "config" | "ports">, deps: CheckDeps, subject: Subject) {
+  constructor(
+    setup: Pick<StackSetup, "background" | "config" | "ports">,
+    deps: CheckDeps,
+    subject: Subject,
+  ) {
     this.#setup = setup;
     this.#deps = deps;
     this.#subject = subject;
@@ -63,6 +67,7 @@ export class VersionCheck {
     this.#runningCheck ??= this.#check().finally(() => {
       this.#runningCheck = undefined;
     });
+    this.#setup.background.watch(this.#runningCheck);
   }
 
   /** Resolves when a check has ended that began at `sinceMs` or later. */

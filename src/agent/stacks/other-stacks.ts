@@ -169,7 +169,11 @@ export class OtherStacks {
     const { config } = this.#setup;
     const stacks = [...this.#reader.list(), ...(declaresChildren(config) ? [config] : [])];
     for (const { name } of stacks) this.#registry.objects.invalidate(name);
-    await Promise.all(stacks.map(async (each) => this.#readPossibleScope(each)));
+    await Promise.all(
+      stacks.map(async (each) =>
+        this.#readPossibleScope(each).catch(this.#registry.blame(each.name)),
+      ),
+    );
   }
 
   /**
@@ -267,9 +271,11 @@ export class OtherStacks {
 
   /** Compares the stack's tip with the cluster, and writes nothing. */
   async plan(stack: StackConfig): Promise<StackStatus> {
-    return this.#registry.sharePlan(stack.name, async () =>
-      this.#planReadOnly(this.#setup.readOnlySetupOf(stack)),
-    );
+    const { name } = stack;
+    const status = await this.#registry
+      .sharePlan(name, async () => this.#planReadOnly(this.#setup.readOnlySetupOf(stack)))
+      .catch(this.#registry.blame(name));
+    return status ?? emptyStatus(name);
   }
 
   /**

@@ -1,6 +1,7 @@
 import { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import type { ToolName } from "../../core/manifests/files/conventions.ts";
 import { Index, setOrDelete } from "../../core/model/base/collections.ts";
+import { AgentError } from "../../core/model/base/errors.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import type { ForeignObject, OtherStack } from "../../core/plan/model/snapshot.ts";
 import { findUnproven } from "../../core/release/judgement/workloads.ts";
@@ -100,6 +101,8 @@ export class StackRegistry {
   readonly calendar = new WindowCalendar();
   /** Whether the configuration file is invalid, so that the stacks run with an earlier version of it. */
   isConfigRejected = false;
+  /** Set by the stack manager. Stops a stack for an internal error, and returns false if it does not run it. */
+  failStack: ((name: string, error: unknown) => boolean) | undefined;
   readonly possibleScopes = new PossibleScopeReader();
   readonly objects = new ObjectIndex(
     (name) => {
@@ -150,6 +153,13 @@ export class StackRegistry {
   setInTransition(name: string, isInTransition: boolean): void {
     if (isInTransition) this.#inTransition.add(name);
     else this.#inTransition.delete(name);
+  }
+
+  /** A handler for `catch`, so that an internal error in reading another stack stops that one, and not the reader. */
+  blame(name: string): (error: unknown) => undefined {
+    return (error) => {
+      if (error instanceof AgentError || this.failStack?.(name, error) !== true) throw error;
+    };
   }
 
   add(name: string, stack: RegisteredStack): void {

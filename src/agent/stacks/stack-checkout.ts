@@ -4,7 +4,7 @@ import {
   hasFloatingVersion,
 } from "../../core/manifests/render/published-chart.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
-import { SourceError } from "../../core/model/base/errors.ts";
+import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import { EMPTY_STORED_STATE, readStoredState } from "../../core/plan/inventory/state-config-map.ts";
@@ -90,8 +90,8 @@ export class StackCheckout {
       this.#checkout = isReusable ? previous : await this.#read(source, tip);
       this.#fault = this.#checkout === undefined ? NO_CHECKOUT_REASONS.invalid : undefined;
     } catch (error) {
+      if (!(error instanceof ClusterError)) this.#fault = NO_CHECKOUT_REASONS.unreadable;
       if (!(error instanceof SourceError)) throw error;
-      this.#fault = NO_CHECKOUT_REASONS.unreadable;
       this.#warn(error.code, error.message);
     }
   }

@@ -103,7 +103,7 @@ export class StackReader {
   }
 
   cachedViewOf(stack: StackConfig): SourceView {
-    const localStack = this.localOf(stack);
+    const localStack = this.#localSourceOf(stack);
     if (localStack === undefined) {
       const stackCheckout = this.#checkouts.get(stack);
       if (stackCheckout === undefined || this.#isInTransition(stack)) return LOADING;
@@ -224,6 +224,16 @@ export class StackReader {
     await Promise.all([...this.#sources.values()].map(async (each) => each.close()));
   }
 
+  /** Like `localOf`, but a child whose ancestor has failed gets no commits, and so is read from Git. */
+  #localSourceOf(stack: StackConfig): RegisteredStack | undefined {
+    const registry = this.#registry;
+    const isCutOff =
+      stack.name !== this.#setup.config.name &&
+      registry.children.followsParent(stack) &&
+      stack.parent?.lineage.some((name) => !registry.get(name) && !registry.isInTransition(name));
+    return isCutOff ? undefined : this.localOf(stack);
+  }
+
   #isDiscovered(stack: StackConfig): boolean {
     return this.#discovery?.stacks.get(stack.name) === stack;
   }
@@ -303,15 +313,15 @@ export class StackReader {
     const { name } = stack;
     const { config, ports } = this.#setup;
     if (!(await this.#registry.waitForTransition(name, config.name, ports.clock))) return;
-    const localStack = this.localOf(stack);
+    const localStack = this.#localSourceOf(stack);
     if (localStack === undefined) {
       const checkout =
         this.#checkouts.get(stack) ?? new StackCheckout(this.#setup, stack, this.#registry.secrets);
       this.#checkouts.set(stack, checkout);
-      await checkout.refresh(() => this.sourceOf(stack));
+      await checkout.refresh(() => this.sourceOf(stack)).catch(this.#registry.blame(name));
       return;
     }
-    await this.#fetch(stack, localStack);
+    await this.#fetch(stack, localStack).catch(this.#registry.blame(name));
     await this.#registry.waitForFirstObservation(name, ports.clock);
   }
 

@@ -5,6 +5,7 @@ import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { describeRef } from "../../core/config/git/ref.ts";
 import { urlOfListener } from "../../core/config/values/network.ts";
+import { InternalError } from "../../core/model/base/errors.ts";
 import { shellQuote } from "../../core/model/base/shell-quote.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isStackOff } from "../../core/report/documents/status-predicates.ts";
@@ -155,6 +156,8 @@ async function openReplica(
     refresh: async () => void (await watcher.reload()),
     onStatus,
     onStartError({ name }, error) {
+      // The replica has logged it, and the agent goes on even if it has no other stack.
+      if (error instanceof InternalError) return;
       failedStacks.add(name);
       const haveAllStacksFailed = initial.stacks.every((each) => failedStacks.has(each.name));
       if (haveAllStacksFailed && exitsIfNoStackStarts && watcher.current === initial) throw error;

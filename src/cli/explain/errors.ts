@@ -117,6 +117,10 @@ const NEW_CLUSTER = "Remove the file to start with an empty cluster.";
 
 /** The codes of single features, of commands with `--server`, and of the embedded cluster. */
 const OTHER_ERRORS: Readonly<Record<string, ErrorText>> = {
+  "internal-error": [
+    "A bug in Lockstep [has stopped this stack](../troubleshooting.md#a-stack-has-an-internal-error). The other stacks go on.",
+    "Lockstep will retry. Please report it, with the stack trace in the agent's log.",
+  ],
   "refused-component": [
     "The object, or one connected to it in the graph, is invalid or cannot be taken over.",
     "Fix the manifest that the error names.",

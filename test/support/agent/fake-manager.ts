@@ -5,6 +5,7 @@ import type { StackPorts } from "../../../src/agent/runtime/setup.ts";
 import { Trigger } from "../../../src/agent/runtime/trigger.ts";
 import type { StackConfig } from "../../../src/core/config/agent-config.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
+import { InternalError } from "../../../src/core/model/base/errors.ts";
 import { KnownCredentials } from "../../../src/core/model/masking/known-credentials.ts";
 import { OutputMask } from "../../../src/core/model/masking/output-mask.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
@@ -52,6 +53,8 @@ export function runFakeManager(
   const events: string[] = [];
   /** The stack's name for each finished pass, in order. */
   const passes: string[] = [];
+  /** The stack's name for each internal error that the metric counted. */
+  const internalErrors: string[] = [];
   const reconcilers = new Map<string, Reconciler>();
   /** The callbacks of the active cron schedules. */
   const schedules = new Set<() => void>();
@@ -61,6 +64,8 @@ export function runFakeManager(
     /** More keys of the configuration's `cluster` section. */
     cluster?: JsonObject;
     onRefresh?: () => void;
+    /** Without it, an internal error in a stack stops all stacks, and `run` rejects. */
+    expectsInternalErrors?: boolean;
     promotion?: PromotionPort;
     renderers?: readonly Renderer[];
     pageUrl?: string;
@@ -112,7 +117,11 @@ export function runFakeManager(
     },
     refresh: async () => hooks.onRefresh?.(),
     onStatus: (_, { name }) => void passes.push(name),
-    onStartError: ({ name }) => void events.push(`fail ${name}`),
+    metrics: { internalErrorCaught: (name) => void internalErrors.push(name) },
+    onStartError({ name }, error) {
+      events.push(`fail ${name}`);
+      if (error instanceof InternalError && hooks.expectsInternalErrors !== true) throw error.cause;
+    },
     onStopped: (name) => void events.push(`stopped ${name}`),
   });
   const declared = new Trigger();
@@ -143,6 +152,7 @@ export function runFakeManager(
     cluster,
     events,
     passes,
+    internalErrors,
     lease,
     heldLeases,
     foreignLeases,

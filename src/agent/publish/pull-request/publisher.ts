@@ -260,6 +260,7 @@ export class PullRequestPublisher {
         this.#delivery = undefined;
         if (this.#needsDelivery) this.#startIfDue();
       });
+    this.#context.setup.background.watch(this.#delivery);
   }
 
   async #deliver(): Promise<void> {

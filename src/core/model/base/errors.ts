@@ -214,6 +214,22 @@ export function stackTraceOf(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 
+/**
+ * An internal error that has stopped one stack. The message is fixed, because that of `cause` may
+ * quote a secret. `stack` is the trace of `cause`.
+ */
+export class InternalError extends AgentError {
+  override readonly name = "InternalError";
+  readonly code = "internal-error";
+  readonly retry = "after-wait";
+
+  constructor(cause: unknown, mask = (text: string): string => text) {
+    const advice = "Lockstep will retry. Please report it, with the stack trace in the agent's log";
+    super(`an internal error has stopped the stack. ${advice}`, { cause });
+    this.stack = mask(stackTraceOf(cause));
+  }
+}
+
 /** A command's failure to use an agent's page. If the agent itself failed, `code` is that of its error. */
 export class ServerError extends AgentError {
   override readonly name = "ServerError";

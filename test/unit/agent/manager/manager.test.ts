@@ -202,7 +202,7 @@ describe("a stack that cannot start", () => {
     expect([...fake.heldLeases]).toEqual([]);
   });
 
-  test("an internal error stops all stacks, and is thrown", async () => {
+  test("what `onStartError` throws stops all stacks, and is thrown", async () => {
     const fake = runWithRepositories({ a: "a" });
     await fake.install({ a: {} });
     fake.hooks.onOpen = () => {
