@@ -41,18 +41,19 @@ export function createMetrics(): ScrapedMetrics {
     const stopped = new Set([...stacksWithSeries].filter((name) => !running.has(name)));
     if (stopped.size === 0) return;
     const { duration, ...countersAndGauges } = instruments;
+    const collections = [contestedLabelsByStack, reportedPhasesByStack, passStartMsByStack];
     for (const stack of stopped) {
-      for (const collection of [
-        stacksWithSeries,
-        contestedLabelsByStack,
-        reportedPhasesByStack,
-        passStartMsByStack,
-      ]) {
-        collection.delete(stack);
-      }
+      stacksWithSeries.delete(stack);
+      for (const collection of collections) collection.delete(stack);
       duration.remove({ stack });
     }
     await removeSeries([...Object.values(countersAndGauges), passAge], stopped);
+  }
+
+  function endPass(stack: string): void {
+    stacksWithSeries.add(stack);
+    passStartMsByStack.delete(stack);
+    passAge.set({ stack }, 0);
   }
 
   return {
@@ -61,16 +62,12 @@ export function createMetrics(): ScrapedMetrics {
       passStartMsByStack.set(stack, performance.now());
     },
     passEnded({ stack, outcome, durationMs }) {
-      stacksWithSeries.add(stack);
-      passStartMsByStack.delete(stack);
-      passAge.set({ stack }, 0);
+      endPass(stack);
       instruments.passes.inc({ stack, outcome });
       instruments.duration.observe({ stack }, durationMs / 1000);
     },
     internalErrorCaught(stack) {
-      stacksWithSeries.add(stack);
-      passStartMsByStack.delete(stack);
-      passAge.set({ stack }, 0);
+      endPass(stack);
       instruments.internalErrors.inc({ stack });
     },
     written: ({ stack, verb, count }) => instruments.writes.inc({ stack, verb }, count),

@@ -88,33 +88,30 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
   }
   startScheduleIfNeeded();
   requests.enableBackground();
+  // Fetch before the first pass, so that an older revision is not applied.
+  source.fetchTrigger.fire();
+  const firstFetch = source.fetchTrigger.wait().then(fetch);
+  const firstSlot = acquireSlotIfEdited(stack, options.slots);
+  const loops = [
+    firstFetch.then(async () => fetchLoop(stack, fetch, signal)),
+    Promise.all([firstSlot, awaitFirstFetch(stack, firstFetch, options)])
+      .then(async ([release]) => passLoop(stack, { ...options, onStatus }, signal, release))
+      .finally(stopRun),
+    // A one-shot `lockstep sync` ends with the rollout, so it cannot observe the healthy period
+    // that a promotion needs.
+    options.isDone === undefined ? stack.readers.promoter?.run(signal) : undefined,
+    stack.planning.external.poll(signal, () => queue.requestPass()),
+  ].filter((each) => each !== undefined);
+  for (const loop of loops) setup.background.watch(loop);
   try {
-    // Fetch before the first pass, so that an older revision is not applied.
-    source.fetchTrigger.fire();
-    const firstFetch = source.fetchTrigger.wait().then(fetch);
-    const firstSlot = acquireSlotIfEdited(stack, options.slots);
-    const loops = [
-      firstFetch.then(async () => fetchLoop(stack, fetch, signal)),
-      Promise.all([firstSlot, awaitFirstFetch(stack, firstFetch, options)])
-        .then(async ([release]) => passLoop(stack, { ...options, onStatus }, signal, release))
-        .finally(async () => (await firstSlot)?.())
-        .finally(stopRun),
-      // A one-shot `lockstep sync` ends with the rollout, so it cannot observe the healthy period
-      // that a promotion needs.
-      options.isDone === undefined ? stack.readers.promoter?.run(signal) : undefined,
-      stack.planning.external.poll(signal, () => queue.requestPass()),
-    ].filter((each) => each !== undefined);
-    for (const loop of loops) setup.background.watch(loop);
-    // If one loop fails, a pass may still be writing.
-    await Promise.all(loops).finally(async () => {
-      stopRun();
-      await Promise.allSettled(loops);
-    });
+    await Promise.all(loops);
   } finally {
     stopRun();
     options.signal.removeEventListener("abort", stopRun);
     stopWatching?.();
     stopSchedule?.();
+    // If one loop has failed, a pass may still be writing.
+    await Promise.allSettled([...loops, firstSlot.then((release) => release?.())]);
     await requests.disableBackgroundAndDrain();
     await stack.recorder.deferredWrite;
     await stack.readers.notifier?.settle();

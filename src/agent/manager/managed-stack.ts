@@ -145,7 +145,7 @@ export class ManagedStack {
       else this.fail(error);
     } finally {
       await opened?.stack.close().catch((error: unknown) => this.fail(error));
-      await this.#storeInternalError(attempt.signal.reason, opened?.stack.setup);
+      await this.#storeInternalError(opened?.stack.setup);
       this.#reconciler = undefined;
       this.#setInTransition(false);
       if (attempt.signal.aborted) onFailedStackClosed(this.config);
@@ -153,9 +153,10 @@ export class ManagedStack {
     return attempt.signal.aborted;
   }
 
-  async #storeInternalError(error: unknown, setup: StackSetup | undefined): Promise<void> {
+  async #storeInternalError(setup: StackSetup | undefined): Promise<void> {
     const { leases, log, registry } = this.#deps;
     const { name, parent } = this.config;
+    const error: unknown = this.#attempt?.signal.reason;
     const writer = setup ?? (parent && registry.get(parent.name)?.setup);
     const mayWrite = leases.isValid && this.#leaseClaim?.isGranted === true;
     if (!(error instanceof InternalError) || writer === undefined || !mayWrite) return;
@@ -190,7 +191,7 @@ export class ManagedStack {
   }
 
   async #run({ stack, openPreviews }: RunnableStack, signal: AbortSignal): Promise<void> {
-    const { clock, keptWatches, leases, onStatus, registry, schedule, webhooks } = this.#deps;
+    const { clock, keptWatches, leases, onStatus, registry, schedule } = this.#deps;
     const previews = openPreviews?.();
     this.#reconciler = stack;
     this.#setInTransition(false);
@@ -198,9 +199,7 @@ export class ManagedStack {
     const asParent = declaresChildren(this.config) ? this.#serveChildren(stack, signal) : undefined;
     const { name, parent } = this.config;
     const slots = parent && registry.children.sharedPassSlots(clock);
-    const removeRoute = stack.followsParent
-      ? undefined
-      : webhooks?.add(stack, () => previews?.refresh());
+    const removeRoute = this.#routeWebhooks(stack, previews);
     try {
       await yieldToEarlierLease(stack, leases, signal, () => this.#setInTransition(true));
       this.#setInTransition(signal.aborted);
@@ -234,14 +233,19 @@ export class ManagedStack {
       if (leases.lost.aborted) stack.readers.notifier?.endUnstoredOutage();
       await asParent?.stop();
       await stopPreviews?.();
-      if (this.#isRestarting && stack.ownStatus.inSync && !this.#attempt?.signal.aborted) {
-        keptWatches.keep(
-          this.config.name,
-          stack.cache.detachWatches(),
-          stack.source.renderOptions.cache,
-        );
-      }
+      this.#keepWatchesForRestart(stack);
     }
+  }
+
+  #routeWebhooks(stack: Reconciler, previews?: PreviewPublisher): (() => void) | undefined {
+    if (stack.followsParent) return undefined;
+    return this.#deps.webhooks?.add(stack, () => previews?.refresh());
+  }
+
+  #keepWatchesForRestart({ cache, ownStatus, source }: Reconciler): void {
+    if (!this.#isRestarting || !ownStatus.inSync || this.#attempt?.signal.aborted) return;
+    const { name } = this.config;
+    this.#deps.keptWatches.keep(name, cache.detachWatches(), source.renderOptions.cache);
   }
 
   /** Starts what a parent does for its children besides its passes. */

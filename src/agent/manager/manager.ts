@@ -95,8 +95,8 @@ export class StackManager {
         options.onStatus(stack, status, outcome);
       },
       onStartError: (config, error) => {
-        if (this.#stacks.get(config.name)?.config === config)
-          view?.showStartError(config.name, error);
+        const isCurrent = this.#stacks.get(config.name)?.config === config;
+        if (isCurrent) view?.showStartError(config.name, error);
         this.#clearAncestorsInSync(config);
         try {
           options.onStartError(config, error);

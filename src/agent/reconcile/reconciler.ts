@@ -387,15 +387,12 @@ export class Reconciler {
     this.source.inputs.close();
     this.unregister();
     this.readers.stop();
-    try {
-      await this.flush();
-    } finally {
-      // A delivery that ended meanwhile may have set a timer.
-      for (const part of [this.hotfixes, this.errors, this.recorder, this.rollouts, this.readers]) {
-        part.stop();
-      }
-      await Promise.all([closePorts(ports), this.otherStacks.close(), this.environments?.close()]);
+    await this.flush().catch((error: unknown) => this.setup.background.report(error));
+    // A delivery that ended meanwhile may have set a timer.
+    for (const part of [this.hotfixes, this.errors, this.recorder, this.rollouts, this.readers]) {
+      part.stop();
     }
+    await Promise.all([closePorts(ports), this.otherStacks.close(), this.environments?.close()]);
   }
 
   async #pass({ isPreview = false, isSinglePass = false }: PassOptions): Promise<PassResult> {

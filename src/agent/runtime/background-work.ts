@@ -23,8 +23,12 @@ export class BackgroundWork {
     try {
       callback();
     } catch (error) {
-      if (this.onError === undefined) throw error;
-      this.onError(error);
+      this.report(error);
     }
+  }
+
+  report(error: unknown): void {
+    if (this.onError === undefined) throw error;
+    this.onError(error);
   }
 }

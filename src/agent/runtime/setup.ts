@@ -210,7 +210,7 @@ export function createSetup(
   stack: StackConfig,
   options: SetupOptions,
 ): StackSetup {
-  const { stacks = new ConfiguredStacks(config.stacks) } = options;
+  const { stacks = new ConfiguredStacks(config.stacks), term } = options;
   const { credentials = { known: new KnownCredentials(), refresh: async () => undefined } } =
     options;
   const latestConfig = {
@@ -223,7 +223,6 @@ export function createSetup(
     return options.memos.call(computeIds, each, config.agent.namespace, options.sha256);
   }
   const { stateId, earlierStateIds, ...ids } = idsOf(stack);
-  const { term } = options;
   function scopedClusterOf(each: StackConfig, isFenced = true): ScopedCluster {
     const { serviceAccount: account } = each;
     const unfenced = account === undefined ? options.ports.cluster : options.clusterAs(account);
@@ -235,8 +234,7 @@ export function createSetup(
       stateId.namespace,
     ]);
   }
-  const renderSet = new Memos();
-  const background = new BackgroundWork();
+  const [renderSet, background] = [new Memos(), new BackgroundWork()];
   return {
     background,
     config: stack,

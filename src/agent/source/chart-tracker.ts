@@ -30,7 +30,7 @@ interface Deps extends CheckDeps {
  * unpinned inputs.
  */
 export class ChartTracker {
-  readonly #setup: Pick<StackSetup, "config" | "ports" | "renderers">;
+  readonly #setup: Pick<StackSetup, "background" | "config" | "ports" | "renderers">;
   readonly #deps: Deps;
   /** The configured chart, if its version is a range, or a tag or branch that may move. */
   readonly #floating: { readonly chart: PublishedChart; readonly check: VersionCheck } | undefined;

@@ -109,3 +109,12 @@ test("includes process metrics, and keeps two registries separate", async () => 
   expect((await lockstepSamples(other)).filter((line) => line.includes("writes"))).toEqual([]);
   expect(one.contentType).toMatch(/^text\/plain/);
 });
+
+test("an internal error is counted, and ends the stack's pass", async () => {
+  const metrics = createMetrics();
+  metrics.passStarted("shop");
+  metrics.internalErrorCaught("shop");
+  const text = await metrics.text();
+  expect(text).toContain('lockstep_internal_errors_total{stack="shop"} 1\n');
+  expect(text).toContain('lockstep_pass_age_seconds{stack="shop"} 0\n');
+});

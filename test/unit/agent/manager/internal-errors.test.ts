@@ -177,8 +177,9 @@ test("an error in reading a stack stops neither one that prunes nor one that dep
   agent.hooks.expectsInternalErrors = true;
   const kept = { "a.yaml": configMapText("a", "1") };
   agent.repository("a").commit({ ...kept, "old.yaml": configMapText("old", "1") });
-  for (const name of ["b", "c"])
+  for (const name of ["b", "c"]) {
     agent.repository(name).commit({ "x.yaml": configMapText(name, "1") });
+  }
   await agent.install({ a: {}, b: {}, c: { dependsOn: ["b"] } });
   agent.repository("b").readTree = bug;
   agent.repository("b").commit({ "x.yaml": configMapText("old", "1") });
