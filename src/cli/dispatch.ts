@@ -1,3 +1,4 @@
+import { declaresChildren } from "../core/config/children/tree.ts";
 import { invariant } from "../core/model/base/invariant.ts";
 import type { PageAddress } from "../ports/page-client.ts";
 import type { Command, CommandOf } from "./arguments/command.ts";
@@ -106,7 +107,7 @@ async function runLocally(
     return runOnSource(command, context);
   }
   if (command.name === "validate") {
-    return validateManifests(command, context);
+    return validateManifests(await withStackArgument(command, context), context);
   }
   if (isConfigCommand(command)) return runOnConfig(command, context);
   const acceptsIds = "id" in command || "ids" in command || "target" in command;
@@ -165,6 +166,19 @@ async function suspendOrResume(invocation: InvocationOf<"suspend" | "resume">): 
 
 function isConfigCommand(command: RunnableCommand): command is ConfigCommand {
   return ["run", "cluster", "check", "install"].includes(command.name);
+}
+
+/** A plain name is a stack if no file or folder has that name, and a configured stack or a child may. */
+async function withStackArgument(
+  command: CommandOf<"validate">,
+  context: CommandContext,
+): Promise<CommandOf<"validate">> {
+  const { mayBeStack, path = "" } = command;
+  if (mayBeStack !== true || (await context.openFolder(path)).ok) return command;
+  const loaded = await loadConfig({ ...command, namespace: undefined }, context);
+  const stacks = loaded.ok ? loaded.value.config.stacks : [];
+  if (!stacks.some((each) => each.name === path || declaresChildren(each))) return command;
+  return { ...command, path: undefined, stack: path, isConfigOptional: false };
 }
 
 async function runOnSource(

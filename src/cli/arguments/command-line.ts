@@ -15,7 +15,7 @@ interface SourceArgumentOptions {
   readonly mayBeStack?: boolean;
 }
 
-const STACK_NAME = /^[a-z0-9][a-z0-9-]*$/;
+export const STACK_NAME = /^[a-z0-9][a-z0-9-]*$/;
 
 /** The arguments and options that Commander read for one command. An option's key is its long name in camel case. */
 export class CommandLine {

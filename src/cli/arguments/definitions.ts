@@ -1,5 +1,5 @@
 import { parseDuration } from "../../core/config/values/duration.ts";
-import type { CommandLine } from "./command-line.ts";
+import { type CommandLine, STACK_NAME } from "./command-line.ts";
 import { readPlatformSettings } from "./platform-options.ts";
 
 /** Marks an option that may be repeated. It takes the place of the default. */
@@ -13,6 +13,8 @@ export interface CommandDefinition {
   readonly options?: readonly OptionDefinition[];
   /** The positional argument, if it can only be a stack's name. `--stack` must then agree with it. */
   readonly stackOf?: (line: CommandLine) => string | undefined;
+  /** Set if the argument is required. `--stack` or `--all` may take its place. */
+  readonly requires?: string;
   /** Builds the options that are specific to the command, once they are validated. */
   readonly read?: (line: CommandLine) => object;
 }
@@ -21,6 +23,12 @@ export interface CommandDefinition {
 const ON_STACK = {
   argument: ["[stack]", "limit to this stack"],
   stackOf: ({ args }: CommandLine) => args[0],
+} as const;
+
+const ON_REQUIRED_STACK = {
+  ...ON_STACK,
+  argument: ["[stack]", "the name of the stack"],
+  requires: "<stack>",
 } as const;
 
 const ON_STACK_OR_SOURCE = {
@@ -71,6 +79,11 @@ const ROOT_OPTIONS: readonly OptionDefinition[] = [
   ],
   ["--cluster-label <key=value>", "with --from, a label of the cluster; may be repeated", REPEATED],
 ];
+
+/** An object's id has a slash, so a plain name is a stack's. */
+function stackAmongIds({ args: [first = "", ...others] }: CommandLine): string | undefined {
+  return others.length === 0 && STACK_NAME.test(first) ? first : undefined;
+}
 
 /** The object's id as typed. */
 function readId({ args: [id = ""] }: CommandLine): { readonly id: string } {
@@ -226,8 +239,9 @@ export const COMMANDS = {
     description: "copy drift from the cluster into the manifests of a Git working tree",
     argument: [
       "[ids...]",
-      "limit to these objects, such as Deployment.apps/shop/web or ConfigMap/shop/settings",
+      "limit to these objects, such as Deployment.apps/shop/web, or to one stack",
     ],
+    stackOf: stackAmongIds,
     options: [
       [
         "--folder <folder>",
@@ -238,7 +252,7 @@ export const COMMANDS = {
     ],
     read: (line) => ({
       /** Object ids as typed. Empty selects all objects. */
-      ids: line.args,
+      ids: stackAmongIds(line) === undefined ? line.args : [],
       folder: line.text("folder"),
       isDryRun: line.has("dryRun"),
       includesRights: line.has("includeRights"),
@@ -246,7 +260,7 @@ export const COMMANDS = {
   },
   validate: {
     description: "check the configuration and the manifests; needs no cluster",
-    argument: ["[path]", "a manifest file or folder to check instead of the stacks' sources"],
+    argument: ["[path]", "a stack, or a manifest file or folder to check instead of its source"],
     options: [
       ...ROOT_OPTIONS,
       FROM,
@@ -264,6 +278,8 @@ export const COMMANDS = {
       const [path, tool, source] = [line.args[0], line.tool, line.sourceOptions.source];
       return {
         path,
+        /** Whether `path` names a stack if there is no such file or folder. */
+        ...(STACK_NAME.test(path ?? "") && !tool && !line.has("stack") && { mayBeStack: true }),
         /** With a path, the configuration file is optional unless the user names it or one of its stacks. */
         isConfigOptional: path !== undefined && !line.has("config") && !line.has("stack"),
         /** The APIs that charts see besides Helm's built-in ones. */
@@ -275,8 +291,8 @@ export const COMMANDS = {
     },
   },
   suspend: {
+    ...ON_REQUIRED_STACK,
     description: "suspend a stack: keep watching it, but apply no changes",
-    argument: ["[stack]", "the name of the stack"],
     options: [
       ["--all", "suspend every stack"],
       REASON,
@@ -286,22 +302,19 @@ export const COMMANDS = {
       ],
     ],
     read: (line) => ({
-      stack: line.args[0],
       reason: line.text("reason") ?? "",
       /** An RFC 3339 time or a duration such as `2h`. `undefined` suspends until `resume`. */
       until: line.text("until"),
     }),
   },
   resume: {
+    ...ON_REQUIRED_STACK,
     description: "resume a suspended stack, or end its rollback",
-    argument: ["[stack]", "the name of the stack"],
     options: [["--all", "resume every configured stack, but end no rollback"]],
-    read: (line) => ({ stack: line.args[0] }),
   },
   rollback: {
-    ...ON_STACK,
+    ...ON_REQUIRED_STACK,
     description: "return a stack to its last good commit, until a commit changes it",
-    argument: ["<stack>", "the name of the stack"],
     options: [
       ["--to <commit>", "another commit that the stack has rolled out"],
       REASON,
@@ -340,9 +353,8 @@ export const COMMANDS = {
     read: (line) => ({ ...readId(line), reason: line.text("reason") ?? "" }),
   },
   retry: {
-    ...ON_STACK,
+    ...ON_REQUIRED_STACK,
     description: "run a stack's failed hooks and tests again",
-    argument: ["<stack>", "the name of the stack"],
     options: [REASON],
     read: (line) => ({ reason: line.text("reason") ?? "" }),
   },
@@ -363,13 +375,16 @@ export const COMMANDS = {
   logout: { description: "end the login to an agent's status page", argument: PAGE_URL },
   release: {
     description: "stop managing an object or a stack, without deleting it",
-    argument: ["<id>", "an object such as Deployment.apps/shop/web, or the name of a stack"],
+    argument: ["[id]", "an object such as Deployment.apps/shop/web, or the name of a stack"],
+    requires: "<id>",
     options: [
       ["--dry-run", "only show what Lockstep would stop managing"],
       ["--timeout <duration>", "maximum time to wait for a running agent", "1m"],
     ],
     read: (line) => ({
-      target: line.args[0] ?? "",
+      target: line.args[0] ?? line.text("stack") ?? "",
+      // The stack to release may have left the configuration, so it selects nothing.
+      ...(line.args.length === 0 && { stack: undefined }),
       isDryRun: line.has("dryRun"),
       timeoutMs: line.timeoutMs,
     }),

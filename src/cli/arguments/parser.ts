@@ -140,21 +140,21 @@ function readCommand(
 ): Parsed<Command> {
   const { name } = line;
   const definitions: Readonly<Record<string, CommandDefinition>> = COMMANDS;
-  const stack = definitions[name]?.stackOf?.(line);
+  const definition = definitions[name] ?? { description: "" };
   const server = findServer(line, serverVariable);
   const serverProblems = findServerProblems(line, server);
-  const problems = serverProblems.length > 0 ? serverProblems : findProblems(line, stack);
+  const problems = serverProblems.length > 0 ? serverProblems : findProblems(line, definition);
   if (problems.length > 0) {
     return { ok: false, problems: problems.map((each) => asTyped(each, typedFlags)) };
   }
   const fallbackServer = server ? undefined : findFallbackServer(line, serverVariable);
   const command = {
-    ...optionsOf(line, stack),
+    ...optionsOf(line, definition.stackOf?.(line)),
     ...(typedFlags.length > 0 && { typedFlags }),
     ...(server && { server: { url: new URL(server.text).origin, caFile: line.text("caFile") } }),
     ...(fallbackServer && { fallbackServer }),
     name,
-    ...definitions[name]?.read?.(line),
+    ...definition.read?.(line),
     // An explicit `--config` turns off the fallback to the installed agent's configuration.
     ...(ON_CALL_COMMANDS.includes(name) && line.has("config") && { needsConfigFile: true }),
   };

@@ -2,6 +2,7 @@ import { parseDuration } from "../../core/config/values/duration.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { ON_CALL_COMMANDS } from "./command.ts";
 import type { CommandLine } from "./command-line.ts";
+import type { CommandDefinition } from "./definitions.ts";
 import { findPlatformProblems } from "./platform-options.ts";
 
 const COMMIT = {
@@ -18,8 +19,8 @@ const FULL_COMMIT = {
 };
 
 /** Finds invalid values, and options and arguments that conflict, are missing or would be ignored. */
-export function findProblems(line: CommandLine, stack: string | undefined): readonly Problem[] {
-  const namesTwoStacks = stack !== undefined && stack !== (line.text("stack") ?? stack);
+export function findProblems(line: CommandLine, definition: CommandDefinition): readonly Problem[] {
+  const stackProblems = findStackProblems(line, definition);
   return [
     ...findEmptyOptions(line),
     ...validateOutput(line),
@@ -43,7 +44,7 @@ export function findProblems(line: CommandLine, stack: string | undefined): read
     ...validateConfirmation(line, "confirmPrune", "whose deletions to confirm"),
     ...validateConfirmation(line, "confirmReset", "to apply"),
     ...(line.name === "wait" ? validateAwaitedCommit(line) : []),
-    ...(namesTwoStacks ? line.exclude(["stack"], `the stack ${stack}`) : findConflicts(line)),
+    ...(stackProblems.length > 0 ? stackProblems : findConflicts(line)),
     ...validateAgent(line),
     ...line.check("until", {
       noun: "duration or time",
@@ -141,9 +142,6 @@ function findConflicts(line: CommandLine): readonly Problem[] {
       return [...findFromOptionProblems(line, ["allowHost"]), ...findSourceConflicts(line)];
     case "sync":
       return [...findSourceConflicts(line), ...findReviewProblems(line)];
-    case "suspend":
-    case "resume":
-      return findStackOrAllConflicts(line);
     case "validate":
       return findFromOptionProblems(line, ["path", "ref", "tokenEnv"]);
     case "init":
@@ -198,13 +196,19 @@ function validateLabels(line: CommandLine, key: string): readonly Problem[] {
   return isValid ? [] : line.reject([key], "is not a label", "key=value");
 }
 
-/** `suspend` and `resume` need either a stack or `--all`. */
-function findStackOrAllConflicts(line: CommandLine): readonly Problem[] {
-  const [stack] = line.args;
-  if (stack !== undefined) return line.exclude(["all"], `the stack ${stack}`);
+function findStackProblems(
+  line: CommandLine,
+  { stackOf, requires }: CommandDefinition,
+): readonly Problem[] {
+  const stack = stackOf?.(line);
+  if (stack !== undefined) {
+    const isSame = stack === line.text("stack");
+    return line.exclude(isSame ? ["all"] : ["stack", "all"], `the stack ${stack}`);
+  }
   if (line.has("all")) return line.exclude(["stack"], "--all");
-  const what = `${line.name} is missing the argument <stack>`;
-  return [{ where: "arguments", what, expected: `${line.name} <stack>` }];
+  if (requires === undefined || line.args.length > 0 || line.has("stack")) return [];
+  const what = `${line.name} is missing the argument ${requires}`;
+  return [{ where: "arguments", what, expected: `${line.name} ${requires}` }];
 }
 
 function findSourceConflicts(line: CommandLine): readonly Problem[] {

@@ -46,7 +46,8 @@ const NOT_SECRET_OR_CONFIG_MAP =
   "is not a Secret or ConfigMap ID; expected Secret/[namespace/]name or ConfigMap/[namespace/]name";
 
 test.each([
-  ["adopt sky", "adopt sky: invalid object ID"],
+  ["adopt Sky", "adopt Sky: invalid object ID"],
+  ["adopt sky", "unknown stack sky"],
   ["blame nonsense", "invalid object ID; expected Kind[.group]/"],
   ["blame Deployment.apps/shop/nope", "not found in the cluster or in Git"],
   ["blame Gadget.example.org/shop/nope", "not found in the cluster or in Git"],

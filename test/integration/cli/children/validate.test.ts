@@ -40,6 +40,13 @@ test.for([
   expect(await run(commandLine)).toMatchObject({ code: 0, stdout: `${counts}, no errors\n` });
 });
 
+test("a name that is no folder selects a stack", async () => {
+  const run = await openCheckout();
+  const expected = await run("validate --stack web");
+  expect(expected.code).toBe(0);
+  expect(await run("validate web")).toEqual(expected);
+});
+
 test("a child's folder is validated without the errors of its siblings", async () => {
   const run = await openCheckout({ "apps/web/more/broken.yaml": `${settings("web")}  - x\n` });
   const stderr = expect.stringContaining("apps/web/more/broken.yaml:");

@@ -279,13 +279,13 @@ Every day:
                               to do
 
 During an incident:
-  rollback [options] <stack>  return a stack to its last good commit, until a commit changes it
+  rollback [options] [stack]  return a stack to its last good commit, until a commit changes it
   suspend [options] [stack]   suspend a stack: keep watching it, but apply no changes
   resume [options] [stack]    resume a suspended stack, or end its rollback
   hotfix [options] <id>       let manual edits of one object stay live for a while, and propose them
                               to Git
   restart [options] <id>      replace the pods of a workload, without applying a held change
-  retry [options] <stack>     run a stack's failed hooks and tests again
+  retry [options] [stack]     run a stack's failed hooks and tests again
 
 Look closer:
   drift [stack]               explain each difference between the cluster and Git, without writing
@@ -299,7 +299,7 @@ Look closer:
 
 Change what Lockstep manages:
   adopt [options] [ids...]    copy drift from the cluster into the manifests of a Git working tree
-  release [options] <id>      stop managing an object or a stack, without deleting it
+  release [options] [id]      stop managing an object or a stack, without deleting it
   disown [options] <id>       remove the owner references that Wave added to a Secret or ConfigMap
 
 Set up:
@@ -368,3 +368,39 @@ Global Options:
   --server <url>            use an agent's status page, instead of a file and a kubeconfig
   --ca-file <file>          more CA certificates, for --server or init
 `;
+
+function parse(name: string, ...words: readonly string[]): Parsed<Command> {
+  const required = name === "wait" ? ["--commit", "abcdef0"] : [];
+  return parseArguments([name, ...words, ...required], "0");
+}
+
+describe("a stack as the argument or as --stack", () => {
+  /** The commands whose argument is something else, or that have none. */
+  const OTHERS =
+    "fleet blame consumers hotfix restart login logout disown explain cluster demo init install".split(
+      " ",
+    );
+  /** Their argument may also be a folder, which only the command can tell. */
+  const WITH_FOLDER = ["plan", "sync", "validate"];
+  const names = Object.keys(DEFINITIONS).filter((name) => !OTHERS.includes(name));
+
+  test.each(names)("means the same for %s", (name) => {
+    const { typedFlags: _, ...expected } = parse(name, "--stack", "blog").value;
+    expect(expected.stack ?? expected.target).toBe("blog");
+    expect(parse(name, "blog").value).toMatchObject(
+      WITH_FOLDER.includes(name) ? { mayBeStack: true } : expected,
+    );
+  });
+
+  test.each(names.filter((name) => !["release", "validate"].includes(name)))(
+    "must agree for %s",
+    (name) => {
+      expect(parse(name, "blog", "--stack", "blog").ok).toBe(true);
+      expect(formatParsed(parse(name, "blog", "--stack", "shop"))).toContain("cannot be combined");
+    },
+  );
+
+  test.each(["suspend", "resume", "rollback", "retry", "release"])("is required by %s", (name) => {
+    expect(formatParsed(parse(name))).toContain(`${name} is missing the argument`);
+  });
+});
