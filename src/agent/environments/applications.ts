@@ -39,18 +39,16 @@ export async function findApplicationCandidates(
 ): Promise<readonly CandidatePullRequest[]> {
   const path = stack.parent?.file ?? "applicationSet";
   const filters: Parameters<SelectPullRequests>[] = [];
-  const { applications: others, error: otherError } = await generateAtCommit(
-    commit,
-    stack,
-    options,
-    {
-      select(...filter) {
-        filters.push(filter);
-        return [];
-      },
+  const others = await generateAtCommit(commit, stack, options, {
+    select(...filter) {
+      filters.push(filter);
+      return [];
     },
-  );
-  const otherTexts = new Set(others.map((each) => canonicalText(each)));
+  });
+  // An element that a generator has left out may have had environments.
+  if (!others.hasAllParameters && others.errors[0] !== undefined) throw others.errors[0];
+  const otherErrors = new Set(others.errors.map(({ message }) => message));
+  const otherTexts = new Set(others.applications.map((each) => canonicalText(each)));
 
   /** @param shown The pull request as the templates see it. */
   async function generate(pull: ListedPullRequest, shown = pull): Promise<readonly Json[]> {
@@ -65,7 +63,7 @@ export async function findApplicationCandidates(
     try {
       // This fetches the commit.
       await source?.findTip();
-      const { applications, error } = await (source === undefined
+      const { applications, errors } = await (source === undefined
         ? generateAtCommit(commit, stack, options, { select })
         : generateAtCommit(
             pull.headCommit,
@@ -73,7 +71,8 @@ export async function findApplicationCandidates(
             { ...options, source },
             { select, matchesSource },
           ));
-      if (error !== undefined && error.message !== otherError?.message) throw error;
+      const error = errors.find(({ message }) => !otherErrors.has(message));
+      if (error !== undefined) throw error;
       return applications
         .filter((each) => !otherTexts.has(canonicalText(each)))
         .map((each) => parseJson(restoreBraces(JSON.stringify(each))) ?? null);

@@ -17,6 +17,7 @@ import type { Footprint } from "../../../core/manifests/files/footprint.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
 import type { ParsedFile, Warning } from "../../../core/manifests/manifest.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
+import { groupBy } from "../../../core/model/base/group-by.ts";
 import { invariant } from "../../../core/model/base/invariant.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { type JsonObject, listAt } from "../../../core/model/object/json.ts";
@@ -29,6 +30,12 @@ import { attachesSubmodules, readWithSubmodules } from "./submodules.ts";
 
 /** After this time, no further file is read and no further run of Helm starts. */
 const TIMEOUT_MS = 120_000;
+
+/** The most runs of Helm in the search for the elements whose templates fail. */
+const SEARCH_RUNS_MAX = 64;
+
+/** A template's output, or the error of its element. */
+type TemplateResult = string | GeneratorError;
 
 /** A stack that generates its children from an Argo CD ApplicationSet. */
 export type ApplicationSetStack = StackConfig & {
@@ -43,7 +50,7 @@ interface RenderedSet {
   /** One file for each Application. An unchanged Application reuses its cached `ParsedFile`. */
   readonly files: readonly ParsedFile[];
   readonly generatedFor?: GeneratedFor;
-  /** Errors in the ApplicationSet's generators or templates. Its existing children are left as they are. */
+  /** Errors in the ApplicationSet's generators or templates. The children that they may concern are left as they are. */
   readonly setProblems: readonly Problem[];
   /** Errors that may go away without a new commit. */
   readonly problems: readonly Problem[];
@@ -82,10 +89,12 @@ export async function generateAtCommit(
     const what = `${subjectOf(stack)} takes more than ${TIMEOUT_MS / 1000}s`;
     throw new RenderError({ where, what, expected: "several smaller sets" }, { isTransient: true });
   }
-  const batcher = new TemplateBatcher(async (requests) => {
-    checkDeadline();
-    return runTemplates(requests, where, options);
-  });
+  const batcher = new TemplateBatcher(async (requests) =>
+    runByElement(requests, async (part) => {
+      checkDeadline();
+      return runTemplates(part, where, options);
+    }),
+  );
   try {
     return await generateForCluster(stack, {
       engine: async (request) => batcher.add(request),
@@ -129,18 +138,21 @@ export async function renderApplicationSet(
     if (stack.children?.from.includes("argocd") !== true) {
       throw new GeneratorError("the stack reads no Applications", "children.from: [argocd]");
     }
-    const { applications, error, footprint, warnings, generatedFor } = await cache.failures.attempt(
-      `${commit} ${where}`,
-      now,
-      async () => generateAtCommit(commit, stack, options, { select: () => [] }),
+    const { applications, errors, footprint, warnings, generatedFor } =
+      await cache.failures.attempt(`${commit} ${where}`, now, async () =>
+        generateAtCommit(commit, stack, options, { select: () => [] }),
+      );
+    const files = await Promise.all(
+      applications.map(async (each) => parseGeneratedObject(each, where, options)),
     );
     return {
       ...NO_RESULT,
-      files: await Promise.all(
-        applications.map(async (each) => parseGeneratedObject(each, where, options)),
-      ),
+      files: files.filter(({ ok }) => ok),
       generatedFor,
-      setProblems: error ? [problemOf(error)] : [],
+      setProblems: [
+        ...errors.map(problemOf),
+        ...files.flatMap((each) => (each.ok ? [] : each.problems)),
+      ],
       warnings: warnings.map((what) => ({ where, what: `${subject}: ${what}`, topic: what })),
       // Without a pull request, a Git generator that a matrix combines with one has not run.
       footprint: listAt(stack.applicationSet.spec, "generators").some(listsPullRequests)
@@ -200,18 +212,46 @@ export async function runTemplates(
 }
 
 /**
+ * Renders all requests in one run if it can. Helm stops at the first error, and does not say whose it is. So
+ * after an error, each half of the elements gets a run of its own. The requests of an element share `parameters`.
+ */
+export async function runByElement(
+  requests: readonly TemplateRequest[],
+  run: (requests: readonly TemplateRequest[]) => Promise<readonly string[]>,
+): Promise<readonly TemplateResult[]> {
+  const results = new Map<TemplateRequest, TemplateResult>();
+  let runsLeft = SEARCH_RUNS_MAX - 1;
+  async function search(part: readonly TemplateRequest[]): Promise<void> {
+    try {
+      const texts = await run(part);
+      for (const [index, each] of part.entries()) results.set(each, texts[index] ?? "");
+    } catch (error) {
+      if (!(error instanceof GeneratorError)) throw error;
+      const elements = [...groupBy(part, ({ parameters }) => parameters).values()];
+      if (elements.length > 1 && runsLeft >= 2) {
+        runsLeft -= 2;
+        await search(elements.splice(0, elements.length / 2).flat());
+        await search(elements.flat());
+      } else for (const each of part) results.set(each, error);
+    }
+  }
+  await search(requests);
+  return requests.map((each) => results.get(each) ?? "");
+}
+
+/**
  * Batches the pending Go templates, so that one run of Helm, which serves as the template engine, renders
  * them all.
  */
 class TemplateBatcher {
-  readonly #run: (requests: readonly TemplateRequest[]) => Promise<readonly string[]>;
+  readonly #run: (requests: readonly TemplateRequest[]) => Promise<readonly TemplateResult[]>;
   #openBatch:
-    | { readonly requests: TemplateRequest[]; readonly results: Promise<readonly string[]> }
+    | { readonly requests: TemplateRequest[]; readonly results: Promise<readonly TemplateResult[]> }
     | undefined;
   #lastRun: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
-  constructor(run: (requests: readonly TemplateRequest[]) => Promise<readonly string[]>) {
+  constructor(run: (requests: readonly TemplateRequest[]) => Promise<readonly TemplateResult[]>) {
     this.#run = run;
   }
 
@@ -223,7 +263,9 @@ class TemplateBatcher {
     }
     const { requests, results } = this.#openBatch;
     const index = requests.push(request) - 1;
-    return (await results)[index] ?? "";
+    const result = (await results)[index] ?? "";
+    if (result instanceof GeneratorError) throw result;
+    return result;
   }
 
   /**
@@ -235,7 +277,7 @@ class TemplateBatcher {
     await this.#lastRun;
   }
 
-  async #runNext(requests: readonly TemplateRequest[]): Promise<readonly string[]> {
+  async #runNext(requests: readonly TemplateRequest[]): Promise<readonly TemplateResult[]> {
     await this.#lastRun;
     // Let the other generators add their templates to this batch.
     await setImmediate();

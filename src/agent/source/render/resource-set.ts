@@ -1,4 +1,3 @@
-import { GeneratorError } from "../../../core/compat/argocd/application-set/parameters.ts";
 import {
   completeObject,
   copySourceOf,
@@ -8,6 +7,7 @@ import { toTemplateRequests } from "../../../core/compat/flux/resource-set-templ
 import { dataOf } from "../../../core/manifests/inputs/data-objects.ts";
 import type { ParsedFile } from "../../../core/manifests/manifest.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
+import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import {
   isJsonObject,
@@ -16,7 +16,7 @@ import {
   objectAt,
   textsAt,
 } from "../../../core/model/object/json.ts";
-import { runTemplates } from "./application-set.ts";
+import { runByElement, runTemplates } from "./application-set.ts";
 import { parseFileAsync } from "./documents.ts";
 import type { RenderOptions } from "./outputs.ts";
 import { parseRendered, type ReadingOptions } from "./parsing.ts";
@@ -28,9 +28,21 @@ const RENDERS_MAX = 20_000;
 interface RenderedResourceSet {
   readonly files: readonly ParsedFile[];
   readonly problems: readonly Problem[];
+  /** The errors of single inputs. The other inputs are in `files`, and nothing may be removed. */
+  readonly inputProblems: readonly Problem[];
   /** The values of the copied Secrets. */
   readonly secrets: readonly string[];
   readonly retryAtMs: number | undefined;
+}
+
+const NO_RESULT = { files: [], problems: [], inputProblems: [], secrets: [], retryAtMs: undefined };
+
+/** What one template yields for one input. */
+interface Output {
+  /** The position in `inputs`. */
+  readonly input: number;
+  readonly text: string;
+  readonly problem?: Problem;
 }
 
 /** Renders the templates in `helm.values`. They are an input, so that earlier revisions keep theirs. */
@@ -38,25 +50,54 @@ export async function renderResourceSet(
   where: string,
   options: RenderOptions & ReadingOptions,
 ): Promise<RenderedResourceSet> {
-  const { cache, helm, now, profile } = options;
-  const failure = { files: [], secrets: [], retryAtMs: undefined };
-  let texts: readonly string[];
+  const { cache, helm, now } = options;
+  let outputs: readonly Output[];
   try {
-    texts = await cache.failures.attempt(JSON.stringify(helm.values), now, async () =>
+    outputs = await cache.failures.attempt(JSON.stringify(helm.values), now, async () =>
       fillIn(where, options),
     );
   } catch (error) {
     if (!(error instanceof RenderError)) throw error;
     const retryAtMs = error.isTransient ? cache.failures.retryAtMs([error]) : undefined;
-    return { ...failure, problems: [error.problem], retryAtMs };
+    return { ...NO_RESULT, problems: [error.problem], retryAtMs };
   }
+  const whole = await readOutputs(outputs, where, options);
+  if (whole.problems.length === 0) return whole;
+  const byInput = groupBy(outputs, ({ input }) => input);
+  const problemsByInput = new Map<number, Problem>();
+  const secrets = [...whole.secrets];
+  for (const [input, own] of byInput) {
+    const alone = await readOutputs(own, where, options);
+    const [problem] = alone.problems;
+    secrets.push(...alone.secrets);
+    if (problem === undefined) continue;
+    problemsByInput.set(input, {
+      ...problem,
+      where,
+      what: `input ${input + 1} is left out: ${problem.what}`,
+    });
+  }
+  if (problemsByInput.size === byInput.size) return whole;
+  const sound = outputs.filter(({ input }) => !problemsByInput.has(input));
+  const inputProblems = [...problemsByInput.values()];
+  return { ...(await readOutputs(sound, where, options)), secrets, inputProblems };
+}
+
+async function readOutputs(
+  outputs: readonly Output[],
+  where: string,
+  options: RenderOptions & ReadingOptions,
+): Promise<RenderedResourceSet> {
+  const { cache, helm, profile } = options;
+  const failure = outputs.find(({ problem }) => problem !== undefined)?.problem;
+  if (failure !== undefined) return { ...NO_RESULT, problems: [failure] };
   const parsed = await parseFileAsync({
     path: where,
-    text: texts.join("\n---\n"),
+    text: outputs.map(({ text }) => text).join("\n---\n"),
     isBuilt: true,
     profile,
   });
-  if (!parsed.ok) return { ...failure, problems: parsed.problems };
+  if (!parsed.ok) return { ...NO_RESULT, problems: parsed.problems };
   const copies = objectAt(helm.values, "copies") ?? {};
   const results = selectObjects(parsed.value.manifests).map((each) => ({
     isSecretCopy: copySourceOf(each)?.startsWith("Secret/") === true,
@@ -104,27 +145,31 @@ export async function renderResourceSet(
       each.ok ? [] : each.problems,
     ),
   ];
-  return { files, problems, secrets, retryAtMs: undefined };
+  return { ...NO_RESULT, files, problems, secrets };
 }
 
 /** @throws {RenderError} */
-async function fillIn(where: string, options: RenderOptions): Promise<readonly string[]> {
+async function fillIn(where: string, options: RenderOptions): Promise<readonly Output[]> {
   const templates = textsAt(options.helm.values, "templates");
   const inputs = listAt(options.helm.values, "inputs").filter((each) => isJsonObject(each));
-  if (!templates.some((each) => each.includes("<<"))) return templates;
+  if (!templates.some((each) => each.includes("<<"))) {
+    return templates.map((text) => ({ input: 0, text }));
+  }
   if (templates.length * inputs.length > RENDERS_MAX) {
     const what = `the ResourceSet has ${templates.length} templates for each of ${inputs.length} inputs`;
     throw new RenderError({ where, what, expected: `at most ${RENDERS_MAX} in all` });
   }
-  try {
-    return await runTemplates(toTemplateRequests(templates, inputs), where, options);
-  } catch (error) {
-    if (!(error instanceof GeneratorError)) throw error;
+  const results = await runByElement(toTemplateRequests(templates, inputs), async (part) =>
+    runTemplates(part, where, options),
+  );
+  return results.map((result, index) => {
+    const input = index % Math.max(1, inputs.length);
+    if (typeof result === "string") return { input, text: result };
     // The message quotes the converted template, which the user has not written.
-    const what = `a template of the ResourceSet fails: ${error.message.replace(/^.*? fails: /s, "")}`;
+    const what = `a template of the ResourceSet fails: ${result.message.replace(/^.*? fails: /s, "")}`;
     const expected = /no parameter \.inputs(?:\.\w+)?\.id$/.test(what)
       ? "id in each input; for a Static provider, copy it from status.exportedInputs to defaultValues, because the operator derives it from a uid"
       : "a template that the Flux Operator can render";
-    throw new RenderError({ where, what, expected });
-  }
+    return { input, text: "", problem: { where, what, expected } };
+  });
 }

@@ -150,3 +150,20 @@ test.each([
   expect(errors).toEqual([expect.stringContaining(message)]);
   expect(results).toEqual([]);
 });
+
+test.each([
+  ["a missing key", { name: "b" }, 'there is no parameter .size (for "b")'],
+  ["a failing function", { name: "b", size: 1 }, "wrong type for value"],
+])("%s in one element stops only that element", async (_, element, message) => {
+  const generators = [list({ size: "s" }, element, { size: "m" }, { size: "l" })];
+  const { results, errors } = await render({ a: "{{ upper .size }}" }, { ...STRICT, generators });
+  expect(results).toEqual([{ a: "S" }, { a: "M" }, { a: "L" }]);
+  expect(errors).toEqual([expect.stringContaining(message)]);
+});
+
+test("a template that fails for every element takes a limited number of runs", async () => {
+  const generators = [list(...Array.from({ length: 500 }, () => ({})))];
+  const { runs, errors } = await render({ a: "{{ .typo }}" }, { ...STRICT, generators });
+  expect(runs).toBeLessThanOrEqual(64);
+  expect(errors).toHaveLength(1);
+});

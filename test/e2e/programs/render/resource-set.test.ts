@@ -2,8 +2,10 @@ import { expect, test } from "vitest";
 import { renderResourceSet } from "../../../../src/agent/source/render/resource-set.ts";
 import { openSourceCache } from "../../../../src/agent/source/render/source-cache.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { pathWith } from "../../../support/real/programs.ts";
-import { fluxObject } from "../../../support/stack/flux-objects.ts";
+import { fluxObject, kustomization } from "../../../support/stack/flux-objects.ts";
 import { openRenderStack } from "../../../support/stack/render-stack.ts";
 
 /** Converts a ResourceSet, and renders it with the real Helm. */
@@ -86,4 +88,53 @@ test.each([
 ])("the template %s is an error", async (text, error) => {
   const { errors } = await render({ inputs: [{ a: "b" }], resources: [widget("a", { text })] });
   expect(errors).toEqual([expect.stringContaining(error)]);
+});
+
+test.each([
+  ["a missing key", { name: "b" }, "there is no parameter .inputs.value"],
+  ["output that does not parse", { name: "b", value: "[" }, "input 2"],
+  ["a missing name", { name: "", value: "x" }, "metadata.name"],
+])("%s in one input stops only that input, and removes nothing", async (_, bad, message) => {
+  const resourcesTemplate = `
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: "<< inputs.name >>", namespace: shop }
+data:
+  x: << inputs.value >>
+---
+${JSON.stringify(kustomization("<< inputs.name >>", { path: "teams/<< inputs.name >>" }))}`;
+  function setWith(...inputs) {
+    const set = fluxObject("ResourceSet", "team", { inputs, resourcesTemplate });
+    return { "clusters/prod/set.yaml": JSON.stringify(set) };
+  }
+  const [a, b, c] = ["a", "b", "c"].map((name) => ({ name, value: "x" }));
+  const { renderers } = await openRenderStack({ variables: { PATH: pathWith("helm") } });
+  const manager = runFakeManager();
+  manager.hooks.renderers = renderers;
+  const files = [a, b, c].map(({ name }) => [
+    `teams/${name}/map.yaml`,
+    configMapText(`of-${name}`, "1"),
+  ]);
+  const agent = await runParent(
+    { ...setWith(a, b), ...Object.fromEntries(files) },
+    { children: { from: ["flux"] } },
+    manager,
+  );
+  async function waitFor(name) {
+    await expect
+      .poll(async () => agent.clock.advance(500).then(() => agent.has(`ConfigMap/shop/${name}`)))
+      .toBe(true);
+  }
+  await waitFor("of-b");
+  agent.commit(setWith(a, bad, c));
+  await waitFor("c");
+  await waitFor("of-c");
+  await agent.clock.advance(60_000);
+  expect(agent.statusOf("team-set").children.rejected[0].what).toContain(message);
+  expect(agent.statusOf("prod").inSync).toBe(false);
+  expect(agent.deletes()).toEqual([]);
+  agent.commit(setWith(a, c));
+  await expect
+    .poll(async () => agent.clock.advance(500).then(() => agent.deletes()))
+    .toContain("ConfigMap/shop/b");
 });

@@ -4,8 +4,10 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import {
   applicationSet,
   folders,
+  git,
   list,
   matrix,
+  merge,
   templateFor,
 } from "../../../support/agent/application-sets.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
@@ -189,4 +191,82 @@ describe("an ApplicationSet", () => {
     expect(agent.errorsOf(stack)).toEqual([expect.stringMatching(`^${SET_FILE}.*${message}`)]);
     expect(agent.has("ConfigMap/shop/a")).toBe(false);
   });
+});
+
+describe.each(["push", "restart"] as const)("one bad element, after a %s,", (step) => {
+  const fromFiles = git({ files: [{ path: "teams/*.yaml" }] });
+  const template = templateFor("{{name}}", "apps/{{name}}");
+
+  test.each<[string, JsonObject, string, string]>([
+    ["a file that does not parse", {}, "name: [b", "teams/b.yaml is invalid"],
+    ["a file without parameters", {}, "b", "teams/b.yaml holds no parameters"],
+    ["a missing key", {}, "nmae: b", "invalid name"],
+    ["an invalid name", {}, "name: B_", "invalid name"],
+    [
+      "a patch that does not parse",
+      { templatePatch: "#{{note}}" },
+      'name: b\nnote: "\\n["',
+      "templatePatch",
+    ],
+    [
+      "a conflict in a matrix",
+      { generators: [matrix(fromFiles, list({ env: "prod" }))] },
+      "{name: b, env: dev}",
+      "different values",
+    ],
+    [
+      "a repeated key in a merge",
+      { generators: [merge(["name"], fromFiles, list())] },
+      "[{name: b}, {name: b}]",
+      "twice",
+    ],
+  ])("such as %s, stops only itself", async (_, spec, text, message) => {
+    const agent = await runWithApplicationSet();
+    await agent.push({
+      [SET_FILE]: applicationSet({ generators: [fromFiles], template, ...spec }),
+      "teams/a.yaml": "name: a",
+      "teams/b.yaml": "name: b",
+    });
+    await agent[step]({
+      "teams/b.yaml": text,
+      "teams/c.yaml": "name: c",
+      "apps/a/new.yaml": configMapText("new", "1"),
+      "apps/c/c.yaml": configMapText("c", "1"),
+    });
+    await agent.clock.advance(60_000);
+    expect(agent.errorsOf("apps-set")).toEqual([expect.stringContaining(message)]);
+    expect(["new", "b", "c"].filter((each) => !agent.has(`ConfigMap/shop/${each}`))).toEqual([]);
+    expect(agent.deletes()).toEqual([]);
+    expect(agent.statusOf("prod").inSync).toBe(false);
+  });
+
+  test.each<[string, JsonObject]>([
+    ["a duplicate name", { name: "b" }],
+    ["a value that is no string", { name: "d", size: 1 }],
+  ])("such as %s in a list, lets a new Application start", async (_, element) => {
+    const agent = await runWithApplicationSet();
+    const generators = [list({ name: "a" }, { name: "b" }, element, { name: "c" })];
+    await agent[step]({
+      [SET_FILE]: applicationSet({ generators, template }),
+      "apps/c/c.yaml": configMapText("c", "1"),
+    });
+    expect(agent.has("ConfigMap/shop/c")).toBe(true);
+    expect(agent.deletes()).toEqual([]);
+    expect(agent.statusOf("prod").inSync).toBe(false);
+  });
+});
+
+test("a merge whose override cannot be read does not fall back to the defaults", async () => {
+  const agent = await runWithApplicationSet();
+  const overrides = git({ files: [{ path: "teams/*.yaml" }] });
+  await agent.push({
+    [SET_FILE]: applicationSet({
+      generators: [merge(["name"], list({ name: "a", dir: "default" }), overrides)],
+      template: templateFor("{{name}}", "apps/{{dir}}"),
+    }),
+    "teams/a.yaml": "{name: a, dir: a",
+    "apps/default/x.yaml": configMapText("default", "1"),
+  });
+  expect(agent.has("ConfigMap/shop/default")).toBe(false);
+  expect(agent.errorsOf("apps-set")).toEqual([expect.stringContaining("teams/a.yaml")]);
 });

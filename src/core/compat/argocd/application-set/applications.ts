@@ -2,6 +2,7 @@ import { z } from "zod";
 import type { StackConfig } from "../../../config/agent-config.ts";
 import type { ArgoCluster } from "../../../config/surroundings/cluster.ts";
 import type { Footprint } from "../../../manifests/files/footprint.ts";
+import { uniqueBy } from "../../../model/base/collections.ts";
 import {
   isJsonList,
   type Json,
@@ -22,10 +23,12 @@ import {
 import { type GeneratorCommit, runSteps } from "./git.ts";
 import {
   GeneratorError,
+  mapSoundElements,
   mergeDeeply,
   type Parameters,
   readYaml,
   validateOrThrow,
+  WholeSetError,
 } from "./parameters.ts";
 import type { PullRequestSelection } from "./pull-requests.ts";
 import { type GoEngine, Templates } from "./templates.ts";
@@ -57,7 +60,9 @@ export interface GeneratorContext {
 export interface GeneratedApplications {
   readonly applications: readonly JsonObject[];
   /** Why some results are not among `applications`. The others run, and none is removed. */
-  readonly error?: GeneratorError | undefined;
+  readonly errors: readonly GeneratorError[];
+  /** Whether the generators have left out no element. The template may still have failed for some. */
+  readonly hasAllParameters: boolean;
   readonly footprint: Footprint;
   readonly warnings: readonly string[];
   readonly usesCluster: boolean;
@@ -73,34 +78,50 @@ export async function generateApplications(
   const isStrict = spec.goTemplateOptions?.at(-1) === "missingkey=error";
   const templates = new Templates(spec.goTemplate === true ? { engine, isStrict } : undefined);
   const generators = new Generators(templates, repository, cluster, pullRequests);
+  const errors: GeneratorError[] = [];
   const results = await Promise.all(
     spec.generators.flatMap(splitEntry).map(async (entry) => {
       // Non-empty values in a generator's own template override those in the ApplicationSet's.
       const template = mergeDeeply(spec.template, templateOf(entry), (generatorValue, setValue) =>
         isEmpty(generatorValue) ? (setValue ?? generatorValue) : generatorValue,
       );
-      return (await generators.run(entry)).map((parameters) => ({ template, parameters }));
+      return (await generators.run(entry, errors)).map((parameters) => ({ template, parameters }));
     }),
   );
   if (results.flat().length > APPLICATIONS_MAX) {
     throw new GeneratorError(`it yields ${results.flat().length} Applications`, SIZE_ADVICE);
   }
-  const applications = await Promise.all(
-    results
-      .flat()
-      .map(async (each) =>
-        toApplication(await fillTemplate(each, spec, templates, repository), set.namespace),
-      ),
+  const hasAllParameters = errors.length === 0;
+  const filled = await mapSoundElements(results.flat(), errors, async (each) =>
+    fillTemplate(each, spec, templates, repository).catch((error: unknown) => {
+      throw withElementName(error, each.parameters);
+    }),
   );
-  const misnamed = applications.find((each) => !hasValidName(each));
+  const [firstError] = errors;
+  if (filled.length === 0 && firstError !== undefined) throw firstError;
+  const applications = filled.map((each) => toApplication(each, set.namespace));
+  errors.push(...applications.filter((each) => !hasValidName(each)).map(nameError));
   return {
     applications: applications.filter(hasValidName),
-    error: misnamed && nameError(misnamed),
+    errors: uniqueBy(errors, ({ message }) => message).toSorted((a, b) =>
+      a.message < b.message ? -1 : 1,
+    ),
+    hasAllParameters,
     footprint: [...generators.git.footprint],
     warnings: [...generators.warnings],
     usesCluster: generators.usesCluster,
     listedClusters: generators.listedClusters,
   };
+}
+
+function withElementName(error: unknown, parameters: Parameters): unknown {
+  const name =
+    textAt(parameters, "name") ?? textAt(parameters, "path", "path") ?? textAt(parameters, "path");
+  if (!(error instanceof GeneratorError) || error instanceof WholeSetError || !name) return error;
+  return new GeneratorError(
+    `${error.message} (for ${JSON.stringify(name.slice(0, 80))})`,
+    error.expected,
+  );
 }
 
 /** Whether Go reads the value as the zero value of its field. */

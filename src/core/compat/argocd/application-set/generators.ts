@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { type ArgoCluster, LOCAL_CLUSTER } from "../../../config/surroundings/cluster.ts";
 import { SECRET_TYPE_LABEL, UNREADABLE_ADVICE } from "../../../config/surroundings/objects.ts";
-import type { Steps } from "../../../manifests/yaml/steps.ts";
+import { groupBy } from "../../../model/base/group-by.ts";
 import {
   canonicalText,
   isJsonObject,
@@ -15,11 +15,13 @@ import { type GeneratorCommit, GitGenerators, gitSchema, runSteps } from "./git.
 import {
   flatten,
   GeneratorError,
+  mapSoundElements,
   mergeDeeply,
   normalizeName,
   type Parameters,
   readYaml,
   validateOrThrow,
+  WholeSetError,
 } from "./parameters.ts";
 import {
   listsPullRequests,
@@ -123,9 +125,15 @@ export class Generators {
   /**
    * Runs one entry of `generators`, and filters the results by its `selector`.
    *
+   * @param errors Gets the errors of the elements that are left out.
    * @param outer For the second generator of a matrix: one result of the first.
    */
-  async run(entry: JsonObject, depth = 0, outer?: Parameters): Promise<readonly Parameters[]> {
+  async run(
+    entry: JsonObject,
+    errors: GeneratorError[],
+    depth = 0,
+    outer?: Parameters,
+  ): Promise<readonly Parameters[]> {
     const [kind, ...others] = kindsOf(entry);
     if (kind === undefined || others.length > 0) {
       throw new GeneratorError(
@@ -136,7 +144,7 @@ export class Generators {
     const selector = validateOrThrow(selectorSchema, entry["selector"], "selector");
     const unfilled = validateOrThrow(mappingListSchema.element, entry[kind], kind);
     const generator = outer === undefined ? unfilled : await this.#fillFromOuter(unfilled, outer);
-    const results = await this.#runKind(kind, generator, depth);
+    const results = await this.#runKind(kind, generator, errors, depth);
     return results.filter((each) => matchesLabelSelector(flatten(each), selector));
   }
 
@@ -154,17 +162,19 @@ export class Generators {
   async #runKind(
     kind: string,
     generator: JsonObject,
+    errors: GeneratorError[],
     depth: number,
   ): Promise<readonly Parameters[]> {
-    if (kind === "list") {
-      return runSteps(this.#repository, this.#list(validateOrThrow(listSchema, generator, kind)));
-    }
+    if (kind === "list") return this.#list(validateOrThrow(listSchema, generator, kind), errors);
     if (kind === "clusters") {
       return this.#clusters(validateOrThrow(clustersSchema, generator, kind));
     }
     if (kind === "git") {
       const git = validateOrThrow(gitSchema, generator, kind);
-      return this.#addValues(this.#countAgainstLimit(await this.git.run(git)), git.values);
+      const results = this.#countAgainstLimit(await this.git.run(git, errors));
+      return mapSoundElements(results, errors, async (each) =>
+        this.#templates.addValues(each, git.values ?? {}),
+      );
     }
     if (kind === "pullRequest") {
       const results = runPullRequestGenerator(generator, this.#templates.isGo, this.#pullRequests);
@@ -180,12 +190,15 @@ export class Generators {
       throw new GeneratorError(`a ${kind} generator is nested too deeply`, "one level of nesting");
     }
     return kind === "matrix"
-      ? this.#matrix(validateOrThrow(matrixSchema, generator, kind).generators, depth + 1)
-      : this.#merge(validateOrThrow(mergeSchema, generator, kind), depth + 1);
+      ? this.#matrix(validateOrThrow(matrixSchema, generator, kind).generators, errors, depth + 1)
+      : this.#merge(validateOrThrow(mergeSchema, generator, kind), errors, depth + 1);
   }
 
-  *#list({ elements, elementsYaml }: z.output<typeof listSchema>): Steps<readonly Parameters[]> {
-    const inlineElements = (elements ?? []).map((element) => {
+  async #list(
+    { elements, elementsYaml }: z.output<typeof listSchema>,
+    errors: GeneratorError[],
+  ): Promise<readonly Parameters[]> {
+    const inlineElements = await mapSoundElements(elements ?? [], errors, (element) => {
       if (this.#templates.isGo) return element;
       const { values = {}, ...keys } = element;
       const path = "list.elements";
@@ -195,7 +208,7 @@ export class Generators {
       });
     });
     const path = "list.elementsYaml";
-    const parsed = (yield* readYaml(elementsYaml ?? "", path)) ?? [];
+    const parsed = (await runSteps(this.#repository, readYaml(elementsYaml ?? "", path))) ?? [];
     return this.#countAgainstLimit([
       ...inlineElements,
       ...validateOrThrow(mappingListSchema, parsed, path),
@@ -239,6 +252,7 @@ export class Generators {
 
   async #matrix(
     [first = {}, second = {}]: readonly JsonObject[],
+    errors: GeneratorError[],
     depth: number,
   ): Promise<readonly Parameters[]> {
     if (listsPullRequests(first) && listsPullRequests(second)) {
@@ -247,36 +261,46 @@ export class Generators {
         "one pullRequest generator in it",
       );
     }
-    const rows = (await this.run(first, depth)).map(async (outer) =>
-      (await this.run(second, depth, outer)).map((inner) =>
-        this.#templates.isGo
-          ? mergeDeeply(inner, outer)
-          : combineWithoutConflict(flatten(outer), flatten(inner)),
-      ),
+    const rows = await mapSoundElements(
+      await this.run(first, errors, depth),
+      errors,
+      async (outer) =>
+        mapSoundElements(await this.run(second, errors, depth, outer), errors, (inner) =>
+          this.#templates.isGo
+            ? mergeDeeply(inner, outer)
+            : combineWithoutConflict(flatten(outer), flatten(inner)),
+        ),
     );
-    return (await Promise.all(rows)).flat();
+    return rows.flat();
   }
 
   async #merge(
     { generators, mergeKeys }: z.output<typeof mergeSchema>,
+    errors: GeneratorError[],
     depth: number,
   ): Promise<readonly Parameters[]> {
+    const overrideErrors: GeneratorError[] = [];
     const [base = [], ...overrides] = await Promise.all(
-      generators.map(async (each) => indexByKeys(await this.run(each, depth), mergeKeys)),
+      generators.map(async (each, index) =>
+        groupByKeys(await this.run(each, index === 0 ? errors : overrideErrors, depth), mergeKeys),
+      ),
     );
+    errors.push(...overrideErrors);
+    // An override that cannot be read may be meant for any element, which must not get the defaults.
+    if (overrideErrors.length > 0) return [];
     const nameKey = mergeKeys.find((key) => key === "name" || key === "nameNormalized");
     if (nameKey !== undefined && kindsOf(generators[0] ?? {})[0] === "clusters") {
-      for (const each of overrides.flatMap((index) => Array.from(index.values()))) {
+      for (const each of overrides.flatMap((index) => [...index.values()].flat())) {
         this.listedClusters.add(textAt(each, nameKey) ?? "");
       }
     }
-    return Array.from(base, ([key, parameters]) =>
+    return mapSoundElements([...base], errors, ([key, parameters]) =>
       overrides
-        .map((each) => each.get(key) ?? {})
+        .map((each) => onlyOf(each.get(key) ?? [], mergeKeys))
         .reduce(
           (merged, each) =>
             this.#templates.isGo ? mergeDeeply(merged, each) : { ...merged, ...each },
-          parameters,
+          onlyOf(parameters, mergeKeys),
         ),
     );
   }
@@ -293,7 +317,7 @@ export class Generators {
   #countAgainstLimit(results: readonly Parameters[]): readonly Parameters[] {
     this.#parameterSetCount += results.length;
     if (this.#parameterSetCount <= PARAMETER_SETS_MAX) return results;
-    throw new GeneratorError(
+    throw new WholeSetError(
       `its generators yield more than ${PARAMETER_SETS_MAX} sets of parameters`,
       SIZE_ADVICE,
     );
@@ -311,17 +335,17 @@ function combineWithoutConflict(outer: Parameters, inner: Parameters): Parameter
   );
 }
 
-function indexByKeys(
+function groupByKeys(
   parameterSets: readonly Parameters[],
   keys: readonly string[],
-): ReadonlyMap<string, Parameters> {
-  const index = new Map(
-    parameterSets.map((each) => [
-      canonicalText(keys.map((key) => valueAt(each, key) ?? null)),
-      each,
-    ]),
+): ReadonlyMap<string, readonly Parameters[]> {
+  return groupBy(parameterSets, (each) =>
+    canonicalText(keys.map((key) => valueAt(each, key) ?? null)),
   );
-  if (index.size === parameterSets.length) return index;
+}
+
+function onlyOf(group: readonly Parameters[], keys: readonly string[]): Parameters {
+  if (group.length <= 1) return group[0] ?? {};
   throw new GeneratorError(
     `a generator of a merge yields the same ${keys.join(", ")} twice`,
     "mergeKeys that tell its parameters apart; with goTemplate, only top-level keys count",

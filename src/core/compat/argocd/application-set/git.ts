@@ -12,7 +12,14 @@ import { finish, Pace, type Steps, weightOf } from "../../../manifests/yaml/step
 import { GLOB_LENGTH_MAX, joinWithStars } from "../../../model/base/glob.ts";
 import { once } from "../../../model/base/memoize.ts";
 import { isJsonList, isJsonObject, type JsonObject } from "../../../model/object/json.ts";
-import { flatten, GeneratorError, normalizeName, type Parameters, readYaml } from "./parameters.ts";
+import {
+  flatten,
+  GeneratorError,
+  mapSoundElements,
+  normalizeName,
+  type Parameters,
+  readYaml,
+} from "./parameters.ts";
 
 const pathPatternsSchema = z
   .array(z.object({ path: z.string().max(GLOB_LENGTH_MAX), exclude: z.boolean().nullish() }))
@@ -64,7 +71,8 @@ export class GitGenerators {
     this.#usesGoTemplates = usesGoTemplates;
   }
 
-  async run(git: GitGeneratorSpec): Promise<readonly Parameters[]> {
+  /** @param errors Gets the errors of the files that are left out. */
+  async run(git: GitGeneratorSpec, errors: GeneratorError[]): Promise<readonly Parameters[]> {
     const prefix = git.pathParamPrefix ?? "";
     if (!this.#commit.matchesSource(git.repoURL, git.revision || PROFILES.Application.defaultRef)) {
       throw new GeneratorError(
@@ -94,7 +102,10 @@ export class GitGenerators {
         folderOf(file.path),
         lastSegmentOf(file.path),
       );
-      for (const each of await this.#readParameterFile(file)) {
+      const read = await mapSoundElements([file], errors, async () =>
+        this.#readParameterFile(file),
+      );
+      for (const each of read.flat()) {
         results.push({ ...(this.#usesGoTemplates ? each : flatten(each)), ...pathParameters });
       }
     }

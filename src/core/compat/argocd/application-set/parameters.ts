@@ -23,6 +23,32 @@ export class GeneratorError extends Error {
   }
 }
 
+/** An error that is no single element's fault, such as a limit of the whole set. */
+export class WholeSetError extends GeneratorError {}
+
+/**
+ * Maps elements, and leaves out those that fail.
+ * @param errors Gets their errors, in the order of the elements.
+ */
+export async function mapSoundElements<Element, Result>(
+  elements: readonly Element[],
+  errors: GeneratorError[],
+  map: (element: Element) => Result | Promise<Result>,
+): Promise<readonly Result[]> {
+  const results = await Promise.all(
+    elements.map(async (each) => {
+      try {
+        return { value: await map(each) };
+      } catch (error) {
+        if (!(error instanceof GeneratorError) || error instanceof WholeSetError) throw error;
+        return { error };
+      }
+    }),
+  );
+  errors.push(...results.flatMap(({ error }) => error ?? []));
+  return results.flatMap((each) => (each.error === undefined ? [each.value] : []));
+}
+
 /** Validates a value against a schema, or throws a `GeneratorError` that names `path`. */
 export function validateOrThrow<Value>(
   schema: z.ZodType<Value>,

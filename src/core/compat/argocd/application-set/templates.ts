@@ -6,7 +6,7 @@ import {
   textAt,
 } from "../../../model/object/json.ts";
 import { canResolveAllFields, type TemplateRequest } from "./go-templates.ts";
-import { GeneratorError, type Parameters } from "./parameters.ts";
+import { type Parameters, WholeSetError } from "./parameters.ts";
 
 /** The most text that the templates of one ApplicationSet may produce. */
 const OUTPUT_MIB_MAX = 64;
@@ -83,7 +83,7 @@ export class Templates {
   #countAgainstLimit(text: string): string {
     this.#outputLength += text.length;
     if (this.#outputLength <= OUTPUT_MIB_MAX * 2 ** 20) return text;
-    throw new GeneratorError(
+    throw new WholeSetError(
       `its templates produce more than ${OUTPUT_MIB_MAX} MiB`,
       "several smaller sets",
     );

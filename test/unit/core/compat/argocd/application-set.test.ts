@@ -212,7 +212,7 @@ describe("ApplicationSet generators", () => {
       "need values",
     ],
     [matrix(LIST_OF_A_AND_B), "matrix.generators is invalid"],
-    [matrix(LIST_OF_A_AND_B, LIST_OF_A_AND_B), "give x different values"],
+    [matrix(LIST_OF_A_AND_B, list({ x: "c" })), "give x different values"],
     [
       matrix(LIST_OF_A_AND_B, matrix(LIST_OF_A_AND_B, matrix(LIST_OF_A_AND_B, LIST_OF_A_AND_B))),
       "nested too deeply",
