@@ -285,7 +285,7 @@ async function readApplicationSetContent(
 
 async function readResourceSetContent(options: ContentOptions): Promise<ParsedContent> {
   const where = options.stack?.parent?.file ?? "resourceSet";
-  const { files, secrets, ...rendered } = await renderResourceSet(where, options);
+  const { files, secrets, inputProblems, ...rendered } = await renderResourceSet(where, options);
   const { objects, documents, toolDocuments } = splitFiles(files, options);
   return {
     ...NO_CONTENT,
@@ -294,7 +294,8 @@ async function readResourceSetContent(options: ContentOptions): Promise<ParsedCo
     problems: [...rendered.problems, ...rejectUnexpectedDeclarations(documents, options)],
     warnings: files.flatMap((each) => (each.ok ? each.value.warnings : [])),
     decryptedValues: secrets,
-    children: { ...NO_CONTENT.children, documents, toolDocuments },
+    skippedInputs: inputProblems.map(({ what }) => ({ where, fault: what })),
+    children: { ...NO_CONTENT.children, documents, toolDocuments, problems: inputProblems },
     footprint: [],
     apiUses: [],
   };
