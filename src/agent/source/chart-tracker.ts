@@ -41,7 +41,10 @@ export class ChartTracker {
   #chosen: { readonly helm: HelmSettings; readonly isChecked: boolean };
   #problems: readonly Problem[] = [];
 
-  constructor(setup: Pick<StackSetup, "config" | "ports" | "renderers">, deps: Deps) {
+  constructor(
+    setup: Pick<StackSetup, "background" | "config" | "ports" | "renderers">,
+    deps: Deps,
+  ) {
     const { helm } = setup.config;
     this.#setup = setup;
     this.#deps = deps;

@@ -182,6 +182,7 @@ async function scrapeAllMetrics(): Promise<string> {
   const metrics = createMetrics();
   const stack = "shop";
   metrics.passEnded({ stack, outcome: "in-sync", durationMs: 1 });
+  metrics.internalErrorCaught(stack);
   metrics.written({ stack, verb: "apply", count: 1 });
   metrics.driftFound({ stack, class: "changed", action: "reverted" });
   metrics.phases(stack, new Map([["Ready", 1]]));
