@@ -258,7 +258,7 @@ export class ChildStacks {
 
   /** Connects a stack's source to its parent's, and to those of its children. */
   createSourceLink(
-    { agentNamespace, config, ports, term }: StackSetup,
+    { agentNamespace, background, config, ports, term }: StackSetup,
     stack: RunningStack,
   ): SourceLink {
     const { lineage = [] } = config.parent ?? {};
@@ -313,7 +313,8 @@ export class ChildStacks {
         // If the declaration changed, only the replacing instance gets the commit that changed it.
         (isBeingReplaced() && this.#tree.byName.get(config.name) !== declaredConfig),
       onTipMoved: () => {
-        if (declaresChildren(config)) this.feedOf(config.name).onTipMoved(stack, ports);
+        if (declaresChildren(config))
+          this.feedOf(config.name).onTipMoved(stack, { background, ports });
       },
       onActivated: async () => {
         if (!declaresChildren(config) || config.parent?.invalid?.isParentUnread) return;

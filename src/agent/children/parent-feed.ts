@@ -253,13 +253,16 @@ export class ParentFeed {
   }
 
   /** Publishing can be slow, because it needs renders and the API server. Waiting stacks are not in sync. */
-  onTipMoved(parent: RunningStack, { clock, source }: StackSetup["ports"]): void {
+  onTipMoved(
+    parent: RunningStack,
+    { background, ports: { clock, source } }: Pick<StackSetup, "background" | "ports">,
+  ): void {
     const delayed = this.#delayed ?? new Set();
     this.#delayed = delayed;
     const { tip } = parent.source;
     clock.after(DELAY_MS, () => {
       if (this.#delayed !== delayed || this.#family.running(this.#name) !== parent) return;
-      void this.#addDelayed(delayed, parent.source.tip || tip, source);
+      background.watch(this.#addDelayed(delayed, parent.source.tip || tip, source));
     });
   }
 
