@@ -12,12 +12,9 @@ import { type Comparer, isKnownUnchanged } from "./comparer.ts";
 import type { LoadedRevision } from "./revision.ts";
 import type { RevisionLoader } from "./revision-loader.ts";
 
-export interface ParentRollbackDeps {
+interface Deps {
   readonly state: Pick<InheritingStateStore, "current" | "rollouts" | "hasResumed" | "write">;
   readonly parentPin: () => PinForChildren | undefined;
-}
-
-interface Deps extends ParentRollbackDeps {
   readonly comparer: Pick<Comparer, "compareCommits">;
   readonly loader: Pick<RevisionLoader, "digestContent">;
 }
