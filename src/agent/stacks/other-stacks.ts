@@ -13,6 +13,7 @@ import {
   type OtherStackLists,
   type Snapshot,
 } from "../../core/plan/model/snapshot.ts";
+import { listLeavingAccounts } from "../../core/plan/policy/account-rights.ts";
 import {
   chooseDefinition,
   findDefinition,
@@ -94,12 +95,18 @@ export class OtherStacks {
   }
 
   /** Adds a lookup of single objects to `describe`. The stack gets a pass when an answer changes. */
-  describeForPlan(orphans: ReadonlySet<ObjectKey>): Pick<Snapshot, "otherStacks" | "foreign"> {
-    this.#registry.objects.forgetLookups(this.#setup.config.name);
-    const otherStacks = this.describe(orphans);
-    if (!this.#isPreview && this.#setup.stacks.current.all.length === 1) return { otherStacks };
+  describeForPlan(
+    orphans: ReadonlySet<ObjectKey>,
+  ): Pick<Snapshot, "otherStacks" | "foreign" | "leavingAccounts"> {
+    const { config, stacks } = this.#setup;
+    this.#registry.objects.forgetLookups(config.name);
+    const described = {
+      otherStacks: this.describe(orphans),
+      leavingAccounts: orphans.size === 0 ? undefined : listLeavingAccounts(config, stacks.current),
+    };
+    if (!this.#isPreview && stacks.current.all.length === 1) return described;
     return {
-      otherStacks,
+      ...described,
       foreign: {
         find: (key) => this.#findObject(key),
         findInstability: (key, owner) => this.#instability.find(key, owner),

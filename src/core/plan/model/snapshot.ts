@@ -162,6 +162,17 @@ export interface ForeignObject {
   readonly fault?: "rejected" | "stalled" | undefined;
 }
 
+/** A service account that a removed child impersonates until its removal has finished. */
+export interface LeavingAccount {
+  readonly namespace: string;
+  readonly name: string;
+  readonly stack: string;
+  /** Where Helm's records of the child are. They are deleted after its objects. */
+  readonly recordNamespace: string;
+  /** Whether the child is the planned stack, or is removed only after it. */
+  readonly outlivesSelf: boolean;
+}
+
 /** Another stack of the same agent. */
 export interface OtherStack {
   readonly name: string;
@@ -331,6 +342,8 @@ export interface Snapshot {
   /** The other stacks of the same agent. */
   readonly otherStacks: OtherStackLists;
   readonly foreign?: ForeignObjects;
+  /** Set for a stack that has orphans. */
+  readonly leavingAccounts?: readonly LeavingAccount[] | undefined;
   /** Read only by a leader, once a step of the plan has a `versionChange`. */
   readonly announcements?: OtherAnnouncements | undefined;
   /**

@@ -14,6 +14,7 @@ import { namespaceId } from "../../rollout/graph/model/object-set.ts";
 import type { KeepReason } from "../model/plan.ts";
 import { findSkip } from "../model/skip.ts";
 import { findLive, findStackWithKey, keysOf, type Snapshot } from "../model/snapshot.ts";
+import { isNeededBy } from "./account-rights.ts";
 import { DATA_LOSS_BY_KIND } from "./data-loss.ts";
 import { findOtherGitOpsTool } from "./owner.ts";
 
@@ -39,8 +40,15 @@ export function findKeepReason(object: JsonObject, snapshot: Snapshot): KeepReas
   const reason =
     explainPlatformOwner(object, snapshot) ??
     explainProtection(object, snapshot) ??
-    explainOperatorUse(object, snapshot);
+    explainOperatorUse(object, snapshot) ??
+    explainOwnRights(object, snapshot);
   return reason === undefined ? undefined : { reason };
+}
+
+/** A removal cannot finish without its rights, so they stay if no later stack could delete them. */
+function explainOwnRights(object: JsonObject, { leavingAccounts }: Snapshot): string | undefined {
+  const account = leavingAccounts?.find((each) => each.outlivesSelf && isNeededBy(object, each));
+  return account && `stack ${account.stack} needs it to finish its removal; delete it by hand`;
 }
 
 function explainPlatformOwner(object: JsonObject, snapshot: Snapshot): string | undefined {

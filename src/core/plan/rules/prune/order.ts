@@ -7,7 +7,7 @@ import { checkFailedLists } from "./failed-lists.ts";
 import { checkChildRemoval, checkFamilyPlans, checkReplacingStack } from "./family.ts";
 import { checkForbiddenLists } from "./forbidden-lists.ts";
 import { checkInvalidOrder } from "./invalid-order.ts";
-import { checkOtherStacks } from "./other-stacks.ts";
+import { checkLeavingAccounts, checkOtherStacks } from "./other-stacks.ts";
 import { checkOwnedClaims, checkUsualClaimOwner } from "./owned-claims.ts";
 import { checkPendingHooks } from "./pending-hooks.ts";
 import { checkPodUse } from "./pod-use.ts";
@@ -45,6 +45,7 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
     checkChildRemoval,
     checkReplacingStack,
     checkDependents,
+    checkLeavingAccounts,
     checkForbiddenLists,
     checkDeleteBackoff,
     checkUpgradeHold,

@@ -1,5 +1,6 @@
 import type { JsonObject } from "../../../model/object/json.ts";
 import type { Snapshot } from "../../model/snapshot.ts";
+import { isNeededBy } from "../../policy/account-rights.ts";
 import { holdsData } from "../../policy/data-loss.ts";
 import { couldOwn, type StackWithLoadProblem } from "../../stacks/possible-scope.ts";
 import { holdWith, PASS } from "../rule.ts";
@@ -7,6 +8,15 @@ import type { PruneCheck, PruneHold, PruneSubject } from "./subject.ts";
 
 /** How often another stack is checked while its manifests or live objects are not loaded. */
 const RECHECK_MS = 30_000;
+
+/** Holds the prune of an account and its rights while a removed child still prunes with them. */
+export function checkLeavingAccounts({ orphan, context }: PruneSubject): PruneCheck {
+  const account = context.snapshot.leavingAccounts?.find((each) => isNeededBy(orphan.object, each));
+  if (account === undefined) return PASS;
+  const { name, namespace, stack } = account;
+  const reason = `waits for the removal of stack ${stack}, which runs as ${namespace}/${name}`;
+  return holdWith({ reason, blockingStacks: [stack] }, "event");
+}
 
 /**
  * Holds a prune until the other stacks' repositories were checked in this pass. One commit may move
