@@ -79,7 +79,7 @@ function mayBeRemoved(name: string, lookup: StackLookup): boolean {
   return lookup.feedOf(parent.name)?.isBehind !== false;
 }
 
-function readObjectIds(stateConfigMap: JsonObject): readonly ObjectId[] {
+export function readObjectIds(stateConfigMap: JsonObject): readonly ObjectId[] {
   const { objects = [], orphans = [] } = readStatus(readStoredState(stateConfigMap).status) ?? {};
   return [...objects, ...orphans].flatMap(({ id }) => parseObjectId(id) ?? []);
 }

@@ -7,7 +7,8 @@ import { type ObjectRef, objectKey } from "../../core/model/object/object-id.ts"
 import { inputsSecretId, isInputsSecret } from "../../core/plan/inventory/inputs-secret.ts";
 import { isMember } from "../../core/plan/inventory/membership.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
-import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import { findLive, type Snapshot } from "../../core/plan/model/snapshot.ts";
+import { holdsData } from "../../core/plan/policy/data-loss.ts";
 import { findMoves, updateKeptSecrets } from "../../core/plan/prune/removal.ts";
 import { NOTICE } from "../../ports/log-port.ts";
 import { releaseClaims } from "../apply/claims.ts";
@@ -189,7 +190,17 @@ function mayRelease(plan: Plan, snapshot: Snapshot, lookup: StackLookup): boolea
     const { ownStatus, source } = lookup.running(name) ?? {};
     return ownStatus?.inSync !== true || ownStatus.revision !== source?.tip;
   });
-  return !hasPendingMove && plan.orphans.every(({ requeueAtMs }) => requeueAtMs === undefined);
+  // A new child is held as a probable move only while this stack still has the data.
+  const awaitsHeir =
+    snapshot.family?.replacement !== undefined &&
+    plan.orphans.some(({ ref }) =>
+      holdsData(findLive(objectKey(ref.id), snapshot) ?? {}, snapshot.rules),
+    );
+  return (
+    !hasPendingMove &&
+    !awaitsHeir &&
+    plan.orphans.every(({ requeueAtMs }) => requeueAtMs === undefined)
+  );
 }
 
 async function deleteState(

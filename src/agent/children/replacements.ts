@@ -2,7 +2,6 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import { environmentKeyOf } from "../../core/config/environments/settings.ts";
 import { parseTime } from "../../core/model/base/time.ts";
-import type { JsonObject } from "../../core/model/object/json.ts";
 import { createdAt } from "../../core/model/object/live-object.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { AwaitedReplacement } from "../../core/plan/model/family.ts";
@@ -10,12 +9,15 @@ import {
   type Candidate,
   findNeededOrphans,
   findUnreadyObjects,
+  hasIdenticalWorkload,
   indexCounterparts,
   seemsToReplace,
 } from "../../core/plan/prune/replacing-stack.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import { assess } from "../../core/report/verdict/assessment.ts";
+import { findProbableMove } from "./probable-moves.ts";
 import type { StackLookup } from "./removal-holds.ts";
-import type { RunningStack } from "./running-stack.ts";
+import { orphansOf, type RunningStack } from "./running-stack.ts";
 
 /**
  * The other stacks of the family that are not ready, and seem to replace a stack's orphans, as after
@@ -27,10 +29,11 @@ export function findReplacements(config: StackConfig, lookup: StackLookup): read
   const leaving = { name: config.name, isRemoved: config.parent?.isRemoved === true, orphans };
   const others = (lookup.index().byRoot.get(rootNameOf(config)) ?? [])
     .filter((each) => environmentKeyOf(each) === environmentKeyOf(config))
-    .flatMap(({ name, mode, parent }) => {
+    .flatMap((other) => {
+      const { name, mode, parent } = other;
       const stack = lookup.running(name);
       const isCandidate = name !== config.name && parent?.isRemoved !== true && mode !== "off";
-      return isCandidate && stack !== undefined ? { name, stack } : [];
+      return isCandidate && stack !== undefined ? { name, stack, other } : [];
     });
   /** An object that ran before, such as the same application in another environment, replaces nothing. */
   function toCandidate(name: string, stack: RunningStack, sinceMs: number): Candidate {
@@ -44,8 +47,9 @@ export function findReplacements(config: StackConfig, lookup: StackLookup): read
     };
   }
   return others
-    .filter(({ name, stack }) => {
+    .filter(({ name, stack, other }) => {
       if (isReady(stack)) return false;
+      if (findProbableMove(config, other, lookup) !== undefined) return true;
       const { records } = stack.rollouts;
       const index = records.findIndex(({ outcome }) => outcome === "succeeded");
       const firstUnfinished = index === -1 ? records.at(-1) : records[index - 1];
@@ -66,14 +70,15 @@ export function findReplacements(config: StackConfig, lookup: StackLookup): read
 
 /** The replacement that a stack's prunes wait for; `undefined` once all of them are ready. */
 export function findAwaitedReplacement(
-  { name }: StackConfig,
+  config: StackConfig,
   replacements: readonly string[],
   lookup: StackLookup,
 ): AwaitedReplacement | undefined {
   const awaited = replacements.flatMap((replacement) => {
     const stack = lookup.running(replacement);
     if (stack === undefined || isReady(stack)) return [];
-    const orphans = orphansOf(lookup.running(name));
+    if (isBystander(replacement, config, lookup)) return [];
+    const orphans = orphansOf(lookup.running(config.name));
     const neededKeys = hasCurrentStatus(stack)
       ? findNeededOrphans(orphans, stack.ownStatus, stack.cache.rollouts ?? new Map())
       : [];
@@ -82,9 +87,29 @@ export function findAwaitedReplacement(
   return awaited.find(({ neededKeys }) => neededKeys.length === 0) ?? awaited[0];
 }
 
-function orphansOf(stack: RunningStack | undefined): readonly JsonObject[] {
-  const { orphans = [], rollouts } = stack?.cache ?? {};
-  return [...orphans].map((key) => rollouts?.get(key)?.object).filter((each) => each !== undefined);
+/**
+ * Whether a stack was already waiting for a user when the other was removed, and so only resembles it.
+ * A failing one with the same workload still counts, because a rename may take two commits.
+ */
+function isBystander(name: string, removed: StackConfig, lookup: StackLookup): boolean {
+  const [stack, leaving] = [lookup.running(name), lookup.running(removed.name)];
+  if (!stack || !leaving || !predatesRemoval(stack, leaving, removed)) return false;
+  const { ownStatus, source } = stack;
+  if ((ownStatus.suspended ?? ownStatus.suspendedInGit) !== undefined) return true;
+  const { manifests = [] } = (source.active ?? source.tipRevision)?.desired ?? {};
+  const counterparts = lookup.memos.call(indexCounterparts, manifests, name);
+  return assess(ownStatus).isQuiescent && !hasIdenticalWorkload(orphansOf(leaving), counterparts);
+}
+
+/** Whether Git had a child as it is now before the commit that removed another. */
+function predatesRemoval(
+  { rollouts: { lastChange } }: RunningStack,
+  { rollouts: { lastChange: removal } }: RunningStack,
+  { parent }: StackConfig,
+): boolean {
+  if (parent?.isRemoved !== true || lastChange.commit === undefined) return false;
+  const isOtherCommit = removal.commit !== undefined && removal.commit !== lastChange.commit;
+  return isOtherCommit && (lastChange.status?.seenAt ?? "") < (removal.status?.seenAt ?? "");
 }
 
 /** The stack's own prunes do not count, so two stacks that exchange workloads do not wait for each other. */

@@ -1,22 +1,49 @@
 import type { Declarations, SetEnvironments } from "../../core/config/children/declarations.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
+import type { Plan } from "../../core/plan/model/plan.ts";
+import { findLive, type Snapshot } from "../../core/plan/model/snapshot.ts";
+import { isConfirmed } from "../../core/plan/policy/confirmation.ts";
 import type { Remains } from "../../core/plan/policy/unrecorded-writes.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackErrors } from "../runtime/errors.ts";
+import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 
+/** What a stack's last complete plan says about its orphans. */
+export interface LastPlan {
+  readonly revision: string;
+  readonly isRemoval: boolean;
+  /** The orphans whose prune a user has confirmed. */
+  readonly confirmedKeys: ReadonlySet<string>;
+}
+
+export function summarizePlan({ orphans, revision }: Plan, snapshot: Snapshot): LastPlan {
+  const keys = orphans
+    .map(({ ref }) => objectKey(ref.id))
+    .filter((key) => isConfirmed(findLive(key, snapshot) ?? {}, snapshot));
+  return {
+    revision,
+    isRemoval: snapshot.family?.removal !== undefined,
+    confirmedKeys: new Set(keys),
+  };
+}
+
 /** What a running parent and its running children see of each other. */
 export interface RunningStack {
+  readonly setup: Pick<StackSetup, "rules">;
   readonly source: SourceTracker;
   readonly errors: Pick<StackErrors, "has" | "get">;
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly state: InheritingStateStore;
   readonly planning: {
     readonly history: { endBackoffs(): void };
+    readonly lastPlan: LastPlan | undefined;
     readonly stateAge: {
       readonly successorsCommit?: string | undefined;
       readonly isUnchecked: boolean;
@@ -36,7 +63,10 @@ export interface RunningStack {
   readonly rollouts: {
     /** Newest first. */
     readonly records: readonly RolloutRecord[];
-    readonly lastChange: { readonly commit: string | undefined };
+    readonly lastChange: {
+      readonly commit: string | undefined;
+      readonly status: StackStatus["lastChange"];
+    };
   };
   /** Set for a set that lists pull requests. See `EnvironmentSet`. */
   readonly environments?:
@@ -54,4 +84,9 @@ export interface RunningStack {
   readonly health: StackHealth;
   /** Whether no pass, slow write or report commit is running. */
   readonly isIdle: boolean;
+}
+
+export function orphansOf(stack: RunningStack | undefined): readonly JsonObject[] {
+  const { orphans = [], rollouts } = stack?.cache ?? {};
+  return [...orphans].map((key) => rollouts?.get(key)?.object).filter((each) => each !== undefined);
 }

@@ -2,6 +2,7 @@ import { declaresChildren, type StackTree } from "../../core/config/children/tre
 import { entriesInFootprint } from "../../core/manifests/files/footprint.ts";
 import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
+import { formatTime } from "../../core/model/base/time.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { hasTipFailed } from "../../core/target/target.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -91,7 +92,8 @@ export class LastChange {
     // While a parent is invalid or pinned, its descendants do not get the commits that change them.
     const descendants = await this.#listFiles(tip, this.#listPathsBelow(setup.config.name));
     const digest = this.#digest([...content, ...descendants]);
-    if (digest !== this.#status?.digest) this.#status = { commit, digest };
+    const seenAt = formatTime(setup.ports.clock.now());
+    if (digest !== this.#status?.digest) this.#status = { commit, digest, seenAt };
     this.#checked = { tip, result };
   }
 

@@ -265,6 +265,7 @@ export class StackRegistry {
       status.rollout,
       assess(status).isQuiescent,
       cache.version,
+      stack.planning.lastPlan?.confirmedKeys.size,
       ...currentWaits.orphans,
     ]);
     for (const waiter of waiters) {

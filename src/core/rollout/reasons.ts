@@ -307,6 +307,16 @@ export const REASONS = {
     isWholeSentence: true,
     message: ({ have }) => `is held because ${have}`,
   },
+  ProbableMove: {
+    label: "has its data",
+    cause: "A new child would start with empty copies of data that another stack has left.",
+    nextStep: "Declare the child as the message says, or confirm the other stack's prune.",
+    endsBy: "user",
+    failsPreview: "never",
+    becomesStalled: false,
+    isWholeSentence: true,
+    message: ({ have }) => `is held as a probable move: ${have}`,
+  },
   HeldAfterUpgrade: {
     label: "awaits a commit",
     cause: "The agent was upgraded, and its new rules would change, create or run the object.",

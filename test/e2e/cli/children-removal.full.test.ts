@@ -2,7 +2,8 @@ import { expect, onTestFinished, test } from "vitest";
 import { textAt } from "../../../src/core/model/object/json.ts";
 import { labelOf, uidOf } from "../../../src/core/model/object/live-object.ts";
 import { stackDocument } from "../../support/agent/child-stacks.ts";
-import { startLockstep } from "../../support/cli/run-lockstep.ts";
+import { settings } from "../../support/cli/children-workspace.ts";
+import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace } from "../../support/cli/workspace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { pathWith } from "../../support/real/programs.ts";
@@ -81,5 +82,105 @@ describeReal("a child stack with a chart", () => {
     await workspace.commit({ "cluster/db.yaml": null });
     await waitUntilGone("new");
     expect(await find("Secret", "db")).toBeUndefined();
+  }, 90_000);
+});
+
+/** The account `deployer`, with all rights in its namespace. */
+function rightsIn(namespace: string): string {
+  const [apiVersion, metadata] = ["rbac.authorization.k8s.io/v1", { name: "deployer" }];
+  const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "Role", ...metadata };
+  const subjects = [{ kind: "ServiceAccount", namespace, ...metadata }];
+  return [
+    { apiVersion: "v1", kind: "ServiceAccount", metadata },
+    {
+      apiVersion,
+      kind: "Role",
+      metadata,
+      rules: [{ apiGroups: ["*"], resources: ["*"], verbs: ["*"] }],
+    },
+    { apiVersion, kind: "RoleBinding", metadata, roleRef, subjects },
+  ]
+    .map((each) => JSON.stringify(each))
+    .join("\n---\n");
+}
+
+describeReal("a release that runs as a tenant's account", () => {
+  test.each([
+    ["goes before the rights that its parent removes in the same commit", false],
+    ["is removed although it has taken over its own rights, which stay", true],
+  ])(
+    "%s",
+    async (_, ownsRights) => {
+      const workspace = await openWorkspace();
+      onTestFinished(async () => workspace.close());
+      const { folder, namespace } = workspace;
+      const children = {
+        from: ["lockstep"],
+        allow: { serviceAccounts: [`${namespace}/deployer`] },
+      };
+      await workspace.configure({ source: { path: "cluster" }, stack: { children } });
+      async function sync(files: Parameters<typeof workspace.commit>[0]): Promise<void> {
+        await workspace.commit(files);
+        const env = { PATH: pathWith("helm") };
+        const result = await lockstep(["sync", "--timeout", "30s"], { folder, env });
+        expect(result).toMatchObject({ code: 0 });
+      }
+      async function exists(kind: string, name: string, apiVersion = "v1"): Promise<boolean> {
+        return (await admin().find({ apiVersion, kind, namespace, name })) !== undefined;
+      }
+      const spec = {
+        source: { path: "app" },
+        helm: { record: true },
+        serviceAccount: `${namespace}/deployer`,
+      };
+      const rights = rightsIn(namespace);
+      await sync({ "cluster/own.yaml": settings("1", "own"), "cluster/rights.yaml": rights });
+      await sync({
+        "cluster/app.yaml": stackDocument("app", spec),
+        "app/Chart.yaml": "{ apiVersion: v2, name: app, version: 1.0.0 }\n",
+        "app/templates/settings.yaml": settings("1"),
+        ...(ownsRights && { "cluster/rights.yaml": null, "app/templates/rights.yaml": rights }),
+      });
+      expect(await exists("Secret", "sh.helm.release.v1.app.v1")).toBe(true);
+
+      await sync({ "cluster/app.yaml": null, ...(!ownsRights && { "cluster/rights.yaml": null }) });
+      expect(await exists("ConfigMap", "settings")).toBe(false);
+      expect(await exists("Secret", "sh.helm.release.v1.app.v1")).toBe(false);
+      expect(await exists("ServiceAccount", "deployer")).toBe(ownsRights);
+      expect(await exists("RoleBinding", "deployer", "rbac.authorization.k8s.io/v1")).toBe(
+        ownsRights,
+      );
+    },
+    90_000,
+  );
+});
+
+describeReal("a renamed folder with a claim", () => {
+  test("is held by sync, and installed by the sync that confirms the prune", async () => {
+    const workspace = await openWorkspace();
+    onTestFinished(async () => workspace.close());
+    const { folder, namespace } = workspace;
+    await workspace.configure({
+      source: { path: "apps" },
+      stack: { children: { folders: ["*"] } },
+    });
+    const [before, after] = [`${namespace}-a`, `${namespace}-b`];
+    const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
+    const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim" };
+    const text = `${JSON.stringify({ ...claim, metadata: { name: "data" }, spec })}\n---\n${settings("1")}`;
+    async function run(commandLine: string) {
+      return lockstep(commandLine.split(" "), { folder });
+    }
+    await workspace.commit({ [`apps/${before}/a.yaml`]: text });
+    await run("sync --timeout 10s");
+    const commit = await workspace.commit({
+      [`apps/${before}/a.yaml`]: null,
+      [`apps/${after}/a.yaml`]: text,
+    });
+    const held = await run("sync --timeout 20s");
+    expect(held.stdout).toContain("held as a probable move");
+    expect(await admin().find({ ...claim, namespace: after, name: "data" })).toBeUndefined();
+    await run(`sync --timeout 10s --stack shop --confirm-prune ${commit}`);
+    expect(await admin().find({ ...claim, namespace: after, name: "data" })).toBeDefined();
   }, 90_000);
 });

@@ -29,6 +29,7 @@ import { listSteps } from "../../apply/executor.ts";
 import type { ClusterCache } from "../../cache/cluster-cache.ts";
 import type { RevisionIndex } from "../../cache/revision-index.ts";
 import type { FamilyMember } from "../../children/family-member.ts";
+import { type LastPlan, summarizePlan } from "../../children/running-stack.ts";
 import { matchesRecord } from "../../helm-records/comparison.ts";
 import type { HotfixTracker } from "../../hotfixes/tracker.ts";
 import { kindAndNamespaceOf } from "../../runtime/selections.ts";
@@ -119,6 +120,7 @@ export class PlannerState {
   readonly receipts: Receipts;
   /** The manifests of the last plan, with the generated values that it applies. */
   plannedManifests: readonly Manifest[] = [];
+  lastPlan: LastPlan | undefined;
   readonly #setup: StackSetup;
   readonly #deps: Deps;
   readonly #queries: QueryRunner;
@@ -249,6 +251,7 @@ export class PlannerState {
       this.#isQuerying = false;
     }
     if (plan.queries.length > 0) return { plan, snapshot, index };
+    this.lastPlan = summarizePlan(plan, snapshot);
     this.#deps.family.onPlanned(plan, snapshot);
     const willWrite = options.mayWrite && plan.active.some(({ step }) => step !== undefined);
     const warnings = [

@@ -99,6 +99,16 @@ function findNamesakes(
     .flatMap(({ manifest }) => (isNew(manifest.id) ? manifest : []));
 }
 
+/** Whether the manifests have a workload with exactly the name and the images of an orphan. */
+export function hasIdenticalWorkload(
+  orphans: readonly JsonObject[],
+  { byImages }: Counterparts,
+): boolean {
+  return orphans
+    .filter(isLongRunning)
+    .some((each) => byImages.get(imagesKey(each))?.some(({ id }) => id.name === idOf(each).name));
+}
+
 /**
  * Like `seemsToReplace`, for a child of which only the ids are known. One identical id is enough.
  * Cluster-scoped objects do not count, because unrelated stacks share Namespaces and CRDs.
@@ -119,7 +129,7 @@ export function seemsToSucceed(
   );
 }
 
-function isLongRunning(object: JsonObject): boolean {
+export function isLongRunning(object: JsonObject): boolean {
   const family = workloadFamilyOf(object);
   return family !== "Job" && family !== "CronJob" && imagesKey(object) !== "";
 }

@@ -518,7 +518,14 @@ export const stackSchema = z.object({
   /** Set for a child that its parent no longer declares, until its objects and its state are gone. */
   removed: z.literal(true).exactOptional(),
   /** For a child: the commit of its parent that last changed it, and a digest of the result. */
-  lastChange: z.object({ commit: z.string(), digest: z.string() }).exactOptional(),
+  lastChange: z
+    .object({
+      commit: z.string(),
+      digest: z.string(),
+      /** RFC 3339: when the agent first saw that change. */
+      seenAt: z.string().exactOptional(),
+    })
+    .exactOptional(),
   /** For a parent: the same for its own objects. Absent while it is not allowed to apply a change of them. */
   lastOwnChange: z.object({ commit: z.string(), digest: z.string() }).exactOptional(),
   /**

@@ -133,7 +133,7 @@ export function findRequiredAction({
   return (
     blockers.find(
       ({ origin, reason }) =>
-        origin === STACK_ORIGIN && (reason === "Cycle" || reason === "TargetNotFound"),
+        origin === STACK_ORIGIN && ["Cycle", "TargetNotFound", "ProbableMove"].includes(reason),
     ) ?? conditions.find(({ type }) => type === "ActionRequired" || type === "Deadlock")
   );
 }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
-import { objectAt } from "../../../../src/core/model/object/json.ts";
+import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import { objectKey } from "../../../../src/core/model/object/object-id.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
@@ -163,6 +163,58 @@ describe("a workload that serves", () => {
       { "apps/old/web.yaml": null, "apps/b/a.yaml": workload(name, "9") },
     );
     expect(agent.has("StatefulSet.apps/old/web")).toBe(false);
+  });
+});
+
+/** The child `other`, whose workload has the image of `web`. */
+function other(spec: JsonObject, name: string, tag: string) {
+  return {
+    "clusters/prod/other.yaml": stackDocument("other", { source: { path: "other" }, ...spec }),
+    "other/a.yaml": workload(name, tag).replace(`example/${name}`, "example/web"),
+  };
+}
+
+describe("a removed child, and another with the same image", () => {
+  const OLD = { "apps/old/web.yaml": workload("web", "1") };
+  const WITHOUT_OLD = { "apps/old/web.yaml": null };
+  const MANUAL = { apply: { manual: true } };
+
+  test.each([
+    ["waits for approval", other(MANUAL, "blog", "1")],
+    ["waits for approval, with the same names", other(MANUAL, "web", "1")],
+    ["only observes", other({ mode: "observe" }, "blog", "1")],
+    ["is stalled", other({}, "blog", "9")],
+    ["lacks a dependency", other({ dependsOn: ["missing"] }, "blog", "1")],
+  ])("the removal goes if the other was there before, and %s", async (_, files) => {
+    const agent = await runAndCommit({ ...OLD, ...files }, WITHOUT_OLD);
+    expect(agent.has("StatefulSet.apps/old/web")).toBe(false);
+  });
+
+  test("the removal goes if the other was suspended before it got the workload", async () => {
+    const files = other({}, "blog", "1");
+    const agent = await runParentWithStatefulSets({
+      ...OLD,
+      ...files,
+      "other/a.yaml": configMapText("a", "1"),
+    });
+    await agent.editState("other", { suspendedSince: "2026-01-01T00:00:00Z" });
+    await agent.deploy(files);
+    await agent.restart();
+    await agent.push(WITHOUT_OLD, CONFIRMATION);
+    expect(agent.has("StatefulSet.apps/old/web")).toBe(false);
+  });
+
+  test("the removal waits if the other is a manual child from the same commit", async () => {
+    const agent = await runAndCommit(OLD, { ...WITHOUT_OLD, ...other(MANUAL, "blog", "1") });
+    await agent.deploy(folderFiles("third", ["a"]));
+    await agent.restart();
+    await agent.push(other(MANUAL, "blog", "2"), CONFIRMATION);
+    expect(agent.statusOf("old")?.orphans[0]?.reason).toContain("waits for stack other");
+  });
+
+  test("the removal waits if an earlier commit added the same workload, which fails", async () => {
+    const agent = await runAndCommit({ ...OLD, ...other({}, "web", "9") }, WITHOUT_OLD);
+    expect(agent.statusOf("old")?.orphans[0]?.reason).toContain("waits for stack other");
   });
 });
 
