@@ -42,6 +42,7 @@ import { FamilyMember } from "./family-member.ts";
 import { ParentFeed } from "./parent-feed.ts";
 import { FIRST_RECORD, type ParentRecord, pinFor } from "./parent-record.ts";
 import { explainKeptByRename, findPredecessors } from "./predecessors.ts";
+import { findMoveWaits } from "./probable-moves.ts";
 import { PruneTotals } from "./prune-totals.ts";
 import { findRemovalHold, indexTree, type StackLookup } from "./removal-holds.ts";
 import type { RunningStack } from "./running-stack.ts";
@@ -460,6 +461,11 @@ export class ChildStacks {
     const mayMatter =
       watch.suspendedNames.size > 0 || this.#lookup.index().anyStackIsSuspendedInGit;
     return mayMatter ? findPredecessors(child, watch.owners, this.#lookup) : [];
+  }
+
+  /** See `findMoveWaits`. */
+  findMoveWaits(child: StackConfig, isStarting: boolean): ReturnType<typeof findMoveWaits> {
+    return this.runsChildren ? findMoveWaits(child, isStarting, this.#lookup) : [];
   }
 
   /** See `explainKeptByRename`. */

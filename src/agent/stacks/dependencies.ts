@@ -35,8 +35,11 @@ const RESULT_TTL_MS = 2_000;
  */
 const NEW_KIND_WAIT_MS = 15_000;
 
-/** How long a new stack waits for a parent that may declare the Argo CD AppProject `default`. */
-const PROJECT_WAIT_MS = 120_000;
+/**
+ * How long a new stack waits for a parent that may declare the Argo CD AppProject `default`, and for a
+ * stack whose data may be moving to it.
+ */
+const START_WAIT_MS = 120_000;
 
 interface Deps {
   readonly setup: StackSetup;
@@ -139,6 +142,7 @@ export class StackDependencies {
       ...findDependsOnErrors(config, this.#dependencies, stacks.current),
       ...this.#findProjectWaits(),
       ...this.overrides.waits,
+      ...this.#deps.registry.children.findMoveWaits(config, this.#isStarting),
     ];
     if (this.#dependencies.length === 0 || knownWaits.length > 0) {
       this.#waits = knownWaits;
@@ -154,9 +158,13 @@ export class StackDependencies {
     return isResultCurrent ? result.waits : "unread";
   }
 
+  get #isStarting(): boolean {
+    return this.#deps.setup.ports.clock.now() < this.#startedAtMs + START_WAIT_MS;
+  }
+
   #findProjectWaits(): readonly StackWait[] {
     const { registry, setup } = this.#deps;
-    if (setup.ports.clock.now() >= this.#startedAtMs + PROJECT_WAIT_MS) return [];
+    if (!this.#isStarting) return [];
     const name = registry.children.findParentThatMayConfigureArgo(setup.config);
     const detail = "it is starting, and may declare the AppProject default or argocd-cm";
     return name === undefined ? [] : [createStackWait(name, "NotObserved", detail)];

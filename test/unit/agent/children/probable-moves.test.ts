@@ -68,7 +68,8 @@ describe.each([
   test("is held if it happens while the agent is down", async () => {
     const agent = await runParentWithStatefulSets(folder("old", ...manifests));
     await agent.restart(RENAME);
-    await agent.wait();
+    await agent.wait(60_000);
+    expect(holdOf(agent, "new")).toContain(id);
     expect(writesIn(agent, "new")).toEqual([]);
   });
 
