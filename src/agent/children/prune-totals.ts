@@ -6,10 +6,20 @@ import {
   isForeignEnvironment,
 } from "../../core/config/environments/settings.ts";
 import { confirmsPrune } from "../../core/plan/inventory/state-config-map.ts";
-import type { AwaitedReplacement, FamilyPrunes } from "../../core/plan/model/family.ts";
+import type {
+  AwaitedReplacement,
+  FamilyPrunes,
+  StackDeletions,
+} from "../../core/plan/model/family.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
-import { countMembers, countPlannedPrunes, exceedsLimit } from "../../core/plan/prune/limit.ts";
+import {
+  countPlannedPrunes,
+  exceedsLimit,
+  listDeletions,
+  NO_PRUNES,
+  type PruneCount,
+} from "../../core/plan/prune/limit.ts";
 import { findMoves } from "../../core/plan/prune/removal.ts";
 import { explainKeptByRename } from "./predecessors.ts";
 import {
@@ -23,14 +33,12 @@ import { findAwaitedReplacement, findReplacements } from "./replacements.ts";
 import type { RunningStack } from "./running-stack.ts";
 
 /** The counts from a stack's last complete plan. They are summed for its family's prune limit. */
-interface PruneCount {
+interface PlannedCount extends PruneCount {
   readonly revision: string;
-  /** Only those that count toward the limit. */
-  readonly orphans: number;
-  readonly members: number;
 }
 
-interface Totals extends Omit<PruneCount, "revision"> {
+interface Totals extends Omit<PruneCount, "deletions"> {
+  readonly deletions: readonly StackDeletions[];
   /** The stacks that are about to plan, and so are missing from the totals. */
   readonly unplanned: readonly string[];
 }
@@ -39,7 +47,8 @@ interface Totals extends Omit<PruneCount, "revision"> {
 interface Waiter {
   readonly config: StackConfig;
   readonly stack: RunningStack;
-  readonly plannedCount: PruneCount;
+  readonly plannedCount: PlannedCount;
+  readonly asksForConfirmation: boolean;
   /** The stacks that its orphans are moving to. */
   readonly successors: readonly string[];
   /** What its plan needs to know about other stacks, as JSON. A change requeues the stack. */
@@ -50,12 +59,12 @@ interface Waiter {
 const TRANSIENT_ERRORS: ReadonlySet<string> = new Set(["throttled", "conflict"]);
 
 /**
- * Adds up the prunes of each top-level stack (root) and its descendants, which share one prune
- * limit. It requeues the stacks that wait for the result.
+ * Adds up the prunes of each top-level stack (root) and its descendants, whose sum must pass
+ * the root's limit. It requeues the stacks that wait for the result.
  */
 export class PruneTotals {
   readonly #lookup: StackLookup;
-  readonly #counts = new WeakMap<RunningStack, PruneCount>();
+  readonly #counts = new WeakMap<RunningStack, PlannedCount>();
   /** The stacks that seem to replace the orphans of each stack, as of its last pass. */
   readonly #replacements = new WeakMap<StackConfig, readonly string[]>();
   /** The replacement that each stack's last plan waited for. */
@@ -97,11 +106,7 @@ export class PruneTotals {
   onPlanned(config: StackConfig, stack: RunningStack, plan: Plan, snapshot: Snapshot): void {
     const { family, confirmedPrune } = snapshot;
     const { revision } = plan;
-    const plannedCount = {
-      revision,
-      orphans: countPlannedPrunes(plan, snapshot),
-      members: countMembers(snapshot),
-    };
+    const plannedCount = { revision, ...countPlannedPrunes(plan, snapshot) };
     this.#counts.set(stack, plannedCount);
     this.#retryReplacement(stack);
     this.#awaited.set(stack, family?.replacement);
@@ -110,7 +115,8 @@ export class PruneTotals {
     this.#waiters.delete(config.name);
     if (family === undefined || !isWaiting) return;
     const successors = family.removal ? [...new Set(findMoves(plan, snapshot).values())] : [];
-    const waiter = { config, stack, plannedCount, successors };
+    const asksForConfirmation = plan.orphans.some(({ confirm }) => confirm !== undefined);
+    const waiter = { config, stack, plannedCount, successors, asksForConfirmation };
     const fingerprint = this.#fingerprintOf(waiter, family, confirmedPrune === revision);
     this.#waiters.set(config.name, { ...waiter, fingerprint });
   }
@@ -151,18 +157,27 @@ export class PruneTotals {
   }
 
   #fingerprintOf(
-    { config, plannedCount, successors }: Omit<Waiter, "fingerprint">,
-    { otherOrphans, otherMembers, unplanned, removal, replacement }: FamilyPrunes,
+    { asksForConfirmation, config, plannedCount, successors }: Omit<Waiter, "fingerprint">,
+    family: FamilyPrunes,
     isConfirmed: boolean,
   ): string {
+    const { otherOrphans, otherMembers, unplanned, removal, replacement } = family;
+    const { limit = config.prune, deletions = [] } = family;
     const [orphans, members] = [
       plannedCount.orphans + otherOrphans,
       plannedCount.members + otherMembers,
     ];
-    const orphansIfOverLimit = exceedsLimit(orphans, members, config.prune) ? orphans : 0;
+    const orphansIfOverLimit = exceedsLimit(orphans, members, limit) ? orphans : 0;
+    const shown = (asksForConfirmation ? deletions : []).reduce(
+      (sum, { count, stack }) => (stack === config.name ? sum : sum + count),
+      0,
+    );
     return JSON.stringify([
-      unplanned === undefined ? orphansIfOverLimit : "unplanned",
+      unplanned === undefined ? [orphansIfOverLimit, shown] : "unplanned",
       isConfirmed,
+      config.parent?.lineage.map(
+        (name) => this.#lookup.running(name)?.state.current?.content.confirmedPrune,
+      ),
       removal,
       replacement,
       successors.map((name) => this.#lookup.running(name)?.ownStatus.inSync),
@@ -175,6 +190,8 @@ export class PruneTotals {
       confirmingStack: findConfirmingStack(config, this.#lookup.tree().byName),
       otherOrphans: totals.orphans - (ownCount?.orphans ?? 0),
       otherMembers: totals.members - (ownCount?.members ?? 0),
+      limit: this.#lookup.tree().byName.get(rootNameOf(config))?.prune,
+      deletions: totals.deletions,
       unplanned: totals.unplanned.find((name) => name !== config.name),
       removal: config.parent?.isRemoved && {
         closing: closingOf(config),
@@ -194,24 +211,26 @@ export class PruneTotals {
   /** The totals of a stack's family, without the environments of other pull requests. */
   #sum(stack: StackConfig): Totals {
     const totals = { orphans: 0, members: 0, unplanned: new Array<string>() };
+    const deletions: StackDeletions[] = [];
     for (const config of this.#lookup.index().byRoot.get(rootNameOf(stack)) ?? []) {
       if (isForeignEnvironment(config, stack)) continue;
       const count = this.#countOf(config);
       if (count === undefined) totals.unplanned.push(config.name);
       totals.orphans += count?.orphans ?? 0;
       totals.members += count?.members ?? 0;
+      deletions.push(...listDeletions(config, count));
     }
-    return totals;
+    return { ...totals, deletions };
   }
 
   /**
    * A stack's orphans and members, or `undefined` while it is about to plan. A broken stack counts as
    * having no orphans, so that the others need not wait for it.
    */
-  #countOf({ name, parent }: StackConfig): Omit<PruneCount, "revision"> | undefined {
+  #countOf({ name, parent }: StackConfig): PruneCount | undefined {
     const stack = this.#lookup.running(name);
     if (stack === undefined) {
-      return this.#lookup.isInTransition(name) ? undefined : { orphans: 0, members: 0 };
+      return this.#lookup.isInTransition(name) ? undefined : NO_PRUNES;
     }
     const { errors, source } = stack;
     const plannedCount = this.#counts.get(stack);
@@ -219,7 +238,7 @@ export class PruneTotals {
       errors.get("source")?.code === "held-by-parent" &&
       this.#lookup.feedOf(parent?.name ?? "")?.isAtTip === true;
     if (isAboutToGetParentCommit) return undefined;
-    if (isBroken(stack)) return { orphans: 0, members: plannedCount?.members ?? 0 };
+    if (isBroken(stack)) return { ...NO_PRUNES, members: plannedCount?.members ?? 0 };
     return plannedCount?.revision === source.target.commit ? plannedCount : undefined;
   }
 }

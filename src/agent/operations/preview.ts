@@ -8,7 +8,12 @@ import { objectKey } from "../../core/model/object/object-id.ts";
 import { hasJustDroppedChange } from "../../core/plan/desired/rollback.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
-import { countPlannedPrunes } from "../../core/plan/prune/limit.ts";
+import {
+  countPlannedPrunes,
+  listDeletions,
+  NO_PRUNES,
+  type PruneCount,
+} from "../../core/plan/prune/limit.ts";
 import type { StackDifferences } from "../../core/report/documents/difference.ts";
 import type { ErrorStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { describeDifferences } from "../../core/report/messages/differences.ts";
@@ -35,8 +40,8 @@ export async function previewStack(
 }
 
 /**
- * Like `previewStack`, for stacks that sync together. A parent and its descendants share one prune
- * limit, so those that prune are planned again once the counts of the others are known.
+ * Like `previewStack`, for stacks that sync together. The prune limit also applies to the sum of a parent and its
+ * descendants, so those that prune are planned again once the counts of the others are known.
  */
 export async function previewStacks(
   stacks: readonly Reconciler[],
@@ -48,8 +53,8 @@ export async function previewStacks(
       await stack.source.fetch();
       const outcome = await runPreviewPass(stack);
       const { planned } = outcome;
-      const orphans = planned ? countPlannedPrunes(planned.plan, planned.snapshot) : 0;
-      return { stack, outcome, orphans, members: planned?.snapshot.members.size ?? 0 };
+      const count = planned ? countPlannedPrunes(planned.plan, planned.snapshot) : NO_PRUNES;
+      return { stack, outcome, ...count };
     }),
   );
   const families = groupBy(previews, ({ stack }) => rootNameOf(stack.setup.config));
@@ -79,13 +84,15 @@ export function withStoredRollback(plan: StackStatus, { state }: Reconciler): St
 
 function assumeFamily(
   { planning, setup: { config, stacks } }: Reconciler,
-  others: readonly Record<"orphans" | "members", number>[],
+  others: readonly (PruneCount & { readonly stack: Reconciler })[],
 ): void {
   if (config.parent === undefined && !declaresChildren(config)) return;
   planning.family.previewedPrunes = {
     confirmingStack: findConfirmingStack(config, stacks.current),
     otherOrphans: others.reduce((sum, { orphans }) => sum + orphans, 0),
     otherMembers: others.reduce((sum, { members }) => sum + members, 0),
+    limit: stacks.current.get(rootNameOf(config))?.prune,
+    deletions: others.flatMap((each) => listDeletions(each.stack.setup.config, each)),
     unplanned: undefined,
     removal: config.parent?.isRemoved && { hold: undefined },
   };

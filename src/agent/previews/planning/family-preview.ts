@@ -13,7 +13,12 @@ import type { Footprint } from "../../../core/manifests/files/footprint.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { objectKey } from "../../../core/model/object/object-id.ts";
-import { exceedsLimit } from "../../../core/plan/prune/limit.ts";
+import {
+  exceedsLimit,
+  listDeletions,
+  NO_PRUNES,
+  type PruneCount,
+} from "../../../core/plan/prune/limit.ts";
 import type { Review } from "../../../core/report/diff/review.ts";
 import { describeChangedSettings } from "../../../core/report/previews/changed-settings.ts";
 import {
@@ -292,12 +297,20 @@ export class FamilyPreview {
     );
     const moved = await findMovedObjects(origins, this.#findOwners(), signal);
     const afterMerge = { ...this.#otherStacksAfterMerge(), moved };
-    const plan = async (affected: AffectedStack, otherOrphans: number): Promise<void> => {
+    const counts = new Map<AffectedStack, PruneCount>();
+    const plan = async (
+      affected: AffectedStack,
+      others: readonly AffectedStack[],
+    ): Promise<void> => {
       const { name, work } = affected;
       if (signal.aborted) return;
       const previewedPrunes = afterMerge.stacks && {
         confirmingStack: this.#family.root.setup.config.name,
-        otherOrphans,
+        otherOrphans: sumOf(others, (each) => counts.get(each)?.orphans ?? 0),
+        limit: prune,
+        deletions: others.flatMap((each) =>
+          listDeletions(this.#mergedTree.byName.get(each.name) ?? each, counts.get(each)),
+        ),
         otherMembers: memberCount - this.#countMembers(name),
         unplanned: undefined,
         removal: affected.change === "removed" ? { hold: undefined } : undefined,
@@ -309,11 +322,17 @@ export class FamilyPreview {
           : work,
       );
     };
-    for (const affected of this.#affectedStacks) await plan(affected, 0);
-    const pruneTotal = sumOf([...previews.values()], ({ pruneCount = 0 }) => pruneCount);
-    if (!exceedsLimit(pruneTotal, memberCount, prune)) return previews;
-    for (const [affected, { pruneCount = 0 }] of previews) {
-      if (pruneCount > 0 && pruneCount < pruneTotal) await plan(affected, pruneTotal - pruneCount);
+    for (const affected of this.#affectedStacks) await plan(affected, []);
+    for (const [affected, { pruneCount = NO_PRUNES }] of previews) {
+      if (pruneCount.deletions > 0) counts.set(affected, pruneCount);
+    }
+    const pruneTotal = sumOf([...counts.values()], ({ orphans }) => orphans);
+    if (counts.size < 2 || !exceedsLimit(pruneTotal, memberCount, prune)) return previews;
+    for (const affected of counts.keys()) {
+      await plan(
+        affected,
+        [...counts.keys()].filter((each) => each !== affected),
+      );
     }
     return previews;
   }

@@ -6,7 +6,7 @@ import type { Manifest } from "../../../core/manifests/manifest.ts";
 import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
-import { countPlannedPrunes } from "../../../core/plan/prune/limit.ts";
+import { countPlannedPrunes, type PruneCount } from "../../../core/plan/prune/limit.ts";
 import { type Review, reviewPlan } from "../../../core/report/diff/review.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { PullRequestComparison } from "../../../core/report/previews/comparison.ts";
@@ -55,7 +55,7 @@ export interface Preview {
   /** Whether an error in the review may go away without a new commit. */
   readonly isTransient?: boolean;
   /** How many objects count towards the prune limit. */
-  readonly pruneCount?: number;
+  readonly pruneCount?: PruneCount;
 }
 
 /** `placeholders` are the strings that stand in for secret values in the render. */

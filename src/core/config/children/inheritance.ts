@@ -103,7 +103,7 @@ export function inherit(configuredParent: StackConfig, declared: ParsedDeclarati
       ...mergeAnalysisGates(inherited, { own, info, namespace }),
     },
     ...(own.onFailure && { onFailure: { ...inherited.onFailure, ...own.onFailure } }),
-    prune: { ...inherited.prune, isEnabled: inherited.prune.isEnabled && own.prune.isEnabled },
+    prune: narrowPrune(inherited.prune, declared),
     associations: [...inherited.associations, ...own.associations],
     health: uniqueBy([...own.health, ...inherited.health], ({ kind }) => kind),
     ignore: [...inherited.ignore, ...own.ignore],
@@ -332,6 +332,24 @@ function narrowAllow(
     namespaces: own.namespaces.length > 0 ? own.namespaces : inherited.namespaces,
     kinds: own.kinds.length > 0 ? own.kinds : inherited.kinds,
     ...(projects.length > 0 && { projects }),
+  };
+}
+
+/** Each number of the limit is capped at the inherited one. */
+function narrowPrune(
+  inherited: StackConfig["prune"],
+  declared: ParsedDeclaration,
+): StackConfig["prune"] {
+  const own = declared.own.prune;
+  function lowerOf(key: string, field: "objectsMax" | "percentMax"): number {
+    const isSet = setsKey(declared, "prune", "limit", key);
+    return isSet ? Math.min(own[field], inherited[field]) : inherited[field];
+  }
+  return {
+    ...inherited,
+    isEnabled: inherited.isEnabled && own.isEnabled,
+    objectsMax: lowerOf("objects", "objectsMax"),
+    percentMax: lowerOf("percent", "percentMax"),
   };
 }
 

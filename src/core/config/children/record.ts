@@ -80,7 +80,10 @@ export function recordOf(child: ChildConfig, validSpec: JsonObject | undefined):
       // Only the declared mode is stored. It is capped at the parent's mode when the child is
       // removed.
       mode: spec["mode"],
-      prune: { enabled: parent.tool?.prunesOnRemoval ?? child.prune.isEnabled },
+      prune: {
+        enabled: parent.tool?.prunesOnRemoval ?? child.prune.isEnabled,
+        limit: valueAt(spec, "prune", "limit"),
+      },
       dependsOn: spec["dependsOn"],
       associations: spec["associations"],
     },

@@ -220,7 +220,7 @@ const prune = section({
     percent: wholeNumber({ min: 0, max: 100 })
       .default(20)
       .describe(
-        "A prune above both this share and `objects` needs confirmation. A parent and all its children count together.",
+        "A prune above both this share and `objects` needs confirmation. It applies to each child, and to their total.",
       ),
   }).prefault({}),
   allowKinds: z

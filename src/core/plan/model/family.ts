@@ -1,5 +1,12 @@
 import type { ObjectId, ObjectKey } from "../../model/object/object-id.ts";
 
+/** How many objects a confirmation would let a stack delete. */
+export interface StackDeletions {
+  readonly stack: string;
+  readonly lineage: readonly string[];
+  readonly count: number;
+}
+
 /** The facts about a stack's family that decide whether the stack may prune. */
 export interface FamilyPrunes {
   /**
@@ -11,6 +18,10 @@ export interface FamilyPrunes {
   readonly otherOrphans: number;
   /** The number of objects in the other stacks, for the percentage of the prune limit. */
   readonly otherMembers: number;
+  /** The top-level stack's limit, which applies to the sum. The default is the stack's own. */
+  readonly limit?: { readonly objectsMax: number; readonly percentMax: number } | undefined;
+  /** The stacks with orphans that are not confirmed. This stack's own entry may be outdated. */
+  readonly deletions?: readonly StackDeletions[];
   /** Names another stack that has not planned its commit yet. If set, the counts may be too low. */
   readonly unplanned: string | undefined;
   /** Set for a child that its parent no longer declares. */

@@ -1,10 +1,11 @@
 import { retentionOf } from "../../manifests/hooks/retention.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { groupBy } from "../../model/base/group-by.ts";
-import { countText } from "../../model/base/text.ts";
+import { compareText, countText, listText } from "../../model/base/text.ts";
 import { isTerminating } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import { PRUNE_TRAILER } from "../inventory/state-config-map.ts";
+import type { StackDeletions } from "../model/family.ts";
 import type { Plan } from "../model/plan.ts";
 import { findLive, type Snapshot, type StackRules } from "../model/snapshot.ts";
 import { findMissingConfirmation, isConfirmed } from "../policy/confirmation.ts";
@@ -12,6 +13,9 @@ import { mayBePruned, type Orphan } from "./dependents.ts";
 import { findAbandonedData, isAbsentOrNewer } from "./removal.ts";
 
 type CountedOrphan = Pick<Orphan, "ref" | "object">;
+type PruneLimit = Pick<StackRules["prune"], "objectsMax" | "percentMax">;
+
+const LISTED_STACKS_MAX = 20;
 
 export interface ConfirmationRequest {
   readonly text: string;
@@ -25,36 +29,60 @@ export interface ConfirmationRequest {
 /**
  * Why the prune needs confirmation: Git has no objects, a child with data is removed or replaced, a move has
  * turned pruning on, or the prune limit is exceeded. A wrong path, a renamed folder or truncated generator output
- * looks just like an intended removal. The limit counts a configured stack together with all its descendants.
+ * looks just like an intended removal.
  */
 export function findConfirmationRequest(
   orphans: readonly Orphan[],
   snapshot: Snapshot,
 ): ConfirmationRequest | undefined {
-  const { desired, family, rules } = snapshot;
-  if (isIntended(snapshot)) return undefined;
-  const isRemovedChild = family?.removal !== undefined;
-  const ownCause = explainOwnCause(orphans, snapshot);
-  if (ownCause !== undefined) return requestFor(ownCause, rules.name, snapshot);
-  const ownCount = countPrunes(orphans.filter(mayBePruned), snapshot);
-  if (ownCount === 0) return undefined;
-  if (desired.manifests.length === 0 && desired.hasChildren !== true && !isRemovedChild) {
-    return requestFor("Git contains no objects", rules.name, snapshot);
-  }
-  const count = ownCount + (family?.otherOrphans ?? 0);
-  const total = countMembers(snapshot) + (family?.otherMembers ?? 0);
-  if (!exceedsLimit(count, total, rules.prune)) return undefined;
-  const cause = explainExcess(count, total, snapshot);
-  const hasOtherOrphans = family !== undefined && family.otherOrphans > 0;
-  return requestFor(cause, hasOtherOrphans ? family.confirmingStack : rules.name, snapshot);
+  const cause = isIntended(snapshot) ? undefined : findCause(orphans, snapshot);
+  if (cause === undefined) return undefined;
+  const { family, rules } = snapshot;
+  // The command for a removed child names an ancestor.
+  const named = family?.removal ? family.confirmingStack : cause.stack;
+  const others = (family?.deletions ?? []).filter(
+    ({ lineage, stack }) => stack !== rules.name && (stack === named || lineage.includes(named)),
+  );
+  const covered = [{ stack: rules.name, count: orphans.filter(mayBePruned).length }, ...others]
+    .toSorted((a, b) => compareText(a.stack, b.stack))
+    .map(({ count, stack }) => `${countText(count, "object")} in stack ${stack}`);
+  const scope = `. Confirming stack ${named} covers ${listText(covered, LISTED_STACKS_MAX)}`;
+  return requestFor(cause.text + (others.length > 0 ? scope : ""), cause.stack, snapshot);
 }
 
-function explainExcess(count: number, total: number, snapshot: Snapshot): string {
-  const scope =
-    total > countMembers(snapshot) ? ", counting the parent stack and all its children" : "";
-  const { objectsMax, percentMax } = snapshot.rules.prune;
-  const limit = `${countText(objectsMax, "object")} or ${percentMax}%, whichever is more`;
-  return `prune limit exceeded (${countText(count, "object")} of ${total})${scope}. The limit is ${limit}`;
+/** A stack must pass its own limit, and its family must pass the top-level stack's limit as a whole. */
+function findCause(
+  orphans: readonly Orphan[],
+  snapshot: Snapshot,
+): ConfirmationRequest | undefined {
+  const { desired, family, rules } = snapshot;
+  const stack = rules.name;
+  const ownCause = explainOwnCause(orphans, snapshot);
+  if (ownCause !== undefined) return { text: ownCause, stack };
+  const count = countPrunes(orphans.filter(mayBePruned), snapshot);
+  if (count === 0) return undefined;
+  if (desired.manifests.length === 0 && desired.hasChildren !== true && !family?.removal) {
+    return { text: "Git contains no objects", stack };
+  }
+  const members = countMembers(snapshot);
+  const ownExcess = explainExcess(count, members, rules.prune, "");
+  if (ownExcess !== undefined) return { text: ownExcess, stack };
+  if (family === undefined) return undefined;
+  const { confirmingStack, limit = rules.prune, otherMembers, otherOrphans } = family;
+  const scope = ", counting the parent stack and all its children";
+  const text = explainExcess(count + otherOrphans, members + otherMembers, limit, scope);
+  return text === undefined ? undefined : { text, stack: confirmingStack };
+}
+
+function explainExcess(
+  count: number,
+  total: number,
+  limit: PruneLimit,
+  scope: string,
+): string | undefined {
+  if (!exceedsLimit(count, total, limit)) return undefined;
+  const text = `${countText(limit.objectsMax, "object")} or ${limit.percentMax}%, whichever is more`;
+  return `prune limit exceeded (${countText(count, "object")} of ${total})${scope}. The limit is ${text}`;
 }
 
 /** Whether a user has asked for the prunes, by a confirmation or by closing a pull request. */
@@ -90,31 +118,54 @@ function explainAbandonedData(orphans: readonly Orphan[], snapshot: Snapshot): s
 }
 
 /** The members on which the limit's percentage is based. Confirmed orphans are as good as gone. */
-export function countMembers({ confirmedOrphans, members }: Snapshot): number {
+function countMembers({ confirmedOrphans, members }: Snapshot): number {
   return Math.max(0, members.size - (confirmedOrphans?.size ?? 0));
 }
 
 export function exceedsLimit(
   count: number,
   members: number,
-  { objectsMax, percentMax }: Pick<StackRules["prune"], "objectsMax" | "percentMax">,
+  { objectsMax, percentMax }: PruneLimit,
 ): boolean {
   return count > objectsMax && count * 100 > percentMax * members;
 }
 
-/**
- * How many of a plan's orphans count towards the prune limit that the stack shares with its parent, children
- * and siblings. None count once the prune is confirmed, or while Flux or Argo CD runs or suspends the stack.
- */
-export function countPlannedPrunes({ orphans, revision }: Plan, snapshot: Snapshot): number {
-  if (snapshot.confirmedPrune === revision || snapshot.rules.modeOverride !== undefined) return 0;
-  const prunable = orphans.filter(({ action, hook }) => action !== "keep" && !hook);
+/** What a stack's plan contributes to the sums of its family. */
+export interface PruneCount {
+  /** The orphans that count towards the limit. */
+  readonly orphans: number;
+  /** All orphans that a confirmation would cover. */
+  readonly deletions: number;
+  readonly members: number;
+}
+
+export const NO_PRUNES: PruneCount = { orphans: 0, deletions: 0, members: 0 };
+
+export function listDeletions(
+  {
+    name,
+    parent,
+  }: { readonly name: string; readonly parent?: Pick<StackDeletions, "lineage"> | undefined },
+  { deletions }: PruneCount = NO_PRUNES,
+): readonly StackDeletions[] {
+  return deletions === 0 ? [] : [{ stack: name, lineage: parent?.lineage ?? [], count: deletions }];
+}
+
+/** No orphan counts once the prune is confirmed, or while Flux or Argo CD runs or suspends the stack. */
+export function countPlannedPrunes({ orphans, revision }: Plan, snapshot: Snapshot): PruneCount {
+  const isExempt =
+    snapshot.confirmedPrune === revision || snapshot.rules.modeOverride !== undefined;
+  const prunable = isExempt ? [] : orphans.filter(({ action, hook }) => action !== "keep" && !hook);
   const readable = prunable.flatMap(({ ref }) => {
     const object = findLive(objectKey(ref.id), snapshot);
     return object === undefined ? [] : [{ ref, object }];
   });
   const unreadableCount = prunable.length - readable.length;
-  return countPrunes(readable, snapshot) + unreadableCount;
+  return {
+    orphans: countPrunes(readable, snapshot) + unreadableCount,
+    deletions: prunable.length,
+    members: countMembers(snapshot),
+  };
 }
 
 /**

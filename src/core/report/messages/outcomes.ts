@@ -85,7 +85,8 @@ export function explainOrphan(
   return `${explainOrphanOrigin(orphan, rollback !== undefined)}, ${explainOrphanAction(orphan, tense)}${explainDataLoss(orphan)}`;
 }
 
-const PRUNE_COUNTS = /(?<=prune limit exceeded) \(.{1,200}?whichever is more/;
+const PRUNE_COUNTS =
+  /(?<=prune limit exceeded) \(.{1,200}?whichever is more(?:\. Confirming stack \S+ covers [^.]+)?/;
 const CONFIRMATION_ADVICE =
   /(?:\. To confirm,|(?:\. To confirm pruning,|:) add the commit trailer "[^"]+" \([^)]+\), or) run: lockstep sync .*$/;
 

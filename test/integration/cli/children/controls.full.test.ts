@@ -82,10 +82,10 @@ test("plan shows a removed child, and sync removes it once the prune is confirme
 });
 
 test.each([
-  [50, "prune"],
-  [1, "hold"],
+  [100, "prune"],
+  [50, "hold"],
 ])(
-  "with a limit of %i percent of the whole family, plan says %s for a removed child, as sync does",
+  "with a limit of %i percent, plan says %s for a removed child, as sync does",
   async (percent, action) => {
     const { commit, run, runJson } = await openFamilyWorkspace({
       prune: { limit: { objects: 0, percent } },

@@ -58,7 +58,6 @@ describe("a declaration cannot set", () => {
       .filter((key) => !PERMITTED_SOURCE_KEYS.includes(key))
       .map((key) => ["source", key]),
     ["decryption", "ageKeyFile"],
-    ["prune", "limit"],
     ["prune", "allowKinds"],
     ["prune", "protected"],
     ["gates", "unknownVersion"],

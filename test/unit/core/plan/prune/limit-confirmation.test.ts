@@ -66,7 +66,7 @@ describe("the prune limit", () => {
     const unread = { ...snapshotOf({ git: [manifestInGit], live }), earlierManifests };
     const { plan, snapshot } = planWithQueryResults(unread);
     expect(plan.orphans.filter(({ step }) => step)).toHaveLength(deleted);
-    expect(countPlannedPrunes(plan, snapshot)).toBe(count);
+    expect(countPlannedPrunes(plan, snapshot).orphans).toBe(count);
   });
 
   test("holds even a single prune if Git has no objects", () => {
