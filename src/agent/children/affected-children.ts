@@ -25,6 +25,8 @@ interface CommitChanges {
   readonly commit: string;
   readonly files: TreeChanges;
   readonly hasTrailer: boolean;
+  /** Whether there may be other commits between the two, whose trailers are unknown. */
+  readonly maySkipCommits: boolean;
 }
 
 /** `undefined` if the commits cannot be compared, so that anything may have changed. */
@@ -35,10 +37,11 @@ export async function readChanges(
 ): Promise<CommitChanges | undefined> {
   if (before === "") return undefined;
   try {
-    const hasTrailer = HAS_TRAILER.test((await source.readCommit(commit)).message);
+    const { message, parents } = await source.readCommit(commit);
     const tree = await source.readRepositoryTree(before);
     const files = new TreeChanges(tree, await source.readRepositoryTree(commit));
-    return { commit, files, hasTrailer };
+    const maySkipCommits = parents?.includes(before) !== true;
+    return { commit, files, hasTrailer: HAS_TRAILER.test(message), maySkipCommits };
   } catch (error) {
     if (!(error instanceof SourceError)) throw error;
     return undefined;
@@ -105,14 +108,14 @@ function mayTouch(stack: RunningStack | undefined, changes: CommitChanges | unde
  * Whether a child needs a commit that changes none of its files. It needs:
  * - every commit while it has orphans to prune or move (a confirmation names the parent's tip);
  * - a commit with a Lockstep trailer while it is out of sync;
- * - the commit after one with a trailer while it is suspended, which cancels the trailer;
+ * - a commit that may follow one with a trailer, while a window holds it;
  * - the commit for which a manual sync was requested.
  */
-function needsCommit({ source, state, status }: RunningStack, changes: CommitChanges): boolean {
+function needsCommit({ state, status }: RunningStack, changes: CommitChanges): boolean {
   return (
     status.orphans.some((each) => each.action !== "keep" || each.movingTo !== undefined) ||
     (changes.hasTrailer && !status.inSync) ||
-    (HAS_TRAILER.test(source.tipRevision?.message ?? "") && state.suspension !== undefined) ||
+    (changes.maySkipCommits && status.window !== undefined) ||
     state.current?.content.requestedSync === changes.commit
   );
 }

@@ -30,6 +30,10 @@ const RECHECK_MS = 300_000;
 /** How soon a removal tries again to store its next stage. */
 const RETRY_MS = 5_000;
 
+interface Deps extends FamilyStack {
+  readonly hasEarlierTrailer: (key: string) => boolean;
+}
+
 type PlanInputs = Pick<Snapshot, "desired" | "deleteHooks">;
 
 /**
@@ -37,7 +41,7 @@ type PlanInputs = Pick<Snapshot, "desired" | "deleteHooks">;
  * so another replica can take over at any point. Async methods throw `ClusterError`.
  */
 export class DeleteHooks {
-  readonly #deps: FamilyStack;
+  readonly #deps: Deps;
   #last: LastRevision | undefined;
   #phase:
     | { readonly of: DesiredState; readonly stage: string; readonly desired: DesiredState }
@@ -51,7 +55,7 @@ export class DeleteHooks {
   warnings: readonly Warning[] = [];
   retryAtMs = 0;
 
-  constructor(deps: FamilyStack) {
+  constructor(deps: Deps) {
     this.#deps = deps;
   }
 
@@ -234,7 +238,8 @@ export class DeleteHooks {
   }
 
   #hasTrailer(key: string, { revision }: DesiredState): boolean {
-    const { setup, lookup } = this.#deps;
+    const { hasEarlierTrailer, setup, lookup } = this.#deps;
+    if (hasEarlierTrailer(key)) return true;
     return (setup.config.parent?.lineage ?? []).some((name) => {
       const active = lookup.running(name)?.source.active;
       return active?.desired.revision === revision && confirmsPrune(active.message, key);

@@ -7,11 +7,16 @@ import { memoizeScan } from "../../core/model/base/memoize.ts";
 import type { JobResult } from "../../core/model/object/job-result.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import { isPlainJob } from "../../core/plan/desired/job-result.ts";
-import { readStoredState } from "../../core/plan/inventory/state-config-map.ts";
+import {
+  confirmsPrune,
+  PRUNE_TRAILER,
+  readStoredState,
+} from "../../core/plan/inventory/state-config-map.ts";
 import type { FamilyPrunes } from "../../core/plan/model/family.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { DeleteHooks } from "./delete-hooks.ts";
 import type { PruneTotals } from "./prune-totals.ts";
 import { continueRemoval, type FamilyStack } from "./removal.ts";
@@ -30,10 +35,23 @@ export class FamilyMember {
   readonly #findJobs = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter(isPlainJob),
   );
+  /** The commit at which the restored status asked for a confirmation. No trailer up to it gave one. */
+  #unconfirmedAt: string | undefined;
+  /** What the commits since the stack's last change confirm, and the revision for which they were read. */
+  #earlier:
+    | {
+        readonly desired: DesiredState;
+        readonly isConfirmed: boolean;
+        readonly messages: readonly string[];
+      }
+    | undefined;
 
   constructor(deps: Deps) {
     this.#deps = deps;
-    this.deleteHooks = new DeleteHooks(deps);
+    this.deleteHooks = new DeleteHooks({
+      ...deps,
+      hasEarlierTrailer: (key) => this.#hasEarlierTrailer(key),
+    });
     this.previewedPrunes = deps.setup.previewedPrunes;
   }
 
@@ -53,7 +71,60 @@ export class FamilyMember {
 
   isPruneConfirmed(revision: string): boolean {
     const { setup, totals } = this.#deps;
+    if (this.#currentEarlier?.isConfirmed === true) return true;
     return setup.config.parent !== undefined && totals.isConfirmed(setup.config, revision);
+  }
+
+  restore(status: StackStatus | undefined): void {
+    this.#unconfirmedAt = status?.orphans.find(({ confirm }) => confirm !== undefined)?.confirm;
+  }
+
+  /**
+   * Looks for a confirmation at an earlier commit, if the plan may need one.
+   * @returns whether the plan is outdated. @throws {ClusterError}
+   */
+  async readEarlierConfirmations({ orphans, revision }: Plan): Promise<boolean> {
+    const { lookup, setup, stack } = this.#deps;
+    const { desired, loader, target } = stack.source;
+    const { name, parent } = setup.config;
+    const mayAwaitHooks =
+      parent?.isRemoved === true && orphans.some(({ action }) => action !== "prune");
+    const isNeeded = mayAwaitHooks || orphans.some(({ confirm }) => confirm !== undefined);
+    if (!isNeeded || target.isRollback || desired?.revision !== revision) return false;
+    const names = [...(parent?.lineage ?? []), name];
+    const commands = names.flatMap((each) => {
+      const { source, state } = lookup.running(each) ?? {};
+      const { confirmedPrune, earlierConfirmedPrune } = state?.current?.content ?? {};
+      // A branch that is reset to a confirmed commit needs a new confirmation.
+      return [confirmedPrune, earlierConfirmedPrune === source?.tip ? "" : earlierConfirmedPrune];
+    });
+    const found = await stack.source.pins.unchanged.find(
+      { commit: revision, content: loader.digestContent(desired) },
+      ({ id, message }, index, all) =>
+        commands.includes(id) ||
+        (message.toLowerCase().includes(PRUNE_TRAILER.toLowerCase()) &&
+          all.slice(0, index + 1).every((each) => each.id !== this.#unconfirmedAt)),
+    );
+    const messages = found.map(({ message }) => message);
+    const isConfirmed = found.some(
+      ({ id, message }) =>
+        commands.includes(id) || names.some((each) => confirmsPrune(message, each)),
+    );
+    const known = this.#currentEarlier;
+    this.#earlier = { desired, isConfirmed, messages };
+    return (
+      isConfirmed !== (known?.isConfirmed ?? false) ||
+      messages.length > (known?.messages.length ?? 0)
+    );
+  }
+
+  get #currentEarlier() {
+    const { desired, target } = this.#deps.stack.source;
+    return this.#earlier?.desired === desired && !target.isRollback ? this.#earlier : undefined;
+  }
+
+  #hasEarlierTrailer(key: string): boolean {
+    return this.#currentEarlier?.messages.some((each) => confirmsPrune(each, key)) === true;
   }
 
   /** Whether the stack and its ancestors all run their rendered tips. */

@@ -11,18 +11,25 @@ import type { RunningStack } from "./running-stack.ts";
 /** `undefined` unless the parent's own window holds it. Its rollback applies to every child. */
 export function findWindowOverrides(
   parent: string,
-  { source: { target, tipRevision } }: RunningStack,
+  { source: { pins, target, tipRevision } }: RunningStack,
   family: Family,
 ): WindowOverrides | undefined {
   if (target.kind !== "pinned" || target.cause !== "window") return undefined;
   const { declarations, desired, message = "" } = tipRevision ?? {};
   const mayOverride = target.pin.window?.status.mayOverride === true;
   const parentRollouts = parseRollouts(historyOf(parent, family));
-  const named = findChildrenToward(
-    parent,
-    family,
-    (name) => mayOverride && message.includes(name) && hasTrailer(message, WINDOW_TRAILER, name),
-  );
+  const ancestors = [...(family.tree().byName.get(parent)?.parent?.lineage ?? []), parent];
+  // A later commit has ended an earlier trailer for the parent as a whole, but not for each child.
+  const earlier = (mayOverride ? pins.unchanged.held : []).flatMap((each) => {
+    const isForAll = ancestors.some((name) => overrides(each.message, name));
+    return findChildrenToward(parent, family, (name) =>
+      isForAll ? target.pin.window?.stacks.has(name) === true : overrides(each.message, name),
+    ).filter((name) => !each.changed.includes(name));
+  });
+  const named = [
+    ...findChildrenToward(parent, family, (name) => mayOverride && overrides(message, name)),
+    ...earlier,
+  ];
   function listOverridesAhead(name: string): readonly string[] {
     const history = historyOf(name, family);
     // Few histories have an override, so most need not be parsed.
@@ -42,6 +49,10 @@ export function findWindowOverrides(
     findChildrenToward(parent, family, (name) => listOverridesAhead(name).includes(commit)).length >
       0;
   return { named, ahead, tip: desired && { commit, declarations, hasBegun } };
+}
+
+function overrides(message: string, name: string): boolean {
+  return message.includes(name) && hasTrailer(message, WINDOW_TRAILER, name);
 }
 
 function historyOf(name: string, family: Family): string {

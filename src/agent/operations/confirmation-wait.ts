@@ -13,8 +13,8 @@ export function asksForConfirmation(
   { source, state }: Reconciler,
   { orphans }: StackStatus,
 ): boolean {
-  const commit = state.current?.content.confirmedPrune || source.tip;
-  return orphans.some(({ confirm }) => confirm === commit);
+  const commits = [state.current?.content.confirmedPrune || source.tip, source.tip];
+  return orphans.some(({ confirm }) => confirm !== undefined && commits.includes(confirm));
 }
 
 /**

@@ -11,6 +11,7 @@ import {
 } from "../../core/report/documents/actions.ts";
 import type { ChangedStack } from "../../core/report/documents/named-commit.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
+import { APPROVED_STACKS_MAX } from "../reconcile/manual-sync.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /** The result of an action that needs no plan. Only `done` has changed anything. */
@@ -18,9 +19,6 @@ export interface ActionOutcome {
   readonly outcome: "done" | "invalid" | "refused";
   readonly message: string;
 }
-
-/** The most stacks of one sync whose approval outlasts its commit. */
-const APPROVED_STACKS_MAX = 1_000;
 
 /**
  * Writes a suspension to the state ConfigMap, where the leader reads it. `undefined` resumes the
@@ -58,8 +56,9 @@ export async function recordAction(
 
 /**
  * Records in the state ConfigMap that the user allows a commit to exceed the prune limit.
- * @param revision The SHA of the tip or of the pinned commit, or a prefix of it.
- * @returns false if `revision` matches neither commit.
+ * @param revision The SHA of the tip, of the pinned commit or of one since which a child is unchanged, or a
+ * prefix of it.
+ * @returns false if `revision` matches none of them.
  * @throws {ClusterError}
  */
 export async function confirmPrune(stack: Reconciler, revision: string): Promise<boolean> {
@@ -71,10 +70,19 @@ export async function confirmPrune(stack: Reconciler, revision: string): Promise
     parseRollback(rollback)?.to,
     (storedStatus?.rollback ?? storedStatus?.window) && storedStatus?.revision,
   ];
-  const confirmedPrune = confirmableCommits.find((each) => each?.startsWith(revision));
+  const confirmedPrune =
+    confirmableCommits.find((each) => each?.startsWith(revision)) ??
+    (await findUnchangedSince(stack, revision));
   if (confirmedPrune === undefined) return false;
   await stack.state.request(() => ({ confirmedPrune }));
   return true;
+}
+
+async function findUnchangedSince(stack: Reconciler, prefix: string): Promise<string | undefined> {
+  const { config } = stack.setup;
+  if (config.parent === undefined || declaresChildren(config)) return undefined;
+  await stack.source.activate();
+  return stack.source.pins.unchanged.findCommit(prefix);
 }
 
 /**

@@ -1,7 +1,10 @@
+import { declaresChildren } from "../../core/config/children/tree.ts";
+import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { currentStatusOf } from "../children/child-stacks.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SourceTracker } from "../source/tracker.ts";
-import type { StackRegistry } from "../stacks/registry.ts";
+import type { RegisteredStack, StackRegistry } from "../stacks/registry.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import type { Recorder } from "./recorder.ts";
 
@@ -11,11 +14,14 @@ import type { Recorder } from "./recorder.ts";
  */
 const QUIET_MS = 5_000;
 
+/** The most stacks of one sync whose approval outlasts its commit. */
+export const APPROVED_STACKS_MAX = 1_000;
+
 interface Deps {
   readonly setup: StackSetup;
-  readonly registry: Pick<StackRegistry, "children">;
+  readonly registry: Pick<StackRegistry, "children" | "get" | "isInTransition">;
   readonly state: Pick<InheritingStateStore, "current" | "isApprovedBy" | "write">;
-  readonly source: Pick<SourceTracker, "contentKey" | "fetch">;
+  readonly source: Pick<SourceTracker, "fetch" | "pins" | "tip">;
   readonly recorder: Pick<Recorder, "flush">;
 }
 
@@ -34,10 +40,15 @@ export class ManualSync {
     this.#deps = deps;
   }
 
-  /** Whether a sync was requested for the stack's current commit, or for the same content. */
+  /** Whether a sync was requested for the stack's current commit, or for its or a descendant's content. */
   get isRunning(): boolean {
     const { state } = this.#deps;
-    return state.isApprovedBy(state.current?.content);
+    const content = state.current?.content;
+    if (state.isApprovedBy(content)) return true;
+    const keys = new Set(content?.approvedContent);
+    return (
+      keys.size > 0 && this.#listMembers().some((each) => keys.has(each?.source.contentKey ?? ""))
+    );
   }
 
   get retryAtMs(): number | undefined {
@@ -52,16 +63,19 @@ export class ManualSync {
    */
   async onPassEnded({ status, isSettled }: Progress): Promise<boolean> {
     const { recorder, registry, setup, state } = this.#deps;
-    if (this.isRunning) registry.children.requeueAwaitingSync(setup.config.name);
-    if (!this.isRunning || !isSettled()) {
+    const commit = state.current?.content.requestedSync;
+    const isChanged = commit !== undefined && (await this.#reviewContent(commit));
+    const { isRunning } = this;
+    if (isRunning) registry.children.requeueAwaitingSync(setup.config.name);
+    const mayEnd = commit !== undefined && !isChanged && isSettled();
+    if (!mayEnd || !(isRunning || (await this.#isOutdated(commit)))) {
       this.#quietEndsAtMs = undefined;
-      return this.#reviewContent();
+      return isChanged;
     }
     const nowMs = setup.ports.clock.now();
     this.#quietEndsAtMs ??= nowMs + QUIET_MS;
     if (!status.inSync && nowMs < this.#quietEndsAtMs) return false;
     this.#quietEndsAtMs = undefined;
-    const commit = state.current?.content.requestedSync;
     // Store the status first, because `lockstep sync` prints it as soon as the request is removed.
     await recorder.flush();
     return state.write(({ requestedSync }) =>
@@ -70,23 +84,61 @@ export class ManualSync {
   }
 
   /**
-   * Adds the content to a request that names only a commit. Removes it once the stack has other content, or
-   * a commit that restores it would be applied without an approval.
+   * Lists the content of each stack that the request covers, so that a commit to another stack does not end
+   * its approval. Removes content that no stack has any more, or a commit that restores it would be applied
+   * without an approval.
    * @returns whether another pass is needed.
    */
-  async #reviewContent(): Promise<boolean> {
-    const { source, state } = this.#deps;
-    const { approvedContent, requestedSync: commit } = state.current?.content ?? {};
-    const { isRunning } = this;
-    if (isRunning === (approvedContent !== undefined)) return false;
-    // Read it last, because it digests every manifest of the stack.
-    const { contentKey } = source;
-    if (contentKey === undefined) return false;
+  async #reviewContent(commit: string): Promise<boolean> {
+    const { registry, setup, source, state } = this.#deps;
+    const { approvedContent = [] } = state.current?.content ?? {};
+    const isCurrent = registry.children.hasRendered(setup.config, commit);
+    const keys = await this.#findCovered(commit, approvedContent, isCurrent);
+    const listed = [...keys].slice(0, APPROVED_STACKS_MAX);
+    const isReduced = approvedContent.some((each) => !keys.has(each));
+    if (!isReduced && listed.length === approvedContent.length) return false;
     // A command may have fetched the approved commit first.
-    if (!isRunning && (await source.fetch())) return true;
+    if (isReduced && (await source.fetch())) return true;
     await state.write(({ requestedSync }) =>
-      requestedSync === commit ? { approvedContent: isRunning ? [contentKey] : undefined } : {},
+      requestedSync === commit ? { approvedContent: listed.length > 0 ? listed : undefined } : {},
     );
-    return false;
+    return !isCurrent && listed.some((each) => !approvedContent.includes(each));
+  }
+
+  async #findCovered(
+    commit: string,
+    known: readonly string[],
+    isCurrent: boolean,
+  ): Promise<ReadonlySet<string>> {
+    const members = this.#listMembers();
+    const isDecided = members.every((each) => each && each.source.target.state !== "pending");
+    const keys = new Set(isCurrent || !isDecided ? known : []);
+    for (const { source, state } of members.filter((each) => each !== undefined)) {
+      const key = source.contentKey;
+      if (key === undefined) continue;
+      const isApproved = known.includes(key) || (isCurrent && !state.awaitsSync);
+      if (isApproved || (await source.pins.unchanged.findCommit(commit))) keys.add(key);
+    }
+    return keys;
+  }
+
+  /** The stack, and its descendants that have work left. `undefined` stands for one that is starting. */
+  #listMembers(): readonly (RegisteredStack | undefined)[] {
+    const { registry, setup } = this.#deps;
+    const { name } = setup.config;
+    const stacks = declaresChildren(setup.config) ? registry.children.tree.stacks : [];
+    const descendants = stacks.flatMap((each) => {
+      if (!descendsFrom(each, name)) return [];
+      const stack = registry.get(each.name);
+      if (stack === undefined) return registry.isInTransition(each.name) ? [undefined] : [];
+      return currentStatusOf(stack)?.inSync === true ? [] : [stack];
+    });
+    return [registry.get(name), ...descendants];
+  }
+
+  /** Whether the request is for an earlier commit, and not for one that is still to be fetched. */
+  async #isOutdated(commit: string): Promise<boolean> {
+    const { pins, tip } = this.#deps.source;
+    return (await pins.unchanged.readRecent(tip)).slice(1).some(({ id }) => id === commit);
   }
 }

@@ -448,7 +448,8 @@ export class Reconciler {
 
   /**
    * Activates a revision and plans it. Starts again if planning shows that it was the wrong one,
-   * because a rollback has begun or ended, or the Helm release needs another revision.
+   * because a rollback has begun or ended, or the Helm release needs another revision. It also does
+   * if an earlier commit turns out to confirm a prune.
    */
   async #activateAndPlan(
     mayWrite: boolean,
@@ -469,7 +470,9 @@ export class Reconciler {
       if (planned.plan.queries.length > 0) return { ...planned, isComplete: false };
       // Planning rereads the state ConfigMap, which may show that a rollback has begun or ended.
       const isComplete =
-        !hasRollbackChanged(source.target) && (await source.confirmRelease(planned.snapshot));
+        !hasRollbackChanged(source.target) &&
+        (await source.confirmRelease(planned.snapshot)) &&
+        !(await planning.family.readEarlierConfirmations(planned.plan));
       if (isComplete || attempt === PLANS_MAX) return { ...planned, isComplete };
     }
   }

@@ -7,6 +7,8 @@ const RANGE_MAX = 100;
 
 export type HistoryCommit = Pick<CommitHistory["commits"][number], "author" | "id" | "message">;
 
+export type RecentCommit = CommitHistory["commits"][number];
+
 /** A commit, and how it differs from the one before it. */
 export interface CommitStep extends HistoryCommit {
   readonly files: TreeChanges;
@@ -18,6 +20,16 @@ export interface CommitStep extends HistoryCommit {
  */
 export class CommitWalker {
   readonly #comparisons = new LRUCache<string, Promise<TreeChanges>>({ max: RANGE_MAX });
+  readonly #recent = new LRUCache<string, Promise<readonly RecentCommit[]>>({ max: 16 });
+
+  /** `head` and its first parents, newest first. */
+  async listRecent(source: SourcePort, head: string): Promise<readonly RecentCommit[]> {
+    async function read(): Promise<readonly RecentCommit[]> {
+      const history = await source.readHistory?.(head);
+      return history === undefined ? [] : listFirstParents(history, head);
+    }
+    return readOnce(this.#recent, head, read);
+  }
 
   /** Whether two commits differ in any of the paths. */
   async differ(
@@ -56,28 +68,40 @@ export class CommitWalker {
     async function read(): Promise<TreeChanges> {
       return new TreeChanges(await readTree(before), await readTree(after));
     }
-    const key = `${before} ${after}`;
-    const comparison = this.#comparisons.get(key) ?? read();
-    this.#comparisons.set(key, comparison);
-    return comparison.catch((error: unknown) => {
-      this.#comparisons.delete(key);
-      throw error;
-    });
+    return readOnce(this.#comparisons, `${before} ${after}`, read);
   }
 }
 
+async function readOnce<Value>(
+  cache: LRUCache<string, Promise<Value>>,
+  key: string,
+  read: () => Promise<Value>,
+): Promise<Value> {
+  const result = cache.get(key) ?? read();
+  cache.set(key, result);
+  return result.catch((error: unknown) => {
+    cache.delete(key);
+    throw error;
+  });
+}
+
 function findRange(
-  { commits }: CommitHistory,
+  history: CommitHistory,
   base: string,
   head: string,
 ): readonly HistoryCommit[] | undefined {
+  const commits = listFirstParents(history, head);
+  const index = commits.findIndex(({ parents }) => parents.includes(base));
+  return index < 0 ? undefined : commits.slice(0, index + 1);
+}
+
+function listFirstParents({ commits }: CommitHistory, head: string): readonly RecentCommit[] {
   const byId = new Map(commits.map((each) => [each.id, each]));
-  const range: HistoryCommit[] = [];
+  const range: RecentCommit[] = [];
   let next = byId.get(head);
   while (next !== undefined && range.length < RANGE_MAX) {
     range.push(next);
-    if (next.parents.includes(base)) return range;
     next = byId.get(next.parents[0] ?? "");
   }
-  return undefined;
+  return range;
 }

@@ -20,8 +20,10 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import { type Comparer, isKnownUnchanged } from "./comparer.ts";
 import type { StackInputs } from "./inputs.ts";
+import type { UnchangedCommits } from "./unchanged-commits.ts";
 
 interface Deps {
+  readonly unchanged: UnchangedCommits;
   readonly setup: Pick<StackSetup, "config" | "ports" | "stacks">;
   readonly state: Pick<
     InheritingStateStore,
@@ -61,21 +63,41 @@ export async function decideWindow(candidate: Candidate, deps: Deps): Promise<Wi
   const wasSkipped = await wasSkippedByAncestorRollout(isAncestorRolloutPending, deps.state);
   const hasBegunInAncestor =
     candidate.areAncestorWindowsOverridden || (isAncestorRolloutPending && !wasSkipped);
-  const message = isTrailerSpent(candidate, records, hasBegunInAncestor, deps)
-    ? ""
-    : candidate.message;
+  const isSpent = isTrailerSpent(candidate, records, hasBegunInAncestor, deps);
+  const message = isSpent ? "" : candidate.message;
   // An ancestor's rollout that has begun may finish, so the inherited windows do not apply to it.
   const windows = config.windows?.filter((each) => !hasBegunInAncestor || !each.inheritedFrom);
   const verdict = deps.calendar.assess({ ...config, windows }, nowMs, message);
   if (verdict.kind !== "closed") {
     return candidate.areAncestorWindowsOverridden ? { kind: "overridden" } : verdict;
   }
-  const { begunRollout, difference } = await compareWithBegunRollout(
-    candidate,
-    newestRollout,
-    deps,
-  );
+  return decideClosed({ candidate, message, isSpent, records, verdict, wasSkipped }, deps);
+}
+
+interface ClosedWindow {
+  readonly candidate: Candidate;
+  /** The candidate's message, unless its trailer is spent. */
+  readonly message: string;
+  readonly isSpent: boolean;
+  readonly records: readonly RolloutRecord[];
+  readonly verdict: Parameters<typeof statusOf>[0];
+  readonly wasSkipped: boolean;
+}
+
+async function decideClosed(closed: ClosedWindow, deps: Deps): Promise<WindowDecision> {
+  const { candidate, isSpent, message, records, verdict, wasSkipped } = closed;
+  const { config } = deps.setup;
+  const { content } = await deps.state.read();
+  const { begunRollout, difference } = await compareWithBegunRollout(candidate, records[0], deps);
   if (isKnownUnchanged(difference)) return { kind: "unchanged" };
+  if (verdict.mayOverride && !isSpent && (await hasEarlierOverride(candidate, records, deps))) {
+    return { kind: "overridden" };
+  }
+  if (verdict.mayOverride && declaresChildren(config)) {
+    await deps.unchanged.readHeld(begunRollout?.commit ?? "", candidate.commit, (each) =>
+      each.toLowerCase().includes(WINDOW_TRAILER.toLowerCase()),
+    );
+  }
   const mayRelease = verdict.mayOverride && parseRollback(content.rollback) === undefined;
   const heldStacks = [...(typeof difference === "string" ? [] : difference)].filter(
     (name) => !mayRelease || deps.setup.stacks.current.get(name)?.parent?.sharesCommit !== true,
@@ -89,7 +111,7 @@ export async function decideWindow(candidate: Candidate, deps: Deps): Promise<Wi
 
 /**
  * An override trailer counts only for the commit's first rollout, not for a later change of inputs or a
- * return to the commit after a rollback. A later commit cancels it, unless its rollout has begun.
+ * return to the commit after a rollback. A later change of the stack cancels it, unless its rollout has begun.
  */
 function isTrailerSpent(
   candidate: Candidate,
@@ -98,7 +120,35 @@ function isTrailerSpent(
   { parentPin, setup }: Deps,
 ): boolean {
   if (records.some(({ commit }) => commit === candidate.commit)) return true;
-  return !hasBegunInAncestor && isCommitBehindTip({ stack: setup.config, parent: parentPin() });
+  const parent = parentPin();
+  const { mayChangeAll, stacks } = parent?.window ?? {};
+  const mayChangeLater = mayChangeAll === true || stacks?.has(setup.config.name) !== false;
+  return (
+    !hasBegunInAncestor && mayChangeLater && isCommitBehindTip({ stack: setup.config, parent })
+  );
+}
+
+/** Whether an earlier commit has an unused trailer, and neither the stack nor a descendant has changed since. */
+async function hasEarlierOverride(
+  candidate: Candidate,
+  records: readonly RolloutRecord[],
+  { comparer, setup: { config }, unchanged }: Deps,
+): Promise<boolean> {
+  const content = candidate.contentDigest();
+  const names = [config.name, ...(config.parent?.lineage ?? [])];
+  const started = new Set(records.map(({ commit }) => commit));
+  const [found] = await unchanged.find(
+    { commit: candidate.commit, content },
+    ({ message }, index, all) =>
+      names.some((name) => hasTrailer(message, WINDOW_TRAILER, name)) &&
+      all.slice(0, index + 1).every(({ id }) => !started.has(id)),
+  );
+  if (found === undefined) return false;
+  if (!declaresChildren(config)) {
+    return records[0]?.trigger !== "rollback" || records[1]?.content !== content;
+  }
+  const before = { commit: found.id, inputs: candidate.inputs };
+  return isKnownUnchanged(await comparer.compare(before, candidate, { countsUnknown: true }));
 }
 
 interface Comparison {

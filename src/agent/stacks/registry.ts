@@ -23,6 +23,7 @@ import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { pause } from "../runtime/timers.ts";
 import { CommitWalker } from "../source/commit-walker.ts";
 import type { SourceTracker } from "../source/tracker.ts";
+import { UnchangedCommits } from "../source/unchanged-commits.ts";
 import type { AgentActivity } from "./agent-activity.ts";
 import { ObjectIndex } from "./object-index.ts";
 import { PossibleScopeReader } from "./possible-scope-reader.ts";
@@ -198,11 +199,15 @@ export class StackRegistry {
    * the start of every pass, and marks the stack as possibly having new secrets and references.
    * Only marked stacks are scanned for them, so idle stacks cost nothing.
    */
-  linkOf(setup: StackSetup, stack: RegisteredStack): ReturnType<ChildStacks["createSourceLink"]> {
+  linkOf(
+    setup: StackSetup,
+    stack: RegisteredStack,
+  ): ReturnType<ChildStacks["createSourceLink"]> & { readonly unchanged: UnchangedCommits } {
     const link = this.children.createSourceLink(setup, stack);
     const { name } = setup.config;
     return {
       ...link,
+      unchanged: new UnchangedCommits(setup, this, stack),
       onActivated: async () => {
         this.#stacksWithNewSecrets.add(name);
         this.#referringStacks.add(name);

@@ -59,14 +59,14 @@ export async function runParent(
     has: (id: string) => agent.cluster.objects.has(keyFrom(id)),
     deletes: () => agent.cluster.writes().flatMap((line) => /^delete (.*)/.exec(line)?.[1] ?? []),
     /** Sets keys of a stack's state ConfigMap, as a `lockstep` command would. */
-    async editState(stack: string, data: JsonObject): Promise<void> {
+    async editState(stack: string, data: JsonObject, waitMs = 10_000): Promise<void> {
       const live = agent.cluster.objects.get(keyFrom(`ConfigMap/agents/lockstep-${stack}`));
       const { metadata: _, ...rest } = live ?? {};
       const { labels = {}, annotations = {}, name = "" } = objectAt(live, "metadata") ?? {};
       const metadata = { name, namespace: "agents", labels, annotations };
       const body = { ...rest, metadata, data: { ...objectAt(live, "data"), ...data } };
       agent.cluster.put(applyObject(live, body));
-      await agent.clock.advance(10_000);
+      if (waitMs > 0) await agent.clock.advance(waitMs);
     },
     /** Commits, and lets the stacks settle. */
     async push(changes: Files, message?: string): Promise<string> {

@@ -204,6 +204,7 @@ export class PlannerState {
     this.history.restoreImages(readImageHistories(stored, this.#setup.ports.digest));
     this.#provenance.restore(status);
     this.stateAge.restore(stored);
+    this.#deps.family.restore(status);
     this.receipts.restore(stored.receipts);
     this.#needsFullPlan = true;
   }

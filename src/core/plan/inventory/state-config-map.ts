@@ -44,6 +44,8 @@ export interface StoredState {
    * The revision for which a user confirmed a prune above the limit. It is empty if there is none.
    */
   readonly confirmedPrune: string;
+  /** The last `confirmedPrune` that a later revision replaced. It covers the stacks that are unchanged since. */
+  readonly earlierConfirmedPrune?: string | undefined;
   /** The orphans that stay confirmed at later revisions (`listConfirmedOrphans`). */
   readonly confirmedOrphans?: readonly string[] | undefined;
   /**
@@ -197,6 +199,7 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     status: { ...requiredText("status.json"), isSame: isSameStatusText, damage: "tolerated" },
     // A damaged permission permits nothing.
     confirmedPrune: { ...text("confirmedPrune"), damage: "tolerated" },
+    earlierConfirmedPrune: { ...optionalText("earlierConfirmedPrune"), damage: "tolerated" },
     confirmedOrphans: { ...optionalList("confirmedOrphans"), damage: "tolerated" },
     requestedSync: { ...optionalText("requestedSync"), damage: "tolerated" },
     approvedContent: { ...optionalList("approvedContent"), damage: "tolerated" },
@@ -474,16 +477,18 @@ export function activeSuspension(
 }
 
 /**
- * Records a revision, and clears a prune confirmation for the revision that it replaces. A
+ * Records a revision, and retires a prune confirmation for the revision that it replaces. A
  * confirmation for any other commit is kept, because that commit may not be fetched yet.
  */
 export function withRevision(
   state: StoredState,
   revision: string,
-): Pick<StoredState, "revision" | "confirmedPrune"> {
-  const isConfirmationOutdated =
-    state.confirmedPrune === state.revision && revision !== state.revision;
-  return { revision, confirmedPrune: isConfirmationOutdated ? "" : state.confirmedPrune };
+): Pick<StoredState, "revision" | "confirmedPrune" | "earlierConfirmedPrune"> {
+  const { confirmedPrune } = state;
+  const isOutdated = confirmedPrune === state.revision && !["", revision].includes(confirmedPrune);
+  return isOutdated
+    ? { revision, confirmedPrune: "", earlierConfirmedPrune: confirmedPrune }
+    : { revision, confirmedPrune };
 }
 
 export function isSameStoredState(a: StoredState, b: StoredState): boolean {

@@ -181,12 +181,12 @@ test("a later commit and a restart do not cancel a released child that waits for
   expect(agent.values(["mail/a", "db/b", "shop/a"])).toEqual(["1", "fix", "fix"]);
 });
 
-test("a later commit cancels an override that no child has begun", async () => {
+test("a commit to a sibling does not cancel an override that no child has begun", async () => {
   const agent = await runWithWaitingDependent("apply ConfigMap/agents/lockstep-db");
   await agent.push(app("mail", "3"));
   agent.cluster.onRequest = () => undefined;
   await agent.clock.advance(60_000);
-  expect(agent.values(["db/a", "shop/a"])).toEqual(["1", "1"]);
+  expect(agent.values(["db/a", "shop/a", "mail/a"])).toEqual(["fix", "fix", "1"]);
 });
 
 test("a trailer ends the rollback of the child that it names", async () => {
@@ -264,8 +264,9 @@ test.each([
 
 test.each([
   ["deploys it", undefined, "2"],
-  ["is cancelled by a held commit", app("web", "later"), "1"],
-  ["is cancelled by a commit that changes no stack", { "NOTES.md": "" }, "1"],
+  ["is cancelled by a held change of that child", app("mail", "3"), "1"],
+  ["outlasts a held change of a sibling", app("web", "later"), "2"],
+  ["outlasts a commit that changes no stack", { "NOTES.md": "" }, "2"],
 ])("when a suspended child is resumed, the parent's trailer %s", async (_, files, expected) => {
   const agent = await runFrozen();
   setStateText(agent.cluster, "mail", "suspendedSince", new Date(agent.clock.now()).toISOString());

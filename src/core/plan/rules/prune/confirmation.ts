@@ -32,8 +32,8 @@ export function holdUntilConfirmed(
   // Check the other stacks once, because an orphan that only moves to one needs no confirmation.
   const needsStackCheck = otherStacks.all().length > 0 && !stackChecks.has(key);
   // A commit trailer cannot confirm the prunes of a rollback, so only the command is offered.
-  const textBeforeCommand =
-    isRollback === true ? ". To confirm," : " (it lapses with the next commit), or";
+  const end = family === undefined ? "with the next commit" : "when the stack changes";
+  const textBeforeCommand = isRollback === true ? ". To confirm," : ` (it lapses ${end}), or`;
   const hookNote = inputs.hookConfirmationRequest
     ? `${inputs.hookConfirmationRequest}. Also, `
     : "";
