@@ -29,6 +29,7 @@ import type { ReleaseRenderer } from "./release-renderer.ts";
 import type { LoadedRevision } from "./revision.ts";
 import type { RevisionLoader } from "./revision-loader.ts";
 import { originOf, RollbackReview } from "./rollback-review.ts";
+import type { UnchangedCommits } from "./unchanged-commits.ts";
 import { UpgradeHold, type UpgradeHoldDeps } from "./upgrade-hold.ts";
 import { decideWindow } from "./window-hold.ts";
 
@@ -36,6 +37,7 @@ import { decideWindow } from "./window-hold.ts";
 const LOAD_RETRY_MS = 10_000;
 
 export interface PinDeps extends UpgradeHoldDeps {
+  readonly unchanged: UnchangedCommits;
   readonly state: Pick<
     InheritingStateStore,
     | "allowsWrites"
@@ -77,6 +79,7 @@ type Facts = ActivationFacts<LoadedRevision>;
  */
 export class Pins {
   readonly comparer: Comparer;
+  readonly unchanged: UnchangedCommits;
   readonly upgradeHold: UpgradeHold;
   readonly parentRollback: ParentRollbackFollower;
   readonly #setup: StackSetup;
@@ -94,6 +97,7 @@ export class Pins {
     this.#setup = setup;
     this.#deps = deps;
     this.#parts = parts;
+    this.unchanged = deps.unchanged;
     this.comparer = new Comparer(setup, { ...parts, compareChildren: deps.compareChildren });
     const reviewDeps = { ...deps, inputs: parts.inputs, comparer: this.comparer };
     this.upgradeHold = new UpgradeHold(setup, { ...reviewDeps, loader: parts.loader });
