@@ -188,14 +188,16 @@ export class ChildStacks {
    * Whether a stack has rendered its content as of `commit`. A child's tip may be an earlier
    * commit, because a child stays at the last commit that touched it.
    */
-  hasRendered({ name, parent }: StackConfig, commit: string): boolean {
+  hasRendered({ name, parent }: StackConfig, commit: string, isAncestor = false): boolean {
     const source = this.#lookup.running(name)?.source;
-    if (source === undefined || source.active?.desired.revision !== source.tip) return false;
+    if (source === undefined) return false;
+    const passesTipOn = isAncestor && this.#lookup.recordOf(name).isAhead === true;
+    if (!passesTipOn && source.active?.desired.revision !== source.tip) return false;
     if (source.tip === commit) return true;
     if (parent?.sharesCommit !== true) return false;
     const parentConfig = this.#tree.byName.get(parent.name);
     if (this.#feeds.get(parent.name)?.isCurrent(name, source.tip) !== true) return false;
-    return parentConfig !== undefined && this.hasRendered(parentConfig, commit);
+    return parentConfig !== undefined && this.hasRendered(parentConfig, commit, true);
   }
 
   /** Whether a trailer has let a stack, or the ancestor between them, go ahead of `ancestor`. */

@@ -1,5 +1,6 @@
 import { LRUCache } from "lru-cache";
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { listChangedChildren } from "../../core/config/children/newest-declarations.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
@@ -22,6 +23,7 @@ interface Stack {
     readonly tip: string;
     readonly active: Checkout | undefined;
     readonly tipRevision: Checkout | undefined;
+    readonly tipDeclarations: Checkout["declarations"];
     readonly problems: readonly unknown[];
     readonly inputs: Pick<StackInputs, "current">;
     readonly loader: Pick<RevisionLoader, "digestContent">;
@@ -41,6 +43,8 @@ interface Comparison {
   readonly changed: readonly string[];
   /** Whether every declaration of the earlier commit could be read. */
   readonly isComplete: boolean;
+  /** The children that only one of the commits is known to declare, if either is invalid. */
+  readonly unread?: readonly string[];
 }
 
 type Verdict = "same" | "changed" | "unknown";
@@ -145,7 +149,7 @@ export class UnchangedCommits {
     return tips.findLast((tip) => this.#stacks.children.hasRendered(config, tip)) ?? commit;
   }
 
-  /** Follows commits, newest first, until one differs from the first. It skips those with an invalid ancestor. */
+  /** Follows commits, newest first, until one differs from the first. It skips those that leave this in doubt. */
   async #walk([head = "", ...commits]: readonly string[]): Promise<readonly string[]> {
     const unchanged = [head];
     const chain = this.#chain;
@@ -176,10 +180,20 @@ export class UnchangedCommits {
     const paths = this.#listPaths(stack, child);
     if (!(await this.#stacks.commitWalker.differ(this.#source, range, paths))) return undefined;
     if (stack === undefined) return "changed";
-    const { active, pins, problems } = stack.source;
-    // The children of an invalid parent run the declarations of its last good revision.
-    const reference = child && active && problems.length > 0 ? active.desired.revision : head;
-    return verdictOf(await pins.unchanged.#compare(range[0], reference), config, child);
+    const comparison = await stack.source.pins.unchanged.#compare(
+      range[0],
+      child ? findDeclaringCommit(stack, child, head) : head,
+    );
+    const verdict = verdictOf(comparison, config, child);
+    if (verdict !== "same" || !child?.parent?.isRemoved || isComplete(comparison)) return verdict;
+    // The unreadable part did not declare a removed child if its file was already as it is now.
+    const since = [range[0], head] as const;
+    const differs = await this.#stacks.commitWalker.differ(
+      this.#source,
+      since,
+      listDeclaringPaths(child),
+    );
+    return differs ? "unknown" : "same";
   }
 
   #listPaths(stack: Stack | undefined, child: StackConfig | undefined): readonly string[] {
@@ -198,9 +212,9 @@ export class UnchangedCommits {
     const { inputs, pins } = this.#stack.source;
     const compare = async (): Promise<Comparison | "invalid" | undefined> => {
       const earlier = await pins.comparer.render(before, inputs.current);
-      if (typeof earlier === "string") return earlier === "invalid" ? earlier : undefined;
       const later = await pins.comparer.render(after, inputs.current);
-      if (typeof later === "string") return undefined;
+      if (earlier === "invalid" || later === "invalid") return this.#compareReadable(before, after);
+      if (typeof earlier === "string" || typeof later === "string") return undefined;
       const isSame = haveSameContent({ ...later, desired: earlier.desired }, later);
       const children = findChildrenWithChangedDeclaration(earlier, later);
       const changed = isSame ? children : [this.#setup.config.name, ...children];
@@ -213,6 +227,35 @@ export class UnchangedCommits {
     if ((await comparison.catch(() => undefined)) === undefined) this.#comparisons.delete(key);
     return comparison;
   }
+
+  /** Children follow the commits that their parent rejects, with the declarations that can be read there. */
+  async #compareReadable(before: string, after: string): Promise<Comparison | "invalid"> {
+    const { inputs, pins } = this.#stack.source;
+    const earlier = await pins.comparer.readDeclarations(before, inputs.current);
+    const later = earlier && (await pins.comparer.readDeclarations(after, inputs.current));
+    if (earlier === undefined || later === undefined) return "invalid";
+    const differing = listChangedChildren(earlier, later);
+    const unread = differing.filter((name) => !declares(earlier, name) || !declares(later, name));
+    const changed = [
+      this.#setup.config.name,
+      ...differing.filter((name) => !unread.includes(name)),
+    ];
+    return { changed, unread, isComplete: earlier.isComplete };
+  }
+}
+
+function declares(declarations: Checkout["declarations"], child: string): boolean {
+  return declarations?.children.some(({ name }) => name === child) === true;
+}
+
+/** A child whose declaration an invalid tip lacks runs that of its parent's last good revision. */
+function findDeclaringCommit({ source }: Stack, { name }: StackConfig, head: string): string {
+  const isUnread = source.problems.length > 0 && !declares(source.tipDeclarations, name);
+  return isUnread ? (source.active?.desired.revision ?? head) : head;
+}
+
+function isComplete(comparison: Comparison | "invalid" | undefined): boolean {
+  return typeof comparison === "object" && comparison.isComplete;
 }
 
 /** A folder declares a child by its existence. */
@@ -229,5 +272,5 @@ function verdictOf(
 ): Verdict {
   if (comparison === "invalid") return child ? "unknown" : "changed";
   if (!comparison || comparison.changed.includes((child ?? config).name)) return "changed";
-  return child?.parent?.isRemoved && !comparison.isComplete ? "unknown" : "same";
+  return child && comparison.unread?.includes(child.name) ? "unknown" : "same";
 }

@@ -131,3 +131,25 @@ test("a typo in one document of a file stops only that declaration", async () =>
   });
   expect(liveValue(agent.cluster, "shop/a")).toBe("2");
 });
+
+test("a removal that is confirmed at an invalid commit goes ahead after the repair", async () => {
+  const names = Array.from({ length: 11 }, (_, index) => `apps/a/x${"abcdefghijk"[index]}.yaml`);
+  const files = names.map((path) => [path, configMapText(path.slice(7, 9), "1")]);
+  const agent = await runParent({ ...Object.fromEntries(files), ...app("b", "1") });
+  const removal = Object.fromEntries(names.map((path) => [path, null]));
+  const message = "Remove a\n\nLockstep-Confirm-Prune: a";
+  await agent.push({ ...removal, "clusters/prod/typo.yaml": TYPO }, message);
+  await agent.push({ "clusters/prod/typo.yaml": null });
+  expect(agent.has("ConfigMap/a/xa")).toBe(false);
+});
+
+test("a child can be approved at the newest commit while its parent is invalid", async () => {
+  const db = stackDocument("db", { source: { path: "db" }, apply: { manual: true } });
+  const agent = await runParent({
+    "clusters/prod/db.yaml": db,
+    "db/a.yaml": configMapText("a", "1"),
+  });
+  const requestedSync = await agent.push({ "clusters/prod/typo.yaml": TYPO });
+  await agent.editState("db", { requestedSync });
+  expect(liveValue(agent.cluster, "shop/a")).toBe("1");
+});
