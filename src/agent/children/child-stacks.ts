@@ -316,8 +316,9 @@ export class ChildStacks {
         // If the declaration changed, only the replacing instance gets the commit that changed it.
         (isBeingReplaced() && this.#tree.byName.get(config.name) !== declaredConfig),
       onTipMoved: () => {
-        if (declaresChildren(config))
+        if (declaresChildren(config)) {
           this.feedOf(config.name).onTipMoved(stack, { background, ports });
+        }
       },
       onActivated: async () => {
         if (!declaresChildren(config) || config.parent?.invalid?.isParentUnread) return;

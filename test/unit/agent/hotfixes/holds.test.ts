@@ -59,15 +59,15 @@ describe("with version gates", () => {
   });
 });
 
-describe("while the stack is rolled back", () => {
-  async function runRolledBack(stack = "web") {
-    const agent = await runParentWithStatefulSets({ [PATH]: manifest("old") });
-    const tip = await agent.deploy({ [PATH]: manifest("new") });
-    requestRollback(agent.cluster, stack, agent.clock.now());
-    await agent.hotfix("web/a");
-    return { ...agent, tip };
-  }
+async function runRolledBack(stack = "web") {
+  const agent = await runParentWithStatefulSets({ [PATH]: manifest("old") });
+  const tip = await agent.deploy({ [PATH]: manifest("new") });
+  requestRollback(agent.cluster, stack, agent.clock.now());
+  await agent.hotfix("web/a");
+  return { ...agent, tip };
+}
 
+describe("while the stack is rolled back", () => {
   test.each(["web", "prod"])(
     "by %s, the pull request is based on the tip, and says that a merge ends the rollback",
     async (stack) => {
