@@ -5,6 +5,7 @@ import {
   ONE_STACK,
   RELEASES,
   runSeeds,
+  SIBLINGS,
   seedRangesOfShard,
   TAGS,
   WAVE,
@@ -42,6 +43,16 @@ describe("a family obeys windows, rollbacks, suspensions and gates, through rena
 
 test("a child that was stopped in its parent's rollback does not keep its stored in-sync status through a slow start", async () => {
   expect(await runSeeds(FAMILY, { from: 7968, to: 7969 })).toEqual([]);
+});
+
+describe("a child applies, prunes and rolls back the same beside siblings as alone", () => {
+  test.each(seedRangesOfShard(SIBLINGS, 0))(
+    "seeds $from to $to",
+    { timeout: 300_000 },
+    async (range) => {
+      expect(await runSeeds(SIBLINGS, range)).toEqual([]);
+    },
+  );
 });
 
 describe("a wave promotes only what ran healthy in both clusters, and in the end promotes a healthy commit", () => {

@@ -5,6 +5,7 @@ import {
   ONE_STACK,
   RELEASES,
   runSeeds,
+  SIBLINGS,
   seedRangesOfShard,
   TAGS,
   WAVE,
@@ -36,6 +37,16 @@ describe("a family obeys windows, rollbacks, suspensions and gates, through rena
     { timeout: 300_000 },
     async (range) => {
       expect(await runSeeds(FAMILY, range)).toEqual([]);
+    },
+  );
+});
+
+describe("a child applies, prunes and rolls back the same beside siblings as alone", () => {
+  test.each(seedRangesOfShard(SIBLINGS, 3))(
+    "seeds $from to $to",
+    { timeout: 300_000 },
+    async (range) => {
+      expect(await runSeeds(SIBLINGS, range)).toEqual([]);
     },
   );
 });

@@ -3,6 +3,7 @@ import { FamilyScenario } from "./family/scenario.ts";
 import { playCauses } from "./releases/causes.ts";
 import { playReleases } from "./releases/scenario.ts";
 import { Scenario } from "./scenario.ts";
+import { playSiblings } from "./siblings/scenario.ts";
 import { playWave } from "./wave.ts";
 
 /** The laws that a scenario has broken, and its steps. */
@@ -31,6 +32,11 @@ export const TAGS: Simulation = {
 export const FAMILY: Simulation = {
   seedCount: suiteSize({ sample: 8, soak: 2000 }),
   play: async (seed) => new FamilyScenario(seed).run(),
+};
+
+export const SIBLINGS: Simulation = {
+  seedCount: suiteSize({ sample: 4, soak: 2000 }),
+  play: playSiblings,
 };
 
 export const WAVE: Simulation = {

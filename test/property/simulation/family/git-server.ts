@@ -2,39 +2,57 @@ import { hash } from "node:crypto";
 import type { TreeEntry } from "../../../../src/core/manifests/files/source-tree.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import type { CommitRelation, SourcePort } from "../../../../src/ports/source-port.ts";
-import { type FamilyCommit, filesOf, messageOf } from "./history.ts";
+
+export interface SimCommit {
+  readonly index: number;
+  readonly id: string;
+}
+
+export interface CommitContent {
+  readonly message: string;
+  /** By path. */
+  readonly files: ReadonlyMap<string, string>;
+}
+
+/** Ids differ in the first seven digits, which messages show. */
+export function idOfCommit(index: number): string {
+  return `c${String(index).padStart(2, "0")}`.padEnd(40, "0");
+}
 
 /** The remote repository, and what it has seen of the agent. */
-export class SimGitServer {
+export class SimGitServer<Commit extends SimCommit> {
   isDown = false;
-  tip: FamilyCommit;
+  tip: Commit;
   /** The tip at the agent's last successful fetch. */
-  fetched: FamilyCommit | undefined;
+  fetched: Commit | undefined;
   /** When the agent's fetches began to fail. `undefined` if its last one succeeded. */
   failingSinceMs: number | undefined;
-  readonly commits: FamilyCommit[] = [];
+  readonly commits: Commit[] = [];
   readonly trees = new Map<string, readonly TreeEntry[]>();
   readonly blobs = new Map<string, { readonly path: string; readonly text: string }>();
-  readonly #hasChart: boolean;
+  readonly messages = new Map<string, string>();
+  readonly #render: (commit: Commit) => CommitContent;
 
-  constructor(first: FamilyCommit, hasChart: boolean) {
-    this.#hasChart = hasChart;
+  constructor(first: Commit, render: (commit: Commit) => CommitContent) {
+    this.#render = render;
     this.tip = first;
     this.push(first);
   }
 
-  push(commit: FamilyCommit): void {
-    const entries = [...filesOf(commit, this.#hasChart)].map(([path, text]): TreeEntry => {
+  push(commit: Commit): void {
+    const { files, message } = this.#render(commit);
+    const entries = [...files].map(([path, text]): TreeEntry => {
       const oid = hash("sha1", path + text);
       this.blobs.set(oid, { path, text });
       return { path, kind: "file", oid };
     });
     this.trees.set(commit.id, entries);
+    this.messages.set(commit.id, message);
     this.commits.push(commit);
     this.tip = commit;
   }
 
-  find(id: string): FamilyCommit | undefined {
+  find(id: string): Commit | undefined {
     return this.commits.find((commit) => commit.id === id);
   }
 }
@@ -51,11 +69,11 @@ interface CloneOptions {
 }
 
 /** A shallow clone. As in production, a commit is fetched when it is first read. */
-export class SimClone implements SourcePort {
-  readonly #server: SimGitServer;
+export class SimClone<Commit extends SimCommit> implements SourcePort {
+  readonly #server: SimGitServer<Commit>;
   readonly #options: CloneOptions;
 
-  constructor(server: SimGitServer, options: CloneOptions) {
+  constructor(server: SimGitServer<Commit>, options: CloneOptions) {
     this.#server = server;
     this.#options = options;
   }
@@ -93,7 +111,8 @@ export class SimClone implements SourcePort {
   }
 
   async readCommit(id: string): ReturnType<SourcePort["readCommit"]> {
-    return { message: messageOf(await this.#fetch(id)), author: "someone" };
+    await this.#fetch(id);
+    return { message: this.#server.messages.get(id) ?? "", author: "someone" };
   }
 
   async relate(id: string, otherId: string): Promise<CommitRelation> {
@@ -110,7 +129,7 @@ export class SimClone implements SourcePort {
     await Promise.resolve();
   }
 
-  async #fetch(id: string): Promise<FamilyCommit> {
+  async #fetch(id: string): Promise<Commit> {
     const { workDirectory, travel } = this.#options;
     if (!workDirectory.has(id)) {
       await travel();

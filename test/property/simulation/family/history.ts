@@ -1,5 +1,6 @@
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import type { Random } from "../random.ts";
+import { idOfCommit, type SimCommit } from "./git-server.ts";
 
 const CHILDREN = ["db", "api", "web"] as const;
 export const MEMBERS = ["prod", ...CHILDREN] as const;
@@ -22,9 +23,7 @@ export interface Release {
   readonly quality: "good" | "broken" | "invalid" | "removed";
 }
 
-export interface FamilyCommit {
-  readonly index: number;
-  readonly id: string;
+export interface FamilyCommit extends SimCommit {
   readonly releases: Readonly<Record<Member, Release>>;
   /** The names of the stacks: `web`, then `web-3` after a rename in commit 3. */
   readonly names: Readonly<Record<Member, string>>;
@@ -49,11 +48,6 @@ export function scopeOf(member: Member): readonly Member[] {
 /** The names of the stacks that a commit declares. */
 export function namesOf({ names, releases }: FamilyCommit): readonly string[] {
   return MEMBERS.flatMap((member) => (releases[member].quality === "removed" ? [] : names[member]));
-}
-
-/** Ids differ in the first seven digits, which messages show. */
-function idOfCommit(index: number): string {
-  return `c${String(index).padStart(2, "0")}`.padEnd(40, "0");
 }
 
 export function drawFirstCommit(random: Random): FamilyCommit {

@@ -1,9 +1,8 @@
-import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
 import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
 import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { parseRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
-import { applyObject } from "../../../support/agent/server-side-apply.ts";
 import { keyOfObject, stateKeyOf } from "./cluster.ts";
 import { type FamilyCommit, type Member, memberOf, scopeOf } from "./history.ts";
 import type { FamilyWorld, WorldObserver } from "./world.ts";
@@ -50,7 +49,7 @@ export class FamilyOnCall implements WorldObserver {
     const [name, state] = this.#findOnlyState(member) ?? [];
     if (name === undefined || textAt(state, "data", "suspendedSince") !== undefined) return;
     this.#world.note(`suspend ${name}`);
-    this.#store(name, { suspendedSince: new Date(clock.now()).toISOString() });
+    this.#world.changeState(name, { suspendedSince: new Date(clock.now()).toISOString() });
     this.#suspensions.push({ member, sinceMs: clock.now(), endMs: Infinity });
   }
 
@@ -75,7 +74,7 @@ export class FamilyOnCall implements WorldObserver {
     const [from, to] = [git.find(choice.rollback.from), git.find(choice.rollback.to)];
     if (from === undefined || to === undefined) throw new Error("a rollback of an unknown commit");
     this.#world.note(`rollback ${name} from ${from.id.slice(0, 3)} to ${to.id.slice(0, 3)}`);
-    this.#store(name, { rollback: JSON.stringify(choice.rollback) });
+    this.#world.changeState(name, { rollback: JSON.stringify(choice.rollback) });
     this.#end(this.#rollbacks, member);
     const previous = this.rollbacksOf(member, 0).findLast((each) => each.to === from);
     const stepsBack = chosenCommit === undefined ? 1 + (previous?.stepsBack ?? 0) : Infinity;
@@ -97,7 +96,7 @@ export class FamilyOnCall implements WorldObserver {
     for (const [name, state] of this.#statesOf(member)) {
       if (textAt(state, "data", key) === undefined) continue;
       this.#world.note(`resume ${name}, which ends its ${isSuspended ? "suspension" : key}`);
-      this.#store(name, { [key]: null });
+      this.#world.changeState(name, { [key]: null });
     }
     this.#end(isSuspended ? this.#suspensions : this.#rollbacks, member);
   }
@@ -165,15 +164,6 @@ export class FamilyOnCall implements WorldObserver {
       .flatMap((each) => each.names())
       .some((name) => memberOf(name) === member && name !== stateName);
     return states.length === 1 && !isRenamed ? states[0] : undefined;
-  }
-
-  /** Sets keys of a state ConfigMap. `null` removes one. */
-  #store(stack: string, changes: JsonObject): void {
-    const key = stateKeyOf(stack);
-    const live = this.#world.cluster.objects.get(key);
-    const entries = Object.entries({ ...objectAt(live, "data"), ...changes });
-    const data = Object.fromEntries(entries.filter(([, value]) => value !== null));
-    this.#world.change(key, applyObject(live, { ...live, data }));
   }
 }
 

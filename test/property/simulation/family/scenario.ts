@@ -1,14 +1,20 @@
 import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { seededRandom } from "../random.ts";
+import { familyStackOf } from "./agent-process.ts";
 import { Backups } from "./backups.ts";
 import { keyOfObject } from "./cluster.ts";
 import { DataLaws } from "./data-laws.ts";
+import { SimGitServer } from "./git-server.ts";
 import {
+  drawFirstCommit,
   drawNextCommit,
   type FamilyCommit,
+  filesOf,
   findRepair,
   formatFamilyCommit,
   isWorkload,
   MEMBERS,
+  messageOf,
   namesOf,
   withChartUpgrade,
 } from "./history.ts";
@@ -19,6 +25,7 @@ import { StoreLaws } from "./store-laws.ts";
 import { Takeovers } from "./takeovers.ts";
 import { TermLaws } from "./term-laws.ts";
 import { FamilyWorld } from "./world.ts";
+import { WorstMoments } from "./worst-moments.ts";
 import { WriteLaws } from "./write-laws.ts";
 
 /** After the faults end, the family must be in sync within this time. It includes a closed window. */
@@ -34,10 +41,10 @@ export class FamilyScenario {
   readonly #stateLaws: StateLaws;
   readonly #storeLaws: StoreLaws;
   readonly #backups: Backups;
-  readonly #takeovers: Takeovers;
+  readonly #takeovers: Takeovers<FamilyCommit>;
 
   constructor(seed: number) {
-    this.#world = new FamilyWorld(seed);
+    this.#world = createWorld(seed);
     this.#onCall = new FamilyOnCall(this.#world);
     const writeLaws = new WriteLaws(this.#world, this.#onCall);
     this.#stateLaws = new StateLaws(this.#world, this.#onCall, writeLaws);
@@ -51,7 +58,7 @@ export class FamilyScenario {
       new DataLaws(this.#world),
       new HookLaws(this.#world, this.#onCall),
       new TermLaws(this.#world),
-      this.#takeovers,
+      new WorstMoments(this.#world, this.#onCall, this.#takeovers),
     );
     this.#backups = new Backups(this.#world);
   }
@@ -173,4 +180,31 @@ export class FamilyScenario {
     const behind = serving.find((each) => each.statuses().some(({ inSync }) => !inSync));
     return behind && `the page of ${behind.id} shows a stack out of sync`;
   }
+}
+
+function createWorld(seed: number): FamilyWorld {
+  const random = seededRandom(seed);
+  const first = drawFirstCommit(random);
+  // The divisors have no common factor, so all combinations occur.
+  const settings = {
+    hasWindows: random.chance(0.5),
+    revisions: seed % 2 === 0 ? 1 : 3,
+    replicas: seed % 3 === 1 ? 2 : 1,
+    hasChart: seed % 5 < 2,
+    hasRemovals: seed % 7 > 3,
+    hasRestores: seed % 11 > 4,
+    hasSlowWrites: seed % 13 < 6,
+    hasFreezes: seed % 17 < 8,
+  };
+  const git = new SimGitServer(first, (commit) => ({
+    message: messageOf(commit),
+    files: filesOf(commit, settings.hasChart),
+  }));
+  return new FamilyWorld(seed, {
+    random,
+    git,
+    settings,
+    stack: familyStackOf(settings),
+    findChartRelease: () => git.tip.releases.web.number,
+  });
 }

@@ -1,11 +1,6 @@
-import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { idOf } from "../../../../src/core/model/object/live-object.ts";
-import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
 import { type Random, seededRandom } from "../random.ts";
-import { HOOK_KEY } from "./cluster.ts";
-import { memberOf } from "./history.ts";
-import type { FamilyOnCall } from "./on-call.ts";
-import type { FamilyWorld, SimReplica, WorldObserver } from "./world.ts";
+import type { SimCommit } from "./git-server.ts";
+import type { FamilyWorld, SimReplica } from "./world.ts";
 
 const FREEZE = { probability: 0.15, durationMsMin: 5_000, durationMsMax: 40_000 } as const;
 
@@ -16,6 +11,7 @@ type Way = (typeof ANY_WAY)[number];
 /** How likely a takeover is at each moment, how long after the moment's start it may come, and how. */
 const MOMENTS = {
   "mid-render": { probability: 0.5, delayMsMax: 6_000, ways: ANY_WAY },
+  "mid-release": { probability: 0.4, delayMsMax: 60, ways: ANY_WAY },
   "mid-hook": { probability: 0.4, delayMsMax: 200, ways: ANY_WAY },
   "mid-rollback": { probability: 0.4, delayMsMax: 30, ways: ANY_WAY },
 } as const;
@@ -24,14 +20,14 @@ const MOMENTS = {
 const INTERVAL_MS = 30_000;
 
 /** Freezes a leader at random. With two replicas, it also kills, freezes or stops one at the worst moments. */
-export class Takeovers implements WorldObserver {
-  readonly #world: FamilyWorld;
-  readonly #onCall: FamilyOnCall;
+export class Takeovers<Commit extends SimCommit> {
+  readonly #world: FamilyWorld<Commit>;
+  readonly #onCall: { readonly isOnDuty: boolean };
   /** Apart from the world's, so that the agent's requests do not change the scenario's steps. */
   readonly #random: Random;
   #lastAtMs = -Infinity;
 
-  constructor(world: FamilyWorld, onCall: FamilyOnCall, seed: number) {
+  constructor(world: FamilyWorld<Commit>, onCall: { readonly isOnDuty: boolean }, seed: number) {
     this.#world = world;
     this.#onCall = onCall;
     this.#random = seededRandom(seed + 2 ** 30);
@@ -47,26 +43,8 @@ export class Takeovers implements WorldObserver {
     });
   }
 
-  onSlowRender(replica: string, path: string): void {
-    const { git } = this.#world;
-    const stack = git.tip.names[memberOf(path.split("/")[0] ?? "") ?? "prod"];
-    if (this.#world.leaderOf(stack)?.id === replica) this.#aim("mid-render", replica);
-  }
-
-  onAgentWrite(key: ObjectKey, before?: JsonObject, after?: JsonObject, replica = ""): void {
-    const member = memberOf(idOf(after ?? before ?? {}).namespace);
-    if (member === undefined) return;
-    if (this.#onCall.rollbacksOf(member).length > 0) this.#aim("mid-rollback", replica);
-    else if (key === HOOK_KEY && before === undefined) this.#aim("mid-hook", replica);
-  }
-
-  /** Whether faults are on, and all replicas serve. */
-  get #isCalm(): boolean {
-    const { serving, settings } = this.#world;
-    return this.#onCall.isOnDuty && serving.length === settings.replicas;
-  }
-
-  #aim(moment: keyof typeof MOMENTS, id: string): void {
+  /** May strike the replica shortly after the moment has begun. */
+  aim(moment: keyof typeof MOMENTS, id: string): void {
     const { clock, replicas, settings } = this.#world;
     const { probability, delayMsMax, ways } = MOMENTS[moment];
     if (settings.replicas < 2 || !this.#random.chance(probability)) return;
@@ -77,6 +55,12 @@ export class Takeovers implements WorldObserver {
       this.#lastAtMs = clock.now();
       this.#strike(leader, this.#random.pick<Way>(ways), `takeover ${moment}: `);
     });
+  }
+
+  /** Whether faults are on, and all replicas serve. */
+  get #isCalm(): boolean {
+    const { serving, settings } = this.#world;
+    return this.#onCall.isOnDuty && serving.length === settings.replicas;
   }
 
   #strike(leader: SimReplica, way: Way, prefix: string): void {

@@ -1,22 +1,25 @@
 import { setImmediate } from "node:timers/promises";
 import { recordedLeaseNameOf } from "../../../../src/core/config/children/lease-name.ts";
-import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { generationOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectId, ObjectKey } from "../../../../src/core/model/object/object-id.ts";
 import { FakeLeases } from "../../../support/agent/fake-leases.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
+import { applyObject } from "../../../support/agent/server-side-apply.ts";
 import { type Random, seededRandom } from "../random.ts";
 import { SimClock } from "../sim-clock.ts";
-import {
-  type AgentProcess,
-  type FamilySettings,
-  familyStackOf,
-  startProcess,
-} from "./agent-process.ts";
+import { type AgentProcess, type FamilySettings, startProcess } from "./agent-process.ts";
 import { SimChart } from "./chart.ts";
-import { completeJob, FamilyCluster, HOOK_KEY, rollOutServer, withTimes } from "./cluster.ts";
-import { SimClone, SimGitServer } from "./git-server.ts";
-import { drawFirstCommit, type Member } from "./history.ts";
+import {
+  completeJob,
+  FamilyCluster,
+  HOOK_KEY,
+  rollOutServer,
+  stateKeyOf,
+  withTimes,
+} from "./cluster.ts";
+import { SimClone, type SimCommit, type SimGitServer } from "./git-server.ts";
+import type { FamilyCommit, Member } from "./history.ts";
 import { Lifecycle } from "./lifecycle.ts";
 import { HELD_REQUEST, ProcessConnection } from "./process-connection.ts";
 import { CHART_PATH, SlowRenders } from "./slow-renders.ts";
@@ -63,12 +66,23 @@ export interface SimReplica extends AgentProcess {
   readonly hasReadGit: () => boolean;
 }
 
+/** What a kind of scenario puts into the world. */
+interface WorldSetup<Commit extends SimCommit> {
+  readonly random: Random;
+  readonly git: SimGitServer<Commit>;
+  readonly settings: FamilySettings;
+  /** The settings of the parent `prod`. */
+  readonly stack: JsonObject;
+  /** The newest release of the chart, if there is one. */
+  readonly findChartRelease?: () => number;
+}
+
 /** The Git server, the cluster with its operator, and the agent, on one clock. */
-export class FamilyWorld {
+export class FamilyWorld<Commit extends SimCommit = FamilyCommit> {
   /** Draws the steps. They do not depend on how many requests the agent sends. */
   readonly random: Random;
   readonly clock = new SimClock();
-  readonly git: SimGitServer;
+  readonly git: SimGitServer<Commit>;
   readonly settings: FamilySettings;
   readonly observers: WorldObserver[] = [];
   readonly violations: string[] = [];
@@ -80,6 +94,7 @@ export class FamilyWorld {
   readonly slowWrites = new Map<string, number>();
   /** When a replica was last killed or frozen, either of which can leave a write announced. */
   killedAtMs = -Infinity;
+  readonly #setup: WorldSetup<Commit>;
   readonly #leases = new FakeLeases(this.clock);
   readonly #chart = new SimChart();
   readonly #delays: Random;
@@ -87,23 +102,13 @@ export class FamilyWorld {
   readonly #slowRenders: SlowRenders;
   #startCount = 0;
 
-  constructor(seed: number) {
-    this.random = seededRandom(seed);
+  constructor(seed: number, setup: WorldSetup<Commit>) {
+    this.random = setup.random;
+    this.git = setup.git;
+    this.settings = setup.settings;
+    this.#setup = setup;
     this.#delays = seededRandom(-seed - 2);
     this.#slowRenders = new SlowRenders(this.clock, this.#delays);
-    const first = drawFirstCommit(this.random);
-    // The divisors have no common factor, so all combinations occur.
-    this.settings = {
-      hasWindows: this.random.chance(0.5),
-      revisions: seed % 2 === 0 ? 1 : 3,
-      replicas: seed % 3 === 1 ? 2 : 1,
-      hasChart: seed % 5 < 2,
-      hasRemovals: seed % 7 > 3,
-      hasRestores: seed % 11 > 4,
-      hasSlowWrites: seed % 13 < 6,
-      hasFreezes: seed % 17 < 8,
-    };
-    this.git = new SimGitServer(first, this.settings.hasChart);
     this.#startMissing();
   }
 
@@ -227,6 +232,15 @@ export class FamilyWorld {
     this.#store(key, after && withTimes(after, this.clock.now(), lastApplied));
   }
 
+  /** Sets keys of a state ConfigMap, as a command does. `null` removes one. */
+  changeState(stack: string, changes: JsonObject): void {
+    const key = stateKeyOf(stack);
+    const live = this.cluster.objects.get(key);
+    const entries = Object.entries({ ...objectAt(live, "data"), ...changes });
+    const data = Object.fromEntries(entries.filter(([, value]) => value !== null));
+    this.change(key, applyObject(live, { ...live, data }));
+  }
+
   #isWindowOpenAt(atMs: number): boolean {
     return !this.settings.hasWindows || Math.floor(atMs / 60_000) % 2 === 0;
   }
@@ -305,12 +319,12 @@ export class FamilyWorld {
     const connection = this.#connect(id, lifecycle);
     const chart = this.#chart.openRenderer(async (release) => {
       // A render of an earlier release is usually for a comparison, and is never applied.
-      const isNewest = release === String(this.git.tip.releases.web.number);
+      const isNewest = release === String(this.#setup.findChartRelease?.());
       if (isNewest) await this.#delayRender(id, lifecycle, CHART_PATH);
     });
     let hasReadGit = false;
     const agent = startProcess({
-      stack: familyStackOf(this.settings),
+      stack: this.#setup.stack,
       cluster: connection,
       lease: this.#leases.portOf(id),
       renderers: [...PLAIN_RENDERERS, chart],

@@ -1,0 +1,99 @@
+import { dequal } from "dequal";
+import { textAt } from "../../../../src/core/model/object/json.ts";
+import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
+import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { parseRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
+import { stateKeyOf } from "../family/cluster.ts";
+import { idOfCommit } from "../family/git-server.ts";
+import type { FamilyWorld } from "../family/world.ts";
+import { applyChange, type Change, formatChange, type SiblingsCommit } from "./repository.ts";
+import type { Step } from "./script.ts";
+
+/** Takes the steps of a script, by pushing commits and by writing what the commands write. */
+export class User {
+  readonly #world: FamilyWorld<SiblingsCommit>;
+
+  constructor(world: FamilyWorld<SiblingsCommit>) {
+    this.#world = world;
+  }
+
+  take(step: Step): void {
+    if (step.kind === "commit") return this.commit(step.change);
+    if (step.kind === "undo sibling") return this.#rollBack("prod", { sparesSubject: true });
+    const { kind, stack } = step;
+    if (!this.#world.cluster.objects.has(stateKeyOf(stack))) {
+      return this.#world.note(`${kind} ${stack} is refused: there is no such stack`);
+    }
+    const commands = {
+      approve: () => this.#approve(stack),
+      suspend: () => this.#suspend(stack),
+      resume: () => this.#resume(stack),
+      rollback: () => this.#rollBack(stack, { sparesSubject: false }),
+    };
+    commands[kind]();
+  }
+
+  commit(change: Change): void {
+    const { git } = this.#world;
+    const index = git.tip.index + 1;
+    const id = idOfCommit(index);
+    this.#world.note(`commit ${id.slice(0, 3)}: ${formatChange(change)}`);
+    git.push({ index, id, ...applyChange(git.tip, change), trailers: change.trailers ?? [] });
+    this.#world.poll();
+  }
+
+  /** As on the page, the approval names the content that was shown. */
+  #approve(stack: string): void {
+    if (this.#isSuspended(stack)) return this.#world.note(`approve ${stack} is refused`);
+    const status = JSON.parse(this.#read(stack, "status.json") || "{}");
+    this.#world.note(`approve ${stack}`);
+    this.#world.changeState(stack, {
+      requestedSync: this.#world.git.tip.id,
+      approvedContent: textAt(status, "approval", "content") ?? null,
+    });
+  }
+
+  #suspend(stack: string): void {
+    this.#world.note(`suspend ${stack}`);
+    const suspendedSince = new Date(this.#world.clock.now()).toISOString();
+    this.#world.changeState(stack, { suspendedSince });
+  }
+
+  #resume(stack: string): void {
+    this.#world.note(`resume ${stack}`);
+    const changes = this.#isSuspended(stack)
+      ? { suspendedSince: null }
+      : { rollback: null, childRollback: null };
+    this.#world.changeState(stack, changes);
+  }
+
+  #rollBack(stack: string, { sparesSubject }: { readonly sparesSubject: boolean }): void {
+    const world = this.#world;
+    const choice = chooseRollback({
+      stack,
+      records: parseRollouts(this.#read(stack, "rollouts")),
+      current: parseRollback(this.#read(stack, "rollback")),
+      reason: "",
+      nowMs: world.clock.now(),
+      comparesContent: stack !== "prod",
+    });
+    if (choice.kind !== "chosen") return world.note(`rollback ${stack} is ${choice.kind}`);
+    const { from, to } = choice.rollback;
+    const text = `rollback ${stack} from ${from.slice(0, 3)} to ${to.slice(0, 3)}`;
+    const { commits, tip } = world.git;
+    const undone = commits.slice(world.git.find(to)?.index);
+    if (sparesSubject && undone.some(({ apps }) => !dequal(apps.api, tip.apps.api))) {
+      return world.note(`${text} is called off, because it would undo more`);
+    }
+    world.note(text);
+    world.changeState(stack, { rollback: JSON.stringify(choice.rollback) });
+  }
+
+  #isSuspended(stack: string): boolean {
+    return this.#read(stack, "suspendedSince") !== "";
+  }
+
+  #read(stack: string, key: string): string {
+    return textAt(this.#world.cluster.objects.get(stateKeyOf(stack)), "data", key) ?? "";
+  }
+}
