@@ -2,7 +2,7 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import type { Random } from "../random.ts";
 import { idOfCommit, type SimCommit } from "./git-server.ts";
 
-const CHILDREN = ["db", "api", "web"] as const;
+export const CHILDREN = ["db", "api", "web"] as const;
 export const MEMBERS = ["prod", ...CHILDREN] as const;
 
 /**
@@ -40,7 +40,7 @@ export function isWorkload(member: Member): boolean {
   return member === "db" || member === "api";
 }
 
-/** The members whose content a stack's rollback or status covers. */
+/** The members whose content a stack's status covers. */
 export function scopeOf(member: Member): readonly Member[] {
   return member === "prod" ? MEMBERS : [member];
 }

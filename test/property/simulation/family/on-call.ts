@@ -2,9 +2,13 @@ import { type JsonObject, textAt } from "../../../../src/core/model/object/json.
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
 import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
 import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
-import { parseRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
+import {
+  parseRollback,
+  rollbackKeyOf,
+  type StoredRollback,
+} from "../../../../src/core/plan/inventory/stored-rollback.ts";
 import { keyOfObject, stateKeyOf } from "./cluster.ts";
-import { type FamilyCommit, type Member, memberOf, scopeOf } from "./history.ts";
+import { CHILDREN, type FamilyCommit, type Member, memberOf } from "./history.ts";
 import type { FamilyWorld, WorldObserver } from "./world.ts";
 
 /** A suspension or a rollback that the user has asked for. */
@@ -16,6 +20,13 @@ export interface Order {
 }
 
 export interface RollbackOrder extends Order {
+  /**
+   * A parent's rollback is `requested` of each child, until the child has answered or for as long as the parent
+   * pins it. A changed child answers with a rollback to its own earlier rollout, which is `inherited`.
+   */
+  readonly kind: "own" | "requested" | "inherited";
+  /** Identifies the user's command. See `rollbackKeyOf`. */
+  readonly key: string;
   readonly from: FamilyCommit;
   readonly to: FamilyCommit;
   /** How many rollbacks in a row have led to `to`. `Infinity` if `--to` chose it. */
@@ -39,9 +50,9 @@ export class FamilyOnCall implements WorldObserver {
     return this.#suspensions.filter((each) => covers(each, member) && each.endMs > afterMs);
   }
 
-  /** The rollbacks of the member or its parent that lasted beyond `afterMs`. */
+  /** The rollbacks of the member that lasted beyond `afterMs`. */
   rollbacksOf(member: Member, afterMs = this.#world.clock.now()): readonly RollbackOrder[] {
-    return this.#rollbacks.filter((each) => covers(each, member) && each.endMs > afterMs);
+    return this.#rollbacks.filter((each) => each.member === member && each.endMs > afterMs);
   }
 
   suspend(member: Member): void {
@@ -57,8 +68,9 @@ export class FamilyOnCall implements WorldObserver {
     const { clock, git, random } = this.#world;
     const pick = random.int(12);
     const [name, state] = this.#findOnlyState(member) ?? [];
-    // The command refuses a child that follows its parent's rollback.
-    if (name === undefined || (member !== "prod" && this.rollbacksOf("prod").length > 0)) return;
+    // The command refuses a child that its parent pins.
+    if (name === undefined || this.rollbacksOf(member).some(({ kind }) => kind === "requested"))
+      return;
     const records = parseRollouts(textAt(state, "data", "rollouts"));
     const chosenCommit = records[pick]?.commit;
     const choice = chooseRollback({
@@ -75,48 +87,71 @@ export class FamilyOnCall implements WorldObserver {
     if (from === undefined || to === undefined) throw new Error("a rollback of an unknown commit");
     this.#world.note(`rollback ${name} from ${from.id.slice(0, 3)} to ${to.id.slice(0, 3)}`);
     this.#world.changeState(name, { rollback: JSON.stringify(choice.rollback) });
-    this.#end(this.#rollbacks, member);
-    const previous = this.rollbacksOf(member, 0).findLast((each) => each.to === from);
-    const stepsBack = chosenCommit === undefined ? 1 + (previous?.stepsBack ?? 0) : Infinity;
-    this.#rollbacks.push({ member, from, to, stepsBack, sinceMs: clock.now(), endMs: Infinity });
+    const stepsBack = chosenCommit === undefined ? this.#countSteps(member, from) : Infinity;
+    const key = rollbackKeyOf(choice.rollback);
+    const order = { key, from, to, stepsBack, sinceMs: clock.now(), endMs: Infinity };
+    this.#endRollbacks(member);
+    this.#rollbacks.push({ ...order, member, kind: "own" });
+    for (const child of member === "prod" ? CHILDREN : []) {
+      this.#rollbacks.push({ ...order, member: child, kind: "requested" });
+    }
+  }
+
+  endRollback(order: RollbackOrder): void {
+    order.endMs = Math.min(order.endMs, this.#world.clock.now());
+  }
+
+  /** Records what a child has stored in answer to its parent's rollback. */
+  replaceRollback(request: RollbackOrder, stored: StoredRollback | undefined): void {
+    const { clock, git } = this.#world;
+    const { member } = request;
+    const earlier = this.rollbacksOf(member).filter(({ kind }) => kind !== "requested");
+    if (stored === undefined && earlier.some(({ kind }) => kind === "own")) {
+      this.#world.report("Rollback", `that of ${member} ends in answer to its parent's`);
+    }
+    for (const order of earlier) this.endRollback(order);
+    const [from, to] = [git.find(stored?.from ?? ""), git.find(stored?.to ?? "")];
+    if (from === undefined || to === undefined) return;
+    const kind = stored?.inheritedFrom === undefined ? "own" : "inherited";
+    const stepsBack = Math.max(request.stepsBack, this.#countSteps(member, from));
+    const times = { sinceMs: clock.now(), endMs: Infinity };
+    this.#rollbacks.push({ ...request, kind, from, to, stepsBack, ...times });
   }
 
   /** Resumes one of the members that are suspended or rolled back. */
   resumeAny(): void {
-    const orders = [...this.#suspensions, ...this.#rollbacks];
+    const rollbacks = this.#rollbacks.filter(({ kind }) => kind !== "requested");
+    const orders = [...this.#suspensions, ...rollbacks];
     const lasting = orders.filter(({ endMs }) => endMs === Infinity);
     const order = lasting[this.#world.random.int(lasting.length)];
-    if (order !== undefined) this.resume(order.member);
+    if (order === undefined) return;
+    const isInherited = "kind" in order && order.kind === "inherited";
+    this.resume(isInherited && this.#world.random.chance(0.5) ? "prod" : order.member);
   }
 
   /** Ends the member's suspension or else its rollback, under each name that it has now. */
   resume(member: Member): void {
     const isSuspended = this.suspensionsOf(member).some((each) => each.member === member);
-    const key = isSuspended ? "suspendedSince" : "rollback";
+    const keys = isSuspended ? ["suspendedSince"] : ["rollback", "keptRollbacks"];
     for (const [name, state] of this.#statesOf(member)) {
-      if (textAt(state, "data", key) === undefined) continue;
-      this.#world.note(`resume ${name}, which ends its ${isSuspended ? "suspension" : key}`);
-      this.#world.changeState(name, { [key]: null });
+      if (keys.every((key) => textAt(state, "data", key) === undefined)) continue;
+      this.#world.note(`resume ${name}, which ends its ${isSuspended ? "suspension" : "rollback"}`);
+      this.#world.changeState(name, Object.fromEntries(keys.map((key) => [key, null])));
     }
-    this.#end(isSuspended ? this.#suspensions : this.#rollbacks, member);
+    if (isSuspended) return this.#end(this.#suspensions, member);
+    this.#endRollbacks(member);
+    if (member !== "prod") return;
+    for (const order of this.#rollbacks) if (order.kind === "inherited") this.endRollback(order);
   }
 
-  /** Checks that the agent ends a rollback only for a commit that changes the stack. */
-  onAgentWrite(key: ObjectKey, before?: JsonObject, after?: JsonObject): void {
+  /** The orders for a removed child end with its state. Its parent may still pin it. */
+  onAgentWrite(key: ObjectKey, _?: JsonObject, after?: JsonObject): void {
     const member = memberOf(key.replace(stateKeyOf(""), ""));
     if (member && after === undefined && this.#statesOf(member).length === 1) {
       this.#world.note(`  ${key} is deleted`);
-      for (const orders of [this.#suspensions, this.#rollbacks]) this.#end(orders, member);
+      this.#end(this.#suspensions, member);
+      this.#endRollbacks(member);
     }
-    if (after === undefined || hasRollback(after)) return;
-    const order = member && this.rollbacksOf(member).find((each) => each.member === member);
-    // A renamed child begins with a new state, which may leave the rollback behind.
-    if (order === undefined || (before !== undefined && !hasRollback(before))) return;
-    this.#world.note(`  ${key} has no rollback`);
-    if (!this.#mayEnd(order)) {
-      this.#world.report("Rollback", `that of ${member} ends although no commit has changed it`);
-    }
-    this.#end(this.#rollbacks, order.member);
   }
 
   /** The worst moment for a rollback of `db` is while a write of `api` is on its way. */
@@ -133,17 +168,17 @@ export class FamilyOnCall implements WorldObserver {
     }
   }
 
-  /** Whether the tip, or the parent's own rollback, changes what was rolled back. */
-  #mayEnd({ member, from, sinceMs }: RollbackOrder): boolean {
-    const { fetched = from } = this.#world.git;
-    const parentRollbacks = member === "prod" ? [] : this.rollbacksOf("prod", sinceMs);
-    return [fetched, ...parentRollbacks.map(({ to }) => to)].some(({ releases, names }) =>
-      scopeOf(member).some(
-        (each) =>
-          releases[each] !== from.releases[each] ||
-          (member === "prod" && names[each] !== from.names[each]),
-      ),
-    );
+  #countSteps(member: Member, from: FamilyCommit): number {
+    const previous = this.rollbacksOf(member, 0).findLast((each) => each.to === from);
+    return 1 + (previous?.stepsBack ?? 0);
+  }
+
+  /** Ends what a member has stored. A parent's requests end with its own rollback. */
+  #endRollbacks(member: Member): void {
+    for (const order of this.#rollbacks) {
+      const owner = order.kind === "requested" ? "prod" : order.member;
+      if (owner === member) this.endRollback(order);
+    }
   }
 
   #end(orders: readonly Order[], member: Member): void {
@@ -175,8 +210,4 @@ function restoreOrders(orders: Order[], backupAtMs: number, nowMs: number): void
 
 function covers({ member }: Order, other: Member): boolean {
   return member === "prod" || member === other;
-}
-
-function hasRollback(state: JsonObject | undefined): boolean {
-  return (textAt(state, "data", "rollback") ?? "") !== "";
 }

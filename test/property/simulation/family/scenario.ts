@@ -20,6 +20,7 @@ import {
 } from "./history.ts";
 import { HookLaws } from "./hook-laws.ts";
 import { FamilyOnCall } from "./on-call.ts";
+import { RollbackLaws } from "./rollback-laws.ts";
 import { isStoredInSync, StateLaws } from "./state-laws.ts";
 import { StoreLaws } from "./store-laws.ts";
 import { Takeovers } from "./takeovers.ts";
@@ -52,6 +53,7 @@ export class FamilyScenario {
     this.#takeovers = new Takeovers(this.#world, this.#onCall, seed);
     this.#world.observers.push(
       this.#onCall,
+      new RollbackLaws(this.#world, this.#onCall),
       this.#storeLaws,
       writeLaws,
       this.#stateLaws,

@@ -150,7 +150,7 @@ export class StateLaws implements WorldObserver {
       this.#suspect("In sync without Git", claim, limitMs);
     }
     for (const each of scopeOf(member)) {
-      const isRolledBack = this.#onCall.rollbacksOf(each).some((order) => order.member === each);
+      const isRolledBack = this.#onCall.rollbacksOf(each).some(({ kind }) => kind !== "requested");
       const cause = isRolledBack
         ? `${each} is rolled back`
         : this.findDifference(each, fetched, member === "prod" ? undefined : name);
@@ -274,7 +274,9 @@ export class StateLaws implements WorldObserver {
     const isOverridden =
       (fetched.overrides === "prod" || (fetched.overrides === member && isDeclared)) &&
       this.#onCall.rollbacksOf(member, 0).length === 0;
-    const mayBegin = (isWindowOpen || isOverridden) && fetched.releases.prod.quality !== "invalid";
+    const needsParent = member === "prod" || fetched.releases[member].quality === "removed";
+    const isHeld = needsParent && fetched.releases.prod.quality === "invalid";
+    const mayBegin = (isWindowOpen || isOverridden) && !isHeld;
     return isReadable && mayBegin ? ["Progress", fetched] : undefined;
   }
 
@@ -287,7 +289,7 @@ export class StateLaws implements WorldObserver {
     const wasRemoved = git.commits
       .slice(order.to.index)
       .some(({ releases }) => releases[member].quality === "removed");
-    if (wasRemoved && (git.isDown || order.member === member)) return undefined;
+    if (wasRemoved && (git.isDown || order.kind !== "requested")) return undefined;
     if (!git.isDown) return ["Rollback", order.to];
     return order.stepsBack <= settings.revisions ? ["Rollback without Git", order.to] : undefined;
   }

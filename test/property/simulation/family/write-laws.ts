@@ -48,7 +48,9 @@ export class WriteLaws implements WorldObserver {
       const index = this.#findNewestAllowed(member, fetched)?.index ?? -1;
       // While the tip renders, an earlier commit may still begin.
       for (const { releases } of commits.slice(0, index + 1)) {
-        if (releases.prod.quality !== "invalid") this.#begun.get(member)?.add(releases[member]);
+        const needsParent = member === "prod" || releases[member].quality === "removed";
+        if (needsParent && releases.prod.quality === "invalid") continue;
+        this.#begun.get(member)?.add(releases[member]);
       }
     }
   }
@@ -61,10 +63,9 @@ export class WriteLaws implements WorldObserver {
   /** The newest commit whose rollout may begin now. */
   #findNewestAllowed(member: Member, fetched: FamilyCommit): FamilyCommit | undefined {
     const { isWindowOpen } = this.#world;
-    const ruler = fetched.releases[member].quality === "removed" ? "prod" : member;
-    if (this.#onCall.rollbacksOf(ruler).some((each) => this.#isKnown(each))) return undefined;
-    if (fetched.releases.prod.quality === "invalid") {
-      // A member may only return to what an ended rollback has undone.
+    if (this.#isRolledBack(member, fetched.releases[member])) return undefined;
+    if (member === "prod" && fetched.releases.prod.quality === "invalid") {
+      // The parent may only return to what an ended rollback has undone.
       return isWindowOpen ? this.#onCall.rollbacksOf(member, 0).at(-1)?.from : undefined;
     }
     const isOverridden = fetched.overrides === "prod" || fetched.overrides === member;
@@ -166,9 +167,7 @@ export class WriteLaws implements WorldObserver {
       clock.now() - this.#delayMs - GRACE_MS,
     );
     if (recentRollbacks.some(({ to }) => to.releases[member] === release)) return undefined;
-    // A removal ends the child's own rollback.
-    const ruler = release.quality === "removed" ? "prod" : member;
-    if (this.#onCall.rollbacksOf(ruler).some((each) => this.#isKnown(each))) {
+    if (this.#isRolledBack(member, release)) {
       return ["Rollback", "during a rollback to another release"];
     }
     if (this.#isRollbackTarget(member, release)) return undefined;
@@ -180,7 +179,14 @@ export class WriteLaws implements WorldObserver {
     if (release.number < running) return ["Backwards", `after r${running}, without a rollback`];
     if (this.#begun.get(member)?.has(release) === true) return undefined;
     if (this.#hasUnusedOverride(member, release)) return undefined;
-    return ["Held commit", "although a window, a suspension or an invalid parent has held it"];
+    return ["Held commit", "although a window, a suspension or its invalid parent has held it"];
+  }
+
+  /** Whether a rollback keeps the member from this release. A removal ends a rollback that the child has stored. */
+  #isRolledBack(member: Member, { quality }: Release): boolean {
+    return this.#onCall
+      .rollbacksOf(member)
+      .some((each) => this.#isKnown(each) && (quality !== "removed" || each.kind === "requested"));
   }
 
   /** A commit that did not change a member has its first rollout there when a rollback ends. */

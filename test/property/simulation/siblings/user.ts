@@ -63,15 +63,18 @@ export class User {
     this.#world.note(`resume ${stack}`);
     const changes = this.#isSuspended(stack)
       ? { suspendedSince: null }
-      : { rollback: null, childRollback: null };
+      : { rollback: null, keptRollbacks: null };
     this.#world.changeState(stack, changes);
   }
 
   #rollBack(stack: string, { sparesSubject }: { readonly sparesSubject: boolean }): void {
     const world = this.#world;
+    const records = parseRollouts(this.#read(stack, "rollouts"));
+    const outcomes = records.map(({ commit, outcome }) => `${commit.slice(0, 3)} ${outcome}`);
+    world.note(`history of ${stack}: ${outcomes.join(", ")}`);
     const choice = chooseRollback({
       stack,
-      records: parseRollouts(this.#read(stack, "rollouts")),
+      records,
       current: parseRollback(this.#read(stack, "rollback")),
       reason: "",
       nowMs: world.clock.now(),
