@@ -1,7 +1,11 @@
 import { hash } from "node:crypto";
 import type { TreeEntry } from "../../../../src/core/manifests/files/source-tree.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
-import type { CommitRelation, SourcePort } from "../../../../src/ports/source-port.ts";
+import type {
+  CommitHistory,
+  CommitRelation,
+  SourcePort,
+} from "../../../../src/ports/source-port.ts";
 
 export interface SimCommit {
   readonly index: number;
@@ -30,16 +34,17 @@ export class SimGitServer<Commit extends SimCommit> {
   readonly commits: Commit[] = [];
   readonly trees = new Map<string, readonly TreeEntry[]>();
   readonly blobs = new Map<string, { readonly path: string; readonly text: string }>();
-  readonly messages = new Map<string, string>();
+  /** Newest first. */
+  readonly log: CommitHistory["commits"][number][] = [];
   readonly #render: (commit: Commit) => CommitContent;
 
   constructor(first: Commit, render: (commit: Commit) => CommitContent) {
     this.#render = render;
     this.tip = first;
-    this.push(first);
+    this.push(first, 0);
   }
 
-  push(commit: Commit): void {
+  push(commit: Commit, committedAtMs: number): void {
     const { files, message } = this.#render(commit);
     const entries = [...files].map(([path, text]): TreeEntry => {
       const oid = hash("sha1", path + text);
@@ -47,7 +52,8 @@ export class SimGitServer<Commit extends SimCommit> {
       return { path, kind: "file", oid };
     });
     this.trees.set(commit.id, entries);
-    this.messages.set(commit.id, message);
+    const parents = this.log.slice(0, 1).map(({ id }) => id);
+    this.log.unshift({ id: commit.id, parents, message, author: "someone", committedAtMs });
     this.commits.push(commit);
     this.tip = commit;
   }
@@ -111,8 +117,17 @@ export class SimClone<Commit extends SimCommit> implements SourcePort {
   }
 
   async readCommit(id: string): ReturnType<SourcePort["readCommit"]> {
-    await this.#fetch(id);
-    return { message: this.#server.messages.get(id) ?? "", author: "someone" };
+    const { index } = await this.#fetch(id);
+    const { message = "", author = "" } = this.#server.log.at(-1 - index) ?? {};
+    return { message, author };
+  }
+
+  /** This deepens the clone. */
+  async readHistory(tip: string): Promise<CommitHistory> {
+    const { index } = await this.#fetch(tip);
+    const commits = this.#server.log.slice(-1 - index);
+    await Promise.all(commits.map(async ({ id }) => this.#fetch(id)));
+    return { commits, readTree: async (id) => this.readTree(id) };
   }
 
   async relate(id: string, otherId: string): Promise<CommitRelation> {

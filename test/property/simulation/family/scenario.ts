@@ -118,8 +118,7 @@ export class FamilyScenario {
 
   #push(commit: FamilyCommit): void {
     this.#world.note(`commit ${formatFamilyCommit(commit)}`);
-    this.#world.git.push(commit);
-    this.#world.poll();
+    this.#world.push(commit);
   }
 
   #setGitDown(isDown: boolean): void {

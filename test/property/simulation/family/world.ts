@@ -173,6 +173,12 @@ export class FamilyWorld<Commit extends SimCommit = FamilyCommit> {
     return this.#leases.lastHolderOf(leaseNameOf(stack));
   }
 
+  /** Pushes a commit, which the agent fetches at once. */
+  push(commit: Commit): void {
+    this.git.push(commit, this.clock.now());
+    this.poll();
+  }
+
   poll(): void {
     for (const replica of this.replicas.values()) replica.lifecycle.run(() => replica.poll());
   }

@@ -38,8 +38,12 @@ export class User {
     const index = git.tip.index + 1;
     const id = idOfCommit(index);
     this.#world.note(`commit ${id.slice(0, 3)}: ${formatChange(change)}`);
-    git.push({ index, id, ...applyChange(git.tip, change), trailers: change.trailers ?? [] });
-    this.#world.poll();
+    this.#world.push({
+      index,
+      id,
+      ...applyChange(git.tip, change),
+      trailers: change.trailers ?? [],
+    });
   }
 
   /** As on the page, the approval names the content that was shown. */
