@@ -179,7 +179,7 @@ export class WriteLaws implements WorldObserver {
     if (release.number < running) return ["Backwards", `after r${running}, without a rollback`];
     if (this.#begun.get(member)?.has(release) === true) return undefined;
     if (this.#hasUnusedOverride(member, release)) return undefined;
-    return ["Held commit", "although a window, a suspension or its invalid parent has held it"];
+    return ["Held commit", "although a window, a suspension or an invalid commit has held it"];
   }
 
   /** Whether a rollback keeps the member from this release. A removal ends a rollback that the child has stored. */

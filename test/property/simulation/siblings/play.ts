@@ -51,9 +51,9 @@ export class Play implements WorldObserver {
 
   onAgentWrite(key: ObjectKey, before?: JsonObject, after?: JsonObject, replica?: string): void {
     this.#activeAtMs = this.world.clock.now();
-    const { namespace } = idOf(after ?? before ?? {});
+    const { kind, namespace } = idOf(after ?? before ?? {});
     const [from, to] = [before && contentOf(before), after && contentOf(after)];
-    if (from === to || (namespace !== SUBJECT && !key.endsWith("/main"))) return;
+    if (from === to || (namespace !== SUBJECT && namespace !== "prod" && kind !== "Server")) return;
     const write = to === undefined ? `deletes ${key}` : `writes ${key} (${to})`;
     this.world.note(`  ${replica} ${write}`);
     if (namespace === SUBJECT) this.writes.push(write);

@@ -12,7 +12,7 @@ export type Child = (typeof CHILDREN)[number];
 /** Small, so that a few objects exceed it. */
 export const PRUNE_LIMIT = { objects: 1, percent: 30 } as const;
 
-/** A child's folder and declaration. Its objects are the Server `main` and some ConfigMaps, the pages. */
+/** A child's folder and declaration. Its objects are a Server and some ConfigMaps, the pages. */
 export interface App {
   readonly isDeclared: boolean;
   readonly release: number;
@@ -85,7 +85,7 @@ export function renderCommit({ index, apps, parent, trailers }: SiblingsCommit):
     const app = apps[name];
     const declaration = toYaml(declare(name, app), app.fault === "unparsable declaration");
     files.set(`prod/${name}.yaml`, declaration);
-    files.set(`${name}/main.yaml`, toYaml(server(app), app.fault === "unparsable manifest"));
+    files.set(`${name}/main.yaml`, toYaml(server(name, app), app.fault === "unparsable manifest"));
     // A number at the end of a name would look like a generated suffix, which the limit leaves out.
     const pages = Array.from({ length: app.pageCount }, (_, page) => configMap(`p${page}x`, {}));
     if (pages.length > 0) {
@@ -124,11 +124,12 @@ function declare(name: Child, { edition, fault, policy }: App): JsonObject {
   };
 }
 
-function server({ release, isBroken, fault }: App): JsonObject {
+/** A sibling's Server has another name, or it would look like a successor, for which a removal waits. */
+function server(name: Child, { release, isBroken, fault }: App): JsonObject {
   return {
     apiVersion: "example.org/v1",
     kind: "Server",
-    metadata: fault === "invalid manifest" ? {} : { name: "main" },
+    metadata: fault === "invalid manifest" ? {} : { name: name === SUBJECT ? "main" : name },
     spec: { release: String(release), version: "1.0.0", isBroken },
   };
 }

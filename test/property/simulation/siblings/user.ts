@@ -3,6 +3,7 @@ import { textAt } from "../../../../src/core/model/object/json.ts";
 import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
 import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { parseRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
+import { readStatus } from "../../../../src/core/plan/inventory/stored-status.ts";
 import { stateKeyOf } from "../family/cluster.ts";
 import { idOfCommit } from "../family/git-server.ts";
 import type { FamilyWorld } from "../family/world.ts";
@@ -46,14 +47,15 @@ export class User {
     });
   }
 
-  /** As on the page, the approval names the content that was shown. */
+  /** An approval on the page names the content that was shown. One on the command line names only the commit. */
   #approve(stack: string): void {
     if (this.#isSuspended(stack)) return this.#world.note(`approve ${stack} is refused`);
-    const status = JSON.parse(this.#read(stack, "status.json") || "{}");
-    this.#world.note(`approve ${stack}`);
+    const status = readStatus(this.#read(stack, "status.json"));
+    const content = this.#world.random.chance(0.5) ? status?.approval?.content : undefined;
+    this.#world.note(`approve ${stack} on the ${content ? "page" : "command line"}`);
     this.#world.changeState(stack, {
       requestedSync: this.#world.git.tip.id,
-      approvedContent: textAt(status, "approval", "content") ?? null,
+      approvedContent: content ?? null,
     });
   }
 
