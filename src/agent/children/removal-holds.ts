@@ -185,7 +185,8 @@ function explainPossibleDeclaration(
     const isKnownNotToDeclare =
       lookup.feedOf(each.name)?.isAtTip === true &&
       declarations !== undefined &&
-      !mayBeUnreadable(declarations, origin) &&
+      (!mayBeUnreadable(declarations, origin) ||
+        (!ancestors.includes(each) && hasOnlyBrokenManifests(each, lookup))) &&
       !declarations.children.some(
         ({ name, object }) =>
           name === child.name && !isLeftOut(object?.id, lookup.tree().children.get(each.name)),
@@ -196,6 +197,14 @@ function explainPossibleDeclaration(
   return (
     possibleParent && `waits for stack ${possibleParent.name}, whose newest commit may declare it`
   );
+}
+
+/** Whether all that a Flux or Argo CD stack cannot read is searched, so that it holds what it could own. */
+function hasOnlyBrokenManifests({ name, parent }: StackConfig, lookup: StackLookup): boolean {
+  const { declarations, skippedInputs = [] } = lookup.running(name)?.source.active ?? {};
+  const skipped = new Set(skippedInputs.map(({ where }) => where));
+  const isSearched = declarations?.unreadable?.every(({ where }) => skipped.has(where)) === true;
+  return parent?.tool !== undefined && isSearched && declarations.problems?.length === 0;
 }
 
 function isHeldToolStack({ name, parent }: StackConfig, lookup: StackLookup): boolean {

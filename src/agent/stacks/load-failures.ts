@@ -127,7 +127,7 @@ function findDeclarations(stack: StackConfig, reader: StackReader): readonly Dec
 }
 
 /** A stack that its parent holds has not got the newest commit. */
-function findTip(stack: StackConfig, reader: StackReader): string {
+export function findTip(stack: StackConfig, reader: StackReader): string {
   const { tip } = reader.cachedViewOf(stack);
   const parent = stack.parent?.sharesCommit === true ? reader.parentOf(stack) : undefined;
   return tip === "" && parent !== undefined ? findTip(parent, reader) : tip;
@@ -197,7 +197,8 @@ function searchInputOf(
   parent: StackConfig,
 ): Pick<SearchInput, "declarations" | "hasUnknownNames" | "isDamaged" | "paths"> {
   const toolPaths = declarations.flatMap(({ object }) => findPaths(object?.body, parent));
-  const texts = declarations.map(({ file, spec, object }) => ({
+  const texts = declarations.map(({ name, file, spec, object }) => ({
+    name,
     file,
     text: JSON.stringify(object?.body ?? spec),
     isLoose: object === undefined,

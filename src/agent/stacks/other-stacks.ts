@@ -3,6 +3,7 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import { hasTakenFilesOf } from "../../core/config/children/renames.ts";
 import { findSuspensionInGit } from "../../core/config/children/suspension.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
+import { AgentError, tolerate } from "../../core/model/base/errors.ts";
 import { once } from "../../core/model/base/memoize.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
@@ -22,7 +23,11 @@ import {
 } from "../../core/plan/stacks/graph/definition.ts";
 import { followsGit } from "../../core/plan/stacks/graph/versions.ts";
 import { positionsByKey, withoutOverriddenKeys } from "../../core/plan/stacks/overrides.ts";
-import type { LoadProblem, StackWithLoadProblem } from "../../core/plan/stacks/possible-scope.ts";
+import type {
+  LoadProblem,
+  PossibleScope,
+  StackWithLoadProblem,
+} from "../../core/plan/stacks/possible-scope.ts";
 import type { Dependency } from "../../core/plan/stacks/rollout.ts";
 import { descendsFrom, followSameRef, type StackSet } from "../../core/plan/stacks/stack-set.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
@@ -38,6 +43,7 @@ import { findLoadFailure, UNKNOWN_CHILDREN } from "./load-failures.ts";
 import { findFaults, type RegisteredStack, type StackRegistry } from "./registry.ts";
 import { ReturnOrder } from "./return-order.ts";
 import { type SourceView, StackReader } from "./stack-reader.ts";
+import { findRemovedLater } from "./untouched-stack.ts";
 
 const NO_MANIFESTS: OtherStack["manifests"] = [];
 const EMPTY_MAP: ReadonlyMap<ObjectKey, never> = new Map<ObjectKey, never>();
@@ -75,6 +81,8 @@ export class OtherStacks {
   readonly #returnOrder: ReturnOrder;
   /** The tips of awaited stacks, cached because those stacks are checked every few seconds. */
   readonly #tips = new WeakMap<StackConfig, CachedTip>();
+  /** See `LoadProblem.isRemovedLater`. Each commit of a broken stack gives it a new scope. */
+  readonly #removedLater = new WeakMap<PossibleScope, ReadonlyMap<ObjectKey, boolean>>();
   /** Whether the other stacks' secrets have been read since the last `invalidate`. */
   #hasReadSecrets = false;
   #isPreview: boolean;
@@ -170,15 +178,16 @@ export class OtherStacks {
   /**
    * Fetches and checks out the other stacks, because a commit may move an object to a stack that
    * has not fetched that commit yet.
+   * @param orphans Those that are to be pruned.
    */
-  async refresh(): Promise<void> {
+  async refresh(orphans: readonly ObjectKey[] = []): Promise<void> {
     await this.#reader.refresh();
     const { config } = this.#setup;
     const stacks = [...this.#reader.list(), ...(declaresChildren(config) ? [config] : [])];
     for (const { name } of stacks) this.#registry.objects.invalidate(name);
     await Promise.all(
       stacks.map(async (each) =>
-        this.#readPossibleScope(each).catch(this.#registry.blame(each.name)),
+        this.#readPossibleScope(each, orphans).catch(this.#registry.blame(each.name)),
       ),
     );
   }
@@ -340,19 +349,42 @@ export class OtherStacks {
     const failure = findLoadFailure(stack, this.#reader);
     if (failure === undefined) return undefined;
     const { reason, search } = failure;
+    const possibleScope = search && this.#registry.possibleScopes.get(stack, search.input);
+    const { checkout, isAtTip } = this.#reader.cachedViewOf(stack);
     return {
       reason,
-      possibleScope: search && this.#registry.possibleScopes.get(stack, search.input),
+      possibleScope,
+      lastKeys:
+        checkout && !isAtTip
+          ? this.#registry.memos.call(keysOf, checkout.desired.manifests)
+          : undefined,
+      isRemovedLater: possibleScope && this.#removedLater.get(possibleScope),
     };
   }
 
   /** Searches a broken stack's files for the namespaces and names of the objects that it may use. */
-  async #readPossibleScope(stack: StackConfig): Promise<void> {
+  async #readPossibleScope(stack: StackConfig, orphans: readonly ObjectKey[]): Promise<void> {
     const search = findLoadFailure(stack, this.#reader)?.search;
     if (search === undefined) return;
     const { input, origin } = search;
     await this.#registry.possibleScopes.read(stack, input, () =>
       origin === this.#setup.config ? this.#setup.ports.source : this.#reader.sourceOf(origin),
+    );
+    const scope = this.#registry.possibleScopes.get(stack, input);
+    const own = this.#registry.get(this.#setup.config.name);
+    const known = (scope && this.#removedLater.get(scope)) ?? EMPTY_MAP;
+    const keys = orphans.filter((key) => !known.has(key));
+    if (scope === undefined || own === undefined || keys.length === 0) return;
+    // During an outage, it is unknown whether the stack has changed.
+    if (this.#reader.localOf(stack)?.errors.get("source")?.code === "unreachable") return;
+    const deps = { own, reader: this.#reader, walker: this.#registry.commitWalker };
+    const found = await findRemovedLater(keys, { stack, scope, input }, deps).catch(
+      tolerate(AgentError),
+    );
+    if (found === undefined) return;
+    this.#removedLater.set(
+      scope,
+      new Map([...known, ...keys.map((key) => [key, found.has(key)] as const)]),
     );
   }
 

@@ -12,6 +12,7 @@ import type { Steps } from "../../core/manifests/yaml/steps.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { isJsonObject, textsAt } from "../../core/model/object/json.ts";
 import {
+  namesIn,
   namespacesIn,
   type PossibleScope,
   wordsOf,
@@ -26,6 +27,9 @@ const BYTES_MAX = 16 * 1024 * 1024;
 
 /** Files whose words may be paths of further files. */
 const BUILD_FILE = /(?:^|\/)(?:kustomization(?:\.ya?ml)?|Chart\.yaml)$/i;
+
+/** A file in a declaration's JSON, without the `$values` with which Argo CD refers to a source. */
+const VALUES_FILE = /(?<="|"\$[\w-]{1,63}\/)[\w./@+-]{1,255}\.(?:ya?ml|json)(?=")/g;
 
 const KUSTOMIZATION_FILE = /(?:^|\/)kustomization(?:\.ya?ml)?$/i;
 const PROGRAM_FILE = /(?:^|\/)Chart\.yaml$|\.(?:jsonnet|libsonnet|cue)$/;
@@ -43,6 +47,7 @@ export interface SearchInput {
   readonly paths: readonly string[];
   /** With `isLoose`, keys may be misspelled, so every word of `text` may be a namespace or path. */
   readonly declarations: readonly {
+    readonly name: string;
     readonly file: string;
     readonly text: string;
     readonly isLoose: boolean;
@@ -103,10 +108,10 @@ async function findPossibleScope(
   openSource: () => SourcePort,
 ): Promise<PossibleScope> {
   const { declarations, isDamaged, isOtherRepository } = input;
-  const { texts, hasUnknownNames, isUnread } = await readFiles(input, openSource).catch(
+  const { texts, paths, hasUnknownNames, isUnread } = await readFiles(input, openSource).catch(
     (error: unknown): Files => {
       if (!(error instanceof SourceError && isOtherRepository)) throw error;
-      return { texts: new Map(), hasUnknownNames: true, isUnread: true };
+      return { texts: new Map(), paths: [], hasUnknownNames: true, isUnread: true };
     },
   );
   const declared = declarations.map(({ text }) => text);
@@ -121,10 +126,11 @@ async function findPossibleScope(
   ]);
   // A namespace that is all variable has its value somewhere in the settings or files.
   if (namespaces.delete("*")) for (const word of words) namespaces.add(word);
-  return { namespaces, words, hasUnknownNames, isDamaged, isUnread };
+  const names = new Set([...declared, ...texts.values()].flatMap(namesIn));
+  return { namespaces, words, names, paths, hasUnknownNames, isDamaged, isUnread };
 }
 
-interface Files extends Pick<PossibleScope, "hasUnknownNames" | "isUnread"> {
+interface Files extends Pick<PossibleScope, "hasUnknownNames" | "isUnread" | "paths"> {
   /** By path. */
   readonly texts: ReadonlyMap<string, string>;
 }
@@ -143,7 +149,9 @@ async function readFiles(input: SearchInput, openSource: () => SourcePort): Prom
   const pending = new Set([
     ...paths,
     ...declarations.flatMap(({ file, text, isLoose }) =>
-      isLoose ? pathsIn(text, [".", folderOf(file)]) : [],
+      isLoose
+        ? pathsIn(text, [".", folderOf(file)])
+        : pathsIn(text.match(VALUES_FILE)?.join(" ") ?? "", [".", ...paths]),
     ),
   ]);
   const texts = new Map<string, string>();
@@ -158,7 +166,7 @@ async function readFiles(input: SearchInput, openSource: () => SourcePort): Prom
       const bytes = await source.readBytes(entry.oid);
       byteCount += bytes.length;
       if (texts.size === FILES_MAX || byteCount > BYTES_MAX) {
-        return { texts, hasUnknownNames: true, isUnread: true };
+        return { texts, paths: ["."], hasUnknownNames: true, isUnread: true };
       }
       const text = new TextDecoder().decode(bytes);
       texts.set(entry.path, text);
@@ -166,7 +174,7 @@ async function readFiles(input: SearchInput, openSource: () => SourcePort): Prom
     }
   }
   const hasUnknownNames = isUnread || (await finishInSlices(hidesNames(input, texts, tree)));
-  return { texts, hasUnknownNames, isUnread };
+  return { texts, paths: [...pending], hasUnknownNames, isUnread };
 }
 
 /** Whether a render of these files may yield a name that none of them spells out. */

@@ -195,6 +195,13 @@ export class StackReader {
     return checkouts;
   }
 
+  /** Renders an earlier commit of a stack. `undefined` if it is invalid, or cannot be read. */
+  async checkOut(stack: StackConfig, commit: string): Promise<Checkout | undefined> {
+    const earlier = new StackCheckout(this.#setup, stack, this.#registry.secrets);
+    await earlier.refresh(() => this.sourceOf(stack), commit);
+    return earlier.checkout?.desired.revision === commit ? earlier.checkout : undefined;
+  }
+
   /** Discards the checkouts of the stacks that do not run in this process. */
   invalidate(): void {
     for (const checkout of this.#checkouts.values()) checkout.invalidate();

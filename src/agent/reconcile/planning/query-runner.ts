@@ -224,7 +224,7 @@ export class QueryRunner {
     return this.#runBatch(queries, slowKeys, {
       waitMs: GIT_WAIT_MS,
       send: async () => {
-        await otherStacks.refresh();
+        await otherStacks.refresh(queries.map(({ ref }) => objectKey(ref.id)));
         return queries.map(({ type, ref }) => ({ type, object: objectKey(ref.id) }));
       },
       // Discard a late result after a new commit, which may have moved the objects.

@@ -97,7 +97,9 @@ test.each<[string, Record<string, string>, Record<string, string>, string]>([
   ],
 ])("an application with %s holds only what it could own", async (_, files, changes, held) => {
   const agent = await runArgoParent({ ...WEB, ...ORPHANS, ...files }, SETTINGS);
-  await agent.push({ ...REMOVAL, ...changes });
+  // An application that the commit leaves alone holds even less.
+  const old = files["clusters/prod/old.yaml"]?.replace('"odd":true', '"odd":1');
+  await agent.push({ ...REMOVAL, ...changes, ...(old && { "clusters/prod/old.yaml": old }) });
   const { orphans = [] } = agent.statusOf("web") ?? {};
   expect(
     orphans

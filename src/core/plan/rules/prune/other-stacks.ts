@@ -54,10 +54,7 @@ function findHold(
   const mayBeMoving = closing === undefined || (closing === "deletes-claims" && hasData);
   const brokenStack = otherStacks.find(
     ({ loadProblem }) =>
-      mayBeMoving &&
-      loadProblem !== undefined &&
-      (loadProblem.possibleScope === undefined ||
-        couldOwn(loadProblem.possibleScope, object, hasData)),
+      mayBeMoving && loadProblem !== undefined && couldOwn(loadProblem, object, hasData),
   );
   const blockingStack =
     brokenStack ??
