@@ -78,7 +78,7 @@ export function countUnreported(records: readonly RolloutRecord[], marker = ""):
     ({ failedLate, number, outcome }) =>
       outcome !== "in-progress" &&
       (number > lastReportedNumber ||
-        (failedLate === true && !reportedLate.includes(String(number))) ||
+        (failedLate === true) !== reportedLate.includes(String(number)) ||
         (number === lastReportedNumber && outcome !== reportedOutcome)),
   ).length;
 }
