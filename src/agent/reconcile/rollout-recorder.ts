@@ -249,7 +249,8 @@ export class RolloutRecorder {
       const family = { records: advanceFaults(records, observation), listChildren };
       const ending = await this.#assessEnd(family, planned.snapshot, execution, observation);
       const { inSync, total } = currentStatus().children ?? {};
-      const descendants = inSync === total ? [] : listDescendants(listChildren());
+      const isSettled = inSync === total && records.every(({ ruledOutBy }) => !ruledOutBy);
+      const descendants = isSettled ? [] : listDescendants(listChildren());
       const { progress } = ending;
       next = advanceRollout(ending.records, {
         ...observation,

@@ -24,7 +24,8 @@ import {
   failLate,
   findLateFailure,
   type LateFailure,
-  withLateChildFailures,
+  withChildJudgements,
+  withoutChildJudgements,
 } from "./late-failure.ts";
 import type { RolloutObservation } from "./observation.ts";
 import { advanceStalls, type UnreadyPart } from "./stalls.ts";
@@ -45,7 +46,7 @@ const DOUBT_POLL_MS = 15_000;
 export interface FamilyObservation extends RolloutObservation {
   /** Of the stack and the children that the newest rollout changes. Absent if that rollout cannot end now. */
   readonly progress: (RolloutProgress & { readonly isPartial: boolean }) | undefined;
-  /** May be empty while all of them are in sync. */
+  /** May be empty while all of them are in sync, and none has ruled out a rollout. */
   readonly descendants: readonly ChildRollout[];
   readonly mask: (text: string) => string;
 }
@@ -56,7 +57,7 @@ export interface FamilyObservation extends RolloutObservation {
  * @param records Newest first, after `advanceFaults`. The same array is returned if nothing changes.
  */
 export function advanceRollout(records: Records, observation: FamilyObservation): Records {
-  const [stored, ...older] = records;
+  const [stored, ...older] = withoutChildJudgements(records, observation.descendants);
   if (stored === undefined) return records;
   const { descendants, mask, nowMs, progress } = observation;
   const unobservedSinceMs = findUnobservedSince(stored, observation);
@@ -67,7 +68,7 @@ export function advanceRollout(records: Records, observation: FamilyObservation)
   const current = [watched, ...older];
   const ending = findEnding(progress, late, hasNewHolds(stored, watched));
   const ended = ending ? endRolloutIfDoneOrFailed(current, { ...ending, now }, mask) : current;
-  const [newest = watched, ...earlier] = withLateChildFailures(
+  const [newest = watched, ...earlier] = withChildJudgements(
     ended.map((each) =>
       late && each.number >= late.rollout ? failLate(each, toCauseLine(late.cause, mask)) : each,
     ),

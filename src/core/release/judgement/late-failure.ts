@@ -41,42 +41,63 @@ export function findLateFailure(
 
 export function failLate(record: RolloutRecord, cause: string): RolloutRecord {
   if (record.outcome !== "succeeded") return record;
-  const { partial: _, ...rest } = record;
+  const { partial: _, ruledOutBy: __, ...rest } = record;
   return { ...rest, outcome: "failed", failedLate: true, cause };
 }
 
 /**
- * Applies the late failures of descendants to a parent's good rollouts. The one that made the change
- * has failed. Later ones contain the change, so a rollback must not return to them either.
+ * A parent's rollouts without what `withChildJudgements` has added. A judgement stays if the child's
+ * rollout is no longer known, as after its removal.
  */
-export function withLateChildFailures(
+export function withoutChildJudgements(
+  records: Records,
+  descendants: readonly ChildRollout[],
+): Records {
+  return records.map((record): RolloutRecord => {
+    const { cause: _, failedLate: __, partial: ___, ruledOutBy, ...rest } = record;
+    const child = ruledOutBy && descendants.find(({ name }) => name === ruledOutBy.stack);
+    if (child?.records.some(({ start }) => start === ruledOutBy?.start) !== true) return record;
+    return { ...rest, outcome: "succeeded", ...(ruledOutBy?.wasPartial && { partial: true }) };
+  });
+}
+
+/**
+ * Judges a parent's successful rollouts by the present records of its descendants. The one that made a
+ * change has failed with it. Later ones contain the change, so they are not good either.
+ */
+export function withChildJudgements(
   records: Records,
   descendants: readonly ChildRollout[],
   toLine: (text: string) => string,
 ): Records {
-  let next = records;
-  for (const { hasOwnSource, name, records: childRecords } of descendants) {
-    if (hasOwnSource === true) continue;
-    for (const [index, record] of childRecords.entries()) {
-      const { cause, commit, failedLate, start } = record;
-      if (!isRuledOut(record, index)) continue;
-      const replacedAt = childRecords[index - 1]?.start;
-      const affected = next.filter(
-        ({ end = "" }) => end >= start && (replacedAt === undefined || end < replacedAt),
+  const bad = descendants.flatMap(({ hasOwnSource, name: stack, records: own }) =>
+    own.flatMap((record, index) => {
+      const next = own[index - 1];
+      if (hasOwnSource === true || !isRuledOut(record, next)) return [];
+      const affected = records.filter(
+        ({ end = "" }) => end >= record.start && (next === undefined || end < next.start),
       );
-      const origin = affected.findLast((each) => each.commit === commit) ?? affected.at(-1);
-      if (!affected.some(isGoodRollout)) continue;
-      next = next.map((each) => {
-        if (!affected.includes(each) || !isGoodRollout(each)) return each;
-        if (each !== origin || failedLate !== true) return { ...each, partial: true };
-        return failLate(each, toLine(`stack ${name}: ${cause}`));
-      });
+      const origin = affected.findLast((each) => each.commit === record.commit) ?? affected.at(-1);
+      const failed = record.failedLate && origin;
+      return { by: { stack, start: record.start }, cause: record.cause, affected, failed };
+    }),
+  );
+  return records.map((record): RolloutRecord => {
+    if (record.outcome !== "succeeded" || record.ruledOutBy !== undefined) return record;
+    const failure = bad.find(({ failed }) => failed === record);
+    if (failure !== undefined) {
+      const { by, cause } = failure;
+      const ruledOutBy = { ...by, ...(record.partial && { wasPartial: record.partial }) };
+      return { ...failLate(record, toLine(`stack ${by.stack}: ${cause}`)), ruledOutBy };
     }
-  }
-  return next;
+    const { by } = bad.find(({ affected }) => affected.includes(record)) ?? {};
+    return by && isGoodRollout(record) ? { ...record, partial: true, ruledOutBy: by } : record;
+  });
 }
 
-/** The doubt about a stack's newest rollout may still end. */
-function isRuledOut({ doubt, failedLate, trigger }: RolloutRecord, index: number): boolean {
-  return trigger !== "inputs" && (failedLate === true || (doubt !== undefined && index > 0));
+/** New inputs may repair a commit, and the doubt about a stack's newest rollout may still end. */
+function isRuledOut(record: RolloutRecord, next: RolloutRecord | undefined): boolean {
+  const { doubt, failedLate, trigger } = record;
+  if (trigger === "inputs" || (next?.trigger === "inputs" && isGoodRollout(next))) return false;
+  return failedLate === true || (doubt !== undefined && next !== undefined);
 }

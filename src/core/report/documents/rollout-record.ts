@@ -45,6 +45,13 @@ export const rolloutRecordSchema = z.object({
   cause: z.string().exactOptional(),
   /** It had succeeded before it failed. */
   failedLate: z.literal(true).exactOptional(),
+  /**
+   * The rollout of a descendant that makes it `failedLate` or `partial`, until that one recovers.
+   * `wasPartial`: it is `partial` without that too.
+   */
+  ruledOutBy: z
+    .object({ stack: z.string(), start: z.string(), wasPartial: z.literal(true).exactOptional() })
+    .exactOptional(),
   /** Why it is not known to have run well, so that it is not the last good rollout. `id` is a workload or check. */
   doubt: z.object({ id: z.string(), reason: z.string() }).exactOptional(),
   /** For how long the stack's own objects have run it healthy. Absent until they do, and while they fail. */

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { lengthOf } from "../../../../src/core/model/base/period.ts";
 import { formatTime } from "../../../../src/core/model/base/time.ts";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
-import { findLastGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { findLastGood, listGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { release, runReleasingParent } from "../../../support/agent/releasing-parent.ts";
 import { applyObject } from "../../../support/agent/server-side-apply.ts";
@@ -152,6 +152,56 @@ test("a loop that ends makes the rollout good again", async () => {
     expect(agent.records(stack)[0]).toMatchObject({ outcome: "succeeded" });
     expect(agent.records(stack)[0]).not.toHaveProperty("failedLate");
   }
+});
+
+test.each([
+  ["before it fails", 15],
+  ["while it fails", 90],
+])("a parent follows the recovery of a child whose sibling has released %s", async (_, seconds) => {
+  const agent = await start(NO_ROLLBACK);
+  const statuses = new Map<string, string>();
+  agent.forge.forge.setCommitStatus = async (commit, { description }) => {
+    statuses.set(commit, description);
+  };
+  const bad = await agent.deploy(release({ db: "2.0.0" }), seconds);
+  const sibling = await agent.deploy({ "front/map.yaml": configMapText("other", "1") }, 90);
+  expect(agent.records("prod").slice(0, 2)).toMatchObject([
+    { commit: sibling, outcome: "succeeded", partial: true },
+    { commit: bad, outcome: "failed", failedLate: true },
+  ]);
+  expect(statuses.get(bad)).toContain("failed after its rollout");
+  await agent.interrupt(5);
+  await agent.wait(5);
+  expect(agent.records("prod")[1]?.failedLate).toBe(true);
+
+  agent.node.runsMs.clear();
+  await agent.wait(200);
+  expect(listGood(agent.records("prod")).map(({ commit }) => commit)).toEqual([
+    sibling,
+    bad,
+    agent.firstCommit,
+  ]);
+  expect(JSON.stringify(agent.records("prod"))).not.toMatch(/failedLate|ruledOutBy|"cause"/);
+  expect(statuses.get(bad)).toContain("recovered");
+});
+
+test("a parent's rollout stays failed if the child needed a fix, or has been removed", async () => {
+  const agent = await start(NO_ROLLBACK);
+  const bad = await agent.deploy(release({ db: "2.0.0" }), 90);
+  for (const change of [release({ db: "2.0.1" }), { "clusters/prod/shop.yaml": null }]) {
+    await agent.deploy(change, 120);
+    expect(agent.records("prod").find(({ commit }) => commit === bad)?.failedLate).toBe(true);
+  }
+});
+
+test("a partial rollout of a parent fails late with its child, and is partial again after the recovery", async () => {
+  const agent = await start(NO_ROLLBACK);
+  await agent.deploy({ "front/bad.yaml": "{ apiVersion: v1, kind: Secret, metadata: {} }" });
+  const commit = await agent.deploy(release({ db: "2.0.0" }), 90);
+  expect(agent.records("prod")[0]).toMatchObject({ commit, failedLate: true });
+  agent.node.runsMs.clear();
+  await agent.wait(120);
+  expect(agent.records("prod")[0]).toMatchObject({ commit, outcome: "succeeded", partial: true });
 });
 
 test.each([
