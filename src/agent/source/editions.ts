@@ -15,7 +15,7 @@ interface Edition {
   readonly ref: Test;
 }
 
-const EDITIONS: Readonly<Record<2 | 3 | typeof EDITION, Edition>> = {
+const EDITIONS: Readonly<Record<2 | 3 | 4 | typeof EDITION, Edition>> = {
   // Children follow the rules of their tools, and version ranges are read as those tools read them.
   2: {
     writes: ({ children, helm, parent }) =>
@@ -37,6 +37,8 @@ const EDITIONS: Readonly<Record<2 | 3 | typeof EDITION, Edition>> = {
   },
   // The image has newer versions of Helm and kustomize, which render some files differently.
   4: { writes: () => true, inputs: () => false, ref: () => false },
+  // A broken stack or parent holds fewer prunes and removals.
+  5: { writes: () => true, inputs: () => false, ref: () => false },
 };
 
 /** Whether an edition since that of the previous agent, even a skipped one, affects the stack. */

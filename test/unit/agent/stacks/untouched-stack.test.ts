@@ -7,7 +7,7 @@ import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
-import { heldIn, upgradeFromPrevious } from "../../../support/agent/upgrades.ts";
+import { heldIn, start, stopEarlierVersion } from "../../../support/agent/upgrades.ts";
 import { kustomization } from "../../../support/stack/flux-objects.ts";
 
 const GONE = "ConfigMap/shop/gone";
@@ -174,9 +174,9 @@ test.each([
   };
   await agent.push(change);
   expect(agent.has(GONE)).toBe(true);
-  await agent.uninstall();
+  await stopEarlierVersion(agent, 4);
   source.onRequest = () => undefined;
-  await upgradeFromPrevious(agent);
+  await start(agent);
   await agent.clock.advance(60_000);
   expect(heldIn(agent, "y")).toContain(GONE);
 });
