@@ -34,6 +34,15 @@ export function explainKeptEnvironment(
   );
 }
 
+/** Whether the forge says that a child's pull request is closed, so that no unreadable part declares it. */
+export function isClosed(
+  { environment }: Pick<Declaration, "environment">,
+  declarations: Declarations | undefined,
+): boolean {
+  const { closed } = declarations?.environments ?? {};
+  return environment !== undefined && closed?.has(pullRequestKey(environment)) === true;
+}
+
 /** Marks a recorded environment whose pull request is closed. Its descendants inherit the mark. */
 export function withClosing(
   child: ChildConfig,
@@ -41,8 +50,7 @@ export function withClosing(
 ): ChildConfig {
   const { environment } = child.parent;
   if (environment?.endsOnClose !== true) return child;
-  const isClosed = declarations?.environments?.closed?.has(pullRequestKey(environment));
-  if ((environment.isClosed ?? isClosed) !== true) return child;
+  if (!(environment.isClosed ?? isClosed(child.parent, declarations))) return child;
   const claims = child.environments?.deleteClaims === true ? ["PersistentVolumeClaim"] : [];
   return {
     ...child,

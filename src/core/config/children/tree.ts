@@ -20,6 +20,7 @@ import {
 import {
   EnvironmentAdmission,
   explainKeptEnvironment,
+  isClosed,
   warnOfRefusals,
   withClosing,
 } from "./environments.ts";
@@ -281,7 +282,10 @@ class TreeBuilder {
       const origin = this.#input.memos.call(recordedDeclarationOf, recorded);
       const declarations = this.#input.declarationsOf(parent);
       const keptBecause = explainKeptEnvironment(declarations, children, origin);
-      if (keptBecause === undefined && children.isUndeclared(origin)) {
+      if (
+        isClosed(origin, declarations) ||
+        (keptBecause === undefined && children.isUndeclared(origin))
+      ) {
         const removed = withClosing(this.#configureRecorded(recorded, parent), declarations);
         const renamedTo = this.#findSuccessorWithoutPrune(removed)?.name;
         this.#add(asRemoved(removed, this.#children, renamedTo), parent, children);
