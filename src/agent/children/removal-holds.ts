@@ -172,12 +172,15 @@ function explainPossibleDeclaration(
   const [parent] = ancestors;
   const origin = { name: child.name, file: child.parent?.file ?? "" };
   if (parent === undefined) return "its parent is unknown";
+  // No commit can declare the environment of a closed pull request, so the commit need not be valid.
+  const isClosed = child.parent?.environment?.isClosed === true;
   // Check up to the nearest ancestor that is still declared, because it decided the removal.
   const ancestorBehindTip = ancestors
     .slice(0, ancestors.findIndex((each) => each.parent?.isRemoved !== true) + 1)
-    .find((each) => lookup.feedOf(each.name)?.isAtTip !== true);
+    .find((each) => lookup.feedOf(each.name)?.[isClosed ? "hasPassedOn" : "isAtTip"] !== true);
   const otherParent = lookup.index().parents.find((each) => {
     if (isForeignEnvironment(each, child)) return false;
+    if (isClosed && !declares(each, child, lookup)) return false;
     // Do not wait for a Flux or Argo CD stack that cannot run, or for those that it holds. Instead,
     // each orphan that they could own is held.
     if (isHeldToolStack(each, lookup)) return false;
@@ -187,15 +190,20 @@ function explainPossibleDeclaration(
       declarations !== undefined &&
       (!mayBeUnreadable(declarations, origin) ||
         (!ancestors.includes(each) && hasOnlyBrokenManifests(each, lookup))) &&
-      !declarations.children.some(
-        ({ name, object }) =>
-          name === child.name && !isLeftOut(object?.id, lookup.tree().children.get(each.name)),
-      );
+      !declares(each, child, lookup);
     return !isKnownNotToDeclare && mayExchangeChildren(each, parent);
   });
   const possibleParent = ancestorBehindTip ?? otherParent;
   return (
     possibleParent && `waits for stack ${possibleParent.name}, whose newest commit may declare it`
+  );
+}
+
+function declares(parent: StackConfig, child: StackConfig, lookup: StackLookup): boolean {
+  const { children = [] } = lookup.recordOf(parent.name).declarations ?? {};
+  return children.some(
+    ({ name, object }) =>
+      name === child.name && !isLeftOut(object?.id, lookup.tree().children.get(parent.name)),
   );
 }
 

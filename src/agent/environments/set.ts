@@ -94,6 +94,8 @@ export class EnvironmentSet {
   /** By commit and pull request, so that an unchanged one is not rendered again, and keeps its objects. */
   #results = new Map<string, Result>();
   #isListingPublished = false;
+  /** Whether `error` is the set's own fault. */
+  #isBroken = false;
   #wake = new AbortController();
   #loop: Promise<void> | undefined;
   #commit = "";
@@ -123,9 +125,9 @@ export class EnvironmentSet {
     return this.current ?? earlier?.environments ?? NOT_LISTED;
   }
 
-  /** Whether the record has a listing from this process, and the last one has not failed. */
+  /** Whether the record has a listing from this process, and the forge has answered the last one. */
   get isListed(): boolean {
-    return this.#isListingPublished && this.error === undefined;
+    return this.#isListingPublished && (this.error === undefined || this.#isBroken);
   }
 
   forgeOf(repository: string): EnvironmentForge {
@@ -172,6 +174,7 @@ export class EnvironmentSet {
       (each) => error instanceof each,
     );
     if (!isExpected || !(error instanceof Error)) throw error;
+    this.#isBroken = isFaultOfSet(error);
     const { config, ports } = this.#setup;
     const message = `the pull requests cannot be listed, so no environment changes: ${error.message}`;
     if (message === this.error) return;
@@ -181,6 +184,35 @@ export class EnvironmentSet {
   }
 
   async #refresh(options: RenderOptions): Promise<void> {
+    try {
+      await this.#list(options);
+    } catch (error) {
+      if (isFaultOfSet(error)) await this.#dropClosed();
+      throw error;
+    }
+  }
+
+  /** The forge can tell that a pull request is closed without the set's generators. */
+  async #dropClosed(): Promise<void> {
+    const { environments, name } = this.#setup.config;
+    const lists: Lists = new Map();
+    const { stacks = [] } = this.#registry.children.tree.children.get(name) ?? {};
+    for (const repository of environments?.repositories ?? []) {
+      if (!stacks.some(({ parent }) => parent.environment?.repository === repository)) continue;
+      lists.set(repository, await this.forgeOf(repository).listAll());
+    }
+    const { closed } = await this.#findDepartures([], lists);
+    if (dequal(this.current?.closed ?? new Set(), closed)) return;
+    const { declarations } = this.#registry.children.feedOf(name).record;
+    const last = this.current ?? declarations?.environments ?? NOT_LISTED;
+    const children = last.children.filter(
+      ({ environment }) => !(environment && closed.has(pullRequestKey(environment))),
+    );
+    this.current = { ...last, children, closed };
+    this.#queue.requestPass();
+  }
+
+  async #list(options: RenderOptions): Promise<void> {
     const commit = this.#commit;
     const lists: Lists = new Map();
     const candidates = await this.#findCandidates(commit, options, lists, (each) => !each.isFork);
@@ -277,6 +309,10 @@ export class EnvironmentSet {
     const { all } = this.#setup.stacks.current;
     return branch.startsWith("lockstep/") || all.some(({ reports }) => reports.branch === branch);
   }
+}
+
+function isFaultOfSet(error: unknown): boolean {
+  return error instanceof GeneratorError || error instanceof RenderError;
 }
 
 const TOO_MANY: Result = {

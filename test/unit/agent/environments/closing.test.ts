@@ -88,7 +88,41 @@ async function run(objects, { limits = {}, settings = {}, isOwned = true, claim 
   };
 }
 
+describe.each<[string, Record<string, string>]>([
+  [
+    "a manifest of the parent",
+    { "clusters/prod/typo.yaml": "apiVersion: v1\nkind: Secret\ndata: [" },
+  ],
+  ["a file that the parent skips", { "clusters/prod/typo.yaml": "a: [" }],
+  ["the YAML of the set", { "clusters/prod/set.yaml": pullRequestSet().slice(0, -1) }],
+  [
+    "a generator of the set",
+    { "clusters/prod/set.yaml": pullRequestSet({ generators: [pullRequest(), { odd: {} }] }) },
+  ],
+])("with a typo in %s", (_, typo) => {
+  test.each(["push", "restart"])(
+    "only a closed pull request loses its environment after a %s",
+    async (step) => {
+      const agent = await run([database()]);
+      await agent[step](typo);
+      await agent.list(OPEN);
+      expect(agent.has(DB)).toBe(true);
+      await agent.list();
+      await agent.clock.advance(30_000);
+      expect(agent.has(DB)).toBe(false);
+      expect(agent.has(STATE)).toBe(false);
+    },
+  );
+});
+
 describe("a closed pull request", () => {
+  test("loses its environment while the declaration of its set is invalid", async () => {
+    const agent = await run([database()]);
+    await agent.push({ "clusters/prod/set.yaml": pullRequestSet({ odd: true }) });
+    await agent.list();
+    expect(agent.has(DB)).toBe(false);
+  });
+
   test.each([
     ["a StatefulSet", database()],
     ["an operator's database", resource("postgresql.cnpg.io/v1", "Cluster")],
