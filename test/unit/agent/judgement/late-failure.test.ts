@@ -3,6 +3,7 @@ import { lengthOf } from "../../../../src/core/model/base/period.ts";
 import { formatTime } from "../../../../src/core/model/base/time.ts";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { findLastGood, listGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { FakeForge } from "../../../support/agent/fake-forge.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { release, runReleasingParent } from "../../../support/agent/releasing-parent.ts";
 import { applyObject } from "../../../support/agent/server-side-apply.ts";
@@ -159,17 +160,19 @@ test.each([
   ["while it fails", 90],
 ])("a parent follows the recovery of a child whose sibling has released %s", async (_, seconds) => {
   const agent = await start(NO_ROLLBACK);
-  const statuses = new Map<string, string>();
-  agent.forge.forge.setCommitStatus = async (commit, { description }) => {
-    statuses.set(commit, description);
-  };
+  const forge = new FakeForge();
+  agent.hooks.portsOf = ({ parent }) => (parent ? {} : { proposals: { forge, branch: forge } });
+  await agent.interrupt(0);
+  function statusOf(commit: string): string | undefined {
+    return forge.statuses.findLast((each) => each.startsWith(commit.slice(0, 7)));
+  }
   const bad = await agent.deploy(release({ db: "2.0.0" }), seconds);
   const sibling = await agent.deploy({ "front/map.yaml": configMapText("other", "1") }, 90);
   expect(agent.records("prod").slice(0, 2)).toMatchObject([
     { commit: sibling, outcome: "succeeded", partial: true },
     { commit: bad, outcome: "failed", failedLate: true },
   ]);
-  expect(statuses.get(bad)).toContain("failed after its rollout");
+  expect(statusOf(bad)).toContain("failed after its rollout");
   await agent.interrupt(5);
   await agent.wait(5);
   expect(agent.records("prod")[1]?.failedLate).toBe(true);
@@ -182,7 +185,7 @@ test.each([
     agent.firstCommit,
   ]);
   expect(JSON.stringify(agent.records("prod"))).not.toMatch(/failedLate|ruledOutBy|"cause"/);
-  expect(statuses.get(bad)).toContain("recovered");
+  expect(statusOf(bad)).toContain("recovered");
 });
 
 test("a parent's rollout stays failed if the child needed a fix, or has been removed", async () => {
