@@ -2,7 +2,7 @@ import { isSetStack, type StackConfig } from "../../core/config/agent-config.ts"
 import { type Declaration, declaredPathOf } from "../../core/config/children/declarations.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { repositoryKey } from "../../core/config/values/git.ts";
-import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
+import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import { isJsonList, isJsonObject, type Json, textAt } from "../../core/model/object/json.ts";
 import type { SearchInput } from "./possible-scope-reader.ts";
 import { NO_CHECKOUT_REASONS } from "./stack-checkout.ts";
@@ -26,7 +26,7 @@ export interface LoadFailure {
 
 /**
  * Finds why a stack's manifests are not all known; `undefined` if it is valid or still loading. A
- * broken child blocks the pruning of objects that may be moving to it. A broken parent or top-level
+ * broken child or parent blocks the pruning of objects that may be moving to it. Any other broken
  * stack blocks all pruning.
  */
 export function findLoadFailure(stack: StackConfig, reader: StackReader): LoadFailure | undefined {
@@ -36,10 +36,14 @@ export function findLoadFailure(stack: StackConfig, reader: StackReader): LoadFa
     return view.isAtTip ? findUnreadParts(stack, view, reader) : undefined;
   }
   if (view.held !== undefined) return { reason, search: describeHeld(stack, view.held, reader) };
-  // A broken parent blocks all pruning. Every Flux or Argo CD child may declare children, and in a
-  // large setup one of them is often broken, so such a child does not count as a parent here.
+  // A parent that is pinned or cannot be read holds its children, whose objects are then unknown too.
+  // Every Flux or Argo CD child may declare children, and in a large setup one of them is often
+  // broken, so such a child does not count as a parent here.
   const countsAsParent = declaresChildren(stack) && stack.parent?.tool === undefined;
-  return countsAsParent ? { reason } : { reason, search: describeSearch(stack, reader) };
+  const isInvalid = reason === NO_CHECKOUT_REASONS.invalid || stack.parent?.invalid !== undefined;
+  return countsAsParent && !isInvalid
+    ? { reason }
+    : { reason, search: describeSearch(stack, reader) };
 }
 
 /** A stack that gets its commits from a broken Flux or Argo CD child is not just loading either. */
@@ -92,11 +96,11 @@ function describeHeld(
   return { input, origin: parent };
 }
 
-/** Where to search for the objects of a broken child. `undefined` for a top-level stack. */
+/** Where to search for the objects of a broken child or parent. `undefined` for any other stack. */
 function describeSearch(stack: StackConfig, reader: StackReader): LoadFailure["search"] {
-  const parent = reader.parentOf(stack);
-  if (stack.parent === undefined || parent === undefined) return undefined;
-  const { invalid, isChartOnly, sharesCommit, tool } = stack.parent;
+  if (stack.parent === undefined && !declaresChildren(stack)) return undefined;
+  const { invalid, isChartOnly, sharesCommit = true, tool } = stack.parent ?? {};
+  const parent = reader.parentOf(stack) ?? stack;
   const view = reader.cachedViewOf(stack);
   const declared = searchInputOf(findDeclarations(stack, reader), parent);
   const isGuessed = invalid?.hasLastGood === false;
@@ -107,13 +111,38 @@ function describeSearch(stack: StackConfig, reader: StackReader): LoadFailure["s
   const input = {
     ...declared,
     commit: isInParentRepository ? findTip(parent, reader) : view.tip,
-    paths: [...declared.paths, ...(hasPath ? [stack.source.path] : [])],
+    paths: [...declared.paths, ...(hasPath ? listOwnPaths(stack) : [])],
     namespaces: [...new Set([...(hasNamespace ? [stack.namespace] : []), ...listNamespaces(view)])],
     hasUnknownNames: declared.hasUnknownNames || stack.helm.chart !== undefined,
     isDamaged: declared.isDamaged || invalid === undefined,
     isOtherRepository: !isInParentRepository,
+    known: describeKnown(stack, view, reader),
   };
   return { input, origin: isInParentRepository ? parent : stack };
+}
+
+/** A stack's folder, and those in which a new folder would be its child. */
+function listOwnPaths({ children, source: { path } }: StackConfig): readonly string[] {
+  const folders = (children?.folders ?? []).filter((each) => !each.startsWith("!"));
+  const roots = folders.map((each) => (each.startsWith("/") ? each.slice(1) : `${path}/${each}`));
+  return [path, ...roots.map((each) => normalizeFolder(withoutPattern(each)))];
+}
+
+/** The children of an invalid parent follow Git, and it still has the objects of its last valid commit. */
+function describeKnown(
+  stack: StackConfig,
+  { checkout, fault }: SourceView,
+  reader: StackReader,
+): SearchInput["known"] {
+  const { desired, footprint } = checkout ?? {};
+  const path = normalizeFolder(stack.source.path);
+  const followers = reader.followersOf(stack);
+  const isUsable = fault === NO_CHECKOUT_REASONS.invalid && footprint?.includes(path) === true;
+  if (!isUsable || desired === undefined || followers.length === 0) return undefined;
+  const childPaths = followers
+    .flatMap(({ parent, source }) => (parent?.isChartOnly ? [] : normalizeFolder(source.path)))
+    .filter((each) => !isWithin(path, each));
+  return { commit: desired.revision, footprint, childPaths };
 }
 
 function listNamespaces({ checkout }: SourceView): readonly string[] {
@@ -236,8 +265,11 @@ function findPaths(value: Json | undefined, parent: StackConfig): readonly strin
   return Object.entries(value).flatMap(([key, field]) => {
     if (/^(?:values|valuesObject|sourceRef|patches)$/.test(key)) return [];
     if (key !== "path" || typeof field !== "string") return findPaths(field, parent);
-    // Cut a generator's pattern such as `apps/*` at its first wildcard or template, to get a
-    // folder.
-    return isForeign ? "" : field.replace(/(?<![^/])[^/]*[*{].*/s, "");
+    return isForeign ? "" : withoutPattern(field);
   });
+}
+
+/** Cuts a pattern such as `apps/*` at its first wildcard or template, to get a folder. */
+function withoutPattern(path: string): string {
+  return path.replace(/(?<![^/])[^/]*[*{].*/s, "");
 }

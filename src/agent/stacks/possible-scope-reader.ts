@@ -2,7 +2,13 @@ import { posix } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import {
+  entriesInFootprint,
+  type Footprint,
+  TreeChanges,
+} from "../../core/manifests/files/footprint.ts";
+import {
   folderOf,
+  isWithin,
   normalizeFolder,
   SourceTree,
   type TreeEntry,
@@ -60,6 +66,14 @@ export interface SearchInput {
    * an object there, so after a failure they only count as unread.
    */
   readonly isOtherRepository: boolean;
+  /** For a parent: what needs no search, because it is as in this valid commit, or belongs to a child. */
+  readonly known?:
+    | {
+        readonly commit: string;
+        readonly footprint: Footprint;
+        readonly childPaths: readonly string[];
+      }
+    | undefined;
 }
 
 interface Search {
@@ -104,9 +118,10 @@ export class PossibleScopeReader {
 
 /** @throws {SourceError} */
 async function findPossibleScope(
-  input: SearchInput,
+  given: SearchInput,
   openSource: () => SourcePort,
 ): Promise<PossibleScope> {
+  const input = await narrowToChanges(given, openSource);
   const { declarations, isDamaged, isOtherRepository } = input;
   const { texts, paths, hasUnknownNames, isUnread } = await readFiles(input, openSource).catch(
     (error: unknown): Files => {
@@ -127,7 +142,38 @@ async function findPossibleScope(
   // A namespace that is all variable has its value somewhere in the settings or files.
   if (namespaces.delete("*")) for (const word of words) namespaces.add(word);
   const names = new Set([...declared, ...texts.values()].flatMap(namesIn));
-  return { namespaces, words, names, paths, hasUnknownNames, isDamaged, isUnread };
+  // A parent's folders may contain those of its children.
+  const searched = input.known === undefined || isUnread ? paths : [...texts.keys()];
+  return { namespaces, words, names, paths: searched, hasUnknownNames, isDamaged, isUnread };
+}
+
+/** Replaces a parent's folders with the files in them that have changed since its last valid commit. */
+async function narrowToChanges(
+  input: SearchInput,
+  openSource: () => SourcePort,
+): Promise<SearchInput> {
+  const { commit, declarations, known, paths } = input;
+  if (known === undefined || commit === "") return input;
+  const source = openSource();
+  const tree = await source.readRepositoryTree(commit);
+  const changes = new TreeChanges(await source.readRepositoryTree(known.commit), tree);
+  const own = entriesInFootprint([...paths, ...known.footprint], tree).filter(
+    ({ path }) => !belongsToChild(path, input),
+  );
+  const changed = own.filter(({ path }) => changes.touches([path]));
+  const narrowed = { ...input, paths: changed.map(({ path }) => path) };
+  if (!own.some(({ path }) => BUILD_FILE.test(path))) return narrowed;
+  // A build may turn any word of a changed file into a namespace, or into the path of a new child.
+  const texts = [];
+  for (const { oid, path } of changed.filter(({ kind }) => kind === "file").slice(0, FILES_MAX)) {
+    const text = new TextDecoder().decode(await source.readBytes(oid));
+    texts.push({ name: "", file: path, text, isLoose: true });
+  }
+  return { ...narrowed, declarations: [...declarations, ...texts], hasUnknownNames: true };
+}
+
+function belongsToChild(path: string, { known }: SearchInput): boolean {
+  return known?.childPaths.some((each) => isWithin(path, each)) === true;
 }
 
 interface Files extends Pick<PossibleScope, "hasUnknownNames" | "isUnread" | "paths"> {
@@ -162,7 +208,8 @@ async function readFiles(input: SearchInput, openSource: () => SourcePort): Prom
     isUnread ||= hidesFiles(path, found);
     for (const entry of found) {
       if (entry.kind === "symlink") pending.add(entry.path);
-      if (entry.kind !== "file" || texts.has(entry.path)) continue;
+      if (entry.kind !== "file" || texts.has(entry.path) || belongsToChild(entry.path, input))
+        continue;
       const bytes = await source.readBytes(entry.oid);
       byteCount += bytes.length;
       if (texts.size === FILES_MAX || byteCount > BYTES_MAX) {

@@ -102,6 +102,14 @@ export class StackReader {
     return isCurrent ? this.#discovery?.children.get(name) : undefined;
   }
 
+  /** The descendants that run in this process, and get their commits from the stack. */
+  followersOf({ name }: StackConfig): readonly StackConfig[] {
+    const { stacks = [] } = this.#registry.children.tree.children.get(name) ?? {};
+    return stacks
+      .filter(({ parent }) => parent.sharesCommit && parent.isRemoved !== true)
+      .flatMap((each) => [each, ...this.followersOf(each)]);
+  }
+
   cachedViewOf(stack: StackConfig): SourceView {
     const localStack = this.#localSourceOf(stack);
     if (localStack === undefined) {
@@ -340,7 +348,7 @@ export class StackReader {
     const { children } = this.#registry;
     const { source } = localStack;
     if (stack.parent !== undefined && children.followsParent(stack)) {
-      if (!children.feedOf(stack.parent.name).isAtTip) return;
+      if (!children.feedOf(stack.parent.name).hasPassedOn) return;
       if (!this.#hasParentCommit(stack, localStack)) await source.fetch();
       else if (isAtTip(localStack) && !declaresChildren(stack)) return;
     } else if (declaresChildren(stack) && children.runsChildren) {

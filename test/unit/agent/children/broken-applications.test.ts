@@ -88,12 +88,12 @@ test.each<[string, Record<string, string>, Record<string, string>, string]>([
     { "old/big.txt": " ".repeat(17 * 1024 * 1024) },
     "pgdata reader",
   ],
-  ["an invalid parent", BROKEN_PARENT, { "team/x.yaml": NAMELESS }, "reader"],
+  ["an invalid parent", BROKEN_PARENT, { "team/x.yaml": NAMELESS }, ""],
   [
-    "an invalid parent whose child gets an object",
+    "an invalid parent that gets an object",
     BROKEN_PARENT,
-    { "team/x.yaml": NAMELESS, "db/y.yaml": CLAIM },
-    "reader",
+    { "team/x.yaml": NAMELESS, "team/y.yaml": CLAIM },
+    "pgdata",
   ],
 ])("an application with %s holds only what it could own", async (_, files, changes, held) => {
   const agent = await runArgoParent({ ...WEB, ...ORPHANS, ...files }, SETTINGS);

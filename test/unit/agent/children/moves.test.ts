@@ -210,7 +210,13 @@ describe("a broken child", () => {
     ],
     [
       "may move to a child of the broken child",
-      declareChild("db", { namespace: "db", ...PARENT_SPEC }),
+      {
+        ...declareChild("db", { namespace: "db", ...PARENT_SPEC }),
+        "db/sub.yaml": stackDocument("sub", { source: { path: "sub" }, namespace: "a" }).slice(
+          0,
+          -1,
+        ),
+      },
     ],
   ])("holds the prune of another stack's orphan that %s", async (_, files) => {
     const agent = await runProdAndInfra(ORPHAN_FILES);
