@@ -41,9 +41,8 @@ export function findLoadFailure(stack: StackConfig, reader: StackReader): LoadFa
   // broken, so such a child does not count as a parent here.
   const countsAsParent = declaresChildren(stack) && stack.parent?.tool === undefined;
   const isInvalid = reason === NO_CHECKOUT_REASONS.invalid || stack.parent?.invalid !== undefined;
-  return countsAsParent && !isInvalid
-    ? { reason }
-    : { reason, search: describeSearch(stack, reader) };
+  const isSearched = countsAsParent ? isInvalid : stack.parent !== undefined;
+  return isSearched ? { reason, search: describeSearch(stack, reader) } : { reason };
 }
 
 /** A stack that gets its commits from a broken Flux or Argo CD child is not just loading either. */
@@ -96,22 +95,20 @@ function describeHeld(
   return { input, origin: parent };
 }
 
-/** Where to search for the objects of a broken child or parent. `undefined` for any other stack. */
+/** Where to search for the objects of a broken child or parent. */
 function describeSearch(stack: StackConfig, reader: StackReader): LoadFailure["search"] {
-  if (stack.parent === undefined && !declaresChildren(stack)) return undefined;
-  const { invalid, isChartOnly, sharesCommit = true, tool } = stack.parent ?? {};
+  const { invalid, sharesCommit = true, tool } = stack.parent ?? {};
   const parent = reader.parentOf(stack) ?? stack;
   const view = reader.cachedViewOf(stack);
   const declared = searchInputOf(findDeclarations(stack, reader), parent);
   const isGuessed = invalid?.hasLastGood === false;
-  const hasPath = isChartOnly !== true && !isGuessed && !isSetStack(stack);
   const isInParentRepository = sharesCommit || invalid !== undefined;
   // An Application names its destination. The guess is only its parent's namespace.
   const hasNamespace = !isGuessed || tool?.name !== "argocd";
   const input = {
     ...declared,
     commit: isInParentRepository ? findTip(parent, reader) : view.tip,
-    paths: [...declared.paths, ...(hasPath ? listOwnPaths(stack) : [])],
+    paths: [...declared.paths, ...(isGuessed ? [] : listOwnPaths(stack))],
     namespaces: [...new Set([...(hasNamespace ? [stack.namespace] : []), ...listNamespaces(view)])],
     hasUnknownNames: declared.hasUnknownNames || stack.helm.chart !== undefined,
     isDamaged: declared.isDamaged || invalid === undefined,
@@ -122,7 +119,13 @@ function describeSearch(stack: StackConfig, reader: StackReader): LoadFailure["s
 }
 
 /** A stack's folder, and those in which a new folder would be its child. */
-function listOwnPaths({ children, source: { path } }: StackConfig): readonly string[] {
+function listOwnPaths(stack: StackConfig): readonly string[] {
+  const {
+    children,
+    parent,
+    source: { path },
+  } = stack;
+  if (parent?.isChartOnly === true || isSetStack(stack)) return [];
   const folders = (children?.folders ?? []).filter((each) => !each.startsWith("!"));
   const roots = folders.map((each) => (each.startsWith("/") ? each.slice(1) : `${path}/${each}`));
   return [path, ...roots.map((each) => normalizeFolder(withoutPattern(each)))];

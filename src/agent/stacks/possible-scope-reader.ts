@@ -206,10 +206,9 @@ async function readFiles(input: SearchInput, openSource: () => SourcePort): Prom
   for (const path of pending) {
     const found = entriesAt(tree, path);
     isUnread ||= hidesFiles(path, found);
-    for (const entry of found) {
+    for (const entry of found.filter((each) => !belongsToChild(each.path, input))) {
       if (entry.kind === "symlink") pending.add(entry.path);
-      if (entry.kind !== "file" || texts.has(entry.path) || belongsToChild(entry.path, input))
-        continue;
+      if (entry.kind !== "file" || texts.has(entry.path)) continue;
       const bytes = await source.readBytes(entry.oid);
       byteCount += bytes.length;
       if (texts.size === FILES_MAX || byteCount > BYTES_MAX) {

@@ -63,10 +63,12 @@ export async function findRemovedLater(
     const mayRemove = await walker.differ(source, [commit, later], ownPaths);
     later = commit;
     if (!mayRemove) continue;
-    for (const stack of line) {
-      const isTouched = await walker.differ(source, [commit, head], pathsOf(stack, reader));
-      if (isTouched && !(await declaresSame(stack, commit, broken, reader))) return found;
-    }
+    const areSame = line.map(
+      async (stack) =>
+        !(await walker.differ(source, [commit, head], pathsOf(stack, reader))) ||
+        declaresSame(stack, commit, broken, reader),
+    );
+    if ((await Promise.all(areSame)).includes(false)) break;
     const removed = ownLine[ownLine.indexOf(remover) - 1];
     const inGit = await listInGit(orphans, { commit, remover, removed }, broken.scope, deps);
     for (const key of inGit) found.add(key);
