@@ -134,7 +134,9 @@ export class StackReader {
     const { tip, target, active, tipRevision } = source;
     // A stack that is ahead of its ancestor may have moved an object to a sibling that is still held.
     const isAhead = this.#registry.children.isReleasedFrom(name, config);
-    const isSelfOrAncestor = name === config.name || (descendsFrom(config, name) && !isAhead);
+    const passesTipOn = this.#registry.children.feedOf(name).record.isAhead === true;
+    const isSelfOrAncestor =
+      name === config.name || (descendsFrom(config, name) && !isAhead && !passesTipOn);
     const areBothRolledBack = [source, this.#registry.get(config.name)?.source].every(
       (each) => each?.target.isRollback,
     );
@@ -142,12 +144,14 @@ export class StackReader {
       return { tip: target.commit, checkout: active, isAtTip: target.isCurrent, fault: undefined };
     }
     const checkout = active ?? tipRevision;
-    // The children of a pinned parent have not rendered the tip, so their objects are unknown.
+    // Unless they are ahead of it, the children of a pinned parent have not rendered the tip, so their objects are unknown.
     const isParent = [active, tipRevision].some(
       (each) => (each?.declarations?.children.length ?? 0) > 0,
     );
     const held = isAhead ? this.#findHeld(name, localStack) : undefined;
-    if (isParent) return { tip, checkout, isAtTip: false, fault: NO_CHECKOUT_REASONS.pinned, held };
+    if (isParent && !passesTipOn) {
+      return { tip, checkout, isAtTip: false, fault: NO_CHECKOUT_REASONS.pinned, held };
+    }
     const isTipKnown = tipRevision !== undefined && !errors.has("source");
     const fault = isTipKnown ? undefined : faultOf(localStack, false);
     return { tip, checkout, tipCheckout: tipRevision, isAtTip: isTipKnown, fault };

@@ -69,8 +69,9 @@ export class FamilyOnCall implements WorldObserver {
     const pick = random.int(12);
     const [name, state] = this.#findOnlyState(member) ?? [];
     // The command refuses a child that its parent pins.
-    if (name === undefined || this.rollbacksOf(member).some(({ kind }) => kind === "requested"))
+    if (name === undefined || this.rollbacksOf(member).some(({ kind }) => kind === "requested")) {
       return;
+    }
     const records = parseRollouts(textAt(state, "data", "rollouts"));
     const chosenCommit = records[pick]?.commit;
     const choice = chooseRollback({

@@ -27,6 +27,17 @@ function declare(name: string, spec: JsonObject) {
   return { [`clusters/prod/${name}.yaml`]: stackDocument(name, { source, ...spec }) };
 }
 
+/** The child `team`, with the children `x` and `y`. */
+const TEAM = {
+  "clusters/prod/team.yaml": stackDocument("team", {
+    source: { path: "empty" },
+    children: { folders: ["/team/*"] },
+  }),
+  "empty/README.md": "",
+  ...member("x", "1"),
+  ...member("y", "1"),
+};
+
 /** The parent `prod` with the children `a` and `b`. The cluster rejects the values "bad" and "worse". */
 async function runTeams(files = {}) {
   const agent = await runFailingParent(
@@ -44,7 +55,7 @@ async function runTeams(files = {}) {
         records: parseRollouts(stateText(agent.cluster, stack, "rollouts")),
         current: parseRollback(stateText(agent.cluster, stack, "rollback")),
         reason: "",
-        comparesContent: stack !== "prod",
+        comparesContent: !["prod", "team"].includes(stack),
         nowMs: agent.clock.now(),
       });
       assert(choice.kind === "chosen");
@@ -178,15 +189,16 @@ test("a change of a moved child ends its rollback, although the parent's own sta
   expect(["moved/a", "shop/own"].map(agent.valueOf)).toEqual(["2", "1"]);
 });
 
+test("while a sibling with children is rolled back, a child prunes", async () => {
+  const agent = await runTeams({ ...TEAM, "apps/b/old.yaml": configMapText("old", "1") });
+  await agent.push({ "empty/own.yaml": configMapText("team", "1") });
+  await agent.rollBack("team");
+  await agent.push({ "apps/b/old.yaml": null });
+  expect(agent.has("ConfigMap/b/old")).toBe(false);
+});
+
 test("a grandchild stays rolled back while its sibling releases, until the root is resumed", async () => {
-  const children = { folders: ["/team/*"] };
-  const team = stackDocument("team", { source: { path: "empty" }, children });
-  const agent = await runTeams({
-    "clusters/prod/team.yaml": team,
-    "empty/README.md": "",
-    ...member("x", "1"),
-    ...member("y", "1"),
-  });
+  const agent = await runTeams(TEAM);
   await agent.push(member("x", "2"));
   expect(await agent.rollBack()).toBe("rolled-back");
   await agent.push(member("y", "2"));
