@@ -111,8 +111,10 @@ export class FamilyOnCall implements WorldObserver {
       this.#world.report("Rollback", `that of ${member} ends in answer to its parent's`);
     }
     for (const order of earlier) this.endRollback(order);
-    const [from, to] = [git.find(stored?.from ?? ""), git.find(stored?.to ?? "")];
-    if (from === undefined || to === undefined) return;
+    const [held, to] = [git.find(stored?.from ?? ""), git.find(stored?.to ?? "")];
+    if (held === undefined || to === undefined) return;
+    // The child may also hold back a commit that the parent had not begun, but it need not.
+    const from = held.index > request.from.index ? request.from : held;
     const kind = stored?.inheritedFrom === undefined ? "own" : "inherited";
     const stepsBack = Math.max(request.stepsBack, this.#countSteps(member, from));
     const times = { sinceMs: clock.now(), endMs: Infinity };

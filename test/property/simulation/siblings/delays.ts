@@ -33,7 +33,8 @@ export const DELAYS: readonly Delay[] = [
   },
   {
     reason: "a prune waits for an unreadable parent or sibling, to which the object may have moved",
-    applies: ({ git }) => git.tip.parent.hasTypo || faultsOfSiblings(git.tip).length > 0,
+    applies: ({ git }) =>
+      isParentUnreadable(git.tip) || faultsOfSiblings(git.tip).includes("unparsable manifest"),
     findRemedy: () => REPAIR,
   },
   {
