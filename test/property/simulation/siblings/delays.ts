@@ -1,14 +1,18 @@
+import { dequal } from "dequal";
+import { textAt } from "../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
-import { AGENT_NAMESPACE } from "../family/cluster.ts";
+import { AGENT_NAMESPACE, stateKeyOf } from "../family/cluster.ts";
 import type { FamilyWorld } from "../family/world.ts";
 import {
+  type App,
   CHILDREN,
   type Change,
-  faultsOfSiblings,
+  type Child,
   isParentUnreadable,
   PRUNE_LIMIT,
   REPAIR,
   SIBLINGS,
+  type Sibling,
   type SiblingsCommit,
   SUBJECT,
 } from "./repository.ts";
@@ -33,8 +37,7 @@ export const DELAYS: readonly Delay[] = [
   },
   {
     reason: "a prune waits for an unreadable parent or sibling, to which the object may have moved",
-    applies: ({ git }) =>
-      isParentUnreadable(git.tip) || faultsOfSiblings(git.tip).includes("unparsable manifest"),
+    applies: mayHaveMoved,
     findRemedy: () => REPAIR,
   },
   {
@@ -43,6 +46,24 @@ export const DELAYS: readonly Delay[] = [
     findRemedy: restoreSiblings,
   },
 ];
+
+/** A broken sibling cannot have got the orphans if it has not changed since Git last had them. */
+function mayHaveMoved(world: World): boolean {
+  const { cluster, git } = world;
+  const liveCount = countLive(world, SUBJECT);
+  const lastIndex = git.commits.findLastIndex(({ apps }) => countDeclared(apps.api) >= liveCount);
+  // No commit has removed what a rollback prunes.
+  const isRolledBack = Boolean(
+    textAt(cluster.objects.get(stateKeyOf(SUBJECT)), "data", "rollback"),
+  );
+  const since = git.commits.slice(lastIndex);
+  function mayOwn(name: Sibling): boolean {
+    const app = git.tip.apps[name];
+    const hasChanged = since.some(({ apps }) => !dequal(apps[name], app));
+    return app.isDeclared && app.fault !== "none" && (hasChanged || isRolledBack);
+  }
+  return isParentUnreadable(git.tip) || SIBLINGS.some(mayOwn);
+}
 
 function exceedsLimitWithSiblings(world: World): boolean {
   const ownCount = countOrphans(world, SUBJECT);
@@ -63,9 +84,12 @@ function restoreSiblings(world: World): Change {
   );
 }
 
-function countOrphans(world: World, name: (typeof CHILDREN)[number]): number {
-  const { isDeclared, pageCount } = world.git.tip.apps[name];
-  return Math.max(0, countLive(world, name) - (isDeclared ? 1 + pageCount : 0));
+function countOrphans(world: World, name: Child): number {
+  return Math.max(0, countLive(world, name) - countDeclared(world.git.tip.apps[name]));
+}
+
+function countDeclared({ isDeclared, pageCount }: App): number {
+  return isDeclared ? 1 + pageCount : 0;
 }
 
 function countLive({ cluster }: World, namespace: string): number {

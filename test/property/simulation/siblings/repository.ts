@@ -58,15 +58,10 @@ export function applyChange({ apps, parent }: Tree, change: Change): Tree {
   };
 }
 
-export function faultsOfSiblings({ apps }: Tree): readonly App["fault"][] {
-  return SIBLINGS.map((name) => apps[name]).flatMap(({ isDeclared, fault }) =>
-    isDeclared && fault !== "none" ? fault : [],
-  );
-}
-
 /** Whether a file in the parent's folder is not YAML. */
-export function isParentUnreadable(tree: Tree): boolean {
-  return tree.parent.hasTypo || faultsOfSiblings(tree).includes("unparsable declaration");
+export function isParentUnreadable({ apps, parent }: Tree): boolean {
+  const declared = Object.values(apps).filter(({ isDeclared }) => isDeclared);
+  return parent.hasTypo || declared.some(({ fault }) => fault === "unparsable declaration");
 }
 
 export const REPAIR: Change = {
@@ -87,7 +82,9 @@ export function renderCommit({ index, apps, parent, trailers }: SiblingsCommit):
     files.set(`prod/${name}.yaml`, declaration);
     files.set(`${name}/main.yaml`, toYaml(server(name, app), app.fault === "unparsable manifest"));
     // A number at the end of a name would look like a generated suffix, which the limit leaves out.
-    const pages = Array.from({ length: app.pageCount }, (_, page) => configMap(`p${page}x`, {}));
+    const pages = Array.from({ length: app.pageCount }, (_, page) =>
+      configMap(`${name}${page}x`, {}),
+    );
     if (pages.length > 0) {
       files.set(`${name}/pages.yaml`, pages.map((page) => JSON.stringify(page)).join("\n---\n"));
     }

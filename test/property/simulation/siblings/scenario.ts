@@ -1,4 +1,7 @@
+import { textAt } from "../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
+import { parseRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
+import { stateKeyOf } from "../family/cluster.ts";
 import { Takeovers } from "../family/takeovers.ts";
 import type { FamilyWorld } from "../family/world.ts";
 import { seededRandom } from "../random.ts";
@@ -8,6 +11,7 @@ import {
   applyChange,
   type Change,
   formatChange,
+  SIBLINGS,
   type SiblingsCommit,
   SUBJECT,
 } from "./repository.ts";
@@ -88,10 +92,8 @@ class PlayBesideSiblings {
     await this.#check();
     this.#faults.isOnDuty = true;
     for (const [index, round] of rounds.entries()) {
-      const { tip } = world.git;
       if (world.violations.length > 0) break;
-      // After a remedy, the parent would undo that commit instead of the subject's release.
-      if (isParentRollback(round.own) && tip === this.#remedy) break;
+      if (isParentRollback(round.own) && !this.#canParentUndoSubject) break;
       await this.#playRound(round, expectations[index] ?? []);
     }
     // One more commit of a sibling must not undo the subject's last step.
@@ -100,6 +102,22 @@ class PlayBesideSiblings {
     }
     world.close();
     return world;
+  }
+
+  /** Whether a rollback of the parent asks for the same in both plays. If not, the comparison ends. */
+  get #canParentUndoSubject(): boolean {
+    const { cluster, git } = this.#world;
+    // It would undo the remedy instead of the subject's release.
+    if (git.tip === this.#remedy) return false;
+    // A parent takes no second rollback while it holds back its own object, or a sibling's addition or removal.
+    const rollback = parseRollback(
+      textAt(cluster.objects.get(stateKeyOf("prod")), "data", "rollback"),
+    );
+    const [from, to] = [git.find(rollback?.from ?? ""), git.find(rollback?.to ?? "")];
+    return (
+      from?.parent.release === to?.parent.release &&
+      SIBLINGS.every((name) => from?.apps[name].isDeclared === to?.apps[name].isDeclared)
+    );
   }
 
   async #playRound(

@@ -15,7 +15,7 @@ import {
 export type Step =
   | { readonly kind: "commit"; readonly change: Change }
   | { readonly kind: "approve" | "suspend" | "resume" | "rollback"; readonly stack: Child | "prod" }
-  /** A rollback of the parent, unless it would undo a commit of the subject too. */
+  /** A rollback of the parent, unless it would undo more than the sibling's release. */
   | { readonly kind: "undo sibling" };
 
 /** One step of the subject, with what happens around it if it has siblings. */
@@ -54,6 +54,8 @@ class ScriptWriter {
   /** The stacks that a `resume` may change, once for each order. */
   readonly #held: (Child | "prod")[] = [];
   #tree: Tree;
+  /** A release of the suspended subject is no rollout of the parent, which would undo an earlier one instead. */
+  #isSuspended = false;
 
   constructor(random: Random) {
     this.#random = random;
@@ -93,7 +95,7 @@ class ScriptWriter {
     if (!isDeclared) this.#addCommit({ isDeclared: true });
     else if (held !== undefined && random.chance(0.35)) this.#addRound(() => this.#resume(held));
     else if (roll < 20) this.#addCommit(this.#drawRelease());
-    else if (roll < 42) this.#addParentRollback();
+    else if (roll < 42 && !this.#isSuspended) this.#addParentRollback();
     else if (roll < 57) {
       if (random.chance(0.7)) this.#addCommit(this.#drawRelease());
       this.#addRound(() => this.#hold("rollback", SUBJECT));
@@ -205,13 +207,16 @@ class ScriptWriter {
 
   #hold(kind: "suspend" | "rollback", stack: Child | "prod"): Step {
     this.#held.push(stack);
+    this.#isSuspended ||= kind === "suspend" && stack === SUBJECT;
     return command(kind, stack);
   }
 
   /** The subject can also leave its parent's rollback by itself. */
   #resume(stack: Child | "prod"): Step {
     this.#held.splice(this.#held.lastIndexOf(stack), 1);
-    return command("resume", stack === "prod" && this.#random.chance(0.3) ? SUBJECT : stack);
+    const resumed = stack === "prod" && this.#random.chance(0.3) ? SUBJECT : stack;
+    if (resumed === SUBJECT) this.#isSuspended = false;
+    return command("resume", resumed);
   }
 }
 

@@ -20,7 +20,7 @@ export class User {
 
   take(step: Step): void {
     if (step.kind === "commit") return this.commit(step.change);
-    if (step.kind === "undo sibling") return this.#rollBack("prod", { sparesSubject: true });
+    if (step.kind === "undo sibling") return this.#rollBack("prod", { isOnlyForTip: true });
     const { kind, stack } = step;
     if (!this.#world.cluster.objects.has(stateKeyOf(stack))) {
       return this.#world.note(`${kind} ${stack} is refused: there is no such stack`);
@@ -29,7 +29,7 @@ export class User {
       approve: () => this.#approve(stack),
       suspend: () => this.#suspend(stack),
       resume: () => this.#resume(stack),
-      rollback: () => this.#rollBack(stack, { sparesSubject: false }),
+      rollback: () => this.#rollBack(stack, { isOnlyForTip: false }),
     };
     commands[kind]();
   }
@@ -73,7 +73,7 @@ export class User {
     this.#world.changeState(stack, changes);
   }
 
-  #rollBack(stack: string, { sparesSubject }: { readonly sparesSubject: boolean }): void {
+  #rollBack(stack: string, { isOnlyForTip }: { readonly isOnlyForTip: boolean }): void {
     const world = this.#world;
     const records = parseRollouts(this.#read(stack, "rollouts"));
     const outcomes = records.map(({ commit, outcome }) => `${commit.slice(0, 3)} ${outcome}`);
@@ -89,9 +89,11 @@ export class User {
     if (choice.kind !== "chosen") return world.note(`rollback ${stack} is ${choice.kind}`);
     const { from, to } = choice.rollback;
     const text = `rollback ${stack} from ${from.slice(0, 3)} to ${to.slice(0, 3)}`;
-    const { commits, tip } = world.git;
-    const undone = commits.slice(world.git.find(to)?.index);
-    if (sparesSubject && undone.some(({ apps }) => !dequal(apps.api, tip.apps.api))) {
+    const { tip, commits } = world.git;
+    const [target, previous] = [world.git.find(to), commits.at(-2)];
+    const undoesOnlyTip =
+      from === tip.id && dequal([target?.apps, target?.parent], [previous?.apps, previous?.parent]);
+    if (isOnlyForTip && !undoesOnlyTip) {
       return world.note(`${text} is called off, because it would undo more`);
     }
     world.note(text);
