@@ -95,6 +95,8 @@ export function startProcess(options: ProcessOptions): AgentProcess {
   const schedules = new Set<() => void>();
   const manager = new Replica({
     ...ports,
+    // An internal error also reaches `onStartError`.
+    metrics: { ...ports.metrics, internalErrorCaught: () => undefined },
     mask: new OutputMask(new KnownCredentials()),
     lease: options.lease,
     schedule: {
