@@ -52,12 +52,10 @@ export async function compareChildren(
   const declaredChildren = children.filter(
     (each) => each.parent?.isRemoved !== true && isInScope(each),
   );
-  if (
-    active === undefined ||
-    declaredChildren.some(({ name }) => isInTransition(name) || isStarting(running(name)))
-  ) {
-    return "pending";
-  }
+  const isAnyStarting = declaredChildren.some(
+    ({ name }) => isInTransition(name) || isStarting(running(name)),
+  );
+  if (active === undefined || (isAnyStarting && options.cannotWait !== true)) return "pending";
   const treeBefore = await source.readRepositoryTree(before);
   const changes = new TreeChanges(treeBefore, await source.readRepositoryTree(revision));
   // A child's footprint (the paths that it reads) is known only for the active commit. If a file in

@@ -186,6 +186,7 @@ async function readSoundParts(
     ...readArgoObjects(content, options),
     defaultBranch: await readDefaultBranch(options),
     isComplete: false,
+    unparsed: [...children.unparsed, ...unparsedFiles],
   };
   return { declarations, readable: objects.flat().map(({ body }) => body) };
 }

@@ -23,6 +23,8 @@ export interface CompareOptions {
   readonly ignoresSuffix?: boolean;
   /** Whether a child counts as changed if its files differ, but are invalid or cannot be compared. */
   readonly countsUnknown?: boolean;
+  /** Whether a child that is still starting is judged by its files, so that the result is not `pending`. */
+  readonly cannotWait?: boolean;
   /** Limits the comparison to the stack's own objects and these children. */
   readonly onlyChildren?: readonly string[] | undefined;
 }

@@ -119,9 +119,15 @@ export class ParentRollbackFollower {
       const { toInputs: _, ...own } = current;
       return isFarEnough ? current : { ...own, ...targetFieldsOf(target) };
     }
-    if (undone.length > 0) return this.#rollbackOf(request, target, from);
-    const waiting = await this.#findUndoneWaiting(request, tip, from);
-    return waiting && this.#rollbackOf(request, target, waiting);
+    if (undone.length === 0) {
+      const waiting = await this.#findUndoneWaiting(request, tip, from);
+      return waiting && this.#rollbackOf(request, target, waiting);
+    }
+    // A rollout that follows a rollback may be a resume, which no undone commit has caused.
+    const mayBeResume = undone.length === 1 && records[1]?.trigger === "rollback";
+    const isUnchanged =
+      mayBeResume && !request.isTipMissing && !(await this.#hasChanged(request, from.commit));
+    return isUnchanged ? undefined : this.#rollbackOf(request, target, from);
   }
 
   #listUndone(
@@ -142,23 +148,31 @@ export class ParentRollbackFollower {
 
   /** The tip, if an undone commit has a change that the child has not begun, as behind a gate. */
   async #findUndoneWaiting(
-    { isDeclarationChanged, rollback }: ParentRollback,
+    request: ParentRollback,
     { commit: tip, newest }: ChildTip,
     last: RolloutRecord,
   ): Promise<CommitWithInputs | undefined> {
-    const { comparer, loader } = this.#deps;
+    const { loader } = this.#deps;
     if (newest === undefined) return undefined;
     const { declarations, desired } = newest.checkout;
     const commit = tip || newest.commit;
     const isLeafAtTip = commit === newest.commit && (declarations?.children.length ?? 0) === 0;
     if (isLeafAtTip && last.content === loader.digestContent(desired)) return undefined;
-    const isChanged =
-      isDeclarationChanged ||
-      (this.#sharesCommit &&
-        !isKnownUnchanged(
-          await comparer.compareCommits(rollback.to, commit, { ignoresSuffix: true }),
-        ));
-    return isChanged ? { commit, inputs: newest.inputsId } : undefined;
+    return (await this.#hasChanged(request, commit))
+      ? { commit, inputs: newest.inputsId }
+      : undefined;
+  }
+
+  /** Whether Git may have changed the child between the parent's target and `commit`. */
+  async #hasChanged(
+    { isDeclarationChanged, rollback }: ParentRollback,
+    commit: string,
+  ): Promise<boolean> {
+    if (isDeclarationChanged || !this.#sharesCommit) return isDeclarationChanged;
+    const options = { ignoresSuffix: true, cannotWait: true };
+    return !isKnownUnchanged(
+      await this.#deps.comparer.compareCommits(rollback.to, commit, options),
+    );
   }
 
   #rollbackOf(

@@ -2,7 +2,7 @@ import { declaresChildren } from "../../core/config/children/tree.ts";
 import type { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { memoizeLast } from "../../core/model/base/memoize.ts";
-import { shortCommit } from "../../core/model/base/text.ts";
+import { listText, shortCommit } from "../../core/model/base/text.ts";
 import {
   type ChildrenAhead,
   parseChildrenAhead,
@@ -35,6 +35,8 @@ import { decideWindow } from "./window-hold.ts";
 
 /** How long to wait before retrying a pinned revision that failed to load. */
 const LOAD_RETRY_MS = 10_000;
+
+const PINNED_SHOWN_MAX = 5;
 
 export interface PinDeps extends UpgradeHoldDeps {
   readonly unchanged: UnchangedCommits;
@@ -136,7 +138,11 @@ export class Pins {
   }
 
   warningsOf({ rollback }: Facts): Checkout["warnings"] {
-    return rollback === undefined ? [] : this.#rollbackReview.warningsOf(rollback);
+    if (rollback === undefined) return [];
+    const { pinned = [] } = this.#childrenAhead?.rollback ?? {};
+    const what = `it undoes the addition, removal or move of ${listText(pinned, PINNED_SHOWN_MAX)}, until Git changes that child`;
+    const ofChildren = pinned.length === 0 ? [] : [{ where: "rollback", what }];
+    return [...this.#rollbackReview.warningsOf(rollback), ...ofChildren];
   }
 
   /** When the pin may change without an event. */
@@ -233,7 +239,8 @@ export class Pins {
     if (updatedRollback !== undefined) {
       return updatedRollback.seen?.isHeld === true || rollback.seen?.isHeld === true;
     }
-    this.#setup.ports.log.info(`commit ${shortCommit(tip)} ends the rollback`, {
+    const rest = this.#deps.isKeptByChild(rollback.since) ? ", but not those of its children" : "";
+    this.#setup.ports.log.info(`commit ${shortCommit(tip)} ends the rollback${rest}`, {
       ...NOTICE,
       stack: this.#setup.config.name,
       commit: tip,

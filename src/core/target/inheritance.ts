@@ -56,7 +56,8 @@ export function inheritRollback(
     );
   if (!follows) return undefined;
   const inheritedFrom = rollback?.inheritedFrom ?? stack.parent.name;
-  return { rolledBackAt, rollback: rollback && { ...rollback, inheritedFrom }, history };
+  const own = rollback && { ...rollback, to: commit ?? rollback.to, inheritedFrom };
+  return { rolledBackAt, rollback: own, history };
 }
 
 /**

@@ -13,6 +13,7 @@ import { objectKey } from "../../model/object/object-id.ts";
 import {
   type Declaration,
   type Declarations,
+  mayBeUnreadable,
   pathsInDeclaration,
   settingsOf,
 } from "./declarations.ts";
@@ -25,16 +26,22 @@ export function overlayDeclarations(
   earlier: Declarations | undefined,
   newest: Declarations | undefined,
 ): Declarations | undefined {
-  if (earlier === undefined || newest === undefined) return earlier ?? newest;
+  if (newest === undefined) return earlier;
+  if (earlier === undefined) {
+    const { unparsed: _, ...readable } = newest;
+    return readable;
+  }
   const newestKeys = new Set(newest.children.map(keyOf));
   const earlierKeys = new Set(earlier.children.map(keyOf));
   const kept = earlier.children.filter((each) => !newestKeys.has(keyOf(each)));
+  // The files of a child that the commit seems to remove may be gone, so it gets no new commit.
+  const leaving = kept.filter((each) => !each.environment && !mayBeUnreadable(newest, each));
   // Without a child's declaration, the parent takes the declarations among that child's files for its own.
   const keptPaths = kept.flatMap(pathsInDeclaration);
   const readable = newest.children.filter(
     (each) => earlierKeys.has(keyOf(each)) || !keptPaths.some((path) => isWithin(each.file, path)),
   );
-  return {
+  const merged = {
     ...earlier,
     children: [...readable, ...kept],
     toolObjects: overlay(earlier.toolObjects, newest.toolObjects, ({ id }) => objectKey(id)),
@@ -43,6 +50,11 @@ export function overlayDeclarations(
       objectKey({ ...id, group: "" }),
     ),
   };
+  const names = new Set(readable.map(({ name }) => name));
+  return withUnreadChildren(
+    merged,
+    new Set(leaving.flatMap(({ name }) => (names.has(name) ? [] : name))),
+  );
 }
 
 function overlay<Item>(

@@ -61,14 +61,13 @@ function applicable(conditions: Partial<Record<Reason, boolean | undefined>>): r
 
 function findStackReasons(status: StackStatus): readonly Reason[] {
   const { healthChecks, hotfixes, problems, revision, rollback } = status;
-  const isOwnRollback = rollback !== undefined && rollback.inheritedFrom === undefined;
   return applicable({
     NotEnforcing: status.notEnforcing !== undefined,
     TipInvalid: isTipRejected(status),
     ManifestInvalid: problems.length > 0 && !isTipRejected(status),
     HealthCheckFailed: healthChecks?.some(({ isProgressing }) => !isProgressing),
     HealthCheckPending: healthChecks?.some(({ isProgressing }) => isProgressing),
-    RollbackRequested: isOwnRollback && revision !== rollback.to,
+    RollbackRequested: rollback !== undefined && revision !== rollback.to,
     RolledBack: rollback !== undefined,
     HeldByWindow: status.window !== undefined,
     HeldAfterUpgrade: status.heldAfterUpgrade,

@@ -8,7 +8,7 @@ import { parseRollback } from "../../../../src/core/plan/inventory/stored-rollba
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFailingParent } from "../../../support/agent/failing-parent.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
-import { stateText } from "../../../support/agent/pins.ts";
+import { requestRollback, stateText } from "../../../support/agent/pins.ts";
 
 function app(name: string, value: string) {
   return { [`apps/${name}/a.yaml`]: configMapText("a", value) };
@@ -195,6 +195,26 @@ test("while a sibling with children is rolled back, a child prunes", async () =>
   await agent.rollBack("team");
   await agent.push({ "apps/b/old.yaml": null });
   expect(agent.has("ConfigMap/b/old")).toBe(false);
+});
+
+test("a child that was only resumed since the target stays as it is", async () => {
+  const agent = await runTeams();
+  await agent.push(app("a", "2"));
+  await agent.rollBack("a");
+  await agent.push(app("b", "2"));
+  await agent.resume("a");
+  await agent.push(app("b", "3"));
+  await agent.rollBack();
+  expect(agent.values()).toEqual(["2", "2"]);
+});
+
+test("an unchanged child with children stays out of a rollback that waited for the agent", async () => {
+  const agent = await runTeams(TEAM);
+  await agent.push(app("a", "2"));
+  await agent.uninstall();
+  requestRollback(agent.cluster, "prod", agent.clock.now());
+  await agent.restart();
+  expect([agent.valueOf("a/a"), agent.statusOf("team")?.inSync]).toEqual(["1", true]);
 });
 
 test("a grandchild stays rolled back while its sibling releases, until the root is resumed", async () => {

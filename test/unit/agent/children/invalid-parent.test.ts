@@ -40,6 +40,7 @@ describe.each(["push", "restart"] as const)(
       const agent = await runParent({ ...app("a", "1"), ...app("b", "1") });
       await agent[step]({ "clusters/prod/typo.yaml": TYPO, "apps/a/a.yaml": null });
       expect(agent.deletes()).toEqual([]);
+      expect(agent.statusOf("a")?.problems[0]?.expected).toContain("no invalid file");
       await agent.push({ "clusters/prod/typo.yaml": null });
       expect(agent.has("ConfigMap/a/a")).toBe(false);
     });
