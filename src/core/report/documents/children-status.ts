@@ -15,6 +15,8 @@ export const childrenSchema = z.object({
   rolledOut: z.int(),
   /** How many still have objects to prune, or are being removed. Absent if none has. */
   pruning: z.int().optional(),
+  /** How many follow an ancestor's rollback, and are not back yet. Absent if none does. */
+  rollingBack: z.int().optional(),
   /** How many are not in sync, but still make progress by themselves. */
   progressing: z.int(),
   /** How many are out of sync only because of a rollback, a window, an upgrade of the agent or a hot-fix. */

@@ -3,6 +3,7 @@ import { countText, shortCommit } from "../../model/base/text.ts";
 import { timeText } from "../../model/base/time.ts";
 import { explainUpgradeHold, REASONS } from "../../rollout/reasons.ts";
 import { isSelfBlocker } from "../../rollout/verdict.ts";
+import type { ChildrenStatus } from "../documents/children-status.ts";
 import { countOnHold } from "../documents/children-status.ts";
 import { nameChange, nameOwnChange } from "../documents/named-commit.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
@@ -255,10 +256,7 @@ function explainProgress(stack: StackStatus, verdict: StackVerdict): string {
   const { group } = EFFECTS[reason];
   if (group === "on-hold" && verdict.hold !== undefined) return explainOwnHold(stack);
   if (group === "waiting" && children !== undefined) {
-    const { inSync, total } = children;
-    return rollback === undefined
-      ? `${verdict.hold === "window" ? "on hold" : "out of sync"} at ${commit}, ${inSync} of ${total} children in sync${onHoldCountsSuffix(children)}`
-      : `${explainRollback(rollback, false)}, ${inSync + countOnHold(children)} of ${total} children done`;
+    return explainChildren(stack, children, verdict);
   }
   const openDriftCount = drift.filter(isOpenDrift).length;
   const why =
@@ -269,6 +267,22 @@ function explainProgress(stack: StackStatus, verdict: StackVerdict): string {
   return rollback === undefined
     ? `out of sync at ${commit}${why || heldPrunesText(stack)}${skippedText(objects)}`
     : explainRollback(rollback, openDriftCount > 0) + why;
+}
+
+function explainChildren(
+  stack: StackStatus,
+  children: ChildrenStatus,
+  { hold }: StackVerdict,
+): string {
+  const { inSync, progressing, rollingBack = 0, total } = children;
+  const counts = `${inSync} of ${total} children in sync${onHoldCountsSuffix(children)}`;
+  if (stack.rollback === undefined) {
+    return `${hold === "window" ? "on hold" : "out of sync"} at ${nameChange(stack)}, ${counts}`;
+  }
+  // A child that the rollback leaves as it is may be out of sync for good.
+  return progressing + rollingBack === 0
+    ? `${explainRollback(stack.rollback, true)}, ${counts}`
+    : `${explainRollback(stack.rollback, false)}, ${inSync + countOnHold(children)} of ${total} children done`;
 }
 
 function fightText(stack: StackStatus): string {

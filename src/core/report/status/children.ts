@@ -18,6 +18,8 @@ export interface ChildState {
   readonly isRolledOut: boolean;
   readonly isPruning: boolean;
   readonly isProgressing: boolean;
+  /** Set if it follows an ancestor's rollback, and is not back yet. */
+  readonly isRollingBack?: true;
   /** Set if only a rollback, a deployment window or a hot-fix keeps it from being in sync. */
   readonly hold?: Hold | undefined;
   /** The names of its first few descendants that are not in sync. */
@@ -45,7 +47,7 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
   const isAssessed = isAtTarget(status) && rollout !== undefined;
   return {
     name,
-    ...(hold && { hold }),
+    ...(hold ? { hold } : status.rollback?.inheritedFrom && { isRollingBack: true }),
     isInSync,
     isRolledOut: isAssessed && hasRolledOutTip(status),
     // A removed child counts as pruning, except in a rollback, which keeps children with data.
@@ -70,6 +72,7 @@ export function summarizeChildren(
 ): ChildrenStatus {
   const notInSync = states.filter(({ isInSync }) => !isInSync);
   const pruningCount = states.filter(({ isPruning }) => isPruning).length;
+  const rollingBack = notInSync.filter(({ isRollingBack }) => isRollingBack).length;
   const onHold: Partial<Record<Hold, number>> = {};
   for (const { hold } of notInSync) if (hold !== undefined) onHold[hold] = (onHold[hold] ?? 0) + 1;
   return {
@@ -77,6 +80,7 @@ export function summarizeChildren(
     inSync: states.length - notInSync.length,
     rolledOut: states.filter(({ isRolledOut }) => isRolledOut).length,
     ...(pruningCount > 0 && { pruning: pruningCount }),
+    ...(rollingBack > 0 && { rollingBack }),
     progressing: notInSync.filter(({ isProgressing }) => isProgressing).length,
     ...(Object.keys(onHold).length > 0 && { onHold }),
     notInSync: notInSync

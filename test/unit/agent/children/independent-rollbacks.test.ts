@@ -5,6 +5,7 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
 import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { parseRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
+import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFailingParent } from "../../../support/agent/failing-parent.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
@@ -112,6 +113,7 @@ test("beside a broken sibling, a child goes back by one release", async () => {
   for (const value of ["1.1", "1.2", "1.3"]) await agent.pushAndWait(app("b", value));
   expect(await agent.rollBack()).toBe("rolled-back");
   expect(agent.values()).toEqual(["1", "1.2"]);
+  expect(describeState(agent.stackOf("prod").status).text).toMatch(/^rolled back to/);
 });
 
 test("a child goes back by one release, although its sibling failed each of those commits", async () => {
