@@ -113,7 +113,7 @@ export function joinQueried<Item>(
 export function findEarlierManifest(
   ref: ObjectRef,
   commit: string,
-  context: PlanContext,
+  context: Pick<PlanContext, "snapshot">,
 ): Queried<EarlierManifest | undefined> {
   const value = context.snapshot.earlierManifests.get(manifestAtKey(objectKey(ref.id), commit));
   return { value, queries: value === undefined ? [{ type: "manifest-at", ref, commit }] : [] };

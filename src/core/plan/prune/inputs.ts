@@ -9,13 +9,14 @@ import { findCycleBreakers, findOrphanCycles } from "./cycles.ts";
 import { explainUnconfirmedHooks, isUninstall } from "./delete-hooks.ts";
 import {
   findLiveDependents,
+  mayBePruned,
   type Orphan,
   withFinalizerWaits,
   withoutOrderingEdgesOf,
 } from "./dependents.ts";
 import { findUnreadySuccessor } from "./handover.ts";
 import { withoutKeptDependents } from "./kept-dependents.ts";
-import { type ConfirmationRequest, findConfirmationRequest } from "./limit.ts";
+import { type ConfirmationRequest, countPrunes, findConfirmationRequest } from "./limit.ts";
 import { findOtherStackUses } from "./other-stacks.ts";
 import { hasUnrecordedPassword } from "./removal.ts";
 import { createUnfinishedRolloutFinder, findHeldBehind } from "./unfinished-rollouts.ts";
@@ -89,7 +90,7 @@ export function buildPruneInputs(
       return findCycleBreakers(new Map(waits), context.snapshot.otherStacks.all());
     }),
     orderError: dependents.problem,
-    queries,
+    queries: [...queries, ...countPrunes(orphans.filter(mayBePruned), context.snapshot).queries],
     ...describeHookHolds(orphans, context),
     findUsingRollout: ({ key, object }) =>
       addressSuccessors.has(key)

@@ -2,15 +2,18 @@ import { retentionOf } from "../../manifests/hooks/retention.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { compareText, countText, listText } from "../../model/base/text.ts";
-import { isTerminating } from "../../model/object/live-object.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { createdAt, isTerminating } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import { findEarlierManifest, type Queried } from "../context/plan-context.ts";
+import { findLastWrite } from "../inventory/last-write.ts";
 import { PRUNE_TRAILER } from "../inventory/state-config-map.ts";
 import type { StackDeletions } from "../model/family.ts";
-import type { Plan } from "../model/plan.ts";
+import type { Plan, Query } from "../model/plan.ts";
 import { findLive, type Snapshot, type StackRules } from "../model/snapshot.ts";
 import { findMissingConfirmation, isConfirmed } from "../policy/confirmation.ts";
 import { mayBePruned, type Orphan } from "./dependents.ts";
-import { findAbandonedData, isAbsentOrNewer } from "./removal.ts";
+import { findAbandonedData } from "./removal.ts";
 
 type CountedOrphan = Pick<Orphan, "ref" | "object">;
 type PruneLimit = Pick<StackRules["prune"], "objectsMax" | "percentMax">;
@@ -59,7 +62,7 @@ function findCause(
   const stack = rules.name;
   const ownCause = explainOwnCause(orphans, snapshot);
   if (ownCause !== undefined) return { text: ownCause, stack };
-  const count = countPrunes(orphans.filter(mayBePruned), snapshot);
+  const count = countPrunes(orphans.filter(mayBePruned), snapshot).value;
   if (count === 0) return undefined;
   if (desired.manifests.length === 0 && desired.hasChildren !== true && !family?.removal) {
     return { text: "Git contains no objects", stack };
@@ -112,9 +115,11 @@ function explainOwnCause(orphans: readonly Orphan[], snapshot: Snapshot): string
 function explainAbandonedData(orphans: readonly Orphan[], snapshot: Snapshot): string | undefined {
   const [holder] = findAbandonedData(orphans, snapshot);
   if (holder === undefined) return undefined;
-  return snapshot.family?.removal === undefined
-    ? `${holder.key} holds data, and Git has none of the objects that were applied with it`
-    : `stack ${snapshot.rules.name} was removed, and ${holder.key} holds data`;
+  const { removal, replacement: next } = snapshot.family ?? {};
+  const risk = next ? `. If stack ${next.stack} is held as a move, confirming starts it empty` : "";
+  return removal === undefined
+    ? `${holder.key} holds data, and Git has none of the objects that were applied with it${risk}`
+    : `stack ${snapshot.rules.name} was removed, and ${holder.key} holds data${risk}`;
 }
 
 /** The members on which the limit's percentage is based. Confirmed orphans are as good as gone. */
@@ -162,7 +167,7 @@ export function countPlannedPrunes({ orphans, revision }: Plan, snapshot: Snapsh
   });
   const unreadableCount = prunable.length - readable.length;
   return {
-    orphans: countPrunes(readable, snapshot) + unreadableCount,
+    orphans: countPrunes(readable, snapshot).value + unreadableCount,
     deletions: prunable.length,
     members: countMembers(snapshot),
   };
@@ -172,15 +177,15 @@ export function countPlannedPrunes({ orphans, revision }: Plan, snapshot: Snapsh
  * Counts the orphans for the prune limit. Those that need their own confirmation are left out, so
  * that they cannot push the count over the limit and hold the others.
  */
-function countPrunes(prunable: readonly CountedOrphan[], snapshot: Snapshot): number {
-  const toDelete = prunable.filter(
+export function countPrunes(all: readonly CountedOrphan[], snapshot: Snapshot): Queried<number> {
+  const toDelete = all.filter(
     ({ object }) =>
       !isTerminating(object) &&
       !isConfirmed(object, snapshot) &&
       retentionOf(object, snapshot.rules.profile) !== "disposable" &&
       findMissingConfirmation(object, snapshot) === undefined,
   );
-  return withoutReplaced(toDelete, snapshot).length;
+  return countUnreplaced(toDelete, snapshot);
 }
 
 /**
@@ -199,27 +204,42 @@ const KUSTOMIZE_HASH = /-[24-9bcdfghkmt]{10}$/;
 const GENERATED_SUFFIX = /[-.](?:[a-z]*\d[a-z\d]*|[a-f]{5,})(?:[-.]\d+)*$/;
 
 /**
- * Leaves out the orphans that Git has replaced with an object whose name differs only in its
+ * Counts the orphans that Git has not replaced with an object whose name differs only in its
  * suffix. With kustomize's hash as the suffix, one new object replaces all such orphans. Other
  * suffixes may just number separate objects, so each new object then replaces only one orphan.
  */
-function withoutReplaced(
-  orphans: readonly CountedOrphan[],
-  snapshot: Snapshot,
-): readonly CountedOrphan[] {
-  const matchedManifests = new Set<Manifest>();
-  return orphans.filter(({ ref, object }) => {
-    const stem = stemOf(ref.id);
-    if (stem === "") return true;
-    const sameStemManifests =
-      snapshot.memos.call(groupByStem, snapshot.desired.manifests).get(stem) ?? [];
-    if (KUSTOMIZE_HASH.test(ref.id.name)) return sameStemManifests.length === 0;
-    const successor = sameStemManifests.find(
-      (each) => !matchedManifests.has(each) && isAbsentOrNewer(each, object, snapshot),
-    );
-    if (successor !== undefined) matchedManifests.add(successor);
-    return successor === undefined;
+function countUnreplaced(orphans: readonly CountedOrphan[], snapshot: Snapshot): Queried<number> {
+  const queries: Query[] = [];
+  /** Whether an object in Git is yet to be created, or was created by a commit that lacks the orphan. */
+  function replaces(live: JsonObject | undefined, { ref, object }: CountedOrphan): boolean {
+    const write = live && findLastWrite(live, snapshot.rules);
+    if (live === undefined || write === undefined) return live === undefined;
+    // After a second write, the object no longer shows which commit created it.
+    if (write.atMs > Date.parse(createdAt(live)) || byAge(live, object) <= 0) return false;
+    if (write.commit === snapshot.desired.revision) return true;
+    const earlier = findEarlierManifest(ref, write.commit, { snapshot });
+    queries.push(...earlier.queries);
+    return earlier.value === "lost";
+  }
+  const unreplaced = [...groupBy(orphans, ({ ref }) => stemOf(ref.id))].flatMap(([stem, group]) => {
+    if (stem === "") return group;
+    const manifests = snapshot.memos.call(groupByStem, snapshot.desired.manifests).get(stem) ?? [];
+    // Only the newest is tried. If it was in Git beside an orphan, the older ones were too.
+    const unmatched = manifests.map(({ id }) => findLive(objectKey(id), snapshot)).toSorted(byAge);
+    const newestFirst = group.toSorted((a, b) => byAge(b.object, a.object));
+    return newestFirst.filter((orphan) => {
+      if (KUSTOMIZE_HASH.test(orphan.ref.id.name)) return manifests.length === 0;
+      const isReplaced = unmatched.length > 0 && replaces(unmatched.at(-1), orphan);
+      if (isReplaced) unmatched.pop();
+      return !isReplaced;
+    });
   });
+  return { value: unreplaced.length, queries };
+}
+
+/** Sorts older objects first, and those that do not exist yet last. */
+function byAge(a: JsonObject | undefined, b: JsonObject | undefined): number {
+  return a && b ? compareText(createdAt(a), createdAt(b)) : Number(!a) - Number(!b);
 }
 
 function groupByStem(manifests: readonly Manifest[]): ReadonlyMap<string, readonly Manifest[]> {

@@ -60,7 +60,7 @@ export function findAbandonedData(
   );
 }
 
-export function isAbsentOrNewer({ id }: Manifest, orphan: JsonObject, snapshot: Snapshot): boolean {
+function isAbsentOrNewer({ id }: Manifest, orphan: JsonObject, snapshot: Snapshot): boolean {
   const live = findLive(objectKey(id), snapshot);
   return live === undefined || createdAt(live) > createdAt(orphan);
 }

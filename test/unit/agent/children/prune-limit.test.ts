@@ -1,8 +1,11 @@
 import { expect, test } from "vitest";
-import { textAt } from "../../../../src/core/model/object/json.ts";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import { objectAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { createdAt, idOf } from "../../../../src/core/model/object/live-object.ts";
 import { live } from "../../../support/agent/child-removal.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { withStatus } from "../../../support/agent/server-side-apply.ts";
 
 function objects(stack: string, count: number, isRemoved = false) {
   return Object.fromEntries(
@@ -114,4 +117,56 @@ test("a confirmation of the parent does not cover the deletions that a later com
   await agent.restart(without("c", 12));
   await agent.clock.advance(10_000);
   expect(["a", "b", "c"].filter((name) => agent.has(`ConfigMap/${name}/${name}0`))).toEqual(["c"]);
+});
+
+/** The ConfigMaps `mail-<first>` to `mail-<last>` of the child `a`. `null` removes them. */
+function numbered(first: number, last: number, value: string | null = "1") {
+  const names = Array.from({ length: last - first + 1 }, (_, index) => `mail-${first + index}`);
+  return Object.fromEntries(
+    names.map((name) => [`apps/a/${name}.yaml`, value && configMapText(name, value)]),
+  );
+}
+
+/** The fake server dates every write to this time, and sets no creation time. */
+const WRITTEN_AT = "2026-01-01T00:00:00Z";
+
+function dateNewObjects({ cluster }: Agent, creationTimestamp: string): void {
+  for (const object of cluster.objects.values()) {
+    if (!idOf(object).name.startsWith("mail-") || createdAt(object) !== "") continue;
+    const metadata = { ...objectAt(object, "metadata"), creationTimestamp };
+    cluster.put(withStatus({ ...object, metadata }, {}));
+  }
+}
+
+test.each([
+  ["only drops", {}, WRITTEN_AT],
+  ["changes the newer ones and drops", numbered(13, 24, "2"), "2025-06-01T00:00:00Z"],
+])(
+  "a commit that %s the older of two batches of numbered objects is held",
+  async (_, changes, time) => {
+    const agent = await runParent(numbered(1, 12));
+    dateNewObjects(agent, "2025-01-01T00:00:00Z");
+    await agent.push(numbered(13, 24));
+    dateNewObjects(agent, time);
+    await agent.push({ ...numbered(1, 12, null), ...changes });
+    await agent.restart(objects("b", 1));
+    expect(pruned(agent)).toEqual([]);
+    expect(reasonOf(agent, "a")).toContain("(12 objects of 24)");
+  },
+);
+
+test("replaced objects do not count after their successors exist, a later commit and a restart", async () => {
+  const agent = await runParent(numbered(1, 12));
+  dateNewObjects(agent, "2025-01-01T00:00:00Z");
+  agent.cluster.onRequest = (line) => {
+    if (line.startsWith("delete ")) throw new ClusterError("throttled", "busy");
+  };
+  await agent.push({ ...numbered(1, 12, null), ...numbered(13, 24) });
+  dateNewObjects(agent, WRITTEN_AT);
+  await agent.push({ "apps/a/other.yaml": configMapText("other", "1") });
+  await agent.restart();
+  expect(agent.has("ConfigMap/a/mail-1")).toBe(true);
+  agent.cluster.onRequest = () => undefined;
+  await agent.clock.advance(120_000);
+  expect(agent.statusOf("a")?.orphans).toEqual([]);
 });
