@@ -3,7 +3,7 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import { environmentKeyOf } from "../../core/config/environments/settings.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
-import { idOf, labelOf } from "../../core/model/object/live-object.ts";
+import { createdAt, idOf, labelOf } from "../../core/model/object/live-object.ts";
 import { type ObjectId, objectKey } from "../../core/model/object/object-id.ts";
 import { readRecordedChild } from "../../core/plan/inventory/child-record.ts";
 import { PRUNE_TRAILER } from "../../core/plan/inventory/state-config-map.ts";
@@ -19,6 +19,9 @@ import type { StackLookup } from "./removal-holds.ts";
 import { orphansOf } from "./running-stack.ts";
 
 type LeftData = ReturnType<typeof findLeftData>[number];
+
+/** The children of one push do not all start in the same second. */
+const SAME_PUSH_MS = 5_000;
 
 /**
  * What holds a new child that would start with empty copies of another stack's data, as after a folder
@@ -56,30 +59,51 @@ export function findMoveWaits(
   });
 }
 
-/** An orphan of `old` whose data `child` would not get, unless a user has confirmed its prune. */
+/** An orphan of `old` whose data `child` would not get. Not if it is confirmed, or has a likelier successor. */
 export function findProbableMove(
   old: StackConfig,
   child: StackConfig,
   lookup: StackLookup,
 ): LeftData | undefined {
-  const [from, to] = [lookup.running(old.name), lookup.running(child.name)];
-  const orphans = orphansOf(from);
-  if (from === undefined || to === undefined || orphans.length === 0) return undefined;
-  const data = mayMove(old, child) ? findNewData(child, lookup) : undefined;
-  if (data === undefined) return undefined;
+  const from = lookup.running(old.name);
+  const orphans = { name: old.helm.releaseName, items: orphansOf(from) };
+  if (orphans.items.length === 0) return undefined;
+  const ids = { ...orphans, items: orphans.items.map(idOf) };
+  const family = lookup.index().byRoot.get(rootNameOf(old)) ?? [];
   function isInGit(id: ObjectId): boolean {
-    return (lookup.index().byRoot.get(rootNameOf(old)) ?? []).some(({ name }) => {
+    return family.some(({ name }) => {
       const manifests = lookup.running(name)?.source.active?.desired.manifests;
       return manifests !== undefined && lookup.memos.call(keysOf, manifests).has(objectKey(id));
     });
   }
-  const name = old.helm.releaseName;
-  const left = findLeftData({ name, items: orphans.map(idOf) }, data).find(
-    ({ from: id }) => !from.planning.lastPlan?.confirmedKeys.has(objectKey(id)) && !isInGit(id),
-  );
-  const all = { ...data, items: to.source.active?.desired.manifests ?? [] };
-  const isRemoved = old.parent?.isRemoved === true;
-  return left && isSameApplication({ name, items: orphans }, all, isRemoved) ? left : undefined;
+  function match(other: StackConfig) {
+    const data = mayMove(old, other) ? findNewData(other, lookup) : undefined;
+    const left = data === undefined ? [] : findLeftData(ids, data);
+    if (left.length === 0) return undefined;
+    const items = lookup.running(other.name)?.source.active?.desired.manifests ?? [];
+    const all = { name: other.helm.releaseName, items };
+    if (!isSameApplication(orphans, all, old.parent?.isRemoved === true)) return undefined;
+    return { left, names: findLeftData(ids, all).length, gapMs: measureGapMs(old, other, lookup) };
+  }
+  const own = match(child);
+  return own?.left.find(({ from: id }) => {
+    if (from?.planning.lastPlan?.confirmedKeys.has(objectKey(id)) || isInGit(id)) return false;
+    const matches = family.flatMap((each) => match(each) ?? []);
+    const rivals = matches.filter(({ left }) => left.some((each) => each.from === id));
+    const gapMaxMs = Math.min(...rivals.map(({ gapMs }) => gapMs)) + SAME_PUSH_MS;
+    const hasBetter = rivals.some(({ gapMs, names }) => gapMs <= gapMaxMs && names > own.names);
+    return own.gapMs <= gapMaxMs && !hasBetter;
+  });
+}
+
+/** The time between the commit that dropped the data and the arrival of `child`; 0 if it is unknown. */
+function measureGapMs(old: StackConfig, child: StackConfig, lookup: StackLookup): number {
+  const [drop, change] = [old, child].map(({ name }) => lookup.running(name)?.rollouts.lastChange);
+  if (drop?.commit === undefined || drop.commit === change?.commit) return 0;
+  const addedAt = createdAt(lookup.stateConfigMapOf(child.name) ?? {}) || change?.status?.seenAt;
+  const gapMs = Date.parse(addedAt ?? "") - Date.parse(drop.status?.seenAt ?? "") || 0;
+  // A stack that is still in Git may have dropped the data before its last change.
+  return old.parent?.isRemoved === true ? Math.abs(gapMs) : Math.max(0, gapMs);
 }
 
 function mayMove(old: StackConfig, child: StackConfig): boolean {

@@ -136,6 +136,56 @@ test.each([
   expect(agent.has("StatefulSet.apps/new/db")).toBe(true);
 });
 
+describe("a copy of a database whose folder is renamed", () => {
+  const FILES = [database(), configMapText("a", "1"), configMapText("b", "1")];
+  const RENAME = { ...folder("old"), ...folder("new", ...FILES) };
+
+  async function rename(changes = {}) {
+    const agent = await runParentWithStatefulSets(folder("old", ...FILES));
+    await agent.deploy({ ...RENAME, ...changes });
+    return agent;
+  }
+
+  test.each(["deploy", "restart"] as const)("is installed if a later %s adds it", async (step) => {
+    const agent = await rename();
+    await agent.deploy(folder("new", database(), configMapText("a", "2")));
+    await agent[step](folder("copy", ...FILES));
+    await agent.wait();
+    expect(agent.has("StatefulSet.apps/copy/db")).toBe(true);
+    expect(writesIn(agent, "new")).toEqual([]);
+    expect(agent.deletes()).toEqual([]);
+  });
+
+  test("is installed if the same commit adds it, and it matches less well", async () => {
+    const agent = await rename(folder("copy", database(), configMapText("a", "1")));
+    expect(agent.has("StatefulSet.apps/copy/db")).toBe(true);
+    expect(writesIn(agent, "new")).toEqual([]);
+  });
+
+  test("is held too if nothing tells the two apart", async () => {
+    const agent = await rename(folder("copy", ...FILES));
+    await agent.restart();
+    await agent.wait();
+    expect(writesIn(agent, "copy")).toEqual([]);
+    expect(writesIn(agent, "new")).toEqual([]);
+  });
+});
+
+test("the old stack's request for a confirmation names the child that would start empty", async () => {
+  const agent = await runParentWithStatefulSets(folder("old", database()));
+  await agent.deploy({ ...folder("old"), ...folder("new", database()) });
+  expect(agent.statusOf("old").orphans[0]?.reason).toContain(
+    "If stack new is held as a move, confirming starts it empty",
+  );
+});
+
+test("each of two children that share out a removed child's data is held", async () => {
+  const agent = await runParentWithStatefulSets(folder("old", database(), CLAIM));
+  await agent.deploy({ ...folder("old"), ...folder("new", database()) });
+  await agent.deploy(folder("files", CLAIM));
+  expect(holdOf(agent, "files")).toContain("PersistentVolumeClaim/old/data");
+});
+
 test("a database that leaves a child for a new folder is held", async () => {
   const agent = await runParent(folder("old", OPERATOR_DATABASE, configMapText("a", "1")));
   await agent.push({
