@@ -144,9 +144,7 @@ async function hasEarlierOverride(
       all.slice(0, index + 1).every(({ id }) => !started.has(id)),
   );
   if (found === undefined) return false;
-  if (!declaresChildren(config)) {
-    return records[0]?.trigger !== "rollback" || records[1]?.content !== content;
-  }
+  if (!declaresChildren(config)) return true;
   const before = { commit: found.id, inputs: candidate.inputs };
   return isKnownUnchanged(await comparer.compare(before, candidate, { countsUnknown: true }));
 }

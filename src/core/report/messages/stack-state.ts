@@ -3,7 +3,6 @@ import { countText, shortCommit } from "../../model/base/text.ts";
 import { timeText } from "../../model/base/time.ts";
 import { explainUpgradeHold, REASONS } from "../../rollout/reasons.ts";
 import { isSelfBlocker } from "../../rollout/verdict.ts";
-import type { ChildrenStatus } from "../documents/children-status.ts";
 import { countOnHold } from "../documents/children-status.ts";
 import { nameChange, nameOwnChange } from "../documents/named-commit.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
@@ -271,7 +270,7 @@ function explainProgress(stack: StackStatus, verdict: StackVerdict): string {
 
 function explainChildren(
   stack: StackStatus,
-  children: ChildrenStatus,
+  children: NonNullable<StackStatus["children"]>,
   { hold }: StackVerdict,
 ): string {
   const { inSync, progressing, rollingBack = 0, total } = children;

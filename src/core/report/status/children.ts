@@ -47,7 +47,7 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
   const isAssessed = isAtTarget(status) && rollout !== undefined;
   return {
     name,
-    ...(hold ? { hold } : status.rollback?.inheritedFrom && { isRollingBack: true }),
+    ...describeHold(hold, status),
     isInSync,
     isRolledOut: isAssessed && hasRolledOutTip(status),
     // A removed child counts as pruning, except in a rollback, which keeps children with data.
@@ -58,6 +58,14 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
       .flatMap((each) => [...(each.below ?? []), each.name])
       .slice(0, DESCENDANT_NAMES_MAX),
   };
+}
+
+function describeHold(
+  hold: Hold | undefined,
+  { rollback }: StackStatus,
+): Pick<ChildState, "hold" | "isRollingBack"> {
+  if (hold !== undefined) return { hold };
+  return rollback?.inheritedFrom === undefined ? {} : { isRollingBack: true };
 }
 
 /** A rollback or a deployment window pins a stack to a revision before its newest commit (`tip`). */
