@@ -1,6 +1,9 @@
 import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import type { HealthConfig, StackConfig } from "../../core/config/agent-config.ts";
-import type { Declarations } from "../../core/config/children/declarations.ts";
+import {
+  type Declarations,
+  scanUnreadDeclaration,
+} from "../../core/config/children/declarations.ts";
 import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import type { Digests } from "../../core/manifests/inputs/render-digest.ts";
 import {
@@ -113,7 +116,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     ].slice(0, PROBLEMS_MAX);
     return {
       ...secretValues.maskMessages({ ok: false, problems, skippedInputs, retryAtMs } as const),
-      ...(await readSoundParts(fullContent, options, secretValues)),
+      ...(await readSoundParts({ ...fullContent, problems }, options, secretValues)),
     };
   }
   const { skipped } = assembly.value;
@@ -166,7 +169,7 @@ async function readSoundParts(
   options: CheckOutOptions,
   secrets: SecretValues,
 ): Promise<Pick<Extract<CheckOutResult, { ok: false }>, "declarations" | "readable">> {
-  const { children, objects, unparsedFiles } = content;
+  const { children, objects, problems, unparsedFiles } = content;
   if (options.children === undefined || unparsedFiles === undefined) return {};
   function isPermitted(documents: Partial<ParsedContent["children"]>): boolean {
     return findProjectViolations({ ...NO_CONTENT.children, ...documents }, options).length === 0;
@@ -186,7 +189,11 @@ async function readSoundParts(
     ...readArgoObjects(content, options),
     defaultBranch: await readDefaultBranch(options),
     isComplete: false,
-    unparsed: [...children.unparsed, ...unparsedFiles],
+    unparsed: [
+      ...children.unparsed,
+      ...unparsedFiles,
+      ...problems.map(({ where }) => scanUnreadDeclaration(where.replace(/(?::\d+)+$/, ""), "")),
+    ],
   };
   return { declarations, readable: objects.flat().map(({ body }) => body) };
 }
