@@ -140,7 +140,7 @@ export async function checkOutForCluster(
   preview: PreviewSource,
 ): ReturnType<typeof checkOutAsInstallAndUpgrade> {
   const problems = stack.parent?.invalid?.problems;
-  if (problems !== undefined) return { ok: false, problems };
+  if (problems !== undefined) return { ok: false, problems, skippedInputs: [] };
   const inspector = await context.inspect(config);
   const resources = new Map((await inspector.listResources()).map((each) => [kindKey(each), each]));
   const asStack = inspector.clusterAs(stack.serviceAccount);

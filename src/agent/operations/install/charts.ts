@@ -3,7 +3,6 @@ import type { Declarations } from "../../../core/config/children/declarations.ts
 import { helmRecordSettingsOf } from "../../../core/config/helm-records.ts";
 import type { LookupRequest } from "../../../core/manifests/render/lookup.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
-import type { Parsed } from "../../../core/model/base/problem.ts";
 import { idOfSelection, objectKey } from "../../../core/model/object/object-id.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import type { ScopedCluster } from "../../runtime/access/scoped-cluster.ts";
@@ -39,7 +38,7 @@ export async function checkOutAsInstallAndUpgrade(
   stack: StackConfig,
   cluster: ScopedCluster,
   checkOut: (release: CheckOutOptions["release"]) => Promise<CheckOutResult>,
-): Promise<Parsed<ChartReads & Rendered>> {
+): Promise<{ ok: true; value: ChartReads & Rendered } | Exclude<CheckOutResult, { ok: true }>> {
   const reader = new LookupReader(stack, cluster);
   const lookups = new Lookups({ reader, where: stack.source.path, toleratesDenials: true }, []);
   let hasChart = false;
@@ -51,15 +50,12 @@ export async function checkOutAsInstallAndUpgrade(
     });
   }
   const install = await checkOutAt(1);
-  if (!hasChart) {
-    if (!install.ok) return install;
-    const { desired, declarations } = install.value;
-    return { ok: true, value: { desired, declarations } };
-  }
-  const [first, second] = [install, await checkOutAt(2)].flatMap((each) =>
-    each.ok ? [each.value] : [],
-  );
-  if (first === undefined) return { ok: false, problems: install.ok ? [] : install.problems };
+  const upgrade = hasChart ? await checkOutAt(2) : install;
+  const result = install.ok || !upgrade.ok ? install : upgrade;
+  if (!result.ok) return result;
+  const [first, second] = [result.value, install.ok && upgrade.ok && upgrade.value];
+  const { declarations } = first;
+  if (!hasChart) return { ok: true, value: { desired: first.desired, declarations } };
   const allowedLookups: LookupRequest[] = [];
   for (const call of lookups.responses) {
     const id = idOfSelection(call);
@@ -68,7 +64,6 @@ export async function checkOutAsInstallAndUpgrade(
     if (cluster.policy.denyLookup(scopedId, isNamespaced) === undefined) allowedLookups.push(call);
   }
   const desired = second ? mergeDesiredStates(first.desired, second.desired) : first.desired;
-  const { declarations } = first;
   const hasHelmRecords = (await readHelmRecord(stack, cluster)) !== undefined;
   return { ok: true, value: { desired, declarations, lookups: allowedLookups, hasHelmRecords } };
 }

@@ -9,13 +9,14 @@ import { recordedDeclarationOf } from "../../../core/config/children/record.ts";
 import { findChildrenFromState } from "../../../core/config/children/recorded.ts";
 import type { StackTree } from "../../../core/config/children/tree.ts";
 import type { LiveArgo } from "../../../core/config/surroundings/objects.ts";
-import { SourceError } from "../../../core/model/base/errors.ts";
-import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
+import { ClusterError, SourceError, tolerate } from "../../../core/model/base/errors.ts";
+import type { Problem } from "../../../core/model/base/problem.ts";
 import type { RecordedChild } from "../../../core/plan/inventory/child-record.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import type { PreviewSource } from "../../arguments/command.ts";
 import { checkOutForCluster, checkOutOffline } from "../checkouts.ts";
 import type { CommandContext } from "../command-context.ts";
+import { addLastValid } from "./recorded.ts";
 
 /**
  * The stacks that Git declares, with each parent pinned to the commit that declares its children.
@@ -26,9 +27,9 @@ export interface DeclaredStacks {
   readonly stacks: readonly StackConfig[];
   /** The ref, folder or commit that each parent and child reads, by stack name. */
   readonly previews: ReadonlyMap<string, PreviewSource>;
-  /** The errors of each parent that failed to render, by stack name. Its children are unknown. */
+  /** The errors of each parent that failed to render, by stack name. */
   readonly failures: ReadonlyMap<string, SourceError | readonly Problem[]>;
-  /** What each parent that rendered declares. */
+  /** What each parent declares. For an invalid one, that includes the last valid declarations. */
   readonly declarations: readonly Declarations[];
   readonly declarationsOf: (stack: StackConfig) => Declarations | undefined;
   readonly family: DeclaredFamily;
@@ -85,9 +86,7 @@ export async function findDeclaredStacks(
     if (stack.name === childRef?.child) return { ref: childRef.ref };
     return (stack.parent.sharesCommit ? previews.get(stack.parent.name) : undefined) ?? {};
   }
-  async function render(
-    parent: StackConfig,
-  ): Promise<Parsed<{ readonly declarations?: Declarations | undefined }>> {
+  async function render(parent: StackConfig) {
     const initialPreview = initialPreviewOf(parent);
     const source = context.openSource(config, parent, initialPreview);
     sources.push(source);
@@ -114,13 +113,16 @@ export async function findDeclaredStacks(
     async (parent) => {
       try {
         const result = await render(parent);
-        declared.set(parent.name, result.ok ? result.value.declarations : undefined);
-        if (result.ok) {
-          failures.delete(parent.name);
-          await readLiveArgo(findNamespaceToRead(parent, result.value.declarations));
-          return result.value.declarations;
+        if (result.ok) failures.delete(parent.name);
+        else failures.set(parent.name, result.problems);
+        let found = result.ok ? result.value.declarations : undefined;
+        if (!result.ok && isOffline !== true) {
+          const completion = addLastValid(parent, result.declarations, config, context);
+          found = await completion.catch(tolerate(ClusterError, "forbidden"));
         }
-        failures.set(parent.name, result.problems);
+        declared.set(parent.name, found);
+        await readLiveArgo(findNamespaceToRead(parent, found));
+        return found;
       } catch (error) {
         if (!(error instanceof SourceError)) throw error;
         // Store the error as the tip, so that later reads of this parent fail too. If a later read

@@ -3,6 +3,7 @@ import { findChildrenFromState } from "../../../core/config/children/recorded.ts
 import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
+import { describeValidationError } from "../../../core/report/messages/errors.ts";
 import type { CommandOptions, PreviewSource } from "../../arguments/command.ts";
 import { showValidationErrors } from "../../output/errors.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -97,6 +98,13 @@ export async function withSelectedStacksOf(
         previewedStacks.some((each) => declaresChildren(each) && !selectedRootNames.has(each.name))
       ) {
         return await selectAndUse(config.stacks.filter(({ name }) => selectedRootNames.has(name)));
+      }
+      // A selected parent shows its errors itself.
+      for (const stack of new Set(selected.value.flatMap(({ parent }) => parent?.lineage ?? []))) {
+        const failure = declared?.failures.get(stack) ?? [];
+        if (failure instanceof SourceError || selected.value.some(({ name }) => name === stack))
+          continue;
+        for (const each of failure) context.log.warn(describeValidationError(each), { stack });
       }
       return await use({
         ...loaded,

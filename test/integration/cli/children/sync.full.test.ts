@@ -104,3 +104,50 @@ test("sync and wait get their result from a running agent, also for a child that
   agent.signal("SIGTERM");
   await agent.exited;
 });
+
+const MANUAL = { source: { path: "manual" }, namespace: "manual", createNamespace: true };
+const MANUAL_FILES = {
+  "clusters/prod/manual.yaml": stackDocument("manual", { ...MANUAL, apply: { manual: true } }),
+  "manual/settings.yaml": settings("1"),
+};
+const TYPO = { "clusters/prod/own.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata: {" };
+const FAILED_RENDER = { "clusters/prod/kustomization.yaml": "resources: [missing.yaml]" };
+
+test.each([
+  { failure: "has a typo", files: TYPO },
+  { failure: "cannot be rendered", files: FAILED_RENDER },
+])("plan and sync see the children of a parent that $failure", async ({ files }) => {
+  const { commit, run, runJson } = await openFamilyWorkspace();
+  await commit(MANUAL_FILES);
+  await run("sync");
+  const tip = await commit({ ...files, "apps/web/settings.yaml": settings("2") });
+
+  const plan = await runJson("plan");
+  expect(plan).toMatchObject({ code: 2, names: [...ALL, "manual"].toSorted() });
+  expect(plan.stacks["prod"]?.problems).toHaveLength(1);
+  expect(plan.stacks["web"]).toMatchObject({ revision: tip, problems: [] });
+  expect(plan.stacks["db"]).toMatchObject({ revision: tip, problems: [], orphans: [] });
+  expect(await run("validate")).toMatchObject({ code: 2 });
+
+  const approval = await run(`sync --stack manual --commit ${tip}`);
+  expect(approval.code).toBe(0);
+  expect(approval.stderr).toContain("clusters/prod/");
+});
+
+test("an agent takes the approval of a child that was added while its parent was invalid", async () => {
+  const { commit, folder, run, runJson } = await openFamilyWorkspace();
+  await run("sync");
+  await commit({ ...TYPO, ...MANUAL_FILES });
+  expect((await runJson("plan manual")).stacks["manual"]?.problems).toEqual([]);
+  const agent = startLockstep(["run"], { folder });
+  await eventually("the child waits", async () => /manual: .*approval/.test(agent.output()));
+
+  // Now only the child's record has its declaration.
+  const tip = await commit({ ...FAILED_RENDER, "manual/settings.yaml": settings("2") });
+  expect(await runJson(`sync --stack manual --commit ${tip} --timeout 30s`)).toMatchObject({
+    code: 0,
+    stacks: { manual: { revision: tip, inSync: true } },
+  });
+  agent.signal("SIGTERM");
+  await agent.exited;
+});
