@@ -1,6 +1,7 @@
 import { permissionsOf, type StackContent } from "../../../agent/operations/install/permissions.ts";
 import { readOrElse } from "../../../agent/runtime/reads.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import { declaresChildren } from "../../../core/config/children/tree.ts";
 import {
   type Installation,
   installName,
@@ -102,9 +103,19 @@ export async function deriveRoles(
   const { config, context } = stacksByRef;
   const inspector = await context.inspect(config);
   const stacks = await stacksByRef.list(refs);
-  const results = await Promise.all(
-    stacks.map(async (stack) => readStackContents(stack, refs, stacksByRef)),
-  );
+  const removed = await readRemovedChildren(stacks, stacksByRef);
+  async function read(stack: StackConfig) {
+    const result = await readStackContents(stack, refs, stacksByRef);
+    // A child without a known declaration would lose its rights.
+    const hasUnknownChild = removed.some((each) => each.stack.parent?.name === stack.name);
+    if (result.ok || refs.length > 0 || hasUnknownChild) return result;
+    const running = await readRunningCommit(stack.name, stacksByRef);
+    if (running === "" || !declaresChildren(stack)) return result;
+    const cause = result.problems.map(describeValidationError).join("; ");
+    context.log.warn(`stack ${stack.name} is invalid, so its last valid commit is used: ${cause}`);
+    return readStackContents(stack, [running], stacksByRef);
+  }
+  const results = await Promise.all(stacks.map(read));
   const rollbackContents = await readRollbackContents(stacks, stacksByRef);
   const unrendered = stacks.flatMap((stack, index) => {
     const result = results[index];
@@ -119,7 +130,7 @@ export async function deriveRoles(
     ...rendered,
     ...rollbackContents,
     ...(await readAsEmptyStacks(unrenderedStacks, stacksByRef)),
-    ...(await readRemovedChildren(stacks, stacksByRef)),
+    ...removed,
   ];
   const resources = await findApiResources(contents, stacksByRef);
   const permissions = contents.flatMap(

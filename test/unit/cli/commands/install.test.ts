@@ -1,4 +1,8 @@
 import { expect, test } from "vitest";
+import {
+  CHILD_LABELS,
+  CHILD_SETTINGS_KEY,
+} from "../../../../src/core/plan/inventory/child-record.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
@@ -31,6 +35,80 @@ test("if an invalid child has run, install fails, unless --ref names a commit wh
   expect([code, stdout]).toEqual([2, ""]);
   expect(stderr).toMatch(/stack db .* would lose its rights; expected a fix .* --ref/);
   expect((await runFakeCommand(fake, `install --ref ${validCommit}`, { config })).code).toBe(0);
+});
+
+function openWithInvalidParent() {
+  const fake = openFakeStack();
+  const files = {
+    "web.yaml": stackDocument("web", { source: { path: "web" } }),
+    "web/a.yaml": "{ apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: { name: web } }",
+    "own.yaml": "{ apiVersion: apps/v1, kind: Deployment, metadata: { name: own } }",
+  };
+  const revision = fake.source.commit(files);
+  fake.source.commit({
+    ...files,
+    "own.yaml": "kind: [",
+    "new.yaml": stackDocument("new", { source: { path: "new" }, namespace: "new-team" }),
+    "new/a.yaml": configMapText("a", "1"),
+  });
+  async function install() {
+    return runFakeCommand(fake, "install", { config: ["children: { from: [lockstep] }"] });
+  }
+  return { fake, revision, install };
+}
+
+test("while a parent is invalid, install covers its last valid commit and a new child", async () => {
+  const { fake, revision, install } = openWithInvalidParent();
+  fake.cluster.put(configMapManifest("lockstep-shop", { revision }, { namespace: "agents" }));
+  const { code, stdout, stderr } = await install();
+  expect(stderr).toMatch(/stack shop is invalid.*own.yaml/);
+  expect(code).toBe(0);
+  expect(stdout).toContain("deployments");
+  expect(stdout).toContain("ingresses");
+  expect(stdout).toContain("namespace: new-team");
+});
+
+test("install fails for an invalid parent that has no valid commit to go by", async () => {
+  expect(await openWithInvalidParent().install()).toMatchObject({ code: 2, stdout: "" });
+});
+
+test("install fails for an invalid parent if a recorded child's declaration is unknown", async () => {
+  const { fake, revision, install } = openWithInvalidParent();
+  fake.cluster.put(configMapManifest("lockstep-shop", { revision }, { namespace: "agents" }));
+  const labels = { [CHILD_LABELS.root]: "shop", [CHILD_LABELS.parent]: "shop" };
+  const data = { [CHILD_SETTINGS_KEY]: JSON.stringify({ spec: { source: { path: "db" } } }) };
+  fake.cluster.put(configMapManifest("lockstep-db", data, { namespace: "agents", labels }));
+  expect(await install()).toMatchObject({ code: 2, stdout: "" });
+});
+
+function application(name: string): string {
+  const source = { repoURL: "https://git.example/team/stack", path: name };
+  const spec = { project: "default", source, destination: { name: "in-cluster", namespace: name } };
+  const metadata = { name, namespace: "argocd" };
+  return JSON.stringify({
+    apiVersion: "argoproj.io/v1alpha1",
+    kind: "Application",
+    metadata,
+    spec,
+  });
+}
+
+test("an Application with a typo keeps its roles, and a new one gets its own", async () => {
+  const fake = openFakeStack();
+  const files = {
+    ".lockstepignore": "/old/\n/new/\n",
+    "old.yaml": application("old"),
+    "old/a.yaml": configMapText("a", "1"),
+    "new/a.yaml": configMapText("a", "1"),
+  };
+  const revision = fake.source.commit(files);
+  fake.cluster.put(configMapManifest("lockstep-shop", { revision }, { namespace: "agents" }));
+  fake.source.commit({ ...files, "old.yaml": "kind: [", "new.yaml": application("new") });
+  const options = { config: ["children: { from: [argocd] }"] };
+  const { stdout, stderr } = await runFakeCommand(fake, "install", options);
+  expect(stderr).toMatch(/stack shop is invalid.*old.yaml/);
+  expect(stdout).toContain("namespace: old");
+  expect(stdout).toContain("namespace: new");
 });
 
 test.each([
