@@ -387,7 +387,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
     openOtherSource: (other) =>
       sourceOf(other, sourceOptionsOf(config, other), previewOfOtherStack(other, request)),
   });
-  const reconciler = new Reconciler(setup, others);
+  const reconciler = new Reconciler({ ...setup, isDeclaredAlike: preview.isDeclaredAlike }, others);
   const { previews } = stack;
   return {
     stack: reconciler,

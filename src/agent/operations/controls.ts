@@ -131,11 +131,10 @@ export async function readChanges(stack: Reconciler): Promise<ChangedStack> {
  * @param reviewed A commit's SHA, or a prefix of it.
  * @throws {ClusterError}
  */
-export async function isTipReviewed(
-  { setup, source, state }: Reconciler,
-  reviewed: string,
-): Promise<boolean> {
+export async function isTipReviewed(stack: Reconciler, reviewed: string): Promise<boolean> {
+  const { setup, source, state } = stack;
   if (source.tip.startsWith(reviewed)) return true;
+  if (source.pins.unchanged.isAlone && (await findUnchangedSince(stack, reviewed))) return true;
   const { approval, revision = "" } = (await state.readStatus()) ?? {};
   if (!revision.startsWith(reviewed) || declaresChildren(setup.config)) return false;
   await source.activate();

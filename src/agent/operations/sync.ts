@@ -76,9 +76,7 @@ function hideStaleConfirmationPrompts(stack: Reconciler, callerOptions: SyncOpti
     // Hide a status from before the prune confirmation, which would ask the user to confirm again.
     onStatus: (status, outcome) => {
       const isStale = callerOptions.hasConfirmedPrune && asksForConfirmation(stack, status);
-      if (outcome !== undefined || !isStale) {
-        callerOptions.onStatus(status, outcome);
-      }
+      if (outcome !== undefined || !isStale) callerOptions.onStatus(status, outcome);
     },
   };
 }

@@ -99,9 +99,14 @@ export class UnchangedCommits {
     // If Git does not explain the last change, an input made it. Earlier commits knew nothing of that.
     const isUnexplained = unchanged.includes(before ?? "");
     const sinceMs = isUnexplained ? Date.parse(rollouts[index - 1]?.start ?? "") : -Infinity;
-    return wanted.filter(
+    const found = wanted.filter(
       ({ id, committedAtMs }) => unchanged.includes(id) && committedAtMs > sinceMs,
     );
+    const { config, isDeclaredAlike } = this.#setup;
+    if (isDeclaredAlike === undefined || !this.isAlone) return found;
+    const checks = found.map(async ({ id }) => id === recent[0]?.id || isDeclaredAlike(config, id));
+    const areAlike = await Promise.all(checks);
+    return found.filter((_, position) => areAlike[position]);
   }
 
   /** The commit with this prefix, if the stack's tip is active and unchanged since. @throws {ClusterError} */
@@ -132,6 +137,12 @@ export class UnchangedCommits {
       if (next !== undefined) chain.push(next);
     }
     return chain;
+  }
+
+  /** Whether a command has opened a child without the top-level stack whose commits it gets. */
+  get isAlone(): boolean {
+    const root = this.#chain.slice(1).find(({ parent }) => parent === undefined);
+    return !!root && !!this.#setup.isDeclaredAlike && !this.#stacks.get(root.name);
   }
 
   /** A removed child is at its parent's commit, which its own repository may not have. */
@@ -198,8 +209,8 @@ export class UnchangedCommits {
 
   #listPaths(stack: Stack | undefined, child: StackConfig | undefined): readonly string[] {
     const { active, tipRevision } = stack?.source ?? {};
-    // A command may open a child without its parent. It then has only the declaring file to go by.
-    const unknown = this.#setup.term === undefined && stack === undefined ? [] : ["."];
+    // A command may open a child without its parent. It goes by the declaring file, and `find` checks the rest.
+    const unknown = !stack && (this.#setup.term === undefined || this.isAlone) ? [] : ["."];
     return [
       ...(active?.footprint ?? unknown),
       ...(tipRevision?.footprint ?? []),

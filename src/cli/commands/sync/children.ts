@@ -30,14 +30,9 @@ export function withoutChildrenStartedByParents(invocation: Invocation): LoadedC
       each.parent === undefined ||
       (rootsOfSelectedChildren.has(rootNameOf(each)) && !selectedDescendants.has(each)),
   );
-  const byStack = new Map(
-    stacks.flatMap((each) => {
-      const preview = loaded.preview?.byStack?.get(each.name);
-      return preview && rootsOfSelectedChildren.has(rootNameOf(each))
-        ? [[each.name, preview] as const]
-        : [];
-    }),
-  );
+  const pinned = stacks.filter((each) => rootsOfSelectedChildren.has(rootNameOf(each)));
+  const names = new Set(pinned.map(({ name }) => name));
+  const byStack = new Map([...(loaded.preview?.byStack ?? [])].filter(([name]) => names.has(name)));
   const preview = { ...loaded.preview, byStack };
   return { ...loaded, config: { ...loaded.config, stacks }, stacks: topmost, preview };
 }

@@ -1,3 +1,4 @@
+import { dequal } from "dequal";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { findChildrenFromState } from "../../../core/config/children/recorded.ts";
 import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
@@ -73,6 +74,20 @@ export async function withSelectedStacksOf(
   const childStates =
     looksForChildren && readsState === true ? await listChildStates(config, context) : undefined;
 
+  async function isDeclaredAlike(stack: StackConfig, ref: string): Promise<boolean> {
+    const at = { states: childStates, previewOf: () => ({ ref }) };
+    const { tree, failures, close } = await findDeclaredStacks(config, at, context);
+    await close();
+    const isValid = !stack.parent?.lineage.some((name) => failures.has(name));
+    return isValid && dequal(tree.byName.get(stack.name), stack);
+  }
+  function warnOfAncestors(selected: readonly StackConfig[], declared?: DeclaredStacks): void {
+    for (const stack of new Set(selected.flatMap(({ parent }) => parent?.lineage ?? []))) {
+      const failure = declared?.failures.get(stack) ?? [];
+      if (failure instanceof SourceError || selected.some(({ name }) => name === stack)) continue;
+      for (const each of failure) context.log.warn(describeValidationError(each), { stack });
+    }
+  }
   async function selectAndUse(previewedStacks: readonly StackConfig[]): Promise<number> {
     const declared =
       looksForChildren && git !== undefined
@@ -99,20 +114,14 @@ export async function withSelectedStacksOf(
       ) {
         return await selectAndUse(config.stacks.filter(({ name }) => selectedRootNames.has(name)));
       }
-      // A selected parent shows its errors itself.
-      for (const stack of new Set(selected.value.flatMap(({ parent }) => parent?.lineage ?? []))) {
-        const failure = declared?.failures.get(stack) ?? [];
-        if (failure instanceof SourceError || selected.value.some(({ name }) => name === stack))
-          continue;
-        for (const each of failure) context.log.warn(describeValidationError(each), { stack });
-      }
+      warnOfAncestors(selected.value, declared);
       return await use({
         ...loaded,
         config: { ...config, stacks: allStacks },
         stacks: selected.value,
         children: declared?.tree.children,
         childStates,
-        preview: { ...preview, byStack: declared?.previews },
+        preview: { ...preview, byStack: declared?.previews, isDeclaredAlike },
       });
     } finally {
       await declared?.close();
