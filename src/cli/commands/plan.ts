@@ -1,4 +1,4 @@
-import { previewStacks } from "../../agent/operations/preview.ts";
+import { findWindowMessage, previewStacks } from "../../agent/operations/preview.ts";
 import { findClosedWindow } from "../../agent/source/window-hold.ts";
 import { listConversionWarnings } from "../../core/config/children/conversion.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
@@ -38,8 +38,10 @@ export async function showPlan(invocation: InvocationOf<"plan">): Promise<number
     const all = opened.map(({ stack }) => stack);
     for (const stack of all) stack.otherStacks.beginPreview();
     const options = { isRefRequested: command.ref !== undefined, hasDiffs: true };
-    return (await previewStacks(all, options)).map(({ stack: { setup, source }, status }) => {
-      const plan = { ...status, ...findClosedWindow(setup, calendar, source.active?.message) };
+    const previews = await previewStacks(all, options);
+    const messages = await Promise.all(previews.map(async ({ stack }) => findWindowMessage(stack)));
+    return previews.map(({ stack: { setup, source }, status }, index) => {
+      const plan = { ...status, ...findClosedWindow(setup, calendar, messages[index]) };
       // A stack that stays at an earlier commit may have objects that have since moved.
       const desired = plan.revision === plan.tip ? source.desired : undefined;
       return { plan, rendered: desired && { config: setup.config, desired } };

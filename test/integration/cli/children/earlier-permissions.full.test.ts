@@ -51,13 +51,15 @@ test("sync does not approve a child that another file of its parent has changed 
   });
 });
 
-test("sync follows a window override from before a sibling's commit", async () => {
-  const { commit, repository, run } = await openSynced({});
+test("plan and sync follow a window override from before a sibling's commit", async () => {
+  const { commit, repository, run, runJson } = await openSynced({});
   const windows = [{ kind: "deny", schedule: "* * * * *", duration: "1h", allowOverride: true }];
   await commit({ ...declare({ windows }), "api/a.yaml": settings("2", "a") });
   expect(await run("sync api")).toMatchObject({ code: 1 });
+  expect((await runJson("plan api")).stacks["api"]?.closedWindow).toBeDefined();
   const message = "Fix\n\nLockstep-Override-Window: api";
   await commitFiles(repository, { files: { "api/a.yaml": settings("3", "a") }, message });
   await commit(SIBLING_CHANGE);
+  expect((await runJson("plan api")).stacks["api"]?.closedWindow).toBeUndefined();
   expect(await run("sync api")).toMatchObject({ code: 0 });
 });
