@@ -230,7 +230,9 @@ export class Pins {
     if (updatedRollback === adjusted) return false;
     const isWritten = await this.#deps.state.write(({ keptRollbacks = [], ...latestState }) => {
       if (!isSameRollback(parseRollback(latestState.rollback), rollback)) return {};
-      if (updatedRollback !== undefined) return { rollback: JSON.stringify(updatedRollback) };
+      // A sync that was still running must not deploy the undone change again after a resume.
+      const endedSync = !rollback.seen && { requestedSync: undefined, approvedContent: undefined };
+      if (updatedRollback) return { ...endedSync, rollback: JSON.stringify(updatedRollback) };
       const kept = [...keptRollbacks, rollback.since].filter(this.#deps.isKeptByChild);
       return { rollback: "", keptRollbacks: kept.length > 0 ? kept : undefined };
     });

@@ -9,7 +9,7 @@ import { describeState } from "../../../../src/core/report/messages/stack-state.
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFailingParent } from "../../../support/agent/failing-parent.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
-import { requestRollback, stateText } from "../../../support/agent/pins.ts";
+import { requestRollback, setStateText, stateText } from "../../../support/agent/pins.ts";
 
 function app(name: string, value: string) {
   return { [`apps/${name}/a.yaml`]: configMapText("a", value) };
@@ -217,6 +217,18 @@ test("an unchanged child with children stays out of a rollback that waited for t
   requestRollback(agent.cluster, "prod", agent.clock.now());
   await agent.restart();
   expect([agent.valueOf("a/a"), agent.statusOf("team")?.inSync]).toEqual(["1", true]);
+});
+
+test("a rollback uses up the approval of the release that it undoes", async () => {
+  const agent = await runTeams(declare("a", { apply: { manual: true } }));
+  await agent.editState("a", { requestedSync: agent.firstCommit });
+  const commit = await agent.push({ ...app("a", "2"), "apps/a/b.yaml": configMapText("b", "bad") });
+  setStateText(agent.cluster, "a", "requestedSync", commit);
+  await agent.clock.advance(1_000);
+  requestRollback(agent.cluster, "a", agent.clock.now());
+  await agent.clock.advance(1_000);
+  await agent.resume("a");
+  expect(agent.valueOf("a/a")).toBe("1");
 });
 
 test("a grandchild stays rolled back while its sibling releases, until the root is resumed", async () => {
