@@ -80,9 +80,7 @@ const AGENT_ERRORS: Readonly<Record<AgentErrorCode, ErrorText>> = {
     "The source uses something that Lockstep cannot read, such as SHA-256 object names.",
     "Change what the error names.",
   ],
-  "held-by-parent": [
-    "A child waits for a commit that its parent has not read, or cannot pass on.",
-  ],
+  "held-by-parent": ["A child waits for a commit that its parent has not read, or cannot pass on."],
   "lost-race": ["Every push was rejected, because another client had pushed first."],
   "push-refused": [
     "A hook or a protection rule of the Git server refused the push.",
