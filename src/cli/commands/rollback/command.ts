@@ -36,6 +36,7 @@ import { EXIT_CODES, hasStackError } from "../../output/exit-code.ts";
 import { startProgress } from "../../progress/display.ts";
 import {
   findChildrenToRollBack,
+  findLastReleased,
   listKeepingChildren,
   listStatuses,
   readDescendantStates,
@@ -112,7 +113,9 @@ export async function chooseRollbackOf(
     return { ok: false, problems: [{ where, what: choice.message, expected: "" }] };
   }
   const targetProblem =
-    choice.kind === "chosen" ? findTargetProblem(stack, choice, storedStatus) : undefined;
+    choice.kind === "chosen"
+      ? findTargetProblem(stack, choice, storedStatus)
+      : await findLaterRelease(stack, choice.rollback, invocation);
   if (targetProblem !== undefined) return { ok: false, problems: [targetProblem] };
   return { ok: true, value: { request, choice, storedStatus } };
 }
@@ -244,6 +247,19 @@ function findRollbackProblem(
   if (mode === "enforce" || hasEnforcedKind) return undefined;
   const what = `stack ${name} has mode ${mode}, so Lockstep would change none of its objects`;
   return { where: "", what, expected: "a stack in mode enforce" };
+}
+
+/** A parent that is rolled back records no rollouts, so it cannot undo what its children have released since. */
+async function findLaterRelease(
+  { setup: { config } }: Reconciler,
+  { since }: StoredRollback,
+  invocation: InvocationOf<"rollback">,
+): Promise<Problem | undefined> {
+  if (invocation.command.to !== undefined) return undefined;
+  const name = findLastReleased(since, await readDescendantStates(config, invocation));
+  if (name === undefined) return undefined;
+  const what = `stack ${config.name} is rolled back already, and stack ${name} has released since; to undo that, run "lockstep rollback ${name}"`;
+  return { where: "", what, expected: "" };
 }
 
 /** Rejects a rollback to a commit that was rolled out in another namespace, or from another `source.path` and is not stored. */

@@ -87,7 +87,7 @@ export function renderPreview(document: RollbackDocument, view: View): string {
   const { name, plan, rollback, target, undone } = document;
   const head = [{ text: name, tone: "strong" }, ": "] as const;
   if (target === undefined) {
-    const text = `a rollback to ${shortCommit(rollback.to)} was already requested ${ageText(rollback.since, view.nowMs)} ago; to go further back, use --to${document.children ? "; to undo a later release of a child, roll back that child" : ""}`;
+    const text = `a rollback to ${shortCommit(rollback.to)} was already requested ${ageText(rollback.since, view.nowMs)} ago; to go further back, use --to`;
     return paintLines(
       [[...head, text], ...warnOfActiveHooks(document), ...listObstacles(document)],
       view.palette,

@@ -51,7 +51,12 @@ export const DELAYS: readonly Delay[] = [
 function mayHaveMoved(world: World): boolean {
   const { cluster, git } = world;
   const liveCount = countLive(world, SUBJECT);
-  const lastIndex = git.commits.findLastIndex(({ apps }) => countDeclared(apps.api) >= liveCount);
+  // A commit with an unreadable parent does not show that it still declares a child.
+  const lastIndex = git.commits.findLastIndex(
+    (each) =>
+      countDeclared(each.apps.api) >= liveCount &&
+      (git.tip.apps.api.isDeclared || !isParentUnreadable(each)),
+  );
   // No commit has removed what a rollback prunes.
   const isRolledBack = Boolean(
     textAt(cluster.objects.get(stateKeyOf(SUBJECT)), "data", "rollback"),

@@ -8,6 +8,7 @@ import { seededRandom } from "../random.ts";
 import { DELAYS, type Delay } from "./delays.ts";
 import { Play } from "./play.ts";
 import {
+  type App,
   applyChange,
   type Change,
   formatChange,
@@ -109,14 +110,14 @@ class PlayBesideSiblings {
     const { cluster, git } = this.#world;
     // It would undo the remedy instead of the subject's release.
     if (git.tip === this.#remedy) return false;
-    // A parent takes no second rollback while it holds back its own object, or a sibling's addition or removal.
+    // A parent takes no second rollback while it holds back its own object, or a sibling's declaration.
     const rollback = parseRollback(
       textAt(cluster.objects.get(stateKeyOf("prod")), "data", "rollback"),
     );
     const [from, to] = [git.find(rollback?.from ?? ""), git.find(rollback?.to ?? "")];
     return (
       from?.parent.release === to?.parent.release &&
-      SIBLINGS.every((name) => from?.apps[name].isDeclared === to?.apps[name].isDeclared)
+      SIBLINGS.every((name) => declarationOf(from?.apps[name]) === declarationOf(to?.apps[name]))
     );
   }
 
@@ -211,6 +212,10 @@ class PlayBesideSiblings {
     }
     return { missing, extra };
   }
+}
+
+function declarationOf(app: App | undefined): string {
+  return `${app?.isDeclared} ${app?.fault.endsWith("declaration") && app.fault}`;
 }
 
 function isParentRollback(step: Step): boolean {

@@ -283,6 +283,18 @@ test("a parent's plan names a child that needs Git to come back, and the result 
   expect(result.stdout).toMatch(/\nold: [^]*no route to the repository[^]*makes no progress/);
 });
 
+test("a parent that still pins a child refuses to undo a later release, and names that child", async () => {
+  const { fake, files, run } = await runAfterRemoval();
+  await run("rollback shop");
+  await fake.clock.advance(60_000);
+  fake.source.commit({ ...files, "apps/web/a.yaml": configMapText("a", "2") });
+  await fake.clock.advance(60_000);
+  expect(await run("rollback shop")).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('run "lockstep rollback web"'),
+  });
+});
+
 test("a parent's plan says so if the newest commit is invalid in a child", async () => {
   const { fake, files, run } = await runAfterRemoval();
   fake.source.commit({ ...files, "apps/web/a.yaml": "kind: [" });
