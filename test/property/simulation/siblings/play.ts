@@ -1,3 +1,4 @@
+import { dequal } from "dequal";
 import { type JsonObject, textAt, valueAt } from "../../../../src/core/model/object/json.ts";
 import { annotationOf, generationOf, idOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
@@ -82,13 +83,14 @@ export class Play implements WorldObserver {
   /** Whether something is under way that may take longer than `QUIET_MS` without a write. */
   get #isBusy(): boolean {
     const { cluster, git, replicas, serving, slowFile } = this.world;
+    const approved = textAt(cluster.objects.get(stateKeyOf(SUBJECT)), "data", "requestedSync");
     const names = ["prod", ...serving.flatMap((each) => each.names())];
     return (
       slowFile !== undefined ||
       git.fetched !== git.tip ||
       serving.length < replicas.size ||
       names.some((name) => this.world.leaderOf(name) === undefined) ||
-      textAt(cluster.objects.get(stateKeyOf(SUBJECT)), "data", "requestedSync") === git.tip.id ||
+      dequal(git.find(approved ?? "")?.apps.api, git.tip.apps.api) ||
       [...cluster.objects.values()].some(awaitsOperator)
     );
   }
