@@ -7,7 +7,13 @@ import { keyOfObject, stateKeyOf } from "../family/cluster.ts";
 import { idOfCommit, SimGitServer } from "../family/git-server.ts";
 import { FamilyWorld, type WorldObserver } from "../family/world.ts";
 import { seededRandom } from "../random.ts";
-import { PRUNE_LIMIT, renderCommit, type SiblingsCommit, SUBJECT } from "./repository.ts";
+import {
+  isParentUnreadable,
+  PRUNE_LIMIT,
+  renderCommit,
+  type SiblingsCommit,
+  SUBJECT,
+} from "./repository.ts";
 import type { Script } from "./script.ts";
 import { User } from "./user.ts";
 
@@ -84,13 +90,15 @@ export class Play implements WorldObserver {
   get #isBusy(): boolean {
     const { cluster, git, replicas, serving, slowFile } = this.world;
     const approved = textAt(cluster.objects.get(stateKeyOf(SUBJECT)), "data", "requestedSync");
+    // Its approval lasts until the parent is repaired.
+    const isRemovalDelayed = !git.tip.apps.api.isDeclared && isParentUnreadable(git.tip);
     const names = ["prod", ...serving.flatMap((each) => each.names())];
     return (
       slowFile !== undefined ||
       git.fetched !== git.tip ||
       serving.length < replicas.size ||
       names.some((name) => this.world.leaderOf(name) === undefined) ||
-      dequal(git.find(approved ?? "")?.apps.api, git.tip.apps.api) ||
+      (dequal(git.find(approved ?? "")?.apps.api, git.tip.apps.api) && !isRemovalDelayed) ||
       [...cluster.objects.values()].some(awaitsOperator)
     );
   }
