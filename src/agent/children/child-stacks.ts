@@ -291,11 +291,12 @@ export class ChildStacks {
             )
           : new Set(),
       hasOpenRequest: () =>
-        this.#listChildren(config).some(
-          ({ name }) =>
-            this.#lookup.isInTransition(name) ||
-            this.#lookup.running(name)?.source.pins.parentRollback.openRequest,
-        ),
+        this.#listChildren(config).some(({ name }) => {
+          const child = this.#lookup.running(name);
+          if (child === undefined) return this.#lookup.isInTransition(name);
+          // A child that cannot run must not keep a fix from its parent.
+          return child.source.pins.parentRollback.openRequest && !child.errors.has("cluster");
+        }),
       isKeptByChild: (since) =>
         this.#listChildren(config).some(({ name }) => {
           const { content } = this.#lookup.running(name)?.state.current ?? {};
