@@ -7,11 +7,13 @@ import {
   withUnreadChildren,
 } from "../../core/config/children/newest-declarations.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
+import { hasWorkedSinceTarget } from "../../core/plan/inventory/child-rollback.ts";
 import {
   type ChildrenAhead,
   parseChildrenAhead,
 } from "../../core/plan/inventory/children-ahead.ts";
 import { rollbackKeyOf } from "../../core/plan/inventory/stored-rollback.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { Target } from "../../core/target/target.ts";
 import type { Checkout } from "../source/checkout.ts";
 import type { SourceTracker } from "../source/tracker.ts";
@@ -27,6 +29,7 @@ interface Given {
   readonly declarations: Declarations | undefined;
   /** Whether a child that the tip does not declare may go. A window would have to hold that. */
   readonly mayRemove: boolean;
+  rolloutsOf(child: string): readonly RolloutRecord[];
 }
 
 /** Lets the children go on with the newest commit while their parent is invalid or rolled back. */
@@ -80,7 +83,16 @@ async function findAhead(
   if (newest === undefined) return undefined;
   // Without its revision, the parent cannot tell what its rollback means for the children.
   if (own === undefined) return { newer: unread, ...stored, declarations: newest };
-  const rollback = isNewRollback ? divide(key, own, newest) : requested && stored?.rollback;
+  const rollback =
+    requested &&
+    (isNewRollback
+      ? {
+          key,
+          ...divide(own, newest, (name) =>
+            hasWorkedSinceTarget(given.rolloutsOf(name), source.loader.history.rollouts, requested),
+          ),
+        }
+      : stored?.rollback);
   // Most stacks of Flux and Argo CD may have children, but have none.
   if (stored === undefined && own.children.length + newest.children.length === 0) return undefined;
   const declarations = replaceDeclarations(newest, new Set(rollback?.pinned), own);
@@ -116,12 +128,16 @@ async function readFallback(
   return (readsUndone ? await loader.readToCompare(at) : undefined) ?? active;
 }
 
+/** @param staysAdded Whether a child that the target lacks is spared. */
 function divide(
-  key: string,
   target: Declarations,
   newest: Declarations,
-): ChildrenAhead["rollback"] {
-  const pinned = listRelocatedChildren(target, newest);
+  staysAdded: (name: string) => boolean,
+): { readonly pinned: string[]; readonly changed: string[] } {
+  const inTarget = new Set(target.children.map(({ name }) => name));
+  const pinned = listRelocatedChildren(target, newest).filter(
+    (name) => inTarget.has(name) || !staysAdded(name),
+  );
   const changed = listChangedChildren(target, newest).filter((name) => !pinned.includes(name));
-  return { key, pinned, changed };
+  return { pinned, changed };
 }

@@ -1,5 +1,7 @@
 import { dequal } from "dequal";
 import { ClusterError, SourceError, tolerate } from "../../core/model/base/errors.ts";
+import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import { readStoredState } from "../../core/plan/inventory/state-config-map.ts";
 import type { Target } from "../../core/target/target.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -231,7 +233,12 @@ export class ParentFeed {
 
   get #given(): Parameters<AheadTracker["update"]>[1] {
     const { windows = [] } = this.#family.tree().byName.get(this.#name) ?? {};
-    return { declarations: this.#record.declarations, mayRemove: windows.length === 0 };
+    return {
+      declarations: this.#record.declarations,
+      mayRemove: windows.length === 0,
+      rolloutsOf: (name) =>
+        parseRollouts(readStoredState(this.#family.stateConfigMapOf(name) ?? {}).rollouts),
+    };
   }
 
   #endDelay({ source }: RunningStack): void {

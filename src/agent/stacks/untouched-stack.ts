@@ -68,7 +68,9 @@ export async function findRemovedLater(
         !(await walker.differ(source, [commit, head], pathsOf(stack, reader))) ||
         declaresSame(stack, commit, broken, reader),
     );
-    if ((await Promise.all(areSame)).includes(false)) break;
+    const verdicts = await Promise.all(areSame);
+    if (verdicts.includes(false)) break;
+    if (verdicts.includes(undefined)) continue;
     const removed = ownLine[ownLine.indexOf(remover) - 1];
     const inGit = await listInGit(orphans, { commit, remover, removed }, broken.scope, deps);
     for (const key of inGit) found.add(key);
@@ -76,17 +78,21 @@ export async function findRemovedLater(
   return found;
 }
 
-/** Whether a broken stack, or its ancestor, declared at `commit` what it does now about the broken part. */
+/**
+ * Whether a broken stack, or its ancestor, declared at `commit` what it does now about the broken part.
+ * `undefined` if it is invalid at that commit, so that an earlier one must tell.
+ */
 async function declaresSame(
   stack: StackConfig,
   commit: string,
   broken: BrokenStack,
   reader: StackReader,
-): Promise<boolean> {
+): Promise<boolean | undefined> {
   const { checkout, isAtTip } = reader.cachedViewOf(stack);
   if (stack === broken.stack && !(isAtTip && checkout?.declarations?.children.length)) return true;
-  const earlier = checkout && (await reader.checkOut(stack, commit));
-  if (checkout === undefined || earlier === undefined) return false;
+  if (checkout === undefined) return false;
+  const earlier = await reader.checkOut(stack, commit);
+  if (earlier === undefined) return undefined;
   const declared = [...broken.input.declarations, ...lineOf(broken.stack, reader)];
   const names = declared.map(({ name }) => name);
   return dequal(inputsOf(names, earlier), inputsOf(names, checkout));

@@ -1,4 +1,4 @@
-import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import { isGoodRollout, type RolloutRecord } from "../../report/documents/rollout-record.ts";
 import { findLastGood } from "./rollout-history.ts";
 import type { StoredRollback } from "./stored-rollback.ts";
 
@@ -60,4 +60,24 @@ export function findChildTarget(
     ({ location }) => location?.namespace === ranThen?.location?.namespace,
   );
   return findLastGood(inPlace, { rollback: "requested" }) ?? ranThen;
+}
+
+/**
+ * Whether a child that the parent's target lacks has worked before the undone commit. Failures of its
+ * siblings have then made the parent go further back than the child would alone.
+ */
+export function hasWorkedSinceTarget(
+  records: readonly RolloutRecord[],
+  parentRecords: readonly RolloutRecord[],
+  { from, oneStep, to }: StoredRollback,
+): boolean {
+  const target = parentRecords.find((each) => each.commit === to && isGoodRollout(each));
+  if (oneStep !== true || target === undefined) return false;
+  return records.some(
+    (each) =>
+      isGoodRollout(each) &&
+      each.commit !== from &&
+      each.removedBy === undefined &&
+      each.start > (target.end ?? target.start),
+  );
 }

@@ -89,7 +89,11 @@ export class Play implements WorldObserver {
   /** Whether something is under way that may take longer than `QUIET_MS` without a write. */
   get #isBusy(): boolean {
     const { cluster, git, replicas, serving, slowFile } = this.world;
-    const approved = textAt(cluster.objects.get(stateKeyOf(SUBJECT)), "data", "requestedSync");
+    const state = cluster.objects.get(stateKeyOf(SUBJECT));
+    // An approval waits for the end of a rollback.
+    const approved = textAt(state, "data", "rollback")
+      ? ""
+      : textAt(state, "data", "requestedSync");
     // Its approval lasts until the parent is repaired.
     const isRemovalDelayed = !git.tip.apps.api.isDeclared && isParentUnreadable(git.tip);
     const names = ["prod", ...serving.flatMap((each) => each.names())];

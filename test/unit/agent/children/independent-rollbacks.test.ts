@@ -124,6 +124,14 @@ test("a child goes back by one release, although its sibling failed each of thos
   expect(agent.values()).toEqual(["1", "1.1"]);
 });
 
+test("a child that was added while its sibling was failing goes back by one release, and stays", async () => {
+  const agent = await runTeams();
+  await agent.pushAndWait({ ...app("a", "bad"), ...app("c", "1") });
+  await agent.pushAndWait(app("c", "2"));
+  await agent.rollBack();
+  expect(["a/a", "c/a"].map(agent.valueOf)).toEqual(["1", "1"]);
+});
+
 test("a second rollback of the parent undoes only the newer release, and so does its end", async () => {
   const agent = await runTeams();
   await agent.push(app("a", "2"));
