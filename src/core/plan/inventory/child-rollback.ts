@@ -71,7 +71,7 @@ export function hasWorkedSinceTarget(
   parentRecords: readonly RolloutRecord[],
   { from, oneStep, to }: StoredRollback,
 ): boolean {
-  const target = parentRecords.find((each) => each.commit === to && isGoodRollout(each));
+  const target = parentRecords.find((each) => each.commit === to && each.outcome === "succeeded");
   if (oneStep !== true || target === undefined) return false;
   return records.some(
     (each) =>
