@@ -135,7 +135,9 @@ async function hasEarlierOverride(
   { comparer, setup: { config }, unchanged }: Deps,
 ): Promise<boolean> {
   const content = candidate.contentDigest();
-  const names = [config.name, ...(config.parent?.lineage ?? [])];
+  // An ancestor's trailer was not meant for a release that the stack has rolled back.
+  const isUndone = records[0]?.trigger === "rollback" && records[1]?.content === content;
+  const names = isUndone ? [config.name] : [config.name, ...(config.parent?.lineage ?? [])];
   const started = new Set(records.map(({ commit }) => commit));
   const [found] = await unchanged.find(
     { commit: candidate.commit, content },

@@ -50,8 +50,7 @@ export async function findRemovedLater(
   const source = reader.sourceOf(remover);
   const { commits = [] } = (await source.readHistory?.(head)) ?? {};
   const parents = new Map(commits.map((each) => [each.id, each.parents[0]]));
-  const isElsewhere = broken.input.isOtherRepository && line[0] !== broken.stack;
-  const paths = isElsewhere ? [] : [...broken.scope.paths, ...pathsOf(broken.stack, reader, [])];
+  const paths = listBrokenPaths(broken, line, reader);
   const ownPaths = ownLine.flatMap((each) => [
     normalizeFolder(each.source.path),
     ...pathsOf(each, reader),
@@ -76,6 +75,16 @@ export async function findRemovedLater(
     for (const key of inGit) found.add(key);
   }
   return found;
+}
+
+/** The broken stack's files in the repository that `line` follows. */
+function listBrokenPaths(
+  { input, scope, stack }: BrokenStack,
+  line: readonly StackConfig[],
+  reader: StackReader,
+): readonly string[] {
+  const isElsewhere = input.isOtherRepository && line[0] !== stack;
+  return isElsewhere ? [] : [...scope.paths, ...pathsOf(stack, reader, [])];
 }
 
 /**
