@@ -120,7 +120,7 @@ export class ManagedStack {
     if (this.#attempt?.signal.aborted !== false) return;
     this.#attempt.abort(error);
     this.#setInTransition(true);
-    // Nobody waits for the start of a stack that was stopped, but a bug is always reported.
+    // Once the stack has been stopped, only internal errors are reported.
     if (error instanceof InternalError || !this.#abortController.signal.aborted) {
       this.#deps.onStartError(this.config, error);
     }

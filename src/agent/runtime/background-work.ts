@@ -5,7 +5,7 @@ export class BackgroundWork {
   /** Set by the stack manager. Without it, such an error ends the process. */
   onError: ((error: unknown) => void) | undefined;
 
-  /** `work` still rejects for whoever awaits it. */
+  /** Reports a rejection of `work`. Callers that await `work` still get the error. */
   watch(work: Promise<unknown>): void {
     if (this.onError !== undefined) work.catch(this.onError);
   }

@@ -1,5 +1,6 @@
 import { dequal } from "dequal";
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { settingsOf } from "../../core/config/children/declarations.ts";
 import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import { keysOf } from "../../core/plan/model/snapshot.ts";
@@ -140,9 +141,7 @@ function lineOf(stack: StackConfig, reader: StackReader): readonly StackConfig[]
 /** A parent's declarations of these stacks, and its sources and values that they refer to by name. */
 function inputsOf(names: readonly string[], { declarations }: Checkout): unknown {
   const { children = [], dataObjects = [], toolObjects = [] } = declarations ?? {};
-  const settings = children.flatMap(({ name, object, spec }) =>
-    names.includes(name) ? [object?.body ?? spec] : [],
-  );
+  const settings = children.filter(({ name }) => names.includes(name)).map(settingsOf);
   const words = new Set(wordsOf(JSON.stringify(settings)));
   const declaring = new Set(children.map(({ object }) => object));
   return [

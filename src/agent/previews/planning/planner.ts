@@ -54,7 +54,7 @@ export interface Preview {
   readonly review: Review | undefined;
   /** Whether an error in the review may go away without a new commit. */
   readonly isTransient?: boolean;
-  /** How many objects count towards the prune limit. */
+  /** The counts that the prune limit of the stack's family adds up. */
   readonly pruneCount?: PruneCount;
 }
 
