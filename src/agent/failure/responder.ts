@@ -17,6 +17,7 @@ import {
 } from "../../core/release/judgement/stalls.ts";
 import { blameForTarget } from "../../core/release/response/dependents.ts";
 import {
+  contentOf,
   findHistoryObstacle,
   findPresentObstacle,
   type RollbackFacts,
@@ -138,7 +139,7 @@ export class FailureResponder {
   explainNoRollback(status: StackStatus): string | undefined {
     const [newest, ...earlier] = this.#deps.rollouts.records;
     if (newest === undefined) return undefined;
-    const { rolledBack } = this.#storedFailure;
+    const { rolledBack = [] } = this.#storedFailure;
     const facts = { ...this.#facts, records: [newest, ...earlier], rolledBack } as const;
     return this.#findRollbackObstacle(status) ?? findHistoryObstacle(facts);
   }
@@ -195,8 +196,7 @@ export class FailureResponder {
         ? undefined
         : blameForTarget(rollouts.records, this.#linked.awaited, snapshot.desired.graph);
     if (!isEnabled || (blamed === undefined && this.#hasRecovered(snapshot, status))) {
-      if (this.#storedFailure.failure === undefined) return;
-      await state.write(({ failure }) => ({ failure: updateFailure(failure, NO_FAILURE) }));
+      await this.#clearFailure();
       return;
     }
     const failedRollout = this.#findFailedRollout(snapshot) ?? blamed;
@@ -217,6 +217,17 @@ export class FailureResponder {
       };
     });
     if (isWritten) queue.requestPass();
+  }
+
+  /** A resumed release may still fail late, so its rollback is remembered for as long as it runs. */
+  async #clearFailure(): Promise<void> {
+    const { rollouts, state } = this.#deps;
+    const [newest] = rollouts.records;
+    const { failure, rolledBack = [] } = this.#storedFailure;
+    const running = rolledBack.filter((each) => newest && each === contentOf(newest));
+    if (failure === undefined && running.length === rolledBack.length) return;
+    const cleared = { ...NO_FAILURE, ...(running.length > 0 && { rolledBack: running }) };
+    await state.write((stored) => ({ failure: updateFailure(stored.failure, cleared) }));
   }
 
   /**

@@ -4,6 +4,7 @@ import type { RolloutWatch, WatchedFault } from "../../report/documents/judgemen
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import { checkIdOf, isDoubtful, listShownFaults } from "./faults.ts";
 import type { RolloutObservation } from "./observation.ts";
+import { findUnprovenRollout } from "./short-runs.ts";
 
 type Records = readonly RolloutRecord[];
 
@@ -23,6 +24,7 @@ export function advanceDoubts(records: Records, observation: RolloutObservation)
       (each) => findDoubt(each, newest, observation) ?? [],
     ),
     ...listReplacedWhileFailing(records),
+    ...listReplacedUnproven(records, observation),
   ];
   const next = records.map((record): RolloutRecord => {
     const { doubt, ...rest } = record;
@@ -81,6 +83,16 @@ function listReplacedWhileFailing([newest, ...earlier]: Records): readonly Doubt
     return earlier
       .filter(({ number, outcome }) => number >= blamed.rollout && outcome === "succeeded")
       .map(({ number }) => ({ id, from: number, to: number, reason }));
+  });
+}
+
+/** The earlier rollouts that ran a failing workload's image, but too briefly to show the fault. */
+function listReplacedUnproven(records: Records, observation: RolloutObservation): readonly Doubt[] {
+  return listStalledFaults(records[0]?.watch, observation).flatMap((fault) => {
+    const { id, rollout = 0 } = fault;
+    const from = findUnprovenRollout(fault, records, observation);
+    const reason = `${id} was replaced before it had proved itself, and fails with the same image`;
+    return from === undefined ? [] : { id, from, to: rollout - 1, reason };
   });
 }
 

@@ -29,7 +29,7 @@ import { isFailingWorkload } from "./faults.ts";
 import { outlivedAtMs } from "./healthy-time.ts";
 import { isCustomResource, mayRunPods } from "./kinds.ts";
 import { isWithin } from "./observation.ts";
-
+import { describeShortRuns } from "./short-runs.ts";
 import { stableForOf, type WatchContext, waitOf, withChecks, withWorkloads } from "./watch.ts";
 
 type Records = readonly RolloutRecord[];
@@ -95,8 +95,12 @@ function watchNewPods(
   const id = objectKey(step.ref.id);
   // A write may be tried again, or be followed by a restart.
   if (known?.rollout === newest.number && known.hasNewPods && known.changedAt) {
-    const { changedAt, source } = known;
-    const kept = { ...(source && { source }), ...describeRepeatedWrite(step, known, writes) };
+    const { changedAt, shortRuns, source } = known;
+    const kept = {
+      ...(source && { source }),
+      ...(shortRuns && { shortRuns }),
+      ...describeRepeatedWrite(step, known, writes),
+    };
     return { id, rollout: newest.number, hasNewPods: true, changedAt, ...kept };
   }
   const source = findUnreadSource(known, writes);
@@ -108,6 +112,7 @@ function watchNewPods(
     ...describeConfinedChange(step, known),
     ...(source && { source }),
     ...describeEarlierPods(id, known, writes),
+    ...describeShortRuns(step, known, { ...writes, paths: writes.snapshot.rules.versionPaths }),
   };
 }
 

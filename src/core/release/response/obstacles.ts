@@ -16,7 +16,7 @@ export interface RollbackFacts {
   readonly hasChildren: boolean;
   /** Newest first. */
   readonly records: readonly [RolloutRecord, ...RolloutRecord[]];
-  /** The contents that were already rolled back automatically. */
+  /** The contents that were already rolled back automatically. Absent in advice to a person. */
   readonly rolledBack?: readonly string[] | undefined;
   /** The rollouts of the stacks in its `dependsOn`, where Flux's users keep their migrations. */
   readonly dependencies?: readonly RolloutRecord[];
@@ -24,7 +24,7 @@ export interface RollbackFacts {
 
 /** Would going back help, and is it safe? Returns the first obstacle in the stack's history. */
 export function findHistoryObstacle(facts: RollbackFacts): string | undefined {
-  const { dependencies = [], hasChildren, records, rolledBack = [], stack } = facts;
+  const { dependencies = [], hasChildren, records, rolledBack, stack } = facts;
   const [failed] = records;
   const request = { stack, records, reason: "", nowMs: 0, comparesContent: !hasChildren };
   const choice = chooseRollback({ ...request, isAutomatic: true });
@@ -40,7 +40,9 @@ export function findHistoryObstacle(facts: RollbackFacts): string | undefined {
   );
   const job = [...undone, ...together].find(({ startedJob }) => startedJob)?.startedJob;
   const rows: readonly (string | false | undefined)[] = [
-    rolledBack.includes(contentOf(failed)) && `${nameRollout(failed)} was already rolled back once`,
+    rolledBack !== undefined &&
+      (rolledBack.includes(contentOf(failed)) || resumesRequestedRollback(records)) &&
+      `${nameRollout(failed)} was already rolled back once`,
     // The stored history has dropped some of the rollouts since the target.
     failed.number - target.number > undone.length &&
       "too many rollouts have failed to tell whether a hook has started",
@@ -50,6 +52,13 @@ export function findHistoryObstacle(facts: RollbackFacts): string | undefined {
     explainNamespaceOrPathChange({ target, undone }),
   ];
   return rows.find((each) => typeof each === "string");
+}
+
+/** Whether the newest rollout applies again what a person has rolled back. */
+function resumesRequestedRollback([newest, ...earlier]: RollbackFacts["records"]): boolean {
+  const undone = earlier.find(({ trigger }) => trigger !== "rollback");
+  const isRequested = earlier[0] !== undone && earlier[0]?.requestedBy !== "onFailure";
+  return isRequested && undone !== undefined && contentOf(undone) === contentOf(newest);
 }
 
 /** Why the present state of a stack's workloads does not call for a rollback, although one is in trouble. */

@@ -149,6 +149,8 @@ const watchedWorkloadSchema = z.object({
   wasDown: z.literal(true).exactOptional(),
   /** When its pods from before the change were created, if that was recently, and all were ready without a restart. */
   earlierPodsSince: z.string().exactOptional(),
+  /** The earlier rollouts of the same image whose pods were soon replaced, newest first. Bounded. */
+  shortRuns: z.array(z.object({ rollout: z.int(), ranMs: z.int() })).exactOptional(),
   /** It has not rolled out until it has been `up` for this long. Absent if it has no such wait and no check. */
   stableForMs: z.int().exactOptional(),
   /** A crash loop that ended with its pod sets `stableForMs`, and not the configuration. */

@@ -5,6 +5,7 @@ import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { findLastGood, listGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { FakeForge } from "../../../support/agent/fake-forge.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { requestRollback } from "../../../support/agent/pins.ts";
 import { release, runReleasingParent } from "../../../support/agent/releasing-parent.ts";
 import { applyObject } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
@@ -57,6 +58,48 @@ test("a fix that crashes too goes back past the version that crashed late", asyn
   await agent.deploy(release({ db: "3.0.0" }), 300);
   expect(agent.tags()).toBe("1.0.0 1.0.0 1.0.0");
 });
+
+test.each([
+  { replacedAfter: [12], goesBackTo: "1.0.0" },
+  { replacedAfter: [12, 12], goesBackTo: "1.0.0" },
+  { replacedAfter: [70], goesBackTo: "2.0.0" },
+])(
+  "if a tweak crashes late, and pods of its image ran for $replacedAfter seconds before, it goes back to $goesBackTo",
+  async ({ replacedAfter, goesBackTo }) => {
+    const agent = await start();
+    agent.node.runsMs.clear();
+    const { "shop/db.yaml": text = "" } = release({ db: "2.0.0" });
+    for (const [index, seconds] of [...replacedAfter, 0].entries()) {
+      const tweaked = text.replace('"image"', `"args": ["${index}"], "image"`);
+      await agent.deploy({ "shop/db.yaml": tweaked }, seconds);
+    }
+    await agent.wait(1);
+    agent.node.evict("db", 2_000);
+    agent.node.runsMs.set("db:2.0.0", 20_000);
+    await agent.wait(130);
+    expect(agent.statusOf("shop")?.rollback).toBeDefined();
+    expect(agent.tags()).toBe(`${goesBackTo} 1.0.0 1.0.0`);
+  },
+);
+
+test.each(["onFailure", "a person"])(
+  "a release that crashes late is not rolled back again after a resume of the rollback by %s",
+  async (requester) => {
+    const agent = await start();
+    const bad = release({ db: "2.0.0" });
+    await agent.deploy(bad, 15);
+    if (requester !== "onFailure") requestRollback(agent.cluster, "shop", agent.clock.now());
+    await agent.wait(115);
+    expect(agent.tags()).toBe("1.0.0 1.0.0 1.0.0");
+    await agent.editState("shop", { rollback: "" });
+    await agent.wait(150);
+    expect(agent.statusOf("shop")?.onFailure?.noRollback).toContain("already rolled back once");
+
+    await agent.deploy(release({ db: "1.1.0" }), 130);
+    await agent.deploy(bad, 150);
+    expect(agent.tags()).toBe("1.1.0 1.0.0 1.0.0");
+  },
+);
 
 test("later rollouts that contain the crashing change are no target either", async () => {
   const agent = await start();
