@@ -14,9 +14,9 @@ import { findHistoryUpdates } from "../../../core/plan/history.ts";
 import { readImageHistories } from "../../../core/plan/images/stored.ts";
 import { Receipts } from "../../../core/plan/inventory/receipts.ts";
 import { listUndoneRollouts } from "../../../core/plan/inventory/rollback-target.ts";
-import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import { confirmsPrune, type StoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import { wasUpgraded } from "../../../core/plan/inventory/stored-upgrade.ts";
+import { findUndoneObjects } from "../../../core/plan/inventory/undone-objects.ts";
 import type { Plan } from "../../../core/plan/model/plan.ts";
 import { findLive, type Snapshot } from "../../../core/plan/model/snapshot.ts";
 import type { Planner } from "../../../core/plan/planner.ts";
@@ -408,7 +408,7 @@ export class PlannerState {
       isSinglePass: options.isSinglePass,
       isSuspended: state.suspension !== undefined,
       hotfixes: this.#deps.hotfixes.beginPlan(liveOrphans.filter((each) => each !== undefined)),
-      ...describeTarget(target, rules, content),
+      ...describeTarget(target, rules, state.rollouts),
       upgrade: this.#deps.source.pins.upgradeHold.forPlanner,
       earlierDigests,
       sourcePaths: { first: content.firstPath ?? path, current: path },
@@ -560,14 +560,17 @@ function findIncompleteLists(
 function describeTarget(
   { commit, freshness, isRollback, pin }: SourceTracker["target"],
   { deletesStuckPods }: Snapshot["rules"],
-  { rollouts }: StoredState,
-): Pick<Snapshot, "isManualRollback" | "isRollback" | "mayBeBehind" | "undoneRollouts"> {
+  rollouts: StateStore["rollouts"],
+): Pick<
+  Snapshot,
+  "isManualRollback" | "isRollback" | "mayBeBehind" | "undoneObjects" | "undoneRollouts"
+> {
   return {
     isRollback,
     isManualRollback: pin.rollback !== undefined && pin.rollback.automatic !== true,
     mayBeBehind: freshness !== "newest",
-    undoneRollouts:
-      isRollback && deletesStuckPods ? listUndoneRollouts(parseRollouts(rollouts), commit) : [],
+    undoneObjects: isRollback ? findUndoneObjects(rollouts, commit) : undefined,
+    undoneRollouts: isRollback && deletesStuckPods ? listUndoneRollouts(rollouts, commit) : [],
   };
 }
 

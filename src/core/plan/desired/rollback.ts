@@ -3,7 +3,13 @@ import { uidOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import type { Snapshot } from "../model/snapshot.ts";
-import { describeDowngrade, findDatabaseDowngrade, warnOfDowngrade } from "../policy/downgrade.ts";
+import { findImageChangeOverData, hasNeverRolledOut } from "../policy/claimed-data.ts";
+import {
+  describeDowngrade,
+  findDatabaseDowngrade,
+  type VersionStep,
+  warnOfDowngrade,
+} from "../policy/downgrade.ts";
 import { isProtectedKind } from "../policy/keep.ts";
 import { isSparedByRollback } from "../policy/rollback.ts";
 import { findLossyScaleDown, type SpecChange } from "../policy/scale-down.ts";
@@ -49,24 +55,48 @@ function findUndoneRun(
 }
 
 /** A kept database that was deleted returns as it was, because its volumes may still have the newer data. */
-function withKeptVersion(item: ObjectState, { isManualRollback }: Snapshot): ObjectState {
+function withKeptVersion(item: ObjectState, snapshot: Snapshot): ObjectState {
   const { history, lastApplied } = item;
-  const wasKept = isManualRollback !== true || history.droppedChange !== undefined;
+  const wasKept = snapshot.isManualRollback !== true || history.droppedChange !== undefined;
   if (!wasKept || lastApplied.kind !== "known") return item;
-  const downgrade = findDatabaseDowngrade({ ...changeOf(item), live: lastApplied.desired.body });
+  const downgrade = findRiskyDowngrade({ ...item, live: lastApplied.desired.body }, snapshot);
   return downgrade === undefined ? item : { ...item, wanted: lastApplied.desired };
 }
 
-function protectData(item: ObjectState, { isManualRollback }: Snapshot): ObjectState {
+/** The downgrade of a known database, or a change of the image of a sound workload with a volume claim. */
+function findRiskyDowngrade(item: ObjectState, snapshot: Snapshot): VersionStep | undefined {
+  const change = changeOf(item);
+  const downgrade = findDatabaseDowngrade(change);
+  if (downgrade !== undefined || item.manifest.hook !== undefined) return downgrade;
+  const step = findImageChangeOverData(change, snapshot.rules.versionPaths);
+  return step && !hasFailedWithImage(item, snapshot) ? step : undefined;
+}
+
+/**
+ * Being unready is not enough: a database may be upgrading its files, or lose its pod for a while at any time
+ * during the rollback.
+ */
+function hasFailedWithImage(
+  { history: { outage }, key, live = {} }: ObjectState,
+  { undoneObjects }: Snapshot,
+): boolean {
+  const { failed = [], kept = [] } = undoneObjects ?? {};
+  if (kept.includes(key)) return false;
+  const isFailing = outage?.symptom === "cannot-start" || outage?.isFailing === true;
+  return failed.includes(key) || (isFailing && hasNeverRolledOut(live));
+}
+
+function protectData(item: ObjectState, snapshot: Snapshot): ObjectState {
   const { key, manifest, history } = item;
   const isVolumeOrCrd = isProtectedKind(manifest.id) && kindKey(manifest.id) !== "Namespace";
   if (isVolumeOrCrd) return asLeftUnchanged(item, "an earlier spec may lose data");
   if (history.droppedChange?.id === changeIdOf(item)) {
     return asLeftUnchanged(item, history.droppedChange.reason);
   }
-  const downgrade = findDatabaseDowngrade(changeOf(item));
-  if (downgrade !== undefined && isManualRollback !== true) {
-    const reason = `a downgrade ${describeDowngrade(downgrade)} may damage its data; keep the newer version when you fix Git`;
+  const downgrade = findRiskyDowngrade(item, snapshot);
+  if (downgrade !== undefined && snapshot.isManualRollback !== true) {
+    const claim = downgrade.hasClaim ? "it has a volume claim, and " : "";
+    const reason = `${claim}a downgrade ${describeDowngrade(downgrade)} may damage its data; keep the newer version when you fix Git`;
     return asLeftUnchanged(item, reason);
   }
   const field = item.isProtectedInRollback && findLossyScaleDown(changeOf(item));

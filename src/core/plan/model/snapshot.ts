@@ -36,6 +36,7 @@ import type { ExternalStatus } from "../../rollout/versions/external.ts";
 import type { ImageHistory } from "../../rollout/versions/image-history.ts";
 import type { Version } from "../../rollout/versions/version.ts";
 import type { ReceiptCheck, Verification } from "../inventory/receipts.ts";
+import type { UndoneObjects } from "../inventory/undone-objects.ts";
 import type { OtherAnnouncements } from "./announcement.ts";
 import type { FamilyPrunes, PendingDeleteHooks } from "./family.ts";
 import type { HotfixView } from "./hotfix.ts";
@@ -308,6 +309,8 @@ export interface Snapshot {
   readonly mayBeBehind?: boolean;
   /** The rollouts that the rollback undoes. Empty unless `rules.deletesStuckPods` is set. */
   readonly undoneRollouts?: readonly { readonly commit: string; readonly start: string }[];
+  /** Set for a rollback. */
+  readonly undoneObjects?: UndoneObjects | undefined;
   /** A person asked for the rollback and it has not ended, so it may downgrade a database. */
   readonly isManualRollback?: boolean;
   /** Set from an upgrade of the agent until the stack is in sync. See `StoredHold`. */

@@ -11,6 +11,8 @@ import type { SpecChange } from "./scale-down.ts";
 export interface VersionStep {
   readonly before: string | null;
   readonly after: string | null;
+  /** It is no known database, but has a volume claim. */
+  readonly hasClaim?: true;
 }
 
 /** Versions that differ and cannot be compared, such as two digests, count as a downgrade. */

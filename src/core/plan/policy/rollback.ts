@@ -32,7 +32,7 @@ export function isSparedByRollback(
   );
 }
 
-function asksForStorage(value: Json | undefined): boolean {
+export function asksForStorage(value: Json | undefined): boolean {
   if (isJsonList(value)) return value.some(asksForStorage);
   return (
     isJsonObject(value) &&

@@ -1,8 +1,10 @@
 import { assert, expect, test } from "vitest";
 import { listKeepingChildren } from "../../../../src/cli/commands/rollback/children.ts";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
-import { textAt } from "../../../../src/core/model/object/json.ts";
+import { type JsonObject, mergeAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { requestRollback } from "../../../support/agent/pins.ts";
+import { runReleasingParent } from "../../../support/agent/releasing-parent.ts";
 import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
@@ -72,4 +74,83 @@ test.each([
     trigger: "rollback",
     outcome: "succeeded",
   });
+});
+
+const CLAIM_TEMPLATE = { volumeClaimTemplates: [{ metadata: { name: "data" } }] };
+const CLAIM_VOLUME = { volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }] };
+
+/** A plain StatefulSet `db` with a volume claim, and its client `api`. */
+function plainRelease(db: string, api: string, { isTemplate = true, pod = {} } = {}) {
+  const body: JsonObject = JSON.parse(workload("db", db));
+  const podSpec = Object.entries({ ...(!isTemplate && CLAIM_VOLUME), ...pod });
+  const withPod = mergeAt(body, ["spec", "template", "spec"], podSpec);
+  const claimed = mergeAt(withPod, ["spec"], Object.entries(isTemplate ? CLAIM_TEMPLATE : {}));
+  return { "shop/db.yaml": JSON.stringify(claimed), "shop/api.yaml": workload("api", api) };
+}
+
+async function runPlainShop(isTemplate = true) {
+  const agent = await runReleasingParent({ apply: { force: true } });
+  await agent.wait(20);
+  await agent.deploy(plainRelease("15.8", "1.0.0", { isTemplate }), 30);
+  agent.node.runsMs.set("api:2.0.0", 3_000);
+  return agent;
+}
+
+test.each([true, false])(
+  "an automatic rollback keeps the image of a healthy workload with a claim (from a template: %s)",
+  async (isTemplate) => {
+    const agent = await runPlainShop(isTemplate);
+    await agent.deploy(plainRelease("16.4", "2.0.0", { isTemplate }), 100);
+    expect(agent.tags()).toBe("16.4 1.0.0 1.0.0");
+    expect(agent.statusOf("shop")?.rollout).toBe("complete");
+    expect(agent.statusOf("shop")?.lints).toContainEqual({
+      where: "StatefulSet.apps/shop/db",
+      what: expect.stringMatching(/keeps it as it is.*volume claim.*from db:16.4 to db:15.8/),
+    });
+  },
+);
+
+test("a kept workload keeps its image through crashes, a new leader, its deletion and a later rollback", async () => {
+  const agent = await runPlainShop();
+  await agent.deploy(plainRelease("16.4", "2.0.0"), 100);
+  agent.node.runsMs.set("db:16.4", 3_000);
+  await agent.wait(50);
+  await agent.interrupt(5);
+  await agent.wait(20);
+  expect(agent.tags()).toBe("16.4 1.0.0 1.0.0");
+
+  agent.node.runsMs.delete("db:16.4");
+  agent.cluster.remove("StatefulSet.apps/shop/db");
+  agent.node.evict("db", 2_000);
+  await agent.wait(90);
+  expect(agent.tags()).toBe("16.4 1.0.0 1.0.0");
+
+  const tweak = await agent.deploy(plainRelease("16.4", "1.1.0", { pod: { hostname: "a" } }), 2);
+  agent.node.runsMs.set("db:16.4", 3_000);
+  await agent.wait(100);
+  expect(agent.statusOf("shop")?.rollback?.from).toBe(tweak);
+  expect(agent.tags()).toBe("16.4 1.0.0 1.0.0");
+});
+
+test("a workload with a claim goes back if its own new image fails", async () => {
+  const agent = await runPlainShop();
+  agent.node.runsMs.set("db:16.4", 3_000);
+  await agent.deploy(plainRelease("16.4", "1.1.0"), 100);
+  expect(agent.tags()).toBe("15.8 1.0.0 1.0.0");
+});
+
+test("a child that goes back with its parent's automatic rollback keeps such an image too", async () => {
+  const agent = await runPlainShop();
+  const own = { "clusters/prod/own.yaml": configMapText("own", "bad") };
+  await agent.deploy({ ...plainRelease("16.4", "1.1.0"), ...own }, 70);
+  expect(agent.statusOf("shop")?.rollback?.inheritedFrom).toBe("prod");
+  expect(agent.tags()).toBe("16.4 1.0.0 1.0.0");
+});
+
+test("a requested rollback changes such an image", async () => {
+  const agent = await runPlainShop();
+  await agent.deploy(plainRelease("16.4", "1.1.0"));
+  requestRollback(agent.cluster, "shop", agent.clock.now());
+  await agent.wait(20);
+  expect(agent.tags()).toBe("15.8 1.0.0 1.0.0");
 });

@@ -5,7 +5,7 @@ import type { Snapshot } from "../../../../../src/core/plan/model/snapshot.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
-import { appliedAt, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
+import { appliedAt, historyOf, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/shop/es";
 const KIBANA = "Kibana.kibana.k8s.elastic.co/shop/ui";
@@ -153,3 +153,55 @@ test("a refusal is forgotten when the rollback ends", () => {
   const { history } = goBack(search, { history: refused.history });
   expect(goBack(search, { ...MANUAL, history }).written).toContain("ui");
 });
+
+const CLAIM = "volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]";
+
+function claimed(kind: string, containers: string, volumes = CLAIM) {
+  const spec = `{template: {spec: {containers: [${containers}], ${volumes}}}}`;
+  return (version: string) => [
+    manifest(`${kind}/shop/db`, { spec: spec.replace("#", version.slice(2, 4)) }),
+  ];
+}
+
+test.each([
+  ["a Deployment", claimed("Deployment.apps", "{name: a, image: 'pg:#'}")],
+  ["a sidecar", claimed("StatefulSet.apps", "{name: a, image: 'a:1'}, {name: b, image: 'pg:#'}")],
+  [
+    "a custom resource",
+    database("Cache.example.com", "version: 16.0.0, storage: 1Gi", "version: 15.0.0, storage: 1Gi"),
+  ],
+])("only a person or Git changes the image of %s with a volume claim", (_, at) => {
+  expect(goBack(at, AUTOMATIC).written).toEqual([]);
+  expect(goBack(at, MANUAL)).toMatchObject({
+    written: ["db"],
+    warnings: expect.stringMatching(/the rollback downgrades it from .*16.* to .*15/),
+  });
+});
+
+test.each([
+  ["has no claim", claimed("Deployment.apps", "{name: a, image: 'pg:#'}", "volumes: []")],
+  ["keeps its image", claimed("Deployment.apps", "{name: a, image: 'pg:1', args: ['#']}")],
+])("an automatic rollback takes back a workload that %s", (_, at) => {
+  expect(goBack(at, AUTOMATIC).written).toEqual(["db"]);
+});
+
+test.each([
+  { reason: "ReplicaSetUpdated", written: ["db"] },
+  { reason: "NewReplicaSetAvailable", written: [] },
+])(
+  "a workload with a claim that cannot start goes back unless it has rolled out ($reason)",
+  ({ reason, written }) => {
+    const at = claimed("Deployment.apps", "{name: a, image: 'pg:#'}");
+    const before = at("8.16.0");
+    const conditions = [{ type: "Progressing", status: "True", reason }];
+    const live = before.map((each) => withStatus(appliedAt(each), { conditions }));
+    const since = "2026-01-01T00:00:00Z";
+    const pods = { pod: "db", containers: ["a"], template: "a" };
+    const times = { since, lastAt: since, down: { from: since } };
+    const outage = { symptom: "cannot-start", ...pods, ...times } as const;
+    const history = historyOf({ "Deployment.apps/shop/db": { outage } });
+    const snapshot = { ...snapshotOf({ git: at("8.15.0"), before, live }), ...AUTOMATIC, history };
+    const { objects } = planWithQueryResults(snapshot).plan;
+    expect(objects.flatMap(({ step }) => step?.ref.id.name ?? [])).toEqual(written);
+  },
+);
