@@ -27,6 +27,8 @@ export interface FoundCommits {
   readonly commits: readonly HistoryCommit[];
   /** Other commits of the range may have changed it too. */
   readonly isIncomplete: boolean;
+  /** Set if the history was not searched. Then `commits` has the head in place of those after this one. */
+  readonly after?: string;
 }
 
 /** Finds the commits of a range that changed a stack. One new commit needs no history. */
@@ -37,10 +39,15 @@ export async function searchChanges(
 ): Promise<FoundCommits> {
   const { base, head, isChanged, paths } = query;
   const range = [base, head] as const;
-  let found: FoundCommits = {
-    commits: [{ id: head, message: "", author: "" }],
-    isIncomplete: true,
-  };
+  // The head may be another team's commit, so neither its message nor its author is shown.
+  let found: FoundCommits =
+    base === head
+      ? { commits: [{ id: head, message: "", author: "" }], isIncomplete: true }
+      : {
+          commits: [{ id: head, message: "one of these commits", author: "" }],
+          isIncomplete: true,
+          after: base,
+        };
   async function search(signal: AbortSignal): Promise<void> {
     if (!isChanged && !(await walker.differ(ports.source, range, paths))) {
       found = { commits: [], isIncomplete: false };
@@ -49,7 +56,8 @@ export async function searchChanges(
     const { author, message, parents } = await ports.source.readCommit(head);
     // An artifact or a local folder has no parents.
     const isOnlyCommit = base === head || (parents?.includes(base) ?? true);
-    found = { commits: [{ id: head, message, author }], isIncomplete: !isOnlyCommit };
+    const newest = [{ id: head, message, author }];
+    if (isOnlyCommit) found = { commits: newest, isIncomplete: false };
     const steps = isOnlyCommit ? undefined : await walker.walk(ports.source, range);
     if (steps === undefined) return;
     const { parent } = config;
@@ -59,7 +67,7 @@ export async function searchChanges(
     );
     // A file may declare several children, so it counts only if no file of this one has changed.
     if (own.length === 0) {
-      found = { commits: declaring.length > 0 ? declaring : found.commits, isIncomplete: false };
+      found = { commits: declaring.length > 0 ? declaring : newest, isIncomplete: false };
       return;
     }
     found = { commits: own, isIncomplete: declaring.some((each) => !own.includes(each)) };

@@ -123,13 +123,18 @@ export class NamedChanges {
     const isChanged =
       previous === undefined ||
       (checkout !== undefined && (previous.digest === "" || !digest.startsWith(previous.digest)));
-    const { commits, isIncomplete } = await this.#search(previous?.through, subject, isChanged);
+    const { after, commits, isIncomplete } = await this.#search(
+      previous?.through,
+      subject,
+      isChanged,
+    );
     const summaries = commits.map((each) => ({
       commit: each.id,
       ...summarizeCommit(each, this.#mask),
     }));
     const change = addCommits(previous, { commits: summaries, isIncomplete }, this.#records());
-    return { ...(change ?? { commit: through, subject: "", author: "" }), through, digest };
+    const named = change ?? { commit: through, subject: "", author: "" };
+    return { ...named, ...(after !== undefined && { after }), through, digest };
   }
 
   async #search(

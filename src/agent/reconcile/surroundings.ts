@@ -13,6 +13,7 @@ import {
 import { mayRunPods } from "../../core/release/judgement/kinds.ts";
 import { isWithin, type JudgementRules } from "../../core/release/judgement/observation.ts";
 import type { ReadSource } from "../../core/release/judgement/source-changes.ts";
+import { listReleases } from "../../core/release/judgement/suspects.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import type { RolloutStatus } from "../../core/rollout/rollout-status.ts";
@@ -23,7 +24,7 @@ import type { StackRegistry } from "../stacks/registry.ts";
 const READS_MAX = 50;
 
 /** The most further stacks in which a Service that a workload names is looked for. */
-const TROUBLED_STACKS_MAX = 100;
+const FURTHER_STACKS_MAX = 100;
 
 /** The most namespaces whose Services are listed for one stack's troubles, and how long a list is used. */
 const NAMESPACES_MAX = 10;
@@ -46,7 +47,7 @@ export class ReleaseSurroundings {
     this.#deps = deps;
   }
 
-  /** The stack itself, those that it depends on, those with workloads in its namespaces, and some with a workload in trouble. */
+  /** The stack itself, those that it depends on, those with workloads in its namespaces, and some with a workload in trouble or a recent rollout. */
   listViews(
     snapshot: Snapshot,
     status: StackStatus,
@@ -57,10 +58,15 @@ export class ReleaseSurroundings {
     const { desired, nowMs, rollouts } = snapshot;
     const namespaces = registry.memos.call(listWorkloadNamespaces, desired);
     const dependencies = new Set(stacks.current.withDependencies([config]).map(({ name }) => name));
-    const troubled = new Set(
-      stacks.current.all
-        .flatMap(({ name }) => (hasTrouble(registry.get(name)?.ownStatus) ? name : []))
-        .slice(0, TROUBLED_STACKS_MAX),
+    function releasesOf(name: string): NearbyStack["releases"] {
+      return listReleases(registry.get(name)?.rollouts.records ?? [], nowMs);
+    }
+    const names = stacks.current.all.map(({ name }) => name);
+    const further = new Set(
+      [
+        ...names.filter((name) => hasTrouble(registry.get(name)?.ownStatus)),
+        ...names.filter((name) => releasesOf(name).length > 0),
+      ].slice(0, FURTHER_STACKS_MAX),
     );
     const others = stacks.current.all.flatMap((other): NearbyStack | [] => {
       const stack = other.name === config.name ? undefined : registry.get(other.name);
@@ -70,7 +76,7 @@ export class ReleaseSurroundings {
       const isDependency = dependencies.has(other.name);
       const theirNamespaces = registry.memos.call(listWorkloadNamespaces, theirDesired);
       const isNear = isDependency || theirNamespaces.some((each) => namespaces.includes(each));
-      if (!isNear && !troubled.has(other.name)) return [];
+      if (!isNear && !further.has(other.name)) return [];
       if (stacks.current.withDependencies([other]).some(({ name }) => name === config.name)) {
         return [];
       }
@@ -85,11 +91,12 @@ export class ReleaseSurroundings {
         rollouts: new Map([...theirs].filter(([id]) => members.has(id))),
         objects,
         changed: new Set(changed.map(({ id }) => id)),
+        releases: releasesOf(other.name),
       };
     });
     const { objects } = status;
     const own = { edges: desired.graph.edges, rollouts, objects, changed: new Set<string>() };
-    return [...others, { ...own, relation: "own" }];
+    return [...others, { ...own, relation: "own", releases: releasesOf(config.name) }];
   }
 
   /**

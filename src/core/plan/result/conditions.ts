@@ -180,6 +180,9 @@ function outdatedConditions(item: ObjectState): readonly Condition[] {
   const isSkipped = skipStatus.skip !== undefined;
   const isUnenforced = live !== undefined && (isSkipped || mode.mode === "create-only");
   if (!isUnenforced || isDesiredApplied(item) || restart.isRestartOnly) return [];
+  if (item.isKeptByRollback) {
+    return [{ type: "Drifted", message: "it differs from the rollback's target, and is kept" }];
+  }
   const reason = isSkipped ? "it is skipped" : "mode create-only never updates it";
   return [{ type: "Drifted", message: `it differs from Git; ${reason}` }];
 }

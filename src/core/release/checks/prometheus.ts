@@ -56,10 +56,14 @@ function findHint(status: number, body: string): string | undefined {
 /**
  * Missing series can move a value to either side of its bound, so a partial answer neither passes nor
  * fails. VictoriaMetrics marks one with `isPartial`. Prometheus and Thanos only add `warnings`.
+ * Thanos has no `infos`, and tells such notes by their prefix (`pkg/extannotations/annotations.go`).
  */
 function explainPartialAnswer(json: Json | undefined, settings: Settings): string | undefined {
   if (valueAt(json, "isPartial") === true) return "the answer is partial";
-  return listAt(json, "warnings").length > 0 && settings.ignoreWarnings !== true
+  const isWarned = listAt(json, "warnings").some(
+    (each) => textAt(each)?.startsWith("PromQL info:") !== true,
+  );
+  return isWarned && settings.ignoreWarnings !== true
     ? "the answer has warnings, so it may be partial; run the query to read them"
     : undefined;
 }

@@ -15,7 +15,6 @@ import type { RolloutProgress } from "../../report/history/observation.ts";
 import { endRolloutIfDoneOrFailed, toCauseLine } from "../../report/history/transitions.ts";
 import { recoveryMsOf } from "../../rollout/crashes/streak.ts";
 import { CHECK_FAILED } from "../../rollout/verdict.ts";
-import { isConfigSource } from "./blame.ts";
 import { advanceChecks, describeChecks, findUnobservedSince } from "./checks.ts";
 import { advanceDoubts, listStalledFaults, withoutFailure } from "./doubts.ts";
 import { checkIdOf, isDoubtful, weighForRollout } from "./faults.ts";
@@ -40,7 +39,7 @@ import {
 
 type Records = readonly RolloutRecord[];
 
-/** Another stack's recovery brings no pass of this one. */
+/** Neither another stack's recovery nor an old pod that stays ready brings a pass of this one. */
 const DOUBT_POLL_MS = 15_000;
 
 export interface FamilyObservation extends RolloutObservation {
@@ -235,7 +234,8 @@ export function findNextJudgementTime(
   );
   const timesMs = [
     ...listStableTimes(record.watch),
-    ...(faults.some(awaitsOtherWorkload) ? [nowMs + DOUBT_POLL_MS] : []),
+    ...(faults.some(awaitsEvidence) ? [nowMs + DOUBT_POLL_MS] : []),
+    ...faults.map(({ dueAt = "" }) => Date.parse(dueAt)),
     ...workloads.flatMap((each) =>
       faults.some(({ id }) => id === each.id) ? findDeadline(each, rules) : [],
     ),
@@ -245,8 +245,8 @@ export function findNextJudgementTime(
   return timesMs.length === 0 ? undefined : Math.min(...timesMs);
 }
 
-function awaitsOtherWorkload({ commit, object }: WatchedFault): boolean {
-  return commit !== undefined && object !== undefined && !isConfigSource(object);
+function awaitsEvidence({ blame, commit, object }: WatchedFault): boolean {
+  return commit !== undefined && (object !== undefined || blame === "unknown");
 }
 
 /** Whether the planner and the status read the same from both records. */

@@ -1,14 +1,16 @@
 import { shortCommit } from "../../model/base/text.ts";
 import { formatTime, timeText } from "../../model/base/time.ts";
 import type { WatchedFault } from "../../report/documents/judgement.ts";
-import type { Bystander } from "./bystanders.ts";
+import type { Bystander, NearbyRelease } from "./bystanders.ts";
 
 /** Two things that begin to fail within this time do so together. */
 const TOGETHER_MS = 90_000;
 /** Covers the kubelet's delay in updating a mounted file, and the program's in reading it. */
 export const JUST_BEFORE_MS = 300_000;
 /** The API server and the kubelet round their times to seconds, on different clocks. */
-const SKEW_MS = 2_000;
+export const SKEW_MS = 2_000;
+/** Covers a rollout of a dependency, the failure of its callers, and their rollback. */
+const RELEASED_BEFORE_MS = 900_000;
 
 /** A commit that changed a workload, or something that it reads. */
 export interface Suspect {
@@ -27,6 +29,8 @@ export interface Suspect {
   /** When the pods that it replaced were created, if they had all run without a restart. */
   readonly earlierPodsSinceMs?: number | undefined;
   readonly isRollback?: boolean;
+  /** Set for a rollback, if the version that it took back failed in the same way. */
+  readonly failsLikeUndone?: boolean;
 }
 
 /** A write to a workload, or to a ConfigMap or Secret that it reads, that is not from a commit of the stack. */
@@ -34,6 +38,8 @@ export interface SourceChange {
   readonly id: string;
   readonly manager: string;
   readonly atMs: number;
+  /** A container that is running does not see it. */
+  readonly isReadAtStart?: boolean;
 }
 
 /** A workload or check that is failing, and what else has happened. */
@@ -45,42 +51,122 @@ export interface Incident {
   readonly containers: readonly string[];
   /** Those of `containers` that have exited. */
   readonly exited: readonly string[];
+  readonly firstExit?: WatchedFault["firstExit"] | undefined;
+  /** Otherwise its onset is only the creation of its pods, and no failure. */
+  readonly wasReady: boolean;
+  /** It has stayed down, as it would in an outage of something else. */
+  readonly looksCutOff: boolean;
+  /** The progress deadline has passed since it began to fail, and since the suspect. */
+  readonly isOverdue: boolean;
+  /** An earlier release of the agent began the doubt. An upgrade must not end that with a rollback. */
+  readonly isInherited?: boolean;
+  /** Since when a pod of the version before the suspect has been ready. */
+  readonly earlierReadySinceMs?: number | undefined;
   /** Whether it has failed again in an attempt that it began well after a time. */
   readonly hasFailedSince: (atMs: number) => boolean;
   readonly suspect: Suspect | undefined;
   readonly bystanders: readonly Bystander[];
+  /** The recent rollouts of its dependencies. */
+  readonly releases: readonly NearbyRelease[];
   readonly sourceChanges: readonly SourceChange[];
   /** The answer of the last pass. */
   readonly previous: WatchedFault | undefined;
   readonly nowMs: number;
 }
 
-type Answer = Pick<WatchedFault, "blame" | "evidence" | "object" | "recoveredAt">;
+type Answer = Pick<WatchedFault, "blame" | "evidence" | "failsInBoth" | "object" | "recoveredAt">;
 
 /** The first row with an answer wins. */
 const ROWS: readonly ((incident: Incident) => Answer | undefined)[] = [
+  earlierVersionIsWell,
   dependencyFailed,
   sourceChanged,
   neighbourFailed,
   awaitsRecovery,
+  bothVersionsFail,
   failedBefore,
   sidecarFailed,
   isUpAgain,
 ];
 
 /** Whose fault is it? */
-export function findBlame(incident: Incident): Answer {
+export function findBlame(facts: Incident): Answer {
+  const incident = withoutVictims(facts);
+  const { suspect } = incident;
   for (const row of ROWS) {
     const answer = row(incident);
     if (answer !== undefined) return answer;
   }
-  const { suspect } = incident;
-  return suspect === undefined
-    ? { blame: "unknown", evidence: "no commit changed it or what it reads shortly before" }
-    : {
-        blame: "commit",
-        evidence: `${shortCommit(suspect.commit)}${suspect.isInexact ? " or an earlier commit" : ""} changed ${suspect.change}, and no other change or outage was found`,
-      };
+  if (suspect === undefined) {
+    const evidence = "no commit changed it or what it reads shortly before";
+    return { blame: "unknown", evidence: withRelease(evidence, incident) };
+  }
+  const rest = describeRelease(incident) ?? "no other change or outage was found";
+  return { blame: "commit", evidence: `${describeSuspect(suspect)}, and ${rest}` };
+}
+
+function describeSuspect({ change, commit, isInexact }: Suspect): string {
+  return `${shortCommit(commit)}${isInexact ? " or an earlier commit" : ""} changed ${change}`;
+}
+
+/** A dependency may answer with errors and stay ready, so its rollout is named. It excuses nothing. */
+function describeRelease({ onsetsMs, releases, suspect }: Incident): string | undefined {
+  const beganMs = Math.min(...onsetsMs);
+  const found = releases.find(
+    ({ atMs, id }) =>
+      suspect?.changed.has(id) !== true &&
+      atMs <= beganMs + SKEW_MS &&
+      atMs >= beganMs - RELEASED_BEFORE_MS,
+  );
+  return found && `its dependency ${found.id} was changed just before, by ${found.by}`;
+}
+
+function withRelease(evidence: string, incident: Incident): string {
+  return [evidence, describeRelease(incident)].filter(Boolean).join("; ");
+}
+
+/**
+ * A neighbour that fails after a changed workload is its victim, and no evidence. In an outage, any of
+ * them may notice first, so one that looks cut off has until the deadline to recover.
+ */
+function withoutVictims(incident: Incident): Incident {
+  const { bystanders, firstExit, isOverdue, looksCutOff, onsetsMs, previous, wasReady } = incident;
+  if (incident.isInherited || (looksCutOff && !isOverdue)) return incident;
+  const failedAtMs = wasReady ? Math.min(...onsetsMs) : Date.parse(firstExit?.at ?? "");
+  const afterMs = failedAtMs + (looksCutOff ? SKEW_MS : 0);
+  const victims = bystanders.filter(
+    (each) =>
+      each.relation === "neighbour" &&
+      each.onsetsMs.length > 0 &&
+      Math.min(...each.onsetsMs) > afterMs,
+  );
+  return {
+    ...incident,
+    bystanders: bystanders.filter((each) => !victims.includes(each)),
+    previous: victims.some(({ id }) => id === previous?.object) ? undefined : previous,
+  };
+}
+
+/**
+ * The earlier pods are the control group. But they need not start again, so a dependency that is down or
+ * a variable that they have not read has until the deadline to be put right.
+ */
+function earlierVersionIsWell(incident: Incident): Answer | undefined {
+  const { bystanders, earlierReadySinceMs, hasFailedSince, isOverdue, suspect } = incident;
+  if (suspect === undefined || earlierReadySinceMs === undefined) return undefined;
+  const isAnyDown = bystanders.some(({ relation }) => relation === "earlier");
+  if (incident.isInherited || isAnyDown || !hasFailedSince(earlierReadySinceMs)) return undefined;
+  const sourceChanges = incident.sourceChanges.filter(({ isReadAtStart }) => isReadAtStart);
+  const outage = dependencyFailed(incident) ?? awaitsOutageEnd(incident);
+  const excuse = outage ?? sourceChanged({ ...incident, sourceChanges });
+  if (excuse !== undefined && (!isOverdue || excuse.recoveredAt !== undefined)) return undefined;
+  const caveat = excuse === undefined ? "" : `, although ${excuse.evidence}`;
+  const evidence = `${describeSuspect(suspect)}, and the earlier version is ready${caveat}`;
+  return { blame: "commit", evidence: withRelease(evidence, incident) };
+}
+
+function awaitsOutageEnd(incident: Incident): Answer | undefined {
+  return isConfigSource(incident.previous?.object ?? "") ? undefined : awaitsRecovery(incident);
 }
 
 function dependencyFailed(incident: Incident): Answer | undefined {
@@ -115,8 +201,8 @@ function sourceChanged({ onsetsMs, sourceChanges, suspect }: Incident): Answer |
   );
   return (
     found && {
-      // The pods of the release are the first that may have read it, so either may be wrong.
-      blame: suspect && found.atMs < suspect.changedAtMs ? "unknown" : "other",
+      // A Secret may be renewed at any time, so beside a release either may be wrong.
+      blame: suspect && isConfigSource(found.id) ? "unknown" : "other",
       object: found.id,
       evidence: `${describeEdit(found)} just before, at ${timeText(formatTime(found.atMs))}`,
     }
@@ -142,7 +228,7 @@ function neighbourFailed(incident: Incident): Answer | undefined {
   const { bystanders, isStartError, onsetsMs, suspect } = incident;
   const found = bystanders.find(
     (each) =>
-      each.relation === "neighbour" &&
+      each.relation !== "dependency" &&
       !isStartError &&
       suspect?.changed.has(each.id) === false &&
       each.onsetsMs.some((a) => onsetsMs.some((b) => Math.abs(a - b) <= TOGETHER_MS)) &&
@@ -150,7 +236,7 @@ function neighbourFailed(incident: Incident): Answer | undefined {
   );
   if (found === undefined) return undefined;
   const evidence = `${found.id} began to fail with it, though the commit did not change that`;
-  return withRecovery({ blame: "unknown", evidence }, found);
+  return withRecovery({ blame: "unknown", evidence: withRelease(evidence, incident) }, found);
 }
 
 /** An answer holds until its object has recovered and the workload has failed again without it. */
@@ -167,17 +253,29 @@ function awaitsRecovery(incident: Incident): Answer | undefined {
     : { blame, evidence, object, recoveredAt };
 }
 
+function bothVersionsFail(incident: Incident): Answer | undefined {
+  const { hasFailedSince, suspect } = incident;
+  if (suspect?.failsLikeUndone !== true) return undefined;
+  // Pods that the rollback has not replaced must first read what it restored.
+  if (suspect.wasFailing && !hasFailedSince(suspect.changedAtMs + JUST_BEFORE_MS)) return undefined;
+  const evidence = "both versions fail, so look elsewhere";
+  return { blame: "other", evidence: withRelease(evidence, incident), failsInBoth: true };
+}
+
+/** The new version may have a fault of its own, which shows only when that trouble has ended. */
 function failedBefore({ isStartError, suspect }: Incident): Answer | undefined {
   if (suspect?.wasFailing !== true || isStartError) return undefined;
-  const change = suspect.isRollback === true ? "the rollback" : shortCommit(suspect.commit);
-  return { blame: "other", evidence: `it was failing before ${change}` };
+  return suspect.isRollback === true
+    ? { blame: "other", evidence: "it was failing before the rollback" }
+    : { blame: "unknown", evidence: `it was failing before ${shortCommit(suspect.commit)}` };
 }
 
 /** A sidecar that is only unready may just be passing on the state of the changed container. */
 function sidecarFailed(incident: Incident): Answer | undefined {
-  const { containers, exited, isStartError, suspect } = incident;
+  const { containers, exited, firstExit, isStartError, suspect } = incident;
   const changed = suspect?.containers;
   if (changed === undefined || isStartError) return undefined;
+  if (firstExit !== undefined && changed.includes(firstExit.container)) return undefined;
   const hasChangedFailed = containers.some((name) => changed.includes(name));
   const name = (hasChangedFailed ? exited : containers).find((each) => !changed.includes(each));
   return name === undefined

@@ -1,6 +1,7 @@
 import { findReachable } from "../../model/base/collections.ts";
 import { groupBy } from "../../model/base/group-by.ts";
-import { generationOf, idOf, isTerminating } from "../../model/object/live-object.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { createdAt, generationOf, idOf, isTerminating } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import {
@@ -19,6 +20,9 @@ import { indexCallees } from "./callers.ts";
 import type { EmptyService } from "./empty-services.ts";
 import { mayRunPods } from "./kinds.ts";
 
+/** An earlier pod is well once it has been ready for this long. In an outage, probes end a run sooner. */
+const WELL_MS = 60_000;
+
 /** What the last pass of a stack has seen. */
 export interface NearbyStack {
   /** `dependency`: the judged stack has it in `dependsOn`. */
@@ -28,6 +32,15 @@ export interface NearbyStack {
   readonly objects: readonly ObjectStatus[];
   /** The workloads that its own recent rollouts have changed. */
   readonly changed: ReadonlySet<string>;
+  readonly releases: readonly NearbyRelease[];
+}
+
+/** A rollout that has changed a workload. */
+export interface NearbyRelease {
+  readonly id: string;
+  /** The name of its commit. */
+  readonly by: string;
+  readonly atMs: number;
 }
 
 interface Trouble {
@@ -42,7 +55,15 @@ interface Trouble {
 
 /** Another workload or a Service that is in trouble, or was so in the last minutes. */
 export interface Bystander extends Trouble {
-  readonly relation: "dependency" | "neighbour";
+  /** `earlier`: a pod of the judged workload's earlier version. */
+  readonly relation: "dependency" | "neighbour" | "earlier";
+}
+
+/** What has happened around some workloads. */
+export interface Nearby {
+  readonly bystanders: readonly Bystander[];
+  /** Those of their dependencies. */
+  readonly releases: readonly NearbyRelease[];
 }
 
 /**
@@ -52,7 +73,7 @@ export interface Bystander extends Trouble {
 export function indexBystanders(
   views: readonly NearbyStack[],
   emptyServices: readonly EmptyService[] = [],
-): (ids: readonly string[]) => readonly Bystander[] {
+): (ids: readonly string[]) => Nearby {
   const edges = views
     .flatMap((view) => view.edges)
     .map((edge): { from: string; to: string } => ({
@@ -98,7 +119,12 @@ export function indexBystanders(
       const id = objectKey(idOf(service));
       return targets.has(id) ? { id, relation: "dependency", onsetsMs: [sinceMs] } : [];
     });
-    return [...workloads, ...services];
+    const releases = views.flatMap((view) =>
+      view.releases.filter(
+        ({ id }) => !ids.includes(id) && (targets.has(id) || view.relation === "dependency"),
+      ),
+    );
+    return { bystanders: [...workloads, ...services], releases };
   };
 }
 
@@ -107,15 +133,35 @@ export function listFailingOldPods(
   rollout: RolloutStatus | undefined,
   sinceMs: number,
 ): readonly Bystander[] {
-  const pods = (rollout ? listWorkloads(rollout) : []).flatMap(
-    (each) => findPodRevisions(each).old,
-  );
-  return pods.flatMap((pod): Bystander | [] => {
+  return listOldPods(rollout).flatMap((pod): Bystander | [] => {
     const atMs = readinessChangeMsOf(pod) ?? 0;
-    const isDown = conditionStatus(pod, "Ready") === "False" && !isTerminating(pod);
+    const isDown = conditionStatus(pod, "Ready") === "False";
     const id = objectKey(idOf(pod));
-    return isDown && atMs >= sinceMs ? { id, relation: "neighbour", onsetsMs: [atMs] } : [];
+    return isDown && atMs >= sinceMs ? { id, relation: "earlier", onsetsMs: [atMs] } : [];
   });
+}
+
+/**
+ * Since when a pod from before a change has been ready. A later old pod may be that of the change itself,
+ * as after a restart by hand.
+ */
+export function findEarlierWellTime(
+  rollout: RolloutStatus | undefined,
+  beforeMs: number,
+  nowMs: number,
+): number | undefined {
+  const timesMs = listOldPods(rollout)
+    .filter((pod) => Date.parse(createdAt(pod)) < beforeMs)
+    .filter((pod) => conditionStatus(pod, "Ready") === "True")
+    .flatMap((pod) => readinessChangeMsOf(pod) ?? []);
+  const sinceMs = Math.min(...timesMs);
+  return nowMs >= sinceMs + WELL_MS ? sinceMs : undefined;
+}
+
+function listOldPods(rollout: RolloutStatus | undefined): readonly JsonObject[] {
+  return (rollout ? listWorkloads(rollout) : [])
+    .flatMap((each) => findPodRevisions(each).old)
+    .filter((pod) => !isTerminating(pod));
 }
 
 function namespaceOf(id: string): string | undefined {

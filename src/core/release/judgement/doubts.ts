@@ -2,7 +2,7 @@ import { findReachable } from "../../model/base/collections.ts";
 import { preciseTime } from "../../model/base/period.ts";
 import type { RolloutWatch, WatchedFault } from "../../report/documents/judgement.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
-import { checkIdOf, isDoubtful, listShownFaults } from "./faults.ts";
+import { checkIdOf, isDoubtful, isFailingWorkload, listShownFaults } from "./faults.ts";
 import type { RolloutObservation } from "./observation.ts";
 import { findUnprovenRollout } from "./short-runs.ts";
 
@@ -53,8 +53,11 @@ function findDoubt(
   const { evidence, id, rollout } = fault;
   if (rollout === undefined || findBlamedRollout(fault, watch) > rollout) return undefined;
   const all = { id, from: rollout, to: number };
-  if (isDoubtful(fault)) return { ...all, reason: `${id} is not ready: ${evidence}` };
-  if (trigger === "rollback" && notable.get(id)?.outage !== undefined) {
+  const object = notable.get(id);
+  // Then the rollout that was taken back may not have been at fault either.
+  const from = fault.failsInBoth && object && isFailingWorkload(object) ? rollout - 1 : rollout;
+  if (isDoubtful(fault)) return { ...all, from, reason: `${id} is not ready: ${evidence}` };
+  if (trigger === "rollback" && object?.outage !== undefined) {
     return { ...all, reason: `${id} fails after the rollback too` };
   }
   const { source } = watch?.workloads.find((each) => each.id === id) ?? {};

@@ -23,7 +23,9 @@ export function findEmptyServices(
   });
 }
 
-/** The API defines an absent condition as ready. */
+/** An absent condition is true. With `publishNotReadyAddresses`, only `serving` follows the pod. */
 function hasReadyEndpoint(slice: JsonObject): boolean {
-  return listAt(slice, "endpoints").some((each) => valueAt(each, "conditions", "ready") !== false);
+  return listAt(slice, "endpoints").some((each) =>
+    ["ready", "serving"].every((key) => valueAt(each, "conditions", key) !== false),
+  );
 }

@@ -1,5 +1,6 @@
 import { dequal } from "dequal";
 import { lengthOf } from "../../model/base/period.ts";
+import { formatTime } from "../../model/base/time.ts";
 import type {
   FaultStatus,
   RolloutWatch,
@@ -11,14 +12,17 @@ import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import type { RolloutBlame } from "../../report/history/observation.ts";
 import { RELAPSE_MS } from "../../rollout/crashes/outage.ts";
+import { listRuns } from "../../rollout/crashes/runs.ts";
 import { START_ERRORS } from "../../rollout/pods/containers.ts";
+import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { CHECK_FAILED } from "../../rollout/verdict.ts";
-import { findBlame, type Incident, isStillDown, type Suspect } from "./blame.ts";
-import { type Bystander, listFailingOldPods, onsetsOf } from "./bystanders.ts";
+import { findBlame, type Incident, isStillDown, SKEW_MS, type Suspect } from "./blame.ts";
+import { type Bystander, findEarlierWellTime, listFailingOldPods, onsetsOf } from "./bystanders.ts";
 import { mayRunPods } from "./kinds.ts";
 import type { RolloutObservation } from "./observation.ts";
 import { listSourceChanges, listTemplateEdits } from "./source-changes.ts";
-import { findSuspect, type JudgedHistory, suspectOf } from "./suspects.ts";
+import { findKeptChange, findSuspect, type JudgedHistory, suspectOf } from "./suspects.ts";
+import { conclude, openTrial, type Trial } from "./trial.ts";
 import { findWait, lacksRoom } from "./waiting.ts";
 
 /** The most workloads whose blame is kept. Further ones fail no rollout. */
@@ -27,6 +31,10 @@ const FAULTS_MAX = 20;
 const SETTLING_MS = 30_000;
 /** After this long, a container has had its next start whatever its back-off. */
 const RETRIED_MS = 600_000;
+/** Without a readiness probe, even the runs of a container that exits at once add up to some seconds. */
+const RECURS_MS = 15_000;
+/** The kubelet marks a pod as unready up to this long after an exit. */
+const EXIT_SHOWS_MS = 10_000;
 
 type Records = readonly RolloutRecord[];
 
@@ -48,7 +56,7 @@ export function advanceFaults(records: Records, observation: RolloutObservation)
       object !== undefined &&
       found.every((each) => each.id !== id) &&
       rest.workloads.some((each) => each.id === id) &&
-      isStillDown(object, observation.bystandersOf([id])),
+      isStillDown(object, observation.bystandersOf([id]).bystanders),
   );
   const faults = [...found, ...kept.slice(0, Math.max(0, FAULTS_MAX - found.length))];
   if (dequal(faults, previous)) return records;
@@ -90,30 +98,52 @@ function judgeWorkload(
   observation: RolloutObservation,
 ): WatchedFault | undefined {
   const { id, outage, phase } = object;
-  const { bystandersOf, nowMs, rolloutOf, rules, sourcesOf } = observation;
-  const { records, watch } = history;
+  const { nowMs, rules } = observation;
+  const { watch } = history;
   const suspect = findSuspect(object, history, rules);
   const workload = watch.workloads.find((each) => each.id === id);
-  const wait = findWait(object, workload, observation);
-  if (wait !== undefined) return { id, ...wait, ...nameSuspect(suspect) };
   const previous = watch.faults?.find((each) => each.id === id);
+  const symptoms = describeSymptoms(object, suspect?.changedAtMs ?? nowMs);
+  const trial = openTrial({ suspect, previous, onsetsMs: symptoms.onsetsMs }, observation);
+  const wait = findWait(object, workload, observation);
+  if (wait !== undefined) return conclude({ id, ...wait }, trial);
+  const firstExit = findFirstExit(observation.rolloutOf(id), trial);
   const answer = findBlame({
-    ...describeSymptoms(object, suspect?.changedAtMs ?? nowMs),
+    ...symptoms,
+    ...trial,
+    ...gatherEvidence(id, suspect, history, observation),
+    firstExit,
     hasFailedSince: (atMs) => hasFailedSince(object, atMs, nowMs),
-    suspect,
-    bystanders: [...bystandersOf([id]), ...listOldPodsAsEvidence(workload, records, observation)],
-    sourceChanges: [
-      ...listSourceChanges(sourcesOf(id), suspect, records),
-      ...listTemplateEdits(rolloutOf(id)?.object, rules.manager, { suspect, records }),
-    ],
-    previous,
-    nowMs,
   });
   const excuse = answer.blame === "commit" ? findExcusedTime(object, previous, nowMs) : {};
   // A rollout that is only slow needs no entry, unless something else may be the reason.
   const isOnlySlow = outage === undefined && phase !== "Stalled";
   if (isOnlySlow && (answer.object ?? excuse.excusedMs) === undefined) return undefined;
-  return { id, ...answer, ...nameSuspect(suspect), ...excuse };
+  const order = firstExit !== undefined && { firstExit };
+  return conclude({ id, ...answer, ...excuse, ...order }, trial);
+}
+
+/** What has happened to a workload's earlier pods, to what it reads, and around it. */
+function gatherEvidence(
+  id: string,
+  suspect: Suspect | undefined,
+  { records, watch }: JudgedHistory,
+  observation: RolloutObservation,
+): Pick<Incident, "bystanders" | "earlierReadySinceMs" | "releases" | "sourceChanges"> {
+  const { bystandersOf, nowMs, rolloutOf, rules, sourcesOf } = observation;
+  const rollout = rolloutOf(id);
+  const workload = watch.workloads.find((each) => each.id === id);
+  const { bystanders, releases } = bystandersOf([id]);
+  return {
+    earlierReadySinceMs:
+      suspect && findEarlierWellTime(rollout, suspect.changedAtMs - SKEW_MS, nowMs),
+    bystanders: [...bystanders, ...listOldPodsAsEvidence(workload, records, observation)],
+    releases,
+    sourceChanges: [
+      ...listSourceChanges(rollout, sourcesOf(id), suspect, records),
+      ...listTemplateEdits(rollout?.object, rules.manager, { suspect, records }),
+    ],
+  };
 }
 
 /** Old pods are evidence only if their release ran well, and nothing that they read has changed. */
@@ -132,16 +162,45 @@ function listOldPodsAsEvidence(
 function describeSymptoms(
   object: ObjectStatus,
   changedAtMs: number,
-): Pick<Incident, "containers" | "exited" | "isDown" | "isStartError" | "onsetsMs"> {
+): Pick<
+  Incident,
+  "containers" | "exited" | "isDown" | "isStartError" | "looksCutOff" | "onsetsMs" | "wasReady"
+> {
   const { cause: { container, reason = "" } = {}, outage } = object;
   const onsetsMs = onsetsOf(object);
   return {
     onsetsMs: onsetsMs.length > 0 ? onsetsMs : [changedAtMs],
+    wasReady: outage !== undefined && outage.symptom !== "cannot-start",
+    // Each time that it was up again has moved `down.from`.
+    looksCutOff: !outage || Date.parse(outage.down.from) < Date.parse(outage.since) + RECURS_MS,
     isDown: outage?.down.to === undefined,
     isStartError: START_ERRORS.has(reason),
     containers: outage?.containers ?? (container === undefined ? [] : [container]),
     exited: outage === undefined || outage.symptom === "unready" ? [] : outage.containers,
   };
+}
+
+/** A pod shows only the last exit of each container, so the order that was first seen holds. */
+function findFirstExit(
+  rollout: RolloutStatus | undefined,
+  { isInherited, onsetsMs, previous, suspect }: Trial,
+): WatchedFault["firstExit"] {
+  if (rollout === undefined || suspect === undefined || isInherited) return undefined;
+  if (previous?.rollout === suspect.rollout && previous.firstExit !== undefined) {
+    return previous.firstExit;
+  }
+  const sinceMs = Math.min(...onsetsMs) - EXIT_SHOWS_MS;
+  const exits = listRuns(rollout)
+    .flatMap(({ container, lastRun }) =>
+      lastRun && lastRun.toMs >= sinceMs ? { container, ...lastRun } : [],
+    )
+    .toSorted((a, b) => a.toMs - b.toMs);
+  const [first] = exits;
+  if (first === undefined) return undefined;
+  const isTie = exits.some(
+    (each) => each.toMs === first.toMs && each.container !== first.container,
+  );
+  return { container: isTie ? "" : first.container, at: formatTime(first.toMs) };
 }
 
 /** A container that waits out its back-off has not tried again. */
@@ -170,7 +229,7 @@ function findExcusedTime(
 function judgeCheck(
   check: WatchedCheck,
   history: JudgedHistory,
-  { bystandersOf, nowMs, results, sourcesOf }: RolloutObservation,
+  { bystandersOf, nowMs, results, rolloutOf, rules, sourcesOf }: RolloutObservation,
 ): WatchedFault | undefined {
   const { failedBefore, failures, name, object, state } = check;
   const hasFailed = results.some((each) => each.name === name && each.outcome === "failed");
@@ -182,24 +241,24 @@ function judgeCheck(
   const rollout = watch.workloads.find((each) => each.id === object)?.rollout;
   const suspect = suspectOf(rollout ?? records[0].number, object ?? "the stack", history);
   const ids = object === undefined ? [...suspect.changed] : [object];
+  const onsetsMs = [failures ? Date.parse(failures.since) : nowMs];
+  const previous = watch.faults?.find((each) => each.id === id);
+  const trial = openTrial({ suspect, previous, onsetsMs }, { nowMs, rules });
   const incident: Incident = {
-    onsetsMs: [failures ? Date.parse(failures.since) : nowMs],
+    ...trial,
+    wasReady: true,
+    looksCutOff: true,
     isDown: true,
     isStartError: false,
     containers: [],
     exited: [],
     hasFailedSince: (atMs) => nowMs >= atMs + RELAPSE_MS,
-    suspect,
-    bystanders: bystandersOf(ids),
-    sourceChanges: listSourceChanges(ids.flatMap(sourcesOf), suspect, records),
-    previous: watch.faults?.find((each) => each.id === id),
-    nowMs,
+    ...bystandersOf(ids),
+    sourceChanges: ids.flatMap((each) =>
+      listSourceChanges(rolloutOf(each), sourcesOf(each), suspect, records),
+    ),
   };
-  return { id, ...findBlame(incident), ...nameSuspect(suspect) };
-}
-
-function nameSuspect(suspect: Suspect | undefined): Pick<WatchedFault, "commit" | "rollout"> {
-  return suspect === undefined ? {} : { commit: suspect.commit, rollout: suspect.rollout };
+  return conclude({ id, ...findBlame(incident) }, trial);
 }
 
 export function checkIdOf({ name }: Pick<WatchedCheck, "name">): string {
@@ -237,8 +296,11 @@ export function weighForRollout(
 
 function weighFault(fault: WatchedFault, object: ObjectStatus, watch: RolloutWatch): RolloutBlame {
   if (fault.commit === undefined) return "unrelated";
-  const hasEnded = watch.workloads.find(({ id }) => id === fault.id)?.endedAt !== undefined;
-  if (fault.blame !== "commit") return hasEnded ? "unrelated" : "excused";
+  const workload = watch.workloads.find(({ id }) => id === fault.id);
+  const hasEnded = workload?.endedAt !== undefined;
+  // What a rollback has left as it was is no fault of the rollback.
+  const isKept = workload !== undefined && findKeptChange(workload, watch) !== undefined;
+  if (fault.blame !== "commit" || isKept) return hasEnded ? "unrelated" : "excused";
   return !hasEnded || isFailingWorkload(object) ? "blamed" : "unrelated";
 }
 
@@ -257,7 +319,7 @@ export function listShownFaults(
 
 /** A fault as the status shows it. */
 export function describeFault(fault: WatchedFault): FaultStatus {
-  const { excusedMs: _, recoveredAt, rollout: __, ...shown } = fault;
+  const { dueAt: _, excusedMs: __, firstExit: ___, recoveredAt, rollout: ____, ...shown } = fault;
   const recovery = `; that has recovered, and it is judged again if it still fails`;
   return recoveredAt === undefined ? shown : { ...shown, evidence: shown.evidence + recovery };
 }

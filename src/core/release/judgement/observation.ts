@@ -2,7 +2,7 @@ import type { AnalysisCheck } from "../../config/agent-config.ts";
 import type { WatchedWorkload } from "../../report/documents/judgement.ts";
 import type { ObjectStatus, StackStatus } from "../../report/documents/status-document.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
-import type { Bystander } from "./bystanders.ts";
+import type { Nearby } from "./bystanders.ts";
 import type { CheckResult } from "./check-result.ts";
 import type { ReadSource } from "./source-changes.ts";
 
@@ -36,7 +36,7 @@ export interface RolloutObservation {
   /** The objects that would be ready but for `stableFor` or a check. */
   readonly unproven: ReadonlySet<string>;
   readonly rolloutOf: (id: string) => RolloutStatus | undefined;
-  readonly bystandersOf: (ids: readonly string[]) => readonly Bystander[];
+  readonly bystandersOf: (ids: readonly string[]) => Nearby;
   /** The ConfigMaps and Secrets that a workload in trouble reads. */
   readonly sourcesOf: (id: string) => readonly ReadSource[];
   /** `unknown` if the object is not in the cluster. `replaced` while pods of an older template remain. */

@@ -1,10 +1,18 @@
 import { readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
+import { isPersonLike } from "../../drift/ownership/rules/field-managers.ts";
 import { parseTime } from "../../model/base/time.ts";
+import { ownersOf } from "../../model/object/claim-owners.ts";
 import { type JsonObject, valueAt } from "../../model/object/json.ts";
-import { createdAt, idOf } from "../../model/object/live-object.ts";
+import { createdAt, idOf, uidOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import type { SourceChange, Suspect } from "./blame.ts";
+import { listReadSources } from "./changes.ts";
+import { isCustomResource } from "./kinds.ts";
+
+/** A server-side apply is recorded with the fields that it sent, so it may own `stringData` alone. */
+const DATA_FIELDS = ["f:data", "f:binaryData", "f:stringData"];
 
 /** A live ConfigMap or Secret. */
 export interface ReadSource {
@@ -15,19 +23,36 @@ export interface ReadSource {
 
 /** The writes of others to a workload's ConfigMaps and Secrets, as far as `managedFields` shows them. */
 export function listSourceChanges(
+  reader: RolloutStatus | undefined,
   sources: readonly ReadSource[],
   suspect: Suspect | undefined,
   records: readonly RolloutRecord[],
 ): readonly SourceChange[] {
+  if (reader === undefined) return [];
+  const readAtStart = listReadSources(reader);
   return sources.flatMap(({ object, ownManager }) =>
     readManagerEntries(object).entries.flatMap(({ manager, raw, time = "" }) => {
       const atMs = parseTime(time);
-      const ownsData = ["f:data", "f:binaryData"].some((key) => valueAt(raw, "fieldsV1", key));
+      const ownsData = DATA_FIELDS.some((key) => valueAt(raw, "fieldsV1", key));
       if (atMs === undefined || !ownsData || manager === ownManager) return [];
       const isCreation = atMs === parseTime(createdAt(object));
-      const isNews = suspect === undefined || isApart(atMs, isCreation, suspect, records);
-      return isNews ? { id: objectKey(idOf(object)), manager, atMs } : [];
+      const isNews =
+        suspect === undefined ||
+        (isApart(atMs, isCreation, suspect, records) && !isWrittenFor(reader, object, manager));
+      const id = objectKey(idOf(object));
+      return isNews ? { id, manager, atMs, isReadAtStart: readAtStart.get(id) === true } : [];
     }),
+  );
+}
+
+/** Whether a write is that of a custom resource's own operator, which makes it part of the release. */
+function isWrittenFor({ object }: RolloutStatus, source: JsonObject, manager: string): boolean {
+  if (!isCustomResource(objectKey(idOf(object))) || isPersonLike(manager, [])) return false;
+  return (
+    ownersOf(source).some(({ uid }) => uid === uidOf(object)) ||
+    readManagerEntries(object).entries.some(
+      (each) => each.manager === manager && each.subresource === "status",
+    )
   );
 }
 

@@ -2,9 +2,13 @@ import type { RolloutWatch, WatchedWorkload } from "../../report/documents/judge
 import { changeOf, nameRollout } from "../../report/documents/named-commit.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
+import { START_ERRORS } from "../../rollout/pods/containers.ts";
 import type { Suspect } from "./blame.ts";
-import { onsetsOf } from "./bystanders.ts";
+import { type NearbyRelease, onsetsOf } from "./bystanders.ts";
 import { isWithin, type JudgementRules } from "./observation.ts";
+
+/** For how long a rollout may be named in the trouble of other workloads. */
+const NAMED_MS = 7_200_000;
 
 /** A stack's rollouts, newest first, and the watch of the newest. */
 export interface JudgedHistory {
@@ -25,25 +29,68 @@ export function findSuspect(
       ? suspectOf(records[0].number, "the stack", history)
       : undefined;
   }
+  const undone = findKeptChange(workload, watch);
+  if (undone !== undefined) return suspectOf(undone, "it", history);
   if (!concernsRelease(object, workload, rules)) return undefined;
-  const { changedAt, containers, earlierPodsSince, hasNewPods, rollout, source, wasCrashing } =
-    workload;
-  const wasFailing = wasCrashing === true || precedesRollback(object, records[0]);
+  return {
+    ...describeChange(object, workload, history),
+    wasFailing: workload.wasCrashing === true || precedesRollback(object, records[0]),
+    failsLikeUndone: failsLikeUndone(object, records),
+  };
+}
+
+function describeChange(
+  object: ObjectStatus,
+  workload: WatchedWorkload,
+  history: JudgedHistory,
+): Suspect {
+  const { changedAt, containers, earlierPodsSince, hasNewPods, rollout, source } = workload;
   if (source !== undefined && isSourceNewer(object, workload)) {
     const suspect = suspectOf(source.rollout, `${source.id}, which it reads`, history);
-    return { ...suspect, changedAtMs: Date.parse(source.at), wasFailing };
+    return { ...suspect, changedAtMs: Date.parse(source.at) };
   }
   const unread =
     source && source.rollout < rollout
-      ? `, which are the first to start with the change of ${source.id} in ${nameByNumber(source.rollout, records)}`
+      ? `, which are the first to start with the change of ${source.id} in ${nameByNumber(source.rollout, history.records)}`
       : "";
   return {
     ...suspectOf(rollout, `${hasNewPods ? "its pods" : "it"}${unread}`, history),
     ...(changedAt && { changedAtMs: Date.parse(changedAt) }),
     ...(earlierPodsSince && { earlierPodsSinceMs: Date.parse(earlierPodsSince) }),
     containers: source === undefined ? containers : undefined,
-    wasFailing,
   };
+}
+
+/** The suspected rollout of a workload that a rollback has not changed, such as a database that it keeps. */
+export function findKeptChange(
+  { hasNewPods, id, rollout, source }: WatchedWorkload,
+  watch: RolloutWatch,
+): number | undefined {
+  const suspected = watch.faults?.find((each) => each.id === id)?.rollout ?? Infinity;
+  return (hasNewPods ?? source) === undefined && suspected < rollout ? suspected : undefined;
+}
+
+/** Whether a workload failed before a rollback as it does now: at the creation of its containers, or later. */
+function failsLikeUndone({ cause, id }: ObjectStatus, records: readonly RolloutRecord[]): boolean {
+  const [newest, undone] = records;
+  if (newest?.trigger !== "rollback" || undone === undefined) return false;
+  const stall = undone.stalls?.find((each) => each.id === id);
+  const hasFailed = stall !== undefined || undone.doubt?.id === id;
+  return (
+    hasFailed && START_ERRORS.has(stall?.reason ?? "") === START_ERRORS.has(cause?.reason ?? "")
+  );
+}
+
+/** The workloads that a stack's recent rollouts have changed. */
+export function listReleases(
+  records: readonly RolloutRecord[],
+  nowMs: number,
+): readonly NearbyRelease[] {
+  return (records[0]?.watch?.workloads ?? []).flatMap(({ changedAt, id, rollout, source }) => {
+    const last = source && source.rollout > rollout ? source : { rollout, at: changedAt };
+    const atMs = Date.parse(last.at ?? source?.at ?? "");
+    return atMs > nowMs - NAMED_MS ? { id, by: nameByNumber(last.rollout, records), atMs } : [];
+  });
 }
 
 /** Pods that a rollback does not replace may take a while to recover. */

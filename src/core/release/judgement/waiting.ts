@@ -5,6 +5,7 @@ import { idOf, isTerminating } from "../../model/object/live-object.ts";
 import type { WatchedFault, WatchedWorkload } from "../../report/documents/judgement.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import { isPausedByStrategy } from "../../rollout/health/workloads.ts";
+import { listContainers } from "../../rollout/pods/containers.ts";
 import { findUnreplacedPods } from "../../rollout/pods/replacement.ts";
 import { findPodRevisions } from "../../rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
@@ -14,6 +15,8 @@ import type { JudgementRules, RolloutObservation } from "./observation.ts";
 /** What the API server says if it cannot admit a pod, whatever its containers are. */
 const MISSING_PREREQUISITE =
   /error looking up service account|no PriorityClass with name|RuntimeClass "[^"]*" not found/;
+
+const PULL_ERRORS: ReadonlySet<string> = new Set(["ErrImagePull", "ImagePullBackOff"]);
 
 /** Whether a stall is for lack of room on the nodes or in a quota. */
 export function lacksRoom({ cause }: ObjectStatus): boolean {
@@ -53,6 +56,9 @@ function findWaitForPods(
 ): string | undefined {
   const { old, updated } = findPodRevisions(rollout);
   const [readyCount, oldReadyCount] = [countReady(updated), countReady(old)];
+  if (lacksKnownImage(object, workload, rollout)) {
+    return "its image has run before, and cannot be pulled now";
+  }
   if (object.outage !== undefined) {
     const isOnePod = object.outage.symptom === "cannot-start" && readyCount > 0;
     return isOnePod && workload.endedAt !== undefined
@@ -64,6 +70,23 @@ function findWaitForPods(
     findWaitForStop(old, updated) ??
     findWaitForPerson(object, rollout) ??
     findWaitForRoom(object, workload, readyCount, oldReadyCount)
+  );
+}
+
+/** Old pods count only if the commit has left the pull secrets and the choice of nodes as they were. */
+function lacksKnownImage(
+  { cause }: ObjectStatus,
+  { containers, endedAt, replicas = 1, up }: WatchedWorkload,
+  rollout: RolloutStatus,
+): boolean {
+  if (!PULL_ERRORS.has(cause?.reason ?? "")) return false;
+  if ((endedAt ?? up) !== undefined && replicas > 0) return true;
+  const { old, updated } = findPodRevisions(rollout);
+  const states = [...updated, ...(containers ? old : [])].flatMap(listContainers);
+  const missing = updated.flatMap(listContainers).filter(({ state }) => PULL_ERRORS.has(state));
+  return (
+    missing.length > 0 &&
+    missing.every(({ image }) => states.some((each) => each.image === image && each.isHealthy))
   );
 }
 

@@ -15,6 +15,7 @@ import { beginCheck, isFailing } from "./checks.ts";
 import { checkIdOf } from "./faults.ts";
 import { isCustomResource, mayRunPods } from "./kinds.ts";
 import { isWithin, type JudgementRules, type RolloutObservation } from "./observation.ts";
+import { findKeptChange } from "./suspects.ts";
 
 const WORKLOADS_MAX = 500;
 /** Leaves room for the times that are added later, within the size of the stored history. */
@@ -155,6 +156,8 @@ export function watchReactions(
     const isMoving =
       podsOf(id) === "replaced" || (isCustomResource(id) && podsOf(id) === "current");
     const known = watch.workloads.find((each) => each.id === id);
+    // It is still busy with the change that a rollback has left in place.
+    if (known !== undefined && findKeptChange(known, watch) !== undefined) return [];
     const isReader = known?.source?.rollout === number && known.rollout !== number;
     const isNew = isReader || known?.hasNewPods !== true || known.endedAt !== undefined;
     return isMoving && isNew ? id : [];

@@ -64,6 +64,10 @@ export const faultSchema = z.object({
   /** The id of the other object that has failed or changed. */
   object: z.string().exactOptional(),
   evidence: z.string(),
+  /** It fails after a rollback as it did before. */
+  failsInBoth: z.literal(true).exactOptional(),
+  /** The doubt about `commit` has outlasted the progress deadline. */
+  needsPerson: z.literal(true).exactOptional(),
 });
 export type FaultStatus = ReadonlyOutput<typeof faultSchema>;
 
@@ -74,6 +78,10 @@ const watchedFaultSchema = faultSchema.extend({
   recoveredAt: z.string().exactOptional(),
   /** The part of its down time that was not the commit's fault. */
   excusedMs: z.int().exactOptional(),
+  /** The progress deadline of a doubt. Absent if version 0.5.0 or earlier began that doubt. */
+  dueAt: z.string().exactOptional(),
+  /** The first exit that was seen in this trouble. `container` is empty if several exited at once. */
+  firstExit: z.object({ container: z.string(), at: z.string() }).exactOptional(),
 });
 export type WatchedFault = ReadonlyOutput<typeof watchedFaultSchema>;
 

@@ -20,15 +20,22 @@ export function changingCommit(stack: ChangedStack, at = stack.revision): string
   return findChange(stack, at)?.commit ?? at;
 }
 
-/** `changingCommit`, abbreviated. */
+/** A change's commit, abbreviated, or the range in which it lies. */
+function nameCommit({ after, commit }: Pick<StackChange, "after" | "commit">): string {
+  return after === undefined
+    ? shortCommit(commit)
+    : `${shortCommit(after)}..${shortCommit(commit)}`;
+}
+
+/** `changingCommit`, for a text. */
 export function nameChange(stack: ChangedStack, at = stack.revision): string {
-  return shortCommit(changingCommit(stack, at));
+  return nameCommit(findChange(stack, at) ?? { commit: at });
 }
 
 /** For a text about a stack's own objects, which a commit for one of its children did not change. */
 export function nameOwnChange(stack: ChangedStack): string {
   const { ownChange, revision } = stack;
-  return ownChange?.through === revision ? shortCommit(ownChange.commit) : nameChange(stack);
+  return ownChange?.through === revision ? nameCommit(ownChange) : nameChange(stack);
 }
 
 /** The change that a rollout brought. */
@@ -37,7 +44,7 @@ export function changeOf({ author, change, commit, subject }: Rollout): StackCha
 }
 
 export function nameRollout(rollout: Rollout): string {
-  return shortCommit(changeOf(rollout).commit);
+  return nameCommit(changeOf(rollout));
 }
 
 /** The change that was rolled out at a commit, if a record still has it. */
@@ -50,8 +57,9 @@ export function findRecordedChange(
 }
 
 /** `1a2b3c4 Raise the limit (Ada)`. */
-export function describeCommit({ author, commit, subject }: CommitSummary): string {
-  return [shortCommit(commit), subject, author && `(${author})`].filter(Boolean).join(" ");
+export function describeCommit(change: CommitSummary): string {
+  const { author, subject } = change;
+  return [nameCommit(change), subject, author && `(${author})`].filter(Boolean).join(" ");
 }
 
 /** The commit that changed the stack in the rollout at a commit, or else that commit. */

@@ -17,6 +17,8 @@ export const stackChangeSchema = commitSummarySchema.extend({
   earlier: z.array(commitSummarySchema).exactOptional(),
   /** There may be more of them, or Git's history did not show which commit made the change. */
   incomplete: z.literal(true).exactOptional(),
+  /** Set if the history could not be searched: the change is one of the commits after this one, up to `commit`. */
+  after: z.string().exactOptional(),
 });
 export type StackChange = ReadonlyOutput<typeof stackChangeSchema>;
 

@@ -11,6 +11,8 @@ export interface Behavior {
   readonly servesErrors?: boolean;
   /** It cannot be created for this long, because a Secret is missing. */
   readonly lacksSecretForMs?: number;
+  /** The same, because its image cannot be pulled. */
+  readonly lacksImageForMs?: number;
   /** It fails its readiness probe after this long, for `unreadyForMs` or for good. */
   readonly readyForMs?: number;
   readonly unreadyForMs?: number;
@@ -50,10 +52,12 @@ export class KubeletPod {
     this.#onChange = onChange;
     this.#readinessChangedAtMs = clock.now();
     this.#hasRoom = startMs < Infinity;
-    const { lacksSecretForMs = 0 } = behavior;
+    const { lacksImageForMs = 0, lacksSecretForMs = 0 } = behavior;
     const missing = { reason: "CreateContainerConfigError", message: 'secret "db" not found' };
     if (lacksSecretForMs > 0) this.#state = { waiting: missing };
-    if (this.#hasRoom) this.#after(startMs + lacksSecretForMs, () => this.#start());
+    if (lacksImageForMs > 0) this.#state = { waiting: { reason: "ImagePullBackOff" } };
+    const lacksForMs = lacksSecretForMs + lacksImageForMs;
+    if (this.#hasRoom) this.#after(startMs + lacksForMs, () => this.#start());
   }
 
   get status(): JsonObject {

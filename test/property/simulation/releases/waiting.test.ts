@@ -71,15 +71,19 @@ test("a check that keeps failing between passes has failed by the progress deadl
   expect([world.versionOf("db"), world.versionOf("flags")]).toEqual([1, 1]);
 });
 
-test("a rollback that fails too is not the last good rollout, and neither is its target", async () => {
+test("if a rollback fails in the same way, neither version is blamed", async () => {
   const world = await release({}, "none");
   await world.wait(700_000);
   world.behaviors.set("db:2", LATE_CRASH);
   world.behaviors.set("db:3", LATE_CRASH);
   world.git.commit({ db: 3 });
   await world.wait(900_000);
-  expect(world.records[0]).toMatchObject({ trigger: "rollback", outcome: "failed" });
-  expect(findLastGood(world.records)?.number).toBe(1);
+  expect(world.statuses[0]?.faults).toMatchObject([
+    { blame: "other", evidence: "both versions fail, so look elsewhere" },
+  ]);
+  expect(world.records[0]).toMatchObject({ trigger: "rollback", outcome: "succeeded" });
+  expect(world.records[1]?.doubt?.reason).toContain("both versions fail");
+  expect(findLastGood(world.records)?.number).toBe(2);
 });
 
 test.each([
@@ -183,7 +187,10 @@ async function installWithApi() {
   return world;
 }
 
-function storeService(world, { name = "cache", app = "cache", ready = false, ageMs = 0 }) {
+function storeService(
+  world,
+  { name = "cache", app = "cache", ready = false, serving = ready, ageMs = 0 },
+) {
   const metadata = { name, namespace: "shop", uid: name };
   const service = { apiVersion: "v1", kind: "Service", metadata, spec: { selector: { app } } };
   const managedFields = [{ time: new Date(world.clock.now() - ageMs).toISOString() }];
@@ -192,12 +199,13 @@ function storeService(world, { name = "cache", app = "cache", ready = false, age
     apiVersion: "discovery.k8s.io/v1",
     kind: "EndpointSlice",
     metadata: { ...metadata, labels: { "kubernetes.io/service-name": name }, managedFields },
-    endpoints: [{ conditions: { ready } }],
+    endpoints: [{ conditions: { ready, serving } }],
   });
 }
 
 test.each([
   ["has lost its endpoints", 2, {}],
+  ["publishes pods that are not ready", 2, { ready: true, serving: false }],
   ["is ready", 1, { ready: true }],
   ["has been empty for an hour", 1, { ageMs: 3_600_000 }],
   ["selects the crashing pods", 1, { app: "api" }],
@@ -210,7 +218,7 @@ test.each([
   world.isBroken = (name) => name === "api";
   world.deployments.api.crash();
   await world.wait(250_000);
-  storeService(world, { ...service, ready: true });
+  storeService(world, { ...service, ready: true, serving: true });
   world.isBroken = () => false;
   await world.wait(400_000);
   expect(world.versionOf("api")).toBe(version);

@@ -266,9 +266,9 @@ test.each([
 );
 
 test.each([
-  ["it did not change", { "shop/map.yaml": configMapText("map", "1") }],
-  ["crashed before it", release({ db: "2.0.0" })],
-])("a rollout is not blamed for a workload that %s", async (_, change) => {
+  ["it did not change", { "shop/map.yaml": configMapText("map", "1") }, /unlikely to help$/],
+  ["crashed before it", release({ db: "2.0.0" }), /^read the logs/],
+])("a rollout is not blamed for a workload that %s", async (_, change, advice) => {
   const agent = await start({ onFailure: { within: "1m" } });
   await agent.wait(70);
   agent.node.runsMs.set("db:1.0.0", 20_000);
@@ -278,7 +278,7 @@ test.each([
   expect(agent.statusOf("shop")).toMatchObject({ inSync: false });
   expect(agent.statusOf("shop")?.rollback).toBeUndefined();
   const stall = agent.notifications.findLast(({ event }) => event === "stalled");
-  expect(stall?.next).toMatch(/A rollback is unlikely to help$/);
+  expect(stall?.next).toMatch(advice);
 });
 
 test("an eviction, one crash and a restart of the agent at most pause the healthy time, and a second crash starts it again", async () => {

@@ -127,18 +127,24 @@ test("a window names the commit that it holds", async () => {
   expect(agent.stateOf("web")).toContain(`${shortCommit(held)} waits for the deployment window`);
 });
 
-describe("the tip is named and rolled out if the history", () => {
+describe("the tip is rolled out, and a range is named, if the history", () => {
   test.each([
     ["fails", async () => Promise.reject(new SourceError("unreachable", "down"))],
     ["hangs", async () => new Promise<never>(() => undefined)],
   ])("%s", async (_, readHistory) => {
     const agent = await run();
+    const base = agent.records()[0]?.commit ?? "";
     agent.source.readHistory = readHistory;
     agent.commit(GOOD);
     const tip = agent.commit(other("2"));
     await agent.wait(20_000);
     expect(agent.records()[0]).toMatchObject({ commit: tip, outcome: "succeeded" });
-    expect(agent.statusOf("web")?.change).toMatchObject({ commit: tip, incomplete: true });
+    expect(agent.statusOf("web")?.change).toMatchObject({
+      commit: tip,
+      incomplete: true,
+      author: "",
+    });
+    expect(agent.stateOf("web")).toContain(`${shortCommit(base)}..${shortCommit(tip)}`);
   });
 });
 

@@ -41,6 +41,8 @@ test.each<[{ min?: number; max?: number; ignoreWarnings?: true }, CheckResponse,
   [{ max: 1 }, { status: 502, body: "private" }, "unknown: Prometheus answered HTTP 502"],
   [{ max: 1 }, answer("0", { warnings: ["private"] }), WARNED],
   [{ max: 1 }, answer("2", { warnings: ["private"] }), WARNED],
+  [{ max: 1 }, answer("0", { warnings: ["PromQL info: no counter"] }), "passed: 0 is at most 1"],
+  [{ max: 1 }, answer("0", { warnings: ["PromQL info: a", "PromQL warning: b"] }), WARNED],
   [
     { max: 1 },
     answer("0", { warnings: [], infos: ["a"], isPartial: false }),

@@ -17,7 +17,11 @@ const INCIDENT: Incident = {
   isStartError: false,
   containers: ["main"],
   exited: ["main"],
+  wasReady: true,
+  looksCutOff: true,
+  isOverdue: false,
   hasFailedSince: () => false,
+  releases: [],
   suspect: SUSPECT,
   bystanders: [],
   sourceChanges: [],
@@ -31,9 +35,11 @@ function beside(relation: Bystander["relation"], seconds: number, fields: Partia
   };
 }
 
-function edited(seconds: number) {
+function edited(seconds: number, isReadAtStart = false) {
   return {
-    sourceChanges: [{ id: "Secret/shop/a", manager: "vault", atMs: BEGAN_MS + seconds * 1_000 }],
+    sourceChanges: [
+      { id: "Secret/shop/a", manager: "vault", atMs: BEGAN_MS + seconds * 1_000, isReadAtStart },
+    ],
   };
 }
 
@@ -43,6 +49,18 @@ function replacing(podsCreatedSeconds: number) {
 
 const MAIN_ONLY = { suspect: { ...SUSPECT, containers: ["main"] } };
 const RECOVERED = { upAtMs: BEGAN_MS + 30_000 };
+const OLD_IS_WELL = { earlierReadySinceMs: 0, hasFailedSince: (atMs: number) => atMs < BEGAN_MS };
+const OVERDUE = { isOverdue: true };
+const NEVER_READY = {
+  ...OVERDUE,
+  wasReady: false,
+  firstExit: { container: "main", at: "2026-01-01T00:00:20Z" },
+};
+
+const BOTH_EXIT = { ...MAIN_ONLY, containers: ["main", "proxy"], exited: ["main", "proxy"] };
+const DB_WAS_NAMED = {
+  previous: { id: "api", blame: "unknown", evidence: "", object: "db" },
+} as const;
 
 test.each<[string, Partial<Incident>, string]>([
   ["nothing else has happened", {}, "commit"],
@@ -65,7 +83,7 @@ test.each<[string, Partial<Incident>, string]>([
   ["a neighbour failed with it", beside("neighbour", 80), "unknown"],
   ["a neighbour failed long before", beside("neighbour", -100), "commit"],
   ["the commit changed that neighbour too", beside("neighbour", 0, { id: "changed" }), "commit"],
-  ["its Secret changed just before", edited(-60), "other"],
+  ["its Secret changed just before", edited(-60), "unknown"],
   ["its Secret changed just before the commit", edited(-290), "unknown"],
   [
     "it is up again after a doubt",
@@ -81,7 +99,7 @@ test.each<[string, Partial<Incident>, string]>([
   ["they started before it", { ...edited(-290), ...replacing(-300) }, "unknown"],
   ["its Secret changed long before", edited(-310), "commit"],
   ["its Secret changed afterwards", edited(10), "commit"],
-  ["it failed before the commit", { suspect: { ...SUSPECT, wasFailing: true } }, "other"],
+  ["it failed before the commit", { suspect: { ...SUSPECT, wasFailing: true } }, "unknown"],
   [
     "only an unchanged sidecar fails",
     { ...MAIN_ONLY, containers: ["proxy"], exited: [] },
@@ -97,8 +115,98 @@ test.each<[string, Partial<Incident>, string]>([
     { ...MAIN_ONLY, containers: ["main", "proxy"] },
     "commit",
   ],
+  [
+    "a neighbour failed after a new pod's first exit",
+    { ...NEVER_READY, ...beside("neighbour", 30) },
+    "commit",
+  ],
+  [
+    "a neighbour failed while that pod started",
+    { ...NEVER_READY, ...beside("neighbour", 10) },
+    "unknown",
+  ],
+  [
+    "the sidecar exited after it",
+    { ...BOTH_EXIT, firstExit: { container: "main", at: "" } },
+    "commit",
+  ],
+  [
+    "the sidecar exited before it",
+    { ...BOTH_EXIT, firstExit: { container: "proxy", at: "" } },
+    "unknown",
+  ],
+  [
+    "it keeps coming back, and a neighbour followed",
+    { ...beside("neighbour", 3), ...DB_WAS_NAMED, looksCutOff: false },
+    "commit",
+  ],
+  [
+    "it keeps coming back, and a neighbour was first",
+    { ...beside("neighbour", -3), looksCutOff: false },
+    "unknown",
+  ],
+  [
+    "a neighbour followed, and the deadline has passed",
+    { ...beside("neighbour", 3), ...OVERDUE },
+    "commit",
+  ],
+  [
+    "a neighbour failed at the same moment, and the deadline has passed",
+    { ...beside("neighbour", 1), ...OVERDUE },
+    "unknown",
+  ],
+  [
+    "an old pod followed, and the deadline has passed",
+    { ...beside("earlier", 30), ...OVERDUE },
+    "unknown",
+  ],
+  [
+    "the old pods are well, beside a failing neighbour",
+    { ...OLD_IS_WELL, ...beside("neighbour", -10) },
+    "commit",
+  ],
+  [
+    "one old pod is well, and another fails",
+    { ...OLD_IS_WELL, ...beside("earlier", 0) },
+    "unknown",
+  ],
+  ["the old pods are well with an edited file", { ...OLD_IS_WELL, ...edited(-60) }, "commit"],
+  [
+    "the old pods have not read an edited variable",
+    { ...OLD_IS_WELL, ...edited(-60, true) },
+    "unknown",
+  ],
+  ["that lasts until the deadline", { ...OLD_IS_WELL, ...edited(-60, true), ...OVERDUE }, "commit"],
+  ["the old pods outlive a dependency", { ...OLD_IS_WELL, ...beside("dependency", -10) }, "other"],
+  [
+    "they outlive it until the deadline",
+    { ...OLD_IS_WELL, ...beside("dependency", -10), ...OVERDUE },
+    "commit",
+  ],
+  [
+    "it has not tried since that one recovered",
+    { ...OLD_IS_WELL, ...beside("dependency", -10, RECOVERED), ...OVERDUE },
+    "other",
+  ],
+  [
+    "it has not tried since the old pods recovered",
+    { ...OLD_IS_WELL, ...edited(-60), earlierReadySinceMs: BEGAN_MS },
+    "unknown",
+  ],
 ])("the blame if %s", (_, facts, blame) => {
   expect(findBlame({ ...INCIDENT, ...facts }).blame).toBe(blame);
+});
+
+test.each([
+  ["stock", -60, true],
+  ["stock", 60, false],
+  ["stock", -1_000, false],
+  ["changed", -60, false],
+])("a rollout of the dependency %s at %i s is named: %s", (id, seconds, isNamed) => {
+  const releases = [{ id, by: "1a2b3c4", atMs: BEGAN_MS + seconds * 1_000 }];
+  const { evidence } = findBlame({ ...INCIDENT, releases });
+  expect(evidence.includes("1a2b3c4")).toBe(isNamed);
+  expect(evidence.includes("no other change")).toBe(!isNamed);
 });
 
 const MAIN = { name: "main", image: "api:1" };

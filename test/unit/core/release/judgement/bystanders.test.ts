@@ -21,7 +21,7 @@ function app(name: string, namespace: string, setting = ""): readonly JsonObject
 
 function view(relation: NearbyStack["relation"], objects: readonly JsonObject[]): NearbyStack {
   const rollouts = new Map(objects.map((each) => [objectKey(idOf(each)), rolloutStatusOf(each)]));
-  return { relation, edges: [], rollouts, objects: [], changed: new Set() };
+  return { relation, edges: [], rollouts, objects: [], changed: new Set(), releases: [] };
 }
 
 // Columns: the namespace of `db` in another stack, a setting of `api`, one of `db`, and what `db` is to `api`.
@@ -38,5 +38,12 @@ test.each([
   ["shop", "db", "api:8080", "neighbour"],
 ])("a db in %s, with the settings %j and %j, is: %s", (namespace, ofApi, ofDb, relation) => {
   const views = [view("own", app("api", "shop", ofApi)), view("other", app("db", namespace, ofDb))];
-  expect(indexBystanders(views)(["Pod/shop/api"])[0]?.relation).toBe(relation);
+  expect(indexBystanders(views)(["Pod/shop/api"]).bystanders[0]?.relation).toBe(relation);
+});
+
+test("the rollouts of the workloads that one calls are listed, and no others", () => {
+  const releases = ["db", "mail"].map((name) => ({ id: `Pod/data/${name}`, by: "a", atMs: 0 }));
+  const other = { ...view("other", [...app("db", "data"), ...app("mail", "data")]), releases };
+  const views = [view("own", app("api", "shop", "db.data.svc")), other];
+  expect(indexBystanders(views)(["Pod/shop/api"]).releases).toEqual([releases[0]]);
 });

@@ -1,0 +1,107 @@
+import { expect, onTestFinished, test } from "vitest";
+import { formatTime } from "../../../../src/core/model/base/time.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+import type { Behavior } from "./pod.ts";
+import { ReleaseWorld } from "./world.ts";
+
+const CANNOT_START = { failedStarts: Infinity };
+const LATE_CRASH = { crash: { kind: "late-crash", afterMs: 25_000 } } as const;
+
+/** `api` mounts the Secret `password`, and does not declare that it needs `db`. */
+async function install() {
+  const world = new ReleaseWorld(0, {
+    gate: "none",
+    parts: ["db", "api", "flags"],
+    rateWindowMs: 0,
+    replicas: 1,
+    wiring: { isDeclared: false, reads: "volume", isJobHarmless: false },
+  });
+  onTestFinished(() => world.close());
+  world.deployments.api.keepsOldPods = true;
+  await world.wait(700_000);
+  return world;
+}
+
+async function release(world: ReleaseWorld, behavior: Behavior) {
+  world.behaviors.set("api:2", behavior);
+  world.git.commit({ api: 2 });
+  await world.wait(60_000, () => world.versionOf("api") === 2);
+}
+
+function renewPassword(world: ReleaseWorld) {
+  const time = formatTime(world.clock.now());
+  const entry = { manager: "vault", operation: "Update", time, fieldsType: "FieldsV1" };
+  const managedFields = [{ ...entry, fieldsV1: { "f:data": { "f:password": {} } } }];
+  const metadata = { name: "password", namespace: "shop", managedFields };
+  world.store(keyFrom("Secret/shop/password"), { apiVersion: "v1", kind: "Secret", metadata });
+}
+
+async function goesBack(world: ReleaseWorld, withinMs: number) {
+  return world.wait(withinMs, () => world.versionOf("api") === 1);
+}
+
+test.each([
+  ["bad", CANNOT_START, true],
+  ["good", {}, false],
+])(
+  "a %s release during an outage is judged when the old pod is ready again",
+  async (_, behavior, isBad) => {
+    const world = await install();
+    world.isBroken = (name) => name === "api";
+    world.deployments.api.crash();
+    await world.wait(60_000);
+    await release(world, behavior);
+    expect(await goesBack(world, 200_000)).toBe(false);
+    expect(world.statuses[0]?.faults).toMatchObject([{ blame: "unknown" }]);
+    world.isBroken = () => false;
+    expect(await goesBack(world, 900_000)).toBe(isBad);
+  },
+);
+
+test("a renewed Secret with which the old pod is ready excuses nothing", async () => {
+  const world = await install();
+  renewPassword(world);
+  await world.wait(10_000);
+  await release(world, CANNOT_START);
+  expect(await goesBack(world, 110_000)).toBe(true);
+});
+
+test("without old pods, that doubt goes to a person at the progress deadline", async () => {
+  const world = await install();
+  renewPassword(world);
+  await world.wait(10_000);
+  await release(world, LATE_CRASH);
+  await world.wait(130_000);
+  expect(world.statuses[0]?.faults?.[0]).toMatchObject({ blame: "unknown" });
+  expect(world.statuses[0]?.faults?.[0]?.needsPerson).toBeUndefined();
+  await world.wait(25_000);
+  expect(world.statuses[0]?.faults).toMatchObject([
+    { object: "Secret/shop/password", needsPerson: true },
+  ]);
+});
+
+test("a workload that crashes after the changed one is its victim", async () => {
+  const world = await install();
+  await release(world, LATE_CRASH);
+  await world.wait(30_000);
+  world.isBroken = (name) => name === "db" && world.versionOf("api") === 2;
+  world.deployments.db.crash();
+  expect(await goesBack(world, 400_000)).toBe(true);
+});
+
+test.each([
+  ["has run", 30_000, 2],
+  ["has never run", 0, 1],
+])(
+  "an image that %s and cannot be pulled after %i ms leaves version %i",
+  async (_, afterMs, version) => {
+    const world = await install();
+    const unpullable = { lacksImageForMs: 400_000 };
+    await release(world, afterMs === 0 ? unpullable : {});
+    await world.wait(afterMs);
+    world.behaviors.set("api:2", unpullable);
+    world.deployments.api.evict(1_000);
+    await world.wait(450_000);
+    expect(world.versionOf("api")).toBe(version);
+  },
+);
