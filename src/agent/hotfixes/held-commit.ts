@@ -9,7 +9,7 @@ export type HeldSource = Pick<
   "desired" | "earlierManifests" | "target" | "tipRevision"
 >;
 
-/** Compares the edits of hot-fixes with the commit that a window holds. */
+/** Compares the edits of hot-fixes with the commit that a window or a rollback holds. */
 export class HeldCommit {
   readonly #source: HeldSource;
   /** The manifests that were read from a commit that an ancestor holds, by object id. */
@@ -21,13 +21,23 @@ export class HeldCommit {
 
   /**
    * The paths of an object's edits whose live values are in the held commit.
-   * @returns `undefined` if no commit is held, or it cannot be read.
+   * @param known Those of the last pass. After the hold, only those remain that the released commit still has.
+   * @returns `undefined` if that commit cannot be read.
    * @throws {ClusterError}
    */
-  async findCommittedPaths(edits: readonly PlannedDrift[]): Promise<readonly string[] | undefined> {
+  async findCommittedPaths(
+    edits: readonly PlannedDrift[],
+    known: readonly string[],
+  ): Promise<readonly string[] | undefined> {
     const held = edits[0] && (await this.#readManifests(edits[0]));
-    if (held === undefined) return undefined;
     const active = this.#source.desired?.manifests ?? [];
+    if (held === undefined) {
+      if (this.#source.target.freshness !== "newest") return undefined;
+      const inGit = edits.filter(
+        ({ drift }) => known.includes(drift.path) && findRenderedField(active, drift) === "already",
+      );
+      return inGit.map(({ drift }) => drift.path);
+    }
     return (
       edits
         .filter(({ drift }) => findRenderedField(held, drift) === "already")
@@ -40,7 +50,7 @@ export class HeldCommit {
   async #readManifests({ drift }: PlannedDrift): Promise<readonly Manifest[] | undefined> {
     const { earlierManifests, target, tipRevision } = this.#source;
     const commit = target.pin.window?.commit;
-    if (target.status?.window === undefined) return undefined;
+    if ((target.status?.window ?? target.status?.rollback) === undefined) return undefined;
     if (commit === undefined) return tipRevision?.desired.manifests;
     if (commit !== this.#read.commit) this.#read = { commit, manifests: new Map() };
     const { manifests } = this.#read;

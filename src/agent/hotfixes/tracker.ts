@@ -179,7 +179,10 @@ export class HotfixTracker {
     for (const record of this.#withRequestsAndExpiry(this.#currentHotfixes()).records) {
       if (record.end !== undefined) continue;
       const edits = findEdits(record, plan);
-      paths.set(record.id, await this.#heldCommit.findCommittedPaths(edits ?? []));
+      paths.set(
+        record.id,
+        await this.#heldCommit.findCommittedPaths(edits ?? [], record.committed?.paths ?? []),
+      );
     }
     return paths;
   }

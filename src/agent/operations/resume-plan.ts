@@ -103,11 +103,11 @@ function findLastingRollback(stack: Reconciler, root: Reconciler): StoredRollbac
 
 /**
  * `RollbackReview` also runs during a suspension, so a stored rollback has outlasted `reviewedTip`. Only a
- * change of the stack since then can end it, or one that a window holds.
+ * change of its cause since then can end it, or one that a window holds.
  */
 async function mayEndRollback(
   { source }: Reconciler,
-  { seen }: StoredRollback,
+  { awaitedFix, seen }: StoredRollback,
   reviewedTip: string,
 ): Promise<boolean> {
   if (seen?.isHeld === true || source.tip === "" || reviewedTip === "") return true;
@@ -115,7 +115,7 @@ async function mayEndRollback(
   const change = await source.pins.comparer.compare(
     { commit: reviewedTip, inputs: seen?.baseline?.inputs ?? inputs },
     { commit: source.tip, inputs },
-    { ignoresSuffix: true },
+    { ignoresSuffix: true, awaitedFix },
   );
   return !isKnownUnchanged(change);
 }

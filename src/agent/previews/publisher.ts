@@ -210,6 +210,17 @@ export class PreviewPublisher {
       : "";
   }
 
+  /** Identifies the rollbacks of the stack and its descendants. Empty if there are none. */
+  get #rollbacksKey(): string {
+    const { localStacks } = this.#ports;
+    const descendants = localStacks.children.tree.stacks
+      .filter(({ parent }) => parent?.lineage[0] === this.#stack.setup.config.name)
+      .map(({ name }) => localStacks.get(name));
+    return [this.#stack, ...descendants]
+      .flatMap((each) => (each?.status.rollback?.awaitedFix ? each.status.rollback.since : []))
+      .join();
+  }
+
   get #hasDescendantBehindTip(): boolean {
     return hasDescendantBehindTip(this.#stack.setup.config, this.#ports.localStacks);
   }
@@ -227,7 +238,7 @@ export class PreviewPublisher {
     const { errors, source, status, hasFinished } = this.#stack;
     const { tip } = source;
     const hasHeldObjects = status.objects.some(({ action }) => action === "hold");
-    const stackState = `${hasHeldObjects} ${status.suspended !== undefined} ${status.chart?.version}${this.#windowNote}`;
+    const stackState = `${hasHeldObjects} ${status.suspended !== undefined} ${status.chart?.version}${this.#windowNote}${this.#rollbacksKey}`;
     const duePulls = this.#findDuePulls(pulls, `${tip} ${stackState}`, hasFinished);
     if (duePulls.length === 0) return;
     // A pull request may be based on a commit that the stack has not fetched yet.

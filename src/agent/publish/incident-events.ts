@@ -28,14 +28,14 @@ export function findIncidentEvents(
 }
 
 function findRollbackEvents(previous: StackStatus, status: StackStatus): readonly ObjectEvent[] {
-  const { name, revision, rollback } = status;
+  const { revision, rollback } = status;
   if (rollback === undefined) return [];
   const { changed, replaced } = findChangedObjects(previous, status);
   const previousRevisions = new Map(
     replaced.map(({ id, appliedRevision }) => [id, appliedRevision]),
   );
   // `false`: the rollback is described as still in progress.
-  const note = `${explainRollback(rollback, false)}: ${noteText(noteRollback(rollback, name))}`;
+  const note = `${explainRollback(rollback, false)}: ${noteText(noteRollback(rollback, status))}`;
   return changed
     .filter(
       ({ id, appliedRevision }) =>

@@ -1,5 +1,7 @@
 import { LRUCache } from "lru-cache";
-import { SourceError } from "../../core/model/base/errors.ts";
+import { SourceError, tolerate } from "../../core/model/base/errors.ts";
+import { bringsFix, findAwaitedFix } from "../../core/release/response/awaited-fix.ts";
+import type { AwaitedFix } from "../../core/report/documents/incident-status.ts";
 import type { ChangedStacks, CommitWithInputs } from "../../core/target/facts.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "./checkout.ts";
@@ -15,8 +17,8 @@ import type { RevisionLoader } from "./revision-loader.ts";
 /** How long to wait before a failed comparison is repeated. */
 export const COMPARISON_RETRY_MS = 30_000;
 
-/** How many results are cached. A rollback and a window each need up to four. */
-const RESULTS_MAX = 8;
+/** How many results are cached. A rollback needs up to six, and a window four. */
+const RESULTS_MAX = 10;
 
 export interface CompareOptions {
   /** Whether to ignore the commit id that `helm.versionSuffix` appends to a chart's version. */
@@ -27,6 +29,8 @@ export interface CompareOptions {
   readonly cannotWait?: boolean;
   /** Limits the comparison to the stack's own objects and these children. */
   readonly onlyChildren?: readonly string[] | undefined;
+  /** Limits the comparison of the stack's own objects to what a rollback waits for. */
+  readonly awaitedFix?: AwaitedFix | undefined;
 }
 
 /** Compares the children that share the stack's commits. */
@@ -47,12 +51,12 @@ const NO_DIFFERENCE: ReadonlySet<string> = new Set();
 
 /** Tells whether a change of commit or inputs changes a stack. Methods throw `ClusterError`. */
 export class Comparer {
-  readonly #setup: Pick<StackSetup, "config" | "ports">;
+  readonly #setup: Pick<StackSetup, "config" | "ports" | "rules">;
   readonly #deps: Deps;
   /** Created at the first use, because most stacks never compare. */
   #results: LRUCache<string, { difference: ChangedStacks; untilMs: number }> | undefined;
 
-  constructor(setup: Pick<StackSetup, "config" | "ports">, deps: Deps) {
+  constructor(setup: Pick<StackSetup, "config" | "ports" | "rules">, deps: Deps) {
     this.#setup = setup;
     this.#deps = deps;
   }
@@ -69,7 +73,7 @@ export class Comparer {
       after.inputs,
       options.ignoresSuffix,
       options.countsUnknown,
-      JSON.stringify(options.onlyChildren),
+      JSON.stringify([options.onlyChildren, options.awaitedFix]),
     ].join();
     if (before.commit === after.commit && before.inputs === after.inputs) return NO_DIFFERENCE;
     const { clock } = this.#setup.ports;
@@ -97,6 +101,28 @@ export class Comparer {
     return this.#compare([before, current], [after, current], options);
   }
 
+  /**
+   * What Git must change to end a rollback. `undefined` while its revisions cannot be read.
+   * @param failed The ids of the objects that failed at `from`.
+   */
+  async findAwaitedFix(
+    to: CommitWithInputs,
+    from: CommitWithInputs,
+    failed: readonly string[],
+  ): Promise<AwaitedFix | undefined> {
+    const read = async (at: CommitWithInputs): Promise<Checkout | string | undefined> =>
+      this.#renderOrRestore(
+        [at.commit, await this.#deps.inputs.find(at.inputs), at],
+        from.commit,
+      ).catch(tolerate(SourceError));
+    const [good, bad] = [await read(to), await read(from)];
+    // The objects that failed are enough, as after a force-push has removed the target.
+    const substitute = failed.length > 0 ? [] : undefined;
+    const earlier = typeof good === "object" ? good.desired.manifests : substitute;
+    if (earlier === undefined || typeof bad !== "object") return undefined;
+    return findAwaitedFix([earlier, bad.desired.manifests], failed, this.#setup.rules);
+  }
+
   async #compare(
     earlier: RenderRequest,
     later: RenderRequest,
@@ -115,16 +141,15 @@ export class Comparer {
       if (before === "invalid") return new Set([name]);
       const { onlyChildren } = options;
       const directlyChanged = [
-        ...((onlyChildren ? haveSameObjects : haveSameContent)(before, after) ? [] : [name]),
+        ...(this.#hasOwnChange(before, after, options) ? [name] : []),
         ...findChildrenWithChangedDeclaration(before, after).filter(
           (each) => onlyChildren?.includes(each) ?? true,
         ),
       ];
-      const changedChildren = await this.#deps.compareChildren(
-        before.desired.revision,
-        after,
-        options,
-      );
+      const changedChildren = await this.#deps.compareChildren(before.desired.revision, after, {
+        ...options,
+        awaitedFix: undefined,
+      });
       if (typeof changedChildren !== "string") {
         return new Set([...directlyChanged, ...changedChildren]);
       }
@@ -135,6 +160,17 @@ export class Comparer {
       if (!(error instanceof SourceError)) throw error;
       return "unknown";
     }
+  }
+
+  #hasOwnChange(before: Checkout, after: Checkout, options: CompareOptions): boolean {
+    const { awaitedFix, onlyChildren } = options;
+    return awaitedFix?.objects.length
+      ? bringsFix(
+          [before.desired.manifests, after.desired.manifests],
+          awaitedFix,
+          this.#setup.rules,
+        )
+      : !(onlyChildren ? haveSameObjects : haveSameContent)(before, after);
   }
 
   /**

@@ -116,7 +116,7 @@ export class ParentRollbackFollower {
     if (target === undefined || from === undefined) return current;
     if (current !== undefined) {
       const isFarEnough = !undone.some(({ commit }) => commit === current.to);
-      const { toInputs: _, ...own } = current;
+      const { toInputs: _, awaitedFix: __, ...own } = current;
       return isFarEnough ? current : { ...own, ...targetFieldsOf(target) };
     }
     if (undone.length === 0) {

@@ -93,6 +93,8 @@ export class Pins {
   #previewedRollback: StoredRollback | undefined;
   /** As last read. It stays while the state is being read again. */
   #storedRollback: StoredRollback | undefined;
+  /** During a rollback, the digest of the tip's own objects, and the tip that brought them. */
+  #tipContent: { readonly digest: string; readonly since: string } | undefined;
   #loadFailure: { readonly key: string; readonly untilMs: number } | undefined;
 
   constructor(setup: StackSetup, deps: PinDeps, parts: Parts) {
@@ -205,8 +207,8 @@ export class Pins {
   }
 
   /**
-   * Ends the stored rollback if the tip has changed the stack since the rollback began. The first call
-   * stores the tip as `seen`, for later calls to compare with.
+   * Ends the stored rollback if the tip has changed its cause since it began. The first call
+   * stores that cause, and the tip as `seen`, for later calls to compare with.
    * @param rendered The tip's checkout, if it is valid.
    * @returns whether to activate again: the rollback has ended, or a window holds (or held) the commit
    * that would end it.
@@ -217,16 +219,14 @@ export class Pins {
   ): Promise<boolean> {
     const rollback = this.requestedRollback;
     if (rollback === undefined) return false;
+    if (rendered) this.#trackTipContent(rollback, rendered);
     const adjusted = this.upgradeHold.adjustRollback(rollback, rendered);
     if (adjusted === undefined || (rollback.seen && this.#deps.hasOpenRequest())) return false;
     if (await this.#unpinChangedChildren(rollback, rendered)) return true;
-    this.#rollbackReview.onlyChildren = await this.#findPinnedScope(rollback);
-    const updatedRollback = await this.#rollbackReview.assess(
-      adjusted,
-      tip,
-      rendered,
-      async () => (await this.#decideWindow(rendered)).kind === "held",
-    );
+    const updatedRollback = await this.#rollbackReview.assess(adjusted, tip, rendered, {
+      onlyChildren: await this.#findPinnedScope(rollback),
+      isHeldByWindow: async () => (await this.#decideWindow(rendered)).kind === "held",
+    });
     if (updatedRollback === adjusted) return false;
     const isWritten = await this.#deps.state.write(({ keptRollbacks = [], ...latestState }) => {
       if (!isSameRollback(parseRollback(latestState.rollback), rollback)) return {};
@@ -248,6 +248,18 @@ export class Pins {
       commit: tip,
     });
     return true;
+  }
+
+  /** Whether this tip changes the stack's own objects, which wait for the end of its rollback. */
+  holdsOwnChangeOf(tip: string): boolean {
+    return this.#tipContent?.since === tip;
+  }
+
+  #trackTipContent({ from }: StoredRollback, { checkout, commit }: LoadedRevision): void {
+    const digest = this.#parts.loader.digestContent(checkout.desired);
+    const undone = this.#deps.state.rollouts.find((each) => each.commit === from)?.content;
+    if (digest === undone) this.#tipContent = undefined;
+    else if (digest !== this.#tipContent?.digest) this.#tipContent = { digest, since: commit };
   }
 
   get #childrenAhead(): ChildrenAhead | undefined {

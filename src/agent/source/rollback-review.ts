@@ -5,6 +5,8 @@ import { splitDigest } from "../../core/manifests/render/published-chart.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
+import { parseFailure } from "../../core/plan/inventory/stored-failure.ts";
 import type { InputsBaseline, StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type {
   ChangedStacks,
@@ -13,7 +15,13 @@ import type {
 } from "../../core/target/facts.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StateStore } from "../state/store.ts";
-import { type Comparer, isKnownChanged, isKnownUnchanged } from "./comparer.ts";
+import {
+  COMPARISON_RETRY_MS,
+  type CompareOptions,
+  type Comparer,
+  isKnownChanged,
+  isKnownUnchanged,
+} from "./comparer.ts";
 import type { RenderedInputs, StackInputs } from "./inputs.ts";
 import { isLowerVersion } from "./version-check.ts";
 
@@ -26,6 +34,13 @@ type TipRecord = NonNullable<StoredRollback["seen"]> & { readonly baseline: Inpu
  * comparison has no result yet.
  */
 type Verdict = "ends" | "held" | "continues" | "undecided";
+
+/** Whose changes may end the rollback. */
+type Scope = Pick<CompareOptions, "awaitedFix" | "onlyChildren">;
+
+interface ReviewOptions extends Pick<Scope, "onlyChildren"> {
+  readonly isHeldByWindow: () => Promise<boolean>;
+}
 
 interface Deps {
   readonly state: Pick<StateStore, "read">;
@@ -50,7 +65,7 @@ export function originOf(
 
 /**
  * Decides when a rollback ends: once a commit, a declared input (one from Git or the configuration) or a
- * newer chart changes what the stack renders, and no window holds that change. A change in the cluster
+ * newer chart changes its cause (`awaitedFix`), and no window holds that change. A change in the cluster
  * never ends it, and neither does a failed comparison. Async methods throw `ClusterError`.
  */
 export class RollbackReview {
@@ -58,8 +73,7 @@ export class RollbackReview {
   readonly #deps: Deps;
   #hasComparisonFailed = false;
   #hasNewInputs = false;
-  /** For a parent: the children whose change may end the rollback, unless all may. */
-  onlyChildren: readonly string[] | undefined;
+  #unreadable: { readonly key: string; readonly untilMs: number } | undefined;
 
   constructor(setup: Pick<StackSetup, "config" | "ports">, deps: Deps) {
     this.#setup = setup;
@@ -87,32 +101,26 @@ export class RollbackReview {
    * @param rendered The tip's checkout, if it is valid.
    */
   async assess(
-    rollback: StoredRollback,
+    stored: StoredRollback,
     tip: string,
     rendered: Revision | undefined,
-    isHeldByWindow: () => Promise<boolean>,
+    options: ReviewOptions,
   ): Promise<StoredRollback | undefined> {
     const { inputs } = this.#deps;
-    if (rendered === undefined && rollback.seen !== undefined) return rollback;
+    if (rendered === undefined && stored.seen !== undefined) return stored;
+    const rollback = await this.#withAwaitedFix(stored, rendered);
     const current = rendered?.inputs ?? inputs.current;
     const currentBaseline = await this.#readBaseline(current);
     if (currentBaseline === undefined) return rollback;
-    const tipWithInputs = { commit: tip || rollback.from, inputs: currentBaseline.inputs };
-    const recordedTip: TipRecord = {
-      ...tipWithInputs,
+    const currentTip = {
+      commit: tip || rollback.from,
+      inputs: currentBaseline.inputs,
       baseline: currentBaseline,
-      ...rollback.seen,
     };
-    const verdict =
-      rendered &&
-      (await this.#decide(
-        rollback,
-        recordedTip,
-        { ...tipWithInputs, baseline: currentBaseline },
-        isHeldByWindow,
-      ));
+    const recordedTip: TipRecord = { ...currentTip, ...rollback.seen };
+    const verdict = rendered && (await this.#decide(rollback, recordedTip, currentTip, options));
     if (verdict === "ends") return undefined;
-    const updatedTip = updateTipRecord(recordedTip, verdict, currentBaseline);
+    const updatedTip = updateTipRecord(recordedTip, verdict, currentTip);
     this.#hasNewInputs =
       rendered?.inputsId !== undefined && currentBaseline.inputs !== recordedTip.inputs;
     if (dequal(rollback.seen, updatedTip)) return rollback;
@@ -120,6 +128,28 @@ export class RollbackReview {
       await inputs.storeUnapplied(current);
     }
     return { ...rollback, seen: updatedTip };
+  }
+
+  /** A failed attempt is repeated after a wait, or at once for another tip. */
+  async #withAwaitedFix(
+    rollback: StoredRollback,
+    tip: Revision | undefined,
+  ): Promise<StoredRollback> {
+    const { awaitedFix: known, from, fromInputs, since, to, toInputs } = rollback;
+    const nowMs = this.#setup.ports.clock.now();
+    const key = [since, tip?.commit, tip?.inputsId].join();
+    if (known || !tip || (this.#unreadable?.key === key && nowMs < this.#unreadable.untilMs)) {
+      return rollback;
+    }
+    const awaitedFix = await this.#deps.comparer.findAwaitedFix(
+      { commit: to, inputs: toInputs },
+      { commit: from, inputs: fromInputs },
+      listFailed((await this.#deps.state.read()).content, from),
+    );
+    const objects = [...(awaitedFix?.objects ?? [])];
+    if (awaitedFix) return { ...rollback, awaitedFix: { ...awaitedFix, objects } };
+    this.#unreadable = { key, untilMs: nowMs + COMPARISON_RETRY_MS };
+    return rollback;
   }
 
   /**
@@ -154,14 +184,16 @@ export class RollbackReview {
     rollback: StoredRollback,
     recordedTip: TipRecord,
     tip: TipRecord,
-    isHeldByWindow: () => Promise<boolean>,
+    { isHeldByWindow, onlyChildren }: ReviewOptions,
   ): Promise<Verdict> {
-    const verdict = await this.#assessLaterChanges(rollback, recordedTip, tip);
+    const scope = { onlyChildren, awaitedFix: rollback.awaitedFix };
+    const verdict = await this.#assessLaterChanges(rollback, recordedTip, tip, scope);
     if (verdict === "ends") return (await isHeldByWindow()) ? "held" : "ends";
     if (verdict === "undecided" || recordedTip.isHeld === false) return verdict;
     const changeSinceBadCommit = await this.#compare(
       { commit: rollback.from, inputs: tip.inputs },
       tip,
+      scope,
     );
     if (!isKnownChanged(changeSinceBadCommit)) {
       return isKnownUnchanged(changeSinceBadCommit) ? "continues" : "undecided";
@@ -171,13 +203,14 @@ export class RollbackReview {
   }
 
   /**
-   * Returns `ends` if the stack's content has changed since the leader first saw the rollback, or
+   * Returns `ends` if the cause has changed since the leader first saw the rollback, or
    * now matches the rollback's target.
    */
   async #assessLaterChanges(
     rollback: StoredRollback,
     recordedTip: TipRecord,
     tip: TipRecord,
+    scope: Scope,
   ): Promise<Verdict> {
     // Unless the declared inputs changed, compare both commits with the same inputs, so that a change in
     // the cluster makes no difference.
@@ -187,18 +220,18 @@ export class RollbackReview {
       commit: rollback.from,
       inputs: isDeclaredChange || hasRecordedInputs ? rollback.fromInputs : tip.inputs,
     };
-    const changeSinceBadCommit = await this.#compare(from, tip);
+    const changeSinceBadCommit = await this.#compare(from, tip, scope);
     this.#hasComparisonFailed = changeSinceBadCommit === "unknown";
     if (isKnownUnchanged(changeSinceBadCommit)) return "continues";
     if (changeSinceBadCommit === "pending" || (await this.#mayMirrorLag(tip.commit, from.commit))) {
       return "undecided";
     }
     const before = {
-      commit: recordedTip.commit,
+      commit: comparedCommitOf(recordedTip),
       inputs: isDeclaredChange ? recordedTip.baseline.inputs : tip.inputs,
     };
     const changeSinceRecordedTip = isKnownChanged(changeSinceBadCommit)
-      ? await this.#compare(before, tip)
+      ? await this.#compare(before, tip, scope)
       : "pending";
     // The comparison is `unknown` if the recorded tip was invalid, because its inputs were then not stored.
     // In that case, a change of the declared inputs is enough to end the rollback.
@@ -210,30 +243,40 @@ export class RollbackReview {
     }
     if (
       (isDeclaredChange || hasRecordedInputs) &&
-      (await this.#tipMatchesRollbackTarget(rollback, tip))
+      (await this.#isReverted(rollback, before, tip, scope))
     ) {
       return "ends";
     }
     return isKnownUnchanged(changeSinceRecordedTip) ? "continues" : "undecided";
   }
 
-  /** Whether the tip has the same content as the commit that the stack was rolled back to. */
-  async #tipMatchesRollbackTarget(
+  /**
+   * Whether Git has reverted the cause. A revert that came before the rollback, and with other changes,
+   * counts only once the stack has changed since `recordedTip`.
+   */
+  async #isReverted(
     { to, toInputs }: StoredRollback,
+    recordedTip: CommitWithInputs,
     tip: CommitWithInputs,
+    scope: Scope,
   ): Promise<boolean> {
     // Do not end a rollback that has not begun: a closed window would then keep the stack at the bad
     // rollout.
     const [newest] = parseRollouts((await this.#deps.state.read()).content.rollouts);
     if (newest !== undefined && newest.trigger !== "rollback") return false;
-    return isKnownUnchanged(await this.#compare({ commit: to, inputs: toInputs }, tip));
+    const whole = { ...scope, awaitedFix: undefined };
+    const isNew = isKnownChanged(await this.#compare(recordedTip, tip, whole));
+    return isKnownUnchanged(
+      await this.#compare({ commit: to, inputs: toInputs }, tip, isNew ? scope : whole),
+    );
   }
 
-  async #compare(before: CommitWithInputs, after: CommitWithInputs): Promise<ChangedStacks> {
-    return this.#deps.comparer.compare(before, after, {
-      ignoresSuffix: true,
-      onlyChildren: this.onlyChildren,
-    });
+  async #compare(
+    before: CommitWithInputs,
+    after: CommitWithInputs,
+    scope: Scope,
+  ): Promise<ChangedStacks> {
+    return this.#deps.comparer.compare(before, after, { ...scope, ignoresSuffix: true });
   }
 
   /** Whether the source is a mirror that may not have the rolled-back commit (`from`) yet. */
@@ -242,6 +285,21 @@ export class RollbackReview {
     if (config.source.mirror !== true || tip === from) return false;
     return (await ports.source.relate(from, tip).catch(tolerate(SourceError))) !== "ancestor";
   }
+}
+
+/** The ids of the objects that failed in the rollout of a commit. */
+function listFailed(state: StoredState, commit: string): readonly string[] {
+  const record = parseRollouts(state.rollouts).find(
+    (each) => each.commit === commit && each.trigger !== "rollback",
+  );
+  // Only the two newest records keep their stalls.
+  const { failure } = parseFailure(state.failure);
+  const stalls = record?.stalls ?? (failure?.number === record?.number ? failure?.stalled : []);
+  return stalls?.map(({ id }) => id) ?? [];
+}
+
+function comparedCommitOf({ baseline, commit }: TipRecord): string {
+  return baseline.commit ?? commit;
 }
 
 /** Whether Git, the configuration or a newer chart has changed the inputs. */
@@ -265,22 +323,31 @@ function hasDeclaredChange(before: InputsBaseline, currentBaseline: InputsBaseli
 function updateTipRecord(
   recordedTip: TipRecord,
   verdict: Verdict | undefined,
-  currentBaseline: InputsBaseline,
+  { commit, baseline }: TipRecord,
 ): TipRecord {
   if (verdict === "held") return { ...recordedTip, isHeld: true };
   if (verdict !== "continues") return recordedTip;
   return {
     ...recordedTip,
     isHeld: false,
-    baseline: nextBaseline(recordedTip.baseline, currentBaseline),
+    baseline: nextBaseline(recordedTip.baseline, baseline, commit),
   };
 }
 
 /** The inputs that the next review compares with, so that it sees only later changes. */
-function nextBaseline(before: InputsBaseline, currentBaseline: InputsBaseline): InputsBaseline {
+function nextBaseline(
+  before: InputsBaseline,
+  currentBaseline: InputsBaseline,
+  commit: string,
+): InputsBaseline {
   const keepsChart =
     before.declared === currentBaseline.declared && isOlderChart(before, currentBaseline);
-  return { ...before, ...currentBaseline, ...(keepsChart && { chart: before.chart }) };
+  return {
+    ...before,
+    ...currentBaseline,
+    ...(before.inputs !== currentBaseline.inputs && { commit }),
+    ...(keepsChart && { chart: before.chart }),
+  };
 }
 
 /** Whether the chart version went down, as when a repository withdraws the version that failed. */

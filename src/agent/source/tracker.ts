@@ -204,7 +204,7 @@ export class SourceTracker {
     const rollback = this.pins.requestedRollback;
     const isAfterRollback = rollback?.seen !== undefined && rollback.seen.commit !== this.tip;
     return this.#tip.state === "valid"
-      ? isAfterRollback && !rollback.seen?.isHeld
+      ? isAfterRollback && !rollback.seen?.isHeld && !this.pins.holdsOwnChangeOf(this.tip)
       : this.#tip.inheritsErrors;
   }
 

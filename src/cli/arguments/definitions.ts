@@ -314,7 +314,7 @@ export const COMMANDS = {
   },
   rollback: {
     ...ON_REQUIRED_STACK,
-    description: "return a stack to its last good commit, until a commit changes it",
+    description: "return a stack to its last good commit, until Git has a fix",
     options: [
       ["--to <commit>", "another commit that the stack has rolled out"],
       REASON,

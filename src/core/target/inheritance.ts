@@ -56,7 +56,9 @@ export function inheritRollback(
     );
   if (!follows) return undefined;
   const inheritedFrom = rollback?.inheritedFrom ?? stack.parent.name;
-  const own = rollback && { ...rollback, to: commit ?? rollback.to, inheritedFrom };
+  if (rollback === undefined) return { rolledBackAt, history };
+  const { awaitedFix: _, ...shared } = rollback;
+  const own = { ...shared, to: commit ?? rollback.to, inheritedFrom };
   return { rolledBackAt, rollback: own, history };
 }
 

@@ -21,7 +21,8 @@ import { stackLink } from "../views/route.ts";
 
 const EFFECTS: Readonly<Record<Action, string>> = {
   sync: "Applies the newest commit now.",
-  rollback: "Returns to an earlier commit, until a commit changes the stack or you resume it.",
+  rollback:
+    "Returns to an earlier commit, until Git changes what went back, or you resume the stack.",
   suspend: "Stops all writes to the stack and its children, including reverts of drift.",
   resume: "Ends the suspension or, if there is none, the rollback.",
   hotfix: "Lets manual edits of one object stay live for a while.",

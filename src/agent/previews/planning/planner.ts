@@ -7,8 +7,10 @@ import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import { countPlannedPrunes, type PruneCount } from "../../../core/plan/prune/limit.ts";
+import { bringsFix } from "../../../core/release/response/awaited-fix.ts";
 import { type Review, reviewPlan } from "../../../core/report/diff/review.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { explainMergeInRollback } from "../../../core/report/messages/awaited-fix.ts";
 import { PullRequestComparison } from "../../../core/report/previews/comparison.ts";
 import { reviewPullRequest } from "../../../core/report/previews/disclosure.ts";
 import { emptyStatus } from "../../../core/report/status/empty-status.ts";
@@ -206,11 +208,28 @@ export class PreviewPlanner {
 
   /** @throws {SourceError} @throws {ClusterError} */
   async plan(merge: Merge, renders: Renders, others: StacksAfterMerge): Promise<Preview> {
-    const preview = await this.#compareAndPlan(merge, renders, others);
+    const preview = this.#withRollbackNote(
+      await this.#compareAndPlan(merge, renders, others),
+      renders,
+    );
     if (!this.#release.hasLookups || this.#isRemoved) return preview;
     const review = preview.review ?? reviewWithSummary("no change that a preview can show");
     const note = `**Not shown:** the chart uses \`lookup\`, which finds nothing in a preview${renders.isInstall ? ", and is rendered as a first install" : ""}. Run \`lockstep plan --ref <branch>\` for the real result.`;
     return { ...preview, review: { ...review, notes: [...review.notes, note] } };
+  }
+
+  /** Says whether the merge would end the stack's rollback, or wait for its end. */
+  #withRollbackNote(preview: Preview, { active, merged }: Renders): Preview {
+    const { baseline, setup } = this.#stack;
+    const { review } = preview;
+    const status = baseline?.stack.status;
+    const fix = status?.rollback?.awaitedFix;
+    if (!review || !status || !fix || !active?.ok || !merged.ok || this.#isRemoved) return preview;
+    const change = [active.value.desired.manifests, merged.value.desired.manifests] as const;
+    const isFix = fix.objects.length === 0 || bringsFix(change, fix, setup.rules);
+    const wait = haveSamePlaceholders(active, merged) ? "waits" : "unknown";
+    const note = explainMergeInRollback(status, isFix ? "ends" : wait);
+    return { ...preview, review: { ...review, notes: [note, ...review.notes] } };
   }
 
   /** Renders the active revision, if there is one, even of a removed stack. @throws {AgentError} */
@@ -273,11 +292,7 @@ export class PreviewPlanner {
         placeholders: new SecretValues(placeholders.flat()),
       });
     }
-    const hasSamePlaceholders = isDeepStrictEqual(
-      new Set(activePlaceholders),
-      new Set(mergedRender.placeholders),
-    );
-    if (hasSamePlaceholders) return { review: undefined };
+    if (haveSamePlaceholders(activeRender, mergedRender)) return { review: undefined };
     return { review: reviewWithSummary("encrypted values change, with unknown effect") };
   }
 
@@ -398,6 +413,10 @@ export class PreviewPlanner {
       },
     };
   }
+}
+
+function haveSamePlaceholders(a: RenderResult | undefined, b: RenderResult): boolean {
+  return isDeepStrictEqual(new Set(a?.placeholders), new Set(b.placeholders));
 }
 
 export function reviewWithProblems(problems: readonly Problem[]): Review {

@@ -80,7 +80,7 @@ function renderChanges(edited: readonly AdoptedDrift<ProposedDrift>[]): readonly
 function pinWarnings({ pin: { rollback, window }, isBehindTip }: HotfixContent): readonly string[] {
   const warnings = [
     rollback &&
-      "**Merging ends the rollback**, and deploys the commits that it left. Revert or fix them first.",
+      "The stack is rolled back, and the fix stays live for up to 7 days after a merge. **A change to the spec of what caused the rollback, other than its scale, ends it**, and deploys the commits that it left.",
     window &&
       "A window holds the stack's changes. After a merge, the fix stays live for up to 7 days, until one opens.",
     isBehindTip && "This is based on the commit that runs, and may conflict with later ones.",

@@ -99,6 +99,7 @@ export function advanceHotfix(
   const updated = {
     ...previous,
     edits: editedPaths?.length ?? previous.edits,
+    isInGit: hasReachedGit(previous, observation) || undefined,
     ...(proposal && { paths: [...proposal.paths], note: proposal.note }),
     ...(noPullRequestReason !== undefined && { note: noPullRequestReason, isProposed: undefined }),
   };
@@ -107,6 +108,17 @@ export function advanceHotfix(
   if (record.end !== undefined) return record;
   if (record.mergedAtMs !== undefined) return afterMerge(record, editedPaths, nowMs);
   return noPullRequestReason === undefined ? withPullRequestIntent(record, nowMs) : record;
+}
+
+/** A hot-fix that has had no edits yet is not in Git, because someone is about to make them. */
+function hasReachedGit(
+  record: HotfixRecord,
+  { committedPaths, editedPaths }: HotfixObservation,
+): boolean {
+  if (editedPaths === undefined) return record.isInGit === true;
+  const hasHadEdits = record.isInGit === true || record.edits + editedPaths.length > 0;
+  const inGit = committedPaths ?? record.committed?.paths ?? [];
+  return hasHadEdits && editedPaths.every((path) => inGit.includes(path));
 }
 
 /** Keeps the edits that a held commit has until it is applied, as if their pull request were merged. */
@@ -196,8 +208,8 @@ function afterMerge(
 
 /** Clears the record's pull request and starts the next `round`, so that the hot-fix can open another one. */
 function withoutPullRequest(record: HotfixRecord): HotfixRecord {
-  const { id, reason, sinceMs, untilMs, edits, committed, end, round } = record;
-  return { id, reason, sinceMs, untilMs, edits, committed, end, round: round + 1 };
+  const { id, reason, sinceMs, untilMs, edits, isInGit, committed, end, round } = record;
+  return { id, reason, sinceMs, untilMs, edits, isInGit, committed, end, round: round + 1 };
 }
 
 export type HotfixFields = Pick<StackStatus, "hotfixes" | "endedHotfixes">;
@@ -210,6 +222,7 @@ export function describeHotfixes(records: readonly HotfixRecord[], nowMs: number
       until: formatTime(expiryMsOf(each)),
       state: mergedAtMsOf(each) === undefined ? ("active" as const) : ("merged" as const),
       edits: each.edits,
+      ...(each.isInGit && { inGit: each.isInGit }),
       ...(each.note !== undefined && { note: each.note }),
     }));
   const latestEnded = new Map(

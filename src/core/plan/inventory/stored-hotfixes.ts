@@ -9,6 +9,8 @@ export const hotfixRecordSchema = z.object({
   untilMs: z.number(),
   /** The number of live edits when the object was last checked. */
   edits: z.int().default(0),
+  /** It has had edits, and Git has all that are left. */
+  isInGit: z.literal(true).optional(),
   note: z.string().optional(),
   /** The number of earlier pull requests for this hot-fix. Each pull request needs its own branch. */
   round: z.int().default(0),
@@ -20,7 +22,7 @@ export const hotfixRecordSchema = z.object({
   /** Set before Lockstep closes the pull request, so that this is not mistaken for a user closing it. */
   isWithdrawn: z.boolean().optional(),
   mergedAtMs: z.number().optional(),
-  /** The edits that a commit already has, which a window holds. They count as merged since `atMs`. */
+  /** The edits that a commit already has, which a window or rollback holds. They count as merged since `atMs`. */
   committed: z.object({ atMs: z.number(), paths: z.array(z.string()) }).optional(),
   end: z.object({ atMs: z.number(), why: endedHotfixSchema.shape.why }).optional(),
 });

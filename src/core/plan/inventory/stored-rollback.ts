@@ -10,6 +10,8 @@ import { rollbackSchema } from "../../report/documents/incident-status.ts";
 const baselineSchema = z.object({
   /** The id of all inputs, including values from the cluster's ConfigMaps and Secrets. */
   inputs: z.string(),
+  /** The tip when `inputs` last changed. Earlier commits may be invalid with them. */
+  commit: z.string().exactOptional(),
   /** The id of the inputs that Git and the configuration declare. */
   declared: z.string(),
   /** The highest version of the chart in its Helm or OCI repository. */

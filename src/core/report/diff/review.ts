@@ -156,5 +156,5 @@ export function summarizeReview(review: Review): string {
 
 /** Why the plan of a rolled-back stack may not be applied. */
 export function explainRolledBackPlan(commit: string): string {
-  return `it stays at ${shortCommit(commit)} until a new commit changes it, or a resume ends the rollback`;
+  return `it stays at ${shortCommit(commit)} until Git has a fix, or a resume ends the rollback`;
 }

@@ -5,7 +5,16 @@ import type { ReadonlyOutput } from "./schema-types.ts";
 
 const pullRequestLink = z.object({ number: z.int(), url: z.string() });
 
-/** A return to an earlier commit. It lasts until a commit changes the stack, or until `lockstep resume`. */
+/** What Git must change to end a rollback. Other commits wait. */
+const awaitedFixSchema = z.object({
+  /** Their ids. Bounded. If it is empty, any change of the stack ends the rollback. */
+  objects: z.array(z.string()),
+  /** Set if only scale or metadata went back. Otherwise, those of a workload do not count. */
+  anyField: z.literal(true).exactOptional(),
+});
+export type AwaitedFix = ReadonlyOutput<typeof awaitedFixSchema>;
+
+/** A return to an earlier commit. It lasts until Git changes its cause, or until `lockstep resume`. */
 export const rollbackSchema = z.object({
   /** The commit that the stack stays at. */
   to: z.string(),
@@ -21,6 +30,8 @@ export const rollbackSchema = z.object({
   requestedBy: z.string().exactOptional(),
   /** Set if `onFailure.rollback` started it. */
   automatic: z.literal(true).exactOptional(),
+  /** Absent until the leader has compared the two commits. */
+  awaitedFix: awaitedFixSchema.exactOptional(),
   /** The ids of the Secrets that get earlier values again. Bounded. */
   secrets: z.array(z.string()).exactOptional(),
   /** Set for a parent that goes back without `--to`. Each child then undoes only its newest rollout. */
@@ -57,6 +68,8 @@ const hotfixSchema = z.object({
   pullRequest: pullRequestLink.exactOptional(),
   /** The number of fields that differ from Git. */
   edits: z.int().exactOptional(),
+  /** Set once Git has all its edits. It then keeps no automatic rollback from starting. */
+  inGit: z.literal(true).exactOptional(),
   /** Why the hot-fix has no pull request, or which edits its pull request leaves out. */
   note: z.string().exactOptional(),
 });

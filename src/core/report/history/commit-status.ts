@@ -5,6 +5,7 @@ import type { ChildrenStatus } from "../documents/children-status.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { isTipRejected } from "../documents/status-predicates.ts";
+import { findWaitingCommit, nameAwaitedFix } from "../messages/awaited-fix.ts";
 import { explainHeld } from "../messages/blockers.ts";
 import { nameChild } from "../messages/child-names.ts";
 import { explainWindow, onHoldCountsSuffix } from "../messages/incidents.ts";
@@ -54,7 +55,7 @@ export function describeCommitStatuses(
     const reason = rollback.reason === "" ? "" : `: ${rollback.reason}`;
     const target = shortCommit(rollback.toChange ?? rollback.to);
     if (tip !== revision) {
-      const text = `not applied: the stack is rolled back to ${target}${reason}`;
+      const text = `not applied: the stack is rolled back to ${target}${rollback.awaitedFix ? ` ${explainWait(stack)}` : reason}`;
       verdicts.set(tip, { state: "failure", text });
     }
     if (rollback.from !== revision) {
@@ -136,8 +137,28 @@ function describeCommit(
   const result =
     rejected.length > 0 && (isOwnChanged || changed.length === 0)
       ? ({ state: "failure", text: problemText(rejected) + noteOf(own) } as const)
-      : withChildren({ ...own, isPruning }, children, changed);
+      : (describeWaitInChild(commit, changed) ??
+        withChildren({ ...own, isPruning }, children, changed));
   return { ...result, awaited: { isOwnChanged, children: changed?.map(({ name }) => name) ?? [] } };
+}
+
+function describeWaitInChild(
+  commit: string,
+  changed: readonly ChildRollout[] = [],
+): Verdict | undefined {
+  const { status } =
+    changed.find(({ status: each }) => each?.tip === commit && findWaitingCommit(each)) ?? {};
+  return (
+    status && {
+      state: "failure",
+      text: `not applied to ${status.name}: it is rolled back ${explainWait(status)}`,
+    }
+  );
+}
+
+/** For how long a commit waits behind a rollback, and how to go on. */
+function explainWait(stack: StackStatus): string {
+  return `until Git changes ${nameAwaitedFix(stack, 1)}, or you run lockstep resume ${stack.name}`;
 }
 
 function noteOf({ state, text }: Verdict): string {

@@ -19,6 +19,7 @@ import {
   listFailedHooks,
   withoutReady,
 } from "../documents/status-predicates.ts";
+import { findWaitingCommit, nameAwaitedFix } from "./awaited-fix.ts";
 import {
   adviseOnCause,
   adviseOnFix,
@@ -68,7 +69,7 @@ export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly 
   const nameOf = createObjectNamer(stack);
   const approval = findOpenApproval(stack);
   const notes: readonly (IncidentNote | undefined)[] = [
-    rollback && noteRollback(rollback, stack.name, window !== undefined),
+    rollback && noteRollback(rollback, stack, window !== undefined),
     ...warnOfSecrets(rollback).map((text) => ({ label: "rollback", parts: [text] }) as const),
     ...listLeftoverHooks(stack).map(noteActiveHook),
     window
@@ -171,7 +172,7 @@ export function noteText({ parts, pullRequest }: IncidentNote): string {
 
 export function noteRollback(
   rollback: RollbackStatus,
-  stackName: string,
+  stack: StackStatus,
   hasChangeHeldByWindow = false,
 ): IncidentNote {
   const { automatic, inheritedFrom, reason, since } = rollback;
@@ -179,10 +180,11 @@ export function noteRollback(
     inheritedFrom === undefined
       ? `${automatic === true ? "started automatically" : "requested"} at ${timeText(since)}`
       : `follows ${stackText(inheritedFrom)} above it`;
-  const end =
-    inheritedFrom === undefined
-      ? ". Push a fix to end it"
-      : ". A commit that changes this stack ends it here";
+  const waiting = findWaitingCommit(stack);
+  const end = [
+    `. Push a fix: it ends${inheritedFrom === undefined ? "" : " here"} when Git changes ${nameAwaitedFix(stack)}`,
+    waiting === undefined ? "" : `. Commit ${shortCommit(waiting)} waits until then`,
+  ].join("");
   return {
     label: "rollback",
     parts: [
@@ -193,11 +195,11 @@ export function noteRollback(
         ? ""
         : {
             lead: ". To deploy the undone change again, run ",
-            code: `lockstep resume ${inheritedFrom ?? stackName}`,
+            code: `lockstep resume ${inheritedFrom ?? stack.name}`,
             words: "",
           },
     ],
-    step: { verb: "resume", stack: inheritedFrom ?? stackName },
+    step: { verb: "resume", stack: inheritedFrom ?? stack.name },
   };
 }
 

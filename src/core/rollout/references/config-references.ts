@@ -13,6 +13,8 @@ export interface ConfigReference {
   readonly name: string;
   /** The pod can start without it. */
   readonly isOptional: boolean;
+  /** The keys that it reads, unless it reads all. */
+  readonly keys?: readonly string[];
   /** It is an image pull secret. */
   readonly isImagePullSecret: boolean;
   /**
@@ -90,5 +92,6 @@ function fromReference(
 ): ConfigReference {
   const name = textAt(reference, nameKey) ?? "";
   const isOptional = valueAt(reference, "optional") === true;
-  return { kind, name, isOptional, isImagePullSecret: false, location };
+  const keys = [reference, ...listAt(reference, "items")].flatMap((it) => textAt(it, "key") ?? []);
+  return { kind, name, isOptional, isImagePullSecret: false, location, ...(keys[0] && { keys }) };
 }

@@ -9,6 +9,7 @@ import type { SimEnvironment } from "../environment.ts";
 import type { SimAgent } from "../sim-agent.ts";
 import type { SimClock } from "../sim-clock.ts";
 import type { SimObject } from "../sim-object.ts";
+import { listNewPods } from "./cause.ts";
 import { mayBegin, type Policy } from "./policy.ts";
 import { readRecords, readRollback, STATE_KEY } from "./stored-state.ts";
 
@@ -233,6 +234,13 @@ export class IncidentChecker {
     const { commits, trace } = this.#environment;
     trace(() => "  the rollback ends");
     if (tip?.content === this.#findCommit(to)?.content) return;
+    const undone = listNewPods(this.#findCommit(to), this.#findCommit(from));
+    const changed = listNewPods(this.#findCommit(from), tip);
+    if (undone.length > 0 && !undone.some((id) => changed.includes(id))) {
+      this.#violations.push(
+        "a rollback ends although Git has changed none of the pods that it took back",
+      );
+    }
     // If a closed window was holding a newer commit when the rollback was requested, that commit ends
     // the rollback once the window opens, although no commit was added since the request.
     const tipDiffersFromRolledBackCommit = tip?.content !== this.#findCommit(from)?.content;

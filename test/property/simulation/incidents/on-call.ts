@@ -1,5 +1,7 @@
 import { formatTime } from "../../../../src/core/model/base/time.ts";
+import { isJsonEqual } from "../../../../src/core/model/object/json.ts";
 import { isTerminating, uidOf } from "../../../../src/core/model/object/live-object.ts";
+import { objectKey } from "../../../../src/core/model/object/object-id.ts";
 import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
 import type { StoredRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
@@ -15,6 +17,7 @@ import {
 } from "../environment.ts";
 import type { SimClock } from "../sim-clock.ts";
 import type { SimObject } from "../sim-object.ts";
+import { listNewPods } from "./cause.ts";
 import type { IncidentChecker } from "./incident-checker.ts";
 import type { Policy } from "./policy.ts";
 import { readRecords, readRollback, writeRollback } from "./stored-state.ts";
@@ -47,20 +50,23 @@ export class OnCall {
     else this.#hotfix();
   }
 
-  /**
-   * Resumes the stack if the tip has the content that was rolled back. Such a tip does not end the
-   * rollback, so the stack would never get in sync.
-   */
+  /** Resumes the stack if the tip lacks the fix that its rollback waits for. It would never get in sync. */
   resumeIfStuck(): void {
     const { commits, server } = this.#environment;
     // `seen` is the tip at the time when the leader first saw the rollback.
-    const { from, seen } = readRollback(server) ?? {};
-    const rolledBackCommits = commits.filter(
-      ({ revision }) => revision === from || revision === seen?.commit,
-    );
-    if (rolledBackCommits.some(({ content }) => content === commits.at(-1)?.content)) {
-      this.#resume();
+    const { awaitedFix, from, seen } = readRollback(server) ?? {};
+    const { objects = [], anyField } = awaitedFix ?? {};
+    const tip = commits.at(-1);
+    function lacksFix(commit: Commit): boolean {
+      if (objects.length === 0) return commit.content === tip?.content;
+      if (!anyField) return !listNewPods(commit, tip).some((id) => objects.includes(id));
+      const [a, b] = [commit, tip].map((each) =>
+        each?.manifests.flatMap(({ id, body }) => (objects.includes(objectKey(id)) ? body : [])),
+      );
+      return isJsonEqual(a, b);
     }
+    const rolledBack = commits.filter(({ revision }) => [from, seen?.commit].includes(revision));
+    if (rolledBack.some(lacksFix)) this.#resume();
   }
 
   /**

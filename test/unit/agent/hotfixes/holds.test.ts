@@ -69,7 +69,7 @@ async function runRolledBack(stack = "web") {
 
 describe("while the stack is rolled back", () => {
   test.each(["web", "prod"])(
-    "by %s, the pull request is based on the tip, and says that a merge ends the rollback",
+    "by %s, the pull request is based on the tip, and says when a merge ends the rollback",
     async (stack) => {
       const agent = await runRolledBack(stack);
       await agent.edit("web/a", { data: { w: "fix" } });
@@ -77,7 +77,7 @@ describe("while the stack is rolled back", () => {
       expect(newestProposal(agent)).toEqual({
         base: agent.tip,
         text: manifest("new", "fix"),
-        body: expect.stringContaining("Merging ends the rollback"),
+        body: expect.stringContaining("other than its scale, ends it"),
       });
       expect(newestProposal(agent).body).not.toContain("conflict");
     },
@@ -89,7 +89,7 @@ describe("while the stack is rolled back", () => {
     expect(newestProposal(agent)).toEqual({
       base: agent.firstCommit,
       text: manifest("fix"),
-      body: expect.stringMatching(/Merging ends the rollback.*may conflict/s),
+      body: expect.stringMatching(/is rolled back.*may conflict/s),
     });
   });
 });

@@ -144,7 +144,7 @@ test.each(["payroll", "unknown"])("a wait for stack %s has the one wording", (na
 test("a rollback of a hidden parent offers no command for it", () => {
   const status = { ...cart.status, rollback: { ...ROLLBACK, inheritedFrom: "platform" } };
   const { rollback } = concealing("cart").stack({ ...cart, status }, []).status;
-  const text = JSON.stringify(noteRollback(rollback, "cart").parts);
+  const text = JSON.stringify(noteRollback(rollback, cart.status).parts);
   expect(text).toContain(OTHER_TEAM);
   expect(text).not.toMatch(/platform|stack another|lockstep resume/);
 });

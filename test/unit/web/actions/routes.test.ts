@@ -202,12 +202,13 @@ test.each([
   await agent.wait();
   for (const [change, tag] of [
     [{ "notes.txt": "unrelated" }, "1.0.0"],
-    [{ "web/ui.yaml": workload("ui", "1.1.0") }, "1.1.0"],
+    [{ "web/ui.yaml": workload("ui", "1.1.0") }, "1.0.0"],
+    [{ "web/db.yaml": workload("db", "1.2.0") }, "1.2.0"],
   ] as const) {
     await send(`POST /api/stacks/${name}/suspend`, "reason=audit");
     await agent.deploy(change);
     const form = await read(`GET /stacks/${name}/resume`);
-    expect(form.includes("shop/db (1.0.0 → 1.1.0")).toBe(tag === "1.1.0");
+    expect(form.includes("shop/db (1.0.0 → ")).toBe(tag === "1.2.0");
     expect(form.includes("tays rolled back")).toBe(tag === "1.0.0");
     await send(`POST /api/stacks/${name}/resume`, fieldsOf(form));
     await agent.wait();
@@ -223,7 +224,7 @@ test("Resume lists the steps of a change that the agent has not fetched yet", as
   await send("POST /api/stacks/web/suspend", "reason=audit");
   const repository = agent.repository("prod");
   repository.error = new SourceError("unreachable", "Git is down");
-  await agent.deploy({ "web/ui.yaml": workload("ui", "1.1.0") });
+  await agent.deploy({ "web/db.yaml": workload("db", "1.2.0") });
   repository.error = undefined;
   expect(await read("GET /stacks/web/resume")).toMatch(/may end the rollback.*shop\/db \(1.0.0/s);
 });

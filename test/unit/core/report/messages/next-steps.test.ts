@@ -109,7 +109,7 @@ test.each([
 test("a child that follows its parent's rollback is told that its own commit ends it there", () => {
   const rollback = { from: "b", to: "a", since: "", reason: "", inheritedFrom: "prod" };
   const [note] = listIncidentNotes(stackStatus({ rollback })).map(noteText);
-  expect(note).toContain("changes this stack ends it here");
+  expect(note).toContain("ends here when Git changes the stack");
 });
 
 test("the reason for a rollback from the page is given once", () => {
