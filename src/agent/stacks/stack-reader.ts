@@ -4,9 +4,9 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Declarations } from "../../core/config/children/declarations.ts";
 import { type Children, declaresChildren } from "../../core/config/children/tree.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
-import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
+import { descendsFrom, followSameRef } from "../../core/plan/stacks/stack-set.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import { resolveTree } from "../children/tree-walk.ts";
+import { resolveTree, type TreeWalk } from "../children/tree-walk.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "../source/checkout.ts";
 import type { RegisteredStack, StackRegistry } from "./registry.ts";
@@ -207,11 +207,35 @@ export class StackReader {
     return checkouts;
   }
 
-  /** Renders an earlier commit of a stack. `undefined` if it is invalid, or cannot be read. */
+  /**
+   * Renders an earlier commit of a stack, as it was declared there. `undefined` if it is invalid, cannot be
+   * read, or had another source or namespace.
+   */
   async checkOut(stack: StackConfig, commit: string): Promise<Checkout | undefined> {
-    const earlier = new StackCheckout(this.#setup, stack, this.#registry.secrets);
-    await earlier.refresh(() => this.sourceOf(stack), commit);
-    return earlier.checkout?.desired.revision === commit ? earlier.checkout : undefined;
+    const render = async (declared: StackConfig | undefined, current: StackConfig) => {
+      const isInPlace =
+        declared?.namespace === current.namespace &&
+        isDeepStrictEqual(declared.source, current.source);
+      if (!isInPlace || declared.parent?.invalid !== undefined) return undefined;
+      const earlier = new StackCheckout(this.#setup, declared, this.#registry.secrets);
+      await earlier.refresh(() => this.sourceOf(current), commit);
+      return earlier.checkout?.desired.revision === commit ? earlier.checkout : undefined;
+    };
+    const ancestors = this.lineOf(stack).slice(1);
+    const tree = await resolveTree(this.#walk, async (declared) => {
+      const current = ancestors.find(({ name }) => name === declared.name);
+      if (current === undefined) return undefined;
+      const earlier = followSameRef(current, stack) ? await render(declared, current) : undefined;
+      // The children of an invalid parent keep their declarations.
+      return (earlier ?? this.cachedViewOf(current).checkout)?.declarations;
+    });
+    return render(stack.parent === undefined ? stack : tree.byName.get(stack.name), stack);
+  }
+
+  /** A stack, and its ancestors from the parent up. */
+  lineOf(stack: StackConfig): readonly StackConfig[] {
+    const parent = this.parentOf(stack);
+    return parent === undefined ? [stack] : [stack, ...this.lineOf(parent)];
   }
 
   /** Discards the checkouts of the stacks that do not run in this process. */
@@ -274,8 +298,15 @@ export class StackReader {
     return view.isAtTip ? view.checkout?.declarations : undefined;
   }
 
+  get #walk(): TreeWalk {
+    const { agentNamespace, stacks } = this.#setup;
+    const { argo } = this.#registry.children;
+    const configured = stacks.current.all.filter(({ parent }) => parent === undefined);
+    return { configured, agentNamespace, liveArgoOf: argo.contentOf.bind(argo) };
+  }
+
   async #discover(refresh: Refresh): Promise<void> {
-    const { agentNamespace, config, stacks } = this.#setup;
+    const { config, stacks } = this.#setup;
     if (stacks.pinnedChildren !== undefined) return;
     const parents = [config, ...this.#setup.overlappingStacks()].filter(declaresChildren);
     if (parents.every((each) => this.#areChildrenManaged(each))) {
@@ -301,10 +332,8 @@ export class StackReader {
       discoveredStacks.set(name, reused);
       return reused;
     };
-    const configured = stacks.current.all.filter(({ parent }) => parent === undefined);
     const { children } = this.#registry;
-    const liveArgoOf = children.argo.contentOf.bind(children.argo);
-    const tree = await resolveTree({ configured, agentNamespace, liveArgoOf }, async (each) => {
+    const tree = await resolveTree(this.#walk, async (each) => {
       const parent = reuseConfig(each);
       if (!mayOverlap(config, parent)) return undefined;
       await refresh(parent);
@@ -367,6 +396,8 @@ export class StackReader {
 }
 
 function isAtTip({ source, errors }: RegisteredStack): boolean {
+  // New settings can make the commit of the last good revision invalid.
+  if (source.target.tip.state === "invalid") return false;
   return source.isCurrent(source.tip) && !errors.has("source") && !source.chart.isUnresolved;
 }
 

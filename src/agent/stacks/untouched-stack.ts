@@ -1,20 +1,17 @@
-import { dequal } from "dequal";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { settingsOf } from "../../core/config/children/declarations.ts";
+import { listChangedChildren } from "../../core/config/children/newest-declarations.ts";
 import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import { keysOf } from "../../core/plan/model/snapshot.ts";
-import { type PossibleScope, wordsOf } from "../../core/plan/stacks/possible-scope.ts";
+import type { PossibleScope } from "../../core/plan/stacks/possible-scope.ts";
 import { followSameRef } from "../../core/plan/stacks/stack-set.ts";
-import type { Checkout } from "../source/checkout.ts";
 import { declarationsByName } from "../source/revision-content.ts";
 import { findTip } from "./load-failures.ts";
 import type { SearchInput } from "./possible-scope-reader.ts";
 import type { RegisteredStack, StackRegistry } from "./registry.ts";
 import type { StackReader } from "./stack-reader.ts";
 
-/** How far back the removal of an orphan is looked for. */
-const COMMITS_MAX = 100;
+const NONE = { children: [], isComplete: true };
 
 interface BrokenStack {
   readonly stack: StackConfig;
@@ -41,36 +38,27 @@ export async function findRemovedLater(
 ): Promise<ReadonlySet<ObjectKey>> {
   const { own, reader, walker } = deps;
   const found = new Set<ObjectKey>();
-  const ownLine = lineOf(own.setup.config, reader);
+  const ownLine = reader.lineOf(own.setup.config);
   // The stack whose files have dropped the orphans, or the declaration of their stack.
   const remover = ownLine.find(({ parent }) => parent?.isRemoved !== true) ?? own.setup.config;
   // Commits of different repositories have no order.
-  const line = lineOf(broken.stack, reader).filter((each) => followSameRef(each, remover));
+  const line = reader.lineOf(broken.stack).filter((each) => followSameRef(each, remover));
   const head = line.map((each) => findTip(each, reader)).at(-1);
   if (!head) return found;
   const source = reader.sourceOf(remover);
-  const { commits = [] } = (await source.readHistory?.(head)) ?? {};
-  const parents = new Map(commits.map((each) => [each.id, each.parents[0]]));
   const paths = listBrokenPaths(broken, line, reader);
   const ownPaths = ownLine.flatMap((each) => [
     normalizeFolder(each.source.path),
     ...pathsOf(each, reader),
   ]);
-  let later = head;
-  for (let count = 0; count < COMMITS_MAX && found.size < orphans.length; count += 1) {
-    const commit = parents.get(later);
-    if (commit === undefined || (await walker.differ(source, [commit, later], paths))) break;
-    const mayRemove = await walker.differ(source, [commit, later], ownPaths);
-    later = commit;
-    if (!mayRemove) continue;
-    const areSame = line.map(
-      async (stack) =>
-        !(await walker.differ(source, [commit, head], pathsOf(stack, reader))) ||
-        declaresSame(stack, commit, broken, reader),
-    );
-    const verdicts = await Promise.all(areSame);
-    if (verdicts.includes(false)) break;
-    if (verdicts.includes(undefined)) continue;
+  for (const { id: later, parents } of await walker.listRecent(source, head)) {
+    const [commit] = parents;
+    if (commit === undefined || found.size === orphans.length) break;
+    if (await walker.differ(source, [commit, later], paths)) break;
+    if (!(await walker.differ(source, [commit, later], ownPaths))) continue;
+    const isSame = await hasSameDeclarations(broken, line, [commit, head], deps);
+    if (isSame === false) break;
+    if (isSame === undefined) continue;
     const removed = ownLine[ownLine.indexOf(remover) - 1];
     const inGit = await listInGit(orphans, { commit, remover, removed }, broken.scope, deps);
     for (const key of inGit) found.add(key);
@@ -89,23 +77,33 @@ function listBrokenPaths(
 }
 
 /**
- * Whether a broken stack, or its ancestor, declared at `commit` what it does now about the broken part.
- * `undefined` if it is invalid at that commit, so that an earlier one must tell.
+ * Whether a broken stack, and the broken part of what it declares, were declared at `commit` as they are now.
+ * `undefined` if a stack of `line` is invalid at that commit, so that an earlier one must tell.
  */
-async function declaresSame(
-  stack: StackConfig,
-  commit: string,
+async function hasSameDeclarations(
   broken: BrokenStack,
-  reader: StackReader,
+  line: readonly StackConfig[],
+  [commit, head]: readonly [string, string],
+  { reader, walker }: Deps,
 ): Promise<boolean | undefined> {
-  const { checkout, isAtTip } = reader.cachedViewOf(stack);
-  if (stack === broken.stack && !(isAtTip && checkout?.declarations?.children.length)) return true;
-  if (checkout === undefined) return false;
-  const earlier = await reader.checkOut(stack, commit);
-  if (earlier === undefined) return undefined;
-  const declared = [...broken.input.declarations, ...lineOf(broken.stack, reader)];
-  const names = declared.map(({ name }) => name);
-  return dequal(inputsOf(names, earlier), inputsOf(names, checkout));
+  const names = [broken.stack, ...broken.input.declarations].map(({ name }) => name);
+  const ancestors = reader.lineOf(broken.stack).slice(1);
+  let changed: readonly string[] = [];
+  for (const stack of line.toReversed()) {
+    const { checkout, isAtTip } = reader.cachedViewOf(stack);
+    if (stack === broken.stack && !(isAtTip && checkout?.declarations?.children.length)) break;
+    const paths = pathsOf(stack, reader);
+    const isTouched = await walker.differ(reader.sourceOf(stack), [commit, head], paths);
+    if (!isTouched && !changed.includes(stack.name)) continue;
+    if (checkout === undefined) return false;
+    const earlier = await reader.checkOut(stack, commit);
+    if (earlier === undefined) return undefined;
+    changed = listChangedChildren(earlier.declarations ?? NONE, checkout.declarations ?? NONE);
+    // A change of an ancestor, such as the list of a set, counts only by its result, if that can be rendered.
+    const opaque = ancestors.flatMap((each) => (line.includes(each) ? [] : each.name));
+    if ([...names, ...opaque].some((name) => changed.includes(name))) return false;
+  }
+  return true;
 }
 
 /** The orphans that their stack had at a commit. `removed` is the child of `remover` that has left Git. */
@@ -130,25 +128,4 @@ async function listInGit(
 
 function pathsOf(stack: StackConfig, reader: StackReader, unknown = ["."]): readonly string[] {
   return reader.cachedViewOf(stack).checkout?.footprint ?? unknown;
-}
-
-/** A stack, and its ancestors from the parent up. */
-function lineOf(stack: StackConfig, reader: StackReader): readonly StackConfig[] {
-  const parent = reader.parentOf(stack);
-  return parent === undefined ? [stack] : [stack, ...lineOf(parent, reader)];
-}
-
-/** A parent's declarations of these stacks, and its sources and values that they refer to by name. */
-function inputsOf(names: readonly string[], { declarations }: Checkout): unknown {
-  const { children = [], dataObjects = [], toolObjects = [] } = declarations ?? {};
-  const settings = children.filter(({ name }) => names.includes(name)).map(settingsOf);
-  const words = new Set(wordsOf(JSON.stringify(settings)));
-  const declaring = new Set(children.map(({ object }) => object));
-  return [
-    settings,
-    toolObjects.flatMap((each) =>
-      words.has(each.id.name) && !declaring.has(each) ? each.body : [],
-    ),
-    dataObjects.filter(({ name }) => words.has(name)),
-  ];
 }

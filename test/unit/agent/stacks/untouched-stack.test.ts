@@ -1,7 +1,12 @@
 import { describe, expect, test } from "vitest";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { application, REPOSITORY, runArgoParent } from "../../../support/agent/argocd-parent.ts";
+import {
+  application,
+  argoObject,
+  REPOSITORY,
+  runArgoParent,
+} from "../../../support/agent/argocd-parent.ts";
 import { CHART, CHART_RENDERER } from "../../../support/agent/chart-renderer.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
@@ -124,6 +129,42 @@ test.each([
   await agent.push({ "y/gone.yaml": null, "y/claim.yaml": null });
   const orphans = agent.statusOf("y")?.orphans.map(({ id }) => id.replace(/.*\//, ""));
   expect(orphans?.join()).toBe(held);
+});
+
+function declareElsewhere(path: string) {
+  return declare(argo("x", "", { source: { repoURL: OTHER_URL, path } }), argo("y"));
+}
+
+test.each([
+  ["an earlier commit", false],
+  ["the same commit", true],
+])("a typo in the path of another repository in %s holds a prune: %s", async (_, isHeld) => {
+  const agent = await runArgoParent({}, SETTINGS);
+  agent.repository("other").commit({ "x/a.yaml": inShop("own") });
+  await agent.push({ ...FILES, ...declareElsewhere("x") });
+  if (!isHeld) await agent.push(declareElsewhere("typo"));
+  await agent.push({ ...declareElsewhere("typo"), "y/gone.yaml": null });
+  await agent.clock.advance(30_000);
+  expect(agent.has(GONE)).toBe(isHeld);
+});
+
+function declareSet(paths: Record<string, string>) {
+  const elements = Object.entries(paths).map(([name, folder]) => ({ name, folder }));
+  const { spec } = JSON.parse(argo("", "{{folder}}"));
+  const template = { metadata: { name: "{{name}}", ...FINALIZED }, spec };
+  const generators = [{ list: { elements } }];
+  return declare(argoObject("ApplicationSet", "apps", { generators, template }));
+}
+
+test.each([
+  ["stays as it is", "typo", false],
+  ["changes too", "other-typo", true],
+])("an element that leaves a set while a broken one %s", async (_, path, isHeld) => {
+  const agent = await runArgoParent({ ...FILES, ...declareSet({ x: "typo", y: "y" }) }, SETTINGS);
+  expect(agent.has(GONE)).toBe(true);
+  await agent.push(declareSet({ x: path }));
+  await agent.clock.advance(30_000);
+  expect(agent.has(GONE)).toBe(isHeld);
 });
 
 test("an application that was copied to a file that does not parse keeps its objects", async () => {
