@@ -1,11 +1,9 @@
 import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
-import { WINDOW_TRAILER } from "../../core/config/windows/calendar.ts";
 import { isAlreadyInGit } from "../../core/drift/adopt/eligibility.ts";
 import type { Drift } from "../../core/drift/drift.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
-import { hasTrailer } from "../../core/model/base/trailer.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import { hasJustDroppedChange } from "../../core/plan/desired/rollback.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
@@ -85,20 +83,14 @@ export function withStoredRollback(plan: StackStatus, { state }: Reconciler): St
 }
 
 /** The message that decides on a closed window: the active commit's, or an unused override since which a child is unchanged. */
-export async function findWindowMessage({ setup, source, state }: Reconciler): Promise<string> {
+export async function findWindowMessage({ setup, source }: Reconciler): Promise<string> {
   const { active, loader, pins } = source;
-  const { name, parent, windows = [] } = setup.config;
+  const { parent, windows = [] } = setup.config;
   if (!active || !parent || windows.length === 0 || declaresChildren(setup.config)) {
     return active?.message ?? "";
   }
-  const started = new Set(state.rollouts.map(({ commit }) => commit));
-  const [override] = await pins.unchanged.find(
-    { commit: active.desired.revision, content: loader.digestContent(active.desired) },
-    ({ message }, index, all) =>
-      [name, ...parent.lineage].some((each) => hasTrailer(message, WINDOW_TRAILER, each)) &&
-      all.slice(0, index + 1).every(({ id }) => !started.has(id)),
-  );
-  return (override ?? active).message;
+  const at = { commit: active.desired.revision, content: loader.digestContent(active.desired) };
+  return ((await pins.unchanged.findWindowOverride(at)) ?? active).message;
 }
 
 function assumeFamily(

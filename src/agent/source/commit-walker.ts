@@ -72,7 +72,8 @@ export class CommitWalker {
   }
 }
 
-async function readOnce<Value>(
+/** Shares a read between its callers. A failed read is not kept. */
+export async function readOnce<Value>(
   cache: LRUCache<string, Promise<Value>>,
   key: string,
   read: () => Promise<Value>,

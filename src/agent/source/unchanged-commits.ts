@@ -2,13 +2,15 @@ import { LRUCache } from "lru-cache";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { listChangedChildren } from "../../core/config/children/newest-declarations.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
+import { WINDOW_TRAILER } from "../../core/config/windows/calendar.ts";
 import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
+import { hasTrailer } from "../../core/model/base/trailer.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { withDeadline } from "../runtime/timers.ts";
 import type { StateStore } from "../state/store.ts";
 import type { Checkout } from "./checkout.ts";
-import type { CommitWalker, RecentCommit } from "./commit-walker.ts";
+import { type CommitWalker, type RecentCommit, readOnce } from "./commit-walker.ts";
 import type { Comparer } from "./comparer.ts";
 import type { StackInputs } from "./inputs.ts";
 import { findChildrenWithChangedDeclaration, haveSameContent } from "./revision-content.ts";
@@ -47,6 +49,12 @@ interface Comparison {
   readonly unread?: readonly string[];
 }
 
+interface StackAtCommit {
+  readonly commit: string;
+  /** The digest of the stack's objects, as a rollout's record has it. */
+  readonly content: string;
+}
+
 type Verdict = "same" | "changed" | "unknown";
 
 /**
@@ -81,11 +89,10 @@ export class UnchangedCommits {
 
   /**
    * The wanted commits at which the stack was as at `commit`, newest first.
-   * @param content The digest of the stack's objects, as a rollout's record has it.
    * @throws {ClusterError}
    */
   async find(
-    { commit, content }: { readonly commit: string; readonly content: string },
+    { commit, content }: StackAtCommit,
     isWanted: (commit: RecentCommit, index: number, all: readonly RecentCommit[]) => boolean,
   ): Promise<readonly RecentCommit[]> {
     const recent = await this.readRecent(this.#findHead(commit));
@@ -107,6 +114,23 @@ export class UnchangedCommits {
     const checks = found.map(async ({ id }) => id === recent[0]?.id || isDeclaredAlike(config, id));
     const areAlike = await Promise.all(checks);
     return found.filter((_, position) => areAlike[position]);
+  }
+
+  /** The newest commit with an unused override of a window, if the stack is unchanged since. @throws {ClusterError} */
+  async findWindowOverride(at: StackAtCommit): Promise<RecentCommit | undefined> {
+    const { name, parent } = this.#setup.config;
+    const { rollouts } = this.#stack.state;
+    // An ancestor's trailer was not meant for a release that the stack has rolled back.
+    const isUndone = rollouts[0]?.trigger === "rollback" && rollouts[1]?.content === at.content;
+    const names = isUndone ? [name] : [name, ...(parent?.lineage ?? [])];
+    const started = new Set(rollouts.map(({ commit }) => commit));
+    const [found] = await this.find(
+      at,
+      ({ message }, index, all) =>
+        names.some((each) => hasTrailer(message, WINDOW_TRAILER, each)) &&
+        all.slice(0, index + 1).every(({ id }) => !started.has(id)),
+    );
+    return found;
   }
 
   /** The commit with this prefix, if the stack's tip is active and unchanged since. @throws {ClusterError} */
@@ -233,9 +257,8 @@ export class UnchangedCommits {
     };
     const key = `${before} ${after}`;
     this.#comparisons ??= new LRUCache({ max: COMPARISONS_MAX });
-    const comparison = this.#comparisons.get(key) ?? compare();
-    this.#comparisons.set(key, comparison);
-    if ((await comparison.catch(() => undefined)) === undefined) this.#comparisons.delete(key);
+    const comparison = await readOnce(this.#comparisons, key, compare);
+    if (comparison === undefined) this.#comparisons.delete(key);
     return comparison;
   }
 

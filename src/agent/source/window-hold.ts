@@ -90,7 +90,7 @@ async function decideClosed(closed: ClosedWindow, deps: Deps): Promise<WindowDec
   const { content } = await deps.state.read();
   const { begunRollout, difference } = await compareWithBegunRollout(candidate, records[0], deps);
   if (isKnownUnchanged(difference)) return { kind: "unchanged" };
-  if (verdict.mayOverride && !isSpent && (await hasEarlierOverride(candidate, records, deps))) {
+  if (verdict.mayOverride && !isSpent && (await hasEarlierOverride(candidate, deps))) {
     return { kind: "overridden" };
   }
   if (verdict.mayOverride && declaresChildren(config)) {
@@ -131,20 +131,10 @@ function isTrailerSpent(
 /** Whether an earlier commit has an unused trailer, and neither the stack nor a descendant has changed since. */
 async function hasEarlierOverride(
   candidate: Candidate,
-  records: readonly RolloutRecord[],
   { comparer, setup: { config }, unchanged }: Deps,
 ): Promise<boolean> {
   const content = candidate.contentDigest();
-  // An ancestor's trailer was not meant for a release that the stack has rolled back.
-  const isUndone = records[0]?.trigger === "rollback" && records[1]?.content === content;
-  const names = isUndone ? [config.name] : [config.name, ...(config.parent?.lineage ?? [])];
-  const started = new Set(records.map(({ commit }) => commit));
-  const [found] = await unchanged.find(
-    { commit: candidate.commit, content },
-    ({ message }, index, all) =>
-      names.some((name) => hasTrailer(message, WINDOW_TRAILER, name)) &&
-      all.slice(0, index + 1).every(({ id }) => !started.has(id)),
-  );
+  const found = await unchanged.findWindowOverride({ commit: candidate.commit, content });
   if (found === undefined) return false;
   if (!declaresChildren(config)) return true;
   const before = { commit: found.id, inputs: candidate.inputs };

@@ -1,9 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { confirmPrune } from "../../../../src/agent/operations/controls.ts";
+import { findWindowMessage, previewStack } from "../../../../src/agent/operations/preview.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
-import { liveValue } from "../../../support/agent/pins.ts";
+import { liveValue, requestRollback } from "../../../support/agent/pins.ts";
 
 type Agent = Awaited<ReturnType<typeof runParent>>;
 type Files = Readonly<Record<string, string | null>>;
@@ -276,6 +277,35 @@ test.each([
   expect(agent.statusOf("a")?.revision).toBe(agent.repository("prod").tip);
   expect(agent.statusOf("a")?.orphans.filter(({ confirm }) => confirm)).toEqual([]);
 });
+
+test.each([
+  ["prod", false],
+  ["a", true],
+])(
+  "an earlier override for %s covers a release that the child has rolled back: %s",
+  async (name, expected) => {
+    const agent = await start({}, { windows: [FREEZE] });
+    await agent.push(app("a", "2"), "Go\n\nLockstep-Override-Window: a");
+    await agent.push(app("b", "2"), `Earlier\n\nLockstep-Override-Window: ${name}`);
+    await agent.push(app("b", "3"));
+    requestRollback(agent.cluster, "a", agent.clock.now());
+    await agent.restart();
+    await agent.clock.advance(10_000);
+    expect(liveValue(agent.cluster, "a/x")).toBe("1");
+    const { config, stacks } = agent.stackOf("a").setup;
+    const managed = { config, stacks, sourceOf: () => agent.repository("prod") };
+    const { reconciler } = openFakeStack({
+      reuseFrom: agent.world.ports,
+      managed,
+      term: undefined,
+    });
+    await previewStack(reconciler);
+    expect((await findWindowMessage(reconciler)).startsWith("Earlier")).toBe(expected);
+    await agent.editState("a", { rollback: "" });
+    await agent.clock.advance(30_000);
+    expect(liveValue(agent.cluster, "a/x") === "2").toBe(expected);
+  },
+);
 
 test("a trailer outlasts commits to a sibling while the child waits for a dependency", async () => {
   const agent = await start({}, { dependsOn: ["b"], windows: [FREEZE] });
