@@ -212,12 +212,12 @@ async function runPass(stack: Reconciler, options: RunOptions): Promise<PassOutc
   const { onStatus } = options;
   const timer = new Timer(stack.setup.ports.clock);
   const statusFlushes: Promise<void>[] = [];
-  const { errors, recorder } = stack;
-  // While a status is deferred, or after a pass that could not store it, the stored one may still say "in sync".
+  const { recorder } = stack;
+  // While a status is deferred, or after a pass that did not store it, the stored one may still say "in sync".
   let isShownInSync =
     stack.status.inSync ||
     recorder.isStoredStatusOutdated ||
-    (errors.has("cluster") && recorder.mayStoreFalseInSync);
+    (stack.health.passEndedAtMs !== undefined && recorder.mayStoreFalseInSync);
   function check(): void {
     // Keep checking until the pass ends, because it may find the stack in sync again and then hang.
     timer.set(IN_SYNC_CHECK_MS, check);

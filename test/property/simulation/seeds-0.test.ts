@@ -45,6 +45,10 @@ test("a child that was stopped in its parent's rollback does not keep its stored
   expect(await runSeeds(FAMILY, { from: 7968, to: 7969 })).toEqual([]);
 });
 
+test("a stored in-sync status does not last through a slow render after a first pass that a freeze cut short", async () => {
+  expect(await runSeeds(FAMILY, { from: 71, to: 72 })).toEqual([]);
+});
+
 describe("a child applies, prunes and rolls back the same beside siblings as alone", () => {
   test.each(seedRangesOfShard(SIBLINGS, 0))(
     "seeds $from to $to",
