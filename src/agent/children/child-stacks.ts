@@ -42,7 +42,7 @@ import { FamilyMember } from "./family-member.ts";
 import { ParentFeed } from "./parent-feed.ts";
 import { FIRST_RECORD, type ParentRecord, pinFor } from "./parent-record.ts";
 import { explainKeptByRename, findPredecessors } from "./predecessors.ts";
-import { findMoveWaits } from "./probable-moves.ts";
+import { findMoveWaits, findNewData, type NewData } from "./probable-moves.ts";
 import { PruneTotals } from "./prune-totals.ts";
 import { findRemovalHold, indexTree, type StackLookup } from "./removal-holds.ts";
 import type { RunningStack } from "./running-stack.ts";
@@ -470,6 +470,17 @@ export class ChildStacks {
   /** See `findMoveWaits`. */
   findMoveWaits(child: StackConfig, isStarting: boolean): ReturnType<typeof findMoveWaits> {
     return this.runsChildren ? findMoveWaits(child, isStarting, this.#lookup) : [];
+  }
+
+  /** Whether this process runs the stack, and the children that it declares. */
+  runsParent(name: string): boolean {
+    const { isInTransition, running } = this.#lookup;
+    return this.runsChildren && (running(name) !== undefined || isInTransition(name));
+  }
+
+  /** The data that a new child would create, if `findMoveWaits` cannot see its whole family. */
+  findUnjudgedData(child: StackConfig): NewData | undefined {
+    return this.runsParent(rootNameOf(child)) ? undefined : findNewData(child, this.#lookup);
   }
 
   /** See `explainKeptByRename`. */

@@ -19,6 +19,7 @@ import type { StackLookup } from "./removal-holds.ts";
 import { orphansOf } from "./running-stack.ts";
 
 type LeftData = ReturnType<typeof findLeftData>[number];
+export type NewData = Parameters<typeof findLeftData>[1];
 
 /** The children of one push do not all start in the same second. */
 const SAME_PUSH_MS = 5_000;
@@ -48,7 +49,8 @@ export function findMoveWaits(
     const old = byName.get(name);
     const left = old && findProbableMove(old, child, lookup);
     if (old !== undefined && left !== undefined) {
-      return createStackWait(name, "ProbableMove", explainMove(old, child, left, lookup));
+      const above = byName.get(child.parent?.name ?? "");
+      return createStackWait(name, "ProbableMove", explainMove(old, child, left, above));
     }
     const state = lookup.stateConfigMapOf(name);
     if (state === undefined || !isUndecided(old, isStarting, lookup)) return [];
@@ -106,7 +108,7 @@ function measureGapMs(old: StackConfig, child: StackConfig, lookup: StackLookup)
   return old.parent?.isRemoved === true ? Math.abs(gapMs) : Math.max(0, gapMs);
 }
 
-function mayMove(old: StackConfig, child: StackConfig): boolean {
+export function mayMove(old: StackConfig, child: StackConfig): boolean {
   return (
     old.name !== child.name &&
     environmentKeyOf(old) === environmentKeyOf(child) &&
@@ -115,10 +117,10 @@ function mayMove(old: StackConfig, child: StackConfig): boolean {
 }
 
 /** The manifests with data of a child that has applied nothing yet; `undefined` if there are none. */
-function findNewData(
+export function findNewData(
   { helm, name, parent }: StackConfig,
   lookup: StackLookup,
-): Parameters<typeof findLeftData>[1] | undefined {
+): NewData | undefined {
   const stack = lookup.running(name);
   const manifests = stack?.source.active?.desired.manifests;
   if (parent === undefined || stack === undefined || manifests === undefined) return undefined;
@@ -153,11 +155,12 @@ function isAboutToPlan({ name, parent }: StackConfig, lookup: StackLookup): bool
   return lookup.feedOf(above.name)?.isCurrent(name, tip) !== true || isAboutToPlan(above, lookup);
 }
 
-function explainMove(
+/** @param above The child's parent. */
+export function explainMove(
   old: StackConfig,
   child: StackConfig,
   { from, to }: LeftData,
-  lookup: StackLookup,
+  above: StackConfig | undefined,
 ): string {
   const namespace = from.namespace === to.id.namespace ? old.namespace : from.namespace;
   const { releaseName } = old.helm;
@@ -166,7 +169,7 @@ function explainMove(
   const settings = { namespace, ...(needsRelease && { helm: { releaseName } }) };
   return [
     `${objectKey(to.id)} would start without the data of ${objectKey(from)} in stack ${old.name}`,
-    `To keep the data, ${rename}${adviseDeclaring(child, settings, lookup)}`,
+    `To keep the data, ${rename}${adviseDeclaring(child, settings, above)}`,
     `To start empty, confirm the prune with the commit trailer "${PRUNE_TRAILER}: ${old.name}"`,
   ].join(". ");
 }
@@ -175,9 +178,8 @@ function explainMove(
 function adviseDeclaring(
   { name, parent, source: { path } }: StackConfig,
   settings: { readonly namespace: string; readonly helm?: { readonly releaseName: string } },
-  lookup: StackLookup,
+  above: StackConfig | undefined,
 ): string {
-  const above = lookup.tree().byName.get(parent?.name ?? "");
   if (above === undefined || parent?.file !== path) {
     const release = settings.helm ? ` and the Helm release name ${settings.helm.releaseName}` : "";
     return `declare it with the namespace ${settings.namespace}${release} in ${parent?.file}`;

@@ -13,7 +13,11 @@ import {
   indexCounterparts,
   seemsToReplace,
 } from "../../core/plan/prune/replacing-stack.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import {
+  HELD_STACK_PREFIX,
+  type RolloutRecord,
+} from "../../core/report/documents/rollout-record.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
 import { findProbableMove } from "./probable-moves.ts";
 import type { StackLookup } from "./removal-holds.ts";
@@ -89,16 +93,25 @@ export function findAwaitedReplacement(
 
 /**
  * Whether a stack was already waiting for a user when the other was removed, and so only resembles it.
- * A failing one with the same workload still counts, because a rename may take two commits.
+ * A failing one with the same workload still counts, because a rename may take two commits. So does one
+ * that is held as the move of a third stack, until the removal is confirmed.
  */
 function isBystander(name: string, removed: StackConfig, lookup: StackLookup): boolean {
   const [stack, leaving] = [lookup.running(name), lookup.running(removed.name)];
   if (!stack || !leaving || !predatesRemoval(stack, leaving, removed)) return false;
   const { ownStatus, source } = stack;
   if ((ownStatus.suspended ?? ownStatus.suspendedInGit) !== undefined) return true;
+  const isConfirmed = (leaving.planning.lastPlan?.confirmedKeys.size ?? 0) > 0;
+  if (isConfirmed && isMoveOfOther(ownStatus, removed)) return true;
   const { manifests = [] } = (source.active ?? source.tipRevision)?.desired ?? {};
   const counterparts = lookup.memos.call(indexCounterparts, manifests, name);
   return assess(ownStatus).isQuiescent && !hasIdenticalWorkload(orphansOf(leaving), counterparts);
+}
+
+function isMoveOfOther({ objects }: StackStatus, { name }: StackConfig): boolean {
+  return objects.some(({ blockers }) =>
+    blockers.some(({ reason, to }) => reason === "ProbableMove" && to !== HELD_STACK_PREFIX + name),
+  );
 }
 
 /** Whether Git had a child as it is now before the commit that removed another. */

@@ -17,6 +17,8 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { findAwaitedStacks } from "../../core/report/status/waits.ts";
 import { reasonInfo } from "../../core/rollout/reasons.ts";
+import type { NewData } from "../children/probable-moves.ts";
+import { readMoveWaits } from "../children/stored-moves.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { ClearedCommit } from "./cleared-commit.ts";
@@ -144,7 +146,8 @@ export class StackDependencies {
       ...this.overrides.waits,
       ...this.#deps.registry.children.findMoveWaits(config, this.#isStarting),
     ];
-    if (this.#dependencies.length === 0 || knownWaits.length > 0) {
+    const needsRead = this.#dependencies.length > 0 || this.#unjudgedData !== undefined;
+    if (!needsRead || knownWaits.length > 0) {
       this.#waits = knownWaits;
       return knownWaits;
     }
@@ -156,6 +159,24 @@ export class StackDependencies {
       result.progressKey === this.#deps.otherStacks.progressKey(this.#dependencies);
     this.#waits = isResultCurrent ? result.waits : [];
     return isResultCurrent ? result.waits : "unread";
+  }
+
+  /** A pull request's preview has only a part of the family. */
+  get #unjudgedData(): NewData | undefined {
+    const { registry, setup } = this.#deps;
+    return setup.previewedPrunes ? undefined : registry.children.findUnjudgedData(setup.config);
+  }
+
+  async #readMoveWaits(): Promise<readonly StackWait[]> {
+    const { otherStacks, registry, setup } = this.#deps;
+    const [data, active] = [this.#unjudgedData, registry.get(setup.config.name)?.source.active];
+    if (data === undefined || active === undefined) return [];
+    return readMoveWaits(data, {
+      setup,
+      active,
+      readCheckout: async (name) => (await otherStacks.readSource(name))?.checkout,
+      runsParent: (name) => registry.children.runsParent(name),
+    });
   }
 
   get #isStarting(): boolean {
@@ -177,6 +198,11 @@ export class StackDependencies {
    * because their leaders may never report a status for this commit.
    */
   async read(desired: DesiredState, isSinglePass: boolean): Promise<readonly StackWait[]> {
+    const moves = await this.#readMoveWaits();
+    if (moves.length > 0 || this.#dependencies.length === 0) {
+      this.#waits = moves;
+      return moves;
+    }
     const waits = this.#isReading
       ? undefined
       : await this.#deps.requests.run({

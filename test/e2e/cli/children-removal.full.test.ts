@@ -156,7 +156,7 @@ describeReal("a release that runs as a tenant's account", () => {
 });
 
 describeReal("a renamed folder with a claim", () => {
-  test("is held by sync, and installed by the sync that confirms the prune", async () => {
+  test("is held by plan and sync, and installed by the sync that confirms the prune", async () => {
     const workspace = await openWorkspace();
     onTestFinished(async () => workspace.close());
     const { folder, namespace } = workspace;
@@ -177,8 +177,9 @@ describeReal("a renamed folder with a claim", () => {
       [`apps/${before}/a.yaml`]: null,
       [`apps/${after}/a.yaml`]: text,
     });
-    const held = await run("sync --timeout 20s");
-    expect(held.stdout).toContain("held as a probable move");
+    for (const command of ["plan", `sync --timeout 20s --stack ${after}`, "sync --timeout 20s"]) {
+      expect((await run(command)).stdout).toContain("held as a probable move");
+    }
     expect(await admin().find({ ...claim, namespace: after, name: "data" })).toBeUndefined();
     await run(`sync --timeout 10s --stack shop --confirm-prune ${commit}`);
     expect(await admin().find({ ...claim, namespace: after, name: "data" })).toBeDefined();

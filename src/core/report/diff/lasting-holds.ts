@@ -28,7 +28,7 @@ export function findLastingHolds(
   );
   function isLasting(id: string, { to, reason, denied }: BlockerStatus): boolean {
     const { endsBy, failsPreview } = reasonInfo(reason);
-    if (denied === true || reason === "VersionUnsatisfiable") return true;
+    if (denied === true || ["VersionUnsatisfiable", "ProbableMove"].includes(reason)) return true;
     if (endsBy === "progress") return false;
     if (to === id) return endsBy === "user" || failsPreview !== "never";
     const target = objects.get(to);

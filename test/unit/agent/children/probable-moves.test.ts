@@ -1,12 +1,14 @@
 import { randomUUID } from "node:crypto";
 import { describe, expect, test } from "vitest";
+import { previewStack } from "../../../../src/agent/operations/preview.ts";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { labelOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
+import { StackSet } from "../../../../src/core/plan/stacks/stack-set.ts";
 import type { Renderer } from "../../../../src/ports/renderer.ts";
 import { CLAIM, live } from "../../../support/agent/child-removal.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
-import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 
@@ -169,6 +171,59 @@ describe("a copy of a database whose folder is renamed", () => {
     expect(writesIn(agent, "copy")).toEqual([]);
     expect(writesIn(agent, "new")).toEqual([]);
   });
+});
+
+describe("a command that opens a new child without an agent", () => {
+  const KEPT = configMapText("a", "1");
+  const RENAME = { ...folder("old"), ...folder("new", database()) };
+
+  test.each([
+    ["its folder was renamed", RENAME, "", true],
+    ["the database has left another child", { ...RENAME, ...folder("old", KEPT) }, "", true],
+    ["the prune is confirmed", RENAME, "Lockstep-Confirm-Prune: old", false],
+    ["it is a copy", folder("new", database()), "", false],
+    [
+      "it has another image",
+      { ...RENAME, ...folder("new", database().replace("example/", "other/")) },
+      "",
+      false,
+    ],
+  ])("holds it only as a probable move, if %s", async (_, changes, trailer, isHeld) => {
+    const agent = await runParentWithStatefulSets(folder("old", database(), KEPT));
+    const { config: old, stacks: running } = agent.stackOf("old").setup;
+    const root = running.current.get("prod");
+    await agent.uninstall();
+    agent.commit(changes, `Move\n\n${trailer}`);
+    const config = JSON.parse(JSON.stringify(old).replaceAll(/\bold\b/g, "new"));
+    const isRemoved = changes["apps/old/a.yaml"] === null;
+    const current = new StackSet([root, config, ...(isRemoved ? [] : [old])]);
+    const stacks = { current, pinnedChildren: new Map() };
+    const managed = { config, stacks, sourceOf: () => agent.repository("prod") };
+    const { reconciler } = openFakeStack({
+      reuseFrom: agent.world.ports,
+      managed,
+      term: undefined,
+    });
+    const { objects } = await previewStack(reconciler);
+    const hold = objects
+      .find(({ id }) => id === "StatefulSet.apps/new/db")
+      .blockers.find(({ reason }) => reason === "ProbableMove");
+    expect(hold?.have.includes('"namespace":"old"') ?? false).toBe(isHeld);
+  });
+});
+
+test.each([
+  ["goes once it is confirmed", "Lockstep-Confirm-Prune: twin", false],
+  ["waits without a confirmation", "", true],
+])("a child that is removed after the held rename of its twin %s", async (_, trailer, isKept) => {
+  const web = workload("web", "1");
+  const files = { ...folder("old", database(), web), ...folder("twin", web) };
+  const agent = await runParentWithStatefulSets(files);
+  await agent.deploy({ ...folder("old"), ...folder("new", database(), web) });
+  await agent.push(folder("twin"), `Remove\n\n${trailer}`);
+  await agent.wait();
+  expect(agent.has("StatefulSet.apps/twin/web")).toBe(isKept);
+  expect(writesIn(agent, "new")).toEqual([]);
 });
 
 test("the old stack's request for a confirmation names the child that would start empty", async () => {
