@@ -19,6 +19,9 @@ export interface LeasePort {
   remove(name: string): Promise<void>;
 }
 
+/** Each signal is an annotation with this prefix. It is no part of the spec, so it renews nothing. */
+export const SIGNAL_PREFIX = "lockstep.dev/signal-";
+
 /** What the replicas of an agent tell each other through the leader's Leases. */
 export interface LeaseSignals {
   /** From a standby. It changes when a webhook has arrived there. */

@@ -2,7 +2,12 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import { type JsonObject, numberAt, objectAt, textAt } from "../../core/model/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
-import type { LeasePort, LeaseSignals, LeaseState } from "../../ports/lease-port.ts";
+import {
+  type LeasePort,
+  type LeaseSignals,
+  type LeaseState,
+  SIGNAL_PREFIX,
+} from "../../ports/lease-port.ts";
 import { throwOnError } from "./http/api-errors.ts";
 import type { ApiClient, ApiRequest, ApiResponse } from "./http/client.ts";
 
@@ -29,9 +34,6 @@ const RENEW_DEADLINE_ANNOTATION = "lockstep.dev/renew-deadline";
 const TRIES_MAX = 3;
 /** The time limit in `#send`. It leaves time for another renewal before the Lease expires. */
 const TIMEOUT_MS = 7_000;
-
-/** Each signal is an annotation with this prefix. It is no part of the spec, so it renews nothing. */
-const SIGNAL_PREFIX = "lockstep.dev/signal-";
 
 export interface KubernetesLeaseOptions {
   readonly client: ApiClient;

@@ -1,8 +1,8 @@
-import type { StackConfig } from "../../core/config/agent-config.ts";
 import { leaseNameOf } from "../../core/config/children/lease-name.ts";
 import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
 import type { LeaseSignals } from "../../ports/lease-port.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
+import { withDescendants } from "../state/liveness.ts";
 import type { StackManager } from "./manager.ts";
 
 /** More names than this make the whole family unconfirmed, which keeps the Lease small. */
@@ -31,15 +31,4 @@ export function signalUnconfirmed(
     });
   return { unconfirmed: names.length > NAMES_MAX ? withDescendants(root) : names.join(" ") };
 }
-
-/** Reads that signal. A leader of version 0.4.0 sends none. */
-export function readUnconfirmed(signal = ""): (stack: StackConfig) => boolean {
-  const names = new Set(signal.split(" "));
-  return ({ name, parent }) =>
-    names.has(name) ||
-    [name, ...(parent?.lineage ?? [])].some((each) => names.has(withDescendants(each)));
-}
-
-function withDescendants(name: string): string {
-  return `${name}/*`;
-}
+export { readUnconfirmed } from "../state/liveness.ts";

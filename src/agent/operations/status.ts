@@ -1,23 +1,17 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { leaseNameOf } from "../../core/config/children/lease-name.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
-import type { Observation } from "../../core/model/object/observation.ts";
-import { assessAgentLiveness, isAgentExpected } from "../../core/plan/inventory/agent-liveness.ts";
-import {
-  activeSuspension,
-  leaseRef,
-  readStoredState,
-} from "../../core/plan/inventory/state-config-map.ts";
+import { isAgentExpected } from "../../core/plan/inventory/agent-liveness.ts";
+import { activeSuspension, readStoredState } from "../../core/plan/inventory/state-config-map.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withParentStatus } from "../../core/report/status/children.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { inheritSuspension, withSuspension } from "../../core/report/status/suspension.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
-import { readOrUnreadable } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import { Liveness } from "../state/liveness.ts";
 import { readStoredStatus, withBegunRollout } from "../state/stored-status.ts";
 
 /**
@@ -28,13 +22,10 @@ import { readStoredStatus, withBegunRollout } from "../state/stored-status.ts";
 export async function readStatusWithLiveness(stack: Reconciler): Promise<StackStatus | undefined> {
   const status = await stack.state.readStatus();
   if (status === undefined) return undefined;
-  const { config, ports, rules } = stack.setup;
-  const lease = await readLease(stack.setup, leaseNameOf(config));
-  const stateConfigMap = stack.state.current?.live;
-  const { manager } = rules;
-  const watch = assessAgentLiveness({ lease, stateConfigMap, manager, nowMs: ports.clock.now() });
-  const { content } = await stack.state.read();
-  return { ...withSuspension(withBegunRollout(status, content), stack.state.suspension), watch };
+  const { setup, state } = stack;
+  const { content } = await state.read();
+  const current = withSuspension(withBegunRollout(status, content), state.suspension);
+  return new Liveness(setup).addTo(current, setup.config, state.current?.live);
 }
 
 /**
@@ -42,12 +33,8 @@ export async function readStatusWithLiveness(stack: Reconciler): Promise<StackSt
  * only after its top-level stack has started it.
  */
 export async function readIsAgentExpected(setup: StackSetup): Promise<boolean> {
-  const lease = await readLease(setup, leaseNameOf({ name: rootNameOf(setup.config) }));
+  const lease = await new Liveness(setup).leaseOf({ name: rootNameOf(setup.config) });
   return isAgentExpected(lease, setup.ports.clock.now());
-}
-
-async function readLease({ ports, stateId }: StackSetup, name: string): Promise<Observation> {
-  return readOrUnreadable(ports.agentCluster, leaseRef({ ...stateId, name }));
 }
 
 /** A child stack, and its state ConfigMap as a list request returned it. */
@@ -65,8 +52,7 @@ export async function readChildStatuses(
   { setup, state }: Reconciler,
   children: readonly ListedChild[],
 ): Promise<readonly StackStatus[]> {
-  const { manager } = setup.rules;
-  const leases = new Map<string, Observation>();
+  const liveness = new Liveness(setup);
   const nowMs = setup.ports.clock.now();
   const ownSuspension = activeSuspension(state.current?.content, nowMs);
   const topName = setup.config.name;
@@ -79,9 +65,6 @@ export async function readChildStatuses(
   for (const { config, live } of children) {
     const { name } = config;
     const parent = config.parent?.name ?? "";
-    const leaseName = leaseNameOf(config);
-    const lease = leases.get(leaseName) ?? (await readLease(setup, leaseName));
-    leases.set(leaseName, lease);
     const content = readStoredState(live);
     const suspension = activeSuspension(content, nowMs);
     const inheritedSuspension = suspensionForDescendants.get(parent);
@@ -91,11 +74,10 @@ export async function readChildStatuses(
     );
     const storedStatus = readStatus(content.status) ?? { ...emptyStatus(name), parent };
     const status = withBegunRollout(storedStatus, content);
-    const watch = assessAgentLiveness({ lease, stateConfigMap: live, manager, nowMs });
     // A former parent may not be among the listed stacks, so rely on what the agent has stored.
     const formerSuspension = content.suspendedWith && storedStatus.suspended;
     const suspended = suspension ?? inheritedSuspension ?? formerSuspension;
-    statuses.push({ ...withSuspension(status, suspended), watch });
+    statuses.push(await liveness.addTo(withSuspension(status, suspended), config, live));
   }
   return statuses;
 }

@@ -118,7 +118,8 @@ export async function checkCommit(
   // A child stays at the last commit that changed it, so ancestor stacks' revisions count too.
   const hasCommit = await includesCommit(await readCoveredCommits(setup, status));
   const isCommitActive = hasCommit && !hasUnappliedInputs(status);
-  const isRolledOut = isCommitActive && rolloutOf(status) === "complete" && !isStackOff(status);
+  const isChecked = status.unobserved !== true && !isStackOff(status);
+  const isRolledOut = isCommitActive && isChecked && rolloutOf(status) === "complete";
   const isHeld =
     !isCommitActive && (await includesCommit(await readHeldCommits(setup, status, deadlineMs)));
   const isRejected = !hasCommit && isTipRejected(status) && (await includesCommit([status.tip]));

@@ -10,6 +10,7 @@ import {
 import type { DesiredState } from "../../core/plan/model/snapshot.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { HealthCheckStatus } from "../../core/report/documents/health-check-status.ts";
+import { findRecovery } from "../../core/rollout/crashes/recovery.ts";
 import { assessHealth } from "../../core/rollout/health/health.ts";
 import { reasonInfo } from "../../core/rollout/reasons.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
@@ -31,10 +32,13 @@ const BEING_READ: readonly HealthCheckStatus[] = [
   { target: "gates.healthChecks", message: "they are being read", isProgressing: true },
 ];
 
+/** A recovery has its own limit, so the progress deadline does not make it a failure. */
+type UnmetCheck = HealthCheckStatus & { readonly isRecovering?: boolean };
+
 /** The checks of one revision. A late result is stored here, so it cannot count for another revision. */
 interface RevisionChecks {
   readonly desired: DesiredState;
-  unmet: readonly HealthCheckStatus[];
+  unmet: readonly UnmetCheck[];
   isRunning: boolean;
   /** Whether `unmet` arrived in the background, and no pass has used it yet. */
   hasLateResult: boolean;
@@ -89,9 +93,9 @@ export class HealthChecks {
     if (this.#deadlineStart?.content !== content) this.#deadlineStart = { content, atMs: nowMs };
     const isPastDeadline = nowMs >= this.#deadlineStart.atMs + rules.progressDeadlineMs;
     const unmet = await this.#refreshUnmet(desired, isSinglePass);
-    this.#unmet = unmet.map((each) => ({
+    this.#unmet = unmet.map(({ isRecovering = false, ...each }) => ({
       ...each,
-      isProgressing: each.isProgressing && !isPastDeadline,
+      isProgressing: each.isProgressing && (isRecovering || !isPastDeadline),
     }));
     if (unmet.length === 0) [this.#passedDesiredState, this.#deadlineStart] = [desired, undefined];
   }
@@ -100,7 +104,7 @@ export class HealthChecks {
   async #refreshUnmet(
     desired: DesiredState,
     isSinglePass: boolean,
-  ): Promise<readonly HealthCheckStatus[]> {
+  ): Promise<readonly UnmetCheck[]> {
     if (this.#checks?.desired !== desired) {
       this.#checks = { desired, unmet: BEING_READ, isRunning: false, hasLateResult: false };
     }
@@ -123,10 +127,7 @@ export class HealthChecks {
     return checks.unmet;
   }
 
-  async #runChecks(
-    desired: DesiredState,
-    isSinglePass: boolean,
-  ): Promise<readonly HealthCheckStatus[]> {
+  async #runChecks(desired: DesiredState, isSinglePass: boolean): Promise<readonly UnmetCheck[]> {
     const { config, ports } = this.#deps.setup;
     const lists = new OwnedLists(ports.cluster);
     const results = await Promise.all([
@@ -142,7 +143,7 @@ export class HealthChecks {
     configuredRef: ObjectRef,
     desired: DesiredState,
     lists: OwnedLists,
-  ): Promise<HealthCheckStatus | undefined> {
+  ): Promise<UnmetCheck | undefined> {
     const { cache, setup } = this.#deps;
     const { ports, rules } = setup;
     const servedKind = await ports.cluster.findKind(configuredRef.id).catch(tolerate(ClusterError));
@@ -163,15 +164,20 @@ export class HealthChecks {
     }
     if (rollout === undefined) return { target, message: "it does not exist", isProgressing: true };
     const verdict = assessHealth({ ...rollout, rule: rules.health.get(kindKey(id)) });
-    if (verdict.kind === "ok") return undefined;
-    return { target, message: verdict.message, isProgressing: verdict.kind === "waiting" };
+    if (verdict.kind !== "ok") {
+      return { target, message: verdict.message, isProgressing: verdict.kind === "waiting" };
+    }
+    const { message } = findRecovery(rollout, ports.clock.now()) ?? {};
+    return message === undefined
+      ? undefined
+      : { target, message, isProgressing: true, isRecovering: true };
   }
 
   async #checkStack(
     name: string,
     desired: DesiredState,
     isSinglePass: boolean,
-  ): Promise<HealthCheckStatus | undefined> {
+  ): Promise<UnmetCheck | undefined> {
     const { config, stacks } = this.#deps.setup;
     const target = `stack ${name}`;
     const awaited = stacks.current.get(name);
@@ -190,7 +196,8 @@ export class HealthChecks {
     const { blocker } =
       (await this.#deps.dependencies.findWaitFor(awaited, desired, isSinglePass)) ?? {};
     const isProgressing = blocker !== undefined && reasonInfo(blocker.reason).endsBy === "progress";
-    return blocker && { target, message: blocker.have, isProgressing };
+    const isRecovering = blocker?.reason === "Recovering";
+    return blocker && { target, message: blocker.have, isProgressing, isRecovering };
   }
 }
 

@@ -91,8 +91,7 @@ export class RolloutObserver {
     const results = this.#results;
     this.#results = [];
     const rollouts: ReadonlyMap<string, RolloutStatus> = snapshot.rollouts;
-    const unproven =
-      snapshot.unproven === undefined ? [] : plan.objects.filter((each) => each.isUnproven);
+    const unproven = notable.size === 0 ? [] : plan.objects.filter((each) => each.isUnproven);
     return {
       nowMs: setup.ports.clock.now(),
       rules,

@@ -1,11 +1,6 @@
-import { leaseNameOf } from "../../core/config/children/lease-name.ts";
-import {
-  assessAgentLiveness,
-  isStatusInherited,
-} from "../../core/plan/inventory/agent-liveness.ts";
+import { isStatusInherited } from "../../core/plan/inventory/agent-liveness.ts";
 import {
   activeSuspension,
-  leaseRef,
   readStoredState,
   type StoredState,
   stateConfigMapId,
@@ -15,8 +10,8 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { withSuspension } from "../../core/report/status/suspension.ts";
 import { withVerdict } from "../../core/report/verdict/assessment.ts";
-import { readOrUnreadable } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import { Liveness } from "./liveness.ts";
 import { readStateObject } from "./store.ts";
 
 /**
@@ -25,18 +20,20 @@ import { readStateObject } from "./store.ts";
  * @throws {ClusterError}
  */
 export async function readStoredStatus(
-  { agentNamespace, config, ports, rules, stacks }: StackSetup,
+  setup: StackSetup,
   name: string,
 ): Promise<{
   readonly status: StackStatus;
   readonly isInherited: boolean;
   readonly rollouts: string | undefined;
 }> {
+  const { agentNamespace, config, ports, rules, stacks } = setup;
+  const liveness = new Liveness(setup);
   const id = stateConfigMapId(name, agentNamespace);
   const stack = name === config.name ? config : (stacks.current.get(name) ?? { name });
   const [stateConfigMap, lease] = await Promise.all([
     readStateObject(ports.agentCluster, id),
-    readOrUnreadable(ports.agentCluster, leaseRef({ ...id, name: leaseNameOf(stack) })),
+    liveness.leaseOf(stack),
   ]);
   const storedState = stateConfigMap && readStoredState(stateConfigMap);
   const livenessInputs = {
@@ -55,8 +52,7 @@ export async function readStoredStatus(
   const checkedStatus =
     storedState?.revision === status.revision ? status : withVerdict(withoutRollout, false);
   return {
-    // `watch` tells whether a running agent holds the stack's Lease.
-    status: { ...checkedStatus, watch: assessAgentLiveness(livenessInputs) },
+    status: await liveness.addTo(checkedStatus, stack, stateConfigMap),
     isInherited: isStatusInherited(livenessInputs),
     rollouts: storedState?.rollouts,
   };

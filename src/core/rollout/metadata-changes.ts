@@ -52,17 +52,26 @@ function isHashCurrent(hash: string, live: JsonObject): boolean {
   const hashFunction = HASH_FUNCTIONS.get(hash.length);
   if (hashFunction === undefined) return (answeredAtMs ?? changedAtMs) >= changedAtMs;
   // The marks that Lockstep adds when it takes a resource over ask for nothing.
-  return [() => true, (key: string) => !isOwnKey(key)].some((isIncluded) => {
-    const [annotations, labels] = ["annotations", "labels"].map((field) =>
-      formatGoMap(objectAt(live, "metadata", field) ?? {}, isIncluded),
-    );
-    const text = `{annotations:${annotations} labels:${labels}}`;
-    return bytesToHex(hashFunction(utf8ToBytes(text))) === hash;
-  });
+  return [() => true, isForeignKey].some(
+    (isIncluded) =>
+      bytesToHex(hashFunction(utf8ToBytes(formatMetadata(live, isIncluded)))) === hash,
+  );
 }
 
-function isOwnKey(key: string): boolean {
-  return key.startsWith("lockstep.dev/") || key === CONTROL_KEYS.partOf;
+/** Whether the labels or annotations differ, apart from Lockstep's own. */
+export function hasOtherMetadata(a: JsonObject, b: JsonObject): boolean {
+  return formatMetadata(a, isForeignKey) !== formatMetadata(b, isForeignKey);
+}
+
+function formatMetadata(live: JsonObject, isIncluded: (key: string) => boolean): string {
+  const [annotations, labels] = ["annotations", "labels"].map((field) =>
+    formatGoMap(objectAt(live, "metadata", field) ?? {}, isIncluded),
+  );
+  return `{annotations:${annotations} labels:${labels}}`;
+}
+
+function isForeignKey(key: string): boolean {
+  return !key.startsWith("lockstep.dev/") && key !== CONTROL_KEYS.partOf;
 }
 
 /** A map of strings as Go's `%+v` prints it. */

@@ -121,6 +121,15 @@ export const REASONS = {
     becomesStalled: true,
     message: summaryWithDetail("it has not proved stable"),
   },
+  Recovering: {
+    label: "is recovering",
+    cause: "A container has restarted twice or more, and has not stayed up for long enough since.",
+    nextStep: "Wait. It takes twice as long as the container's last run, from 1 to 10 minutes.",
+    endsBy: "progress",
+    failsPreview: "never",
+    becomesStalled: true,
+    message: summaryWithDetail("it is recovering"),
+  },
   NoReadyPods: {
     label: "lacks ready pods",
     cause: "A Service's new selector matches no ready pod, while its old one does.",

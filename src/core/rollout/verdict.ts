@@ -106,8 +106,8 @@ export function firstNotOk(verdicts: readonly Verdict[]): Verdict {
   return verdicts.find((each) => each.kind !== "ok") ?? OK;
 }
 
-/** Whether only `stableFor` or a check keeps the object from being ready. */
+/** Whether only a recovery, `stableFor` or a check keeps the object from being ready. */
 export function isUnproven(verdict: Verdict): boolean {
-  if (verdict.kind === "waiting") return verdict.reason === "NotStable";
+  if (verdict.kind === "waiting") return ["NotStable", "Recovering"].includes(verdict.reason);
   return verdict.kind === "failed" && verdict.cause?.reason === CHECK_FAILED;
 }

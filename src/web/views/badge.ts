@@ -40,6 +40,7 @@ const REASON_STYLES: Readonly<Partial<Record<Reason, Partial<BadgeStyle>>>> = {
   ActionRequired: { label: "Needs action" },
   HealthCheckFailed: { label: "Check failed", iconName: "cross" },
   HealthCheckPending: { label: "Checking" },
+  Recovering: { label: "Recovering" },
   RollingOut: { label: "Rolling out" },
   Held: HELD_STYLE,
   RollbackRequested: { label: "Rolling back" },

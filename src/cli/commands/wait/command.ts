@@ -211,6 +211,7 @@ function describeFailure(
     return `${unknownPrefix}: ${explainNotEnforcing(status.notEnforcing)}`;
   }
   if (isStackOff(status)) return "is not rolled out: the stack's mode is off";
+  if (status.unobserved === true) return `${unknownPrefix}: no running agent has checked it`;
   if (hasCommit === undefined) return `${unknownPrefix}: the repository did not respond`;
   const { approval, problems } = status;
   // Neither an approval nor more time would help.

@@ -1,9 +1,8 @@
 import type { WaitProgress } from "../../../agent/operations/wait.ts";
 import { shortCommit } from "../../../core/model/base/text.ts";
-import type { ObjectStatus, StackStatus } from "../../../core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { DETAILED_STACKS_MAX, describeStack } from "../../../core/report/messages/overview.ts";
 import { assess } from "../../../core/report/verdict/assessment.ts";
-import { LOOP_CRASHES } from "../../../core/rollout/crashes/streak.ts";
 import type { CommandRun } from "../../invocation/invocation.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { paintLines } from "../../terminal/line.ts";
@@ -64,13 +63,7 @@ export class RolloutWatcher {
 
 /** A step that still runs, or a change that awaits approval, may be the repair. */
 function hasFailed(status: StackStatus): boolean {
-  const objects = status.objects.filter((each) => !mayStillStart(each));
-  const { commitStatus, exitCode } = assess({ ...status, objects });
+  const { commitStatus, exitCode, isQuiescent } = assess(status);
   const isFailure = commitStatus === "failure" || exitCode === EXIT_CODES.invalidInput;
-  return isFailure && assess(status).isQuiescent && status.approval === undefined;
-}
-
-/** The kubelet backs off after the second crash, but only the third makes a loop. */
-function mayStillStart({ cause }: ObjectStatus): boolean {
-  return cause?.exits !== undefined && cause.exits < LOOP_CRASHES;
+  return isFailure && isQuiescent && status.approval === undefined;
 }

@@ -19,7 +19,7 @@ export const CLOUDNATIVE_PG: Integration = {
       kind: "Cluster.postgresql.cnpg.io",
       version: { declared: "spec.imageName", container: "postgres" },
       ready: "condition(Ready)",
-      progressing: `status.phase != "Cluster in healthy state" || status.readyInstances < spec.instances || condition("cnpg.io/hibernation")`,
+      progressing: `status.phase != "Cluster in healthy state" || status.readyInstances < spec.instances || condition("cnpg.io/hibernation") || metadata.annotations["cnpg.io/reconciliationLoop"] == "disabled"`,
       failed: `status.phase in ["Cluster is unrecoverable and needs manual intervention", "Cluster has incomplete or invalid image catalog", "Invalid cluster definition", "Cluster cannot execute instance online upgrade due to missing architecture binary"]`,
     },
     {

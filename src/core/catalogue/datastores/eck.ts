@@ -78,6 +78,9 @@ const VERSION_RESPONSE_FIELDS = {
   serverless: `version.build_flavor == "serverless"`,
 };
 
+/** A paused operator still reports the old pods as healthy. Only the message tells whether a change waits. */
+const HAS_PAUSED_CHANGE = `(condition(OrchestrationPaused) && status.conditions[type=OrchestrationPaused].message != "Orchestration paused via annotation; no pending spec changes detected")`;
+
 export const ECK: Integration = {
   name: "Elastic Cloud on Kubernetes",
   sources: [
@@ -85,6 +88,7 @@ export const ECK: Integration = {
     "https://github.com/elastic/cloud-on-k8s/tree/HEAD/config/crds/v1",
     "https://github.com/elastic/cloud-on-k8s/tree/HEAD/pkg/controller/association/controller",
     "https://github.com/elastic/cloud-on-k8s/blob/HEAD/pkg/controller/autoscaling/elasticsearch/reconcile.go",
+    "https://github.com/elastic/cloud-on-k8s/blob/HEAD/pkg/controller/common/pause_orchestration.go",
   ],
   health: [
     ...APPLICATION_KINDS.map((kind) => ({
@@ -100,7 +104,7 @@ export const ECK: Integration = {
       kind: ELASTICSEARCH,
       version: { ...VERSION_FIELDS, podLabel: "elasticsearch.k8s.elastic.co/cluster-name" },
       ready: `status.health in ["green", "yellow"]`,
-      progressing: `status.phase != "Ready"`,
+      progressing: `status.phase != "Ready" || ${HAS_PAUSED_CHANGE}`,
       failed: `status.phase in ["Invalid", "Stalled"]`,
     },
     // There is no `failed` rule, because the Active condition is also false until the referenced
@@ -118,7 +122,7 @@ export const ECK: Integration = {
     {
       kind: AUTO_OPS_POLICY,
       ready: `status.phase in ["Ready", "NoMonitoredResources"]`,
-      progressing: `status.phase == "ApplyingChanges"`,
+      progressing: `status.phase == "ApplyingChanges" || ${HAS_PAUSED_CHANGE}`,
       failed: `status.phase in ["Invalid", "Error"]`,
     },
     // The remaining kinds have no phase. Those that run a Deployment stay green while old pods
@@ -126,7 +130,7 @@ export const ECK: Integration = {
     {
       kind: "*.k8s.elastic.co",
       ready: `status.health == "green"`,
-      progressing: "status.availableNodes < status.count",
+      progressing: `status.availableNodes < status.count || ${HAS_PAUSED_CHANGE}`,
     },
   ],
   associations: [

@@ -11,6 +11,7 @@ import {
   type ObjectRef,
   objectKey,
 } from "../../model/object/object-id.ts";
+import { findRecovery } from "../../rollout/crashes/recovery.ts";
 import type { EdgeEndpoint } from "../../rollout/edge-endpoint.ts";
 import { assessRolledOut } from "../../rollout/gates/rolled-out.ts";
 import { continueAwaitingReaction } from "../../rollout/owned/operator-reaction.ts";
@@ -78,18 +79,21 @@ export function isHealthIgnored(item: ObjectState | undefined, { rules }: Snapsh
   return hasIgnoreHealthMark(item.manifest.body, rules.profile);
 }
 
-/** Failing pods, or a wait for `stableFor` or a check. No such wait holds a rollback. */
+/** Failing pods, or a wait for `stableFor`, a check or a recovery. No such wait holds a rollback. */
 function findInstability(
-  { object }: RolloutStatus,
+  rollout: RolloutStatus,
   item: ObjectState | undefined,
   snapshot: Snapshot,
 ): EdgeEndpoint["instability"] {
-  if (item !== undefined) {
-    return observeCrashes(item, snapshot).verdict ?? snapshot.unproven?.get(item.key);
-  }
-  const owner = labelOf(object, CONTROL_KEYS.stack);
-  if (owner === undefined || snapshot.isRollback === true) return undefined;
-  return snapshot.foreign?.findInstability?.(objectKey(idOf(object)), owner);
+  const own = item && (observeCrashes(item, snapshot).verdict ?? snapshot.unproven?.get(item.key));
+  if (own !== undefined || snapshot.isRollback === true) return own;
+  const owner = item ? undefined : labelOf(rollout.object, CONTROL_KEYS.stack);
+  const foreign =
+    owner === undefined
+      ? undefined
+      : snapshot.foreign?.findInstability?.(objectKey(idOf(rollout.object)), owner);
+  const recovery = findRecovery(rollout, snapshot.nowMs);
+  return foreign ?? (recovery && waiting("Recovering", recovery.message));
 }
 
 function staysAsItIs(item: ObjectState | undefined, plan: ObjectPlan | undefined): boolean {

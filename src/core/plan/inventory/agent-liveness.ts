@@ -47,21 +47,35 @@ const FIRST_PASS_MS = 120_000;
  */
 export function isStatusInherited(inputs: LivenessInputs): boolean {
   const { lease, stateConfigMap, manager, nowMs } = inputs;
-  if (lease.kind !== "present") return false;
-  const acquiredMs = parseTime(textAt(lease.object, "spec", "acquireTime") ?? "") ?? -Infinity;
+  const acquiredMs = acquireTimeOf(lease);
   return (
     nowMs - acquiredMs < FIRST_PASS_MS &&
     (parseTime(lastWriteTimeOf(stateConfigMap, manager)) ?? 0) <= acquiredMs
   );
 }
 
-/**
- * Whether an agent holds the Lease, or has just released it and may be restarting. A one-off command
- * leaves a duration of one second, and so did every release of 0.3.0.
- */
+/** The time of a write has whole seconds. One in the second of the takeover is recent enough, whoever made it. */
+export function isWrittenByEarlierLeader(inputs: LivenessInputs): boolean {
+  const writtenMs = parseTime(lastWriteTimeOf(inputs.stateConfigMap, inputs.manager)) ?? 0;
+  return writtenMs + 1_000 <= acquireTimeOf(inputs.lease);
+}
+
+function acquireTimeOf(lease: Observation): number {
+  return parseTime(textAt(specOf(lease), "acquireTime") ?? "") ?? -Infinity;
+}
+
+function specOf(lease: Observation): JsonObject | undefined {
+  return lease.kind === "present" ? objectAt(lease.object, "spec") : undefined;
+}
+
+/** A one-off command leaves a duration of one second, and so did every release of 0.3.0. */
+export function wasHeldByCommand(lease: Observation): boolean {
+  return numberAt(specOf(lease), "leaseDurationSeconds") === 1;
+}
+
+/** Whether an agent holds the Lease, or has just released it and may be restarting. */
 export function isAgentExpected(lease: Observation, nowMs: number): boolean {
-  const spec = lease.kind === "present" ? objectAt(lease.object, "spec") : undefined;
-  return (numberAt(spec, "leaseDurationSeconds") ?? 0) > 1 && !hasExpired(spec, nowMs);
+  return !wasHeldByCommand(lease) && !hasExpired(specOf(lease), nowMs);
 }
 
 /** The holder of a Lease. It is empty if the Lease has no holder or has expired. */

@@ -186,6 +186,8 @@ export interface ObjectPlan {
   readonly isActiveHook?: true;
   /** It would be ready, but for `stableFor` or a check. */
   readonly isUnproven?: true;
+  /** It is unproven because a container has restarted. */
+  readonly isRecovering?: true;
   /** A commit takes it back to earlier images, and its targets wait until it is there. */
   readonly isGoingBack?: true;
   /** Whether the step replaces pods; `undefined` if that is unknown or the object has none. */

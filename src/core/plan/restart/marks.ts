@@ -359,14 +359,15 @@ function isTemplateChanging(item: ObjectState, templatePath: readonly string[]):
 
 /**
  * Whether a restart waits for the current rollout (`duringRollout: wait`). It does not wait
- * for a stalled rollout, which the new content may fix, or for one that waits for a user.
+ * for a stalled or recovering workload, which the new content may fix, or for one that waits for a user.
  */
 function mustWaitForRollout(item: ObjectState, context: PlanContext): boolean {
   const { rollouts, rules } = context.snapshot;
   const rollout = rollouts.get(item.key);
   if (rules.restarts.duringRollout !== "wait" || rollout === undefined) return false;
   if (item.live === undefined || isPausedByStrategy(item.live)) return false;
-  return phaseOfRollout(item, rollout, context).phase === "ApplyingChanges";
+  const { isRecovering, phase } = phaseOfRollout(item, rollout, context);
+  return phase === "ApplyingChanges" && isRecovering !== true;
 }
 
 /**

@@ -6,12 +6,14 @@ import { fileAndLine, type Manifest } from "../../manifests/manifest.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { isTerminating, uidOf } from "../../model/object/live-object.ts";
 import type { ObjectAction } from "../../report/documents/status-document.ts";
+import { findRecovery } from "../../rollout/crashes/recovery.ts";
 import { declaredVersion } from "../../rollout/graph/declared-version.ts";
 import {
   listShownVersions,
   readVersions,
   type VersionStatus,
 } from "../../rollout/versions/running.ts";
+import { resolveEndpoint } from "../context/endpoints.ts";
 import type { PlanContext, Queried } from "../context/plan-context.ts";
 import { findJobExpiryMs } from "../desired/job-expiry.ts";
 import { findJobResultsToStore } from "../desired/job-result.ts";
@@ -78,7 +80,8 @@ export function buildObjectPlan(
     snapshot: context.snapshot,
     drifts: permittedDecision === decision ? drifts : planDrifts(item, decision),
   });
-  const timers = [phase, fight, rateLimit, failingPod, pods, standstill];
+  const recoveries = findRecoveryTimers(item, phase, decision, context);
+  const timers = [phase, fight, rateLimit, failingPod, pods, standstill, ...recoveries];
   const plan: ObjectPlan = {
     ref: item.ref,
     tier: item.tier,
@@ -133,10 +136,25 @@ export function buildObjectPlan(
 
 function phaseFieldsOf({
   cause,
+  isRecovering,
   isUnproven,
   phase,
-}: PhaseDecision): Pick<ObjectPlan, "cause" | "isUnproven" | "phase"> {
-  return { phase, cause, ...(isUnproven && { isUnproven }) };
+}: PhaseDecision): Pick<ObjectPlan, "cause" | "isRecovering" | "isUnproven" | "phase"> {
+  return { phase, cause, ...(isUnproven && { isUnproven }), ...(isRecovering && { isRecovering }) };
+}
+
+/** No event ends a recovery, whether it is the object's own or that of a gate's target. */
+function findRecoveryTimers(
+  { manifest }: ObjectState,
+  { isRecovering }: PhaseDecision,
+  { blockers }: Decision,
+  context: PlanContext,
+): readonly Pick<ObjectPlan, "requeueAtMs">[] {
+  const targets = blockers.flatMap(({ reason, to }) => (reason === "Recovering" ? to : []));
+  return (isRecovering ? [manifest.id] : targets).map((id) => {
+    const { rollout } = resolveEndpoint(context, id);
+    return { requeueAtMs: rollout && findRecovery(rollout, context.snapshot.nowMs)?.endsAtMs };
+  });
 }
 
 function warnOfSkew(

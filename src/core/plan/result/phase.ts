@@ -37,6 +37,7 @@ export interface PhaseDecision {
   /** When to plan again, because a timer that affects the phase expires. */
   readonly requeueAtMs: number | undefined;
   readonly isUnproven?: true;
+  readonly isRecovering?: true;
   /** Reads whose results add detail to `cause`. They never change the phase. */
   readonly queries?: readonly Query[];
 }
@@ -184,13 +185,14 @@ function isOrdinaryWait({ object, scriptVerdict }: RolloutStatus): boolean {
   return isBuiltInKind(object) && (scriptVerdict === undefined || scriptVerdict.kind === "ok");
 }
 
-/** The rollout's record measures this wait, and no progress deadline applies to it. */
+/** The pods or the rollout's record measure this wait, and no progress deadline applies to it. */
 function unprovenPhase(verdict: Unready): PhaseDecision {
   if (verdict.kind === "failed") {
     return { ...plainPhase("Stalled"), cause: verdict.cause, isUnproven: true };
   }
   const conditions = [{ type: "Waiting", message: verdict.message }] as const;
-  return { ...plainPhase("ApplyingChanges"), conditions, isUnproven: true };
+  const recovery = verdict.reason === "Recovering" && ({ isRecovering: true } as const);
+  return { ...plainPhase("ApplyingChanges"), conditions, isUnproven: true, ...recovery };
 }
 
 /** A change of an operator's input counts like one of the resource: it ends a failure and restarts the timers. */

@@ -8,6 +8,7 @@ import { nameFailure } from "../../report/messages/blockers.ts";
 import { CHECK_STATES, findFailedCheck, findHoldingCheck } from "../../report/messages/checks.ts";
 import { createObjectNamer } from "../../report/messages/objects.ts";
 import { assess } from "../../report/verdict/assessment.ts";
+import { isRecovering } from "../../report/verdict/stuck-objects.ts";
 import type { Graph } from "../../rollout/graph/model/edge.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { type ReasonCode, STACK_ORIGIN } from "../../rollout/verdict.ts";
@@ -133,7 +134,8 @@ function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Ex
   if (!hasAgent) {
     return ["Stalled", `it has not rolled out ${commit}, and no agent is syncing it`];
   }
-  return ["RollingOut", `it has not rolled out ${commit} yet${detail}`];
+  const reason = unsettledObjects.some(isRecovering) ? "Recovering" : "RollingOut";
+  return [reason, `it has not rolled out ${commit} yet${detail}`];
 }
 
 function pointAtCause(status: StackStatus, object: ObjectStatus | undefined): string {

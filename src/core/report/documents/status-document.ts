@@ -181,6 +181,8 @@ const object = z.object({
     notStarted: z.array(z.string()).exactOptional(),
   }),
   blockers: z.array(blockerSchema),
+  /** Its pods are ready, but a container has restarted twice or more, and must still stay up. */
+  recovering: z.literal(true).exactOptional(),
   crashes: crashesSchema.exactOptional(),
   outage: outageSchema.exactOptional(),
   disruptions: disruptionsSchema.exactOptional(),
@@ -559,6 +561,8 @@ export const stackSchema = z.object({
   reconciling: z.literal(true).exactOptional(),
   /** The agent cannot compare the cluster with Git. Objects, drift and orphans are as of `lastSeenAt` (RFC 3339, or empty). */
   notEnforcing: z.object({ lastSeenAt: z.string() }).exactOptional(),
+  /** Only in a status read from the cluster: no running agent has checked it, so it is not in sync. */
+  unobserved: z.literal(true).exactOptional(),
   /** Only from `sync` and `wait`: the timeout passed while the stack was still making progress. */
   timedOut: z.literal(true).exactOptional(),
   promotion: promotion.exactOptional(),

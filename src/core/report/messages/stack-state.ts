@@ -19,6 +19,7 @@ import {
 } from "../documents/status-predicates.ts";
 import { assess, type StackVerdict } from "../verdict/assessment.ts";
 import { EFFECTS } from "../verdict/effects.ts";
+import { isRecovering, isStalled } from "../verdict/stuck-objects.ts";
 import { nameFailure } from "./blockers.ts";
 import { explainCheck, findFailedCheck, findHoldingCheck } from "./checks.ts";
 import { explainFailedRequests } from "./errors.ts";
@@ -56,8 +57,8 @@ export function describeState(stack: StackStatus, verdict = assess(stack)): Stat
 }
 
 function explainManualSync(stack: StackStatus): string | undefined {
-  const isStalled = withoutReady(stack.objects).some(({ phase }) => phase === "Stalled");
-  if (stack.approval !== undefined || isTipRejected(stack) || isStalled) return undefined;
+  const hasStall = withoutReady(stack.objects).some(isStalled);
+  if (stack.approval !== undefined || isTipRejected(stack) || hasStall) return undefined;
   return stack.suspended?.manual === true ? stack.suspended.reason : undefined;
 }
 
@@ -209,7 +210,7 @@ function explainLastGood(stack: StackStatus): string {
 }
 
 function explainStall(stack: StackStatus): string | undefined {
-  const [first, ...more] = withoutReady(stack.objects).filter(({ phase }) => phase === "Stalled");
+  const [first, ...more] = withoutReady(stack.objects).filter(isStalled);
   if (first === undefined) return undefined;
   const others = more.length === 0 ? "" : ` (and ${more.length} more stalled)`;
   const failure = nameFailure(first, createObjectNamer(stack));
@@ -251,6 +252,7 @@ function explainProgress(stack: StackStatus, verdict: StackVerdict): string {
   if (reason === undefined) {
     return `in sync at ${commit} (${countText(objects.length, "object")}${skippedText(objects)})`;
   }
+  if (reason === "Unobserved") return `unobserved at ${commit}: no running agent has checked it`;
   if (!withoutReady(objects).every(isSettled)) return explainUnfinishedObjects(stack, verdict);
   const { group } = EFFECTS[reason];
   if (group === "on-hold" && verdict.hold !== undefined) return explainOwnHold(stack);
@@ -314,6 +316,10 @@ function describeUnfinished(stack: StackStatus, { reasons }: StackVerdict): stri
   if (withoutReady(stack.objects).some(isDeadlocked)) return `${commit} is blocked`;
   if (reasons.includes("HeldByDependencyWindow")) {
     return `${commit} waits for the window of a dependency`;
+  }
+  const recovering = withoutReady(stack.objects).find(isRecovering);
+  if (recovering !== undefined) {
+    return `${commit} waits for ${createObjectNamer(stack)(recovering.id)} to recover`;
   }
   const isIdle = reasons.includes("HeldChangeObserved") || stack.suspended?.manual === true;
   if (isIdle) return `${commit} is not rolled out`;

@@ -12,6 +12,7 @@ import { explainDriftWithoutValues, explainFight } from "../messages/drift.ts";
 import { describeValidationError } from "../messages/errors.ts";
 import { adviseAgainstRollback, explainFault } from "../messages/incidents.ts";
 import { isResolvedDrift } from "../status/history.ts";
+import { isStalled } from "../verdict/stuck-objects.ts";
 import { findOwnLateFailure, withLateFailure } from "./late-failure.ts";
 
 /**
@@ -75,10 +76,7 @@ export function findUnreportedFindings(
     (each) => each.contested && markReported(`fight ${fieldKey(each)}`),
   );
   const stalls = withoutReady(status.objects).filter(
-    (each) =>
-      each.phase === "Stalled" &&
-      !awaitsNextCrash(each, input.rollouts) &&
-      markReported(`stall ${each.id} ${each.appliedRevision}`),
+    (each) => isStalled(each) && markReported(`stall ${each.id} ${each.appliedRevision}`),
   );
   const stall: Change = {
     event: "stalled",
@@ -125,15 +123,6 @@ function listOtherCauses(stalls: readonly ObjectStatus[], { faults = [] }: Stack
   return faults
     .filter(({ blame, id }) => blame !== "commit" && stalls.some((each) => each.id === id))
     .map((each) => `cause: ${explainFault(each)}`);
-}
-
-/** The kubelet backs off after the second crash, but only the third makes a loop that stays stalled. */
-function awaitsNextCrash(
-  { cause, crashes }: ObjectStatus,
-  [newest]: FindingsInput["rollouts"],
-): boolean {
-  const isBeforeLoop = crashes !== undefined && crashes.isLoop !== true;
-  return isBeforeLoop && cause?.reason === "CrashLoopBackOff" && newest?.outcome !== "failed";
 }
 
 function listLateFailureKeys(rollouts: readonly RolloutRecord[]): readonly string[] {

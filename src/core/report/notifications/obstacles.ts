@@ -111,7 +111,7 @@ function isChanging({ phase }: ObjectStatus): boolean {
 
 /** Whether a gate waits for another stack whose rollout is making progress. */
 function isStackRollingOut({ origin, reason }: ObjectStatus["blockers"][number]): boolean {
-  return reason === "RollingOut" && origin === STACK_ORIGIN;
+  return ["RollingOut", "Recovering"].includes(reason) && origin === STACK_ORIGIN;
 }
 
 function findRolloutObstacles(

@@ -287,6 +287,7 @@ function summarizeObject(
     conditions: plan.conditions.map((each) => toConditionStatus(each, before, pass.now)),
     version: { ...plan.version, declared: plan.version.declared ?? null },
     blockers: plan.blockers.map((each) => toBlockerStatus(each, before, pass.now)),
+    ...(plan.isRecovering && { recovering: true }),
     ...(plan.crashes && { crashes: plan.crashes }),
     ...(plan.outage && { outage: plan.outage }),
     ...(plan.disruptions && { disruptions: plan.disruptions }),

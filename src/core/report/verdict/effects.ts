@@ -82,6 +82,8 @@ export const EFFECTS = {
   /** The parent has no commit to pass on. Its own status has the cause. */
   HeldByParent: { ...WAIT, group: "waiting-for-parent", progress: "stops" },
   HealthCheckPending: { ...ROLLOUT, progress: "continues" },
+  /** A container has exited repeatedly. It has neither stayed up since, nor is it known to be in a loop. */
+  Recovering: { ...ROLLOUT, progress: "continues" },
   RollingOut: { ...ROLLOUT, progress: "continues" },
   /** The unfinished objects wait for gates that will not open by themselves. */
   Held: ROLLOUT,
@@ -126,6 +128,8 @@ export const EFFECTS = {
   NotRolledOut: { ...FAULT, ...INCOMPLETE, hold: "none" },
   /** Likewise, for a child's prunes or a failed list that may hide orphans. */
   NotPruned: { ...FAULT, ...UNPRUNED, hold: "none", commitStatus: "pending" },
+  /** No running agent has checked the stored status. Whatever else that status shows comes first. */
+  Unobserved: { ...FAULT, hold: "none" },
   /** No pass has compared every object with the newest commit and found nothing to write. */
   Unverified: FAULT,
 } as const satisfies Readonly<Record<string, Effects>>;

@@ -16,7 +16,7 @@ import {
   withoutReady,
 } from "../documents/status-predicates.ts";
 import { EFFECTS, REASONS, type Reason } from "./effects.ts";
-import { canObjectsProgress } from "./stuck-objects.ts";
+import { canObjectsProgress, isRecovering, isStalled } from "./stuck-objects.ts";
 
 /** Why a stack is out of sync, in no particular order. */
 export function findReasons(status: StackStatus): ReadonlySet<Reason> {
@@ -74,6 +74,7 @@ function findStackReasons(status: StackStatus): readonly Reason[] {
     Hotfixed: hotfixes?.some(({ edits = 0 }) => edits > 0),
     RepairedByHand: status.manualRepairs !== undefined,
     Removed: status.removed,
+    Unobserved: status.unobserved,
   });
 }
 
@@ -98,12 +99,14 @@ function findObjectReasons(status: StackStatus): readonly Reason[] {
   const waiting = unsettled.filter(
     (each) =>
       each.phase !== "Stalled" &&
+      !isRecovering(each) &&
       !hasUpgradeHold(each) &&
       !(waitsForWindow && each.blockers.length > 0),
   );
   return [
     ...applicable({
-      Stalled: unsettled.some(({ phase }) => phase === "Stalled"),
+      Stalled: unsettled.some(isStalled),
+      Recovering: unsettled.some(isRecovering),
       ActionRequired: unsettled.some((each) => findRequiredAction(each) !== undefined),
       HeldByDependencyWindow: waitsForWindow,
       ObjectsHeldAfterUpgrade: unsettled.some(hasUpgradeHold),

@@ -1,8 +1,22 @@
 import { once } from "../../model/base/memoize.ts";
+import { LOOP_CRASHES } from "../../rollout/crashes/streak.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { STACK_ORIGIN } from "../../rollout/verdict.ts";
 import type { BlockerStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import { awaitsRestart, isDeadlocked, withoutReady } from "../documents/status-predicates.ts";
+
+/**
+ * Whether a container must still stay up, or is about to get another try. The kubelet backs off after the
+ * second exit, but only the third makes a loop.
+ */
+export function isRecovering({ cause, outage, recovering }: ObjectStatus): boolean {
+  const mayStillStart = (cause?.exits ?? LOOP_CRASHES) < LOOP_CRASHES && outage?.isFailing !== true;
+  return recovering ?? mayStillStart;
+}
+
+export function isStalled(object: ObjectStatus): boolean {
+  return object.phase === "Stalled" && !isRecovering(object);
+}
 
 /**
  * Whether any object may still progress by itself. None does if each is Ready, Done, Stalled, Skipped,
@@ -43,7 +57,7 @@ function areAllStuck(heldObjects: readonly ObjectStatus[], { objects }: StackSta
 }
 
 function isInFinalState(object: ObjectStatus): boolean {
-  const isFinalPhase = ["Ready", "Done", "Stalled", "Skipped"].includes(object.phase);
+  const isFinalPhase = ["Ready", "Done", "Skipped"].includes(object.phase) || isStalled(object);
   const isFinished = isFinalPhase && !willRestart(object);
   return isFinished || isOnlyObserved(object) || isDeadlocked(object);
 }

@@ -1,5 +1,6 @@
 import type { JsonObject } from "../../model/object/json.ts";
 import { generationOf } from "../../model/object/live-object.ts";
+import { hasOtherMetadata } from "../metadata-changes.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { fingerprintWorkloads } from "./workloads.ts";
 
@@ -24,8 +25,8 @@ export interface AwaitedReaction {
 }
 
 /**
- * Starts waiting for the operator to react to a spec change. Returns `undefined` if the write did
- * not change the spec, or the custom resource has no workloads.
+ * Starts waiting for the operator to react to a write. Labels and annotations count too, because operators
+ * copy them to pods, or take them as requests. Returns `undefined` if the custom resource has no workloads.
  */
 export function expectReaction(
   beforeWrite: RolloutStatus | undefined,
@@ -33,7 +34,8 @@ export function expectReaction(
 ): AwaitedReaction | undefined {
   if (beforeWrite?.owned === undefined) return undefined;
   const isNewSpec = generationOf(appliedObject) !== generationOf(beforeWrite.object);
-  return isNewSpec ? awaitReaction(beforeWrite) : undefined;
+  const isChange = isNewSpec || hasOtherMetadata(beforeWrite.object, appliedObject);
+  return isChange ? awaitReaction(beforeWrite) : undefined;
 }
 
 /** Starts waiting for the operator to change a workload. Returns `undefined` if there is none. */

@@ -1,6 +1,5 @@
 import { parseTime } from "../../model/base/time.ts";
 import {
-  canonicalText,
   type Json,
   type JsonObject,
   listAt,
@@ -26,7 +25,7 @@ export const START_ERRORS: ReadonlySet<string> = new Set([
 export interface ContainerState {
   readonly name: string;
   readonly image: string;
-  /** Its resources, if a change of them restarts it. Otherwise empty. */
+  /** Those of its resources whose change restarts it. */
   readonly size: string;
   /** The image that it last ran, as its node knows it. Empty until it has been created. */
   readonly imageId: string;
@@ -82,13 +81,18 @@ function readContainer(pod: JsonObject, name: string, spec: Json | undefined): C
 
 /** @see https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/ */
 export function restartsOnResize(container: Json | undefined): boolean {
-  return listAt(container, "resizePolicy").some(
-    (each) => textAt(each, "restartPolicy") === "RestartContainer",
-  );
+  return sizeOf(container) !== "";
 }
 
+/** The policy holds for each resource by itself. See `computePodResizeAction` in the kubelet. */
 function sizeOf(container: Json | undefined): string {
-  return restartsOnResize(container) ? canonicalText(valueAt(container, "resources") ?? null) : "";
+  return listAt(container, "resizePolicy")
+    .filter((each) => textAt(each, "restartPolicy") === "RestartContainer")
+    .map((each) => textAt(each, "resourceName") ?? "")
+    .flatMap((name) =>
+      ["requests", "limits"].map((bound) => textAt(container, "resources", bound, name)),
+    )
+    .join();
 }
 
 function runOf(exit: Json | undefined): ContainerState["lastRun"] {

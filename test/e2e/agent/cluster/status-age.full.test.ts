@@ -57,7 +57,7 @@ describeReal("The age of a status", () => {
     const later = movableClock();
     later.move(60 * MINUTE_MS);
     expect(await statusLinesOf(stack, later)).toEqual([
-      expect.stringMatching(/\(1 object\), as of (?:1h|59m\d*s?|1h0m) ago$/),
+      expect.stringMatching(/: unobserved at [0-9a-f]{7}: .*, as of (?:1h|59m\d*s?|1h0m) ago$/),
       expect.stringMatching(/^ {2}unwatched: /),
       "",
     ]);

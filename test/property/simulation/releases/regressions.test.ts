@@ -46,9 +46,11 @@ test("crashes before the first Ready do not add up across an eviction during sta
 
 test("a scale-up whose pod crashes before its first Ready only pauses the soak", async () => {
   const world = await release({ failedStarts: 2 });
-  await world.wait(100_000);
+  await world.wait(120_000);
+  expect(world.git.promoted).toBe(-1);
   world.deployments.db.scale(1_000);
-  await world.wait(40_000, () => world.git.promoted === 1);
+  // The new pod recovers for a minute.
+  await world.wait(100_000, () => world.git.promoted === 1);
   expect([world.violations, world.git.promoted]).toEqual([[], 1]);
 });
 

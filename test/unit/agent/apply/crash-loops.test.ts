@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
 import type { ObjectStatus } from "../../../../src/core/report/documents/status-document.ts";
+import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
+import { assess } from "../../../../src/core/report/verdict/assessment.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { type Frame, playRecording } from "../../../support/pods/playback.ts";
@@ -60,9 +62,10 @@ test.each(["late-crash", "liveness-kill", "out-of-memory"] as const)(
   async (name) => {
     const statuses = await play(await deploy(name), playRecording(name));
     const third = statuses.findIndex((each) => each?.crashes?.count === 3);
-    expect(statuses.slice(0, third).findLast((each) => each?.crashes?.count === 2)?.phase).toBe(
-      "Ready",
-    );
+    expect(statuses.slice(0, third).findLast((each) => each?.crashes?.count === 2)).toMatchObject({
+      phase: "ApplyingChanges",
+      recovering: true,
+    });
     const looks = statuses.slice(third).map((each) => [each?.phase, each?.crashes?.isLoop].join());
     expect(new Set(looks)).toEqual(new Set(["Stalled,true"]));
   },
@@ -117,12 +120,32 @@ test.each([
   expect(status).toMatchObject({ phase: "Stalled", crashes: { count: 4, isLoop: true } });
 });
 
-test("crashes before the first Ready are only a remark, also for the next agent", async () => {
+test("a pod that backs off after two failed starts fails no commit status", async () => {
+  const stack = await deploy("slow-dependency");
+  const frames = playRecording("slow-dependency");
+  const seen = new Set<string>();
+  for (const frame of frames) {
+    const [status] = await play(stack, [frame]);
+    if (status?.phase === "Stalled") seen.add(assess(stack.reconciler.status).commitStatus);
+  }
+  expect([...seen]).toEqual(["pending"]);
+});
+
+test("crashes before the first Ready hold a stack and its gates for a minute, also for the next agent", async () => {
   const first = await deploy("slow-dependency");
   await play(first, playRecording("slow-dependency"));
   await storeStatus(first);
   const stack = openFakeStack({ reuseFrom: first });
-  await pass(stack);
+  const dependent = configMapText("next", "1", "{ lockstep.dev/after: Deployment.apps/web }");
+  stack.source.commit({ ...filesOf("slow-dependency"), "next.yaml": dependent });
+  runFakeStack(stack);
+  await stack.clock.advance(5_000);
+  const { status } = stack.reconciler;
+  expect(assess(status).reasons[0]).toBe("Recovering");
+  expect(describeState(status).text).toContain("waits for Deployment/shop/web to recover");
+  expect(status.objects[1]?.blockers).toMatchObject([{ reason: "Recovering" }]);
+  await stack.clock.advance(55_000);
+  expect(stack.reconciler.status.inSync).toBe(true);
   expect(web(stack)).toMatchObject({ phase: "Ready", disruptions: { restarts: 2 } });
   expect(web(stack)).not.toHaveProperty("crashes");
 });

@@ -5,10 +5,12 @@ import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { requestRollback } from "../../../support/agent/pins.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
+import { storeLease } from "../../../support/agent/stored-lease.ts";
 
 async function openSynced(...config: string[]) {
   const fake = openFakeStack({ config });
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
+  storeLease(fake);
   runFakeStack(fake);
   await fake.clock.advance(5_000);
   const abortController = new AbortController();

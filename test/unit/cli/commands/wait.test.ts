@@ -48,7 +48,11 @@ test.each([
   ["a stall beside a running step", undefined, { status: stackWith("Stalled", "ApplyingChanges") }],
   ["two crashes", undefined, { status: crashed(2) }],
   ["three crashes", "shop", { status: crashed(3) }],
-  ["two crashes beside another stall", "shop", { status: crashed(2, STALLED) }],
+  [
+    "two crashes beside another stall, which may end with them",
+    undefined,
+    { status: crashed(2, STALLED) },
+  ],
   ["a rollback", "shop", { status: ROLLING, hasCommit: false, isHeld: true }],
   ["a stalled child", "shop", { status: parentOf(false) }],
   ["a child that has yet to try the commit", undefined, { status: parentOf(true) }],

@@ -10,6 +10,7 @@ import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
 import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";
 import { liveValue, requestRollback, stateText } from "../../../../support/agent/pins.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
+import { storeLease } from "../../../../support/agent/stored-lease.ts";
 import { runParentWithStatefulSets, workload } from "../../../../support/agent/workload-parent.ts";
 
 /** Denies rollouts from 00:20 to 00:25. The fake clock starts at 00:16:40. */
@@ -146,7 +147,8 @@ describe("during a deny window", () => {
     [60_000, { isRolledOut: false, isHeld: true }],
     [600_000, { isRolledOut: true }],
   ])("`lockstep wait` with a timeout of %i ms ends with %j", async (timeoutMs, expected) => {
-    const { stack, commit, signal, until } = await runWithHeldCommit();
+    const { clock, cluster, stack, commit, signal, until } = await runWithHeldCommit();
+    storeLease({ clock, cluster, reconciler: stack });
     const progressUpdates: WaitProgress[] = [];
     const wait = waitForCommit(stack.setup, {
       commit,

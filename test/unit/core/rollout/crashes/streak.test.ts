@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { trimPod } from "../../../../../src/adapters/kubernetes/watch/cached-object.ts";
 import { formatTime } from "../../../../../src/core/model/base/time.ts";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
+import { findRecovery } from "../../../../../src/core/rollout/crashes/recovery.ts";
 import {
   advanceCrashLog,
   type CrashLog,
@@ -83,6 +84,18 @@ function watch(crashTimes: readonly number[], fields?: PodFields): CrashLog | un
 function countAt(log: CrashLog | undefined, seconds: number): number {
   return findOpenStreak(log, START_MS + seconds * 1_000)?.status.count ?? 0;
 }
+
+test.each([
+  ["one restart", [30], undefined],
+  ["a short last run", [5, 10], 70],
+  ["a last run of two minutes", [5, 125], 365],
+  ["a last run of a day, as before a reboot", [5, 86_400], 87_000],
+])("after %s, at %j, the recovery ends at %s", (_, crashTimes, endSeconds) => {
+  const pod = podAfter(crashTimes);
+  const endsAtMs = endSeconds && START_MS + endSeconds * 1_000;
+  expect(findRecovery(pod, (endsAtMs ?? START_MS) - 1)?.endsAtMs).toBe(endsAtMs);
+  expect(findRecovery(pod, endsAtMs ?? START_MS)).toBeUndefined();
+});
 
 test.each([
   ["late-crash", [0, 1, 2, 3, 4, 5]],
@@ -210,6 +223,21 @@ test("a container that is created but not yet started adds no crash, and hides n
     { count: 1, lastAt: at(20) },
     { count: 2, lastAt: at(40) },
   ]);
+});
+
+test("a resize without a restart does not end a loop", () => {
+  const resizePolicy = [
+    { resourceName: "cpu", restartPolicy: "NotRequired" },
+    { resourceName: "memory", restartPolicy: "RestartContainer" },
+  ];
+  const times = [120, 240, 360, 480];
+  const pods = [0, 1, 2, 3, 3, 4].map((count, index) => {
+    const resources = { requests: { cpu: index < 4 ? "1" : "2", memory: "1Gi" } };
+    const spec = { containers: [{ name: "web", image: "web:1", resizePolicy, resources }] };
+    const pod = podAfter(times.slice(0, count), { spec });
+    return { ...pod, object: trimPod(pod.object) };
+  });
+  expect(countAt(logAfter(pods), 481)).toBe(4);
 });
 
 test("a restart for a resize is no crash", () => {

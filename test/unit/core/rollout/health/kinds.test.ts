@@ -110,6 +110,11 @@ describe("verdicts by kind, and where kstatus differs", () => {
     Kibana.kibana.k8s.elastic.co/n/x | {status: {health: green}} | = | ok
     Kibana.kibana.k8s.elastic.co/n/x | {status: {health: green, count: 2, availableNodes: 2}} | = | ok
     Kibana.kibana.k8s.elastic.co/n/x | {status: {health: green, count: 3, availableNodes: 2}} | Current | RollingOut: status.availableNodes is 2, status.count is 3
+    Kibana.kibana.k8s.elastic.co/n/x | {status: {health: green, conditions: [{type: OrchestrationPaused, status: "True", message: "Orchestration paused via annotation; spec changes are pending and will be applied on resume"}]}} | Current | RollingOut: OrchestrationPaused is True: Orchestration paused via annotation; spec changes are pending and will be applied on resume
+    Elasticsearch.elasticsearch.k8s.elastic.co/n/x | {status: {health: green, phase: Ready, conditions: [{type: OrchestrationPaused, status: "True", message: "Orchestration paused via annotation; spec changes are pending and will be applied on resume"}]}} | Current | RollingOut: OrchestrationPaused is True: Orchestration paused via annotation; spec changes are pending and will be applied on resume
+    Kibana.kibana.k8s.elastic.co/n/x | {status: {health: green, conditions: [{type: OrchestrationPaused, status: "True", message: "Orchestration paused via annotation; no pending spec changes detected"}]}} | = | ok
+    Kibana.kibana.k8s.elastic.co/n/x | {status: {health: green, conditions: [{type: OrchestrationPaused, status: "False", message: "Orchestration has resumed normally"}]}} | = | ok
+    Cluster.postgresql.cnpg.io/n/x | {metadata: {annotations: {cnpg.io/reconciliationLoop: disabled}}, status: {phase: Cluster in healthy state, conditions: [{type: Ready, status: "True"}]}} | Current | RollingOut: metadata.annotations["cnpg.io/reconciliationLoop"] is a string
     Kibana.kibana.k8s.elastic.co/n/x | {status: {}} | Current | NotReady: it has no status yet
     Thing.example.com/n/x | {status: {conditions: [{type: Ready, status: "True"}]}} | = | ok
     Thing.example.com/n/x | {status: {conditions: [{type: Ready, status: "Unknown", message: wait}]}} | = | NotReady: Ready is Unknown: wait

@@ -232,7 +232,16 @@ describe("after a change of the spec", () => {
     ).toBeUndefined();
   });
 
-  test("there is no wait if the resource has no workloads, or only its metadata changed", () => {
+  test.each([
+    ["annotations", "eck.k8s.elastic.co/restart-trigger", true],
+    ["labels", "team", true],
+    ["annotations", "lockstep.dev/rendered", false],
+  ])("whether new %s such as %s start that wait too: %s", (field, key, isAwaited) => {
+    const metadata = { ...objectAt(THING, "metadata"), [field]: { [key]: "1" } };
+    expect(expectReaction(before, { ...THING, metadata }) !== undefined).toBe(isAwaited);
+  });
+
+  test("there is no wait if the resource has no workloads, or nothing changed", () => {
     expect(expectReaction(rolloutStatusOf(THING), updated)).toBeUndefined();
     expect(expectReaction(before, THING)).toBeUndefined();
   });

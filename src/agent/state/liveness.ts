@@ -1,0 +1,77 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { leaseNameOf } from "../../core/config/children/lease-name.ts";
+import { rootNameOf } from "../../core/config/children/tree.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import { annotationOf } from "../../core/model/object/live-object.ts";
+import type { Observation } from "../../core/model/object/observation.ts";
+import {
+  assessAgentLiveness,
+  isWrittenByEarlierLeader,
+  wasHeldByCommand,
+} from "../../core/plan/inventory/agent-liveness.ts";
+import { leaseRef } from "../../core/plan/inventory/state-config-map.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { withVerdict } from "../../core/report/verdict/assessment.ts";
+import { SIGNAL_PREFIX } from "../../ports/lease-port.ts";
+import { readOrUnreadable } from "../runtime/reads.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+
+type NamedStack = Pick<StackConfig, "name" | "parent">;
+
+/** Says of stored statuses whether an agent keeps them current. It reads each Lease once, bypassing the cache. */
+export class Liveness {
+  readonly #setup: StackSetup;
+  readonly #leases = new Map<string, Observation>();
+
+  constructor(setup: StackSetup) {
+    this.#setup = setup;
+  }
+
+  async leaseOf(stack: NamedStack): Promise<Observation> {
+    const { ports, stateId } = this.#setup;
+    const name = leaseNameOf(stack);
+    const lease =
+      this.#leases.get(name) ??
+      (await readOrUnreadable(ports.agentCluster, leaseRef({ ...stateId, name })));
+    this.#leases.set(name, lease);
+    return lease;
+  }
+
+  /** Adds `watch`, and `unobserved` unless a live leader has checked the status or only commands run the stack. */
+  async addTo(
+    status: StackStatus,
+    stack: NamedStack,
+    stateConfigMap: JsonObject | undefined,
+  ): Promise<StackStatus> {
+    const { ports, rules } = this.#setup;
+    const lease = await this.leaseOf(stack);
+    const inputs = { lease, stateConfigMap, manager: rules.manager, nowMs: ports.clock.now() };
+    const watch = assessAgentLiveness(inputs);
+    // The signal lags by a renewal, so a status that this leader has written needs none.
+    const isUnobserved =
+      watch.state === "watched"
+        ? isWrittenByEarlierLeader(inputs) && (await this.#isUnconfirmed(stack))
+        : !wasHeldByCommand(lease);
+    return isUnobserved && status.revision !== ""
+      ? withVerdict({ ...status, watch, unobserved: true }, false)
+      : { ...status, watch };
+  }
+
+  async #isUnconfirmed(stack: NamedStack): Promise<boolean> {
+    const lease = await this.leaseOf({ name: rootNameOf(stack) });
+    if (lease.kind !== "present") return true;
+    return readUnconfirmed(annotationOf(lease.object, `${SIGNAL_PREFIX}unconfirmed`))(stack);
+  }
+}
+
+/** Reads the leader's signal `unconfirmed`. A leader of version 0.4.0 sends none. */
+export function readUnconfirmed(signal = ""): (stack: NamedStack) => boolean {
+  const names = new Set(signal.split(" "));
+  return ({ name, parent }) =>
+    names.has(name) ||
+    [name, ...(parent?.lineage ?? [])].some((each) => names.has(withDescendants(each)));
+}
+
+export function withDescendants(name: string): string {
+  return `${name}/*`;
+}
