@@ -368,13 +368,15 @@ function adviseOnOtherCause(object: string | undefined, repair: string | undefin
 
 const BLAME_TEXTS: Readonly<Record<FaultStatus["blame"], string>> = {
   commit: "fails because of a commit",
-  other: "fails, but not because of a bad release",
+  other: "fails, and the evidence points to another cause",
   unknown: "fails, and a commit may or may not be the cause",
 };
 
-/** `Deployment/shop/api fails, but not because of a bad release: its dependency … went down first`. */
-export function explainFault({ blame, evidence, id }: FaultStatus, name = id): string {
-  return `${name} ${BLAME_TEXTS[blame]}: ${evidence}`;
+/** `Deployment/shop/api fails, and the evidence points to another cause: its dependency … went down first`. */
+export function explainFault(fault: FaultStatus, name = fault.id): string {
+  const { blame, evidence, needsPerson, object = name } = fault;
+  const request = needsPerson ? `. A person must look at ${object}` : "";
+  return `${name} ${BLAME_TEXTS[blame]}: ${evidence}${request}`;
 }
 
 function noteFault(fault: FaultStatus, nameOf: (id: string) => string): IncidentNote {

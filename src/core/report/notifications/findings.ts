@@ -1,6 +1,7 @@
 import { isHotfixDrift } from "../../drift/drift.ts";
 import { countText, shortCommit } from "../../model/base/text.ts";
 import { describeStalls } from "../../release/response/advice.ts";
+import type { FaultStatus } from "../documents/judgement.ts";
 import { nameChange, nameOwnChange } from "../documents/named-commit.ts";
 import type { Change } from "../documents/notification.ts";
 import { isGoodRollout, type RolloutRecord } from "../documents/rollout-record.ts";
@@ -32,7 +33,7 @@ export interface FindingsInput {
 }
 
 /**
- * The keys of a status's findings: validation errors, stalls, a late failure, fights and drift. A finding is not
+ * The keys of a status's findings: validation errors, stalls, doubts, a late failure, fights and drift. A finding is not
  * reported again while its key is present.
  */
 export function listFindingKeys(
@@ -48,6 +49,7 @@ export function listFindingKeys(
     ...(status.children?.rejected ?? []).map(({ what }) => `declaration ${what}`),
     ...listLateFailureKeys(rollouts),
     ...unready.map(({ id, appliedRevision }) => `stall ${id} ${appliedRevision}`),
+    ...(rollouts[0]?.watch?.faults ?? []).filter((each) => each.needsPerson).map(doubtKey),
     ...status.fights.filter((each) => each.contested).map((each) => `fight ${fieldKey(each)}`),
     ...status.drift
       .filter((each) => !isResolvedDrift(each))
@@ -84,6 +86,11 @@ export function findUnreportedFindings(
     details: [...stalls.map(describeStall), ...listOtherCauses(stalls, status)],
     next: adviseOnStall(input),
   };
+  // The notification of a new stall has its cause already.
+  const doubts = (status.faults ?? []).filter(
+    (each) =>
+      each.needsPerson && markReported(doubtKey(each)) && stalls.every(({ id }) => id !== each.id),
+  );
   const hasFailedLate = listLateFailureKeys(input.rollouts).some((key) => markReported(key));
   const changes: readonly Change[] = [
     {
@@ -107,6 +114,12 @@ export function findUnreportedFindings(
       next: `lockstep status ${name} suggests a rule that ends the fight`,
     },
     hasFailedLate ? withLateFailure(stall, input.rollouts) : stall,
+    {
+      event: "stalled",
+      summary: `needs a person: commit ${nameOwnChange(status)} is still in doubt at the progress deadline`,
+      details: doubts.map((each) => explainFault(each)),
+      next: adviseAgainstRollback(status) ?? `lockstep status ${name}`,
+    },
   ];
   return changes.filter(({ details }) => details.length > 0);
 }
@@ -132,6 +145,10 @@ function listLateFailureKeys(rollouts: readonly RolloutRecord[]): readonly strin
 
 export function lateFailureKey({ number }: RolloutRecord): string {
   return `late ${number}`;
+}
+
+function doubtKey({ commit, id }: FaultStatus): string {
+  return `doubt ${id} ${commit}`;
 }
 
 /** An invalid child is given every commit, but only one that changes it is reported as rejected. */
