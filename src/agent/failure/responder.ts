@@ -153,9 +153,10 @@ export class FailureResponder {
 
   get #facts(): Omit<RollbackFacts, "records"> {
     const { registry, setup } = this.#deps;
-    const { dependsOn = [], name } = setup.config;
+    const { dependsOn = [], name, parent } = setup.config;
     const dependencies = dependsOn.flatMap((each) => registry.get(each)?.rollouts.records ?? []);
-    return { stack: name, hasChildren: declaresChildren(setup.config), dependencies };
+    const isRemediated = parent?.isRemediated === true;
+    return { stack: name, hasChildren: declaresChildren(setup.config), dependencies, isRemediated };
   }
 
   get #afterMs(): number {

@@ -173,6 +173,8 @@ export interface ChildInfo {
   readonly file: string;
   /** Set if a Flux or Argo CD object declares the child. */
   readonly tool?: ToolOrigin;
+  /** Set if that is a HelmRelease whose own remediation turns `onFailure.rollback` on. */
+  readonly isRemediated?: true;
   /**
    * Set whenever `tool` is. It holds the settings of the nearest ancestor that is not declared by a
    * Flux or Argo CD object.

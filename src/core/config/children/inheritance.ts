@@ -150,6 +150,8 @@ function buildChildInfo(
     lineage: [...(parent.parent?.lineage ?? []), parent.name],
     file,
     ...(tool && { tool, defaults }),
+    ...(tool?.id.kind === "HelmRelease" &&
+      declared.own.onFailure?.rollback && { isRemediated: true }),
     ...(tools.length > 0 && { tools }),
     ...(secrets && { secrets }),
     ...inheritSuspension(parent, declared.declaration),

@@ -15,7 +15,7 @@ export const onFailureConfig = section({
     .boolean()
     .optional()
     .describe(
-      "Roll the cluster back after a failed rollout, unless a hook or Job has started. Off unless set or inherited.",
+      "Roll the cluster back after a failed rollout, unless a new hook or Job has started. Off unless set or inherited.",
     ),
   deletePods: z
     .boolean()

@@ -20,6 +20,8 @@ export interface RollbackFacts {
   readonly rolledBack?: readonly string[] | undefined;
   /** The rollouts of the stacks in its `dependsOn`, where Flux's users keep their migrations. */
   readonly dependencies?: readonly RolloutRecord[];
+  /** Its HelmRelease declares a rollback, which Flux carries out whatever has run. */
+  readonly isRemediated?: boolean;
 }
 
 /** Would going back help, and is it safe? Returns the first obstacle in the stack's history. */
