@@ -40,7 +40,9 @@ export class BadReleases {
       ),
       request: changes.reserve(() => true),
     };
-    this.#crashingDeployment = changes.random.pick(["db", "api"]);
+    const crashing = changes.random.pick(["db", "api"]);
+    // A healthy database with a claim would not go back.
+    this.#crashingDeployment = this.#apps["late-crash"].hasClaim ? "db" : crashing;
     this.crashDelayMs = changes.random.int(CRASH_DELAY_MS_MAX);
   }
 
