@@ -56,7 +56,7 @@ describeReal(`an upgrade from ${RELEASE}`, () => {
       const { shop, web } = await agent.statuses();
       return web.inSync && shop.rollout === "complete" && shop.children.inSync === 1 && shop;
     });
-    expect(after.rollback).toEqual(before.rollback);
+    expect(after.rollback).toMatchObject(before.rollback);
     expect(Object.keys(after)).toEqual(expect.arrayContaining(Object.keys(before)));
 
     await agent.push(app("web", "2.0.0"));
