@@ -277,7 +277,7 @@ export class FailureResponder {
     if (state.suspension !== undefined) return "the stack is suspended";
     if (state.awaitsSync) return "the stack is synced manually";
     if (mode === "observe" || mode === "off") return `the stack's mode is ${mode}`;
-    return (status.hotfixes?.length ?? 0) > 0 ? "a hot-fix is active" : undefined;
+    return status.hotfixes?.some(({ inGit }) => !inGit) ? "a hot-fix is active" : undefined;
   }
 
   /** Requeues the stacks that read this stack's stored failure. */

@@ -95,6 +95,17 @@ test("a hot-fix expires after all if the commit that ends the rollback drops its
   expect(agent.find("web/mill")).toMatchObject({ spec: { replicas: 1 } });
 });
 
+test("a hot-fix keeps a rollback from starting only until Git has its edits", async () => {
+  const agent = await runWeb();
+  const annotations = { note: "INC-1" };
+  await agent.hotfix("web/oven");
+  await agent.edit("web/oven", { metadata: { annotations } });
+  await agent.deploy(tags({ mill: "1.0.9" }));
+  expect(agent.statusOf("web")?.onFailure?.noRollback).toBe("a hot-fix is active");
+  await agent.deploy({ "apps/web/oven.yaml": workload("oven", "1.0.0", annotations) });
+  expect(agent.running()).toBe("1.0.0 1.0.0");
+});
+
 test("a child that answers its parent's rollback waits for the workload that went back", async () => {
   const agent = await runWeb({ onFailure: {} });
   await agent.deploy(tags({ mill: "1.1.0" }));
