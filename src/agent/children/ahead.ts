@@ -84,15 +84,7 @@ async function findAhead(
   // Without its revision, the parent cannot tell what its rollback means for the children.
   if (own === undefined) return { newer: unread, ...stored, declarations: newest };
   const rollback =
-    requested &&
-    (isNewRollback
-      ? {
-          key,
-          ...divide(own, newest, (name) =>
-            hasWorkedSinceTarget(given.rolloutsOf(name), source.loader.history.rollouts, requested),
-          ),
-        }
-      : stored?.rollback);
+    requested && (isNewRollback ? { key, ...divide(own, newest, source, given) } : stored?.rollback);
   // Most stacks of Flux and Argo CD may have children, but have none.
   if (stored === undefined && own.children.length + newest.children.length === 0) return undefined;
   const declarations = replaceDeclarations(newest, new Set(rollback?.pinned), own);
@@ -128,16 +120,21 @@ async function readFallback(
   return (readsUndone ? await loader.readToCompare(at) : undefined) ?? active;
 }
 
-/** @param staysAdded Whether a child that the target lacks is spared. */
 function divide(
   target: Declarations,
   newest: Declarations,
-  staysAdded: (name: string) => boolean,
+  source: SourceTracker,
+  given: Given,
 ): { readonly pinned: string[]; readonly changed: string[] } {
+  const history = source.target.pin.history ?? { kept: [], undone: [] };
+  const isOneStep = source.pins.requestedRollback?.oneStep === true;
   const inTarget = new Set(target.children.map(({ name }) => name));
-  const pinned = listRelocatedChildren(target, newest).filter(
-    (name) => inTarget.has(name) || !staysAdded(name),
-  );
+  function isSpared(name: string): boolean {
+    // It had left the parent's revision before the rollback's target.
+    if (history.kept[0]?.movedChildren?.includes(name) === true) return true;
+    return isOneStep && !inTarget.has(name) && hasWorkedSinceTarget(given.rolloutsOf(name), history);
+  }
+  const pinned = listRelocatedChildren(target, newest).filter((name) => !isSpared(name));
   const changed = listChangedChildren(target, newest).filter((name) => !pinned.includes(name));
   return { pinned, changed };
 }

@@ -5,6 +5,7 @@ import { type AgentError, InternalError } from "../../core/model/base/errors.ts"
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import { memoize, once } from "../../core/model/base/memoize.ts";
 import type { Masked, OutputMask } from "../../core/model/masking/output-mask.ts";
+import { formatTreeHistory } from "../../core/plan/inventory/tree-history.ts";
 import { atCommit } from "../../core/report/documents/named-commit.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
@@ -111,7 +112,10 @@ export class LiveViewStore implements LiveView {
       readStatus: () => status,
       isStandby: false,
       ...(stack.state.current && {
-        rollouts: stack.rollouts.historyToStore(stack.state.current.content),
+        rollouts: formatTreeHistory({
+          ...stack.state.current.content,
+          rollouts: stack.rollouts.historyToStore(stack.state.current.content),
+        }),
       }),
       ...(outcome && {
         lastPassAt: new Date(outcome.startedAtMs + outcome.durationMs).toISOString(),

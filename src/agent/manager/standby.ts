@@ -7,6 +7,7 @@ import type { JsonObject } from "../../core/model/object/json.ts";
 import { lastWriteTimeOf } from "../../core/plan/inventory/agent-liveness.ts";
 import { readStoredState } from "../../core/plan/inventory/state-config-map.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
+import { formatTreeHistory } from "../../core/plan/inventory/tree-history.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { StackDetail } from "../../core/report/page-document.ts";
 import { withVerdict } from "../../core/report/verdict/assessment.ts";
@@ -229,7 +230,7 @@ export class Standby {
     };
     this.#deps.view.showStored(name, {
       readStatus: once(() => root.setup.mask.apply(readShown())),
-      rollouts: readStoredState(live ?? {}).rollouts ?? "",
+      rollouts: formatTreeHistory(readStoredState(live ?? {})),
       lastPassAt: live === undefined ? "" : new Date(this.#deps.clock.now()).toISOString(),
       stack: this.#visited.get(name) ?? (config.parent === undefined ? root : undefined),
       load: async (detail) => void (await this.load(name, detail)),

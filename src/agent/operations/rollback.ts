@@ -1,13 +1,23 @@
 import { AgentError, ClusterError } from "../../core/model/base/errors.ts";
-import { chooseRollback, type RollbackRequest } from "../../core/plan/inventory/rollback-target.ts";
+import {
+  chooseRollback,
+  type RollbackRequest,
+  storeRollback,
+} from "../../core/plan/inventory/rollback-target.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { readStoredState, stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback, type StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
+import { readTreeHistory } from "../../core/plan/inventory/tree-history.ts";
 import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
+import type { ChildrenStatus } from "../../core/report/documents/children-status.ts";
 import type { RollbackDocument } from "../../core/report/documents/rollback-document.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import {
+  awaitsOnlyUnchanged,
+  listUnreadyIfApplied,
+} from "../../core/report/history/rollback-result.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
 import { reasonOfError } from "../../core/report/verdict/reasons.ts";
@@ -31,13 +41,13 @@ export async function requestRollback(
   const text = JSON.stringify(rollback);
   state.invalidate();
   await state.request((newest) => {
-    const records = parseRollouts(newest.rollouts);
+    const records = readTreeHistory(newest);
     const choice = chooseRollback({ ...request, records, current: parseRollback(newest.rollback) });
     if (choice.kind !== "chosen" || JSON.stringify(choice.rollback) !== text) {
       const message = `stack ${request.stack}: nothing was changed, because another rollout has just begun; run the command again`;
       throw new ClusterError("conflict", message);
     }
-    return { rollback: text };
+    return storeRollback(rollback, records, newest);
   });
 }
 
@@ -56,7 +66,7 @@ type RollbackOutcome = Exclude<RollbackDocument["outcome"], "planned">;
 export interface RollbackProgress {
   readonly outcome: RollbackOutcome;
   readonly status: StackStatus;
-  /** After a failure, the statuses of the first descendants that have not finished. They show the cause. */
+  /** Once nothing makes progress, the statuses of the first descendants that have not finished. */
   readonly descendantStatuses: readonly StackStatus[];
 }
 
@@ -120,33 +130,49 @@ function mayBeWatched({ watch }: StackStatus): boolean {
   return watch !== undefined && watch.state !== "unwatched";
 }
 
+/** A stack that makes no more progress may be done, or may only show a child's outdated state. */
 async function withUnfinishedDescendants(
-  { setup }: Reconciler,
+  stack: Reconciler,
   { outcome, status }: Omit<RollbackProgress, "descendantStatuses">,
 ): Promise<RollbackProgress> {
-  const { notInSync = [] } = outcome === "failed" ? (status.children ?? {}) : {};
-  // `below` names a child's descendants that are not in sync.
-  const names = notInSync.flatMap(({ name, below = [] }) => [name, ...below]);
-  const refs = names.map((name) => ({
-    id: stateConfigMapId(name, setup.agentNamespace),
-    apiVersion: "v1",
-  }));
-  const stateConfigMaps =
-    refs.length === 0 ? [] : (await setup.ports.agentCluster.readMany(refs)).values();
-  const unfinished = [...stateConfigMaps]
-    .flatMap(
-      (each) => (each.kind === "present" && readStatus(readStoredState(each.object).status)) || [],
-    )
-    .filter((each) => rolloutOf(each) !== "complete");
+  if (outcome !== "failed") return { outcome, status, descendantStatuses: [] };
+  const { notInSync, inSync, total } = status.children ?? { notInSync: [], inSync: 0, total: 0 };
+  const unfinished = await readUnfinished(stack, notInSync);
+  const descendantStatuses = unfinished.slice(0, DESCENDANTS_MAX).map(({ child }) => child);
+  const [newest] = stack.state.rollouts;
+  const areChildrenBack =
+    newest?.outcome === "succeeded" ||
+    (notInSync.length === total - inSync && unfinished.every(({ isBack }) => isBack));
+  const isAllBack =
+    areChildrenBack &&
+    awaitsOnlyUnchanged(status, newest) &&
+    [status, ...descendantStatuses].some((each) => listUnreadyIfApplied(each)?.length);
+  if (isAllBack) return { outcome: "rolled-back", status, descendantStatuses };
   // A parent counts a child with an error as failing, although a stored revision may be rolling out there.
   const isAdvancing = unfinished.some(
-    (each) => each.notEnforcing === undefined && !assess(each).isQuiescent,
+    ({ child }) => child.notEnforcing === undefined && !assess(child).isQuiescent,
   );
-  return {
-    outcome: isAdvancing ? "in-progress" : outcome,
-    status,
-    descendantStatuses: unfinished.slice(0, DESCENDANTS_MAX),
-  };
+  // A child may store its status later than its parent does.
+  const isStale = notInSync.length > 0 && unfinished.length === 0 && !newest?.end;
+  return { outcome: isAdvancing || isStale ? "in-progress" : outcome, status, descendantStatuses };
+}
+
+async function readUnfinished(
+  { setup }: Reconciler,
+  notInSync: ChildrenStatus["notInSync"],
+): Promise<readonly { readonly child: StackStatus; readonly isBack: boolean }[]> {
+  // `below` names a child's descendants that are not in sync.
+  const refs = notInSync
+    .flatMap(({ name, below = [] }) => [name, ...below])
+    .map((name) => ({ id: stateConfigMapId(name, setup.agentNamespace), apiVersion: "v1" }));
+  const stateConfigMaps =
+    refs.length === 0 ? [] : (await setup.ports.agentCluster.readMany(refs)).values();
+  return [...stateConfigMaps].flatMap((each) => {
+    const stored = readStoredState(each.kind === "present" ? each.object : {});
+    const child = readStatus(stored.status);
+    if (child === undefined || rolloutOf(child) === "complete") return [];
+    return { child, isBack: awaitsOnlyUnchanged(child, parseRollouts(stored.rollouts)[0]) };
+  });
 }
 
 type RollbackIdentity = Pick<StoredRollback, "to" | "since">;

@@ -9,6 +9,7 @@ import {
 } from "../../core/plan/inventory/rollout-history.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import { findNextNumber, withChildrenOnly } from "../../core/plan/inventory/tree-history.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import {
@@ -59,6 +60,7 @@ import { digestDeclarations, mayContainSecret } from "../source/revision-content
 import type { SourceTracker } from "../source/tracker.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import { listChildRollouts } from "./child-rollouts.ts";
+import { ChildrenOnlyRecorder } from "./children-only-recorder.ts";
 import { LastChange } from "./last-change.ts";
 import { NamedChanges } from "./named-changes.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
@@ -96,6 +98,7 @@ export class RolloutRecorder {
   retryAtMs = 0;
   readonly #deps: Deps;
   readonly #observer: RolloutObserver;
+  readonly #childrenOnly: ChildrenOnlyRecorder;
   /** A history that is not stored yet. It is valid only while the stored history equals `base`. */
   #unstored:
     | { readonly base: string; readonly text: string; readonly records: Records }
@@ -109,6 +112,16 @@ export class RolloutRecorder {
     this.lastChange = new LastChange(deps);
     this.namedChanges = new NamedChanges(deps, () => this.records);
     this.#observer = new RolloutObserver(deps, () => this.records[0]);
+    this.#childrenOnly = new ChildrenOnlyRecorder(deps, {
+      history: () => this.treeRecords,
+      begin: async (history, origin) => this.#beginAfterAncestors(history, origin),
+      mask: this.#mask,
+    });
+  }
+
+  /** `records`, with the rollouts that only the children ran. */
+  get treeRecords(): Records {
+    return withChildrenOnly(this.records, this.#deps.state.current?.content.childRollouts);
   }
 
   get children(): readonly ChildRollout[] {
@@ -197,6 +210,7 @@ export class RolloutRecorder {
    */
   async recordForChildren(childRollouts: readonly RolloutStart[]): Promise<void> {
     const { source, state } = this.#deps;
+    await this.#childrenOnly.begin(childRollouts);
     const { desired, target } = source;
     function mayWrite(): boolean {
       return state.isWritable && state.allowsWrites && source.isCurrent(desired?.revision ?? "");
@@ -232,6 +246,7 @@ export class RolloutRecorder {
    */
   async judge(planned: PlannedPass, execution: Execution, status: StackStatus): Promise<void> {
     const { currentStatus, queue, setup, source, state } = this.#deps;
+    await this.#childrenOnly.update(() => this.children);
     const isPaused = (state.suspension ?? status.otherAgent) !== undefined;
     const isJudged = !isPaused && state.current !== undefined && source.isCurrent(status.revision);
     const observation = isJudged ? await this.#observer.observe(planned, status) : undefined;
@@ -412,8 +427,9 @@ export class RolloutRecorder {
   #rollbackNeedsRecord(origin: RolloutOrigin): boolean {
     const [newest] = this.records;
     if (origin.trigger !== "rollback") return false;
-    if (newest?.trigger === "rollback" && isRolloutOf(newest, origin)) return false;
-    return parseRollback(this.#deps.state.current?.content.rollback)?.to === origin.commit;
+    const { span, to } = parseRollback(this.#deps.state.current?.content.rollback) ?? {};
+    const isRecorded = newest?.trigger === "rollback" && newest.number > (span?.from ?? 0);
+    return to === origin.commit && !(isRecorded && isRolloutOf(newest, origin));
   }
 
   async #beginAfterAncestors(records: Records, origin: RolloutOrigin): Promise<Records> {
@@ -438,8 +454,14 @@ export class RolloutRecorder {
           });
     const rollback = origin.trigger === "rollback" ? source.target.pin.rollback : undefined;
     const change = await this.namedChanges.describeRollout(origin);
-    const details = { ...origin, ...change, message, author, rollback, now: this.#now };
-    return beginWatch(beginRollout(records, details, this.#mask), this.#judgementContext);
+    const number = findNextNumber(this.treeRecords, origin.commit);
+    const details = { ...origin, ...change, ...this.#childrenOnly.describeMoves(), number };
+    const begun = beginRollout(
+      records,
+      { ...details, message, author, rollback, now: this.#now },
+      this.#mask,
+    );
+    return origin.childrenOnly ? begun : beginWatch(begun, this.#judgementContext);
   }
 
   get #judgementContext(): Pick<RolloutObservation, "nowMs" | "rules"> {
@@ -449,8 +471,11 @@ export class RolloutRecorder {
   #serialize(records: Records): string {
     const { setup, state } = this.#deps;
     if (setup.config.reports.history !== true) return serializeRollouts(records);
-    const reportedRollouts = state.current?.content.reportedRollouts;
-    return serializeRollouts(records, countUnreported(records, reportedRollouts));
+    const { childRollouts, reportedRollouts } = state.current?.content ?? {};
+    return serializeRollouts(
+      records,
+      countUnreported(withChildrenOnly(records, childRollouts), reportedRollouts),
+    );
   }
 
   get #location(): NonNullable<RolloutRecord["location"]> {

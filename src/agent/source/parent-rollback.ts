@@ -1,9 +1,11 @@
 import { findChildTarget, listUndoneInChild } from "../../core/plan/inventory/child-rollback.ts";
+import { findEnds, storeRollback } from "../../core/plan/inventory/rollback-target.ts";
 import {
   parseRollback,
   rollbackKeyOf,
   type StoredRollback,
 } from "../../core/plan/inventory/stored-rollback.ts";
+import { withChildrenOnly } from "../../core/plan/inventory/tree-history.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { CommitWithInputs, ParentRollback, PinForChildren } from "../../core/target/facts.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -78,9 +80,15 @@ export class ParentRollbackFollower {
       this.#postponed = rollbackKeyOf(request.rollback);
       return false;
     }
-    const rollback = answer === undefined ? "" : JSON.stringify(answer);
     const mark = request && { answeredRollback: rollbackKeyOf(request.rollback) };
-    return state.write((latest) => (latest.rollback === text ? { ...mark, rollback } : {}));
+    return state.write((latest) => {
+      if (latest.rollback !== text) return {};
+      return {
+        ...mark,
+        rollback: "",
+        ...(answer && storeRollback(answer, this.#rollouts, latest)),
+      };
+    });
   }
 
   /** @param isReplaced Whether `stored` answered an earlier request, which this one replaces. */
@@ -90,7 +98,7 @@ export class ParentRollbackFollower {
     isReplaced: boolean,
     tip: ChildTip,
   ): Promise<StoredRollback | undefined> {
-    const { rollouts } = this.#deps.state;
+    const rollouts = this.#rollouts;
     const current = isReplaced ? undefined : stored;
     const first = rollouts.findIndex(({ inheritedFrom }) => inheritedFrom === undefined);
     const ownRollouts = rollouts.slice(Math.max(0, first));
@@ -115,9 +123,8 @@ export class ParentRollbackFollower {
     const [from] = records;
     if (target === undefined || from === undefined) return current;
     if (current !== undefined) {
-      const isFarEnough = !undone.some(({ commit }) => commit === current.to);
-      const { toInputs: _, awaitedFix: __, ...own } = current;
-      return isFarEnough ? current : { ...own, ...targetFieldsOf(target) };
+      const ends = findEnds(this.#rollouts, { target, from }, current);
+      return extendRollback(current, ends, undone, request.rollback.since);
     }
     if (undone.length === 0) {
       const waiting = await this.#findUndoneWaiting(request, tip, from);
@@ -165,14 +172,13 @@ export class ParentRollbackFollower {
 
   /** Whether Git may have changed the child between the parent's target and `commit`. */
   async #hasChanged(
-    { isDeclarationChanged, rollback }: ParentRollback,
+    { history, isDeclarationChanged, rollback }: ParentRollback,
     commit: string,
   ): Promise<boolean> {
     if (isDeclarationChanged || !this.#sharesCommit) return isDeclarationChanged;
     const options = { ignoresSuffix: true, cannotWait: true };
-    return !isKnownUnchanged(
-      await this.#deps.comparer.compareCommits(rollback.to, commit, options),
-    );
+    const target = history?.kept[0]?.commit ?? rollback.to;
+    return !isKnownUnchanged(await this.#deps.comparer.compareCommits(target, commit, options));
   }
 
   #rollbackOf(
@@ -182,9 +188,7 @@ export class ParentRollbackFollower {
   ): StoredRollback {
     const { automatic, oneStep, reason, requestedBy, since } = rollback;
     return {
-      ...targetFieldsOf(target),
-      from: from.commit,
-      ...(from.inputs !== undefined && { fromInputs: from.inputs }),
+      ...findEnds(this.#rollouts, { target, from }),
       since,
       reason,
       ...(requestedBy !== undefined && { requestedBy }),
@@ -194,14 +198,26 @@ export class ParentRollbackFollower {
     };
   }
 
+  get #rollouts(): readonly RolloutRecord[] {
+    const { current, rollouts } = this.#deps.state;
+    return withChildrenOnly(rollouts, current?.content.childRollouts);
+  }
+
   get #sharesCommit(): boolean {
     return this.#setup.config.parent?.sharesCommit === true;
   }
 }
 
-function targetFieldsOf({
-  commit,
-  inputs,
-}: CommitWithInputs): Pick<StoredRollback, "to" | "toInputs"> {
-  return { to: commit, ...(inputs !== undefined && { toInputs: inputs }) };
+/** Takes a stack's own rollback as far back as its parent's request, which began at `since`, needs it. */
+function extendRollback(
+  current: StoredRollback,
+  ends: ReturnType<typeof findEnds>,
+  undone: readonly RolloutRecord[],
+  since: string,
+): StoredRollback {
+  const { seen, awaitedFix: _, span: __, toInputs: ___, ...own } = current;
+  // Its children have released since, and must be asked anew.
+  if (undone[0]?.childrenOnly === true) return { ...own, ...ends, since };
+  const isFarEnough = !undone.some(({ commit }) => commit === current.to);
+  return isFarEnough ? current : { ...own, ...ends, ...(seen && { seen }) };
 }

@@ -122,11 +122,15 @@ export class Pins {
   }
 
   /** The facts that need no request. */
-  readFacts(): Pick<Facts, "stack" | "rollback" | "rollouts" | "parent" | "isSuspended"> {
+  readFacts(): Pick<
+    Facts,
+    "stack" | "rollback" | "rollouts" | "childRollouts" | "parent" | "isSuspended"
+  > {
     return {
       stack: this.#setup.config,
       rollback: this.requestedRollback,
       rollouts: this.#parts.loader.history.rollouts,
+      childRollouts: this.#deps.state.current?.content.childRollouts,
       parent: this.#deps.parentPin(),
       isSuspended: this.#deps.state.suspension !== undefined,
     };

@@ -108,6 +108,8 @@ export interface ActivationFacts<Revision> {
   readonly rollback: StoredRollback | undefined;
   /** The stack's rollouts, newest first. */
   readonly rollouts: readonly RolloutRecord[];
+  /** The stored rollouts that only its children ran. */
+  readonly childRollouts?: string | undefined;
   /** From the parent's record: the pin that came with the stack's commit and declaration. */
   readonly parent: PinForChildren | undefined;
   readonly wasLastGoodRead?: true;

@@ -1,4 +1,5 @@
 import type { StoredRollback } from "../plan/inventory/stored-rollback.ts";
+import { withChildrenOnly } from "../plan/inventory/tree-history.ts";
 import type { RollbackStatus } from "../report/documents/incident-status.ts";
 import type { RolloutRecord } from "../report/documents/rollout-record.ts";
 import type { ActivationFacts, HistoryAtTarget, PinForChildren, WindowDecision } from "./facts.ts";
@@ -22,7 +23,7 @@ export function findPinForChildren(
   const rolledBack: PinForChildren | undefined =
     ownRollback ?? (isAtTip ? inheritRollback(facts, commit) : findEndedRollback(rollouts, commit));
   const windowHold = window?.kind === "held" ? windowHoldOf(window) : inheritWindow(facts);
-  const history = rolledBack && (rolledBack.history ?? splitAtTarget(rollouts, commit, rollback));
+  const history = rolledBack && (rolledBack.history ?? splitAtTarget(facts, commit));
   const isBehindTip = window?.kind === "held" || isCommitBehindTip(facts);
   return {
     ...(rolledBack && { ...rolledBack, history }),
@@ -95,10 +96,16 @@ function findEndedRollback(
 
 /** `undefined` if the history no longer has the rollout of `commit`. */
 function splitAtTarget(
-  rollouts: readonly RolloutRecord[],
+  { childRollouts, rollback, rollouts }: Facts,
   commit: string | undefined,
-  rollback: StoredRollback | undefined,
 ): HistoryAtTarget | undefined {
+  if (rollback?.span !== undefined) {
+    const { from, to } = rollback.span;
+    const history = withChildrenOnly(rollouts, childRollouts);
+    const undone = history.filter(({ number }) => number > to && number <= from);
+    const kept = history.filter(({ number }) => number <= to);
+    return kept[0]?.number === to ? { undone, kept } : undefined;
+  }
   // The newest records may be those of this rollback.
   const first = rollouts.findIndex((each) => each.commit !== commit || each.trigger !== "rollback");
   const earlier = rollouts.slice(Math.max(0, first));
@@ -128,7 +135,15 @@ function windowHoldOf({
 
 /** A rollback that outlasts the parent's is shown as the child's own, so that it is still reported. */
 function statusOf(rollback: StoredRollback, parent: PinForChildren | undefined): RollbackStatus {
-  const { toInputs: _, fromInputs: __, seen: ___, follows: ____, inheritedFrom, ...own } = rollback;
+  const {
+    toInputs: _,
+    fromInputs: __,
+    seen: ___,
+    follows: ____,
+    span: _____,
+    inheritedFrom,
+    ...own
+  } = rollback;
   const isRequested = inheritedFrom !== undefined && parent?.request?.rollback.since === own.since;
   return isRequested ? { ...own, inheritedFrom } : own;
 }

@@ -139,19 +139,3 @@ export function listKeepingChildren(
     )
     .slice(0, KEEPING_CHILDREN_MAX);
 }
-
-/** The descendant whose rollout of a commit began last, if that was after `since`. */
-export function findLastReleased(
-  since: string,
-  states: ChildStates | undefined,
-): string | undefined {
-  const released = [...(states?.values() ?? [])]
-    .filter(sharesCommitOf)
-    .flatMap(({ name, live }) => {
-      const [newest] = parseRollouts(readStoredState(live).rollouts);
-      const startMs = newest?.trigger === "commit" ? Date.parse(newest.start) : 0;
-      // `since` is rounded down to seconds.
-      return startMs > Date.parse(since) + 1_000 ? { name, startMs } : [];
-    });
-  return released.toSorted((a, b) => b.startMs - a.startMs)[0]?.name;
-}

@@ -20,13 +20,14 @@ import {
   type RollbackChoice,
   type RollbackRequest,
 } from "../../../core/plan/inventory/rollback-target.ts";
-import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import {
   parseRollback,
   type StoredRollback,
 } from "../../../core/plan/inventory/stored-rollback.ts";
+import { readTreeHistory } from "../../../core/plan/inventory/tree-history.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { listIfAllKept } from "../../../core/report/history/rollback-result.ts";
 import { emptyStatus } from "../../../core/report/status/empty-status.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { CommandRun, InvocationOf } from "../../invocation/invocation.ts";
@@ -36,14 +37,13 @@ import { EXIT_CODES, hasStackError } from "../../output/exit-code.ts";
 import { startProgress } from "../../progress/display.ts";
 import {
   findChildrenToRollBack,
-  findLastReleased,
   listKeepingChildren,
   listStatuses,
   readDescendantStates,
 } from "./children.ts";
 import { describeActiveHooks, describeChoice, renderOutcome, renderPreview } from "./output.ts";
 import { addPlans, withStoredObstacles } from "./plans.ts";
-import { findUnappliedCommit } from "./unapplied.ts";
+import { explainUnappliedCommit, findUnappliedCommit } from "./unapplied.ts";
 
 /**
  * Shows the plan of a rollback, stores the request, and follows it to its end.
@@ -79,7 +79,22 @@ export async function prepareRollback(
   const chosen = knownChoice ?? (await chooseRollbackOf(stack, invocation, requestedBy));
   if (!chosen.ok) return chosen;
   const { choice, storedStatus } = chosen.value;
-  const planned = await describeRollback(stack, choice, storedStatus, invocation);
+  const states = await readDescendantStates(stack.setup.config, invocation);
+  const statuses = storedStatus === undefined ? [] : [storedStatus, ...listStatuses(states)];
+  const document = describeChoice(stack.setup.config.name, choice);
+  const described = {
+    ...document,
+    ...findUnappliedCommit(document, statuses),
+    ...findChildrenToRollBack(stack.setup.config, document, states),
+  };
+  const what = invocation.command.to === undefined ? explainUnappliedCommit(described) : undefined;
+  if (what !== undefined) return { ok: false, problems: [{ where: "", what, expected: "" }] };
+  let planned: RollbackDocument = described;
+  if (choice.kind !== "chosen") planned = withStoredObstacles(described, statuses);
+  // Planning needs Git, which is not read if the configuration came from the installed agent.
+  else if (invocation.loaded.config.installed === undefined) {
+    planned = await addPlans(described, { stack, rollback: choice.rollback, states }, invocation);
+  }
   const preview = { ...planned, ...describeActiveHooks(planned.plan ?? storedStatus) };
   return { ok: true, value: { ...chosen.value, planned, preview } };
 }
@@ -99,7 +114,7 @@ export async function chooseRollbackOf(
   const { name } = stack.setup.config;
   const request = {
     stack: name,
-    records: parseRollouts(content.rollouts),
+    records: readTreeHistory(content),
     current: parseRollback(content.rollback),
     to: command.to,
     reason: command.reason,
@@ -113,9 +128,7 @@ export async function chooseRollbackOf(
     return { ok: false, problems: [{ where, what: choice.message, expected: "" }] };
   }
   const targetProblem =
-    choice.kind === "chosen"
-      ? findTargetProblem(stack, choice, storedStatus)
-      : await findLaterRelease(stack, choice.rollback, invocation);
+    choice.kind === "chosen" ? findTargetProblem(stack, choice, storedStatus) : undefined;
   if (targetProblem !== undefined) return { ok: false, problems: [targetProblem] };
   return { ok: true, value: { request, choice, storedStatus } };
 }
@@ -160,50 +173,39 @@ export async function carryOutRollback(
   if (command.isDryRun || command.output === "text") {
     showDocument(command, preview, context, renderPreview);
   }
-  if (command.isDryRun) return preview.obstacles ? EXIT_CODES.notInSync : EXIT_CODES.success;
+  if (command.isDryRun) {
+    return (preview.obstacles ?? preview.keptVersions) ? EXIT_CODES.notInSync : EXIT_CODES.success;
+  }
   if (context.signal.aborted) return EXIT_CODES.notInSync;
   const stored = await steps.request();
   if (!stored.ok) return showValidationErrors(command, stored.problems, context);
-  const rollback = stored.value;
-  const { outcome, status, descendantStatuses } = await waitForRollback(planned.name, steps, run);
+  const progress = await waitForRollback(planned.name, steps, run);
   // After a timeout or an interrupt, no further request may delay the exit.
-  const readsChildren = outcome !== "in-progress" && planned.children !== undefined;
+  const readsChildren = progress.outcome !== "in-progress" && planned.children !== undefined;
   const children = readsChildren
     ? await steps.readChildren().catch(tolerate(ServerError))
     : undefined;
-  const descendants =
-    outcome === "rolled-back" ? listKeepingChildren(rollback, children ?? []) : descendantStatuses;
-  const result = {
+  const result = describeResult({ ...planned, rollback: stored.value }, progress, children);
+  showDocument(command, result, context, renderOutcome);
+  return chooseExitCode(result.outcome, progress.status, stored.value);
+}
+
+function describeResult(
+  { keptVersions: _, ...planned }: RollbackDocument,
+  { descendantStatuses, outcome, status }: RollbackProgress,
+  children: readonly StackStatus[] | undefined,
+): RollbackDocument {
+  const done = outcome === "rolled-back" ? [status, ...(children ?? [])] : [];
+  const keptVersions = [...listIfAllKept(planned, done)];
+  const keeping = listKeepingChildren(planned.rollback, done.slice(1));
+  return {
     ...planned,
-    rollback,
     outcome,
-    stacks: [status, ...descendants],
+    ...(keptVersions.length > 0 && { outcome: "failed", keptVersions }),
+    stacks: [status, ...(descendantStatuses.length > 0 ? descendantStatuses : keeping)],
     ...describeActiveHooks(status),
     ...(children && { children: withActiveHooks(planned.children ?? [], children) }),
   };
-  showDocument(command, result, context, renderOutcome);
-  return chooseExitCode(outcome, status, rollback);
-}
-
-async function describeRollback(
-  stack: Reconciler,
-  choice: Exclude<RollbackChoice, { kind: "refused" }>,
-  storedStatus: StackStatus | undefined,
-  invocation: InvocationOf<"rollback">,
-): Promise<RollbackDocument> {
-  const { setup } = stack;
-  const document = describeChoice(setup.config.name, choice);
-  const states = await readDescendantStates(setup.config, invocation);
-  const statuses = storedStatus === undefined ? [] : [storedStatus, ...listStatuses(states)];
-  const described = {
-    ...document,
-    ...findUnappliedCommit(document, statuses),
-    ...findChildrenToRollBack(setup.config, document, states),
-  };
-  if (choice.kind !== "chosen") return withStoredObstacles(described, statuses);
-  // Planning needs Git, which is not read if the configuration came from the installed agent.
-  if (invocation.loaded.config.installed !== undefined) return described;
-  return addPlans(described, { stack, rollback: choice.rollback, states }, invocation);
 }
 
 /** The children with the hooks that are active at the end of the command. Some may have finished since the plan. */
@@ -219,7 +221,7 @@ function withActiveHooks(
 }
 
 function chooseExitCode(
-  outcome: RollbackProgress["outcome"],
+  outcome: RollbackDocument["outcome"],
   status: StackStatus,
   { to: targetCommit }: Pick<StoredRollback, "to">,
 ): number {
@@ -247,19 +249,6 @@ function findRollbackProblem(
   if (mode === "enforce" || hasEnforcedKind) return undefined;
   const what = `stack ${name} has mode ${mode}, so Lockstep would change none of its objects`;
   return { where: "", what, expected: "a stack in mode enforce" };
-}
-
-/** A parent that is rolled back records no rollouts, so it cannot undo what its children have released since. */
-async function findLaterRelease(
-  { setup: { config } }: Reconciler,
-  { since }: StoredRollback,
-  invocation: InvocationOf<"rollback">,
-): Promise<Problem | undefined> {
-  if (invocation.command.to !== undefined) return undefined;
-  const name = findLastReleased(since, await readDescendantStates(config, invocation));
-  if (name === undefined) return undefined;
-  const what = `stack ${config.name} is rolled back already, and stack ${name} has released since; to undo that, run "lockstep rollback ${name}"`;
-  return { where: "", what, expected: "" };
 }
 
 /** Rejects a rollback to a commit that was rolled out in another namespace, or from another `source.path` and is not stored. */

@@ -8,6 +8,7 @@ import { changeOf, nameRollout } from "../../../core/report/documents/named-comm
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { listUnreadyIfApplied } from "../../../core/report/history/rollback-result.ts";
 import {
   listActiveHooks,
   listLeftoverHooks,
@@ -31,7 +32,7 @@ export function describeChoice(
   name: string,
   choice: Exclude<RollbackChoice, { kind: "refused" }>,
 ): RollbackDocument {
-  const { toInputs: _, fromInputs: __, seen: ___, ...rollback } = choice.rollback;
+  const { toInputs: _, fromInputs: __, seen: ___, span: ____, ...rollback } = choice.rollback;
   const undone = choice.kind === "chosen" ? choice.undone : [];
   return {
     name,
@@ -61,13 +62,6 @@ function warnOfActiveHooks(
     .flatMap(({ activeHooks = [] }) => activeHooks)
     .filter((id) => !shownIds.has(id))
     .map((id) => findingLine("warning", noteText(noteActiveHook(id)), "wait"));
-}
-
-function warnOfUnappliedCommit({ unappliedCommit, undone }: RollbackDocument): readonly Line[] {
-  const [newest] = undone;
-  if (unappliedCommit === undefined || newest === undefined) return [];
-  const text = `the newest commit, ${shortCommit(unappliedCommit)}, is invalid and was never applied, so it needs no rollback; this undoes the earlier rollout of ${nameRollout(newest)} (${changeOf(newest).subject})`;
-  return [findingLine("warning", text, "wait")];
 }
 
 /** Without a plan, the history shows only that the declarations differ. */
@@ -102,7 +96,6 @@ export function renderPreview(document: RollbackDocument, view: View): string {
   const lines: readonly Line[] = [
     [...head, `roll back to ${describeRollout(target, view)}`],
     ...undone.map((each): Line => [`  undoes ${describeRollout(each, view)}`]),
-    ...warnOfUnappliedCommit(document),
     ...warnOfRestoredChildren(document),
     ...warnOfDowngrades(document),
     ...(commitsWithHooks === "" ? [] : [findingLine("warning", warning, "wait")]),
@@ -114,8 +107,9 @@ export function renderPreview(document: RollbackDocument, view: View): string {
   const stacks = listPlans(document);
   const options = { ...view, isForAction: true, holds: document.obstacles ?? [] };
   const planText = stacks.length === 0 ? "" : renderPlan({ stacks }, options);
-  const obstacles = document.obstacles ? paintLines(listObstacles(document), view.palette) : "";
-  return paintLines(lines, view.palette) + planText + obstacles;
+  const obstacles = listObstacles(document);
+  const end = obstacles.length === 0 ? "" : paintLines(obstacles, view.palette);
+  return paintLines(lines, view.palette) + planText + end;
 }
 
 function listPlans({ children, plan }: RollbackDocument): readonly StackStatus[] {
@@ -144,13 +138,18 @@ function warnOfDowngrades(document: RollbackDocument): readonly Line[] {
 
 /** The plans give the reasons for their own objects. */
 function listObstacles(document: RollbackDocument): readonly Line[] {
-  const { name, obstacles = [] } = document;
+  const { keptVersions, name, obstacles = [] } = document;
+  if (keptVersions) return [[`${name}: ${explainKeptVersions(keptVersions)}`]];
   if (obstacles.length === 0) return [];
   const planned = new Set(listPlans(document).map((each) => each.name));
   const texts = obstacles.map(({ stack, id, message }) =>
     id !== "" && planned.has(stack) ? id : `${id || `stack ${stack}`} (${message})`,
   );
   return [[`${name}: not everything can go back: ${listText(texts, OBSTACLES_SHOWN_MAX)}`]];
+}
+
+function explainKeptVersions(ids: readonly string[]): string {
+  return `nothing goes back to an earlier version, because the rollback must keep ${listText(ids, OBSTACLES_SHOWN_MAX)}; push a fix instead`;
 }
 
 function describeRollout(record: RolloutRecord, { nowMs }: View): string {
@@ -214,9 +213,8 @@ export function renderOutcome(document: RollbackDocument, view: View): string {
       showsStatus && (revision !== "" || problems.length + refusals.length > 0),
   );
   const lines = [
-    ...warnOfUnappliedCommit(document),
     ...warnOfActiveHooks(document, shown),
-    [`${name}: ${explainOutcome(document)}`],
+    [`${name}: ${explainPartResult(document) ?? explainOutcome(document)}`],
     ...adviseOnDependents(shown),
   ];
   return `\n${renderStatus({ stacks: shown }, view)}${paintLines(lines, view.palette)}`;
@@ -235,7 +233,9 @@ function adviseOnDependents(stacks: readonly StackStatus[]): readonly Line[] {
 }
 
 /** A range, because commits that were fetched together roll out under the newest, which may be for another stack. */
-function describeCause({ from, to }: RollbackDocument["rollback"]): string {
+function describeCause({ rollback, target, undone: [newest] }: RollbackDocument): string {
+  const from = newest?.childrenOnly === true ? newest.commit : rollback.from;
+  const to = target?.commit ?? rollback.to;
   return from === to
     ? "the chart, base or other input that changed"
     : `the stack's changes in ${shortCommit(to)}..${shortCommit(from)}`;
@@ -245,8 +245,18 @@ function nameTarget({ rollback, target }: RollbackDocument): string {
   return target ? nameRollout(target) : shortCommit(rollback.to);
 }
 
+/** For a rollback that has done all that it can, but is not complete. */
+function explainPartResult(document: RollbackDocument): string | undefined {
+  const { keptVersions, name, outcome, stacks } = document;
+  if (keptVersions) return explainKeptVersions(keptVersions);
+  const unready = stacks.map(listUnreadyIfApplied);
+  const ids = unready.includes(undefined) ? [] : unready.flatMap((each) => each ?? []);
+  if (ids.length === 0 || !["rolled-back", "failed"].includes(outcome)) return undefined;
+  return `the rollback to ${nameTarget(document)} is applied, and waits for ${listText(ids, OBSTACLES_SHOWN_MAX)} to be ready; see "lockstep status ${name}"`;
+}
+
 function explainOutcome(document: RollbackDocument): string {
-  const { name, outcome, rollback, stacks, unappliedCommit } = document;
+  const { name, outcome, stacks, unappliedCommit } = document;
   const subject = `the rollback to ${nameTarget(document)}`;
   switch (outcome) {
     case "rolled-back":
@@ -254,10 +264,10 @@ function explainOutcome(document: RollbackDocument): string {
         return `${subject} is complete; "lockstep resume ${name}" ends it once ${shortCommit(unappliedCommit)} is fixed in Git`;
       }
       return stacks[0]?.window === undefined
-        ? `${subject} is complete; now fix or revert ${describeCause(rollback)}`
+        ? `${subject} is complete; now fix or revert ${describeCause(document)}`
         : `${subject} is complete, and ends when the window opens; if the held change is not a fix, push one before then`;
     case "failed":
-      return `${subject} makes no progress; it continues once the cause above is fixed, or "lockstep resume ${name}" ends it`;
+      return `${subject} makes no progress; it continues once the cause above is fixed`;
     case "ended":
       return `${subject} was ended by a newer commit or another command; see "lockstep status ${name}"`;
     case "no-agent":

@@ -11,6 +11,7 @@ import type { StoredRollback } from "../../../core/plan/inventory/stored-rollbac
 import { findLastingHolds } from "../../../core/report/diff/lasting-holds.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { listIfAllKept } from "../../../core/report/history/rollback-result.ts";
 import { rollbackPlanTimeoutMs } from "../../context/overrun.ts";
 import type { InvocationOf } from "../../invocation/invocation.ts";
 import { type ChildStates, findChildRollbacks, findRestoredChildren } from "./children.ts";
@@ -94,13 +95,19 @@ function withObstacles(
 ): RollbackDocument {
   const { children = [], restoredChildren = [] } = document;
   const changing = new Set(children.flatMap(({ versions }) => versions.map(({ id }) => id)));
+  const plans = results.flatMap(({ plan }) => plan ?? []);
+  const keptVersions = [...listIfAllKept(document, plans)];
   const obstacles = [
     ...results.flatMap(({ refusedDowngrades = [] }) => refusedDowngrades),
     ...findLastingHolds(
-      results.flatMap(({ plan }) => plan ?? []),
+      plans,
       // The objects of a child that comes back are unknown.
       (id) => changing.has(id) || restoredChildren.length > 0,
     ),
   ];
-  return obstacles.length === 0 ? document : { ...document, obstacles };
+  return {
+    ...document,
+    ...(obstacles.length > 0 && { obstacles }),
+    ...(keptVersions.length > 0 && { keptVersions }),
+  };
 }

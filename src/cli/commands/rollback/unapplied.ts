@@ -1,3 +1,9 @@
+import { shortCommit } from "../../../core/model/base/text.ts";
+import {
+  changeOf,
+  changingCommit,
+  nameRollout,
+} from "../../../core/report/documents/named-commit.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 
@@ -12,7 +18,18 @@ export function findUnappliedCommit(
 ): Pick<RollbackDocument, "unappliedCommit"> {
   const [own] = statuses;
   if (newest === undefined || own === undefined) return {};
-  const related = statuses.filter(({ tip }) => tip === own.tip);
+  // A child may have been invalid since long before that commit.
+  const related = statuses.filter(
+    (each) => each === own || (each.tip === own.tip && changingCommit(each, each.tip) === own.tip),
+  );
   const { tip = "" } = related.find(({ problems }) => problems.length > 0) ?? {};
   return tip === "" || tip === newest.commit ? {} : { unappliedCommit: tip };
+}
+
+/** The refusal of a rollback without `--to` after such a commit. */
+export function explainUnappliedCommit(document: RollbackDocument): string | undefined {
+  const { name, target, unappliedCommit, undone } = document;
+  const [newest] = undone;
+  if (unappliedCommit === undefined || newest === undefined || !target) return undefined;
+  return `the newest commit, ${shortCommit(unappliedCommit)}, is invalid and was never applied, so it needs no rollback; to undo the earlier rollout of ${nameRollout(newest)} (${changeOf(newest).subject}), run "lockstep rollback ${name} --to ${nameRollout(target)}"`;
 }

@@ -1,4 +1,5 @@
 import { isGoodRollout, type RolloutRecord } from "../../report/documents/rollout-record.ts";
+import type { HistoryAtTarget } from "../../target/facts.ts";
 import { findLastGood } from "./rollout-history.ts";
 import type { StoredRollback } from "./stored-rollback.ts";
 
@@ -34,7 +35,11 @@ function isUndone(
   target: RolloutRecord,
   undone: readonly RolloutRecord[],
 ): boolean {
-  if (start <= (target.end ?? target.start)) return false;
+  // A sibling may still have been rolling out the target.
+  const joins = undone.some(
+    (each) => each.childrenOnly && each.commit === commit && each.start <= start,
+  );
+  if (start <= (target.end ?? target.start) && !joins) return false;
   if (removedBy !== undefined) return undone.some((each) => each.commit === removedBy);
   if (undone.some((each) => each.commit === commit)) return true;
   if (trigger === "inputs") return undone.some(({ inputs }) => inputs !== target.inputs);
@@ -68,15 +73,13 @@ export function findChildTarget(
  */
 export function hasWorkedSinceTarget(
   records: readonly RolloutRecord[],
-  parentRecords: readonly RolloutRecord[],
-  { from, oneStep, to }: StoredRollback,
+  { kept: [target], undone: [newest] }: HistoryAtTarget,
 ): boolean {
-  const target = parentRecords.find((each) => each.commit === to && each.outcome === "succeeded");
-  if (oneStep !== true || target === undefined) return false;
+  if (target === undefined) return false;
   return records.some(
     (each) =>
       isGoodRollout(each) &&
-      each.commit !== from &&
+      each.commit !== newest?.commit &&
       each.removedBy === undefined &&
       each.start > (target.end ?? target.start),
   );

@@ -10,6 +10,7 @@ const QUOTING_KEYS = [
   "offers",
   "queue",
   "rollouts",
+  "childRollouts",
   "rollback",
   "failure",
   "hotfixes",

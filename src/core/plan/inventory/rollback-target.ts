@@ -6,12 +6,15 @@ import {
   isGoodRollout,
   type RolloutRecord,
 } from "../../report/documents/rollout-record.ts";
+import type { CommitWithInputs } from "../../target/facts.ts";
 import { findLastGood, type Revision } from "./rollout-history.ts";
-import type { StoredRollback } from "./stored-rollback.ts";
+import type { StoredState } from "./state-config-map.ts";
+import { parseRollback, type StoredRollback } from "./stored-rollback.ts";
+import { findOwnRollout } from "./tree-history.ts";
 
 export interface RollbackRequest {
   readonly stack: string;
-  /** Newest first. */
+  /** Newest first. With those that only children ran, the rollback can undo these too. */
   readonly records: readonly RolloutRecord[];
   /** The stack's active rollback, if any. */
   readonly current?: StoredRollback | undefined;
@@ -56,16 +59,15 @@ export type ChosenRollback = Extract<RollbackChoice, { kind: "chosen" }>;
 /** Chooses the rollout to return to, and builds the rollback record that the leader acts on. */
 export function chooseRollback(request: RollbackRequest): RollbackChoice {
   const { records, current, to, stack } = request;
-  if (current !== undefined && (to === undefined || current.to === to)) {
+  const isBack = current !== undefined && !haveChildrenReleased(records, current);
+  if (isBack && (to === undefined || current.to === to)) {
     return { kind: "unchanged", rollback: current };
   }
   const [newest] = records;
   if (newest === undefined) {
     return refuse("no-earlier-commit", `stack ${stack} has no recorded rollout to return to`);
   }
-  // `from` is the revision to undo. A second rollback keeps the `from` of the first, because new
-  // commits are compared with `from` to decide whether the rollback ends.
-  const from = current === undefined ? newest : revisionOf(current.from, current.fromInputs);
+  const from = current && to !== undefined ? revisionOf(current.from, current.fromInputs) : newest;
   const target =
     to === undefined ? findDefaultTarget(request, from) : findRolloutOfCommit(request, to, from);
   if (target === undefined) {
@@ -75,23 +77,80 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
     );
   }
   if ("kind" in target) return target;
-  if (current !== undefined && isSameRevision(target, revisionOf(current.to, current.toInputs))) {
+  const undone = records.slice(0, records.indexOf(target));
+  const ends = findEnds(records, { target, from: newest }, current);
+  if (current !== undefined && haveSameTarget(ends, current, isBack)) {
     return { kind: "unchanged", rollback: current };
   }
-  const undone = records.slice(0, records.indexOf(target));
   const rollback = {
-    to: target.commit,
-    from: from.commit,
+    ...ends,
     since: formatTime(request.nowMs),
     reason: request.reason,
     ...(request.requestedBy !== undefined && { requestedBy: request.requestedBy }),
     ...(request.isAutomatic === true && { automatic: true as const }),
     ...oneStepField(request),
     ...changedSecretsField(undone),
-    ...(target.inputs !== undefined && { toInputs: target.inputs }),
-    ...(from.inputs !== undefined && { fromInputs: from.inputs }),
   };
   return { kind: "chosen", rollback, target, undone };
+}
+
+type Ends = Pick<StoredRollback, "from" | "fromInputs" | "span" | "to" | "toInputs">;
+
+/** Whether a parent's children have rolled out a commit since its rollback began. */
+function haveChildrenReleased(records: readonly RolloutRecord[], { span }: Ends): boolean {
+  const [newest] = records;
+  if (newest?.childrenOnly !== true || newest.number === span?.from) return false;
+  return findOwnRollout(records, newest).trigger === "rollback";
+}
+
+function haveSameTarget(next: Ends, current: Ends, isBack: boolean): boolean {
+  const { from, to } = next.span ?? {};
+  const isSameSpan = from === to || (isBack && to === current.span?.to);
+  return isSameSpan && next.to === current.to && next.toInputs === current.toInputs;
+}
+
+/**
+ * What a rollback returns to, and what it undoes. A second one keeps the `from` of the first, because new
+ * commits are compared with `from` to decide whether the rollback ends.
+ */
+export function findEnds(
+  records: readonly RolloutRecord[],
+  { from, target }: Record<"from" | "target", CommitWithInputs & { readonly number?: number }>,
+  current?: Ends,
+): Ends {
+  const [fromRecord, toRecord] = [from, target].map((end) =>
+    records.find(({ number }) => number === end.number),
+  );
+  const to = toRecord ? findOwnRollout(records, toRecord) : target;
+  const ownFrom = fromRecord ? findOwnRollout(records, fromRecord) : from;
+  const undone = current ? revisionOf(current.from, current.fromInputs) : ownFrom;
+  const range = toRecord ? records.slice(0, records.indexOf(toRecord) + 1) : [];
+  const [newest] = range.some(({ childrenOnly }) => childrenOnly) ? range : [];
+  return {
+    to: to.commit,
+    from: undone.commit,
+    ...(to.inputs !== undefined && { toInputs: to.inputs }),
+    ...(undone.inputs !== undefined && { fromInputs: undone.inputs }),
+    ...(newest && toRecord && { span: { from: newest.number, to: toRecord.number } }),
+  };
+}
+
+/**
+ * The change of a stack's state that starts a rollback. If an earlier one was in effect at its target, the
+ * children keep that one.
+ */
+export function storeRollback(
+  rollback: StoredRollback,
+  records: readonly RolloutRecord[],
+  state: Pick<StoredState, "keptRollbacks" | "rollback">,
+): Pick<StoredState, "keptRollbacks" | "rollback"> {
+  const { since = "" } = parseRollback(state.rollback) ?? {};
+  const { start = "" } = records.find(({ number }) => number === rollback.span?.to) ?? {};
+  const isKept = since !== rollback.since && Date.parse(since) <= Date.parse(start);
+  return {
+    rollback: JSON.stringify(rollback),
+    ...(isKept && { keptRollbacks: [...(state.keptRollbacks ?? []), since] }),
+  };
 }
 
 /**
@@ -136,12 +195,15 @@ function listMatches(records: readonly RolloutRecord[], to: string): readonly Ro
   const named = records.filter(({ change }) => change?.commit.startsWith(prefix));
   const shown = named.find(isGoodRollout) ?? named[0];
   const isUnique = new Set(named.map(({ change }) => change?.commit)).size === 1;
-  const [matches = []] = [
+  const lists = [
     exactMatches,
     records.filter(({ commit }) => commit.startsWith(prefix)),
     isUnique ? named.filter(({ commit }) => commit === shown?.commit) : named,
   ].filter(({ length }) => length > 0);
-  return matches;
+  // A change that failed at its own commit may have succeeded at a later one.
+  return (
+    lists.find((list) => list.some(({ outcome }) => outcome === "succeeded")) ?? lists[0] ?? []
+  );
 }
 
 function findRolloutOfCommit(

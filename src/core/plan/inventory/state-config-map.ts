@@ -114,6 +114,8 @@ export interface StoredState {
   readonly restoredAt?: string | undefined;
   /** The latest rollouts (`parseRollouts`). */
   readonly rollouts?: string | undefined;
+  /** For a parent, the latest rollouts that only its children ran (`readTreeHistory`). */
+  readonly childRollouts?: string | undefined;
   /** The order in which the objects' versions and images came (`readImageHistories`). */
   readonly images?: string | undefined;
   /** The newest rollout that the report branch has (`reportedRolloutsMarkerOf`). */
@@ -247,6 +249,8 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     // The child then answers again, and any text keeps the children at the newest commit.
     answeredRollback: { ...optionalText("answeredRollback"), damage: "tolerated" },
     childrenAhead: { ...optionalText("childrenAhead"), damage: "tolerated" },
+    // Each child still has its own rollouts.
+    childRollouts: { ...optionalText("childRollouts"), damage: "tolerated" },
     hotfixes: {
       ...optionalText("hotfixes"),
       damage: { key: "hotfixes", isIntact: areHotfixesIntact, risk: "ends every hot-fix" },

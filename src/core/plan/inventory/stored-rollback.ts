@@ -28,6 +28,11 @@ const storedRollbackSchema = rollbackSchema.omit({ toChange: true, fromChange: t
   /** The ids of the inputs with which the commits `to` and `from` were rolled out. */
   toInputs: z.string().exactOptional(),
   fromInputs: z.string().exactOptional(),
+  /**
+   * The numbers of the newest undone rollout and of the target, if only children ran one of those or one in
+   * between. `to` and `from` are the revisions that the stack itself ran then.
+   */
+  span: z.object({ from: z.int(), to: z.int() }).exactOptional(),
   /** The stack whose automatic rollback waited for this one. This rollback ends when that one does. */
   follows: z.string().exactOptional(),
   /**

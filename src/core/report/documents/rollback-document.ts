@@ -36,6 +36,8 @@ export const rollbackDocumentSchema = z.object({
   unappliedCommit: z.string().exactOptional(),
   /** The versions that change, according to the rollout history. */
   versions,
+  /** Set if no version goes back, because the rollback keeps all these objects. It has then `failed`. */
+  keptVersions: z.array(z.string()).exactOptional(),
   /** The descendants that are rolled back too, according to their rollout histories. `plan` does not cover them. */
   children: z
     .array(

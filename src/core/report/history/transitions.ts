@@ -32,6 +32,8 @@ export type RolloutOrigin = Pick<
   | "overrodeWindow"
   | "removedBy"
   | "change"
+  | "childrenOnly"
+  | "movedChildren"
 >;
 
 /** Whether the record is of this commit, rendered with these inputs at this location. */
@@ -65,6 +67,8 @@ export function hasSameContent(record: RolloutRecord | undefined, origin: Rollou
 export function beginRollout(
   records: Records,
   details: RolloutOrigin & {
+    /** By default, the one after the previous rollout's. */
+    readonly number?: number;
     readonly message: string;
     readonly author: string;
     readonly rollback?: RollbackStatus | undefined;

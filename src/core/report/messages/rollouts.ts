@@ -34,12 +34,21 @@ export function describeDuration({ end = "", start, trigger }: RolloutRecord): s
  * @param next The rollout after it.
  */
 export function listRolloutNotes(
-  { doubt, overrodeWindow, partial, startedHooks, startedJob, trigger }: RolloutRecord,
+  {
+    childrenOnly,
+    doubt,
+    overrodeWindow,
+    partial,
+    startedHooks,
+    startedJob,
+    trigger,
+  }: RolloutRecord,
   next: RolloutRecord | undefined,
 ): readonly string[] {
   return [
     ...(next?.trigger === "rollback" ? ["rolled back"] : []),
-    ...(partial === true ? ["other stacks not rolled out"] : []),
+    ...(childrenOnly === true ? ["children only"] : []),
+    ...(partial === true && childrenOnly !== true ? ["other stacks not rolled out"] : []),
     ...(trigger === "inputs" ? ["inputs changed"] : []),
     ...(overrodeWindow === true ? ["overrode a window"] : []),
     ...(startedHooks === true ? ["ran hooks"] : []),

@@ -1,18 +1,13 @@
-import { textAt } from "../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
-import { parseRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
-import { stateKeyOf } from "../family/cluster.ts";
 import { Takeovers } from "../family/takeovers.ts";
 import type { FamilyWorld } from "../family/world.ts";
 import { seededRandom } from "../random.ts";
 import { DELAYS, type Delay } from "./delays.ts";
 import { Play } from "./play.ts";
 import {
-  type App,
   applyChange,
   type Change,
   formatChange,
-  SIBLINGS,
   type SiblingsCommit,
   SUBJECT,
 } from "./repository.ts";
@@ -94,7 +89,8 @@ class PlayBesideSiblings {
     this.#faults.isOnDuty = true;
     for (const [index, round] of rounds.entries()) {
       if (world.violations.length > 0) break;
-      if (isParentRollback(round.own) && !this.#canParentUndoSubject) break;
+      // It would undo the remedy instead of the subject's release.
+      if (isParentRollback(round.own) && world.git.tip === this.#remedy) break;
       await this.#playRound(round, expectations[index] ?? []);
     }
     // One more commit of a sibling must not undo the subject's last step.
@@ -103,22 +99,6 @@ class PlayBesideSiblings {
     }
     world.close();
     return world;
-  }
-
-  /** Whether a rollback of the parent asks for the same in both plays. If not, the comparison ends. */
-  get #canParentUndoSubject(): boolean {
-    const { cluster, git } = this.#world;
-    // It would undo the remedy instead of the subject's release.
-    if (git.tip === this.#remedy) return false;
-    // A parent takes no second rollback while it holds back its own object, or a sibling's declaration.
-    const rollback = parseRollback(
-      textAt(cluster.objects.get(stateKeyOf("prod")), "data", "rollback"),
-    );
-    const [from, to] = [git.find(rollback?.from ?? ""), git.find(rollback?.to ?? "")];
-    return (
-      from?.parent.release === to?.parent.release &&
-      SIBLINGS.every((name) => declarationOf(from?.apps[name]) === declarationOf(to?.apps[name]))
-    );
   }
 
   async #playRound(
@@ -212,10 +192,6 @@ class PlayBesideSiblings {
     }
     return { missing, extra };
   }
-}
-
-function declarationOf(app: App | undefined): string {
-  return `${app?.isDeclared} ${app?.fault.endsWith("declaration") && app.fault}`;
 }
 
 function isParentRollback(step: Step): boolean {

@@ -4,8 +4,6 @@ import {
   applyChange,
   type Change,
   type Child,
-  isParentUnreadable,
-  REPAIR,
   SIBLINGS,
   type Sibling,
   SUBJECT,
@@ -131,7 +129,7 @@ class ScriptWriter {
   /** Nothing else comes between the release and the rollback, which would undo that instead. */
   #addParentRollback(): void {
     const { policy } = this.#tree.apps.api;
-    const before = [...this.#drawSiblingSteps(), ...this.#repairParent()];
+    const before = this.#drawSiblingSteps();
     const trailers = policy === "frozen" ? [OVERRIDE] : [];
     this.#rounds.push({ before, own: this.#commit({ api: this.#drawRelease(), trailers }) });
     if (policy === "manual") this.#rounds.push({ before: [], own: command("approve", SUBJECT) });
@@ -159,8 +157,7 @@ class ScriptWriter {
     const { isDeclared, policy } = this.#tree.apps[name];
     if (roll < 60 || !isDeclared) return [this.#commit(this.#drawSiblingChange())];
     if (roll < 74) {
-      const repair = this.#repairParent();
-      return [...repair, this.#commit(this.#drawSiblingRelease(name)), { kind: "undo sibling" }];
+      return [this.#commit(this.#drawSiblingRelease(name)), { kind: "undo sibling" }];
     }
     if (roll < 82) {
       return [this.#commit(this.#drawSiblingRelease(name)), this.#hold("rollback", name)];
@@ -189,11 +186,6 @@ class ScriptWriter {
   #drawSiblingRelease(name: Sibling): Change {
     const release = this.#tree.apps[name].release + 1;
     return { [name]: { release, isBroken: this.#random.chance(0.35) } };
-  }
-
-  /** An unreadable commit is no rollout of the parent, so the parent could not undo it. */
-  #repairParent(): readonly Step[] {
-    return isParentUnreadable(this.#tree) ? [this.#commit(REPAIR)] : [];
   }
 
   #commit(change: Change): Step {

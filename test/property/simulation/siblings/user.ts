@@ -1,9 +1,13 @@
 import { dequal } from "dequal";
 import { textAt } from "../../../../src/core/model/object/json.ts";
-import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import {
+  chooseRollback,
+  storeRollback,
+} from "../../../../src/core/plan/inventory/rollback-target.ts";
+import { readStoredState } from "../../../../src/core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
 import { readStatus } from "../../../../src/core/plan/inventory/stored-status.ts";
+import { readTreeHistory } from "../../../../src/core/plan/inventory/tree-history.ts";
 import { stateKeyOf } from "../family/cluster.ts";
 import { idOfCommit } from "../family/git-server.ts";
 import type { FamilyWorld } from "../family/world.ts";
@@ -75,19 +79,20 @@ export class User {
 
   #rollBack(stack: string, { isOnlyForTip }: { readonly isOnlyForTip: boolean }): void {
     const world = this.#world;
-    const records = parseRollouts(this.#read(stack, "rollouts"));
+    const state = readStoredState(world.cluster.objects.get(stateKeyOf(stack)) ?? {});
+    const records = readTreeHistory(state);
     const outcomes = records.map(({ commit, outcome }) => `${commit.slice(0, 3)} ${outcome}`);
     world.note(`history of ${stack}: ${outcomes.join(", ")}`);
     const choice = chooseRollback({
       stack,
       records,
-      current: parseRollback(this.#read(stack, "rollback")),
+      current: parseRollback(state.rollback),
       reason: "",
       nowMs: world.clock.now(),
       comparesContent: stack !== "prod",
     });
     if (choice.kind !== "chosen") return world.note(`rollback ${stack} is ${choice.kind}`);
-    const { from, to } = choice.rollback;
+    const [from, to] = [choice.undone[0]?.commit ?? "", choice.target.commit];
     const text = `rollback ${stack} from ${from.slice(0, 3)} to ${to.slice(0, 3)}`;
     const { tip, commits } = world.git;
     const [target, previous] = [world.git.find(to), commits.at(-2)];
@@ -97,7 +102,11 @@ export class User {
       return world.note(`${text} is called off, because it would undo more`);
     }
     world.note(text);
-    world.changeState(stack, { rollback: JSON.stringify(choice.rollback) });
+    const { keptRollbacks, rollback = "" } = storeRollback(choice.rollback, records, state);
+    world.changeState(stack, {
+      rollback,
+      ...(keptRollbacks && { keptRollbacks: keptRollbacks.join() }),
+    });
   }
 
   #isSuspended(stack: string): boolean {

@@ -2,9 +2,12 @@ import { assert, expect, test } from "vitest";
 import { checkRollback } from "../../../../src/agent/operations/rollback.ts";
 import { resume } from "../../../../src/cli/commands/suspend.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import {
+  chooseRollback,
+  storeRollback,
+} from "../../../../src/core/plan/inventory/rollback-target.ts";
 import { parseRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
+import { readTreeHistory } from "../../../../src/core/plan/inventory/tree-history.ts";
 import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFailingParent } from "../../../support/agent/failing-parent.ts";
@@ -45,22 +48,36 @@ async function runTeams(files = {}) {
     { ...app("a", "1"), ...app("b", "1"), ...own("1"), ...files },
     { onFailure: {} },
   );
+  function stateOf(stack: string) {
+    return agent.stackOf(stack).state.current?.content ?? assert.fail();
+  }
   return {
     ...agent,
+    /** The outcomes of the parent's rollouts, newest first. */
+    outcomes: () => readTreeHistory(stateOf("prod")).map(({ outcome }) => outcome),
     values: () => ["a/a", "b/a"].map(agent.valueOf),
     /** @returns the outcome that `lockstep rollback` reports. */
     async rollBack(stack = "prod", to?: string): Promise<string> {
+      const records = readTreeHistory(stateOf(stack));
       const choice = chooseRollback({
         stack,
         to,
-        records: parseRollouts(stateText(agent.cluster, stack, "rollouts")),
+        records,
         current: parseRollback(stateText(agent.cluster, stack, "rollback")),
         reason: "",
         comparesContent: !["prod", "team"].includes(stack),
         nowMs: agent.clock.now(),
       });
       assert(choice.kind === "chosen");
-      await agent.editState(stack, { rollback: JSON.stringify(choice.rollback) });
+      const { keptRollbacks, rollback = "" } = storeRollback(
+        choice.rollback,
+        records,
+        stateOf(stack),
+      );
+      await agent.editState(stack, {
+        rollback,
+        ...(keptRollbacks && { keptRollbacks: keptRollbacks.join() }),
+      });
       const progress = checkRollback(agent.stackOf(stack), choice.rollback);
       await agent.clock.advance(1_000);
       return (await progress).outcome;
@@ -142,6 +159,64 @@ test("a second rollback of the parent undoes only the newer release, and so does
   expect(agent.values()).toEqual(["1", "2"]);
   await agent.resume("prod");
   expect(agent.values()).toEqual(["1", "3"]);
+});
+
+const TYPO = { "clusters/prod/own.yaml": "kind: [" };
+
+test("while a parent holds back its own objects, each further rollback undoes one release", async () => {
+  const agent = await runTeams();
+  await agent.push({ ...own("2"), ...app("a", "2") });
+  await agent.rollBack();
+  for (const value of ["2", "3"]) await agent.push(app("b", value));
+  expect(await agent.rollBack()).toBe("rolled-back");
+  await agent.restart();
+  expect(["shop/own", "a/a", "b/a"].map(agent.valueOf)).toEqual(["1", "1", "2"]);
+  await agent.push(app("b", "4"));
+  await agent.rollBack();
+  expect(["shop/own", "a/a", "b/a"].map(agent.valueOf)).toEqual(["1", "1", "2"]);
+});
+
+test("an invalid parent's rollback undoes the newest release of its children, and no earlier one", async () => {
+  const agent = await runTeams();
+  await agent.push(own("2"));
+  await agent.push({ ...TYPO, ...app("a", "2") });
+  await agent.push(app("b", "2"));
+  expect(await agent.rollBack()).toBe("rolled-back");
+  await agent.push(own("2"));
+  expect(["shop/own", "a/a", "b/a"].map(agent.valueOf)).toEqual(["2", "2", "1"]);
+});
+
+test("a further rollback removes a child that its commit added, and keeps the earlier changes", async () => {
+  const agent = await runTeams();
+  await agent.push(own("2"));
+  await agent.rollBack();
+  await agent.push({ "apps/a/a.yaml": null, ...app("c", "1") });
+  await agent.push(app("d", "1"));
+  await agent.rollBack();
+  await agent.clock.advance(60_000);
+  expect(["a/a", "c/a", "d/a"].map(agent.valueOf)).toEqual([undefined, "1", undefined]);
+});
+
+test("an invalid parent's history follows the records of its children", async () => {
+  const agent = await runTeams();
+  await agent.pushAndWait({ ...TYPO, ...app("a", "bad") });
+  await agent.push(app("b", "2"));
+  expect(agent.outcomes()).toEqual(["succeeded", "failed", "succeeded"]);
+  await agent.push(own("2"));
+  expect(agent.stackOf("prod").rollouts.treeRecords.map(({ number }) => number)).toEqual([
+    4, 3, 2, 1,
+  ]);
+});
+
+test("the root's rollback undoes a grandchild's release while the parent between them is held back", async () => {
+  const agent = await runTeams(TEAM);
+  await agent.push({ "empty/own.yaml": configMapText("team", "1") });
+  await agent.rollBack("team");
+  await agent.push(member("x", "2"));
+  await agent.push(member("y", "2"));
+  await agent.rollBack();
+  expect(["x/a", "y/a"].map(agent.valueOf)).toEqual(["2", "1"]);
+  expect(agent.stackOf("team").health.isRolledBack).toBe(true);
 });
 
 test("children follow when the parent's rollback gets another target", async () => {

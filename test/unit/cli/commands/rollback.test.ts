@@ -241,18 +241,21 @@ test("`history` shows who asked for a rollback, and why", async () => {
   expect(stdout).toMatch(/\n {2}3 .* rollback .* alice .*\n +reason: INC-1\n/);
 });
 
-test("the plan and the result say that an invalid newest commit was never applied", async () => {
-  const { fake, run } = await openAfterTwoCommits();
+test("after an invalid commit, a rollback needs --to", async () => {
+  const { fake, firstCommit, run, writes } = await openAfterTwoCommits();
   const secondCommit = fake.source.tip;
-  expect((await run("rollback shop --dry-run")).stdout).not.toContain("never applied");
   const invalid = fake.source.commit({ "a.yaml": "kind: [" });
   const agent = runFakeStack(openFakeStack({ reuseFrom: fake }));
   await fake.clock.advance(30_000);
   await agent.stop();
-  const json = JSON.parse((await run("rollback shop --dry-run -o json")).stdout);
+  fake.cluster.requests.length = 0;
+  const to = `--to ${firstCommit.slice(0, 7)}`;
+  const { code, stderr } = await run("rollback shop");
+  expect(stderr).toMatch(new RegExp(`${invalid.slice(0, 7)}, is invalid.*rollback shop ${to}`));
+  expect(code).toBe(2);
+  expect(writes()).toEqual([]);
+  const json = JSON.parse((await run(`rollback shop ${to} --dry-run -o json`)).stdout);
   expect(json).toMatchObject({ unappliedCommit: invalid, undone: [{ commit: secondCommit }] });
-  const warning = `${invalid.slice(0, 7)}, is invalid and was never applied.*rollout of ${secondCommit.slice(0, 7)}`;
-  expect((await run("rollback shop")).stdout.match(new RegExp(warning, "g"))).toHaveLength(2);
 });
 
 /** Runs the parent `shop`, whose second commit has removed the child `old`. */
@@ -283,21 +286,22 @@ test("a parent's plan names a child that needs Git to come back, and the result 
   expect(result.stdout).toMatch(/\nold: [^]*no route to the repository[^]*makes no progress/);
 });
 
-test("a parent that still pins a child refuses to undo a later release, and names that child", async () => {
+test("a parent that still pins a child lists a later release, and undoes it", async () => {
   const { fake, files, run } = await runAfterRemoval();
   await run("rollback shop");
   await fake.clock.advance(60_000);
-  fake.source.commit({ ...files, "apps/web/a.yaml": configMapText("a", "2") });
+  const commit = fake.source.commit({ ...files, "apps/web/a.yaml": configMapText("a", "2") });
   await fake.clock.advance(60_000);
-  expect(await run("rollback shop")).toMatchObject({
-    code: 2,
-    stderr: expect.stringContaining('run "lockstep rollback web"'),
-  });
+  const { stdout } = await run("history shop");
+  expect(stdout).toMatch(new RegExp(`4 .* succeeded .*${commit.slice(0, 7)}.*children only`));
+  const json = JSON.parse((await run("rollback shop -o json")).stdout);
+  expect(json).toMatchObject({ undone: [{ commit }], children: [{ name: "web" }] });
+  expect(rollbackDocumentSchema.parse(json)).toEqual(json);
 });
 
-test("a parent's plan says so if the newest commit is invalid in a child", async () => {
+test("a parent's rollback needs --to if the newest commit is invalid in a child", async () => {
   const { fake, files, run } = await runAfterRemoval();
   fake.source.commit({ ...files, "apps/web/a.yaml": "kind: [" });
   await fake.clock.advance(60_000);
-  expect((await run("rollback shop --dry-run")).stdout).toContain("was never applied");
+  expect((await run("rollback shop --dry-run")).stderr).toContain("was never applied");
 });

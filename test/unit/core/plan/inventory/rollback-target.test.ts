@@ -51,6 +51,14 @@ describe("the target of a rollback", () => {
     expect(choose(history)).toMatchObject({ kind: "chosen", rollback: { to } });
   });
 
+  it("may be a change that failed at its own commit, and succeeded at a later one", () => {
+    const change = { commit: "b1", subject: "", author: "" };
+    const records = recordsOf("d1 c1 <a1 b1! a1").map((each) =>
+      each.commit === "c1" ? { ...each, change } : each,
+    );
+    expect(choose("", { records, to: "b1" })).toMatchObject({ rollback: { to: "c1" } });
+  });
+
   it("may be an old rollout that follows a rollback only because those in between were dropped", () => {
     const history = `${"d1! ".repeat(ROLLOUTS_MAX - 2)} <b1 c1! b1 a1`;
     const records = parseRollouts(serializeRollouts(recordsOf(history)));
