@@ -1,6 +1,6 @@
 import type { PullRequestOrigin } from "../../core/config/agent-config.ts";
 import type { StateOwners } from "../../core/config/children/names.ts";
-import { recordedDeclarationOf } from "../../core/config/children/record.ts";
+import { listRecordedEnvironments } from "../../core/config/children/record.ts";
 import {
   type ListedPullRequest,
   pullRequestKey,
@@ -33,16 +33,11 @@ export async function findDepartures(
   states: StateOwners | undefined,
   { lists, selected, isOpen }: DepartureFacts,
 ): Promise<Departures> {
-  const recorded = [...(states?.values() ?? [])].flatMap((each) =>
-    each === "foreign" || each.parent !== set
-      ? []
-      : (recordedDeclarationOf(each).environment ?? []),
-  );
   const seen = new Set(selected.map(pullRequestKey));
   const closed = new Set<string>();
   const unlisted: string[] = [];
   const deselected: ListedPullRequest[] = [];
-  for (const origin of recorded) {
+  for (const origin of listRecordedEnvironments(set, states)) {
     const [key, list] = [pullRequestKey(origin), lists.get(origin.repository)];
     if (list === undefined || seen.has(key)) continue;
     seen.add(key);

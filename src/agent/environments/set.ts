@@ -176,7 +176,10 @@ export class EnvironmentSet {
     if (!isExpected || !(error instanceof Error)) throw error;
     this.#isBroken = isFaultOfSet(error);
     const { config, ports } = this.#setup;
-    const message = `the pull requests cannot be listed, so no environment changes: ${error.message}`;
+    // The error of a stand-in (`restoreFailingSet`) is about nothing that is in Git.
+    const isStandIn = this.#isBroken && config.applicationSet && config.parent?.invalid?.restored;
+    const cause = isStandIn ? "the set's declaration is invalid" : error.message;
+    const message = `the pull requests cannot be listed, so no environment changes: ${cause}`;
     if (message === this.error) return;
     this.error = message;
     ports.log.warn(message, { stack: config.name });

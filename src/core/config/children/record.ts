@@ -15,10 +15,11 @@ import {
   type ChildRecord,
   type RecordedChild,
 } from "../../plan/inventory/child-record.ts";
-import type { StackConfig } from "../agent-config.ts";
+import type { PullRequestOrigin, StackConfig } from "../agent-config.ts";
 import { withAccount } from "../secret-refs.ts";
 import type { Declaration } from "./declarations.ts";
 import type { ChildConfig } from "./inheritance.ts";
+import type { StateOwners } from "./names.ts";
 
 const positions = z.object({ chart: z.int(), folder: z.int() });
 
@@ -135,6 +136,31 @@ export function restoreDeclaration(
   const spec = objectAt(json, "declared");
   const isPartial = valueAt(json, "isPartial") !== false;
   return spec && { declaration: { ...recordedDeclarationOf(recorded), spec }, isPartial };
+}
+
+/**
+ * Stands in for an ApplicationSet's declaration, which is not stored. Its generator always fails, so the set
+ * keeps its children, and only the environments of closed pull requests go.
+ */
+export function restoreFailingSet(recorded: RecordedChild): ReturnType<typeof restoreDeclaration> {
+  const declaration = recordedDeclarationOf(recorded);
+  const { kind, namespace = "" } = declaration.tool?.id ?? {};
+  if (kind !== "ApplicationSet") return undefined;
+  const applicationSet = { namespace, spec: { generators: [{ pullRequest: {} }] } };
+  const spec = { ...declaration.spec, applicationSet };
+  return { declaration: { ...declaration, spec }, isPartial: false };
+}
+
+/** The pull requests of a set's children that have a state ConfigMap. */
+export function listRecordedEnvironments(
+  set: string,
+  states: StateOwners | undefined,
+): readonly PullRequestOrigin[] {
+  return [...(states?.values() ?? [])].flatMap((each) =>
+    each === "foreign" || each.parent !== set
+      ? []
+      : (recordedDeclarationOf(each).environment ?? []),
+  );
 }
 
 const SURROUNDINGS_KEY = /^(?:allow|family|generatedFor|ignore|secretRef|windows)$/;

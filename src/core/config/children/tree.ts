@@ -28,7 +28,13 @@ import { isFolderDeclaration } from "./folders.ts";
 import { type ChildConfig, inherit, inheritableSettingsOf } from "./inheritance.ts";
 import { declaresChildren, type NameInput, StackNames } from "./names.ts";
 import { findAllowedNamespace, findPermissionErrors } from "./permissions.ts";
-import { recordedDeclarationOf, recordOf, restoreDeclaration } from "./record.ts";
+import {
+  listRecordedEnvironments,
+  recordedDeclarationOf,
+  recordOf,
+  restoreDeclaration,
+  restoreFailingSet,
+} from "./record.ts";
 import { ToolObjectIndex } from "./references.ts";
 import { indexFormerNames } from "./renames.ts";
 import { awaitsClusterSecret, guardApplicationSet } from "./set-guards.ts";
@@ -442,7 +448,11 @@ export function restoreFromState(
 ): { readonly child: ChildConfig; readonly restored: "complete" | "partial" } | undefined {
   const recorded = states?.get(name) ?? "foreign";
   if (recorded === "foreign" || recorded.parent !== parent.name) return undefined;
-  const restored = memos.call(restoreDeclaration, recorded);
+  const restored =
+    memos.call(restoreDeclaration, recorded) ??
+    (listRecordedEnvironments(name, states).length > 0
+      ? memos.call(restoreFailingSet, recorded)
+      : undefined);
   if (restored === undefined) return undefined;
   const result = memos.call(configureChild, restored.declaration, parent, agentNamespace);
   if (!result.ok) return undefined;

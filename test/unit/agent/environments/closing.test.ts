@@ -99,6 +99,10 @@ describe.each<[string, Record<string, string>]>([
     "a generator of the set",
     { "clusters/prod/set.yaml": pullRequestSet({ generators: [pullRequest(), { odd: {} }] }) },
   ],
+  [
+    "the key of the generator",
+    { "clusters/prod/set.yaml": pullRequestSet().replace("pullRequest", "pullRequests") },
+  ],
 ])("with a typo in %s", (_, typo) => {
   test.each(["push", "restart"])(
     "only a closed pull request loses its environment after a %s",
