@@ -84,9 +84,11 @@ async function findAhead(
   // Without its revision, the parent cannot tell what its rollback means for the children.
   if (own === undefined) return { newer: unread, ...stored, declarations: newest };
   const rollback =
-    requested && (isNewRollback ? { key, ...divide(own, newest, source, given) } : stored?.rollback);
-  // Most stacks of Flux and Argo CD may have children, but have none.
-  if (stored === undefined && own.children.length + newest.children.length === 0) return undefined;
+    requested &&
+    (isNewRollback ? { key, ...divide(own, newest, source, given) } : stored?.rollback);
+  // Most stacks of Flux and Argo CD may have children, but have none. A set may have environments.
+  const isLeaf = own.children.length + newest.children.length === 0 && !own.generatedFor;
+  if (stored === undefined && isLeaf) return undefined;
   const declarations = replaceDeclarations(newest, new Set(rollback?.pinned), own);
   const newer = [...new Set([...listChangedChildren(own, declarations), ...unread])].toSorted();
   return { newer, ...(rollback && { rollback }), declarations };
@@ -132,7 +134,9 @@ function divide(
   function isSpared(name: string): boolean {
     // It had left the parent's revision before the rollback's target.
     if (history.kept[0]?.movedChildren?.includes(name) === true) return true;
-    return isOneStep && !inTarget.has(name) && hasWorkedSinceTarget(given.rolloutsOf(name), history);
+    return (
+      isOneStep && !inTarget.has(name) && hasWorkedSinceTarget(given.rolloutsOf(name), history)
+    );
   }
   const pinned = listRelocatedChildren(target, newest).filter((name) => !isSpared(name));
   const changed = listChangedChildren(target, newest).filter((name) => !pinned.includes(name));

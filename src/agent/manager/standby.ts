@@ -20,11 +20,11 @@ import type { StackSetup } from "../runtime/setup.ts";
 import { pause, untilAborted } from "../runtime/timers.ts";
 import { NO_SOURCE } from "../source/no-source.ts";
 import { POLL_MS } from "../state/lease.ts";
+import { readUnconfirmed } from "../state/liveness.ts";
 import type { LeaseClaim } from "../state/stack-leases.ts";
 import { withBegunRollout } from "../state/stored-status.ts";
 import { asUnconfirmed, initialStatus, type LiveViewStore } from "./live-view.ts";
 import { StoredFamily } from "./stored-family.ts";
-import { readUnconfirmed } from "./unconfirmed.ts";
 import { VisitedStacks } from "./visited-stacks.ts";
 
 /** The delay before a source that could not be read is tried again. */

@@ -31,4 +31,3 @@ export function signalUnconfirmed(
     });
   return { unconfirmed: names.length > NAMES_MAX ? withDescendants(root) : names.join(" ") };
 }
-export { readUnconfirmed } from "../state/liveness.ts";
