@@ -86,12 +86,15 @@ async function findAhead(
   const rollback =
     requested &&
     (isNewRollback ? { key, ...divide(own, newest, source, given) } : stored?.rollback);
-  // Most stacks of Flux and Argo CD may have children, but have none. A set may have environments.
-  const isLeaf = own.children.length + newest.children.length === 0 && !own.generatedFor;
-  if (stored === undefined && isLeaf) return undefined;
+  if (stored === undefined && isLeaf(own) && isLeaf(newest)) return undefined;
   const declarations = replaceDeclarations(newest, new Set(rollback?.pinned), own);
   const newer = [...new Set([...listChangedChildren(own, declarations), ...unread])].toSorted();
   return { newer, ...(rollback && { rollback }), declarations };
+}
+
+/** Most stacks of Flux and Argo CD may have children, but have none. A set may have environments. */
+function isLeaf({ children, generatedFor }: Declarations): boolean {
+  return children.length === 0 && !generatedFor;
 }
 
 /** The newest valid form of each declaration, and the children for which this process knows none. */

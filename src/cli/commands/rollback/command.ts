@@ -191,10 +191,11 @@ export async function carryOutRollback(
 }
 
 function describeResult(
-  { keptVersions: _, ...planned }: RollbackDocument,
+  document: RollbackDocument,
   { descendantStatuses, outcome, status }: RollbackProgress,
   children: readonly StackStatus[] | undefined,
 ): RollbackDocument {
+  const { keptVersions: _, ...planned } = document;
   const done = outcome === "rolled-back" ? [status, ...(children ?? [])] : [];
   const keptVersions = [...listIfAllKept(planned, done)];
   const keeping = listKeepingChildren(planned.rollback, done.slice(1));
