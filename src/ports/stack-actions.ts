@@ -40,6 +40,8 @@ export interface ActionResult {
   /** What the command of the same name would print. */
   readonly message: string;
   readonly plan?: string;
+  /** What a person must agree to, beyond the plan, before the page's form can be sent. */
+  readonly consent?: string;
   /** The newest commit that `fetch` has found. */
   readonly commit?: string;
   /** The commit that a `sync` has approved. */

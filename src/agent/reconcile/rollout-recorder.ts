@@ -44,6 +44,12 @@ import {
   type RolloutProgress,
 } from "../../core/report/history/observation.ts";
 import {
+  digestTasks,
+  isMigration,
+  listDigests,
+  type Tasks,
+} from "../../core/report/history/tasks.ts";
+import {
   addChanges,
   addPrunes,
   beginRollout,
@@ -175,7 +181,9 @@ export class RolloutRecorder {
     children: readonly ChildRollout[],
     { plan, snapshot }: PlannedPass,
   ): Promise<Records> {
-    const ownChanges = hasChanges(plan) ? [findChanges(plan, snapshot)] : [];
+    const ownChanges = hasChanges(plan)
+      ? [findChanges(plan, snapshot, (key) => isMigration(key, this.#tasksOf(snapshot), records))]
+      : [];
     const hasChanged = ownChanges.length > 0 || this.#deps.stateAge.lacksRollout;
     const mayBeginWithoutWrites =
       snapshot.isRollback === true ||
@@ -273,6 +281,7 @@ export class RolloutRecorder {
         descendants,
         mask: this.#mask,
       });
+      next = this.#withTasks(next, planned.snapshot);
       this.retryAtMs = findNextJudgementTime(next[0], observation) ?? 0;
       this.#observer.runChecks(next[0]);
     }
@@ -280,6 +289,24 @@ export class RolloutRecorder {
     this.#unstored = { base, ...reparseRollouts(previous, this.#serialize(next)) };
     state.expectRollouts(this.#unstored);
     if (!isSameForPlanAndStatus(records[0], next[0])) queue.requestPass();
+  }
+
+  /** Stores what a rollout that has succeeded runs, also if an earlier release of Lockstep recorded it. */
+  #withTasks(records: Records, snapshot: Snapshot): Records {
+    const [newest, ...earlier] = records;
+    if (newest?.outcome !== "succeeded" || newest.tasks !== undefined) return records;
+    const tasks = listDigests(this.#tasksOf(snapshot));
+    const isActive = tasks.length > 0 && hasSameContent(newest, this.#origin(snapshot));
+    return isActive ? [{ ...newest, tasks }, ...earlier] : records;
+  }
+
+  #tasksOf({ desired, digest, memos }: Snapshot): Tasks {
+    return memos.call(
+      digestTasks,
+      desired.manifests,
+      digest,
+      this.#deps.source.inputs.receiptSecret,
+    );
   }
 
   /** The history with the active revision's rollout first, and the progress if that rollout may end. */

@@ -53,6 +53,7 @@ import { PLAIN } from "../terminal/palette.ts";
 import { actAsCommand } from "./page-commands.ts";
 import { type ActionStacks, findActionStacks } from "./page-stacks.ts";
 import { prepareRollback } from "./rollback/command.ts";
+import { listDowngraded } from "./rollback/downgrades.ts";
 import { renderPreview } from "./rollback/output.ts";
 import { renderSuspension, resume, suspensionOf } from "./suspend.ts";
 
@@ -230,10 +231,14 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
       preview.children?.map(({ name, versions }) => [name, versions]),
       changesOf(preview.plan),
     ];
-    return ifPlanIsSeen(run, { text, content }, async () => {
+    const result = await ifPlanIsSeen(run, { text, content }, async () => {
       await requestRollback(stack, prepared.value.request, choice.rollback);
       return done(`${request.stack}: rolling back to ${nameRollout(choice.target)}`);
     });
+    const asks = result.outcome !== "done" && listDowngraded(preview).length > 0;
+    return asks
+      ? { ...result, consent: "Downgrade what the warnings name, although that may damage data" }
+      : result;
   },
 
   async sync(run) {

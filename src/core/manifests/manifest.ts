@@ -131,6 +131,8 @@ export interface Manifest {
 export interface Warning {
   readonly where: string;
   readonly what: string;
+  /** Set if a command acts on the warning. */
+  readonly code?: "Downgrade";
   /** Warnings with the same topic are counted as repeats. Defaults to `what`. */
   readonly topic?: string;
   /** The objects whose changes it concerns. A preview of such a change shows it. */

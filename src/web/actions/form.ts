@@ -66,7 +66,7 @@ export function showActionForm(
   const stack = visit.visitor.read().stacks.find(({ status }) => status.name === name);
   const { effect, isRisky, title, warning } = describeAction(verb, name, stack);
   const path = `${stackPath(name)}/${verb}`;
-  const { outcome = "planned", commit, plan, message = "" } = result ?? {};
+  const { outcome = "planned", commit, consent, plan, message = "" } = result ?? {};
   const form = html.form(
     { method: "post", action: `/api${path}` },
     Object.entries({ plan, to: values.to }).map(
@@ -74,6 +74,8 @@ export function showActionForm(
     ),
     FIELDS[verb]?.(stack, values),
     field("Reason", "reason", values.reason),
+    consent &&
+      html.label({ class: "check" }, html.input({ type: "checkbox", required: "" }), consent),
     html.div(
       { class: "form-buttons" },
       html.button({ class: submitClassOf(isRisky, message) }, submitLabelOf(verb, values) ?? title),

@@ -41,6 +41,7 @@ import {
   listStatuses,
   readDescendantStates,
 } from "./children.ts";
+import { confirmDowngrades } from "./downgrades.ts";
 import { describeActiveHooks, describeChoice, renderOutcome, renderPreview } from "./output.ts";
 import { addPlans, withStoredObstacles } from "./plans.ts";
 import { explainUnappliedCommit, findUnappliedCommit } from "./unapplied.ts";
@@ -176,7 +177,8 @@ export async function carryOutRollback(
   if (command.isDryRun) {
     return (preview.obstacles ?? preview.keptVersions) ? EXIT_CODES.notInSync : EXIT_CODES.success;
   }
-  if (context.signal.aborted) return EXIT_CODES.notInSync;
+  const isConfirmed = await confirmDowngrades(preview, run);
+  if (!isConfirmed || context.signal.aborted) return EXIT_CODES.notInSync;
   const stored = await steps.request();
   if (!stored.ok) return showValidationErrors(command, stored.problems, context);
   const progress = await waitForRollback(planned.name, steps, run);

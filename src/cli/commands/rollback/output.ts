@@ -3,7 +3,7 @@ import {
   type RollbackChoice,
   reverseVersions,
 } from "../../../core/plan/inventory/rollback-target.ts";
-import { isDatabaseDowngrade, warnOfDowngrade } from "../../../core/plan/policy/downgrade.ts";
+import { warnOfDowngrade } from "../../../core/plan/policy/downgrade.ts";
 import { changeOf, nameRollout } from "../../../core/report/documents/named-commit.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
@@ -23,6 +23,7 @@ import { renderStatus } from "../../status/report.ts";
 import { findingLine } from "../../status/summary.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";
 import type { View } from "../../terminal/palette.ts";
+import { listUnplannedDowngrades } from "./downgrades.ts";
 
 const CHILDREN_SHOWN_MAX = 50;
 const OBSTACLES_SHOWN_MAX = 10;
@@ -124,15 +125,10 @@ function listPlans({ children, plan }: RollbackDocument): readonly StackStatus[]
   );
 }
 
-/** A plan has its own warnings, so only the history of the other objects is searched. */
 function warnOfDowngrades(document: RollbackDocument): readonly Line[] {
-  const planned = new Set(
-    listPlans(document).flatMap(({ objects }) => objects.map(({ id }) => id)),
+  const texts = listUnplannedDowngrades(document).map(
+    (each) => `${each.id}: unless that is refused, ${warnOfDowngrade(each)}`,
   );
-  const texts = [document, ...(document.children ?? [])]
-    .flatMap(({ versions }) => versions)
-    .filter((each) => !planned.has(each.id) && isDatabaseDowngrade(each))
-    .map((each) => `${each.id}: unless that is refused, ${warnOfDowngrade(each)}`);
   return [...new Set(texts)].map((text) => findingLine("warning", text, "wait"));
 }
 

@@ -155,7 +155,7 @@ const HELM_RELEASE: FieldTable = {
     "spec.upgrade.remediation",
     "remediateLastFailure retries",
     honoured(
-      "`onFailure.rollback`, if Flux would leave the release rolled back; the upgrade is not tried again",
+      "`onFailure.rollback`, if Flux would leave the release rolled back, even after a migration; the upgrade is not tried again",
     ),
   ),
   "spec.upgrade.remediation.ignoreTestFailures": TEST_OPTION,

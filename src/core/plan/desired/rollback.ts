@@ -107,7 +107,10 @@ function protectData(item: ObjectState, snapshot: Snapshot): ObjectState {
   if (downgrade === undefined) return item;
   return {
     ...item,
-    warnings: [...item.warnings, { where: key, what: warnOfDowngrade(downgrade) }],
+    warnings: [
+      ...item.warnings,
+      { where: key, what: warnOfDowngrade(downgrade), code: "Downgrade" },
+    ],
   };
 }
 

@@ -1,4 +1,8 @@
-import { isGoodRollout, type RolloutRecord } from "../../report/documents/rollout-record.ts";
+import {
+  findMigration,
+  isGoodRollout,
+  type RolloutRecord,
+} from "../../report/documents/rollout-record.ts";
 import type { HistoryAtTarget } from "../../target/facts.ts";
 import { findLastGood } from "./rollout-history.ts";
 import type { StoredRollback } from "./stored-rollback.ts";
@@ -55,7 +59,7 @@ function isUndone(
 export function findChildTarget(
   records: readonly RolloutRecord[],
   undone: readonly RolloutRecord[],
-  { oneStep }: Pick<StoredRollback, "oneStep">,
+  { automatic, oneStep }: Pick<StoredRollback, "automatic" | "oneStep">,
 ): RolloutRecord | undefined {
   const oldest = undone.at(oneStep ? 0 : -1);
   if (oldest === undefined) return records[0];
@@ -64,7 +68,10 @@ export function findChildTarget(
   const inPlace = earlier.filter(
     ({ location }) => location?.namespace === ranThen?.location?.namespace,
   );
-  return findLastGood(inPlace, { rollback: "requested" }) ?? ranThen;
+  const good = findLastGood(inPlace, { rollback: "requested" });
+  // The parent has only checked the rollouts that it undoes itself.
+  const skipped = earlier.filter(({ number }) => number > (good?.number ?? 0));
+  return good === undefined || (automatic && skipped.some(findMigration)) ? ranThen : good;
 }
 
 /**

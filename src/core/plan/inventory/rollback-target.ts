@@ -6,7 +6,6 @@ import {
   isGoodRollout,
   type RolloutRecord,
 } from "../../report/documents/rollout-record.ts";
-import type { CommitWithInputs } from "../../target/facts.ts";
 import { findLastGood, type Revision } from "./rollout-history.ts";
 import type { StoredState } from "./state-config-map.ts";
 import { parseRollback, type StoredRollback } from "./stored-rollback.ts";
@@ -115,7 +114,13 @@ function haveSameTarget(next: Ends, current: Ends, isBack: boolean): boolean {
  */
 export function findEnds(
   records: readonly RolloutRecord[],
-  { from, target }: Record<"from" | "target", CommitWithInputs & { readonly number?: number }>,
+  {
+    from,
+    target,
+  }: Record<
+    "from" | "target",
+    { readonly commit: string; readonly inputs?: string | undefined; readonly number?: number }
+  >,
   current?: Ends,
 ): Ends {
   const [fromRecord, toRecord] = [from, target].map((end) =>
@@ -266,12 +271,13 @@ function refuse(code: Refusal["code"], message: string): Refusal {
  */
 export function reverseVersions(undone: readonly RolloutRecord[]): RolloutRecord["versions"] {
   const byId = new Map<string, RolloutRecord["versions"][number]>();
-  for (const { id, before, after } of undone.flatMap(({ versions }) => versions)) {
+  for (const { id, before, after, hasClaim } of undone.flatMap(({ versions }) => versions)) {
     const changeSoFar = byId.get(id);
     byId.set(id, {
       id,
       before: changeSoFar === undefined ? after : changeSoFar.before,
       after: before,
+      ...((changeSoFar?.hasClaim ?? hasClaim) && { hasClaim: true }),
     });
   }
   return [...byId.values()].filter(({ before, after }) => before !== after);

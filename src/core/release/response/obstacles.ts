@@ -6,7 +6,7 @@ import {
 } from "../../plan/inventory/rollback-target.ts";
 import type { FaultStatus } from "../../report/documents/judgement.ts";
 import { nameRollout } from "../../report/documents/named-commit.ts";
-import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import { findMigration, type RolloutRecord } from "../../report/documents/rollout-record.ts";
 
 export const NO_GOOD_ROLLOUT = "no earlier rollout succeeded";
 
@@ -26,7 +26,7 @@ export interface RollbackFacts {
 
 /** Would going back help, and is it safe? Returns the first obstacle in the stack's history. */
 export function findHistoryObstacle(facts: RollbackFacts): string | undefined {
-  const { dependencies = [], hasChildren, records, rolledBack, stack } = facts;
+  const { dependencies = [], hasChildren, isRemediated, records, rolledBack, stack } = facts;
   const [failed] = records;
   const request = { stack, records, reason: "", nowMs: 0, comparesContent: !hasChildren };
   const choice = chooseRollback({ ...request, isAutomatic: true });
@@ -40,17 +40,20 @@ export function findHistoryObstacle(facts: RollbackFacts): string | undefined {
   const together = dependencies.filter((each) =>
     undone.some(({ commit }) => commit === each.commit),
   );
-  const job = [...undone, ...together].find(({ startedJob }) => startedJob)?.startedJob;
+  // What an earlier release of Lockstep has recorded stops a remediation too, so that an upgrade starts none.
+  const migration = [...undone, ...together.filter(({ startedJob }) => startedJob)]
+    .filter(({ migrations }) => isRemediated !== true || migrations === undefined)
+    .map(findMigration)
+    .find((each) => each !== undefined);
   const rows: readonly (string | false | undefined)[] = [
     rolledBack !== undefined &&
       (rolledBack.includes(contentOf(failed)) || resumesRequestedRollback(records)) &&
       `${nameRollout(failed)} was already rolled back once`,
     // The stored history has dropped some of the rollouts since the target.
-    failed.number - target.number > undone.length &&
+    isRemediated !== true &&
+      failed.number - target.number > undone.length &&
       "too many rollouts have failed to tell whether a hook has started",
-    undone.some(({ startedHooks }) => startedHooks) &&
-      "a hook has started, and its work may not be reversible",
-    job && `${job} has started, and its work may not be reversible`,
+    migration && `${migration} has started, and its work may not be reversible`,
     explainNamespaceOrPathChange({ target, undone }),
   ];
   return rows.find((each) => typeof each === "string");

@@ -70,7 +70,13 @@ export const rolloutRecordSchema = z.object({
   held: z.array(z.string()).exactOptional(),
   /** The objects whose version changes. `null`: it has none, or does not exist. Bounded. */
   versions: z.array(
-    z.object({ id: z.string(), before: z.string().nullable(), after: z.string().nullable() }),
+    z.object({
+      id: z.string(),
+      before: z.string().nullable(),
+      after: z.string().nullable(),
+      /** Its pods have a volume claim. */
+      hasClaim: z.literal(true).exactOptional(),
+    }),
   ),
   /** The ids of the Secrets whose values it replaces or removes. Bounded. */
   secrets: z.array(z.string()).exactOptional(),
@@ -80,6 +86,13 @@ export const rolloutRecordSchema = z.object({
   startedHooks: z.literal(true).exactOptional(),
   /** The id of the first Job that it created or replaced, other than a hook or a harmless one. */
   startedJob: z.string().exactOptional(),
+  /**
+   * The ids of the started hooks and Jobs that may have changed data. Bounded. Absent if none has started, or if
+   * version 0.5.0 or earlier recorded one.
+   */
+  migrations: z.array(z.string()).exactOptional(),
+  /** Once it has succeeded: digests of what its hooks and Jobs do. They reveal no secret. Bounded. */
+  tasks: z.array(z.string()).exactOptional(),
   /** A commit trailer let it begin outside a window. */
   overrodeWindow: z.literal(true).exactOptional(),
 });
@@ -88,6 +101,15 @@ export type RolloutRecord = ReadonlyOutput<typeof rolloutRecordSchema>;
 /** Whether it has succeeded. For a parent, that needs every child. */
 export function isGoodRollout(record: RolloutRecord | undefined): boolean {
   return record?.outcome === "succeeded" && record.partial !== true;
+}
+
+/** Names a hook or Job that a rollout has started, and whose work may not be reversible. */
+export function findMigration({
+  migrations,
+  startedHooks,
+  startedJob,
+}: Pick<RolloutRecord, "migrations" | "startedHooks" | "startedJob">): string | undefined {
+  return migrations === undefined ? (startedJob ?? (startedHooks && "a hook")) : migrations[0];
 }
 
 const SECRETS_MAX = 20;

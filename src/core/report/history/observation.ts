@@ -5,6 +5,7 @@ import { annotationOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { ObjectPlan, Plan } from "../../plan/model/plan.ts";
 import { findLive, type Snapshot } from "../../plan/model/snapshot.ts";
+import { hasClaim } from "../../plan/policy/claimed-data.ts";
 import { declaredVersion } from "../../rollout/graph/declared-version.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
@@ -17,7 +18,7 @@ import { assess } from "../verdict/assessment.ts";
 /** The part of a rollout's changes that comes from one plan or one child. */
 export type RolloutChanges = Pick<
   RolloutRecord,
-  "versions" | "secrets" | "startedHooks" | "startedJob"
+  "versions" | "secrets" | "startedHooks" | "startedJob" | "migrations"
 >;
 
 /**
@@ -84,8 +85,15 @@ function replacesData({ step }: ObjectPlan): boolean {
   return Object.entries(wanted).some(([key, value]) => (live[key] ?? value) !== value);
 }
 
-/** What the plan's writes change, and whether they start a hook or Job. A held change counts once it is written. */
-export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): RolloutChanges {
+/**
+ * What the plan's writes change, and whether they start a hook or Job. A held change counts once it is written.
+ * @param isMigration Whether a hook or Job may change data if it starts.
+ */
+export function findChanges(
+  { active, orphans }: Plan,
+  snapshot: Snapshot,
+  isMigration: (key: ObjectKey) => boolean,
+): RolloutChanges {
   const { desired, rules } = snapshot;
   function versionOf(body: JsonObject | undefined): string | null {
     return (body && declaredVersion(body, rules.versionPaths)) ?? null;
@@ -94,9 +102,12 @@ export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Roll
     id: ObjectKey,
     body: JsonObject | undefined,
   ): RolloutRecord["versions"] {
-    const before = versionOf(findLive(id, snapshot));
+    const live = findLive(id, snapshot);
+    const before = versionOf(live);
     const after = versionOf(body);
-    return before === after ? [] : [{ id, before, after }];
+    return before === after
+      ? []
+      : [{ id, before, after, ...(live && hasClaim(live) && { hasClaim: true }) }];
   }
   const hookKeys = new Set<string>(
     desired.graph.hooks && desired.manifests.flatMap(({ id, hook }) => (hook ? objectKey(id) : [])),
@@ -117,10 +128,14 @@ export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Roll
   );
   // A recreate does not start a hook: it only deletes the previous run. A test or `SyncFail` hook leaves nothing to undo.
   const started = writtenPlans.filter((each) => each.action !== "recreate" && !isHarmless(each));
-  const startsHook = started
+  const hooks = started
     .map(({ ref }) => objectKey(ref.id))
-    .some((key) => hookKeys.has(key) && !sideKeys.has(key));
-  const job = started.find((each) => startsJob(each) && !hookKeys.has(objectKey(each.ref.id)));
+    .filter((key) => hookKeys.has(key) && !sideKeys.has(key));
+  const jobs = started
+    .filter(startsJob)
+    .map(({ ref }) => objectKey(ref.id))
+    .filter((key) => !hookKeys.has(key));
+  const tasks = [...hooks, ...jobs];
   // Include Secrets to be pruned: a kustomize generator replaces a Secret under another name.
   const secrets = [
     ...writtenPlans.filter((each) => isSecret(each) && replacesData(each)),
@@ -129,8 +144,9 @@ export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Roll
   return {
     versions: versions.filter(({ id }) => !hookKeys.has(id)),
     ...(secrets.length > 0 && { secrets }),
-    ...(startsHook && { startedHooks: true }),
-    ...(job && { startedJob: objectKey(job.ref.id) }),
+    ...(hooks.length > 0 && { startedHooks: true }),
+    ...(jobs[0] && { startedJob: jobs[0] }),
+    ...(tasks.length > 0 && { migrations: tasks.filter(isMigration) }),
   };
 }
 

@@ -4,6 +4,7 @@ import { escapeInvisibleCharacters, truncate } from "../../model/base/text.ts";
 import type { RollbackStatus } from "../documents/incident-status.ts";
 import {
   changedSecretsField,
+  findMigration,
   isGoodRollout,
   type RolloutRecord,
 } from "../documents/rollout-record.ts";
@@ -110,7 +111,7 @@ export function summarizeCommit(
 
 /**
  * Adds changes to the newest rollout. Only the first version change of each object is kept. Once
- * the rollout is good, only `startedHooks` and `startedJob` are updated. A `partial` one ends with the last child that
+ * the rollout is good, only its hooks and Jobs are updated. A `partial` one ends with the last child that
  * joins it, because `end` tells a rollback which of the children's rollouts to keep.
  */
 export function addChanges(
@@ -125,10 +126,10 @@ export function addChanges(
     return text === null ? null : toMaskedLine(text, LENGTHS_MAX.version, mask);
   }
   const addedChanges = isGoodRollout(newest) ? [] : changes;
-  for (const { id, before, after } of addedChanges.flatMap((each) => each.versions)) {
+  for (const { id, before, after, ...rest } of addedChanges.flatMap((each) => each.versions)) {
     if (versions.size >= LISTED_MAX) break;
     if (versions.has(id)) continue;
-    versions.set(id, { id, before: toVersion(before), after: toVersion(after) });
+    versions.set(id, { id, before: toVersion(before), after: toVersion(after), ...rest });
   }
   const startsHooks = !newest.startedHooks && changes.some((each) => each.startedHooks);
   const startedJob = [newest, ...changes].find((each) => each.startedJob)?.startedJob;
@@ -147,9 +148,22 @@ export function addChanges(
     ...changedSecretsField([newest, ...addedChanges]),
     ...(startsHooks && { startedHooks: true }),
     ...(startedJob && { startedJob }),
+    ...mergeMigrations(newest, changes),
     ...(overrodeWindow && { overrodeWindow }),
   };
   return dequal(next, newest) ? records : [next, ...older];
+}
+
+/** A record of an earlier release, which lists none, stays as it is. */
+function mergeMigrations(
+  record: RolloutRecord,
+  changes: readonly RolloutChanges[],
+): Pick<RolloutRecord, "migrations"> {
+  const isUnchanged =
+    findMigration(record) !== undefined || changes.every((each) => !each.migrations);
+  if (record.migrations === undefined && isUnchanged) return {};
+  const ids = [record, ...changes].flatMap((each) => each.migrations ?? findMigration(each) ?? []);
+  return { migrations: [...new Set(ids)].slice(0, LISTED_MAX) };
 }
 
 /** The rollout that a parent began for this commit. */
@@ -176,7 +190,7 @@ export function addPrunes(records: Records, descendantRollouts: Records): Record
       ...removal,
       versions: [...removal.versions, ...added].slice(0, LISTED_MAX),
       ...changedSecretsField([removal, prune]),
-      ...(prune.startedHooks && { startedHooks: true }),
+      ...(prune.startedHooks && { startedHooks: true, ...mergeMigrations(removal, [prune]) }),
     };
     if (!dequal(amended, removal)) next = next.with(next.indexOf(removal), amended);
   }

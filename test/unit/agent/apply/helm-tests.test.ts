@@ -128,7 +128,9 @@ describe("a failed test", () => {
     );
     stack.setStatus(stack.find(SLOW), FAILED);
     expect(await stack.sync(OUT_OF_SYNC)).toEqual([]);
-    expect(stack.reconciler.status.onFailure?.noRollback).toContain("a hook has started");
+    expect(stack.reconciler.status.onFailure?.noRollback).toContain(
+      "Job.batch/shop/post has started",
+    );
   });
 
   test("can be retried, and the rollout then succeeds", async () => {

@@ -72,7 +72,7 @@ test("a stall notification suggests no rollback once a hook has started", async 
   const agent = await runFailingParent(FILES, { gates: { progressDeadline: "20s" } });
   const hook = JSON.stringify(hookJob("migrate", helmHook("pre-upgrade")));
   await agent.pushAndWait({ "apps/web/hook.yaml": hook });
-  expect(lastAdvice(agent)).toMatch(/^push a fix. A rollback may do harm, because a hook/);
+  expect(lastAdvice(agent)).toMatch(/^push a fix. A rollback may do harm, because \S+migrate has/);
 });
 
 test("a stall notification promises no second automatic rollback of the same change", async () => {

@@ -7,6 +7,7 @@ import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFailingParent } from "../../../support/agent/failing-parent.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { stateText } from "../../../support/agent/pins.ts";
+import { argoHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
 
 const FILES = {
   "clusters/prod/own.yaml": configMapText("own", "1"),
@@ -138,13 +139,15 @@ test("the rollback does not wait for the forge, and the pull request opens when 
   expect([agent.pulls().length, agent.statusOf("prod")?.refusals]).toEqual([1, []]);
 });
 
-const HOOK = configMapText("migrate", "1", '{ argocd.argoproj.io/hook: "PreSync" }');
+const HOOK = JSON.stringify(hookJob("migrate", argoHook("Sync")));
 
 test("nothing is rolled back after a hook has started, and the pull request warns of it", async () => {
   const agent = await runFailingParent(FILES, { apply: { preflight: false } });
   await agent.pushAndWait({ ...FAILING_CHANGE, "apps/web/hook.yaml": HOOK });
   expect(agent.statusOf("web")?.rollback).toBeUndefined();
-  expect(agent.statusOf("web")?.onFailure?.noRollback).toMatch(/a hook has started/);
+  expect(agent.statusOf("web")?.onFailure?.noRollback).toMatch(
+    /^Job.batch\/web\/migrate has started/,
+  );
   expect(agent.pulls()).toMatchObject([{ body: expect.stringMatching(/Hooks have run/) }]);
 });
 
@@ -159,7 +162,7 @@ test.each([
     await agent.pushAndWait({ ...FAILING_CHANGE, "apps/web/hook.yaml": HOOK });
     expect(agent.statusOf("web")?.onFailure).toEqual({
       actsAt,
-      noRollback: expect.stringContaining("a hook has started"),
+      noRollback: expect.stringContaining("migrate has started"),
     });
   },
 );

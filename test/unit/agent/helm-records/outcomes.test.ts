@@ -28,7 +28,11 @@ function releaseAt(x: string, spec: JsonObject = {}): Record<string, string> {
   return { "clusters/prod/db.yaml": helmRelease("db", { values: { x }, ...spec }) };
 }
 
-async function runRelease(spec: JsonObject, others: readonly JsonObject[] = TESTS) {
+async function runRelease(
+  spec: JsonObject,
+  others: readonly JsonObject[] = TESTS,
+  parent: JsonObject = {},
+) {
   const otherText = others.map((each) => `\n---\n${JSON.stringify(each)}`).join("");
   const renderer: Renderer = {
     ...CHART_RENDERER,
@@ -49,7 +53,11 @@ async function runRelease(spec: JsonObject, others: readonly JsonObject[] = TEST
   };
   const manager = runFakeManager();
   manager.hooks.renderers = [renderer, ...PLAIN_RENDERERS];
-  const agent = await runParent({ ...FLUX_SOURCES, ...releaseAt("a", spec) }, FLUX_PARENT, manager);
+  const agent = await runParent(
+    { ...FLUX_SOURCES, ...releaseAt("a", spec) },
+    { ...FLUX_PARENT, ...parent },
+    manager,
+  );
   const { objects } = agent.cluster;
   return {
     ...agent,
@@ -88,6 +96,27 @@ test("a HelmRelease whose test fails is rolled back by its remediation", async (
   await agent.end("Complete");
   expect([agent.value(), agent.statusOf(CHILD)?.inSync]).toEqual(["c", true]);
 });
+
+test.each([
+  { declared: "the HelmRelease", spec: TESTED, parent: {}, value: "a" },
+  {
+    declared: "its parent",
+    spec: { test: TESTED.test },
+    parent: { onFailure: { rollback: true } },
+    value: "b",
+  },
+])(
+  "after a migration, a failed release ends at $value if $declared asks for rollbacks",
+  async ({ spec, parent, value }) => {
+    const migrate = hookJob("migrate", helmHook("pre-upgrade"), { tag: "TAG" });
+    const agent = await runRelease(spec, [...TESTS, migrate], parent);
+    await agent.end("Complete");
+    await agent.push(releaseAt("b", spec));
+    await agent.end("Complete", keyFrom("Job.batch/shop/migrate"));
+    await agent.end("Failed");
+    expect(agent.value()).toBe(value);
+  },
+);
 
 test("Helm's record follows a late failure and its recovery, and is not written meanwhile", async () => {
   const agent = await runRelease({}, [JSON.parse(workload("db", "TAG"))]);

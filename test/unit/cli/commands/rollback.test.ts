@@ -9,8 +9,9 @@ import { rollbackDocumentSchema } from "../../../../src/core/report/documents/ro
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
-import { removeRevisions } from "../../../support/agent/pins.ts";
+import { removeRevisions, stateText } from "../../../support/agent/pins.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
+import { rollOut, workload } from "../../../support/agent/workload-parent.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
 import {
   blockerStatus,
@@ -305,3 +306,33 @@ test("a parent's rollback needs --to if the newest commit is invalid in a child"
   await fake.clock.advance(60_000);
   expect((await run("rollback shop --dry-run")).stderr).toContain("was never applied");
 });
+
+test.each([
+  { answer: "y", isStored: true },
+  { answer: "", isStored: false },
+  { answer: undefined, isStored: true },
+])(
+  "a rollback of the image of a workload with a claim warns, and asks at a terminal (answer: $answer)",
+  async ({ answer, isStored }) => {
+    const fake = openFakeStack();
+    const agent = runFakeStack(fake);
+    for (const tag of ["15.8", "16.4"]) {
+      const claims = '"volumeClaimTemplates": [{ "metadata": { "name": "data" } }], "replicas"';
+      fake.source.commit({ "db.yaml": workload("db", tag).replace('"replicas"', claims) });
+      await fake.clock.advance(120_000);
+      rollOut(fake.cluster, fake.cluster.objects.get(keyFrom("StatefulSet.apps/shop/db")) ?? {});
+      await fake.clock.advance(5_000);
+    }
+    await agent.stop();
+    const prompts: string[] = [];
+    async function ask(prompt: string): Promise<string | undefined> {
+      prompts.push(prompt);
+      return answer;
+    }
+    const overrides = answer === undefined ? {} : { ask };
+    const { stdout } = await runFakeCommand(fake, "rollback shop", { overrides });
+    expect(stdout).toContain("the rollback downgrades it from db:16.4 to db:15.8");
+    expect(prompts.join().includes("StatefulSet.apps/shop/db")).toBe(answer !== undefined);
+    expect(stateText(fake.cluster, "shop", "rollback") !== "").toBe(isStored);
+  },
+);

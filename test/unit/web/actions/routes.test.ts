@@ -60,6 +60,26 @@ test("the form of a hot-fix offers only the objects that the user may get", asyn
   expect(form.match(/(?<=<option value=")[^"]+/g)).toEqual(["ConfigMap/shop/web"]);
 });
 
+test.each([
+  ['"volumeClaimTemplates": [{ "metadata": { "name": "data" } }],', true],
+  ["", false],
+])(
+  "the form of a rollback of a StatefulSet with [%s] asks for consent: %s",
+  async (claims, asks) => {
+    const { agent, read } = await openPage(["web", "prod"], { apply: { force: true } });
+    for (const tag of ["15.8", "16.4"]) {
+      await agent.deploy({
+        "web/pg.yaml": workload("pg", tag).replace('"replicas"', `${claims}"replicas"`),
+      });
+    }
+    for (const stack of ["web", "prod"]) {
+      const form = await read(`GET /stacks/${stack}/rollback`);
+      expect(form).toContain('name="plan"');
+      expect(/type="checkbox" required[^>]*>Downgrade/.test(form)).toBe(asks);
+    }
+  },
+);
+
 test("a rollback lists its steps, and the next page follows it, even from an old status", async () => {
   const { agent, read, send } = await openPage();
   for (const tag of ["1.4.0", "1.5.9"]) {
@@ -97,7 +117,8 @@ test("a plan with a warning has no main button", async () => {
   await agent.deploy({ "web/ui.yaml": workload("ui", "1.1.0") });
   expect(await read("GET /stacks/web/rollback")).toContain("button primary");
   await agent.deploy({ "web/ui.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata: [" });
-  expect(await read("GET /stacks/web/rollback")).toMatch(/Warning.*class="button">Roll back/s);
+  const form = await read(`GET /stacks/web/rollback?to=${agent.firstCommit}`);
+  expect(form).toMatch(/Warning.*class="button">Roll back/s);
 });
 
 test("the forms of Resume and Retry have no main button", async () => {
