@@ -116,8 +116,11 @@ test("a plan with a warning has no main button", async () => {
   const { agent, read } = await openPage();
   await agent.deploy({ "web/ui.yaml": workload("ui", "1.1.0") });
   expect(await read("GET /stacks/web/rollback")).toContain("button primary");
-  await agent.deploy({ "web/ui.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata: [" });
-  const form = await read(`GET /stacks/web/rollback?to=${agent.firstCommit}`);
+  const claims = '"volumeClaimTemplates": [{ "metadata": { "name": "data" } }], "replicas"';
+  for (const tag of ["15.8", "16.4"]) {
+    await agent.deploy({ "web/pg.yaml": workload("pg", tag).replace('"replicas"', claims) });
+  }
+  const form = await read("GET /stacks/web/rollback");
   expect(form).toMatch(/Warning.*class="button">Roll back/s);
 });
 
