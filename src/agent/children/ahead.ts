@@ -86,7 +86,7 @@ async function findAhead(
   const rollback =
     requested &&
     (isNewRollback ? { key, ...divide(own, newest, source, given) } : stored?.rollback);
-  if (stored === undefined && isLeaf(own) && isLeaf(newest)) return undefined;
+  if (stored === undefined && [own, newest].every(isLeaf)) return undefined;
   const declarations = replaceDeclarations(newest, new Set(rollback?.pinned), own);
   const newer = [...new Set([...listChangedChildren(own, declarations), ...unread])].toSorted();
   return { newer, ...(rollback && { rollback }), declarations };

@@ -279,7 +279,7 @@ Every day:
                               to do
 
 During an incident:
-  rollback [options] [stack]  return a stack to its last good commit, until a commit changes it
+  rollback [options] [stack]  return a stack to its last good commit, until Git has a fix
   suspend [options] [stack]   suspend a stack: keep watching it, but apply no changes
   resume [options] [stack]    resume a suspended stack, or end its rollback
   hotfix [options] <id>       let manual edits of one object stay live for a while, and propose them

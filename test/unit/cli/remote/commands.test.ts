@@ -10,6 +10,7 @@ import { child } from "../../../support/agent/child-removal.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { stateText } from "../../../support/agent/pins.ts";
+import { storeLease } from "../../../support/agent/stored-lease.ts";
 import { actOnPage } from "../../../support/cli/page-actions.ts";
 import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
 import { openPageRoutes } from "../../../support/web/page-routes.ts";
@@ -32,6 +33,7 @@ async function openTerminal(
     "web/b.yaml": configMap("b", "ConfigMap/db"),
     "web/c.yaml": configMap("c", "ConfigMap/payroll"),
   });
+  storeLease({ ...agent, reconciler: agent.stackOf("prod") });
   const send = await openPageRoutes(agent, ["web", "db", "mail"]);
   const interrupt = new AbortController();
   /** @param onReply Called after each reply. */
