@@ -50,7 +50,7 @@ export const RELEASES: Simulation = {
 };
 
 export const CAUSES: Simulation = {
-  seedCount: suiteSize({ sample: 8, soak: 2000 }),
+  seedCount: suiteSize({ sample: 12, soak: 2000 }),
   play: playCauses,
 };
 

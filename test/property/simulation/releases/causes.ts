@@ -1,7 +1,8 @@
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 import { type Random, seededRandom } from "../random.ts";
 import type { Behavior } from "./pod.ts";
-import type { Wiring } from "./repository.ts";
+import { drawExtras, type Wiring } from "./repository.ts";
+import { SafetyLaws } from "./safety-laws.ts";
 import { ReleaseWorld } from "./world.ts";
 
 /** Longer than the kubelet's longest back-off, `onFailure.after` and a rollout together. */
@@ -16,6 +17,7 @@ const WITHIN_MS = 500_000;
 class CauseScenario {
   readonly world: ReleaseWorld;
   readonly random: Random;
+  readonly #laws: SafetyLaws;
   /** The versions of `api` that the agent has written. */
   readonly #written: number[] = [];
   #isDbDown = false;
@@ -31,12 +33,14 @@ class CauseScenario {
       rateWindowMs: 0,
       replicas: 1,
       wiring: { isDeclared: random.chance(0.6), reads: "volume", isJobHarmless: false, ...wiring },
+      extras: drawExtras(random),
     });
     this.world = world;
+    this.#laws = new SafetyLaws(world);
     world.note(JSON.stringify(world.settings));
     world.onWrite = (part, version) => void (part === "api" && this.#written.push(version));
     world.isBroken = (name) => {
-      if (name === "db") return this.#isDbDown;
+      if (name !== "api") return name === "db" && this.#isDbDown;
       const hasDb = world.deployments.db.pods.some(({ kubelet }) => kubelet.isReady);
       const hasBadSettings = world.versionOf("flags") === this.#badSettings;
       return !hasDb || this.#isPasswordWrong || hasBadSettings;
@@ -44,9 +48,9 @@ class CauseScenario {
   }
 
   /** Installs version 1. An outage soon after that concerns the installation too. */
-  async install(isRecent = this.random.chance(0.3)): Promise<void> {
+  async install(): Promise<void> {
     this.#writePassword();
-    await this.world.wait(isRecent ? 200_000 : 700_000);
+    await this.world.wait(this.random.chance(0.3) ? 200_000 : 700_000);
   }
 
   async release(version: number, behavior: Behavior = {}, migration = 0): Promise<void> {
@@ -131,6 +135,23 @@ class CauseScenario {
     );
   }
 
+  /** Commits that do not change the pods of `api`. */
+  async commitOthers(): Promise<void> {
+    const { random, world } = this;
+    for (let count = 2; count < 5; count += 1) {
+      const key = random.pick(["oven", "oven", "db", "replicas", "shopNote", "readme"]);
+      world.note(`a commit sets ${key} to ${count}`);
+      world.git.commit({ [key]: count });
+      await this.waitWithRestart(random.pick([5_000, 60_000]));
+    }
+  }
+
+  resume(): void {
+    this.world.note("someone resumes");
+    this.#laws.onResume();
+    this.world.resume();
+  }
+
   /** It must also stay once it has recovered, although it was in doubt. */
   async expectGood(): Promise<void> {
     const { world } = this;
@@ -191,13 +212,41 @@ const STORIES = {
       await scenario.expectRollback([1, 2, 1]);
     },
   ],
+  "other commits wait behind a rollback, until a fix or a resume": [
+    {},
+    async (scenario) => {
+      const { random, world } = scenario;
+      await scenario.install();
+      await scenario.release(2, scenario.drawFault());
+      await scenario.expectRollback([1, 2, 1]);
+      await scenario.commitOthers();
+      const isFixed = random.chance(0.5);
+      if (isFixed) await scenario.release(3);
+      else scenario.resume();
+      await scenario.expect(
+        "Progress",
+        [1, 2, 1, isFixed ? 3 : 2],
+        () => world.versionOf("api") > 1 && world.versionOf("db") === world.git.tip.db,
+      );
+    },
+  ],
+  "a client goes back without the database that came with it": [
+    {},
+    async (scenario) => {
+      await scenario.install();
+      scenario.world.git.commit({ db: 2 });
+      await scenario.release(2, scenario.drawFault());
+      await scenario.expectRollback([1, 2, 1]);
+      await scenario.waitWithRestart(60_000);
+    },
+  ],
   "a bad release is judged again after an outage": [
     {},
     async (scenario) => {
-      await scenario.install(false);
+      await scenario.install();
       await scenario.release(2, scenario.drawFault());
       await scenario.world.wait(scenario.random.int(20_000));
-      await scenario.loseDb(scenario.random.pick([20_000, 65_000, 180_000]));
+      await scenario.loseDb();
       await scenario.expectRollback([1, 2, 1]);
     },
   ],
@@ -263,7 +312,7 @@ async function playStory(
   return scenario.world;
 }
 
-/** The stories take turns, so that any eight seeds in a row play all of them. */
+/** The stories take turns, so that any ten seeds in a row play all of them. */
 export async function playCauses(seed: number): ReturnType<typeof playStory> {
   const stories = Object.values(STORIES);
   return playStory(

@@ -10,8 +10,6 @@ export class ReleaseLaws {
   readonly #upAtMs = new Map<string, number>();
   /** The images of which a container has exited. */
   readonly #crashed = new Set<string>();
-  /** The note of a part's stack in Git when the agent last wrote that part. */
-  readonly #noteAtWrite = new Map<Part, number>();
   /** The images that the agent has written, as `name:version`. */
   readonly written = new Set<string>();
 
@@ -31,13 +29,7 @@ export class ReleaseLaws {
   }
 
   isBad(part: Part, version: number): boolean {
-    const { crash, failedStarts, isNeverReady, servesErrors } = this.#world.behaviorOf(
-      part,
-      version,
-    );
-    return (
-      crash !== undefined || failedStarts === Infinity || (isNeverReady ?? servesErrors) === true
-    );
+    return this.#world.isBad(part, version);
   }
 
   /** Evictions may end each pod of an image before its first crash. Then nothing shows that it is bad. */
@@ -52,29 +44,17 @@ export class ReleaseLaws {
     return this.#world.clock.now() - (this.#upAtMs.get(`${part}:${version}`) ?? Infinity);
   }
 
-  /** A commit that changes the stack ends its rollback, even if it still has the bad image. */
-  #checkReturn(part: Part, version: number): void {
-    const image = `${part}:${version}`;
-    const { tip } = this.#world.git;
-    const note = part === "web" ? tip.frontNote : tip.shopNote;
-    const isResumed = version === tip[part] && note !== this.#noteAtWrite.get(part);
-    if (this.written.has(image) && this.isBad(part, version) && !isResumed) {
-      this.#world.report("Last good", `the agent returns to ${image}`);
-    }
-    this.#noteAtWrite.set(part, note);
-    this.written.add(image);
-  }
-
   #checkWrite(part: Part, version: number): void {
     const world = this.#world;
     const image = `${part}:${version}`;
-    this.#checkReturn(part, version);
+    this.written.add(image);
     if (version < world.versionOf(part)) {
       if (!this.mayRollBack) world.report("Blame", `${part} is rolled back to ${version}`);
+      if (this.isBad(part, version)) world.report("Last good", `the agent returns to ${image}`);
       return;
     }
     const { gate } = world.settings;
-    if (gate === "none" || part === "db" || version === 1) return;
+    if (gate === "none" || part === "db" || part === "oven" || version === 1) return;
     const runs = world.versionOf("db");
     // A stack's check holds only dependent stacks.
     const mayFollow =

@@ -4,16 +4,23 @@ import type { CommitRelation } from "../../../../src/ports/source-port.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { FakeSource } from "../../../support/agent/fake-source.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import type { Random } from "../random.ts";
 
 const DB = "Deployment.apps/shop/db";
 
-/** `db`, `api` and `flags` are in the child `shop`, `web` in `front`, and `mail` in `late`. */
+/** `db`, `api`, `oven` and `flags` are in the child `shop`, `web` in `front`, and `mail` in `late`. */
 export type Part = Workload | "flags" | "mail";
-export type Workload = "db" | "api" | "web";
+export type Workload = "db" | "api" | "web" | "oven";
 
-/** What a commit declares. The notes are changes that concern no workload. `pause` is that of `db`. */
+/**
+ * What a commit declares. The notes are changes that concern no workload. `pause` is that of `db`,
+ * `replicas` those of `api` unless 0, and `hook` the version of the hook's image.
+ */
 export type Content = Readonly<
-  Record<Part | "migration" | "readme" | "shopNote" | "frontNote" | "pause", number>
+  Record<
+    Part | "migration" | "readme" | "shopNote" | "frontNote" | "pause" | "replicas" | "hook",
+    number
+  >
 >;
 
 /** How `api` uses `db`, the ConfigMap `flags`, and a Secret and a Service that are not in Git. */
@@ -24,11 +31,26 @@ export interface Wiring {
   readonly isJobHarmless: boolean;
 }
 
+/** What a stack has besides the parts that it releases. */
+export interface Extras {
+  /** The workload `oven`, which needs nothing and which a bot bumps. */
+  readonly hasOven: boolean;
+  /** A hook that runs before each release. It is a migration only if its image changes. */
+  readonly hasHook: boolean;
+  /** A volume claim of `db`. */
+  readonly hasClaim: boolean;
+}
+
+export function drawExtras(random: Random): Extras {
+  return { hasOven: random.chance(0.5), hasHook: random.chance(0.3), hasClaim: random.chance(0.3) };
+}
+
 interface Layout {
   /** Those of the child `shop`. */
   readonly gates: JsonObject;
   readonly parts: readonly Part[];
   readonly wiring?: Wiring | undefined;
+  readonly extras?: Extras | undefined;
 }
 
 export interface Commit {
@@ -66,9 +88,15 @@ function deployment(name: string, version: number, after?: string, wiring?: Wiri
   });
 }
 
-function withPause(manifest: string, paused: boolean): string {
+function withSpec(
+  manifest: string,
+  spec: JsonObject | false,
+  podSpec?: JsonObject | false,
+): string {
   const body = JSON.parse(manifest);
-  return paused ? JSON.stringify({ ...body, spec: { ...body.spec, paused } }) : manifest;
+  Object.assign(body.spec, spec);
+  Object.assign(body.spec.template.spec, podSpec);
+  return JSON.stringify(body);
 }
 
 function wire([container]: readonly JsonObject[], { reads }: Wiring): JsonObject {
@@ -92,21 +120,40 @@ function migration(version: number, isHarmless = false): string {
   return JSON.stringify({ apiVersion: "batch/v1", kind: "Job", metadata, spec });
 }
 
+function hook(version: number): string {
+  const containers = [{ name: "main", image: `example/prepare:${version}.0.0` }];
+  const spec = { template: { spec: { restartPolicy: "Never", containers } } };
+  const metadata = { name: "prepare", annotations: { "argocd.argoproj.io/hook": "PreSync" } };
+  return JSON.stringify({ apiVersion: "batch/v1", kind: "Job", metadata, spec });
+}
+
 function child(name: string, settings: JsonObject = {}): string {
   return stackDocument(name, { source: { path: name }, namespace: "shop", ...settings });
 }
 
-function filesOf(content: Content, { gates, parts, wiring }: Layout): Commit["files"] {
+function filesOf(content: Content, { extras, gates, parts, wiring }: Layout): Commit["files"] {
   const folder = hasChildren(parts) ? "shop" : "prod";
   const after = JSON.stringify(wiring ? {} : { "lockstep.dev/after": DB });
   const api = deployment("api", content.api, wiring?.isDeclared === false ? undefined : DB, wiring);
+  const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "db" } }];
+  const db = withSpec(
+    deployment("db", content.db),
+    content.pause > 0 && { paused: true },
+    extras?.hasClaim && { volumes },
+  );
   const files: readonly (readonly [isPresent: boolean, path: string, text: string])[] = [
     [true, "README.md", `${content.readme}`],
     [hasChildren(parts), "prod/shop.yaml", child("shop", { gates })],
     [parts.includes("web"), "prod/front.yaml", child("front")],
     [parts.includes("mail"), "prod/late.yaml", child("late", { dependsOn: ["shop"] })],
-    [true, `${folder}/db.yaml`, withPause(deployment("db", content.db), content.pause > 0)],
-    [parts.includes("api"), `${folder}/api.yaml`, api],
+    [true, `${folder}/db.yaml`, db],
+    [
+      parts.includes("api"),
+      `${folder}/api.yaml`,
+      withSpec(api, content.replicas > 0 && { replicas: content.replicas }),
+    ],
+    [extras?.hasOven === true, `${folder}/oven.yaml`, deployment("oven", content.oven)],
+    [extras?.hasHook === true, `${folder}/hook.yaml`, hook(content.hook)],
     [
       content.migration > 0,
       `${folder}/job.yaml`,
@@ -144,7 +191,7 @@ export class Repository {
   }
 
   get tip(): Content {
-    const first = { db: 1, api: 1, web: 1, flags: 1, mail: 1 };
+    const first = { db: 1, api: 1, web: 1, oven: 1, flags: 1, mail: 1, hook: 1 };
     return (
       this.commits.at(-1)?.content ?? {
         ...first,
@@ -153,6 +200,7 @@ export class Repository {
         shopNote: 0,
         frontNote: 0,
         pause: 0,
+        replicas: 0,
       }
     );
   }

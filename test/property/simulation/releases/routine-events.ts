@@ -5,15 +5,27 @@ import type { Behavior } from "./pod.ts";
 import { isWorkload } from "./repository.ts";
 import { CHECK_EVERY_MS, PROMOTE_AFTER_MS, type ReleaseWorld, STABLE_FOR_MS } from "./world.ts";
 
-export const EVENTS = ["evict", "scale", "crash", "outage", "commit", "stop", "kill"] as const;
+export const EVENTS = [
+  "evict",
+  "scale",
+  "crash",
+  "outage",
+  "commit",
+  "bump",
+  "stop",
+  "kill",
+] as const;
 
 const LEASE_MS = 15_000;
+/** How long a container must stay up after two restarts. */
+const RECOVERY_MS = 60_000;
 /** The longest that one crash may pause the healthy time. */
 const CRASH_PAUSE_MS = 600_000;
 
-/** How long a good pod takes from its first start until it is ready and has replaced another. */
+/** How long a good pod takes from its first start until it counts as ready and has replaced another. */
 export function startTimeMs({ failedStarts = 0 }: Behavior): number {
-  return 4_000 + (failedStarts > 2 ? 33_000 : failedStarts * 6_000);
+  const recoveryMs = failedStarts >= 2 ? RECOVERY_MS : 0;
+  return 4_000 + (failedStarts > 2 ? 33_000 : failedStarts * 6_000) + recoveryMs;
 }
 
 /** What happens in any cluster, and says nothing about a release. */
@@ -52,15 +64,15 @@ export class RoutineEvents {
         return await this.#losePrometheus(lengthMs);
       case "commit":
         return this.#commit();
+      case "bump":
+        return this.#bump();
       case "stop":
       case "kill":
         return await this.#restart(event, lengthMs);
     }
   }
 
-  #crash({ name, pods, version }: SimDeployment): number {
-    // The first version would look like a bad one that is replaced before its third crash, and none is earlier.
-    if (version === 1 && this.#world.git.tip[name] > 1) return 0;
+  #crash({ name, pods }: SimDeployment): number {
     const pod = pods.find(({ isTerminating, kubelet }) => kubelet.isReady && !isTerminating);
     if (pod?.kubelet.exits !== 0 || !this.#takeOnce(name)) return 0;
     pod.kubelet.crash();
@@ -84,6 +96,13 @@ export class RoutineEvents {
     this.#world.note(`  of ${note}`);
     git.commit({ [note]: git.commits.length });
     return note === "readme" ? 0 : PROMOTE_AFTER_MS;
+  }
+
+  #bump(): number {
+    const { git, settings } = this.#world;
+    if (!settings.extras?.hasOven || !this.#takeOnce("bump")) return 0;
+    git.commit({ oven: git.tip.oven + 1 });
+    return startTimeMs({}) + STABLE_FOR_MS + PROMOTE_AFTER_MS;
   }
 
   async #restart(how: "stop" | "kill", shortMs: number): Promise<number> {

@@ -1,14 +1,17 @@
 import { type Random, seededRandom } from "../random.ts";
 import { ReleaseLaws } from "./laws.ts";
 import type { Behavior } from "./pod.ts";
-import { isWorkload, type Part, type Workload } from "./repository.ts";
+import { type Content, drawExtras, isWorkload, type Part, type Workload } from "./repository.ts";
 import { EVENTS, RoutineEvents, startTimeMs } from "./routine-events.ts";
+import { SafetyLaws } from "./safety-laws.ts";
 import { PROMOTE_AFTER_MS, ReleaseWorld, STABLE_FOR_MS } from "./world.ts";
 
 /** For the old pods to go, and for the next run of the check. */
 const SLACK_MS = 20_000;
 /** The longest that a rollback or a promotion may take, while routine events go on. */
 const DEADLINE_MS = 1_500_000;
+/** Longer than a rollback takes without routine events. */
+const STAYS_MS = 400_000;
 const CRASHES = ["late-crash", "out-of-memory", "liveness-kill"] as const;
 
 const PLANS = [
@@ -23,10 +26,12 @@ const PLANS = [
   "bad good",
   "bad bad",
   "good bad",
+  "migration",
 ] as const;
 
 class ReleaseScenario {
   readonly world: ReleaseWorld;
+  readonly safety: SafetyLaws;
   readonly #random: Random;
   readonly #laws: ReleaseLaws;
   readonly #workloads: readonly [Workload, ...Workload[]];
@@ -44,8 +49,10 @@ class ReleaseScenario {
       parts,
       rateWindowMs: random.pick([0, 60_000]),
       replicas: seed % 11 === 3 ? 2 : 1,
+      extras: drawExtras(random),
     });
     this.#laws = new ReleaseLaws(this.world);
+    this.safety = new SafetyLaws(this.world);
     this.#events = new RoutineEvents(this.world, random);
     this.world.note(JSON.stringify(this.world.settings));
   }
@@ -56,7 +63,8 @@ class ReleaseScenario {
     const plan = this.#random.pick(PLANS);
     for (const step of plan.split(" ")) {
       if (world.violations.length > 0) return;
-      await (step === "good" ? this.#releaseGood() : this.#releaseBad());
+      if (step === "migration") await this.#releaseWithMigration();
+      else await (step === "good" ? this.#releaseGood() : this.#releaseBad());
     }
   }
 
@@ -91,6 +99,16 @@ class ReleaseScenario {
     this.#laws.mayRollBack = true;
     let version = this.#release(culprit, behavior, world.settings.parts);
     const deployment = world.deployments[culprit];
+    // A check of the whole stack does not show that `db` is at fault, so it keeps its image for its data.
+    if (
+      gate === "stack" &&
+      behavior.servesErrors &&
+      culprit === "db" &&
+      world.settings.extras?.hasClaim
+    ) {
+      await world.wait(STAYS_MS);
+      return;
+    }
     if (behavior.crash !== undefined && this.#random.chance(0.2)) {
       // A fix that is no better arrives between the failure and the rollback.
       await world.wait(DEADLINE_MS, () => deployment.pods.some(({ kubelet }) => kubelet.exits > 2));
@@ -101,8 +119,26 @@ class ReleaseScenario {
       const wasWritten = this.#laws.written.has(`${culprit}:${version}`);
       return wasWritten && !this.#laws.isBad(culprit, deployment.version) && deployment.isUp;
     }, DEADLINE_MS);
-    if (isBack) await world.wait(this.#random.pick([5_000, 5_000, 70_000]));
+    if (isBack) await this.#commitDuringRollback();
     else world.report("Rollback", `${culprit}:${version} is not taken back`);
+  }
+
+  /** Others go on committing, and know nothing of the rollback. */
+  async #commitDuringRollback(): Promise<void> {
+    this.#events.beginRelease();
+    for (let count = this.#random.int(3); count >= 0; count -= 1) {
+      await this.world.wait(this.#random.pick([5_000, 5_000, 70_000]));
+      if (count > 0) await this.#events.play(this.#random.pick(["commit", "bump", "bump", "kill"]));
+    }
+  }
+
+  /** The bad release stays. The laws check that nothing goes back. */
+  async #releaseWithMigration(): Promise<void> {
+    const { extras, parts } = this.world.settings;
+    this.#laws.mayRollBack = true;
+    this.#release("db", this.#drawFault(), parts, extras?.hasHook ? { hook: 2 } : { migration: 1 });
+    const endMs = this.world.clock.now() + STAYS_MS;
+    await this.#disturbUntil(() => this.world.clock.now() >= endMs, STAYS_MS);
   }
 
   #drawFault(): Behavior {
@@ -123,13 +159,18 @@ class ReleaseScenario {
     };
   }
 
-  #release(name: string, behavior: Behavior, parts: readonly string[]): number {
+  #release(
+    name: string,
+    behavior: Behavior,
+    parts: readonly string[],
+    more: Partial<Content> = {},
+  ): number {
     this.#version += 1;
     const version = this.#version;
     this.#events.beginRelease();
     this.world.note(`release ${version} of ${parts.join()}; ${name}: ${JSON.stringify(behavior)}`);
     this.world.behaviors.set(`${name}:${version}`, behavior);
-    this.world.git.commit(Object.fromEntries(parts.map((part) => [part, version])));
+    this.world.git.commit({ ...Object.fromEntries(parts.map((part) => [part, version])), ...more });
     return version;
   }
 

@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import { type JsonObject, numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
 import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import type { CheckResponse } from "../../../../src/core/release/checks/response.ts";
@@ -9,7 +9,7 @@ import { FakeExternal, series } from "../../../support/agent/fake-external.ts";
 import { FakeLeases } from "../../../support/agent/fake-leases.ts";
 import type { FakeSource } from "../../../support/agent/fake-source.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
-import { withStatus } from "../../../support/agent/server-side-apply.ts";
+import { editObject, withStatus } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 import { type AgentProcess, startProcess } from "../family/agent-process.ts";
 import { FamilyCluster, stateKeyOf, withTimes } from "../family/cluster.ts";
@@ -20,6 +20,7 @@ import { SimDeployment } from "./deployment.ts";
 import type { Behavior } from "./pod.ts";
 import {
   type Commit,
+  type Extras,
   hasChildren,
   isWorkload,
   type Part,
@@ -33,6 +34,7 @@ import {
 export const STABLE_FOR_MS = 40_000;
 export const PROMOTE_AFTER_MS = 60_000;
 export const CHECK_EVERY_MS = 15_000;
+export const PROGRESS_DEADLINE_MS = 120_000;
 
 const REQUEST_MS_MAX = 20;
 const JOB_MS = 3_000;
@@ -46,6 +48,7 @@ export interface ReleaseSettings {
   readonly replicas: number;
   readonly parts: readonly Part[];
   readonly wiring?: Wiring;
+  readonly extras?: Extras;
 }
 
 interface Replica extends AgentProcess {
@@ -68,6 +71,8 @@ export class ReleaseWorld {
   outage: CheckResponse | undefined;
   /** Called before the agent changes the version of a part. */
   onWrite: (part: Part, version: number) => void = () => undefined;
+  /** Called before each write of the agent, with the part if that changes its version. */
+  onAnyWrite: (part: Part | undefined, after: JsonObject | undefined) => void = () => undefined;
   onPromoted: (commit: Commit) => void = () => undefined;
   /** Whether something keeps the containers of a Deployment from starting. */
   isBroken: (name: string) => boolean = () => false;
@@ -90,6 +95,7 @@ export class ReleaseWorld {
       db: new SimDeployment("db", this),
       api: new SimDeployment("api", this),
       web: new SimDeployment("web", this),
+      oven: new SimDeployment("oven", this),
     };
     this.startAgents();
   }
@@ -159,6 +165,25 @@ export class ReleaseWorld {
     return this.behaviors.get(`${name}:${version}`) ?? {};
   }
 
+  isBad(part: Part, version: number): boolean {
+    const { crash, failedStarts, isNeverReady, readyForMs, servesErrors } = this.behaviorOf(
+      part,
+      version,
+    );
+    return (
+      (crash ?? readyForMs) !== undefined ||
+      failedStarts === Infinity ||
+      (isNeverReady ?? servesErrors) === true
+    );
+  }
+
+  /** Ends the rollback of `prod`, as `lockstep resume` does. */
+  resume(): void {
+    const key = stateKeyOf("prod");
+    this.store(key, editObject(this.read(key) ?? {}, "lockstep", { data: { rollback: "" } }));
+    for (const { connection } of this.#replicas.values()) connection.deliver(key);
+  }
+
   versionOf(part: Part): number {
     return versionOf(this.read(this.#keyOf(part)));
   }
@@ -211,14 +236,19 @@ export class ReleaseWorld {
   }
 
   #write(key: ObjectKey, after: JsonObject | undefined): void {
-    const part = this.settings.parts.find((each) => this.#keyOf(each) === key);
+    const part = [...this.settings.parts, "oven" as const].find(
+      (each) => this.#keyOf(each) === key,
+    );
     const isChange = part !== undefined && versionOf(after) !== this.versionOf(part);
+    const isScaled =
+      numberAt(after, "spec", "replicas") !== numberAt(this.read(key), "spec", "replicas");
+    this.onAnyWrite(isChange ? part : undefined, after);
     if (isChange) {
       this.note(`  the agent writes ${part} ${versionOf(after)}`);
       this.onWrite(part, versionOf(after));
     }
     this.store(key, after && withTimes(after, this.clock.now()));
-    if (isChange && isWorkload(part)) this.deployments[part].onSpecChanged();
+    if (part && isWorkload(part) && (isChange || isScaled)) this.deployments[part].onSpecChanged();
     if (after?.["kind"] === "Job") this.clock.after(JOB_MS, () => this.#complete(key));
   }
 
@@ -269,7 +299,7 @@ export class ReleaseWorld {
 }
 
 function gatesOf({ gate }: ReleaseSettings): JsonObject {
-  const progressDeadline = "2m";
+  const progressDeadline = `${PROGRESS_DEADLINE_MS / 1_000}s`;
   if (gate === "none") return { progressDeadline };
   const check = {
     name: "errors",
