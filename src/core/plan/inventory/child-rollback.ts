@@ -3,7 +3,6 @@ import {
   isGoodRollout,
   type RolloutRecord,
 } from "../../report/documents/rollout-record.ts";
-import type { HistoryAtTarget } from "../../target/facts.ts";
 import { findLastGood } from "./rollout-history.ts";
 import type { StoredRollback } from "./stored-rollback.ts";
 
@@ -80,7 +79,10 @@ export function findChildTarget(
  */
 export function hasWorkedSinceTarget(
   records: readonly RolloutRecord[],
-  { kept: [target], undone: [newest] }: HistoryAtTarget,
+  {
+    kept: [target],
+    undone: [newest],
+  }: Readonly<Record<"kept" | "undone", readonly RolloutRecord[]>>,
 ): boolean {
   if (target === undefined) return false;
   return records.some(
