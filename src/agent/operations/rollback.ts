@@ -10,7 +10,6 @@ import { parseRollback, type StoredRollback } from "../../core/plan/inventory/st
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import { readTreeHistory } from "../../core/plan/inventory/tree-history.ts";
 import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
-import type { ChildrenStatus } from "../../core/report/documents/children-status.ts";
 import type { RollbackDocument } from "../../core/report/documents/rollback-document.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -159,7 +158,7 @@ async function withUnfinishedDescendants(
 
 async function readUnfinished(
   { setup }: Reconciler,
-  notInSync: ChildrenStatus["notInSync"],
+  notInSync: NonNullable<StackStatus["children"]>["notInSync"],
 ): Promise<readonly { readonly child: StackStatus; readonly isBack: boolean }[]> {
   // `below` names a child's descendants that are not in sync.
   const refs = notInSync
