@@ -1,7 +1,11 @@
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
-import { findLastGood, ROLLOUTS_MAX } from "../../core/plan/inventory/rollout-history.ts";
-import { readTreeHistory } from "../../core/plan/inventory/tree-history.ts";
+import {
+  findLastGood,
+  parseRollouts,
+  ROLLOUTS_MAX,
+} from "../../core/plan/inventory/rollout-history.ts";
+import { withChildrenOnly } from "../../core/plan/inventory/tree-history.ts";
 import { parseActions } from "../../core/report/documents/actions.ts";
 import type { ListedRollout, StackHistory } from "../../core/report/documents/history-document.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
@@ -33,10 +37,11 @@ export async function readHistory(
 ): Promise<StackHistory> {
   const { config, stacks } = setup;
   const { content } = await state.read();
-  const stored = readTreeHistory(content);
+  const stored = parseRollouts(content.rollouts);
   const actions = parseActions(content.actions);
   const { records: older, ...incompleteness } = await readOlder(setup, stored, request);
-  const records = older.length === 0 ? stored : mergeRollouts([...older, ...stored]);
+  const own = older.length === 0 ? stored : mergeRollouts([...older, ...stored]);
+  const records = withChildrenOnly(own, content.childRollouts);
   const links = linksOf(config, stacks.current.get(rootNameOf(config)) ?? config);
   function withLinks(record: RolloutRecord, index: number): ListedRollout {
     const url = commitUrl(links, record.commit);

@@ -46,7 +46,9 @@ const ROLLOUTS_MAX = 10;
 type Rollouts = Pick<ChildRollout, "children" | "records">;
 
 interface Context extends Pick<PublisherContext, "setup" | "currentStatus" | "errors"> {
-  readonly rollouts: Rollouts;
+  readonly rollouts: Rollouts & {
+    withEarlierOfChildren(records: Rollouts["records"]): Rollouts["records"];
+  };
   readonly source: { readonly isTipForChildren: boolean };
 }
 
@@ -162,7 +164,8 @@ export class CommitStatusPublisher {
       if (failedLate === true) this.#track(commit);
     }
     const lengthMax = forge.limits.description;
-    const changed = findChangedDescendants(children, [status.revision], records);
+    const history = this.#context.rollouts.withEarlierOfChildren(records);
+    const changed = findChangedDescendants(children, [status.revision], history);
     const ofChildren = this.#context.source.isTipForChildren
       ? describeCommitOfChildren(status, lengthMax, rollouts)
       : undefined;

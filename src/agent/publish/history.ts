@@ -21,7 +21,7 @@ const BATCH_MAX = UNREPORTED_MAX / 5;
 
 export interface HistoryContext extends Omit<PublisherContext, "currentStatus" | "state"> {
   readonly state: Pick<StateStore, "current" | "write">;
-  readonly rollouts: { readonly treeRecords: readonly RolloutRecord[] };
+  readonly rollouts: { readonly records: readonly RolloutRecord[] };
 }
 
 export function openHistoryBranch({ clusterName, config, mask, ports }: StackSetup): HistoryBranch {
@@ -85,7 +85,7 @@ export class HistoryPublisher {
   get #unreportedCount(): number {
     const { rollouts, setup, state } = this.#context;
     if (setup.config.reports.history !== true) return 0;
-    return countUnreported(rollouts.treeRecords, state.current?.content.reportedRollouts);
+    return countUnreported(rollouts.records, state.current?.content.reportedRollouts);
   }
 
   #start(): void {
@@ -101,7 +101,7 @@ export class HistoryPublisher {
   async #deliver(): Promise<void> {
     const { errors, rollouts, setup, state } = this.#context;
     const { config, ports, stacks } = setup;
-    const records = rollouts.treeRecords;
+    const { records } = rollouts;
     try {
       const links = linksOf(config, stacks.current.get(rootNameOf(config)) ?? config);
       const branch = openHistoryBranch(setup);

@@ -1,6 +1,6 @@
 import { listRelocatedChildren } from "../../core/config/children/newest-declarations.ts";
 import { serializeRollouts } from "../../core/plan/inventory/rollout-history.ts";
-import { findOwnRollout } from "../../core/plan/inventory/tree-history.ts";
+import { findOwnRollout, indexOfRollout } from "../../core/plan/inventory/tree-history.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import {
   type ChildRollout,
@@ -67,8 +67,8 @@ export class ChildrenOnlyRecorder {
     const [begun] = await this.#history.begin(history, origin);
     await this.#deps.state.write(() => {
       const latest = this.#history.history();
-      const isStillNext = begun !== undefined && begun.number > (latest[0]?.number ?? 0);
-      return isStillNext ? { childRollouts: serialize([begun, ...latest]) } : {};
+      if (begun === undefined || indexOfRollout(latest, newest) !== 0) return {};
+      return { childRollouts: serialize([{ ...begun, number: newest.number }, ...latest]) };
     });
   }
 

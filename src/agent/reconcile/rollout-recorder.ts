@@ -9,7 +9,7 @@ import {
 } from "../../core/plan/inventory/rollout-history.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
-import { findNextNumber, withChildrenOnly } from "../../core/plan/inventory/tree-history.ts";
+import { withChildrenOnly } from "../../core/plan/inventory/tree-history.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import {
@@ -119,15 +119,10 @@ export class RolloutRecorder {
     this.namedChanges = new NamedChanges(deps, () => this.records);
     this.#observer = new RolloutObserver(deps, () => this.records[0]);
     this.#childrenOnly = new ChildrenOnlyRecorder(deps, {
-      history: () => this.treeRecords,
+      history: () => withChildrenOnly(this.records, deps.state.current?.content.childRollouts),
       begin: async (history, origin) => this.#beginAfterAncestors(history, origin),
       mask: this.#mask,
     });
-  }
-
-  /** `records`, with the rollouts that only the children ran. */
-  get treeRecords(): Records {
-    return withChildrenOnly(this.records, this.#deps.state.current?.content.childRollouts);
   }
 
   get children(): readonly ChildRollout[] {
@@ -143,6 +138,14 @@ export class RolloutRecorder {
     this.#lastRecords =
       unstored?.base === (current.content.rollouts ?? "") ? unstored.records : rollouts;
     return this.#lastRecords;
+  }
+
+  /** Adds what only the children ran before the newest rollout, and is thus no part of it. */
+  withEarlierOfChildren(records: Records): Records {
+    const history = withChildrenOnly(records, this.#deps.state.current?.content.childRollouts);
+    return history === records
+      ? records
+      : history.slice(history.findIndex((each) => each === records[0]));
   }
 
   /** The serialized history to write: the one in `stored`, plus any outcome not stored yet. */
@@ -200,12 +203,13 @@ export class RolloutRecorder {
     const currentRecords = beginsRollout
       ? await this.#beginAfterAncestors(records, origin)
       : records;
+    const history = this.withEarlierOfChildren(currentRecords);
     return addChanges(
       currentRecords,
       [
         ...ownChanges,
-        ...findChildChanges(children, currentRecords),
-        ...findLateChildChanges(children, currentRecords),
+        ...findChildChanges(children, history),
+        ...findLateChildChanges(children, history),
       ],
       this.#mask,
     );
@@ -322,7 +326,10 @@ export class RolloutRecorder {
     }
     const own = assessProgress(status, results, (each) => weighForRollout(each, records[0]?.watch));
     const family = { children: listChildren(), records };
-    const progress = assessFamilyProgress(this.#withFirstFailure(own, records), status, family);
+    const progress = assessFamilyProgress(this.#withFirstFailure(own, records), status, {
+      ...family,
+      records: this.withEarlierOfChildren(records),
+    });
     const recordsToEnd = await this.#findRecordsToEnd(family, snapshot, progress);
     if (recordsToEnd === undefined) return { records, progress: undefined };
     if (progress.isDone) this.#rolledOutCommit = status.revision;
@@ -455,7 +462,7 @@ export class RolloutRecorder {
     const [newest] = this.records;
     if (origin.trigger !== "rollback") return false;
     const { span, to } = parseRollback(this.#deps.state.current?.content.rollback) ?? {};
-    const isRecorded = newest?.trigger === "rollback" && newest.number > (span?.from ?? 0);
+    const isRecorded = newest?.trigger === "rollback" && newest.number > (span?.from.number ?? 0);
     return to === origin.commit && !(isRecorded && isRolloutOf(newest, origin));
   }
 
@@ -481,8 +488,7 @@ export class RolloutRecorder {
           });
     const rollback = origin.trigger === "rollback" ? source.target.pin.rollback : undefined;
     const change = await this.namedChanges.describeRollout(origin);
-    const number = findNextNumber(this.treeRecords, origin.commit);
-    const details = { ...origin, ...change, ...this.#childrenOnly.describeMoves(), number };
+    const details = { ...origin, ...change, ...this.#childrenOnly.describeMoves() };
     const begun = beginRollout(
       records,
       { ...details, message, author, rollback, now: this.#now },
@@ -498,11 +504,8 @@ export class RolloutRecorder {
   #serialize(records: Records): string {
     const { setup, state } = this.#deps;
     if (setup.config.reports.history !== true) return serializeRollouts(records);
-    const { childRollouts, reportedRollouts } = state.current?.content ?? {};
-    return serializeRollouts(
-      records,
-      countUnreported(withChildrenOnly(records, childRollouts), reportedRollouts),
-    );
+    const reportedRollouts = state.current?.content.reportedRollouts;
+    return serializeRollouts(records, countUnreported(records, reportedRollouts));
   }
 
   get #location(): NonNullable<RolloutRecord["location"]> {

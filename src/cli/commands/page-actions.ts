@@ -224,7 +224,10 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
     if (denial !== undefined) return denial;
     const text = renderPreview(preview, { nowMs: context.now(), palette: PLAIN });
     if (choice.kind !== "chosen") return refuse(text);
-    const rollouts = [choice.target, ...choice.undone].map(({ number }) => number);
+    const rollouts = [choice.target, ...choice.undone].map(({ commit, number }) => [
+      number,
+      commit,
+    ]);
     const content = [
       rollouts,
       preview.plan?.tip,

@@ -113,7 +113,7 @@ function listTable({ lastGood, rollouts }: StackHistory): readonly Line[] {
 
 function cellsOf(rollout: ListedRollout): readonly string[] {
   return [
-    String(rollout.number),
+    rollout.childrenOnly === true ? "" : String(rollout.number),
     new Date(rollout.start).toISOString().slice(0, 16).replace("T", " "),
     describeOutcome(rollout),
     describeDuration(rollout),

@@ -1,5 +1,5 @@
 import type { StoredRollback } from "../plan/inventory/stored-rollback.ts";
-import { withChildrenOnly } from "../plan/inventory/tree-history.ts";
+import { indexOfRollout, withChildrenOnly } from "../plan/inventory/tree-history.ts";
 import type { RollbackStatus } from "../report/documents/incident-status.ts";
 import type { RolloutRecord } from "../report/documents/rollout-record.ts";
 import type { ActivationFacts, HistoryAtTarget, PinForChildren, WindowDecision } from "./facts.ts";
@@ -100,11 +100,10 @@ function splitAtTarget(
   commit: string | undefined,
 ): HistoryAtTarget | undefined {
   if (rollback?.span !== undefined) {
-    const { from, to } = rollback.span;
     const history = withChildrenOnly(rollouts, childRollouts);
-    const undone = history.filter(({ number }) => number > to && number <= from);
-    const kept = history.filter(({ number }) => number <= to);
-    return kept[0]?.number === to ? { undone, kept } : undefined;
+    const from = Math.max(0, indexOfRollout(history, rollback.span.from));
+    const to = indexOfRollout(history, rollback.span.to);
+    return to < 0 ? undefined : { undone: history.slice(from, to), kept: history.slice(to) };
   }
   // The newest records may be those of this rollback.
   const first = rollouts.findIndex((each) => each.commit !== commit || each.trigger !== "rollback");

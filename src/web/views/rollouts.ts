@@ -73,9 +73,9 @@ export function renderRollouts(context: StackContext): PageNode {
   const lastGood = findLastGood(records);
   const entries = records.map((record, index) => {
     // The history may have gaps, because good rollouts are kept longer than others. An adjacent
-    // record is the next or previous rollout only if its number is consecutive.
+    // record is the next or previous rollout only if no number lies between them.
     const [next, previous] = [-1, 1].map((offset) =>
-      records[index + offset]?.number === record.number - offset
+      Math.abs((records[index + offset]?.number ?? Infinity) - record.number) <= 1
         ? records[index + offset]
         : undefined,
     );

@@ -1,3 +1,4 @@
+import { dequal } from "dequal";
 import { quoted, shortCommit } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
 import { nameRollout, recordedCommit } from "../../report/documents/named-commit.ts";
@@ -9,7 +10,7 @@ import {
 import { findLastGood, type Revision } from "./rollout-history.ts";
 import type { StoredState } from "./state-config-map.ts";
 import { parseRollback, type StoredRollback } from "./stored-rollback.ts";
-import { findOwnRollout } from "./tree-history.ts";
+import { findOwnRollout, indexOfRollout, type RolloutId } from "./tree-history.ts";
 
 export interface RollbackRequest {
   readonly stack: string;
@@ -98,13 +99,13 @@ type Ends = Pick<StoredRollback, "from" | "fromInputs" | "span" | "to" | "toInpu
 /** Whether a parent's children have rolled out a commit since its rollback began. */
 function haveChildrenReleased(records: readonly RolloutRecord[], { span }: Ends): boolean {
   const [newest] = records;
-  if (newest?.childrenOnly !== true || newest.number === span?.from) return false;
+  if (newest?.childrenOnly !== true || indexOfRollout(records, span?.from) === 0) return false;
   return findOwnRollout(records, newest).trigger === "rollback";
 }
 
 function haveSameTarget(next: Ends, current: Ends, isBack: boolean): boolean {
   const { from, to } = next.span ?? {};
-  const isSameSpan = from === to || (isBack && to === current.span?.to);
+  const isSameSpan = dequal(from, to) || (isBack && dequal(to, current.span?.to));
   return isSameSpan && next.to === current.to && next.toInputs === current.toInputs;
 }
 
@@ -123,9 +124,7 @@ export function findEnds(
   >,
   current?: Ends,
 ): Ends {
-  const [fromRecord, toRecord] = [from, target].map((end) =>
-    records.find(({ number }) => number === end.number),
-  );
+  const [fromRecord, toRecord] = [from, target].map((end) => records[indexOfRollout(records, end)]);
   const to = toRecord ? findOwnRollout(records, toRecord) : target;
   const ownFrom = fromRecord ? findOwnRollout(records, fromRecord) : from;
   const undone = current ? revisionOf(current.from, current.fromInputs) : ownFrom;
@@ -136,8 +135,12 @@ export function findEnds(
     from: undone.commit,
     ...(to.inputs !== undefined && { toInputs: to.inputs }),
     ...(undone.inputs !== undefined && { fromInputs: undone.inputs }),
-    ...(newest && toRecord && { span: { from: newest.number, to: toRecord.number } }),
+    ...(newest && toRecord && { span: { from: idOf(newest), to: idOf(toRecord) } }),
   };
+}
+
+function idOf({ commit, number }: RolloutRecord): RolloutId {
+  return { number, commit };
 }
 
 /**
@@ -150,7 +153,7 @@ export function storeRollback(
   state: Pick<StoredState, "keptRollbacks" | "rollback">,
 ): Pick<StoredState, "keptRollbacks" | "rollback"> {
   const { since = "" } = parseRollback(state.rollback) ?? {};
-  const { start = "" } = records.find(({ number }) => number === rollback.span?.to) ?? {};
+  const { start = "" } = records[indexOfRollout(records, rollback.span?.to)] ?? {};
   const isKept = since !== rollback.since && Date.parse(since) <= Date.parse(start);
   return {
     rollback: JSON.stringify(rollback),

@@ -24,15 +24,17 @@ const baselineSchema = z.object({
 });
 export type InputsBaseline = Readonly<z.output<typeof baselineSchema>>;
 
+const rolloutIdSchema = z.object({ number: z.int(), commit: z.string() });
+
 const storedRollbackSchema = rollbackSchema.omit({ toChange: true, fromChange: true }).extend({
   /** The ids of the inputs with which the commits `to` and `from` were rolled out. */
   toInputs: z.string().exactOptional(),
   fromInputs: z.string().exactOptional(),
   /**
-   * The numbers of the newest undone rollout and of the target, if only children ran one of those or one in
+   * The newest undone rollout and the target, if only children ran one of those or one in
    * between. `to` and `from` are the revisions that the stack itself ran then.
    */
-  span: z.object({ from: z.int(), to: z.int() }).exactOptional(),
+  span: z.object({ from: rolloutIdSchema, to: rolloutIdSchema }).exactOptional(),
   /** The stack whose automatic rollback waited for this one. This rollback ends when that one does. */
   follows: z.string().exactOptional(),
   /**

@@ -1,23 +1,31 @@
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
-import { parseRollouts, ROLLOUTS_MAX } from "./rollout-history.ts";
+import { parseRollouts } from "./rollout-history.ts";
 import type { StoredState } from "./state-config-map.ts";
 
 type Records = readonly RolloutRecord[];
 
 type StoredHistory = Pick<StoredState, "rollouts" | "childRollouts">;
 
+/** Identifies a rollout of a tree. One that only children ran has the number of their parent's. */
+export type RolloutId = Pick<RolloutRecord, "commit" | "number">;
+
 /**
  * A stack's rollouts with those that only its children ran, newest first. The two are stored apart, because
- * the stack's own newest rollout says which revision it runs. Its own replaces one with the same number.
+ * the stack's own newest rollout says which revision it runs.
  */
 export function withChildrenOnly(own: Records, childRollouts: string | undefined): Records {
   if (!childRollouts) return own;
-  const numbers = new Set(own.map(({ number }) => number));
-  const forgotten = (own[0]?.number ?? 0) - ROLLOUTS_MAX;
-  const others = parseRollouts(childRollouts).filter(
-    ({ number }) => number > forgotten && !numbers.has(number),
-  );
-  return [...own, ...others].toSorted((a, b) => b.number - a.number);
+  const others = parseRollouts(childRollouts);
+  return own.flatMap((record, index) => {
+    const during = others.filter(({ number }) => number === record.number);
+    // A parent that catches up takes over its children's rollout.
+    const isTakenOver = during[0]?.commit === own[index - 1]?.commit;
+    return [...during.slice(Number(isTakenOver)), record];
+  });
+}
+
+export function indexOfRollout(history: Records, id: Partial<RolloutId> | undefined): number {
+  return history.findIndex(({ commit, number }) => number === id?.number && commit === id.commit);
 }
 
 export function readTreeHistory({ childRollouts, rollouts }: StoredHistory): Records {
@@ -34,12 +42,5 @@ export function formatTreeHistory(state: StoredHistory): string {
 
 /** The rollout whose revision the stack itself ran during `rollout`. */
 export function findOwnRollout(history: Records, rollout: RolloutRecord): RolloutRecord {
-  const earlier = history.slice(history.indexOf(rollout));
-  return earlier.find(({ childrenOnly }) => childrenOnly !== true) ?? rollout;
-}
-
-/** The number of a rollout that begins now. A parent that catches up takes over its children's rollout. */
-export function findNextNumber([newest]: Records, commit: string): number {
-  if (newest === undefined) return 1;
-  return newest.childrenOnly && newest.commit === commit ? newest.number : newest.number + 1;
+  return history.find((each) => each.number === rollout.number && !each.childrenOnly) ?? rollout;
 }

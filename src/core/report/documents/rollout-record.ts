@@ -41,7 +41,10 @@ export const rolloutRecordSchema = z.object({
   outcome: z.enum(["in-progress", "succeeded", "failed", "superseded"]),
   /** It succeeded for the stacks that it changes, but the parent or another child is not rolled out. */
   partial: z.literal(true).exactOptional(),
-  /** Only children ran it, because their parent was invalid or rolled back. It is computed from their records. */
+  /**
+   * Only children ran it, because their parent was invalid or rolled back. It is computed from their records,
+   * and has the `number` of the rollout that their parent ran meanwhile.
+   */
   childrenOnly: z.literal(true).exactOptional(),
   /** The children that Git had added, removed or moved since the revision that their parent ran. */
   movedChildren: z.array(z.string()).exactOptional(),

@@ -68,8 +68,6 @@ export function hasSameContent(record: RolloutRecord | undefined, origin: Rollou
 export function beginRollout(
   records: Records,
   details: RolloutOrigin & {
-    /** By default, the one after the previous rollout's. */
-    readonly number?: number;
     readonly message: string;
     readonly author: string;
     readonly rollback?: RollbackStatus | undefined;

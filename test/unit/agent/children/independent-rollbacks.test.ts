@@ -203,9 +203,16 @@ test("an invalid parent's history follows the records of its children", async ()
   await agent.push(app("b", "2"));
   expect(agent.outcomes()).toEqual(["succeeded", "failed", "succeeded"]);
   await agent.push(own("2"));
-  expect(agent.stackOf("prod").rollouts.treeRecords.map(({ number }) => number)).toEqual([
-    4, 3, 2, 1,
-  ]);
+  expect(agent.outcomes()).toEqual(["succeeded", "succeeded", "failed", "succeeded"]);
+});
+
+test("a parent is rolled back automatically after its children have gone ahead of it", async () => {
+  const files = { ...app("a", "1"), ...own("1") };
+  const agent = await runFailingParent(files);
+  await agent.push({ ...TYPO, ...app("a", "2") });
+  await agent.pushAndWait(own("bad"));
+  expect(agent.statusOf("prod")?.rollback?.automatic).toBe(true);
+  expect(agent.valueOf("a/a")).toBe("2");
 });
 
 test("the root's rollback undoes a grandchild's release while the parent between them is held back", async () => {

@@ -294,7 +294,7 @@ test("a parent that still pins a child lists a later release, and undoes it", as
   const commit = fake.source.commit({ ...files, "apps/web/a.yaml": configMapText("a", "2") });
   await fake.clock.advance(60_000);
   const { stdout } = await run("history shop");
-  expect(stdout).toMatch(new RegExp(`4 .* succeeded .*${commit.slice(0, 7)}.*children only`));
+  expect(stdout).toMatch(new RegExp(`succeeded .*${commit.slice(0, 7)}.*children only`));
   const json = JSON.parse((await run("rollback shop -o json")).stdout);
   expect(json).toMatchObject({ undone: [{ commit }], children: [{ name: "web" }] });
   expect(rollbackDocumentSchema.parse(json)).toEqual(json);
