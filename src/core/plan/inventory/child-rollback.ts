@@ -52,8 +52,8 @@ function isUndone(
 }
 
 /**
- * The rollout that a child returns to: its last good one before `undone`. With nothing to undo, it stays at
- * the newest. `undefined` if it ran nothing earlier.
+ * The rollout that a child returns to: its last good one before `undone`. With nothing to undo, or a
+ * migration in the way, it stays at the newest. `undefined` if it ran nothing earlier.
  */
 export function findChildTarget(
   records: readonly RolloutRecord[],
@@ -70,7 +70,8 @@ export function findChildTarget(
   const good = findLastGood(inPlace, { rollback: "requested" });
   // The parent has only checked the rollouts that it undoes itself.
   const skipped = earlier.filter(({ number }) => number > (good?.number ?? 0));
-  return good === undefined || (automatic && skipped.some(findMigration)) ? ranThen : good;
+  if (good === undefined) return ranThen;
+  return automatic && skipped.some(findMigration) ? records[0] : good;
 }
 
 /**

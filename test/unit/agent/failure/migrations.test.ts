@@ -88,12 +88,15 @@ test.each([
 );
 
 test("a parent's automatic rollback takes no child past the migration of an earlier failed release", async () => {
-  const agent = await start(certificates());
-  await agent.deploy(release("bad", certificates("1.1.0")));
+  // Unlike a hook, the Job does not run again with the fix.
+  const agent = await start(hookJob("migrate-1", {}, { tag: "1.0.0" }));
+  await agent.deploy(release("bad", hookJob("migrate-2", {}, { tag: "1.1.0" })));
   await agent.deploy({ "clusters/prod/own.yaml": configMapText("own", "2") });
   const own = { "clusters/prod/own.yaml": configMapText("own", "bad") };
   await agent.deploy({ "apps/web/a.yaml": configMapText("a", "2"), ...own });
+  expect(agent.statusOf("prod")?.rollback).toBeDefined();
   expect(agent.valueOf("web/a")).toBe("2");
+  expect(agent.stackOf("web")?.rollouts.records[0]?.outcome).toBe("succeeded");
 });
 
 test("after an upgrade, the running release's hooks are known", async () => {
