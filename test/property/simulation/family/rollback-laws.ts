@@ -100,7 +100,8 @@ export class RollbackLaws implements WorldObserver {
   }
 
   /** A changed child goes back to what it has run itself, and no further than it must. */
-  #checkTarget({ member, to }: RollbackOrder, stored: StoredRollback, state: JsonObject): void {
+  #checkTarget(request: RollbackOrder, stored: StoredRollback, state: JsonObject): void {
+    const { from, member, stepsBack, to } = request;
     const { git } = this.#world;
     const { number = 0 } = git.find(stored.to)?.releases[member] ?? {};
     const wanted = to.releases[member];
@@ -110,11 +111,14 @@ export class RollbackLaws implements WorldObserver {
     const wasEverBack = this.#onCall
       .rollbacksOf(member, 0)
       .some(({ kind }) => kind !== "requested");
+    // Without `--to`, a child undoes only its newest release, however far its parent goes.
+    const newest = stepsBack === Infinity ? 0 : from.releases[member].number;
+    const isFarEnough = number <= wanted.number || number < newest;
     if (!this.#commitsSince(to).some((each) => differs(member, to, each))) {
       this.#report(`${member} goes back with its parent although it is unchanged`);
     } else if (this.#ran.get(member)?.has(number) !== true) {
       this.#report(`${member} goes back to r${number}, which it never ran`);
-    } else if (number > wanted.number || (number < wanted.number && ranWell && !wasEverBack)) {
+    } else if (!isFarEnough || (number < wanted.number && ranWell && !wasEverBack)) {
       this.#report(`${member} goes back to r${number} instead of r${wanted.number}`);
     }
   }
