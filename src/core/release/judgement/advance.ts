@@ -20,10 +20,10 @@ import { advanceDoubts, listStalledFaults, withoutFailure } from "./doubts.ts";
 import { checkIdOf, isDoubtful, weighForRollout } from "./faults.ts";
 import { advanceHealthyTime, listCrashPauses } from "./healthy-time.ts";
 import {
-  failLate,
   findLateFailure,
   type LateFailure,
   withChildJudgements,
+  withLateFailure,
   withoutChildJudgements,
 } from "./late-failure.ts";
 import type { RolloutObservation } from "./observation.ts";
@@ -68,9 +68,7 @@ export function advanceRollout(records: Records, observation: FamilyObservation)
   const ending = findEnding(progress, late, hasNewHolds(stored, watched));
   const ended = ending ? endRolloutIfDoneOrFailed(current, { ...ending, now }, mask) : current;
   const [newest = watched, ...earlier] = withChildJudgements(
-    ended.map((each) =>
-      late && each.number >= late.rollout ? failLate(each, toCauseLine(late.cause, mask)) : each,
-    ),
+    withLateFailure(ended, late, observation),
     descendants,
     (text) => toCauseLine(text, mask),
   );
@@ -122,11 +120,14 @@ function advanceWatch(
   observation: RolloutObservation,
 ): RolloutWatch {
   const { notable } = observation;
+  // The commit's own pods will soon be up or fail, so the checks wait for them.
+  const awaited = (record.watch.faults ?? []).filter(({ blame }) => blame === "commit");
   const isStackUp = [...notable.values()].every(
     (each) =>
       each.mode === "observe" ||
       isSettled(each) ||
-      weighForRollout(each, record.watch) === "unrelated",
+      (weighForRollout(each, record.watch) === "unrelated" &&
+        !awaited.some(({ id }) => id === each.id)),
   );
   const widened = watchReactions(record, observation);
   const { checks: _, checkedAt: __, ...rest } = widened;
@@ -147,7 +148,7 @@ function withEndTimes(
   const { outcome, watch } = record;
   if (watch === undefined) return record;
   const workloads = watch.workloads.map((workload) => {
-    if (late?.ids.includes(workload.id) === true) {
+    if (late?.failures.some(({ id }) => id === workload.id) === true) {
       const { endedAt: _, ...rest } = workload;
       const crashes = notable.get(workload.id)?.crashes;
       const loop = crashes?.isLoop && { lastAt: crashes.lastAt, recoveryMs: recoveryMsOf(crashes) };

@@ -89,21 +89,22 @@ export function advanceChecks(
   isStackUp: boolean,
 ): Pick<RolloutWatch, "checks" | "checkedAt"> {
   const { nowMs, results, rules } = observation;
-  const { faults = [] } = record.watch;
   const hasGap = findUnobservedSince(record, observation) !== undefined;
   const checks = withConfiguredChecks(record, observation).flatMap((stored) => {
     const rule = rules.checks.find(({ id, name }) => name === stored.name && id === stored.object);
     const duty = rule && findDuty(stored, record, observation);
     if (rule === undefined || duty === undefined) return [];
     const isTargetUp = rule.id === undefined ? isStackUp : isUp(rule.id, observation);
+    const own = results.filter(({ name }) => name === rule.name);
     let check: WatchedCheck = {
       ...withoutSpentExcuse(stored, record.watch, observation),
       ...(hasGap && stored.state === "passing" && WAITING),
       ...(isTargetUp && stored.upAt === undefined && { upAt: preciseTime(nowMs) }),
+      ...noteMissingPods(stored, own, { isTargetUp, nowMs }),
     };
-    const isExcused = faults.some((each) => each.id === checkIdOf(rule) && isDoubtful(each));
+    const isExcused = hasExcuse(check, record.watch, nowMs);
     const failures = duty === "judges" && !isExcused ? rule.failures : Infinity;
-    for (const result of results.filter(({ name }) => name === rule.name)) {
+    for (const result of own) {
       const deadlineMs = failures === Infinity ? Infinity : rules.progressDeadlineMs;
       check = countResult(check, result, { deadlineMs, failures, isTargetUp });
     }
@@ -113,6 +114,22 @@ export function advanceChecks(
   const isDue = results.length > 0 && nowMs >= checkpointTimeOf(record);
   const { checkedAt } = record.watch;
   return { checks, checkedAt: isDue || hasGap || !checkedAt ? preciseTime(nowMs) : checkedAt };
+}
+
+/** The time moves only with a failed result, so that a long wait for a pod causes few writes. */
+function noteMissingPods(
+  { downAt, state }: WatchedCheck,
+  results: readonly CheckResult[],
+  { isTargetUp, nowMs }: { readonly isTargetUp: boolean; readonly nowMs: number },
+): Pick<WatchedCheck, "downAt"> {
+  const isNews = downAt === undefined || results.some(({ outcome }) => outcome === "failed");
+  return !isTargetUp && state === "passing" && isNews ? { downAt: preciseTime(nowMs) } : {};
+}
+
+/** A rate shows the errors of a drain for minutes after its end. */
+function hasExcuse(check: WatchedCheck, { faults = [] }: RolloutWatch, nowMs: number): boolean {
+  const mayShowDrain = nowMs < Date.parse(check.downAt ?? "") + RELAPSE_MS;
+  return mayShowDrain || faults.some((each) => each.id === checkIdOf(check) && isDoubtful(each));
 }
 
 /**
@@ -217,7 +234,7 @@ function countResult(
 type Result = Pick<CheckResult, "message" | "startedAtMs">;
 
 function countPass(check: WatchedCheck, result: Result, counting: Counting): WatchedCheck {
-  const { failedBefore: _, failures, ...rest } = check;
+  const { downAt: _, failedBefore: __, failures, ...rest } = check;
   const isRecent = failures && result.startedAtMs < Date.parse(failures.lastAt) + RELAPSE_MS;
   const needsMore =
     check.streak + 1 < counting.failures || (isRecent && keepsFailing(check, counting));

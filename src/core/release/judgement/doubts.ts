@@ -127,10 +127,10 @@ function restartWithin(
 export function withoutFailure(records: Records, doubts: readonly WatchedFault[]): Records {
   const from = Math.min(...doubts.map(({ rollout = Infinity }) => rollout));
   return records.map((record, index): RolloutRecord => {
-    const { cause: _, failedLate, held: __, stalls: ___, ...rest } = record;
+    const { cause: _, failedBy: __, failedLate, held: ___, stalls: ____, ...rest } = record;
     if (failedLate === true && record.number >= from) return { ...rest, outcome: "succeeded" };
     if (index > 0) return record;
-    const { end: ____, ...open } = rest;
+    const { end: _____, ...open } = rest;
     return { ...open, outcome: "in-progress" };
   });
 }

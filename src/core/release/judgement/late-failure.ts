@@ -1,10 +1,12 @@
+import type { WatchedWorkload } from "../../report/documents/judgement.ts";
 import { isGoodRollout, type RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ChildRollout } from "../../report/history/children.ts";
+import { toCauseLine } from "../../report/history/transitions.ts";
 import { describeStall } from "../../report/messages/blockers.ts";
 import { CHECK_FAILED } from "../../rollout/verdict.ts";
 import { isFailingWorkload, weighForRollout } from "./faults.ts";
-import type { RolloutObservation } from "./observation.ts";
-import { describeCheckCause } from "./workloads.ts";
+import { isUp, type RolloutObservation } from "./observation.ts";
+import { describeCheckCause, isUnproven } from "./workloads.ts";
 
 type Records = readonly RolloutRecord[];
 
@@ -12,8 +14,8 @@ export interface LateFailure {
   /** The number of the oldest rollout that contains the bad change. */
   readonly rollout: number;
   readonly cause: string;
-  /** The workloads that are to blame. */
-  readonly ids: readonly string[];
+  /** The workloads that are to blame, each with the rollout that changed it. */
+  readonly failures: readonly { readonly id: string; readonly rollout: number }[];
 }
 
 /** Failing pods or a failed check, which count against rollouts even after they have succeeded. */
@@ -34,12 +36,51 @@ export function findLateFailure(
     return { id, rollout: fault?.rollout ?? rollout, cause: describeStall(object) };
   });
   const [first] = failures.toSorted((a, b) => a.rollout - b.rollout);
-  if (first !== undefined) return { ...first, ids: failures.map(({ id }) => id) };
+  if (first !== undefined) return { ...first, failures };
   const check = watch?.checks?.find(({ object, state }) => !object && state === "failed");
-  return check && { rollout: number, cause: describeCheckCause(check), ids: [] };
+  return check && { rollout: number, cause: describeCheckCause(check), failures: [] };
 }
 
-export function failLate(record: RolloutRecord, cause: string): RolloutRecord {
+/**
+ * Fails the rollouts that contain a bad change, and lets earlier ones succeed again once its pods have recovered.
+ * One that was replaced while it failed stays so, because the next may have been its fix.
+ */
+export function withLateFailure(
+  records: Records,
+  late: LateFailure | undefined,
+  observation: RolloutObservation & { readonly mask: (text: string) => string },
+): Records {
+  const { workloads = [] } = records[0]?.watch ?? {};
+  return records.map((record, index): RolloutRecord => {
+    const { cause: _, failedBy, failedLate: __, ...rest } = record;
+    if (late === undefined || record.number < late.rollout) {
+      const isOver = failedBy?.every((id) =>
+        workloads.some((each) => each.id === id && hasRecovered(each, record, observation)),
+      );
+      return isOver === true ? { ...rest, outcome: "succeeded" } : record;
+    }
+    const failed = failLate(record, toCauseLine(late.cause, observation.mask));
+    const mayRecover = index > 0 && (isGoodRollout(record) || failedBy !== undefined);
+    const ids = late.failures.flatMap(({ id, rollout }) => (rollout <= record.number ? id : []));
+    return mayRecover
+      ? { ...failed, failedBy: [...new Set(ids.concat(failedBy ?? []))].toSorted() }
+      : failed;
+  });
+}
+
+/** Whether a workload is well, with the pods and settings that it had at a rollout. */
+function hasRecovered(
+  workload: WatchedWorkload,
+  { number }: RolloutRecord,
+  observation: RolloutObservation,
+): boolean {
+  const { id, idleSince, loop, rollout, source } = workload;
+  const isSame = Math.max(rollout, source?.rollout ?? 0) <= number;
+  const hasPods = idleSince === undefined && observation.podsOf(id) === "current";
+  return isSame && hasPods && !loop && !isUnproven(workload) && isUp(id, observation);
+}
+
+function failLate(record: RolloutRecord, cause: string): RolloutRecord {
   if (record.outcome !== "succeeded") return record;
   const { partial: _, ruledOutBy: __, ...rest } = record;
   return { ...rest, outcome: "failed", failedLate: true, cause };

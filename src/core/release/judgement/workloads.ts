@@ -81,7 +81,7 @@ function followLoop(workload: WatchedWorkload, observation: RolloutObservation):
   return { ...unproven, stableForMs: loop.recoveryMs, followsLoop: true };
 }
 
-function isUnproven({ isStable, stableForMs }: WatchedWorkload): boolean {
+export function isUnproven({ isStable, stableForMs }: WatchedWorkload): boolean {
   return stableForMs !== undefined && isStable !== true;
 }
 

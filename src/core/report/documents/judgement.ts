@@ -183,6 +183,8 @@ const watchedCheckSchema = checkSchema.omit({ holds: true }).extend({
   upAt: z.string().exactOptional(),
   /** It failed before the change, and has not passed since. */
   failedBefore: z.literal(true).exactOptional(),
+  /** When pods were missing, as in a drain, if it had passed until then and has not since. */
+  downAt: z.string().exactOptional(),
   /** Until it has passed for five minutes: its first and last failure, and how often one has followed a pass. */
   failures: z.object({ since: z.string(), lastAt: z.string(), relapses: z.int() }).exactOptional(),
   /** It judges a first installation. */

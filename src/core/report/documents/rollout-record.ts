@@ -52,6 +52,8 @@ export const rolloutRecordSchema = z.object({
   cause: z.string().exactOptional(),
   /** It had succeeded before it failed. */
   failedLate: z.literal(true).exactOptional(),
+  /** The workloads that failed it after the next rollout had begun. It succeeds again if they recover. */
+  failedBy: z.array(z.string()).exactOptional(),
   /**
    * The rollout of a descendant that makes it `failedLate` or `partial`, until that one recovers.
    * `wasPartial`: it is `partial` without that too.

@@ -105,3 +105,23 @@ test.each([
     expect(world.versionOf("api")).toBe(version);
   },
 );
+
+test.each([
+  ["recovers", true, "succeeded"],
+  ["is replaced", false, "failed"],
+])("an earlier rollout whose workload fails late and %s", async (_, recovers, outcome) => {
+  const world = await install();
+  world.git.commit({ db: 2 });
+  await world.wait(100_000);
+  // A migration keeps the agent from going back.
+  world.git.commit({ migration: 1 });
+  await world.wait(20_000);
+  world.isBroken = (name) => name === "db" && world.versionOf("db") === 2;
+  world.deployments.db.crash();
+  await world.wait(60_000);
+  expect(world.records[1]).toMatchObject({ number: 2, failedLate: true });
+  if (recovers) world.isBroken = () => false;
+  else world.git.commit({ db: 3 });
+  await world.wait(600_000);
+  expect(world.records.find(({ number }) => number === 2)?.outcome).toBe(outcome);
+});

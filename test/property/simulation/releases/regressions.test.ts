@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
+import { series } from "../../../support/agent/fake-external.ts";
 import { ReleaseLaws } from "./laws.ts";
 import type { Behavior } from "./pod.ts";
 import { type ReleaseSettings, ReleaseWorld } from "./world.ts";
@@ -116,3 +117,30 @@ test("a release that never gets ready is rolled back although the agent keeps re
   await world.wait(10_000);
   expect([world.violations, world.versionOf("db")]).toEqual([[], 1]);
 });
+
+test("a stack's check does not count while the pod that follows an evicted one fails its first starts", async () => {
+  const world = await release({ failedStarts: 3 }, "stack");
+  await world.wait(200_000);
+  world.deployments.db.evict(1_000);
+  const hasCounted = await world.wait(100_000, () =>
+    world.statuses.some(({ checks }) => checks?.[0]?.state !== "passing"),
+  );
+  expect(hasCounted).toBe(false);
+});
+
+test.each([
+  { failsForMs: 300_000, version: 2 },
+  { failsForMs: 900_000, version: 1 },
+])(
+  "a check that fails for $failsForMs ms after an eviction leaves version $version",
+  async ({ failsForMs, version }) => {
+    const world = await release({});
+    await world.wait(100_000);
+    // Requests fail for as long as the rate shows it.
+    world.outage = series(0.5);
+    world.clock.after(30_000 + failsForMs, () => (world.outage = undefined));
+    world.deployments.db.evict(30_000);
+    await world.wait(600_000);
+    expect(world.versionOf("db")).toBe(version);
+  },
+);
