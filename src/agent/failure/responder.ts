@@ -17,7 +17,6 @@ import {
 } from "../../core/release/judgement/stalls.ts";
 import { blameForTarget } from "../../core/release/response/dependents.ts";
 import {
-  contentOf,
   findHistoryObstacle,
   findPresentObstacle,
   type RollbackFacts,
@@ -197,7 +196,8 @@ export class FailureResponder {
         ? undefined
         : blameForTarget(rollouts.records, this.#linked.awaited, snapshot.desired.graph);
     if (!isEnabled || (blamed === undefined && this.#hasRecovered(snapshot, status))) {
-      await this.#clearFailure();
+      if (this.#storedFailure.failure === undefined) return;
+      await state.write(({ failure }) => ({ failure: updateFailure(failure, NO_FAILURE) }));
       return;
     }
     const failedRollout = this.#findFailedRollout(snapshot) ?? blamed;
@@ -218,17 +218,6 @@ export class FailureResponder {
       };
     });
     if (isWritten) queue.requestPass();
-  }
-
-  /** A resumed release may still fail late, so its rollback is remembered for as long as it runs. */
-  async #clearFailure(): Promise<void> {
-    const { rollouts, state } = this.#deps;
-    const [newest] = rollouts.records;
-    const { failure, rolledBack = [] } = this.#storedFailure;
-    const running = rolledBack.filter((each) => newest && each === contentOf(newest));
-    if (failure === undefined && running.length === rolledBack.length) return;
-    const cleared = { ...NO_FAILURE, ...(running.length > 0 && { rolledBack: running }) };
-    await state.write((stored) => ({ failure: updateFailure(stored.failure, cleared) }));
   }
 
   /**

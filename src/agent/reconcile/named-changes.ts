@@ -60,7 +60,11 @@ export class NamedChanges {
   addTo(status: StackStatus): StackStatus {
     const { change: _, ownChange: __, tipChange: ___, ...others } = status;
     const { rollback } = status;
-    const [toChange, fromChange] = [rollback?.to, rollback?.from].map((at) => {
+    const { span } = this.#deps.source.pins.requestedRollback ?? {};
+    const [toChange, fromChange] = (["to", "from"] as const).map((end) => {
+      const at = rollback?.[end];
+      // A parent that undoes only its children's release stays at its own revision.
+      if (span && rollback?.from === rollback?.to) return span[end].commit;
       const commit =
         at &&
         (findLateFailure(this.#records(), at) ?? findRecordedChange(this.#records(), at))?.commit;

@@ -71,6 +71,7 @@ import { LastChange } from "./last-change.ts";
 import { NamedChanges } from "./named-changes.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
 import type { StateAge } from "./planning/state-age.ts";
+import { findResumedChange } from "./resumed-change.ts";
 import { type ObserverDeps, RolloutObserver } from "./rollout-observer.ts";
 
 type Records = readonly RolloutRecord[];
@@ -488,7 +489,8 @@ export class RolloutRecorder {
           });
     const rollback = origin.trigger === "rollback" ? source.target.pin.rollback : undefined;
     const change = await this.namedChanges.describeRollout(origin);
-    const details = { ...origin, ...change, ...this.#childrenOnly.describeMoves() };
+    const resumed = await findResumedChange(records, origin, source.pins.comparer);
+    const details = { ...origin, ...change, ...resumed, ...this.#childrenOnly.describeMoves() };
     const begun = beginRollout(
       records,
       { ...details, message, author, rollback, now: this.#now },

@@ -21,6 +21,7 @@ import {
   COMPARISON_RETRY_MS,
   type CompareChildren,
   Comparer,
+  isKnownChanged,
   isKnownUnchanged,
 } from "./comparer.ts";
 import type { StackInputs } from "./inputs.ts";
@@ -227,7 +228,8 @@ export class Pins {
     const adjusted = this.upgradeHold.adjustRollback(rollback, rendered);
     if (adjusted === undefined || (rollback.seen && this.#deps.hasOpenRequest())) return false;
     if (await this.#unpinChangedChildren(rollback, rendered)) return true;
-    const updatedRollback = await this.#rollbackReview.assess(adjusted, tip, rendered, {
+    const reviewed = await this.#withoutInvalidTip(adjusted, rendered);
+    const updatedRollback = await this.#rollbackReview.assess(reviewed, tip, rendered, {
       onlyChildren: await this.#findPinnedScope(rollback),
       isHeldByWindow: async () => (await this.#decideWindow(rendered)).kind === "held",
     });
@@ -264,6 +266,26 @@ export class Pins {
     const undone = this.#deps.state.rollouts.find((each) => each.commit === from)?.content;
     if (digest === undone) this.#tipContent = undefined;
     else if (digest !== this.#tipContent?.digest) this.#tipContent = { digest, since: commit };
+  }
+
+  /**
+   * The children's commit that a rollback undoes may be invalid for their parent, and so shows no change of a
+   * pinned child. The repair then takes its place as the tip that was seen, unless it ends the rollback itself.
+   */
+  async #withoutInvalidTip(
+    rollback: StoredRollback,
+    tip: LoadedRevision | undefined,
+  ): Promise<StoredRollback> {
+    const { seen, ...unseen } = rollback;
+    const { awaitedFix, from, fromInputs, span } = rollback;
+    const { pinned = [] } = this.#childrenAhead?.rollback ?? {};
+    if (!tip || !span || !seen || seen.isHeld !== undefined || pinned.length === 0) return rollback;
+    const difference = await this.comparer.compare(
+      { commit: from, inputs: fromInputs },
+      { commit: tip.commit, inputs: tip.inputsId },
+      { awaitedFix, ignoresSuffix: true, onlyChildren: [] },
+    );
+    return isKnownChanged(difference) ? rollback : unseen;
   }
 
   get #childrenAhead(): ChildrenAhead | undefined {

@@ -66,6 +66,7 @@ export async function resume(
   if (ownRollback !== undefined) {
     const records = parseRollouts(content.rollouts);
     const { from, to } = ownRollback;
+    const kept = content.keptRollbacks;
     const [toChange, fromChange] = [recordedCommit(records, to), recordedCommit(records, from)];
     const undoneRollout = records.find(
       ({ commit, inputs }) => commit === ownRollback.from && inputs === ownRollback.fromInputs,
@@ -76,7 +77,7 @@ export async function resume(
     const { closedWindow = window } = findClosedWindow(stack.setup, new WindowCalendar());
     return {
       inherited,
-      rollback: { to, from, toChange, fromChange, isEnded, failure, closedWindow },
+      rollback: { to, from, toChange, fromChange, isEnded, failure, closedWindow, kept },
     };
   }
   if (content.keptRollbacks !== undefined && !wasSuspended) {
@@ -122,6 +123,8 @@ export interface SuspensionResult {
     /** Why the rolled-back rollout failed, if it did. Set only if `isEnded`. */
     readonly failure?: string | undefined;
     readonly closedWindow?: StackStatus["closedWindow"] | undefined;
+    /** The earlier rollbacks that its children keep. */
+    readonly kept?: readonly string[] | undefined;
   };
 }
 
@@ -166,6 +169,7 @@ function explainRollback(
     isEnded,
     failure,
     closedWindow,
+    kept,
     toChange = to,
     fromChange = from,
   }: NonNullable<SuspensionResult["rollback"]>,
@@ -183,6 +187,7 @@ function explainRollback(
     return [
       `the rollback from ${origin} to ${target} has ended, ${consequence}`,
       ...(failure === undefined ? [] : [warning]),
+      ...(kept ? ["children keep the earlier rollbacks; to end those too, resume again"] : []),
     ];
   }
   if (inheritedFrom === OTHER_TEAM) return [`it stays rolled back with ${OTHER_TEAM}`];

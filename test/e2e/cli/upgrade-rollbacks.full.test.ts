@@ -56,10 +56,10 @@ describeReal(`an upgrade from ${RELEASE}`, () => {
   });
 
   test("starts no rollback that a hook prevented, although it would prevent none now", async () => {
-    const hook = hookJob("certificates", argoHook("PreSync"), { tag: "1.0.0" });
     const metadata = { annotations: { "test.lockstep.dev/completes-after": "1s" } };
-    const template = { ...hook.spec.template, metadata };
-    const job = JSON.stringify({ ...hook, spec: { ...hook.spec, template } });
+    const pod = { restartPolicy: "Never", containers: [{ name: "main", image: "tools:1.0.0" }] };
+    const spec = { template: { metadata, spec: pod } };
+    const job = JSON.stringify(hookJob("certificates", argoHook("PreSync"), { spec }));
     const files = { ...app("mill", "1.0.0"), "hook.json": job };
     const agent = await openGiteaAgent(gitea(), { files, stack, main: mainOf(RELEASE) });
     await agent.push(app("mill", "broken-2"));

@@ -230,7 +230,8 @@ function adviseOnDependents(stacks: readonly StackStatus[]): readonly Line[] {
 
 /** A range, because commits that were fetched together roll out under the newest, which may be for another stack. */
 function describeCause({ rollback, target, undone: [newest] }: RollbackDocument): string {
-  const from = newest?.childrenOnly === true ? newest.commit : rollback.from;
+  if (newest?.childrenOnly === true) return `the children's changes up to ${nameRollout(newest)}`;
+  const { from } = rollback;
   const to = target?.commit ?? rollback.to;
   return from === to
     ? "the chart, base or other input that changed"

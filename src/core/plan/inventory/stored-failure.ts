@@ -50,7 +50,7 @@ export type Revert = ReadonlyOutput<typeof revertSchema>;
 
 const storedFailureSchema = z.object({
   failure: failureSchema.optional(),
-  /** The `content` of the rollouts that were rolled back, until another has rolled out. */
+  /** The `content` of the rollouts that were rolled back since the last recovery. */
   rolledBack: z.array(z.string()).optional(),
   revert: revertSchema.optional(),
 });

@@ -2,6 +2,7 @@ import { findReachable } from "../../model/base/collections.ts";
 import { preciseTime } from "../../model/base/period.ts";
 import type { RolloutWatch, WatchedFault } from "../../report/documents/judgement.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import { checkIdOf, isDoubtful, isFailingWorkload, listShownFaults } from "./faults.ts";
 import type { RolloutObservation } from "./observation.ts";
 import { findUnprovenRollout } from "./short-runs.ts";
@@ -57,13 +58,18 @@ function findDoubt(
   // Then the rollout that was taken back may not have been at fault either.
   const from = fault.failsInBoth && object && isFailingWorkload(object) ? rollout - 1 : rollout;
   if (isDoubtful(fault)) return { ...all, from, reason: `${id} is not ready: ${evidence}` };
-  if (trigger === "rollback" && object?.outage !== undefined) {
+  if (trigger === "rollback" && failsAtTarget(object)) {
     return { ...all, reason: `${id} fails after the rollback too` };
   }
   const { source } = watch?.workloads.find((each) => each.id === id) ?? {};
   if (source?.isReadAtStart !== true || source.rollout >= rollout) return undefined;
   const reason = `no pod of ${id} had read the change of ${source.id}, and the first ones fail`;
   return { id, from: source.rollout, to: rollout - 1, reason };
+}
+
+/** An object that a rollback keeps has not tried the earlier version. */
+function failsAtTarget(object: ObjectStatus | undefined): boolean {
+  return object?.outage !== undefined && object.mode !== "create-only";
 }
 
 /**

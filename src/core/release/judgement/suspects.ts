@@ -32,8 +32,11 @@ export function findSuspect(
   const undone = findKeptChange(workload, watch);
   if (undone !== undefined) return suspectOf(undone, "it", history);
   if (!concernsRelease(object, workload, rules)) return undefined;
+  const suspect = describeChange(object, workload, history);
+  const { resumed } = records.find(({ number }) => number === suspect.rollout) ?? {};
   return {
-    ...describeChange(object, workload, history),
+    ...suspect,
+    ...(resumed?.objects.includes(object.id) && { commit: resumed.commit }),
     wasFailing: workload.wasCrashing === true || precedesRollback(object, records[0]),
     failsLikeUndone: failsLikeUndone(object, records),
   };

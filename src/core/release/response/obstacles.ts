@@ -1,11 +1,11 @@
 import { lengthOf } from "../../model/base/period.ts";
-import { durationText, settingDurationText } from "../../model/base/text.ts";
+import { durationText, settingDurationText, shortCommit } from "../../model/base/text.ts";
 import {
   chooseRollback,
   explainNamespaceOrPathChange,
 } from "../../plan/inventory/rollback-target.ts";
 import type { FaultStatus } from "../../report/documents/judgement.ts";
-import { nameRollout } from "../../report/documents/named-commit.ts";
+import { changeOf, nameRollout } from "../../report/documents/named-commit.ts";
 import { findMigration, type RolloutRecord } from "../../report/documents/rollout-record.ts";
 
 export const NO_GOOD_ROLLOUT = "no earlier rollout succeeded";
@@ -45,10 +45,11 @@ export function findHistoryObstacle(facts: RollbackFacts): string | undefined {
     .filter(({ migrations }) => isRemediated !== true || migrations === undefined)
     .map(findMigration)
     .find((each) => each !== undefined);
+  const repeated =
+    findResumedCause(failed, undone) ??
+    (rolledBack?.includes(contentOf(failed)) === true && changeOf(failed).commit);
   const rows: readonly (string | false | undefined)[] = [
-    rolledBack !== undefined &&
-      (rolledBack.includes(contentOf(failed)) || resumesRequestedRollback(records)) &&
-      `${nameRollout(failed)} was already rolled back once`,
+    rolledBack && repeated && `${shortCommit(repeated)} was already rolled back once`,
     // The stored history has dropped some of the rollouts since the target.
     isRemediated !== true &&
       failed.number - target.number > undone.length &&
@@ -59,11 +60,19 @@ export function findHistoryObstacle(facts: RollbackFacts): string | undefined {
   return rows.find((each) => typeof each === "string");
 }
 
-/** Whether the newest rollout applies again what a person has rolled back. */
-function resumesRequestedRollback([newest, ...earlier]: RollbackFacts["records"]): boolean {
-  const undone = earlier.find(({ trigger }) => trigger !== "rollback");
-  const isRequested = earlier[0] !== undone && earlier[0]?.requestedBy !== "onFailure";
-  return isRequested && undone !== undefined && contentOf(undone) === contentOf(newest);
+/** The commit that a person has resumed after its rollback, if it is what fails again. */
+function findResumedCause(
+  { number, stalls = [], watch }: RolloutRecord,
+  undone: readonly RolloutRecord[],
+): string | undefined {
+  const { number: resumedIn = 0, resumed } = undone.find((each) => each.resumed) ?? {};
+  const failsAgain = stalls.some(({ id }) => {
+    const workload = watch?.workloads.find((each) => each.id === id);
+    if (workload === undefined) return number === resumedIn;
+    const changedIn = Math.max(workload.rollout, workload.source?.rollout ?? 0);
+    return changedIn <= resumedIn && resumed?.objects.includes(id) === true;
+  });
+  return failsAgain ? resumed?.commit : undefined;
 }
 
 /** Why the present state of a stack's workloads does not call for a rollback, although one is in trouble. */

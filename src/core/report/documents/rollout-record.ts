@@ -32,6 +32,8 @@ export const rolloutRecordSchema = z.object({
   requestedBy: z.string().exactOptional(),
   /** For a rollback: why it was asked for. */
   reason: z.string().exactOptional(),
+  /** The rolled-back commit that it applies again, and the ids of the objects that still lack a fix. Bounded. */
+  resumed: z.object({ commit: z.string(), objects: z.array(z.string()) }).exactOptional(),
   /** For a rollback that follows an ancestor's: that ancestor's name. */
   inheritedFrom: z.string().exactOptional(),
   start: z.string(),

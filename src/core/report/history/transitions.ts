@@ -35,6 +35,7 @@ export type RolloutOrigin = Pick<
   | "change"
   | "childrenOnly"
   | "movedChildren"
+  | "resumed"
 >;
 
 /** Whether the record is of this commit, rendered with these inputs at this location. */

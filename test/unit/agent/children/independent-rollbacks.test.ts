@@ -180,8 +180,9 @@ test("an invalid parent's rollback undoes the newest release of its children, an
   const agent = await runTeams();
   await agent.push(own("2"));
   await agent.push({ ...TYPO, ...app("a", "2") });
-  await agent.push(app("b", "2"));
+  const fromChange = await agent.push(app("b", "2"));
   expect(await agent.rollBack()).toBe("rolled-back");
+  expect(agent.statusOf("prod")?.rollback).toMatchObject({ fromChange });
   await agent.push(own("2"));
   expect(["shop/own", "a/a", "b/a"].map(agent.valueOf)).toEqual(["2", "2", "1"]);
 });
@@ -195,6 +196,17 @@ test("a further rollback removes a child that its commit added, and keeps the ea
   await agent.rollBack();
   await agent.clock.advance(60_000);
   expect(["a/a", "c/a", "d/a"].map(agent.valueOf)).toEqual([undefined, "1", undefined]);
+});
+
+test("the repair of a parent's typo does not end the rollback of a child's addition", async () => {
+  const agent = await runTeams();
+  await agent.push(TYPO);
+  await agent.push(app("c", "1"));
+  await agent.rollBack();
+  await agent.pushAndWait(own("1"));
+  expect(agent.valueOf("c/a")).toBeUndefined();
+  await agent.pushAndWait(app("c", "2"));
+  expect(agent.valueOf("c/a")).toBe("2");
 });
 
 test("an invalid parent's history follows the records of its children", async () => {

@@ -87,13 +87,16 @@ test.each(["onFailure", "a person"])(
   async (requester) => {
     const agent = await start();
     const bad = release({ db: "2.0.0" });
-    await agent.deploy(bad, 15);
+    const commit = await agent.deploy(bad, 15);
     if (requester !== "onFailure") requestRollback(agent.cluster, "shop", agent.clock.now());
     await agent.wait(115);
     expect(agent.tags()).toBe("1.0.0 1.0.0 1.0.0");
+    await agent.deploy({ "shop/map.yaml": configMapText("map", "waits") }, 15);
     await agent.editState("shop", { rollback: "" });
     await agent.wait(150);
-    expect(agent.statusOf("shop")?.onFailure?.noRollback).toContain("already rolled back once");
+    const { faults, onFailure } = agent.statusOf("shop") ?? {};
+    expect(onFailure?.noRollback).toBe(`${commit.slice(0, 7)} was already rolled back once`);
+    expect(faults).toMatchObject([{ blame: "commit", commit }]);
 
     await agent.deploy(release({ db: "1.1.0" }), 130);
     await agent.deploy(bad, 150);

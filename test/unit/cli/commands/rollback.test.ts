@@ -297,6 +297,7 @@ test("a parent that still pins a child lists a later release, and undoes it", as
   expect(stdout).toMatch(new RegExp(`succeeded .*${commit.slice(0, 7)}.*children only`));
   const json = JSON.parse((await run("rollback shop -o json")).stdout);
   expect(json).toMatchObject({ undone: [{ commit }], children: [{ name: "web" }] });
+  expect((await run("resume shop")).stdout).toContain("children keep the earlier rollbacks");
   expect(rollbackDocumentSchema.parse(json)).toEqual(json);
 });
 

@@ -1,0 +1,31 @@
+import { changeOf } from "../../core/report/documents/named-commit.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import type { RolloutOrigin } from "../../core/report/history/transitions.ts";
+import { type Comparer, isKnownUnchanged } from "../source/comparer.ts";
+
+const OBJECTS_MAX = 20;
+
+/**
+ * Finds the change that a new rollout applies again after its rollback, without a fix. Other commits may have
+ * waited meanwhile, so equal content does not tell.
+ * @param records The earlier rollouts, newest first.
+ * @throws {ClusterError}
+ */
+export async function findResumedChange(
+  records: readonly RolloutRecord[],
+  origin: RolloutOrigin,
+  comparer: Comparer,
+): Promise<Pick<RolloutRecord, "resumed">> {
+  const [rollback] = records;
+  const undone = records.find(({ trigger }) => trigger !== "rollback");
+  if (rollback?.trigger !== "rollback" || origin.trigger === "rollback" || !undone) return {};
+  // One that went back only for another stack's failure is still untried.
+  if (origin.childrenOnly || (rollback.requestedBy === "onFailure" && !undone.cause)) return {};
+  const failed = undone.stalls?.map(({ id }) => id) ?? [];
+  const awaitedFix = await comparer.findAwaitedFix(rollback, undone, failed);
+  if (!awaitedFix?.objects.length) return {};
+  const options = { awaitedFix, ignoresSuffix: true, onlyChildren: [] };
+  if (!isKnownUnchanged(await comparer.compare(undone, origin, options))) return {};
+  const { commit } = undone.resumed ?? changeOf(undone);
+  return { resumed: { commit, objects: awaitedFix.objects.slice(0, OBJECTS_MAX) } };
+}
