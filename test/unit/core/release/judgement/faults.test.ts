@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { formatTime } from "../../../../../src/core/model/base/time.ts";
+import { advanceDoubts } from "../../../../../src/core/release/judgement/doubts.ts";
 import { advanceFaults } from "../../../../../src/core/release/judgement/faults.ts";
 import { watchReactions } from "../../../../../src/core/release/judgement/watch.ts";
 import { rolloutStatusOf } from "../../../../support/rollout/builders.ts";
@@ -97,4 +98,15 @@ test("a resource that a rollback keeps goes on naming the bad commit, also while
   const watch = watchReactions(begun, observe({ main: 60 }, { id, phase: "ApplyingChanges" }));
   const [rollback] = advanceFaults([{ ...begun, watch }, BAD, GOOD], observe({ main: 60 }, { id }));
   expect(rollback.watch.faults).toMatchObject(faults);
+});
+
+test.each([
+  ["create-only", false],
+  ["enforce", true],
+])("a failing object in mode %s puts its rollback in doubt: %s", (mode, isInDoubt) => {
+  const faults = [{ id: ID, blame: "commit", commit: BAD.commit, rollout: 2 }];
+  const rollback = { ...THIRD, trigger: "rollback", watch: { workloads: [CHANGED], faults } };
+  const observation = observe({ main: 60 });
+  observation.notable.set(ID, { ...observation.notable.get(ID), mode });
+  expect(advanceDoubts([rollback, BAD, GOOD], observation)[0].doubt !== undefined).toBe(isInDoubt);
 });
