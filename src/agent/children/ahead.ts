@@ -134,14 +134,18 @@ function divide(
   const history = source.target.pin.history ?? { kept: [], undone: [] };
   const isOneStep = source.pins.requestedRollback?.oneStep === true;
   const inTarget = new Set(target.children.map(({ name }) => name));
-  function isSpared(name: string): boolean {
-    // It had left the parent's revision before the rollback's target.
-    if (history.kept[0]?.movedChildren?.includes(name) === true) return true;
+  // These had left the parent's revision before the rollback's target.
+  const movedBefore = history.kept[0]?.movedChildren ?? [];
+  function staysAdded(name: string): boolean {
     return (
       isOneStep && !inTarget.has(name) && hasWorkedSinceTarget(given.rolloutsOf(name), history)
     );
   }
-  const pinned = listRelocatedChildren(target, newest).filter((name) => !isSpared(name));
-  const changed = listChangedChildren(target, newest).filter((name) => !pinned.includes(name));
+  const pinned = listRelocatedChildren(target, newest).filter(
+    (name) => !movedBefore.includes(name) && !staysAdded(name),
+  );
+  const changed = listChangedChildren(target, newest).filter(
+    (name) => !movedBefore.includes(name) && !pinned.includes(name),
+  );
   return { pinned, changed };
 }

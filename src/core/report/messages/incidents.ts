@@ -182,7 +182,10 @@ export function noteRollback(
       : `follows ${stackText(inheritedFrom)} above it`;
   const waiting = findWaitingCommit(stack);
   const end = [
-    `. Push a fix: it ends${inheritedFrom === undefined ? "" : " here"} when Git changes ${nameAwaitedFix(stack)}`,
+    // The leader works out the cause after it has begun.
+    (rollback.awaitedFix ?? inheritedFrom) === undefined
+      ? ". Push a fix to end it"
+      : `. Push a fix: it ends${inheritedFrom === undefined ? "" : " here"} when Git changes ${nameAwaitedFix(stack)}`,
     waiting === undefined ? "" : `. Commit ${shortCommit(waiting)} waits until then`,
   ].join("");
   return {

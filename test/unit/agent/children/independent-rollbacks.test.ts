@@ -209,6 +209,19 @@ test("the repair of a parent's typo does not end the rollback of a child's addit
   expect(agent.valueOf("c/a")).toBe("2");
 });
 
+test("a child whose removal waits for its invalid parent stays out of a later rollback", async () => {
+  const source = { path: "extra" };
+  const agent = await runTeams({
+    ...declare("x", { source }),
+    "extra/a.yaml": configMapText("x", "1"),
+  });
+  await agent.push(TYPO);
+  await agent.push({ "clusters/prod/x.yaml": null, ...app("c", "1") });
+  await agent.push(app("b", "2"));
+  expect(await agent.rollBack()).toBe("rolled-back");
+  expect(agent.statusOf("x")?.rollback).toBeUndefined();
+});
+
 test("an invalid parent's history follows the records of its children", async () => {
   const agent = await runTeams();
   await agent.pushAndWait({ ...TYPO, ...app("a", "bad") });
