@@ -11,6 +11,7 @@ import {
   readinessChangeMsOf,
 } from "../../rollout/crashes/runs.ts";
 import type { Edge } from "../../rollout/graph/model/edge.ts";
+import { listContainers } from "../../rollout/pods/containers.ts";
 import { findLivePods } from "../../rollout/pods/owned-pods.ts";
 import { findPodRevisions } from "../../rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
@@ -156,6 +157,18 @@ export function findEarlierWellTime(
     .flatMap((pod) => readinessChangeMsOf(pod) ?? []);
   const sinceMs = Math.min(...timesMs);
   return nowMs >= sinceMs + WELL_MS ? sinceMs : undefined;
+}
+
+/** Whether an old pod has recovered: it has been ready for a minute, and for twice the last run of each container. */
+export function hasOldPodRecovered(rollout: RolloutStatus | undefined, nowMs: number): boolean {
+  return listOldPods(rollout).some((pod) => {
+    const runsMs = listContainers(pod).map(({ lastRun }) =>
+      lastRun === undefined ? 0 : lastRun.toMs - lastRun.fromMs,
+    );
+    const neededMs = Math.max(WELL_MS, 2 * Math.max(0, ...runsMs));
+    const readyMs = nowMs - (readinessChangeMsOf(pod) ?? nowMs);
+    return conditionStatus(pod, "Ready") === "True" && readyMs >= neededMs;
+  });
 }
 
 function listOldPods(rollout: RolloutStatus | undefined): readonly JsonObject[] {

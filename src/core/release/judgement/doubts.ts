@@ -3,6 +3,7 @@ import { preciseTime } from "../../model/base/period.ts";
 import type { RolloutWatch, WatchedFault } from "../../report/documents/judgement.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
+import { hasOldPodRecovered } from "./bystanders.ts";
 import { checkIdOf, isDoubtful, isFailingWorkload, listShownFaults } from "./faults.ts";
 import type { RolloutObservation } from "./observation.ts";
 import { findUnprovenRollout } from "./short-runs.ts";
@@ -31,7 +32,12 @@ export function advanceDoubts(records: Records, observation: RolloutObservation)
     const { doubt, ...rest } = record;
     const found = doubts.find(({ from, to }) => record.number >= from && record.number <= to);
     if (found !== undefined) return { ...rest, doubt: { id: found.id, reason: found.reason } };
-    return doubt && isStillJudged(doubt.id, record, newest) ? rest : record;
+    if (doubt === undefined) return record;
+    const isOver =
+      isStillJudged(doubt.id, record, newest) ||
+      (record === findReplaced(doubt.id, records) &&
+        hasOldPodRecovered(observation.rolloutOf(doubt.id), observation.nowMs));
+    return isOver ? rest : record;
   });
   const [first = newest, ...earlier] = next;
   return newest.doubt === undefined || first.doubt !== undefined
@@ -105,7 +111,13 @@ function listReplacedUnproven(records: Records, observation: RolloutObservation)
   });
 }
 
-/** Once other pods have replaced those of a rollout, nothing can clear it. */
+/** The last rollout that succeeded before a workload's newest change, and whose pods may still run. */
+function findReplaced(id: string, records: Records): RolloutRecord | undefined {
+  const { rollout = 0 } = records[0]?.watch?.workloads.find((each) => each.id === id) ?? {};
+  return records.find(({ number, outcome }) => number < rollout && outcome === "succeeded");
+}
+
+/** Whether a workload still has the pods of a rollout as its current ones. */
 function isStillJudged(id: string, record: RolloutRecord, newest: RolloutRecord): boolean {
   const { checks = [], workloads = [] } = newest.watch ?? {};
   const check = checks.find((each) => checkIdOf(each) === id);

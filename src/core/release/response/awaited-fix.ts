@@ -1,5 +1,5 @@
 import { findProducedSecret } from "../../catalogue/security/secret-producers.ts";
-import { withoutGeneratedValues } from "../../manifests/inputs/generated/generated-fields.ts";
+import { stableBodyOf } from "../../manifests/inputs/generated/generated-fields.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import {
@@ -157,10 +157,6 @@ function essenceOf(
     return Object.fromEntries(kept.map(([key, each]) => [key, copy(each, key)]));
   }
   return copy(stableBodyOf(manifest), "");
-}
-
-function stableBodyOf({ body, rendering }: Manifest): JsonObject {
-  return withoutGeneratedValues(body, rendering?.generated ?? []);
 }
 
 function labelsOf({ body }: Manifest): JsonObject | undefined {

@@ -1,5 +1,5 @@
 import { isSideHook } from "../../manifests/hook-annotations.ts";
-import { withoutGeneratedValues } from "../../manifests/inputs/generated/generated-fields.ts";
+import { stableBodyOf } from "../../manifests/inputs/generated/generated-fields.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import type { Digest } from "../../model/base/digest.ts";
 import {
@@ -118,10 +118,6 @@ function listSources(
     if (source !== undefined && !reference.isImagePullSecret) sources.push(source);
   }
   return sources;
-}
-
-function stableBodyOf({ body, rendering }: Manifest): JsonObject {
-  return withoutGeneratedValues(body, rendering?.generated ?? []);
 }
 
 function withoutMetadata(body: JsonObject): JsonObject {

@@ -58,6 +58,23 @@ test.each([
   },
 );
 
+test("a young release that an outage took down is a target again once its pod is well", async () => {
+  const world = await install();
+  await release(world, {});
+  await world.wait(100_000);
+  world.isBroken = () => true;
+  world.deployments.db.crash();
+  await world.wait(5_000);
+  world.deployments.api.crash();
+  await world.wait(20_000);
+  world.behaviors.set("api:3", CANNOT_START);
+  world.git.commit({ api: 3 });
+  await world.wait(60_000);
+  world.isBroken = () => false;
+  await world.wait(900_000, () => world.versionOf("api") !== 3);
+  expect(world.versionOf("api")).toBe(2);
+});
+
 test("a renewed Secret with which the old pod is ready excuses nothing", async () => {
   const world = await install();
   renewPassword(world);

@@ -115,6 +115,14 @@ export function withoutGeneratedValues(
   return fields.reduce((result, field) => setField(result, field.path, stableTextOf(field)), body);
 }
 
+/** A manifest's body, which is the same in every render of the same inputs. */
+export function stableBodyOf(manifest: {
+  readonly body: JsonObject;
+  readonly rendering?: { readonly generated: readonly GeneratedField[] } | undefined;
+}): JsonObject {
+  return withoutGeneratedValues(manifest.body, manifest.rendering?.generated ?? []);
+}
+
 /** Names a field in a way that survives the insertion of a list item before it. */
 export function fieldIdOf(body: JsonObject, path: readonly PathSegment[]): string {
   const steps = path.map((step, depth) => {
