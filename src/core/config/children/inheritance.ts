@@ -150,8 +150,7 @@ function buildChildInfo(
     lineage: [...(parent.parent?.lineage ?? []), parent.name],
     file,
     ...(tool && { tool, defaults }),
-    ...(tool?.id.kind === "HelmRelease" &&
-      declared.own.onFailure?.rollback && { isRemediated: true }),
+    ...readRemediation(declared),
     ...(tools.length > 0 && { tools }),
     ...(secrets && { secrets }),
     ...inheritSuspension(parent, declared.declaration),
@@ -159,6 +158,11 @@ function buildChildInfo(
     ...(isChartOnly && { isChartOnly }),
     ...(parent.mode !== "enforce" && { modeMax: parent.mode }),
   };
+}
+
+function readRemediation({ declaration, own }: ParsedDeclaration): Pick<ChildInfo, "isRemediated"> {
+  const isHelmRelease = declaration.tool?.id.kind === "HelmRelease";
+  return isHelmRelease && own.onFailure?.rollback === true ? { isRemediated: true } : {};
 }
 
 function inheritSuspension(
