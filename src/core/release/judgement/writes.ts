@@ -77,7 +77,9 @@ export function watchWrites(
     [...workloads.values()],
   );
   if (dequal(watch, newest.watch)) return records;
-  return [{ ...newest, watch }, ...earlier.map((each) => doubtIfReplaced(each, replaced, writes))];
+  const firstGood = earlier.findLast(isGoodRollout)?.number ?? 0;
+  const doubted = earlier.map((each) => doubtIfReplaced(each, replaced, firstGood, writes));
+  return [{ ...newest, watch }, ...doubted];
 }
 
 interface Writes extends WatchContext {
@@ -226,16 +228,21 @@ function withoutBlame(
   return { ...watch, ...(kept.length > 0 && { faults: kept }) };
 }
 
-/** A release that is replaced while its pods are in trouble has not run well. */
+/**
+ * A release that is replaced while its pods are in trouble has not run well. Unless they are failing, the
+ * stack's first good rollout is still better than no target.
+ */
 function doubtIfReplaced(
   record: RolloutRecord,
   ids: readonly string[],
+  firstGood: number,
   writes: Writes,
 ): RolloutRecord {
   const { before, newest, nowMs } = writes;
   const fault = newest.watch.faults?.find(({ id, rollout = Infinity }) => {
     const { crashes, outage } = before.get(id) ?? {};
     if (!ids.includes(id) || record.number < rollout || outage === undefined) return false;
+    if (record.number === firstGood && outage.isFailing !== true) return false;
     const mayCrashAgain = crashes !== undefined && nowMs < outlivedAtMs(crashes);
     const isDown = outage.down.to === undefined || outage.isFailing === true;
     return outage.symptom !== "cannot-start" && (isDown || mayCrashAgain);

@@ -144,3 +144,18 @@ test.each([
     expect(world.versionOf("db")).toBe(version);
   },
 );
+
+test("one crash just before a bad release leaves the first rollout a target", async () => {
+  const parts = ["db", "flags"] as const;
+  const world = new ReleaseWorld(0, { gate: "none", parts, rateWindowMs: 0, replicas: 1 });
+  onTestFinished(() => world.close());
+  await world.wait(100_000);
+  world.deployments.db.crash();
+  await world.wait(3_000);
+  world.behaviors.set("db:2", { failedStarts: Infinity });
+  world.git.commit({ db: 2 });
+  await world.wait(10_000);
+  expect(world.versionOf("db")).toBe(2);
+  await world.wait(300_000);
+  expect(world.versionOf("db")).toBe(1);
+});
