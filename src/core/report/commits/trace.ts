@@ -47,7 +47,7 @@ export interface StackCommits {
 }
 
 function recordsOf({ rollouts }: FollowingStack): readonly RolloutRecord[] {
-  return parseRollouts(rollouts);
+  return parseRollouts(rollouts).filter(({ childrenOnly }) => childrenOnly !== true);
 }
 
 export async function readHistories(

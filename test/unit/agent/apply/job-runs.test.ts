@@ -121,7 +121,7 @@ describe("a Job of a release that was rolled back", () => {
     "finishes during the rollback; with tag %s in the fix, it runs again: %s",
     async (tag, runs) => {
       const agent = await run();
-      await agent.push(job("2"));
+      await agent.push({ ...version("2"), ...job("2") });
       agent.cluster.put(withStatus(agent.live() ?? {}, { active: 1 }));
       await agent.rollBack();
       await agent.finish();

@@ -108,7 +108,10 @@ describe("what starts no analysis holds nothing", () => {
   test("the metadata of the target and its ConfigMap", async () => {
     const stack = await open();
     const manifests = manifestsOf({ api: "1.1.1" });
-    await stack.commit(...manifests.map((each) => withMetadata(each, { labels: { a: "b" } })));
+    const labelled = manifests.map((each) =>
+      each.kind === "Canary" ? each : withMetadata(each, { labels: { a: "b" } }),
+    );
+    await stack.commit(...labelled);
     expect([stack.status.inSync, apiImage(stack)]).toEqual([true, "api:1.1.1"]);
   });
 
