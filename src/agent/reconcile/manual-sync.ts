@@ -139,6 +139,8 @@ export class ManualSync {
   /** Whether the request is for an earlier commit, and not for one that is still to be fetched. */
   async #isOutdated(commit: string): Promise<boolean> {
     const { pins, tip } = this.#deps.source;
+    // Whether it covers the tip shows only once the rollback has ended.
+    if (pins.requestedRollback !== undefined) return false;
     return (await pins.unchanged.readRecent(tip)).slice(1).some(({ id }) => id === commit);
   }
 }

@@ -346,6 +346,18 @@ test("a rollback uses up the approval of the release that it undoes", async () =
   expect(agent.valueOf("a/a")).toBe("1");
 });
 
+test("an approval that waits for the end of a rollback outlasts a sibling's commit", async () => {
+  const agent = await runTeams(declare("a", { apply: { manual: true } }));
+  await agent.editState("a", { requestedSync: agent.firstCommit });
+  await agent.editState("a", { requestedSync: await agent.push(app("a", "2")) });
+  await agent.rollBack("a");
+  const waiting = await agent.push({ "apps/a/b.yaml": configMapText("b", "1") });
+  await agent.editState("a", { requestedSync: waiting });
+  await agent.pushAndWait(app("b", "2"));
+  await agent.resume("a");
+  expect(agent.valueOf("a/a")).toBe("2");
+});
+
 test("a grandchild stays rolled back while its sibling releases, until the root is resumed", async () => {
   const agent = await runTeams(TEAM);
   await agent.push(member("x", "2"));
