@@ -135,7 +135,8 @@ function divide(
   const isOneStep = source.pins.requestedRollback?.oneStep === true;
   const inTarget = new Set(target.children.map(({ name }) => name));
   // These had left the parent's revision before the rollback's target.
-  const movedBefore = history.kept[0]?.movedChildren ?? [];
+  const { changedChildren: changedBefore = [], movedChildren: movedBefore = [] } =
+    history.kept[0] ?? {};
   function staysAdded(name: string): boolean {
     return (
       isOneStep && !inTarget.has(name) && hasWorkedSinceTarget(given.rolloutsOf(name), history)
@@ -145,7 +146,7 @@ function divide(
     (name) => !movedBefore.includes(name) && !staysAdded(name),
   );
   const changed = listChangedChildren(target, newest).filter(
-    (name) => !movedBefore.includes(name) && !pinned.includes(name),
+    (name) => !changedBefore.includes(name) && !pinned.includes(name),
   );
   return { pinned, changed };
 }

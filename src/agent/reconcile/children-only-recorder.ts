@@ -1,4 +1,7 @@
-import { listRelocatedChildren } from "../../core/config/children/newest-declarations.ts";
+import {
+  listChangedChildren,
+  listRelocatedChildren,
+} from "../../core/config/children/newest-declarations.ts";
 import { serializeRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { findOwnRollout, indexOfRollout } from "../../core/plan/inventory/tree-history.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
@@ -86,11 +89,18 @@ export class ChildrenOnlyRecorder {
   }
 
   /** For a new record. A rollback to it must leave these children where they are. */
-  describeMoves(): Pick<RolloutRecord, "movedChildren"> {
+  describeDeclarations(): Pick<RolloutRecord, "changedChildren" | "movedChildren"> {
     const { declarations, isAhead } = this.#given;
     const own = this.#deps.source.active?.declarations;
-    const moved = isAhead && own && declarations ? listRelocatedChildren(own, declarations) : [];
-    return moved.length === 0 ? {} : { movedChildren: [...moved] };
+    if (!isAhead || !own || !declarations) return {};
+    const changedChildren = [...listChangedChildren(own, declarations)];
+    const movedChildren = [...listRelocatedChildren(own, declarations)];
+    return changedChildren.length === 0 ? {} : { changedChildren, movedChildren };
+  }
+
+  /** Whether the children have rolled out a later commit than any that their parent can run now. */
+  get isNewest(): boolean {
+    return this.#given.isAhead === true && this.#history.history()[0]?.childrenOnly === true;
   }
 
   get #given(): ParentRecord {

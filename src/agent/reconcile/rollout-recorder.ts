@@ -370,6 +370,7 @@ export class RolloutRecorder {
     const mayBeRepair = newest?.outcome !== "in-progress" && children.length > 0;
     if (mayBeRepair ? isRolloutOf(newest, origin) : hasSameContent(newest, origin)) return records;
     if (isPartial || ["observe", "off"].includes(setup.config.mode)) return undefined;
+    if (this.#childrenOnly.isNewest) return undefined;
     // The trigger `found` means that the cluster already matched Git when the history began.
     return this.#begin(records, newest === undefined ? { ...origin, trigger: "found" } : origin);
   }
@@ -490,7 +491,12 @@ export class RolloutRecorder {
     const rollback = origin.trigger === "rollback" ? source.target.pin.rollback : undefined;
     const change = await this.namedChanges.describeRollout(origin);
     const resumed = await findResumedChange(records, origin, source.pins.comparer);
-    const details = { ...origin, ...change, ...resumed, ...this.#childrenOnly.describeMoves() };
+    const details = {
+      ...origin,
+      ...change,
+      ...resumed,
+      ...this.#childrenOnly.describeDeclarations(),
+    };
     const begun = beginRollout(
       records,
       { ...details, message, author, rollback, now: this.#now },

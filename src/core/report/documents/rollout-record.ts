@@ -50,6 +50,8 @@ export const rolloutRecordSchema = z.object({
   childrenOnly: z.literal(true).exactOptional(),
   /** The children that Git had added, removed or moved since the revision that their parent ran. */
   movedChildren: z.array(z.string()).exactOptional(),
+  /** Those, and the children whose declaration had changed in any other way. */
+  changedChildren: z.array(z.string()).exactOptional(),
   /** Why it failed. */
   cause: z.string().exactOptional(),
   /** It had succeeded before it failed. */

@@ -35,6 +35,7 @@ export type RolloutOrigin = Pick<
   | "change"
   | "childrenOnly"
   | "movedChildren"
+  | "changedChildren"
   | "resumed"
 >;
 

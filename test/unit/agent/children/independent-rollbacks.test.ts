@@ -222,6 +222,30 @@ test("a child whose removal waits for its invalid parent stays out of a later ro
   expect(agent.statusOf("x")?.rollback).toBeUndefined();
 });
 
+test("an invalid parent records no rollout of its last valid commit after its children's", async () => {
+  const agent = await runTeams();
+  await agent.pushAndWait(app("a", "bad"));
+  await agent.push({ "README.md": "" });
+  await agent.pushAndWait({ ...TYPO, ...app("a", "2") });
+  await agent.rollBack();
+  expect(agent.values()).toEqual(["1", "1"]);
+});
+
+test("a child whose declaration changed before the target stays out of a further rollback", async () => {
+  const agent = await runTeams();
+  await agent.push({
+    ...TYPO,
+    ...declare("a", { substitute: { vars: { x: "1" } } }),
+    ...app("a", "2"),
+  });
+  await agent.editState("a", { suspendedSince: new Date(agent.clock.now()).toISOString() });
+  await agent.push({ ...app("a", "3"), ...app("b", "2") });
+  await agent.push(app("b", "3"));
+  await agent.rollBack();
+  await agent.editState("a", { suspendedSince: "" });
+  expect(agent.values()).toEqual(["3", "2"]);
+});
+
 test("an invalid parent's history follows the records of its children", async () => {
   const agent = await runTeams();
   await agent.pushAndWait({ ...TYPO, ...app("a", "bad") });
