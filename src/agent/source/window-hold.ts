@@ -29,7 +29,7 @@ interface Deps {
     InheritingStateStore,
     "read" | "readStatus" | "ancestorHistories" | "suspension"
   >;
-  readonly inputs: Pick<StackInputs, "readLastApplied" | "idOf">;
+  readonly inputs: Pick<StackInputs, "current" | "readLastApplied" | "idOf">;
   readonly comparer: Comparer;
   readonly calendar: WindowCalendar;
   readonly parentPin: () => PinForChildren | undefined;
@@ -186,7 +186,12 @@ async function compareModeAnnotations(
   const recorded = await withLastAppliedInputs(revision, inputs);
   if (recorded.inputs !== candidate.inputs) return unchanged;
   const difference = await comparer.compare(recorded, candidate);
-  return difference === "unknown" ? unchanged : { begunRollout: recorded, difference };
+  // The commit that removed a child is recorded too, but has no files for it.
+  const hasFailed =
+    difference === "unknown" ||
+    (!isKnownUnchanged(difference) &&
+      (await comparer.render(revision, inputs.current)) === "invalid");
+  return hasFailed ? unchanged : { begunRollout: recorded, difference };
 }
 
 async function withLastAppliedInputs(
