@@ -77,7 +77,7 @@ export function watchWrites(
     [...workloads.values()],
   );
   if (dequal(watch, newest.watch)) return records;
-  const firstGood = earlier.findLast(isGoodRollout)?.number ?? 0;
+  const firstGood = earlier.findLast(isGoodRollout)?.number;
   const doubted = earlier.map((each) => doubtIfReplaced(each, replaced, firstGood, writes));
   return [{ ...newest, watch }, ...doubted];
 }
@@ -235,7 +235,7 @@ function withoutBlame(
 function doubtIfReplaced(
   record: RolloutRecord,
   ids: readonly string[],
-  firstGood: number,
+  firstGood: number | undefined,
   writes: Writes,
 ): RolloutRecord {
   const { before, newest, nowMs } = writes;
