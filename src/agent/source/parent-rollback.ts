@@ -216,7 +216,7 @@ function extendRollback(
   since: string,
 ): StoredRollback {
   const { seen, awaitedFix: _, span: __, toInputs: ___, ...own } = current;
-  // Its children have released since, and must be asked anew.
+  // A new start time makes the children that have released since answer the request again.
   if (undone[0]?.childrenOnly === true) return { ...own, ...ends, since };
   const isFarEnough = !undone.some(({ commit }) => commit === current.to);
   return isFarEnough ? current : { ...own, ...ends, ...(seen && { seen }) };

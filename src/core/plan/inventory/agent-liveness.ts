@@ -54,7 +54,7 @@ export function isStatusInherited(inputs: LivenessInputs): boolean {
   );
 }
 
-/** The time of a write has whole seconds. One in the second of the takeover is recent enough, whoever made it. */
+/** Write times are rounded to seconds, so a write in the second of the takeover counts as the new leader's. */
 export function isWrittenByEarlierLeader(inputs: LivenessInputs): boolean {
   const writtenMs = parseTime(lastWriteTimeOf(inputs.stateConfigMap, inputs.manager)) ?? 0;
   return writtenMs + 1_000 <= acquireTimeOf(inputs.lease);

@@ -26,13 +26,14 @@ export function computeChildrenOnly(history: Records, context: Context): Records
       hasOwnSource || record.trigger !== "commit" || record.removedBy ? [] : { stack, record },
     ),
   );
+  const rolloutOf = new Map(members.map((each) => [each, findRolloutOf(each.record, history)]));
   const isAnyStarting = descendants.some(
     ({ isStopped, records, status }) => !isStopped && !status && records.length === 0,
   );
   return history.flatMap((rollout, index) => {
     if (rollout.childrenOnly !== true) return [];
     if (isAnyStarting) return rollout;
-    const own = members.filter(({ record }) => findRolloutOf(record, history) === rollout);
+    const own = members.filter((each) => rolloutOf.get(each) === rollout);
     // A child stores its record a moment after its parent.
     const mayBegin = index === 0 && descendants.some(({ state }) => state.isProgressing);
     if (own.length === 0 && (mayBegin || rollout.outcome !== "in-progress")) return rollout;

@@ -15,7 +15,7 @@ export class SafetyLaws {
   #undoneOven = Infinity;
   /** The newest commit whose migration has started. */
   #migrated: Content | undefined;
-  /** By stack and workload, for how long a running agent has been in doubt about a commit, and has asked nobody to look. */
+  /** How long each workload's doubt has lasted without `needsPerson`, while the agent was running. */
   #doubtsMs = new Map<string, number>();
 
   constructor(world: ReleaseWorld) {
