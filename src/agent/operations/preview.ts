@@ -22,7 +22,10 @@ import type { PassOutcome } from "../reconcile/pass.ts";
 import { addDiffs } from "../reconcile/planning/diffs.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
-type PreviewOptions = Partial<Record<"isRefRequested" | "hasDiffs", boolean>>;
+/** `assumesSwitch`: plans in mode `enforce`, as if Flux or Argo CD had stopped. */
+export type PreviewOptions = Partial<
+  Record<"isRefRequested" | "hasDiffs" | "assumesSwitch", boolean>
+>;
 
 /**
  * Plans the next pass without executing it. It sends dry runs, but writes to neither the cluster

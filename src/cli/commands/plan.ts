@@ -1,8 +1,13 @@
-import { findWindowMessage, previewStacks } from "../../agent/operations/preview.ts";
+import {
+  findWindowMessage,
+  type PreviewOptions,
+  previewStacks,
+} from "../../agent/operations/preview.ts";
 import { findClosedWindow } from "../../agent/source/window-hold.ts";
 import { listConversionWarnings } from "../../core/config/children/conversion.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import { WindowCalendar } from "../../core/config/windows/calendar.ts";
+import type { Manifest } from "../../core/manifests/manifest.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { shellQuote } from "../../core/model/base/shell-quote.ts";
@@ -11,6 +16,7 @@ import { joinGraphs } from "../../core/plan/stacks/graph/graph.ts";
 import { MARKDOWN_LENGTH_MAX, renderReview } from "../../core/report/diff/markdown.ts";
 import { reviewPlan } from "../../core/report/diff/review.ts";
 import { joinSections } from "../../core/report/diff/sections.ts";
+import { findSwitchEffects, precedesSwitch } from "../../core/report/diff/switch-effects.ts";
 import type { StackStatus, StatusDocument } from "../../core/report/documents/status-document.ts";
 import { markdownCode } from "../../core/report/messages/markdown.ts";
 import {
@@ -22,10 +28,13 @@ import { withGraphFindings } from "../../core/report/status/graph-findings.ts";
 import { withReturnOrder } from "../../core/report/status/return-order.ts";
 import type { PreviewSource } from "../arguments/command.ts";
 import { oneStackRequiredProblem } from "../arguments/problems.ts";
+import type { OpenedStack } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { type Invocation, type InvocationOf } from "../invocation/invocation.ts";
 import { chooseExitCode, EXIT_CODES } from "../output/exit-code.ts";
 import { renderPlan, withoutUnchangedChildren } from "../status/plan.ts";
+import { listSwitchEffects } from "../status/switch-effects.ts";
+import { paintLines } from "../terminal/line.ts";
 
 export async function showPlan(invocation: InvocationOf<"plan">): Promise<number> {
   const { command, loaded, context } = invocation;
@@ -33,19 +42,54 @@ export async function showPlan(invocation: InvocationOf<"plan">): Promise<number
   const problems = await findPathProblems(invocation);
   if (problems.length > 0) return invocation.reject(problems);
   await (await context.inspect(loaded.config)).requireSupportedVersion();
+  const options = { isRefRequested: command.ref !== undefined };
+  const { stacks, findings, effects } = await invocation.withAllStacks(async (opened) => {
+    const planned = await planStacks(loaded, opened, options);
+    const isSummarized = command.output !== "json" && command.isMarkdown !== true;
+    if (!isSummarized || !planned.stacks.some(precedesSwitch)) {
+      return { ...planned, effects: undefined };
+    }
+    const switched = await planStacks(loaded, opened, { ...options, assumesSwitch: true });
+    return { ...planned, effects: findSwitchEffects(switched.stacks, switched.manifests) };
+  });
+  const ref = command.ref && shellQuote(command.ref);
+  invocation.show({ stacks }, (document, view) => {
+    const hasFromOption = command.from !== undefined;
+    const shown = {
+      stacks: document.stacks.map((each) => rewordAdHocPlan(each, preview, hasFromOption)),
+    };
+    if (command.isMarkdown === true) return renderPlanMarkdown(shown, ref);
+    const text = renderPlan(shown, { ...view, ref }, command.showsContent);
+    if (effects === undefined) return text;
+    return `${paintLines(listSwitchEffects(effects, stacks.length), view.palette)}\n${text}`;
+  });
+  const exitCode = chooseExitCode({ stacks });
+  return findings.some(isInvalidInput) ? Math.max(exitCode, EXIT_CODES.invalidInput) : exitCode;
+}
+
+interface PlannedStacks {
+  readonly stacks: readonly StackStatus[];
+  readonly findings: ReturnType<typeof joinGraphs>["findings"];
+  /** By the stack's name. */
+  readonly manifests: ReadonlyMap<string, readonly Manifest[]>;
+}
+
+/** Plans the selected stacks together, with diffs, and checks their common graph. */
+export async function planStacks(
+  loaded: LoadedConfig,
+  opened: readonly OpenedStack[],
+  options: PreviewOptions,
+): Promise<PlannedStacks> {
   const calendar = new WindowCalendar();
-  const results = await invocation.withAllStacks(async (opened) => {
-    const all = opened.map(({ stack }) => stack);
-    for (const stack of all) stack.otherStacks.beginPreview();
-    const options = { isRefRequested: command.ref !== undefined, hasDiffs: true };
-    const previews = await previewStacks(all, options);
-    const messages = await Promise.all(previews.map(async ({ stack }) => findWindowMessage(stack)));
-    return previews.map(({ stack: { setup, source }, status }, index) => {
-      const plan = { ...status, ...findClosedWindow(setup, calendar, messages[index]) };
-      // A stack that stays at an earlier commit may have objects that have since moved.
-      const desired = plan.revision === plan.tip ? source.desired : undefined;
-      return { plan, rendered: desired && { config: setup.config, desired } };
-    });
+  const all = opened.map(({ stack }) => stack);
+  for (const stack of all) stack.otherStacks.beginPreview();
+  const previews = await previewStacks(all, { ...options, hasDiffs: true });
+  const messages = await Promise.all(previews.map(async ({ stack }) => findWindowMessage(stack)));
+  const results = previews.map(({ stack: { setup, source }, status }, index) => {
+    const plan = { ...status, ...findClosedWindow(setup, calendar, messages[index]) };
+    // A stack that stays at an earlier commit may have objects that have since moved.
+    const desired = plan.revision === plan.tip ? source.desired : undefined;
+    return { plan, rendered: desired && { config: setup.config, desired } };
   });
   const rendered = results.flatMap((each) => each.rendered ?? []);
   const { findings, outgoing } = joinGraphs(
@@ -56,19 +100,13 @@ export async function showPlan(invocation: InvocationOf<"plan">): Promise<number
     results.map(({ plan }) => plan),
     outgoing,
   );
-  const stacks = withChildSummaries(withGraphFindings(plans, findings), loaded);
-  const ref = command.ref && shellQuote(command.ref);
-  invocation.show({ stacks }, (document, view) => {
-    const hasFromOption = command.from !== undefined;
-    const shown = {
-      stacks: document.stacks.map((each) => rewordAdHocPlan(each, preview, hasFromOption)),
-    };
-    return command.isMarkdown === true
-      ? renderPlanMarkdown(shown, ref)
-      : renderPlan(shown, { ...view, ref }, command.showsContent);
-  });
-  const exitCode = chooseExitCode({ stacks });
-  return findings.some(isInvalidInput) ? Math.max(exitCode, EXIT_CODES.invalidInput) : exitCode;
+  return {
+    stacks: withChildSummaries(withGraphFindings(plans, findings), loaded),
+    findings,
+    manifests: new Map(
+      all.map(({ setup, source }) => [setup.config.name, source.desired?.manifests ?? []]),
+    ),
+  };
 }
 
 /**

@@ -132,7 +132,7 @@ export interface Warning {
   readonly where: string;
   readonly what: string;
   /** Set if a command acts on the warning. */
-  readonly code?: "Downgrade";
+  readonly code?: "Downgrade" | "Notifications" | "RollbackHook";
   /** Warnings with the same topic are counted as repeats. Defaults to `what`. */
   readonly topic?: string;
   /** The objects whose changes it concerns. A preview of such a change shows it. */

@@ -10,14 +10,15 @@ export function mergeRepeatedWarnings(warnings: readonly Warning[]): readonly Wa
   const groups = groupBy(warnings, ({ topic, what }) => topic ?? what);
   return [...groups.values()].flatMap(([first, ...repeats]) => {
     if (first === undefined) return [];
-    const { where, what } = first;
-    if (repeats.length === 0) return [{ where, what }];
+    const { where, what, code } = first;
+    const warning = { where, what, ...(code && { code }) };
+    if (repeats.length === 0) return [warning];
     const otherLocations = [...new Set(repeats.map((each) => each.where))].filter(
       (each) => each !== where,
     );
     const listed = listText(otherLocations, LOCATIONS_MAX);
     const locationsText = listed === "" ? "" : `; also in ${listed}`;
-    return [{ where, what: `${what} (${repeats.length + 1} times${locationsText})` }];
+    return [{ ...warning, what: `${what} (${repeats.length + 1} times${locationsText})` }];
   });
 }
 

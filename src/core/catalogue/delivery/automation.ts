@@ -33,3 +33,10 @@ export const ARGO_CD_ADDONS = [
     what: "uses Argo CD Image Updater, which stops with Argo CD; use Renovate or Flux's image controllers (children.apply) instead",
   },
 ] as const;
+
+/** Keel updates live workloads under its program's name. Source: internal/policy/policy.go in github.com/keel-hq/keel. */
+export const KEEL = {
+  policyKey: "keel.sh/policy",
+  manager: "keel",
+  rule: "ownership.allow: [{ manager: keel }]",
+} as const;

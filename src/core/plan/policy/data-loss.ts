@@ -17,7 +17,10 @@ export const DATA_LOSS_BY_KIND: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Whether the object's kind stores data, even if that would outlive the object. */
-export function holdsData(live: JsonObject, { neverRecreate = [] }: StackRules): boolean {
+export function holdsData(
+  live: JsonObject,
+  { neverRecreate = [] }: Pick<StackRules, "neverRecreate">,
+): boolean {
   const key = kindKey(idOf(live));
   return (
     DATA_LOSS_BY_KIND.has(key) ||

@@ -1,0 +1,97 @@
+import { countText, listText } from "../../../core/model/base/text.ts";
+import { findLastingHolds } from "../../../core/report/diff/lasting-holds.ts";
+import { findSwitchEffects, type SwitchEffects } from "../../../core/report/diff/switch-effects.ts";
+import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { describeApiError, describeValidationError } from "../../../core/report/messages/errors.ts";
+import type { Invocation } from "../../invocation/invocation.ts";
+import { hasStackError } from "../../output/exit-code.ts";
+import { listSwitchEffects } from "../../status/switch-effects.ts";
+import { type Line, paintSections } from "../../terminal/line.ts";
+import { planStacks } from "../plan.ts";
+import { type Difference, findDifferences } from "./differences.ts";
+
+/** A stack that must not be switched as it is. */
+interface BlockedStack {
+  readonly stack: string;
+  /** `CannotRun`: it is invalid, or its plan would never finish. `NotPlanned`: its effects are unknown. */
+  readonly code: "CannotRun" | "NotPlanned";
+  readonly message: string;
+}
+
+export interface SwitchPreview extends SwitchEffects {
+  readonly differences: readonly Difference[];
+  readonly blocked: readonly BlockedStack[];
+}
+
+/** How many stacks a line names, and how many blocked ones are explained, unless all are asked for. */
+const STACKS_MAX = 3;
+
+/**
+ * Plans the named stacks as they will run after the switch, and writes nothing.
+ * @param invocation Loaded as for `plan`, so that it has the children that Git declares.
+ * @param showsAll Whether the text names every object and stack, as the document always does.
+ * @throws {AgentError}
+ */
+export async function previewSwitch(
+  invocation: Invocation,
+  names: readonly string[],
+  showsAll = false,
+): Promise<{ readonly document: SwitchPreview; readonly text: string }> {
+  const { loaded, context } = invocation;
+  const selected = invocation.select(
+    loaded.config.stacks.filter(({ name }) => names.includes(name)),
+  );
+  const { stacks, manifests } = await selected.withAllStacks(async (opened) =>
+    planStacks(selected.loaded, opened, { assumesSwitch: true }),
+  );
+  const document = {
+    ...findSwitchEffects(stacks, manifests),
+    differences: findDifferences(selected.loaded, stacks, manifests),
+    blocked: findBlockedStacks(stacks),
+  };
+  const sections = [
+    listSwitchEffects(document, stacks.length, showsAll),
+    ...listSections(document, showsAll),
+  ];
+  return { document, text: paintSections(sections, context.palette) };
+}
+
+function findBlockedStacks(plans: readonly StackStatus[]): readonly BlockedStack[] {
+  const holds = findLastingHolds(plans, () => true);
+  return plans.flatMap((plan): BlockedStack | [] => {
+    const { name: stack, children, problems, refusals } = plan;
+    const [problem] = [...problems, ...(children?.rejected ?? [])];
+    if (problem) return { stack, code: "CannotRun", message: describeValidationError(problem) };
+    if (plan.revision === "" || hasStackError(plan)) {
+      const message = refusals[0] ? describeApiError(refusals[0]) : "it has no plan";
+      return { stack, code: "NotPlanned", message };
+    }
+    const hold = holds.find((each) => each.stack === stack);
+    if (hold === undefined) return [];
+    const message = hold.id === "" ? hold.message : `${hold.id}: ${hold.message}`;
+    return { stack, code: "CannotRun", message };
+  });
+}
+
+function listSections(
+  { blocked, differences }: SwitchPreview,
+  showsAll: boolean,
+): readonly (readonly Line[])[] {
+  const countMax = showsAll ? Infinity : STACKS_MAX;
+  const sections: readonly (readonly [title: string, lines: readonly Line[]])[] = [
+    [
+      `Not counted in full, because ${countText(blocked.length, "stack")} cannot run or could not be planned:`,
+      blocked.slice(0, countMax).map(({ stack, message }) => [`  ${stack}: ${message}`]),
+    ],
+    [
+      "From then on, unlike before:",
+      differences.flatMap(({ what, stacks, keep, instead }) => [
+        [`  ${what} `, { text: `(${listText(stacks, countMax)})`, tone: "faint" }],
+        [keep === undefined ? `    instead: ${instead}` : `    to keep it as it was: ${keep}`],
+      ]),
+    ],
+  ];
+  return sections.flatMap(([text, lines]) =>
+    lines.length === 0 ? [] : [[[{ text, tone: "strong" }], ...lines]],
+  );
+}
