@@ -1,5 +1,5 @@
 import { dequal } from "dequal";
-import { ownAndInheritedTools } from "../../core/config/children/tools.ts";
+import { predecessorsOf } from "../../core/config/children/tools.ts";
 import type { StackTree } from "../../core/config/children/tree.ts";
 import type { ToolName } from "../../core/manifests/files/conventions.ts";
 import type { Warning } from "../../core/manifests/manifest.ts";
@@ -57,9 +57,7 @@ export class OtherAgent {
   async beginPass(): Promise<StackRules> {
     const { config, rules } = this.#setup;
     this.#subscriptions ??=
-      config.mode === "off"
-        ? []
-        : ownAndInheritedTools(config).map(({ name }) => this.#listen(name));
+      config.mode === "off" ? [] : predecessorsOf(config).map(({ name }) => this.#listen(name));
     for (const { activity } of this.#subscriptions) await activity.waitUntilLoaded();
     const status = this.#computeStatus();
     if (!dequal(status, this.#status)) {

@@ -1,7 +1,7 @@
 import { GITOPS_TOOL_FACTS, RESOURCE_SET } from "../../../core/catalogue/delivery/agents.ts";
 import { argoNamespaceOf } from "../../../core/compat/argocd/surroundings.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { ownAndInheritedTools } from "../../../core/config/children/tools.ts";
+import { predecessorsOf } from "../../../core/config/children/tools.ts";
 import { declaresChildren } from "../../../core/config/children/tree.ts";
 import { TLS_CERTIFICATES_NAME } from "../../../core/config/surroundings/credentials.ts";
 import { LIVE_SELECTIONS } from "../../../core/config/surroundings/objects.ts";
@@ -112,7 +112,7 @@ export function childAccess(stack: StackConfig, namespace: string): AccessRules 
  */
 export function otherAgentAccess(stack: StackConfig): AccessRules {
   if (stack.mode === "off") return [];
-  return ownAndInheritedTools(stack).flatMap(({ name: tool }) => {
+  return predecessorsOf(stack).flatMap(({ name: tool }) => {
     const { controllers, workloadKinds } = GITOPS_TOOL_FACTS[tool];
     return [
       ...workloadKinds.map((kind) => ({ group: "apps", kind })),

@@ -1,6 +1,7 @@
 import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
 import { skipsSubfolders } from "../../../core/compat/argocd/own-application.ts";
 import { GROUPS } from "../../../core/compat/flux/names.ts";
+import { replacedIdOf } from "../../../core/compat/flux/replaced-object.ts";
 import type { AccessPolicy } from "../../../core/config/access/policy.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import {
@@ -39,6 +40,7 @@ import type {
 import { OBJECTS_MAX } from "../../../core/manifests/parsing/assembly.ts";
 import type { ApiUse } from "../../../core/manifests/render/api-use.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
+import { type ObjectId, objectKey } from "../../../core/model/object/object-id.ts";
 import {
   type ApplicationSetStack,
   isApplicationSetStack,
@@ -128,6 +130,8 @@ export async function readContent(
   const whole = await readWithRoots({ ...options, commit, variables });
   const { stack, policy } = options;
   if (stack === undefined || toolsNamed(stack.children?.from).length === 0) return whole;
+  const replaced = replacedIdOf(stack);
+  if (replaced?.kind === "HelmRelease") return keepOnlyRelease(whole, replaced);
   const { content, appliable } = leaveToChildren(whole, stack);
   const { applied, problems, warnings, needs } = chooseAutomation(
     { objects: content.objects.flat(), toolDocuments: appliable },
@@ -141,6 +145,14 @@ export async function readContent(
     warnings: [...content.warnings, ...warnings],
     ...(Object.values(needs).flat().length > 0 && { automation: needs }),
   };
+}
+
+/** Keeps one HelmRelease, and the sources that it may name. The rest of the folder stays with Flux. */
+function keepOnlyRelease(content: ParsedContent, release: ObjectId): ParsedContent {
+  const toolDocuments = content.children.toolDocuments.filter(
+    ({ id }) => id.group === GROUPS.source || objectKey(id) === objectKey(release),
+  );
+  return { ...content, objects: [], children: { ...content.children, toolDocuments } };
 }
 
 /**

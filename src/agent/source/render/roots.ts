@@ -1,4 +1,4 @@
-import { manifestOfRoot, ROOTS_FILE, rootsOf } from "../../../core/compat/argocd/roots.ts";
+import { manifestOfRoot, ROOTS_FILE, rootsOf } from "../../../core/compat/roots.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { ParsedFile, ParsedManifest } from "../../../core/manifests/manifest.ts";
 import { parseGeneratedObject } from "./application-set.ts";

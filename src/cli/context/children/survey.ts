@@ -1,4 +1,4 @@
-import type { ArgoRoot } from "../../../core/compat/argocd/roots.ts";
+import type { ConfiguredRoot } from "../../../core/compat/roots.ts";
 import type { AgentConfig } from "../../../core/config/agent-config.ts";
 import type { Declarations } from "../../../core/config/children/declarations.ts";
 import { findRefMismatch } from "../../../core/config/children/self-declaration.ts";
@@ -50,7 +50,7 @@ export interface SurveyOptions extends CommandOptions {
   /** What a hub or exported files have of Argo CD. */
   readonly exported?: LiveArgo | undefined;
   /** For `children.roots`. */
-  readonly argoRoots?: readonly ArgoRoot[];
+  readonly copiedRoots?: readonly ConfiguredRoot[];
   /** For `children.accept`. */
   readonly accept?: readonly string[];
   /** If set, a host that would be sent a Secret of the cluster is allowed only if it is listed here. */
@@ -102,7 +102,7 @@ export async function surveyRepository(
     children: withoutUnset({
       from: [options.tool],
       accept: options.accept,
-      roots: options.argoRoots,
+      roots: options.copiedRoots,
     }),
   };
   let settings: JsonObject = baseSettings;

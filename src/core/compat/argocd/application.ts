@@ -12,6 +12,7 @@ import { findProjectDenial, type ProjectLimits } from "../../config/values/proje
 import { withoutUnset } from "../../config/values/settings.ts";
 import { uniqueBy } from "../../model/base/collections.ts";
 import { type JsonObject, listAt } from "../../model/object/json.ts";
+import { findRoot } from "../roots.ts";
 import {
   describeToolObject,
   type Mapping,
@@ -29,7 +30,6 @@ import {
   resolveProjectLimits,
 } from "./project.ts";
 import { credentialsFor, findChartSecrets } from "./repository-access.ts";
-import { findRoot } from "./roots.ts";
 import { isNamespaceManagedBySibling } from "./shared-namespace.ts";
 import { mapSources } from "./source-settings.ts";
 import { findSourceOrder, splitIntoStacks } from "./sources.ts";

@@ -2,9 +2,9 @@ import type { StackConfig } from "../../config/agent-config.ts";
 import { type ArgoCluster, findOtherCluster } from "../../config/surroundings/cluster.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { isExcluded } from "../exclusion.ts";
+import { findRoot } from "../roots.ts";
 import type { MappingContext, ToolObject } from "../tool.ts";
 import { readsSameFolder } from "./own-application.ts";
-import { findRoot } from "./roots.ts";
 import { splitIntoStacks } from "./sources.ts";
 import { argoAnnotationOf, syncsAutomatically } from "./sync-policy.ts";
 

@@ -1,11 +1,11 @@
 import { dequal } from "dequal";
-import { checkRootCopy, findRoot } from "../../compat/argocd/roots.ts";
 import { argoNamespaceOf } from "../../compat/argocd/surroundings.ts";
 import { EXCLUSION_REASON, isExcluded } from "../../compat/exclusion.ts";
 import { problemOfFinding } from "../../compat/fields.ts";
 import { describeMissingLogin, findMissingLogin } from "../../compat/flux/cloud-login.ts";
 import { warnOfSkippedCheck } from "../../compat/flux/verification.ts";
 import { sourceKeysOf } from "../../compat/repositories.ts";
+import { checkRootCopy, findRoot } from "../../compat/roots.ts";
 import { guardSecrets } from "../../compat/secrets.ts";
 import { describeToolObject, type Mapping, type ToolObject } from "../../compat/tool.ts";
 import type { Warning } from "../../manifests/manifest.ts";

@@ -1,6 +1,7 @@
 import { ARGO_CD } from "../../compat/argocd/argocd.ts";
 import { checkFields } from "../../compat/fields.ts";
 import { FLUX } from "../../compat/flux/flux.ts";
+import { replacedIdOf } from "../../compat/flux/replaced-object.ts";
 import { findSecretsAndProblems } from "../../compat/secrets.ts";
 import type { Tool, ToolObject } from "../../compat/tool.ts";
 import type { ToolName } from "../../manifests/files/conventions.ts";
@@ -21,6 +22,12 @@ export function toolsNamed(from: readonly string[] = []): readonly Tool[] {
 /** The tools in the `children.from` of a stack or any of its ancestors. */
 export function ownAndInheritedTools({ children, parent }: StackConfig): readonly Tool[] {
   return toolsNamed([...(children?.from ?? []), ...(parent?.tools ?? [])]);
+}
+
+/** The tools that may still reconcile a stack. */
+export function predecessorsOf(stack: StackConfig): readonly Tool[] {
+  const tools = ownAndInheritedTools(stack);
+  return replacedIdOf(stack) === undefined || tools.includes(FLUX) ? tools : [FLUX, ...tools];
 }
 
 /**

@@ -77,11 +77,10 @@ export function chooseSourceEntry(
   const path = ["children", "sources", entryOf(id)];
   const subject = `${describeToolObject(id)} is not in Git`;
   if (live !== undefined) {
-    const { interval: _, timeout: __, suspend, ...spec } = objectAt(live, "spec") ?? {};
-    const hasPassword = /^[^/]*\/\/[^/]*:[^/]*@/.test(textAt(spec, "url") ?? "");
-    if (hasPassword || isAppliedByUnreadStack(live, tree)) return undefined;
+    const value = copySource(live);
+    if (value === undefined || isAppliedByUnreadStack(live, tree)) return undefined;
     const warning = `${subject}, so children.sources has a copy of the cluster's`;
-    return { path, value: suspend === true ? { ...spec, suspend } : spec, warning };
+    return { path, value, warning };
   }
   const existing = new Set(entries.flatMap((each) => ancestorsOf(each.path)));
   const folders = paths.filter((each) => each !== ".");
@@ -89,6 +88,13 @@ export function chooseSourceEntry(
   if (id.kind !== "GitRepository" || count === 0 || count < folders.length / 2) return undefined;
   const warning = `${subject}; it is taken to be the stack's own repository and ref, which has its paths; if it is not, correct children.sources`;
   return { path, value: {}, warning };
+}
+
+/** A live source as an entry of `children.sources`; `undefined` if its URL has a password. */
+export function copySource(live: JsonObject): JsonObject | undefined {
+  const { interval: _, timeout: __, suspend, ...spec } = objectAt(live, "spec") ?? {};
+  if (/^[^/]*\/\/[^/]*:[^/]*@/.test(textAt(spec, "url") ?? "")) return undefined;
+  return suspend === true ? { ...spec, suspend } : spec;
 }
 
 /** Git probably has such a source after all, and a copy would hide its later changes. */

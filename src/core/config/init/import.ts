@@ -17,6 +17,11 @@ import { readToolObject, TOOLS } from "../children/tools.ts";
 import { parseConfig } from "../parsing/parser.ts";
 import { withoutUnset } from "../values/settings.ts";
 import { NAME_LENGTH_MAX, renderDraft, type StackDraft } from "./draft.ts";
+import {
+  type ConvertedObject,
+  draftReleaseStack,
+  withoutMissingDependencies,
+} from "./release-stack.ts";
 
 /** The stack that another tool's object converts to, or the reason why it cannot be converted. */
 type Conversion = StackDraft | string;
@@ -35,12 +40,6 @@ export interface ImportResult {
 }
 
 /**
- * The kinds that Lockstep can run only as child stacks, so they cannot be imported as top-level
- * stacks.
- */
-const CHILD_ONLY_KINDS: ReadonlySet<string> = new Set(["HelmRelease", "ResourceSet"]);
-
-/**
  * An AppProject spec that permits everything. It replaces a project that is missing from the
  * imported objects.
  */
@@ -57,18 +56,32 @@ const UNRESTRICTED_PROJECT = {
 export function importStacks(bodies: readonly JsonObject[], namespace?: string): ImportResult {
   const tool = TOOLS.flux;
   const objects = bodies.flatMap((body) => readObject(body, tool) ?? []);
-  const parent = placeholderParent(tool);
-  const converted = objects
+  const context = { tool, objects, parent: placeholderParent(tool) };
+  const all = objects
     .filter((each) => tool.stackNamesOf(each).length > 0)
-    .filter(({ id }) => (namespace ?? id.namespace) === id.namespace)
-    .toSorted((a, b) => compareText(a.where, b.where))
-    .map((object) => ({ object, result: validate(convert(object, { tool, objects, parent })) }));
+    .toSorted(
+      (a, b) => Number(isRelease(a)) - Number(isRelease(b)) || compareText(a.where, b.where),
+    )
+    .map((object) => ({ object, result: convert(object, context) }));
+  const folders = all.flatMap(({ object, result }) =>
+    isRelease(object) || typeof result === "string" ? [] : result,
+  );
+  const converted = all
+    .filter(({ object: { id } }) => (namespace ?? id.namespace) === id.namespace)
+    .map(({ object, result }) => {
+      const needsParent = isRelease(object) && typeof result !== "string";
+      return {
+        object,
+        result: validate(needsParent ? draftReleaseStack(result, folders, bodies) : result),
+      };
+    });
   const names = chooseNames(
     converted.flatMap(({ object, result }) => (typeof result === "string" ? [] : object)),
   );
   const importedNames = new Map(
     [...names].map(([each, name]) => [tool.stackNamesOf(each)[0], name]),
   );
+  const importedEntries = new Set([...names.keys()].map(({ where }) => where));
   const stacks: StackDraft[] = [];
   const unmapped: ImportResult["unmapped"][number][] = [];
   for (const { object, result } of converted) {
@@ -77,14 +90,20 @@ export function importStacks(bodies: readonly JsonObject[], namespace?: string):
       continue;
     }
     const name = names.get(object) ?? "";
-    const { settings, notes } = withImportedNames(result, importedNames);
+    const { settings, notes } = isRelease(object)
+      ? withoutMissingDependencies(result, object, importedEntries)
+      : withImportedNames(result, importedNames);
     stacks.push({
-      settings: { name, ...settings, mode: "observe" },
+      settings: { name, replaces: object.where, ...settings, mode: "observe" },
       notes: [`From ${object.where}`, ...notes.map((note) => `Not mapped: ${note}`)],
     });
     unmapped.push(...notes.map((what) => ({ object: object.where, stack: name, what })));
   }
   return { stacks, unmapped };
+}
+
+function isRelease({ id }: ToolObject): boolean {
+  return id.kind === "HelmRelease";
 }
 
 /**
@@ -134,10 +153,13 @@ interface ImportContext {
   readonly parent: StackConfig;
 }
 
-function convert(object: ToolObject, { tool, objects, parent }: ImportContext): Conversion {
+function convert(
+  object: ToolObject,
+  { tool, objects, parent }: ImportContext,
+): ConvertedObject | string {
   const advice = `run lockstep init <url> --from ${tool.name} on the repository that declares it`;
   const [name = "", ...otherNames] = tool.stackNamesOf(object);
-  if (CHILD_ONLY_KINDS.has(object.id.kind)) return `it runs only as a child stack; ${advice}`;
+  if (object.id.kind === "ResourceSet") return `it runs only as a child stack; ${advice}`;
   if (otherNames.length > 0) return `it has several sources; ${advice}`;
   if (object.findings.some(({ field }) => field.endsWith(".plugin"))) {
     return "config management plugins are not supported";
@@ -181,7 +203,7 @@ function convert(object: ToolObject, { tool, objects, parent }: ImportContext): 
   if (mapping.type === "invalid") {
     return mapping.problems.map(({ what }) => what).join("; ") || "it is not supported";
   }
-  if (textAt(mapping.spec, "source", "url") === undefined) {
+  if (!isRelease(object) && textAt(mapping.spec, "source", "url") === undefined) {
     return `it names no Git repository; ${advice}`;
   }
   // The conversion sets `mode` only for a suspended object.
@@ -191,7 +213,8 @@ function convert(object: ToolObject, { tool, objects, parent }: ImportContext): 
   const findings = [...usedObjects].flatMap((each) =>
     each.findings.map((finding) => describeFinding(finding, each.id)),
   );
-  return { settings: mapping.spec, notes: [...findings, ...new Set(notes)] };
+  const sources = [...usedObjects].filter((each) => each !== object);
+  return { object, sources, settings: mapping.spec, notes: [...findings, ...new Set(notes)] };
 }
 
 function parseDraft(settings: JsonObject): ReturnType<typeof parseConfig> {
@@ -211,13 +234,17 @@ function validate(conversion: Conversion): Conversion {
 
 /**
  * Names each stack after its object. If several objects share a name, the namespace is prepended.
+ * A HelmRelease's usual stack name is left to the child that runs it.
  */
 function chooseNames(objects: readonly ToolObject[]): ReadonlyMap<ToolObject, string> {
-  const byName = groupBy(objects, ({ id }) => id.name);
-  const usedNames = new Set<string>();
+  function ownNameOf(object: ToolObject): string {
+    return isRelease(object) ? `${object.id.name}-release` : object.id.name;
+  }
+  const byName = groupBy(objects, ownNameOf);
+  const usedNames = new Set(objects.filter(isRelease).flatMap(TOOLS.flux.stackNamesOf));
   return new Map(
     objects.map((object) => {
-      const { namespace, name: ownName } = object.id;
+      const [{ namespace }, ownName] = [object.id, ownNameOf(object)];
       const preferred = byName.get(ownName)?.length === 1 ? ownName : `${namespace}-${ownName}`;
       let name = dnsLabelOf(preferred, NAME_LENGTH_MAX) || "stack";
       // Leave room for a suffix of up to six characters, such as `-2`.

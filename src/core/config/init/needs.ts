@@ -193,7 +193,7 @@ function collectPathValues(value: Json): readonly string[] {
 }
 
 /** The host of a URL. For an HTTP or OCI URL, it includes the port. */
-function hostOf(url: string): string {
+export function hostOf(url: string): string {
   const authority = /^(?:https?|oci):\/\/([^/@]+)(?:\/|$)/.exec(url.toLowerCase())?.[1];
   return authority ?? repositoryKey(url)?.split("/")[0] ?? "";
 }

@@ -1,3 +1,4 @@
+import { toolOfRoot } from "../../compat/roots.ts";
 import { isWithin } from "../../manifests/files/source-tree.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { findStronglyConnectedComponents } from "../../rollout/graph/order/components.ts";
@@ -70,8 +71,12 @@ function* findNameConflicts(stacks: readonly RawValue[]): Conflicts {
 
 function* findRootConflicts(stack: RawValue): Conflicts {
   const children = stack.at("children");
-  if (!children.at("from").items.some((each) => each.text() === "argocd")) {
-    yield* children.reject(["roots"], "would not be read", "argocd in children.from");
+  const unread = children
+    .at("roots")
+    .items.map((each) => toolOfRoot(each.text("kind") ?? ""))
+    .find((tool) => !children.at("from").items.some((each) => each.text() === tool));
+  if (unread !== undefined) {
+    yield* children.reject(["roots"], "would not be read", `${unread} in children.from`);
   }
   if (stack.has("applicationSet", "resourceSet")) {
     yield* children.reject(["roots"], "cannot be combined with a set", "only one of them");

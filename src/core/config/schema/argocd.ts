@@ -60,7 +60,9 @@ const rootSpec: z.ZodType<object> = z.record(z.string(), z.json());
 /** `stacks[].children.roots`. */
 export const rootsConfig = boundedList(
   section({
-    kind: z.enum(["Application", "ApplicationSet"]).describe("`Application` or `ApplicationSet`."),
+    kind: z
+      .enum(["Application", "ApplicationSet", "Kustomization", "HelmRelease"])
+      .describe("`Application`, `ApplicationSet`, `Kustomization` or `HelmRelease`."),
     name: plainString.describe("The object's name."),
     namespace: dnsLabel.describe("The object's namespace."),
     spec: rootSpec.describe("The object's `spec`."),
@@ -68,7 +70,7 @@ export const rootsConfig = boundedList(
   2_000,
   "at most 2000 roots",
 ).describe(
-  "Argo CD objects outside Git, which become children. The stack then reads a folder only if `source.path` is set.",
+  "Argo CD or Flux objects outside Git, which become children. The stack then reads a folder only if `source.path` is set.",
 );
 
 const patterns = boundedList(plainString, 1_000, "at most 1000 patterns").default([]);

@@ -144,6 +144,12 @@ function checkApplication(entry: string): Checked<string> {
   return invalid("is not an application", `kind/namespace/name, with one of ${kinds.join(", ")}`);
 }
 
+export function checkReplacedObject(entry: string): Checked<string> {
+  const kinds = ["Kustomization", "HelmRelease"];
+  if (kinds.includes(kindOfEntry(entry))) return { ok: true, value: entry };
+  return invalid("is not an object of Flux", `kind/namespace/name, with ${kinds.join(" or ")}`);
+}
+
 function isSourceName(entry: string): boolean {
   return CONFIGURABLE_SOURCE_KINDS.includes(kindOfEntry(entry));
 }

@@ -15,7 +15,7 @@ import { checkFieldPattern, STRING_CHECKS } from "../values/text.ts";
 import { agentConfig, clusterConfig } from "./agent.ts";
 import { analysisConfig, stableForConfig } from "./analysis.ts";
 import { namespaceMetadataConfig, projectConfig } from "./argocd.ts";
-import { childrenConfig } from "./children.ts";
+import { checkReplacedObject, childrenConfig } from "./children.ts";
 import {
   dnsLabel,
   encodeIssueData,
@@ -359,6 +359,11 @@ const stack = section({
     .default([])
     .describe(
       "Earlier names, not used by another stack. Their objects move to this stack, or are pruned if Git lacks them. Update the roles first.",
+    ),
+  replaces: text(checkReplacedObject)
+    .optional()
+    .describe(
+      "The live Flux object that the stack takes over, such as `Kustomization/flux-system/db`. While Flux reconciles it, the stack only observes.",
     ),
   source: sourceConfig,
   namespace: dnsLabel.default("default").describe("Namespace for objects that specify none."),

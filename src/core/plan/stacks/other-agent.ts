@@ -1,4 +1,5 @@
 import { type Controller, RESOURCE_SET } from "../../catalogue/delivery/agents.ts";
+import { replacedIdOf } from "../../compat/flux/replaced-object.ts";
 import { isMarked } from "../../compat/flux/resource-set-objects.ts";
 import type { StackConfig } from "../../config/agent-config.ts";
 import { isWithin, normalizeFolder } from "../../manifests/files/source-tree.ts";
@@ -86,22 +87,27 @@ export function findOtherAgentStatus(
 ): OtherAgentStatus | undefined {
   const operator = findOperatorStatus(lineage, activities.get(RESOURCE_SET));
   if (operator !== undefined) return operator;
-  for (const { parent, source, hasOnlyRoots } of lineage) {
-    if (hasOnlyRoots && parent === undefined) continue;
-    // `parent.tool` is the Flux or Argo CD object that declares the stack.
-    if (parent?.tool === undefined) {
-      const found = findByPath(normalizeFolder(source.path), activities);
+  for (const stack of lineage) {
+    if (stack.hasOnlyRoots && stack.parent === undefined) continue;
+    const id = toolObjectIdOf(stack);
+    if (id === undefined) {
+      const found = findByPath(normalizeFolder(stack.source.path), activities);
       if (found !== undefined) return found;
       continue;
     }
-    if (kindKey(parent.tool.id) === RESOURCE_SET) continue;
-    const activity = activities.get(kindKey(parent.tool.id));
+    if (kindKey(id) === RESOURCE_SET) continue;
+    const activity = activities.get(kindKey(id));
     if (activity === undefined || activity.state === "stopped") return undefined;
     if (activity.state === "unknown") return describeUnknown(activity);
-    const live = activity.objects.get(objectKey(parent.tool.id));
+    const live = activity.objects.get(objectKey(id));
     if (live !== undefined) return live.isSuspended ? undefined : describeRunning(activity, live);
   }
   return undefined;
+}
+
+/** The Flux or Argo CD object that declares a child, or that a configured stack replaces. */
+function toolObjectIdOf(stack: StackConfig): ObjectId | undefined {
+  return stack.parent?.tool?.id ?? replacedIdOf(stack);
 }
 
 /** A ResourceSet that the Flux Operator runs also holds the stacks below it, which the operator declares. */

@@ -36,9 +36,10 @@ async function draftFromSource(
   const problems = command.childFolders.flatMap(findPatternProblems);
   if (problems.length > 0) return { ok: false, problems };
   const { from: tool } = command;
-  const adHocStack: Parsed<AdHocStack & Partial<StackDraft>> = await (tool === undefined
-    ? resolveAdHocStack({ ...command, kubeconfigUse: "optional" }, "committed", commandContext)
-    : draftFluxStack({ ...command, tool }, commandContext));
+  const adHocStack: Parsed<AdHocStack & Partial<StackDraft> & Pick<Draft, "roots">> =
+    await (tool === undefined
+      ? resolveAdHocStack({ ...command, kubeconfigUse: "optional" }, "committed", commandContext)
+      : draftFluxStack({ ...command, tool }, commandContext));
   if (!adHocStack.ok) return adHocStack;
   const validated = tool && (await validateDraft(adHocStack.value, command, commandContext));
   if (validated?.ok === false) return validated;
@@ -49,8 +50,11 @@ async function draftFromSource(
     tool === undefined
       ? withoutUnset({ ...draft.settings, mode: "enforce", children })
       : { ...draft.settings, mode: "observe" };
-  const [{ context }, stacks] = [adHocStack.value, [{ ...draft, settings }]];
-  return { ok: true, value: { context, stacks, unmapped: [], validation: validated?.value } };
+  const [{ context, roots = [] }, stacks] = [adHocStack.value, [{ ...draft, settings }]];
+  return {
+    ok: true,
+    value: { context, stacks, roots, unmapped: [], validation: validated?.value },
+  };
 }
 
 function findPatternProblems(pattern: string): readonly Problem[] {

@@ -1,5 +1,5 @@
 import { listsPullRequests } from "../../../compat/argocd/application-set/pull-requests.ts";
-import { type ArgoRoot, checkRootCopy, ROOTS_FILE } from "../../../compat/argocd/roots.ts";
+import { type ConfiguredRoot, checkRootCopy, ROOTS_FILE } from "../../../compat/roots.ts";
 import type { ToolObject } from "../../../compat/tool.ts";
 import { groupBy } from "../../../model/base/group-by.ts";
 import { type JsonObject, listAt, objectAt, textAt } from "../../../model/object/json.ts";
@@ -55,7 +55,7 @@ export class RootSelection {
     for (const each of only ?? []) this.#add(each);
   }
 
-  get roots(): readonly ArgoRoot[] {
+  get roots(): readonly ConfiguredRoot[] {
     return Array.from(this.#roots, ([{ id }, spec]) => {
       const { kind, name, namespace } = id;
       return { kind, name, namespace, spec };

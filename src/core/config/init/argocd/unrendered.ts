@@ -1,4 +1,4 @@
-import { manifestOfRoot, ROOTS_FILE } from "../../../compat/argocd/roots.ts";
+import { manifestOfRoot, ROOTS_FILE } from "../../../compat/roots.ts";
 import { Memos } from "../../../model/base/memoize.ts";
 import { type JsonObject, objectAt } from "../../../model/object/json.ts";
 import type { AgentConfig, StackConfig } from "../../agent-config.ts";

@@ -53,6 +53,7 @@ describe("from Flux", () => {
       stacks: [
         {
           name: "apps",
+          replaces: "Kustomization/team/apps",
           mode: "observe",
           source: { url, branch: "master", path: "apps/prod", conventions: "flux" },
           serviceAccount: "team/deployer",

@@ -1,4 +1,4 @@
-import type { ArgoRoot } from "../../../../../core/compat/argocd/roots.ts";
+import type { ConfiguredRoot } from "../../../../../core/compat/roots.ts";
 import { findDroppedFields } from "../../../../../core/config/init/argocd/dropped-fields.ts";
 import type { ArgoInstallation } from "../../../../../core/config/init/argocd/installation.ts";
 import type { RootSelection } from "../../../../../core/config/init/argocd/selection.ts";
@@ -10,12 +10,11 @@ import {
 } from "../../../../../core/config/init/needs.ts";
 import type { Parsed } from "../../../../../core/model/base/problem.ts";
 import { type JsonObject, objectAt, textAt } from "../../../../../core/model/object/json.ts";
-import type { LogPort } from "../../../../../ports/log-port.ts";
 import { type AdHocStack, buildAdHocConfig } from "../../../../context/ad-hoc-stack.ts";
 import { ProjectSearch } from "../../../../context/children/project-search.ts";
 import type { SurveyOptions } from "../../../../context/children/survey.ts";
 import type { CommandContext } from "../../../../context/command-context.ts";
-import { type LenientSurvey, surveyLeniently } from "../drafting/lenient-survey.ts";
+import { type LenientSurvey, surveyLeniently, withWarningsTo } from "../drafting/lenient-survey.ts";
 import type { ArgoDiscovery } from "./discovery.ts";
 
 /** The most surveys. Each may find a root that Git declares, a live Application in no stack, or a dropped field. */
@@ -42,15 +41,10 @@ export async function surveyWithRoots(
   for (let count = 1; ; count += 1) {
     if (!hasFolder && selection.roots.length === 0) return undefined;
     const warnings = new Set<string>();
-    const log: LogPort = {
-      debug: (...entry) => context.log.debug(...entry),
-      info: (...entry) => context.log.info(...entry),
-      error: (...entry) => context.log.error(...entry),
-      warn: (each) => void warnings.add(each),
-    };
+    const log = withWarningsTo(context.log, (each) => void warnings.add(each));
     const survey = await surveyLeniently(
       { ...stack, settings: { ...stack.settings, name } },
-      { ...options, argoRoots: selection.roots, accept },
+      { ...options, copiedRoots: selection.roots, accept },
       { ...context, log },
     );
     if (!survey.ok) return survey;
@@ -82,7 +76,7 @@ export async function draftWithoutRepository(
     url,
     revision,
     roots,
-  }: { readonly url: string; readonly revision: string; readonly roots: readonly ArgoRoot[] },
+  }: { readonly url: string; readonly revision: string; readonly roots: readonly ConfiguredRoot[] },
   installation: ArgoInstallation,
   options: SurveyOptions,
   context: CommandContext,

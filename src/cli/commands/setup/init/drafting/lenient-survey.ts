@@ -4,6 +4,7 @@ import type { ToolObject } from "../../../../../core/compat/tool.ts";
 import { withoutUnset } from "../../../../../core/config/values/settings.ts";
 import type { Parsed } from "../../../../../core/model/base/problem.ts";
 import { type Json, listAt, objectAt, textAt } from "../../../../../core/model/object/json.ts";
+import type { LogPort } from "../../../../../ports/log-port.ts";
 import type { AdHocStack } from "../../../../context/ad-hoc-stack.ts";
 import {
   type Survey,
@@ -59,6 +60,16 @@ export async function surveyLeniently(
     ...listAt(settings, "source", "credentials").flatMap(describeForeignHost),
   ];
   return { ok: true, value: { ...survey.value, settings, notes } };
+}
+
+/** A log for a survey that may be repeated. */
+export function withWarningsTo(log: LogPort, warn: LogPort["warn"]): LogPort {
+  return {
+    debug: (...entry) => log.debug(...entry),
+    info: (...entry) => log.info(...entry),
+    error: (...entry) => log.error(...entry),
+    warn,
+  };
 }
 
 function describeUnknownFields(

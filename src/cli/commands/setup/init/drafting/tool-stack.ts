@@ -5,18 +5,26 @@ import { isRemoteUrl } from "../../../../../core/config/git/address.ts";
 import { withAutomation } from "../../../../../core/config/init/automation.ts";
 import type { StackDraft } from "../../../../../core/config/init/draft.ts";
 import {
+  copyAsRoot,
+  coversCluster,
+  findUnappliedObjects,
+} from "../../../../../core/config/init/flux-roots.ts";
+import {
   describeRefKeys,
   findLiveRoot,
   type LiveRoot,
   listRootWarnings,
   withRef,
 } from "../../../../../core/config/init/root.ts";
+import { entryOf } from "../../../../../core/config/values/entries.ts";
 import type { ToolName } from "../../../../../core/manifests/files/conventions.ts";
 import { normalizeFolder } from "../../../../../core/manifests/files/source-tree.ts";
 import { ClusterError, SourceError, tolerate } from "../../../../../core/model/base/errors.ts";
 import { invariant } from "../../../../../core/model/base/invariant.ts";
 import type { Parsed } from "../../../../../core/model/base/problem.ts";
+import { listText } from "../../../../../core/model/base/text.ts";
 import { type JsonObject, objectAt, textAt } from "../../../../../core/model/object/json.ts";
+import { idOf } from "../../../../../core/model/object/live-object.ts";
 import { apiVersionOf, parseKind } from "../../../../../core/model/object/object-id.ts";
 import type { ClusterInspector } from "../../../../../ports/inspector.ts";
 import { NOTICE } from "../../../../../ports/log-port.ts";
@@ -28,25 +36,61 @@ import {
   resolveAdHocStack,
 } from "../../../../context/ad-hoc-stack.ts";
 import type { CommandContext } from "../../../../context/command-context.ts";
-import { type LenientSurvey, surveyLeniently } from "./lenient-survey.ts";
+import type { Draft } from "./draft.ts";
+import { type LenientSurvey, surveyLeniently, withWarningsTo } from "./lenient-survey.ts";
+
+const NAMES_MAX = 10;
 
 type Options = CommandOptions & { readonly source: SourceArgument; readonly tool: ToolName };
 
 /**
  * Drafts a stack for a Flux repository. The ref and render settings are copied from the live object that
- * applies the folder. That object is read from the cluster, as Git often lacks it.
+ * applies the folder. That object is read from the cluster, as Git often lacks it. Other objects that Git
+ * lacks become roots.
  * @throws {AgentError}
  */
 export async function draftFluxStack(
   options: Options,
   context: CommandContext,
-): Promise<Parsed<AdHocStack & StackDraft>> {
-  const resolved = await resolveFolder(await readLiveRoot(options, context), options, context);
+): Promise<Parsed<AdHocStack & StackDraft & Pick<Draft, "roots">>> {
+  const { root, live = [] } = await readLiveRoot(options, context);
+  const resolved = await resolveFolder(root, options, context);
   if (!resolved.ok) return resolved;
+  const own = typeof root === "string" ? undefined : root.object;
+  const unapplied = findUnappliedObjects(live).filter((each) => entryOf(idOf(each)) !== own);
+  const undeclared = await keepUndeclared(unapplied, resolved.value, options, context);
+  const entries = undeclared.map((each) => entryOf(idOf(each)));
+  const areCopied = coversCluster(live, options.source.location, own);
+  const copiedRoots = areCopied ? undeclared.map(copyAsRoot) : [];
   // Render the repository to find the hosts and accounts that the stack must allow.
-  const survey = await surveyLeniently(resolved.value, options, context);
+  const survey = await surveyLeniently(resolved.value, { ...options, copiedRoots }, context);
   if (!survey.ok) return survey;
-  return { ok: true, value: finishToolStack(resolved.value, survey.value, options, context) };
+  const notes = [...survey.value.notes];
+  if (entries.length > copiedRoots.length) {
+    notes.push(
+      `not imported, because the stack's folder is not the root of this cluster: ${listText(entries, NAMES_MAX)}`,
+    );
+  }
+  const stack = finishToolStack(resolved.value, { ...survey.value, notes }, options, context);
+  return { ok: true, value: { ...stack, roots: areCopied ? entries : [] } };
+}
+
+/** The live objects that no folder of the stack declares. One that was applied by hand may be in Git too. */
+async function keepUndeclared(
+  live: readonly JsonObject[],
+  stack: AdHocStack,
+  options: Options,
+  context: CommandContext,
+): Promise<readonly JsonObject[]> {
+  if (live.length === 0) return [];
+  // The final survey repeats the warnings and errors of this one.
+  const log = withWarningsTo(context.log, () => undefined);
+  const survey = await surveyLeniently(stack, options, { ...context, log });
+  const objects = survey.ok
+    ? survey.value.declarations.flatMap((each) => each.toolObjects ?? [])
+    : [];
+  const declared = new Set(objects.map(({ id }) => entryOf(id)));
+  return live.filter((each) => !declared.has(entryOf(idOf(each))));
 }
 
 /** @param found The object that applies the folder, or a text that says why it is unknown. @throws {AgentError} */
@@ -89,19 +133,22 @@ export function finishToolStack(
 
 /**
  * Finds the root: the Kustomization in the cluster that applies the source's folder.
- * @returns the root, or a text that says why it is unknown.
+ * @returns the root, or a text that says why it is unknown, and all live objects of Flux.
  */
-async function readLiveRoot(options: Options, context: CommandContext): Promise<LiveRoot | string> {
+async function readLiveRoot(
+  options: Options,
+  context: CommandContext,
+): Promise<{ readonly root: LiveRoot | string; readonly live?: readonly JsonObject[] }> {
   const { location: url, path = "" } = options.source;
-  if (!isRemoteUrl(url)) return "the repository is local";
+  if (!isRemoteUrl(url)) return { root: "the repository is local" };
   try {
     const inspector = await inspectCluster(options, context);
-    if (!inspector.ok) return "the arguments are invalid";
-    const objects = await listToolObjects(TOOLS.flux, inspector.value.cluster);
-    return findLiveRoot(TOOLS.flux, objects, { url, path: normalizeFolder(path) });
+    if (!inspector.ok) return { root: "the arguments are invalid" };
+    const live = await listToolObjects(TOOLS.flux, inspector.value.cluster);
+    return { root: findLiveRoot(TOOLS.flux, live, { url, path: normalizeFolder(path) }), live };
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    return `cannot read the cluster (${error.message})`;
+    return { root: `cannot read the cluster (${error.message})` };
   }
 }
 
