@@ -22,7 +22,7 @@ import {
   type RollbackFacts,
 } from "../../core/release/response/obstacles.ts";
 import { decideFailureResponse, type FailedRollout } from "../../core/release/response/response.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import { isUndoneCleared, type RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { SourceTracker } from "../source/tracker.ts";
@@ -195,9 +195,11 @@ export class FailureResponder {
       snapshot.isRollback === true
         ? undefined
         : blameForTarget(rollouts.records, this.#linked.awaited, snapshot.desired.graph);
-    if (!isEnabled || (blamed === undefined && this.#hasRecovered(snapshot, status))) {
+    const isOver = !isEnabled || (blamed === undefined && this.#hasRecovered(snapshot, status));
+    if (isOver || isUndoneCleared(rollouts.records)) {
       if (this.#storedFailure.failure === undefined) return;
-      await state.write(({ failure }) => ({ failure: updateFailure(failure, NO_FAILURE) }));
+      const change = isOver ? NO_FAILURE : { failure: undefined };
+      await state.write(({ failure }) => ({ failure: updateFailure(failure, change) }));
       return;
     }
     const failedRollout = this.#findFailedRollout(snapshot) ?? blamed;

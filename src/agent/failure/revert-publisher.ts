@@ -10,7 +10,9 @@ import {
 } from "../../core/plan/inventory/stored-failure.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { findRecordedChange, recordedCommit } from "../../core/report/documents/named-commit.ts";
+import { isUndoneCleared } from "../../core/report/documents/rollout-record.ts";
 import {
+  BOTH_FAIL_COMMENT,
   describeRevertPullRequest,
   RECOVERY_COMMENT,
   type RevertedStack,
@@ -68,7 +70,7 @@ export class RevertPublisher {
 
   /** @throws {ClusterError} */
   async update(): Promise<void> {
-    const { setup, source, state } = this.#deps;
+    const { registry, setup, source, state } = this.#deps;
     const { revert: stored } = parseFailure(state.current?.content.failure);
     const isEnabled = setup.config.onFailure?.pullRequest === true;
     if (!isEnabled && stored === undefined) return;
@@ -88,8 +90,10 @@ export class RevertPublisher {
     );
     if (!nextRecord.stacks.every((name) => this.#isStateReadOrStackRemoved(name))) {
       pullRequest.watch();
-    } else if (this.#hasRecovered(nextRecord, failedStacks)) pullRequest.close(RECOVERY_COMMENT);
-    else {
+    } else if (this.#hasRecovered(nextRecord, failedStacks)) {
+      const histories = nextRecord.stacks.map((name) => registry.get(name)?.rollouts.records ?? []);
+      pullRequest.close(histories.some(isUndoneCleared) ? BOTH_FAIL_COMMENT : RECOVERY_COMMENT);
+    } else {
       const { tip } = source;
       pullRequest.propose(JSON.stringify([tip, failuresToRevert]), async () =>
         this.#buildProposal(tip, failuresToRevert),

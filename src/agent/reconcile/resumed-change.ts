@@ -1,3 +1,4 @@
+import { listFailed } from "../../core/plan/inventory/stored-failure.ts";
 import { changeOf } from "../../core/report/documents/named-commit.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { RolloutOrigin } from "../../core/report/history/transitions.ts";
@@ -15,13 +16,15 @@ export async function findResumedChange(
   records: readonly RolloutRecord[],
   origin: RolloutOrigin,
   comparer: Comparer,
+  storedFailure: string | undefined,
 ): Promise<Pick<RolloutRecord, "resumed">> {
   const [rollback] = records;
   const undone = records.find(({ trigger }) => trigger !== "rollback");
   if (rollback?.trigger !== "rollback" || origin.trigger === "rollback" || !undone) return {};
   // One that went back only for another stack's failure is still untried.
-  if (origin.childrenOnly || (rollback.requestedBy === "onFailure" && !undone.cause)) return {};
-  const failed = undone.stalls?.map(({ id }) => id) ?? [];
+  const isUntried = rollback.requestedBy === "onFailure" && !undone.cause && !undone.failsInBoth;
+  if (origin.childrenOnly || isUntried) return {};
+  const failed = listFailed(undone, storedFailure);
   const awaitedFix = await comparer.findAwaitedFix(rollback, undone, failed);
   if (!awaitedFix?.objects.length) return {};
   const options = { awaitedFix, ignoresSuffix: true, onlyChildren: [] };

@@ -490,7 +490,8 @@ export class RolloutRecorder {
           });
     const rollback = origin.trigger === "rollback" ? source.target.pin.rollback : undefined;
     const change = await this.namedChanges.describeRollout(origin);
-    const resumed = await findResumedChange(records, origin, source.pins.comparer);
+    const { failure } = this.#deps.state.current?.content ?? {};
+    const resumed = await findResumedChange(records, origin, source.pins.comparer, failure);
     const details = {
       ...origin,
       ...change,

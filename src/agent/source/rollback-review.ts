@@ -5,8 +5,7 @@ import { splitDigest } from "../../core/manifests/render/published-chart.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
-import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
-import { parseFailure } from "../../core/plan/inventory/stored-failure.ts";
+import { listFailed } from "../../core/plan/inventory/stored-failure.ts";
 import type { InputsBaseline, StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type {
   ChangedStacks,
@@ -141,10 +140,14 @@ export class RollbackReview {
     if (known || !tip || (this.#unreadable?.key === key && nowMs < this.#unreadable.untilMs)) {
       return rollback;
     }
+    const { failure, rollouts } = (await this.#deps.state.read()).content;
+    const undone = parseRollouts(rollouts).find(
+      (each) => each.commit === from && each.trigger !== "rollback",
+    );
     const awaitedFix = await this.#deps.comparer.findAwaitedFix(
       { commit: to, inputs: toInputs },
       { commit: from, inputs: fromInputs },
-      listFailed((await this.#deps.state.read()).content, from),
+      listFailed(undone, failure),
     );
     const objects = [...(awaitedFix?.objects ?? [])];
     if (awaitedFix) return { ...rollback, awaitedFix: { ...awaitedFix, objects } };
@@ -285,17 +288,6 @@ export class RollbackReview {
     if (config.source.mirror !== true || tip === from) return false;
     return (await ports.source.relate(from, tip).catch(tolerate(SourceError))) !== "ancestor";
   }
-}
-
-/** The ids of the objects that failed in the rollout of a commit. */
-function listFailed(state: StoredState, commit: string): readonly string[] {
-  const record = parseRollouts(state.rollouts).find(
-    (each) => each.commit === commit && each.trigger !== "rollback",
-  );
-  // Only the two newest records keep their stalls.
-  const { failure } = parseFailure(state.failure);
-  const stalls = record?.stalls ?? (failure?.number === record?.number ? failure?.stalled : []);
-  return stalls?.map(({ id }) => id) ?? [];
 }
 
 function comparedCommitOf({ baseline, commit }: TipRecord): string {

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { parseJson } from "../../model/object/json.ts";
-import { rolloutRecordSchema } from "../../report/documents/rollout-record.ts";
+import { type RolloutRecord, rolloutRecordSchema } from "../../report/documents/rollout-record.ts";
 import type { ReadonlyOutput } from "../../report/documents/schema-types.ts";
 
 const failureSchema = rolloutRecordSchema
@@ -65,6 +65,13 @@ export function parseFailure(text = ""): StoredFailure {
   return text === ""
     ? NO_STORED_FAILURE
     : (storedFailureSchema.safeParse(parseJson(text)).data ?? NO_STORED_FAILURE);
+}
+
+/** The ids of the objects that failed in a rollout. Only the two newest records keep their stalls. */
+export function listFailed(record: RolloutRecord | undefined, text: string | undefined): string[] {
+  const { failure } = parseFailure(text);
+  const stalls = record?.stalls ?? (failure?.number === record?.number ? failure?.stalled : []);
+  return stalls?.map(({ id }) => id) ?? [];
 }
 
 /** Merges `change` into the stored text. Equal content gives equal text. */

@@ -235,7 +235,7 @@ export function findNextJudgementTime(
   );
   const timesMs = [
     ...listStableTimes(record.watch),
-    ...(faults.some(awaitsEvidence) ? [nowMs + DOUBT_POLL_MS] : []),
+    ...(faults.some((each) => awaitsEvidence(each, observation)) ? [nowMs + DOUBT_POLL_MS] : []),
     ...faults.map(({ dueAt = "" }) => Date.parse(dueAt)),
     ...workloads.flatMap((each) =>
       faults.some(({ id }) => id === each.id) ? findDeadline(each, rules) : [],
@@ -246,8 +246,12 @@ export function findNextJudgementTime(
   return timesMs.length === 0 ? undefined : Math.min(...timesMs);
 }
 
-function awaitsEvidence({ blame, commit, object }: WatchedFault): boolean {
-  return commit !== undefined && (object !== undefined || blame === "unknown");
+function awaitsEvidence(
+  { blame, commit, id, object }: WatchedFault,
+  { podsOf }: RolloutObservation,
+): boolean {
+  if (commit === undefined) return false;
+  return object !== undefined || blame === "unknown" || podsOf(id) === "replaced";
 }
 
 /** Whether the planner and the status read the same from both records. */

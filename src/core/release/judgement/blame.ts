@@ -91,7 +91,11 @@ const ROWS: readonly ((incident: Incident) => Answer | undefined)[] = [
 
 /** Whose fault is it? */
 export function findBlame(facts: Incident): Answer {
-  const incident = withoutVictims(facts);
+  // A row names the first bystander that fits, which should be one that still fails.
+  const bystanders = facts.bystanders.toSorted(
+    (a, b) => Number(a.upAtMs !== undefined) - Number(b.upAtMs !== undefined),
+  );
+  const incident = withoutVictims({ ...facts, bystanders });
   const { suspect } = incident;
   for (const row of ROWS) {
     const answer = row(incident);

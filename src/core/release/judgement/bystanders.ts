@@ -4,6 +4,7 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { createdAt, generationOf, idOf, isTerminating } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
+import { stayUpMsOf } from "../../rollout/crashes/recovery.ts";
 import {
   isLongRunning,
   isScaledToZero,
@@ -22,7 +23,7 @@ import type { EmptyService } from "./empty-services.ts";
 import { mayRunPods } from "./kinds.ts";
 
 /** An earlier pod is well once it has been ready for this long. In an outage, probes end a run sooner. */
-const WELL_MS = 60_000;
+export const WELL_MS = 60_000;
 
 /** What the last pass of a stack has seen. */
 export interface NearbyStack {
@@ -159,15 +160,16 @@ export function findEarlierWellTime(
   return nowMs >= sinceMs + WELL_MS ? sinceMs : undefined;
 }
 
-/** Whether an old pod has recovered: it has been ready for a minute, and for twice the last run of each container. */
-export function hasOldPodRecovered(rollout: RolloutStatus | undefined, nowMs: number): boolean {
-  return listOldPods(rollout).some((pod) => {
-    const runsMs = listContainers(pod).map(({ lastRun }) =>
-      lastRun === undefined ? 0 : lastRun.toMs - lastRun.fromMs,
-    );
-    const neededMs = Math.max(WELL_MS, 2 * Math.max(0, ...runsMs));
-    const readyMs = nowMs - (readinessChangeMsOf(pod) ?? nowMs);
-    return conditionStatus(pod, "Ready") === "True" && readyMs >= neededMs;
+/** The old pods that have been ready for long enough to count as recovered. */
+export function listRecoveredOldPods(
+  rollout: RolloutStatus | undefined,
+  nowMs: number,
+): readonly { readonly createdAtMs: number; readonly readyAtMs: number }[] {
+  return listOldPods(rollout).flatMap((pod) => {
+    const readyAtMs = readinessChangeMsOf(pod) ?? nowMs;
+    const hasLasted = listContainers(pod).every((each) => nowMs >= readyAtMs + stayUpMsOf(each));
+    const hasRecovered = hasLasted && conditionStatus(pod, "Ready") === "True";
+    return hasRecovered ? { createdAtMs: Date.parse(createdAt(pod)), readyAtMs } : [];
   });
 }
 

@@ -3,8 +3,9 @@ import { preciseTime } from "../../model/base/period.ts";
 import type { RolloutWatch, WatchedFault } from "../../report/documents/judgement.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
-import { hasOldPodRecovered } from "./bystanders.ts";
+import { isRolloutOf } from "../../report/history/transitions.ts";
 import { checkIdOf, isDoubtful, isFailingWorkload, listShownFaults } from "./faults.ts";
+import { hasOldPodRecovered } from "./late-failure.ts";
 import type { RolloutObservation } from "./observation.ts";
 import { findUnprovenRollout } from "./short-runs.ts";
 
@@ -21,22 +22,20 @@ export function advanceDoubts(records: Records, observation: RolloutObservation)
   const [newest] = records;
   if (newest?.watch === undefined) return records;
   const { watch } = newest;
+  const faults = listStalledFaults(watch, observation);
   const doubts = [
-    ...listStalledFaults(watch, observation).flatMap(
-      (each) => findDoubt(each, newest, observation) ?? [],
-    ),
+    ...faults.flatMap((each) => findDoubt(each, newest, observation) ?? []),
     ...listReplacedWhileFailing(records),
     ...listReplacedUnproven(records, observation),
   ];
-  const next = records.map((record): RolloutRecord => {
+  const next = clearUndone(records, faults, observation).map((record): RolloutRecord => {
     const { doubt, ...rest } = record;
     const found = doubts.find(({ from, to }) => record.number >= from && record.number <= to);
     if (found !== undefined) return { ...rest, doubt: { id: found.id, reason: found.reason } };
     if (doubt === undefined) return record;
     const isOver =
       isStillJudged(doubt.id, record, newest) ||
-      (record === findReplaced(doubt.id, records) &&
-        hasOldPodRecovered(observation.rolloutOf(doubt.id), observation.nowMs));
+      hasOldPodRecovered(doubt.id, record, records, observation);
     return isOver ? rest : record;
   });
   const [first = newest, ...earlier] = next;
@@ -50,6 +49,30 @@ export function listStalledFaults(
   { notable }: Pick<RolloutObservation, "notable">,
 ): readonly WatchedFault[] {
   return listShownFaults(watch, (id) => notable.get(id)?.phase === "Stalled");
+}
+
+/** Takes back the failure of the undone rollouts, if all that failed in them fails after the rollback too. */
+function clearUndone(
+  records: Records,
+  faults: readonly WatchedFault[],
+  { notable }: RolloutObservation,
+): Records {
+  const shared = faults.filter(({ failsInBoth, id }) => {
+    const object = notable.get(id);
+    return failsInBoth && object && isFailingWorkload(object);
+  });
+  const [newest] = records;
+  if (newest === undefined || shared.length === 0) return records;
+  const targetIndex = records.findIndex((each, index) => index > 0 && isRolloutOf(each, newest));
+  return records.map((record, index): RolloutRecord => {
+    const { cause: _, failedBy = [], failedLate, held: __, ...rest } = record;
+    const ids = [...(record.stalls ?? []).map(({ id }) => id), ...failedBy];
+    const [fault, ...others] = ids.map((id) => shared.find((each) => each.id === id));
+    const isUndone = index > 0 && index < targetIndex && record.outcome === "failed";
+    if (!isUndone || fault === undefined || others.includes(undefined)) return record;
+    const doubt = { id: fault.id, reason: `${fault.id} is not ready: ${fault.evidence}` };
+    return { ...rest, outcome: failedLate ? "succeeded" : "superseded", failsInBoth: true, doubt };
+  });
 }
 
 function findDoubt(
@@ -101,20 +124,14 @@ function listReplacedWhileFailing([newest, ...earlier]: Records): readonly Doubt
   });
 }
 
-/** The earlier rollouts that ran a failing workload's image, but too briefly to show the fault. */
+/** The earlier rollouts whose pods ran too briefly to show a fault like that of a failing workload. */
 function listReplacedUnproven(records: Records, observation: RolloutObservation): readonly Doubt[] {
   return listStalledFaults(records[0]?.watch, observation).flatMap((fault) => {
     const { id, rollout = 0 } = fault;
     const from = findUnprovenRollout(fault, records, observation);
-    const reason = `${id} was replaced before it had proved itself, and fails with the same image`;
+    const reason = `${id} was replaced before it had proved itself, and fails now`;
     return from === undefined ? [] : { id, from, to: rollout - 1, reason };
   });
-}
-
-/** The last rollout that succeeded before a workload's newest change, and whose pods may still run. */
-function findReplaced(id: string, records: Records): RolloutRecord | undefined {
-  const { rollout = 0 } = records[0]?.watch?.workloads.find((each) => each.id === id) ?? {};
-  return records.find(({ number, outcome }) => number < rollout && outcome === "succeeded");
 }
 
 /** Whether a workload still has the pods of a rollout as its current ones. */
@@ -145,10 +162,10 @@ function restartWithin(
 export function withoutFailure(records: Records, doubts: readonly WatchedFault[]): Records {
   const from = Math.min(...doubts.map(({ rollout = Infinity }) => rollout));
   return records.map((record, index): RolloutRecord => {
-    const { cause: _, failedBy: __, failedLate, held: ___, stalls: ____, ...rest } = record;
+    const { cause: _, failedBy, failedLate, held: __, stalls: ___, ...rest } = record;
+    if (index > 0 && (failedBy === undefined || record.number < from)) return record;
     if (failedLate === true && record.number >= from) return { ...rest, outcome: "succeeded" };
-    if (index > 0) return record;
-    const { end: _____, ...open } = rest;
+    const { end: ____, ...open } = rest;
     return { ...open, outcome: "in-progress" };
   });
 }

@@ -320,6 +320,9 @@ export function listShownFaults(
 /** A fault as the status shows it. */
 export function describeFault(fault: WatchedFault): FaultStatus {
   const { dueAt: _, excusedMs: __, firstExit: ___, recoveredAt, rollout: ____, ...shown } = fault;
+  if (recoveredAt === undefined) return shown;
+  // The advice points to `object`, or else to the workload itself.
+  const { evidence, object: _____, ...rest } = shown;
   const recovery = `; that has recovered, and it is judged again if it still fails`;
-  return recoveredAt === undefined ? shown : { ...shown, evidence: shown.evidence + recovery };
+  return { ...rest, evidence: evidence + recovery };
 }

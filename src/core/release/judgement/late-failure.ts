@@ -1,9 +1,10 @@
-import type { WatchedWorkload } from "../../report/documents/judgement.ts";
 import { isGoodRollout, type RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ChildRollout } from "../../report/history/children.ts";
 import { toCauseLine } from "../../report/history/transitions.ts";
 import { describeStall } from "../../report/messages/blockers.ts";
 import { CHECK_FAILED } from "../../rollout/verdict.ts";
+import { SKEW_MS } from "./blame.ts";
+import { listRecoveredOldPods } from "./bystanders.ts";
 import { isFailingWorkload, weighForRollout } from "./faults.ts";
 import { isUp, type RolloutObservation } from "./observation.ts";
 import { describeCheckCause, isUnproven } from "./workloads.ts";
@@ -41,43 +42,59 @@ export function findLateFailure(
   return check && { rollout: number, cause: describeCheckCause(check), failures: [] };
 }
 
-/**
- * Fails the rollouts that contain a bad change, and lets earlier ones succeed again once its pods have recovered.
- * One that was replaced while it failed stays so, because the next may have been its fix.
- */
+/** Fails the rollouts that contain a bad change, and lets earlier ones succeed again once their pods have recovered. */
 export function withLateFailure(
   records: Records,
   late: LateFailure | undefined,
   observation: RolloutObservation & { readonly mask: (text: string) => string },
 ): Records {
-  const { workloads = [] } = records[0]?.watch ?? {};
   return records.map((record, index): RolloutRecord => {
-    const { cause: _, failedBy, failedLate: __, ...rest } = record;
+    const { failedBy, ...rest } = record;
     if (late === undefined || record.number < late.rollout) {
-      const isOver = failedBy?.every((id) =>
-        workloads.some((each) => each.id === id && hasRecovered(each, record, observation)),
-      );
-      return isOver === true ? { ...rest, outcome: "succeeded" } : record;
+      const isOver = failedBy?.every((id) => hasRecovered(id, record, records, observation));
+      if (index === 0 || isOver !== true) return record;
+      const { cause: _, failedLate: __, stalls: ___, ...recovered } = rest;
+      return { ...recovered, outcome: "succeeded" };
     }
-    const failed = failLate(record, toCauseLine(late.cause, observation.mask));
-    const mayRecover = index > 0 && (isGoodRollout(record) || failedBy !== undefined);
+    const failed = failLate(rest, toCauseLine(late.cause, observation.mask));
     const ids = late.failures.flatMap(({ id, rollout }) => (rollout <= record.number ? id : []));
-    return mayRecover
-      ? { ...failed, failedBy: [...new Set(ids.concat(failedBy ?? []))].toSorted() }
-      : failed;
+    const all = index === 0 ? ids : [...new Set(ids.concat(failedBy ?? []))];
+    const mayRecover = isGoodRollout(record) || failedBy !== undefined;
+    return mayRecover && all.length > 0 ? { ...failed, failedBy: all.toSorted() } : failed;
   });
 }
 
 /** Whether a workload is well, with the pods and settings that it had at a rollout. */
 function hasRecovered(
-  workload: WatchedWorkload,
-  { number }: RolloutRecord,
+  id: string,
+  record: RolloutRecord,
+  records: Records,
   observation: RolloutObservation,
 ): boolean {
-  const { id, idleSince, loop, rollout, source } = workload;
-  const isSame = Math.max(rollout, source?.rollout ?? 0) <= number;
-  const hasPods = idleSince === undefined && observation.podsOf(id) === "current";
-  return isSame && hasPods && !loop && !isUnproven(workload) && isUp(id, observation);
+  const workload = records[0]?.watch?.workloads.find((each) => each.id === id);
+  if (workload === undefined || (workload.source?.rollout ?? 0) > record.number) return false;
+  if (workload.rollout > record.number) return hasOldPodRecovered(id, record, records, observation);
+  const hasPods = workload.idleSince === undefined && observation.podsOf(id) === "current";
+  return hasPods && !workload.loop && !isUnproven(workload) && isUp(id, observation);
+}
+
+/** Whether a pod of a rollout is well, although a later one has changed its workload. */
+export function hasOldPodRecovered(
+  id: string,
+  { end = "", failedLate, number, outcome }: RolloutRecord,
+  records: Records,
+  { nowMs, rolloutOf }: RolloutObservation,
+): boolean {
+  const { rollout = 0 } = records[0]?.watch?.workloads.find((each) => each.id === id) ?? {};
+  const next = records.find((each) => each.number === number + 1);
+  if (next === undefined || rollout <= number) return false;
+  return listRecoveredOldPods(rolloutOf(id), nowMs).some(
+    ({ createdAtMs, readyAtMs }) =>
+      // A younger pod may be that of a rollout in between.
+      (rollout === next.number || createdAtMs < Date.parse(next.start) - SKEW_MS) &&
+      // One that has been ready throughout says nothing about what failed.
+      (failedLate ? readyAtMs > Date.parse(end) : outcome === "succeeded"),
+  );
 }
 
 function failLate(record: RolloutRecord, cause: string): RolloutRecord {

@@ -1,19 +1,38 @@
 import type { WriteStep } from "../../plan/model/plan.ts";
 import type { WatchedFault, WatchedWorkload } from "../../report/documents/judgement.ts";
-import { isGoodRollout, type RolloutRecord } from "../../report/documents/rollout-record.ts";
+import {
+  findMigration,
+  isGoodRollout,
+  type RolloutRecord,
+} from "../../report/documents/rollout-record.ts";
 import type { VersionPaths } from "../../rollout/graph/declared-version.ts";
 import { imageSetOf, listChangedImages } from "../../rollout/versions/image-history.ts";
-import { onsetsOf } from "./bystanders.ts";
+import { onsetsOf, WELL_MS } from "./bystanders.ts";
 import type { RolloutObservation } from "./observation.ts";
 import type { WatchContext } from "./watch.ts";
 
 const SHORT_RUNS_MAX = 5;
 
-/** Remembers for how long the pods ran that a write replaces, if that was short and their image stays. */
+type Records = readonly RolloutRecord[];
+
+/** A rollout without a good one before it is better than no target, unless its pods were failing. */
+export function isLastResort(rollout: number, records: Records): boolean {
+  return !records.some((each) => each.number < rollout && isGoodRollout(each));
+}
+
+/**
+ * Remembers for how long the pods ran that a write replaces, if that was short. Another image need not have
+ * the new one's fault, so it only has to have been well, and is a better target than one behind a migration.
+ */
 export function describeShortRuns(
   { expected, live = {} }: WriteStep,
   known: WatchedWorkload | undefined,
-  { nowMs, rules, paths }: WatchContext & { readonly paths: VersionPaths },
+  {
+    earlier,
+    nowMs,
+    paths,
+    rules,
+  }: WatchContext & { readonly earlier: Records; readonly paths: VersionPaths },
 ): Pick<WatchedWorkload, "shortRuns"> {
   if (known?.changedAt === undefined) return {};
   const ranMs = Math.round(nowMs - Date.parse(known.changedAt));
@@ -21,18 +40,24 @@ export function describeShortRuns(
   const keepsImage =
     from.version === to.version &&
     listChangedImages({ from, to }).length < Math.max(to.images.size, 1);
-  if (!keepsImage || ranMs >= rules.withinMs) return {};
-  const shortRuns = [{ rollout: known.rollout, ranMs }, ...(known.shortRuns ?? [])];
-  return { shortRuns: shortRuns.slice(0, SHORT_RUNS_MAX) };
+  const runs = [{ rollout: known.rollout, ranMs }, ...(known.shortRuns ?? [])];
+  const proven = runs.findIndex((run) => {
+    const since = earlier.filter(({ number }) => number >= run.rollout);
+    if (run.ranMs >= rules.withinMs || since.at(-1)?.trigger === "rollback") return true;
+    if (isLastResort(run.rollout, earlier)) return true;
+    return !keepsImage && (run.ranMs >= WELL_MS || since.some((each) => findMigration(each)));
+  });
+  const shortRuns = runs.slice(0, proven < 0 ? SHORT_RUNS_MAX : proven);
+  return shortRuns.length === 0 ? {} : { shortRuns };
 }
 
 /**
  * The oldest rollout whose pods were replaced before they could show a fault. To prove a release, they must
- * run for twice as long as the failing ones did. The stack's first good rollout is better than no target.
+ * run for twice as long as the failing ones did.
  */
 export function findUnprovenRollout(
   { blame, id }: WatchedFault,
-  records: readonly RolloutRecord[],
+  records: Records,
   { notable }: RolloutObservation,
 ): number | undefined {
   const object = notable.get(id);
@@ -41,13 +66,6 @@ export function findUnprovenRollout(
   if (blame !== "commit" || object?.outage === undefined) return undefined;
   if (object.outage.symptom === "cannot-start") return undefined;
   const neededMs = 2 * (Math.min(...onsetsOf(object)) - Date.parse(changedAt));
-  const firstGood = records.findLast(isGoodRollout)?.number ?? Infinity;
-  const rollbacks = records.flatMap(({ number, trigger }) =>
-    trigger === "rollback" ? number : [],
-  );
-  const proven = shortRuns.findIndex(
-    ({ ranMs, rollout }) =>
-      ranMs >= neededMs || rollout <= firstGood || rollbacks.includes(rollout),
-  );
+  const proven = shortRuns.findIndex(({ ranMs }) => ranMs >= neededMs);
   return shortRuns.slice(0, proven < 0 ? undefined : proven).at(-1)?.rollout;
 }

@@ -26,10 +26,11 @@ import {
 } from "./changes.ts";
 import { BASELINE_MS, beginCheck } from "./checks.ts";
 import { isFailingWorkload } from "./faults.ts";
+import { keepFailedIfFixed } from "./fixes.ts";
 import { outlivedAtMs } from "./healthy-time.ts";
 import { isCustomResource, mayRunPods } from "./kinds.ts";
 import { isWithin } from "./observation.ts";
-import { describeShortRuns } from "./short-runs.ts";
+import { describeShortRuns, isLastResort } from "./short-runs.ts";
 import { stableForOf, type WatchContext, waitOf, withChecks, withWorkloads } from "./watch.ts";
 
 type Records = readonly RolloutRecord[];
@@ -45,7 +46,13 @@ export function watchWrites(
 ): Records {
   const [newest, ...earlier] = records;
   if (newest?.watch === undefined || isGoodRollout(newest)) return records;
-  const writes = { ...context, before, newest: { ...newest, watch: newest.watch }, snapshot };
+  const writes = {
+    ...context,
+    before,
+    earlier,
+    newest: { ...newest, watch: newest.watch },
+    snapshot,
+  };
   const { nowMs, rules } = context;
   const isGated = newest.trigger !== "rollback";
   const workloads = new Map(newest.watch.workloads.map((each) => [each.id, each]));
@@ -76,14 +83,17 @@ export function watchWrites(
     withoutBlame(withChecks(newest.watch, [...checks.values()]), replaced),
     [...workloads.values()],
   );
-  if (dequal(watch, newest.watch)) return records;
-  const firstGood = earlier.findLast(isGoodRollout)?.number;
-  const doubted = earlier.map((each) => doubtIfReplaced(each, replaced, firstGood, writes));
-  return [{ ...newest, watch }, ...doubted];
+  const steps = plan.active.flatMap(({ ref, step }) =>
+    step === undefined || hookKeys.has(objectKey(ref.id)) ? [] : step,
+  );
+  const judged = earlier.map((each) => keepFailedIfFixed(each, steps, snapshot));
+  if (dequal(watch, newest.watch) && dequal(judged, earlier)) return records;
+  return [{ ...newest, watch }, ...judged.map((each) => doubtIfReplaced(each, replaced, writes))];
 }
 
 interface Writes extends WatchContext {
   readonly newest: RolloutRecord & { readonly watch: RolloutWatch };
+  readonly earlier: Records;
   readonly before: ReadonlyMap<string, ObjectStatus>;
   readonly snapshot: Snapshot;
 }
@@ -228,26 +238,24 @@ function withoutBlame(
   return { ...watch, ...(kept.length > 0 && { faults: kept }) };
 }
 
-/**
- * A release that is replaced while its pods are in trouble has not run well. Unless they are failing, the
- * stack's first good rollout is still better than no target.
- */
+/** A release that is replaced while its pods are in trouble has not run well. */
 function doubtIfReplaced(
   record: RolloutRecord,
   ids: readonly string[],
-  firstGood: number | undefined,
-  writes: Writes,
+  { before, earlier, newest, nowMs }: Writes,
 ): RolloutRecord {
-  const { before, newest, nowMs } = writes;
   const fault = newest.watch.faults?.find(({ id, rollout = Infinity }) => {
     const { crashes, outage } = before.get(id) ?? {};
     if (!ids.includes(id) || record.number < rollout || outage === undefined) return false;
-    if (record.number === firstGood && outage.isFailing !== true) return false;
+    if (isLastResort(record.number, earlier) && outage.isFailing !== true) return false;
     const mayCrashAgain = crashes !== undefined && nowMs < outlivedAtMs(crashes);
     const isDown = outage.down.to === undefined || outage.isFailing === true;
     return outage.symptom !== "cannot-start" && (isDown || mayCrashAgain);
   });
-  if (fault === undefined || record.outcome !== "succeeded") return record;
+  if (fault === undefined) return record;
+  // One that has failed for other workloads may succeed again.
+  if (record.outcome !== "succeeded" && record.failedBy?.includes(fault.id) !== false)
+    return record;
   return {
     ...record,
     doubt: { id: fault.id, reason: `${fault.id} was failing when it was replaced` },

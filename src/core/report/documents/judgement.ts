@@ -61,7 +61,7 @@ export const faultSchema = z.object({
   blame: z.enum(["commit", "other", "unknown"]),
   /** The commit that is to blame, or that is a suspect. */
   commit: z.string().exactOptional(),
-  /** The id of the other object that has failed or changed. */
+  /** The id of the other object that has failed or changed. The status leaves out one that has recovered. */
   object: z.string().exactOptional(),
   evidence: z.string(),
   /** It fails after a rollback as it did before. */
@@ -157,7 +157,7 @@ const watchedWorkloadSchema = z.object({
   wasDown: z.literal(true).exactOptional(),
   /** When its pods from before the change were created, if that was recently, and all were ready without a restart. */
   earlierPodsSince: z.string().exactOptional(),
-  /** The earlier rollouts of the same image whose pods were soon replaced, newest first. Bounded. */
+  /** The earlier rollouts whose pods were soon replaced, newest first. Bounded. */
   shortRuns: z.array(z.object({ rollout: z.int(), ranMs: z.int() })).exactOptional(),
   /** It has not rolled out until it has been `up` for this long. Absent if it has no such wait and no check. */
   stableForMs: z.int().exactOptional(),

@@ -56,8 +56,10 @@ export const rolloutRecordSchema = z.object({
   cause: z.string().exactOptional(),
   /** It had succeeded before it failed. */
   failedLate: z.literal(true).exactOptional(),
-  /** The workloads that failed it after the next rollout had begun. It succeeds again if they recover. */
+  /** The workloads that failed it late. It succeeds again if they recover. Absent once a later change may be their fix. */
   failedBy: z.array(z.string()).exactOptional(),
+  /** It no longer counts as failed, because the rollback that undid it failed in the same way. */
+  failsInBoth: z.literal(true).exactOptional(),
   /**
    * The rollout of a descendant that makes it `failedLate` or `partial`, until that one recovers.
    * `wasPartial`: it is `partial` without that too.
@@ -110,6 +112,11 @@ export type RolloutRecord = ReadonlyOutput<typeof rolloutRecordSchema>;
 /** Whether it has succeeded. For a parent, that needs every child. */
 export function isGoodRollout(record: RolloutRecord | undefined): boolean {
   return record?.outcome === "succeeded" && record.partial !== true;
+}
+
+/** Whether the stack is rolled back from a rollout that no longer counts as failed. */
+export function isUndoneCleared(records: readonly RolloutRecord[]): boolean {
+  return records.find(({ trigger }) => trigger !== "rollback")?.failsInBoth === true;
 }
 
 /** Names a hook or Job that a rollout has started, and whose work may not be reversible. */

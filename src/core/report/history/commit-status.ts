@@ -110,9 +110,11 @@ export function describeLateOutcome(
 ): CommitState | undefined {
   const failed = findLateFailureOf(commit, records);
   if (failed === undefined) {
+    const { failsInBoth, outcome, ruledOutBy } = records.find((it) => it.commit === commit) ?? {};
     const hasRecovered =
       postedDescription?.startsWith(LATE_FAILURE) === true &&
-      records.find((each) => each.commit === commit)?.outcome === "succeeded";
+      outcome === "succeeded" &&
+      (failsInBoth ?? ruledOutBy) === undefined;
     const text = `rolled out ${shortCommit(commit)}; recovered from a failure`;
     return hasRecovered ? toCommitState(commit, { state: "success", text }, lengthMax) : undefined;
   }

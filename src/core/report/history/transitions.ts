@@ -210,7 +210,8 @@ export function endRolloutIfDoneOrFailed(
   const { isDone, isPartial, cause, held, now } = progress;
   const [newest, ...older] = records;
   if (newest === undefined || isGoodRollout(newest)) return records;
-  const { cause: _, held: __, partial: ___, failedLate: ____, ruledOutBy: _____, ...rest } = newest;
+  const { cause: _, failedBy: __, failedLate: ___, ...unfailed } = newest;
+  const { held: ____, partial: _____, ruledOutBy: ______, ...rest } = unfailed;
   if (newest.outcome === "succeeded") return isDone && !isPartial ? [rest, ...older] : records;
   const end = now > newest.start ? now : newest.start;
   if (isDone) {

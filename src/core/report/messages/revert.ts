@@ -33,6 +33,9 @@ interface RevertRequest {
 export const RECOVERY_COMMENT =
   "Closing because the rollout has recovered: the cluster runs the branch's newest commit, and is healthy.";
 
+export const BOTH_FAIL_COMMENT =
+  "Closing because the earlier version fails in the same way, so look for another cause. To deploy the change again, run `lockstep resume`.";
+
 /** The texts of the pull request that restores the files of failed stacks. */
 export function describeRevertPullRequest(
   request: RevertRequest,

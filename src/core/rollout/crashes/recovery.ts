@@ -1,7 +1,7 @@
 import { formatTime, timeText } from "../../model/base/time.ts";
 import { allowsCleanExits } from "../pods/clean-exits.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
-import { hasPods, listRuns } from "./runs.ts";
+import { type ContainerRuns, hasPods, listRuns } from "./runs.ts";
 
 const RESTARTS_MIN = 2;
 const STAY_UP_MS = { least: 60_000, most: 600_000 };
@@ -11,8 +11,14 @@ export interface Recovery {
   readonly endsAtMs: number;
 }
 
+/** A container has recovered once it has stayed up for twice its last run, within limits. */
+export function stayUpMsOf({ lastRun }: { readonly lastRun?: ContainerRuns["lastRun"] }): number {
+  const lastRunMs = lastRun === undefined ? 0 : lastRun.toMs - lastRun.fromMs;
+  return Math.min(Math.max(2 * lastRunMs, STAY_UP_MS.least), STAY_UP_MS.most);
+}
+
 /**
- * A container that has restarted repeatedly must stay up for twice its last run. Only the pods' status
+ * A container that has restarted repeatedly must stay up for a while. Only the pods' status
  * is read, so the answer is the same at first sight and for a new leader.
  */
 export function findRecovery(rollout: RolloutStatus, nowMs: number): Recovery | undefined {
@@ -21,9 +27,7 @@ export function findRecovery(rollout: RolloutStatus, nowMs: number): Recovery | 
   return listRuns(rollout)
     .flatMap(({ container, lastExit, lastRun, pod, restarts, runningSinceMs }): Recovery | [] => {
       if (restarts < RESTARTS_MIN || runningSinceMs === undefined) return [];
-      const lastRunMs = lastRun === undefined ? 0 : lastRun.toMs - lastRun.fromMs;
-      const endsAtMs =
-        runningSinceMs + Math.min(Math.max(2 * lastRunMs, STAY_UP_MS.least), STAY_UP_MS.most);
+      const endsAtMs = runningSinceMs + stayUpMsOf({ lastRun });
       if (nowMs >= endsAtMs || (mayRest && lastExit?.code === 0)) return [];
       const message = `pod ${pod}: container ${container} has restarted ${restarts} times, and must stay up until ${timeText(formatTime(endsAtMs))}`;
       return { message, endsAtMs };

@@ -8,7 +8,7 @@ const CANNOT_START = { failedStarts: Infinity };
 const LATE_CRASH = { crash: { kind: "late-crash", afterMs: 25_000 } } as const;
 
 /** `api` mounts the Secret `password`, and does not declare that it needs `db`. */
-async function install() {
+async function install(forMs = 700_000) {
   const world = new ReleaseWorld(0, {
     gate: "none",
     parts: ["db", "api", "flags"],
@@ -18,7 +18,7 @@ async function install() {
   });
   onTestFinished(() => world.close());
   world.deployments.api.keepsOldPods = true;
-  await world.wait(700_000);
+  await world.wait(forMs);
   return world;
 }
 
@@ -141,4 +141,31 @@ test.each([
   else world.git.commit({ db: 3 });
   await world.wait(600_000);
   expect(world.records.find(({ number }) => number === 2)?.outcome).toBe(outcome);
+});
+
+test.each(["db", "api"] as const)(
+  "a first rollout that failed late when %s went down is the target once its pods are well again",
+  async (name) => {
+    const world = await install(100_000);
+    world.isBroken = (each) => each === name || each === "api";
+    world.deployments[name].crash();
+    await world.wait(5_000);
+    world.deployments.api.crash();
+    await world.wait(200_000);
+    expect(world.records).toMatchObject([{ failedLate: true }]);
+    await release(world, CANNOT_START);
+    expect(await goesBack(world, 200_000)).toBe(false);
+    world.isBroken = () => false;
+    expect(await goesBack(world, 900_000)).toBe(true);
+  },
+);
+
+test("a first rollout stays failed while its old pod keeps crashing", async () => {
+  const world = await install(100_000);
+  world.behaviors.set("api:1", { crash: { kind: "late-crash", afterMs: 80_000 } });
+  world.deployments.api.evict(1_000);
+  await world.wait(400_000, () => world.records[0]?.failedLate === true);
+  await release(world, CANNOT_START);
+  expect(await goesBack(world, 900_000)).toBe(false);
+  expect(world.records.at(-1)?.failedLate).toBe(true);
 });

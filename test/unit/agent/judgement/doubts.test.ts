@@ -38,3 +38,25 @@ test("a caller that fails in both versions names the rollout of its dependency i
     `both versions fail, so look elsewhere; its dependency StatefulSet.apps/shop/db was changed just before, by ${shortCommit(commit)}`,
   );
 });
+
+test.each([
+  ["late", 20_000, "succeeded"],
+  ["at once", 0, "superseded"],
+])(
+  "a release that fails %s is cleared if its rollback fails too, and its revert is closed",
+  async (_, runMs, outcome) => {
+    const agent = await runReleasingParent();
+    await agent.wait(20);
+    agent.node.runsMs.set("db:2.0.0", runMs);
+    const commit = agent.commit(release({ db: "2.0.0" }));
+    await agent.wait(10);
+    agent.node.runsMs.set("db:1.0.0", 20_000);
+    await agent.wait(240);
+    await agent.interrupt(5);
+    await agent.wait(30);
+    expect(agent.records()[1]).toMatchObject({ commit, outcome, failsInBoth: true });
+    expect(agent.records("prod")[0]?.failedLate).toBeUndefined();
+    expect(agent.pulls()).toMatchObject([{ state: "closed" }]);
+    expect(agent.statusOf("shop")?.rollback?.from).toBe(commit);
+  },
+);

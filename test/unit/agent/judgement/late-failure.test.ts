@@ -82,6 +82,20 @@ test.each([
   },
 );
 
+test.each([
+  [12, "1.0.0"],
+  [70, "1.1.0"],
+])(
+  "if another image ran for %i seconds before a release that crashes late, it goes back to %s",
+  async (seconds, tag) => {
+    const agent = await start();
+    agent.node.runsMs.set("db:2.0.0", 45_000);
+    await agent.deploy(release({ db: "1.1.0" }), seconds);
+    await agent.deploy(release({ db: "2.0.0" }), 260);
+    expect(agent.tags()).toBe(`${tag} 1.0.0 1.0.0`);
+  },
+);
+
 test.each(["onFailure", "a person"])(
   "a release that crashes late is not rolled back again after a resume of the rollback by %s",
   async (requester) => {
@@ -232,6 +246,45 @@ test.each([
   ]);
   expect(JSON.stringify(agent.records("prod"))).not.toMatch(/failedLate|ruledOutBy|"cause"/);
   expect(statusOf(bad)).toContain("recovered");
+});
+
+test("the commit status shows no recovery if a rollback fails like the release", async () => {
+  const agent = await start();
+  const forge = new FakeForge();
+  agent.hooks.portsOf = ({ parent }) => (parent ? {} : { proposals: { forge, branch: forge } });
+  await agent.interrupt(0);
+  const commit = await agent.deploy(release({ db: "2.0.0" }), 10);
+  agent.node.runsMs.set("db:1.0.0", 20_000);
+  await agent.wait(240);
+  expect(agent.records()[1]?.failsInBoth).toBe(true);
+  const statuses = forge.statuses.filter((each) => each.startsWith(commit.slice(0, 7))).join();
+  expect(statuses).toContain("failed after its rollout");
+  expect(statuses).not.toContain("recovered");
+});
+
+const SERVICE =
+  "{ apiVersion: v1, kind: Service, metadata: { name: db }, spec: { clusterIP: None } }";
+
+test.each([
+  [
+    "a ConfigMap that it does not read",
+    { "shop/map.yaml": configMapText("map", "1") },
+    "succeeded",
+  ],
+  ["a dependency", release({ db: "1.1.0" }), "failed"],
+  ["a Service", { "shop/service.yaml": SERVICE }, "failed"],
+])("if a workload recovers after a commit to %s", async (_, change, outcome) => {
+  const agent = await start(NO_ROLLBACK);
+  agent.node.runsMs.set("api:2.0.0", 20_000);
+  const commit = await agent.deploy(release({ api: "2.0.0" }), 90);
+  expect(agent.records()[0]?.failedLate).toBe(true);
+  await agent.deploy(change, 10);
+  agent.node.runsMs.clear();
+  await agent.wait(200);
+  expect(agent.records().slice(0, 2)).toMatchObject([
+    { outcome: "succeeded" },
+    { commit, outcome },
+  ]);
 });
 
 test("a parent's rollout stays failed if the child needed a fix, or has been removed", async () => {

@@ -2,6 +2,8 @@ import { expect, test } from "vitest";
 import { findBlame, type Incident } from "../../../../../src/core/release/judgement/blame.ts";
 import type { Bystander } from "../../../../../src/core/release/judgement/bystanders.ts";
 import { describePodChange } from "../../../../../src/core/release/judgement/changes.ts";
+import { describeFault } from "../../../../../src/core/release/judgement/faults.ts";
+import { explainFault } from "../../../../../src/core/report/messages/incidents.ts";
 
 const BEGAN_MS = Date.UTC(2026, 0, 1);
 const SUSPECT = {
@@ -195,6 +197,16 @@ test.each<[string, Partial<Incident>, string]>([
   ],
 ])("the blame if %s", (_, facts, blame) => {
   expect(findBlame({ ...INCIDENT, ...facts }).blame).toBe(blame);
+});
+
+test.each([
+  ["api", []],
+  ["cache", beside("dependency", -5, { id: "cache" }).bystanders],
+])("after a dependency has recovered, a person must look at %s", (name, others) => {
+  const bystanders = [...beside("dependency", -10, RECOVERED).bystanders, ...others];
+  const answer = findBlame({ ...INCIDENT, ...OVERDUE, bystanders });
+  const fault = describeFault({ id: "api", needsPerson: true, ...answer });
+  expect(explainFault(fault)).toContain(`must look at ${name}`);
 });
 
 test.each([
