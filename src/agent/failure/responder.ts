@@ -198,8 +198,7 @@ export class FailureResponder {
     const isOver = !isEnabled || (blamed === undefined && this.#hasRecovered(snapshot, status));
     if (isOver || isUndoneCleared(rollouts.records)) {
       if (this.#storedFailure.failure === undefined) return;
-      const change = isOver ? NO_FAILURE : { failure: undefined };
-      await state.write(({ failure }) => ({ failure: updateFailure(failure, change) }));
+      await state.write(({ failure }) => ({ failure: updateFailure(failure, NO_FAILURE) }));
       return;
     }
     const failedRollout = this.#findFailedRollout(snapshot) ?? blamed;

@@ -254,8 +254,8 @@ function doubtIfReplaced(
   });
   if (fault === undefined) return record;
   // One that has failed for other workloads may succeed again.
-  if (record.outcome !== "succeeded" && record.failedBy?.includes(fault.id) !== false)
-    return record;
+  const maySucceed = record.failedBy?.includes(fault.id) === false;
+  if (record.outcome !== "succeeded" && !maySucceed) return record;
   return {
     ...record,
     doubt: { id: fault.id, reason: `${fault.id} was failing when it was replaced` },
