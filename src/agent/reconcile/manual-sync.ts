@@ -1,4 +1,6 @@
 import { declaresChildren } from "../../core/config/children/tree.ts";
+import type { ObjectPlan, Plan } from "../../core/plan/model/plan.ts";
+import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { currentStatusOf } from "../children/child-stacks.ts";
@@ -6,6 +8,7 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { RegisteredStack, StackRegistry } from "../stacks/registry.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
+import type { PlannedPass } from "./planning/planner-state.ts";
 import type { Recorder } from "./recorder.ts";
 
 /**
@@ -19,14 +22,21 @@ export const APPROVED_STACKS_MAX = 1_000;
 
 interface Deps {
   readonly setup: StackSetup;
+  readonly currentStatus: () => StackStatus;
   readonly registry: Pick<StackRegistry, "children" | "get" | "isInTransition">;
-  readonly state: Pick<InheritingStateStore, "current" | "isApprovedBy" | "write">;
-  readonly source: Pick<SourceTracker, "fetch" | "pins" | "tip">;
+  readonly state: Pick<
+    InheritingStateStore,
+    "awaitsSync" | "current" | "isApprovedBy" | "suspension" | "write"
+  >;
+  readonly source: Pick<
+    SourceTracker,
+    "active" | "contentKey" | "fetch" | "isNewest" | "pins" | "tip"
+  >;
   readonly recorder: Pick<Recorder, "flush">;
 }
 
 interface Progress {
-  readonly status: StackStatus;
+  readonly planned: Pick<PlannedPass, "plan" | "snapshot">;
   /** Whether the stack and its children will make no more progress by themselves. */
   readonly isSettled: () => boolean;
 }
@@ -61,8 +71,9 @@ export class ManualSync {
    * @returns whether the status is outdated, as after the request was removed.
    * @throws {ClusterError}
    */
-  async onPassEnded({ status, isSettled }: Progress): Promise<boolean> {
-    const { recorder, registry, setup, state } = this.#deps;
+  async onPassEnded({ planned, isSettled }: Progress): Promise<boolean> {
+    const { currentStatus, recorder, registry, setup, state } = this.#deps;
+    if (await this.#approveTakeOver(planned)) return true;
     const commit = state.current?.content.requestedSync;
     const isChanged = commit !== undefined && (await this.#reviewContent(commit));
     const { isRunning } = this;
@@ -74,12 +85,25 @@ export class ManualSync {
     }
     const nowMs = setup.ports.clock.now();
     this.#quietEndsAtMs ??= nowMs + QUIET_MS;
-    if (!status.inSync && nowMs < this.#quietEndsAtMs) return false;
+    if (!currentStatus().inSync && nowMs < this.#quietEndsAtMs) return false;
     this.#quietEndsAtMs = undefined;
     // Store the status first, because `lockstep sync` prints it as soon as the request is removed.
     await recorder.flush();
     return state.write(({ requestedSync }) =>
       requestedSync === commit ? { requestedSync: undefined, approvedContent: undefined } : {},
+    );
+  }
+
+  /** A manual Application that Argo CD has synced only gets Lockstep's marks, which needs no approval. */
+  async #approveTakeOver({ plan, snapshot }: Progress["planned"]): Promise<boolean> {
+    const { setup, source, state } = this.#deps;
+    const { defaults, isManualInTool } = setup.config.parent ?? {};
+    if (!isManualInTool || defaults?.apply.manual === true || !state.awaitsSync) return false;
+    if (state.suspension !== undefined || !source.isNewest(plan.revision)) return false;
+    if (!onlyAddsMarks(plan, snapshot) || source.active?.declarations?.children[0]) return false;
+    const approvedContent = [source.contentKey ?? ""];
+    return state.write(({ requestedSync }) =>
+      requestedSync === undefined ? { requestedSync: plan.revision, approvedContent } : {},
     );
   }
 
@@ -143,4 +167,20 @@ export class ManualSync {
     if (pins.requestedRollback !== undefined) return false;
     return (await pins.unchanged.readRecent(tip)).slice(1).some(({ id }) => id === commit);
   }
+}
+
+function onlyAddsMarks({ objects }: Plan, { members, rules }: Snapshot): boolean {
+  const isUntouched = members.size === 0 && rules.mode === "enforce";
+  return (
+    isUntouched && objects.some(({ action }) => action === "apply") && objects.every(changesNothing)
+  );
+}
+
+/** A drift of the classes `coowned` and `legacy` only concerns the owners of a field. */
+function changesNothing({ action, drifts, isAdoptable, isDriftUnknown }: ObjectPlan): boolean {
+  const hasEdits = drifts.some(
+    (each) => each.action !== "ignored" && !["coowned", "legacy"].includes(each.drift.class),
+  );
+  const isIdle = action === "keep" || action === "skip";
+  return !isDriftUnknown && (isIdle || (isAdoptable === true && !hasEdits));
 }

@@ -424,7 +424,7 @@ export class Reconciler {
     const hasManualSyncEnded =
       mayWrite &&
       (await this.#manualSync.onPassEnded({
-        status: this.status,
+        planned,
         isSettled: () =>
           !needsRequeue && this.#hasStoppedProgressing && !this.isWaitingForOtherStack,
       }));

@@ -175,6 +175,8 @@ export interface ChildInfo {
   readonly tool?: ToolOrigin;
   /** Set if that is a HelmRelease whose own remediation turns `onFailure.rollback` on. */
   readonly isRemediated?: true;
+  /** Set if that is an Application without automated sync. */
+  readonly isManualInTool?: true;
   /**
    * Set whenever `tool` is. It holds the settings of the nearest ancestor that is not declared by a
    * Flux or Argo CD object.

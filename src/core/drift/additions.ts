@@ -317,7 +317,7 @@ function isCrdDefault({ id, path, live: value }: FoundDrift["drift"], live: Json
   return isJsonEqual(defaults.get(path), value);
 }
 
-function readLastApplied(live: JsonObject): JsonObject | undefined {
+export function readLastApplied(live: JsonObject): JsonObject | undefined {
   const lastApplied = parseStrictJson(
     textAt(live, "metadata", "annotations", LAST_APPLIED) ?? "null",
   )?.value;

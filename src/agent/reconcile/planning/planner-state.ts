@@ -36,6 +36,7 @@ import { kindAndNamespaceOf } from "../../runtime/selections.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import { TimeSlices } from "../../runtime/turns.ts";
 import type { WorkQueue } from "../../runtime/work-queue.ts";
+import { readDeployedObjects } from "../../source/release/helm-records.ts";
 import type { ActiveRevision, SourceTracker } from "../../source/tracker.ts";
 import type { StackDependencies } from "../../stacks/dependencies.ts";
 import type { OtherAgent } from "../../stacks/other-agent.ts";
@@ -359,19 +360,17 @@ export class PlannerState {
     options: PlanOptions,
   ): Promise<Snapshot & Pick<PlannedPass, "index">> {
     const { cache, family, otherStacks, requests, state } = this.#deps;
-    const { ports } = this.#setup;
-    const { target } = this.#deps.source;
+    const [{ ports }, { target }] = [this.#setup, this.#deps.source];
     const { isRollback, mayPrune } = target;
     const path = this.#sourcePath;
     const rules = await this.otherAgent.beginPass();
-    const { unknownKinds } = active;
     await this.#forgetOtherStacksIfOutdated(active.desired.revision);
     const earlierDigests = await this.#deps.source.readGeneratedState();
     const ownDesired = await this.#deps.dependencies.overrides.apply(active.desired);
     const { desired, deleteHooks } = await family.deleteHooks.prepare(ownDesired);
     await this.stateAge.completeInventory();
     const observed = await cache.observe(desired, {
-      unknownKinds,
+      unknownKinds: active.unknownKinds,
       watchByName: this.#watchedByName(),
       mayWrite: options.mayWrite,
       findCopies: async (marked) => this.#provenance.findCopies(marked, desired.revision),
@@ -429,6 +428,7 @@ export class PlannerState {
         retry: live && annotationOf(live, RETRY_HOOKS_ANNOTATION),
         isFromEarlierAgent: wasUpgraded(content.upgrade),
       },
+      helmObjects: await readDeployedObjects(this.#setup, { ...observed, ...options, rules }),
       hasReceipt: this.receipts.createCheck(
         this.#deps.source.inputs.receiptSecret ?? observed.sources?.keys?.digest(NO_CONTENT),
       ),

@@ -3,9 +3,17 @@ import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { Manifest, Warning } from "../../../core/manifests/manifest.ts";
 import { ClusterError, tolerate } from "../../../core/model/base/errors.ts";
 import { textAt } from "../../../core/model/object/json.ts";
-import { kindKey, type ObjectId } from "../../../core/model/object/object-id.ts";
+import { kindKey, type ObjectId, objectKey } from "../../../core/model/object/object-id.ts";
+import type { Snapshot } from "../../../core/plan/model/snapshot.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
-import { decodeRelease, listRecords, readObjects, recordLocationOf } from "./helm-storage.ts";
+import type { StackSetup } from "../../runtime/setup.ts";
+import {
+  decodeRelease,
+  listRecords,
+  type ReleaseSecret,
+  readObjects,
+  recordLocationOf,
+} from "./helm-storage.ts";
 
 const LISTED_NAMES_MAX = 10;
 
@@ -33,8 +41,7 @@ export async function readHelmRecord(
   stack: StackConfig,
   cluster: Pick<ClusterPort, "list">,
 ): Promise<HelmRecord | undefined> {
-  const listing = listRecords(cluster, recordLocationOf(stack), "current");
-  const [newest] = (await listing.catch(tolerate(ClusterError, "forbidden"))) ?? [];
+  const newest = await findNewestRecord(stack, cluster);
   if (newest === undefined) return undefined;
   const revision = newest.origin?.revision ?? newest.number;
   const release = decodeRelease(newest);
@@ -51,6 +58,35 @@ export async function readHelmRecord(
     ...(keepsCrds && { clientSideRevision: revision }),
     ...(hasCounter && { counter: Number(counter) }),
   };
+}
+
+/**
+ * Reads `Snapshot.helmObjects`. Flux may upgrade the release until it stops, so each plan reads them anew.
+ * @throws {ClusterError}
+ */
+export async function readDeployedObjects(
+  { config: stack, ports }: Pick<StackSetup, "config" | "ports">,
+  { isSinglePass, members, rules }: Pick<Snapshot, "isSinglePass" | "members" | "rules">,
+): Promise<Snapshot["helmObjects"]> {
+  const mayTakeOver = members.size === 0 && (rules.mode === "enforce" || isSinglePass);
+  if (!mayTakeOver || rules.tools?.helmRelease === undefined) return undefined;
+  const newest = await findNewestRecord(stack, ports.cluster);
+  if (newest?.status !== "deployed") return undefined;
+  // A manifest without a namespace is in the release's, unless its kind has none.
+  const entries = (await readObjects(decodeRelease(newest))).flatMap(({ id, body }) =>
+    [id, { ...id, namespace: id.namespace || stack.namespace }].map(
+      (each) => [objectKey(each), body] as const,
+    ),
+  );
+  return new Map(entries);
+}
+
+async function findNewestRecord(
+  stack: StackConfig,
+  cluster: Pick<ClusterPort, "list">,
+): Promise<ReleaseSecret | undefined> {
+  const listing = listRecords(cluster, recordLocationOf(stack), "current");
+  return (await listing.catch(tolerate(ClusterError, "forbidden")))?.[0];
 }
 
 /**

@@ -151,6 +151,7 @@ function buildChildInfo(
     file,
     ...(tool && { tool, defaults }),
     ...readRemediation(declared),
+    ...readManualSync(declared),
     ...(tools.length > 0 && { tools }),
     ...(secrets && { secrets }),
     ...inheritSuspension(parent, declared.declaration),
@@ -163,6 +164,13 @@ function buildChildInfo(
 function readRemediation({ declaration, own }: ParsedDeclaration): Pick<ChildInfo, "isRemediated"> {
   const isHelmRelease = declaration.tool?.id.kind === "HelmRelease";
   return isHelmRelease && own.onFailure?.rollback === true ? { isRemediated: true } : {};
+}
+
+function readManualSync({
+  declaration,
+  own,
+}: ParsedDeclaration): Pick<ChildInfo, "isManualInTool"> {
+  return declaration.tool && own.apply.manual === true ? { isManualInTool: true } : {};
 }
 
 function inheritSuspension(

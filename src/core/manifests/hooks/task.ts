@@ -1,7 +1,14 @@
 import type { Profile } from "../../catalogue/profiles/profiles.ts";
 import { parseTime } from "../../model/base/time.ts";
-import { type JsonObject, numberAt, textAt, valueAt } from "../../model/object/json.ts";
-import { annotationOf, createdAt, isTerminating, uidOf } from "../../model/object/live-object.ts";
+import { type JsonObject, numberAt, objectAt, textAt, valueAt } from "../../model/object/json.ts";
+import {
+  annotationOf,
+  createdAt,
+  idOf,
+  isTerminating,
+  uidOf,
+} from "../../model/object/live-object.ts";
+import { kindKey } from "../../model/object/object-id.ts";
 import { conditionStatus } from "../../rollout/status-fields.ts";
 import { findWriteTime } from "../../rollout/write-times.ts";
 import { isHookTask, isTestOnly } from "../hook-annotations.ts";
@@ -18,9 +25,25 @@ const RUN_ID_ANNOTATION = "lockstep.dev/hook-run";
 const TTL_SECONDS_MIN = 7 * 24 * 60 * 60;
 
 /** The Job or Pod to create for a run. */
-export function buildRunTask(body: JsonObject, run: Run): JsonObject {
+export function buildRunTask(body: JsonObject, run: Run, inGit: JsonObject): JsonObject {
   const annotated = setField(body, ["metadata", "annotations", RUN_ID_ANNOTATION], run.id);
-  return withLongTtl(annotated);
+  const labels = { ...defaultLabelsOf(inGit), ...objectAt(body, "metadata", "labels") };
+  return withLongTtl(setField(annotated, ["metadata", "labels"], labels));
+}
+
+/**
+ * The labels that the API server gives a Job without any: those of its pods. Lockstep's own labels prevent that.
+ * Source: `SetDefaults_Job` and `generateSelector` in github.com/kubernetes/kubernetes.
+ */
+function defaultLabelsOf(task: JsonObject): JsonObject {
+  const { name, ...id } = idOf(task);
+  const hasLabels = Object.keys(objectAt(task, "metadata", "labels") ?? {}).length > 0;
+  if (hasLabels || kindKey(id) !== "Job.batch") return {};
+  const isGenerated = valueAt(task, "spec", "manualSelector") !== true;
+  return {
+    ...(isGenerated && { "job-name": name, "batch.kubernetes.io/job-name": name }),
+    ...objectAt(task, "spec", "template", "metadata", "labels"),
+  };
 }
 
 /** Raises a Job's TTL to `TTL_SECONDS_MIN`. */

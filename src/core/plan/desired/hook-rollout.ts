@@ -155,7 +155,7 @@ function describeTask(item: ObjectState, state: HookState, snapshot: Snapshot): 
   }
   switch (status) {
     case "pending": {
-      const created = buildRunTask(item.wanted.created, run);
+      const created = buildRunTask(item.wanted.created, run, item.manifest.body);
       const wanted = { ...item.wanted, created, body: created, expected: created, hash: run.id };
       const verdict = waiting("TargetNotApplied", "the hook has not run yet");
       return { ...asNeverApplied(item), wanted, hook: { status, verdict } };

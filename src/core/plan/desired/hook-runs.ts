@@ -13,9 +13,7 @@ import {
   type Run,
 } from "../../manifests/hooks/state.ts";
 import { belongsToRun, findDeadlineMs, taskStatusOf } from "../../manifests/hooks/task.ts";
-import { setField } from "../../manifests/inputs/generated/generated-fields.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
-import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, idOf, uidOf } from "../../model/object/live-object.ts";
@@ -30,9 +28,10 @@ import { checkStorageEviction } from "./hook-eviction.ts";
 import { countDueRetry, findRejection, isDegraded, isPhaseForbidden } from "./hook-failures.ts";
 import { isRepeatDue, isTest, judgeTestRun } from "./hook-tests.ts";
 import { mayHaveOutlivedRemoval } from "./installation.ts";
-import { isDesiredApplied, isStoredAs, isSyncedExternally } from "./live-match.ts";
+import { isDesiredApplied, isLiveAsRendered, isSyncedExternally } from "./live-match.ts";
 import type { ObjectState } from "./object-state.ts";
 import { REINSTALLS_MAX, type Reinstall } from "./reinstall.ts";
+import { wasAppliedBeforeEdit } from "./tool-content.ts";
 
 /** The objects in Git, before the progress of hooks is added. */
 export interface ObjectStates {
@@ -407,7 +406,12 @@ function wasRolledOutByOtherTool({ snapshot, states, operation }: RunInputs): bo
   if (rules.tools === undefined || operation === "install" || members.size > 0) return false;
   return (
     states.some(canShowRollout) &&
-    !states.some((each) => canShowRollout(each) && !isLiveAsRendered(each))
+    !states.some(
+      (each) =>
+        canShowRollout(each) &&
+        !isLiveAsRendered(each) &&
+        !wasAppliedBeforeEdit(each.manifest, snapshot),
+    )
   );
 }
 
@@ -420,12 +424,6 @@ function canShowRollout({ manifest, sharing }: ObjectState): boolean {
   const { hook, isImplicit, rendering } = manifest;
   if (sharing?.isReadOnly === true) return false;
   return hook === undefined && isImplicit !== true && rendering?.isChartCrd !== true;
-}
-
-/** Whether the live object has the rendered values, apart from our `part-of` label. */
-function isLiveAsRendered({ live, wanted }: ObjectState): boolean {
-  const body = setField(wanted.expected, ["metadata", "labels", CONTROL_KEYS.partOf], null);
-  return live !== undefined && isStoredAs(body, live);
 }
 
 /** Keeps the run, or returns `undefined` if it has failed or is overdue and a retry replaces it. */

@@ -1,3 +1,4 @@
+import { setField } from "../../manifests/inputs/generated/generated-fields.ts";
 import { CONTROL_KEYS, CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import {
@@ -108,6 +109,12 @@ export function isStoredAs(rendered: Json, live: Json | undefined): boolean {
   }
   if (live === undefined) return rendered === false || rendered === 0;
   return rendered === live || (parseQuantity(rendered) ?? Number.NaN) === parseQuantity(live);
+}
+
+/** Whether the live object has the rendered values, apart from our `part-of` label. */
+export function isLiveAsRendered({ live, wanted }: ObjectState): boolean {
+  const body = setField(wanted.expected, ["metadata", "labels", CONTROL_KEYS.partOf], null);
+  return live !== undefined && isStoredAs(body, live);
 }
 
 /**

@@ -10,6 +10,7 @@ import { type EarlierManifest, findLive, type Snapshot } from "../model/snapshot
 import { isProtectedKind } from "../policy/keep.ts";
 import { provesInstall } from "./hook-runs.ts";
 import { isStoredAs } from "./live-match.ts";
+import { wasAppliedBeforeEdit } from "./tool-content.ts";
 
 /** The objects of the Helm release, without its hooks and `crds/`. */
 function mainObjectsOf({ desired }: Snapshot): readonly Manifest[] {
@@ -37,12 +38,16 @@ export function isInstallPending(snapshot: Snapshot): boolean {
   );
 }
 
-/** Whether each main object is live with the rendered digest or values, ignoring generated ones. */
+/** Whether each main object is live with the rendered digest or values, ignoring generated ones and edits. */
 export function isReleaseLive(snapshot: Snapshot): boolean {
   return mainObjectsOf(snapshot).every((manifest) => {
     const live = findLive(objectKey(manifest.id), snapshot);
-    if (live === undefined) return false;
-    return appliedDigestOf(live) === manifest.digest || hasFixedFields(live, manifest);
+    const isLive =
+      live !== undefined &&
+      (appliedDigestOf(live) === manifest.digest || hasFixedFields(live, manifest));
+    return (
+      isLive || (snapshot.rules.tools !== undefined && wasAppliedBeforeEdit(manifest, snapshot))
+    );
   });
 }
 

@@ -178,6 +178,8 @@ export interface ObjectPlan {
   readonly appliedRevision: string;
   /** Set if the apply at `appliedRevision` is known to equal what this revision declares. */
   readonly isAppliedAsDeclared?: true;
+  /** It is no member yet, but already has the manifest's values. */
+  readonly isAdoptable?: true;
   /** The field managers from which the first apply takes the object over. */
   readonly takesOver: readonly string[];
   /** A hook that is `Done`, although Lockstep has not run it. */

@@ -245,6 +245,8 @@ export interface Snapshot {
     /** The stack has run under an earlier edition of the rules, none of which ran Helm's tests. */
     readonly isFromEarlierAgent?: boolean;
   };
+  /** Until a HelmRelease is taken over: the objects in Helm's newest record, if that is deployed. */
+  readonly helmObjects?: ReadonlyMap<ObjectKey, JsonObject> | undefined;
   /**
    * Objects in Git, members of the stack, and targets outside it. A missing key means that the
    * object was not read yet.

@@ -13,8 +13,9 @@ import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
 import { isLastAppliedAnnotationPath } from "../../report/documents/drift-entries.ts";
 import { redactPath } from "../../report/documents/redaction.ts";
 import { explainFight } from "../../report/messages/drift.ts";
-import { isObservedOrSkipped } from "../desired/live-match.ts";
+import { isLiveAsRendered, isObservedOrSkipped } from "../desired/live-match.ts";
 import type { ObjectState } from "../desired/object-state.ts";
+import { isToolManager } from "../desired/tool-content.ts";
 import { needsRevert } from "../drift/detection.ts";
 import { attributeDrift, missingDrift } from "../drift/fights.ts";
 import { findUnenforcedPaths, isPaused, leavesDrift } from "../drift/revert.ts";
@@ -42,7 +43,7 @@ export function planDrifts(item: ObjectState, decision: Decision): readonly Plan
     decision.step,
     [...decision.drift.found, ...hotfixEdits]
       .filter((each) => !isAdopted(each, decision, item) && !isCoownedByEdit(each.drift))
-      .filter((each) => !isLeftByClientSideApply(each.drift))
+      .filter((each) => !isLeftByClientSideApply(each.drift) && !isAwaitingTool(each, item))
       .filter((each) => !isOwnAnnotation(each.drift) && !isReleaseMarker(each, item))
       .map((each): PlannedDrift => {
         const comparedDrift = compareWithGit(each, item);
@@ -86,6 +87,16 @@ function isLeftByClientSideApply({ class: kind, manager, path }: Drift): boolean
     isLastAppliedAnnotationPath(path) ||
     (kind === "legacy" && manager === "kubectl-client-side-apply")
   );
+}
+
+/**
+ * Whether the value is what Flux or Argo CD applied from an earlier commit. The object's pending change
+ * shows that difference.
+ */
+function isAwaitingTool({ category, drift }: FoundDrift, item: ObjectState): boolean {
+  const isToolInCharge = item.lastApplied.kind === "none" || item.mode.mode === "observe";
+  if (!item.isSharedWithTool || !isToolInCharge || !item.isPending) return false;
+  return category === "value" && isToolManager(drift.manager) && !isLiveAsRendered(item);
 }
 
 /**

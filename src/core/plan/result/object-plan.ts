@@ -17,6 +17,7 @@ import { resolveEndpoint } from "../context/endpoints.ts";
 import type { PlanContext, Queried } from "../context/plan-context.ts";
 import { findJobExpiryMs } from "../desired/job-expiry.ts";
 import { findJobResultsToStore } from "../desired/job-result.ts";
+import { isLiveAsRendered } from "../desired/live-match.ts";
 import {
   equalsLastApplied,
   holdsSecrets,
@@ -109,7 +110,7 @@ export function buildObjectPlan(
       ...(versions?.notStarted && { notStarted: versions.notStarted }),
     },
     appliedRevision: appliedRevisionOf(item, rules),
-    ...(equalsLastApplied(item.lastApplied, item.wanted) && { isAppliedAsDeclared: true }),
+    ...compareWithManifest(item),
     takesOver: findPreviousManagers(item, decision, rules),
     error: decision.error,
     ...(failingPod.warning && { warning: failingPod.warning }),
@@ -132,6 +133,15 @@ export function buildObjectPlan(
     nextHistory: updateHistory(item, decision, nextHistory, context.snapshot),
   };
   return { value: plan, queries: [phase, failingPod].flatMap(({ queries = [] }) => queries) };
+}
+
+function compareWithManifest(
+  item: ObjectState,
+): Pick<ObjectPlan, "isAdoptable" | "isAppliedAsDeclared"> {
+  if (equalsLastApplied(item.lastApplied, item.wanted)) return { isAppliedAsDeclared: true };
+  return item.isSharedWithTool && !item.isMember && isLiveAsRendered(item)
+    ? { isAdoptable: true }
+    : {};
 }
 
 function phaseFieldsOf({
