@@ -53,6 +53,7 @@ export async function previewStacks(
   const previews = await Promise.all(
     stacks.map(async (stack) => {
       assumeFamily(stack, []);
+      if (options.assumesSwitch === true) stack.planning.otherAgent.assumeSwitch();
       await stack.source.fetch();
       const outcome = await runPreviewPass(stack);
       const { planned } = outcome;

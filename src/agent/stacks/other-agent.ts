@@ -1,9 +1,10 @@
 import { dequal } from "dequal";
 import { predecessorsOf } from "../../core/config/children/tools.ts";
-import type { StackTree } from "../../core/config/children/tree.ts";
+import { rootNameOf, type StackTree } from "../../core/config/children/tree.ts";
 import type { ToolName } from "../../core/manifests/files/conventions.ts";
 import type { Warning } from "../../core/manifests/manifest.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
+import { modeRulesOf } from "../../core/plan/model/mode.ts";
 import type { Snapshot, StackRules } from "../../core/plan/model/snapshot.ts";
 import { findOtherAgentStatus, observingRules } from "../../core/plan/stacks/other-agent.ts";
 import type { OtherAgentStatus } from "../../core/report/documents/status-document.ts";
@@ -33,6 +34,7 @@ export class OtherAgent {
     | undefined;
   #status: OtherAgentStatus | undefined;
   #rules: StackRules;
+  #assumedRules: StackRules | undefined;
   readonly #limitRules = memoize(limitRules);
 
   constructor(setup: StackSetup, queue: Pick<WorkQueue, "requestPass">, shared: Shared) {
@@ -53,6 +55,15 @@ export class OtherAgent {
     return this.#status === undefined && this.#computeStatus() !== undefined;
   }
 
+  /** For a preview: plans from now on as after a switch, in mode `enforce` and whether or not the tool runs. */
+  assumeSwitch(): void {
+    const { config, rules, stacks } = this.#setup;
+    if (config.mode === "off" || rules.suspendedInGit !== undefined) return;
+    const { modeMax: _, ...uncapped } = rules;
+    const { modes } = modeRulesOf(stacks.current.get(rootNameOf(config)) ?? config);
+    this.#assumedRules = { ...uncapped, mode: "enforce", modes };
+  }
+
   /** Updates `status`, and returns the rules to plan with. */
   async beginPass(): Promise<StackRules> {
     const { config, rules } = this.#setup;
@@ -69,7 +80,7 @@ export class OtherAgent {
     const { leftOut = [] } = this.#shared.children.tree.children.get(config.name) ?? {};
     const { pruneBan, suspension } =
       leftOut.find(({ selfDeclaration }) => selfDeclaration)?.selfDeclaration ?? {};
-    return this.#limitRules(this.#rules, suspension, pruneBan);
+    return this.#limitRules(this.#assumedRules ?? this.#rules, suspension, pruneBan);
   }
 
   /** Warns of objects that the tool has applied and would have pruned, had it kept running. */

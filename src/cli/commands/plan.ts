@@ -7,7 +7,6 @@ import { findClosedWindow } from "../../agent/source/window-hold.ts";
 import { listConversionWarnings } from "../../core/config/children/conversion.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import { WindowCalendar } from "../../core/config/windows/calendar.ts";
-import type { Manifest } from "../../core/manifests/manifest.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { shellQuote } from "../../core/model/base/shell-quote.ts";
@@ -16,7 +15,11 @@ import { joinGraphs } from "../../core/plan/stacks/graph/graph.ts";
 import { MARKDOWN_LENGTH_MAX, renderReview } from "../../core/report/diff/markdown.ts";
 import { reviewPlan } from "../../core/report/diff/review.ts";
 import { joinSections } from "../../core/report/diff/sections.ts";
-import { findSwitchEffects, precedesSwitch } from "../../core/report/diff/switch-effects.ts";
+import {
+  findSwitchEffects,
+  precedesSwitch,
+  type StackContents,
+} from "../../core/report/diff/switch-effects.ts";
 import type { StackStatus, StatusDocument } from "../../core/report/documents/status-document.ts";
 import { markdownCode } from "../../core/report/messages/markdown.ts";
 import {
@@ -50,7 +53,7 @@ export async function showPlan(invocation: InvocationOf<"plan">): Promise<number
       return { ...planned, effects: undefined };
     }
     const switched = await planStacks(loaded, opened, { ...options, assumesSwitch: true });
-    return { ...planned, effects: findSwitchEffects(switched.stacks, switched.manifests) };
+    return { ...planned, effects: findSwitchEffects(switched.stacks, switched.contents) };
   });
   const ref = command.ref && shellQuote(command.ref);
   invocation.show({ stacks }, (document, view) => {
@@ -70,8 +73,7 @@ export async function showPlan(invocation: InvocationOf<"plan">): Promise<number
 interface PlannedStacks {
   readonly stacks: readonly StackStatus[];
   readonly findings: ReturnType<typeof joinGraphs>["findings"];
-  /** By the stack's name. */
-  readonly manifests: ReadonlyMap<string, readonly Manifest[]>;
+  readonly contents: StackContents;
 }
 
 /** Plans the selected stacks together, with diffs, and checks their common graph. */
@@ -103,8 +105,11 @@ export async function planStacks(
   return {
     stacks: withChildSummaries(withGraphFindings(plans, findings), loaded),
     findings,
-    manifests: new Map(
-      all.map(({ setup, source }) => [setup.config.name, source.desired?.manifests ?? []]),
+    contents: new Map(
+      all.map(({ setup: { config }, source }) => [
+        config.name,
+        { config, manifests: source.desired?.manifests ?? [] },
+      ]),
     ),
   };
 }

@@ -3,14 +3,14 @@ import { readablePath } from "../../core/model/object/pointer.ts";
 import type { SwitchEffect, SwitchEffects } from "../../core/report/diff/switch-effects.ts";
 import type { Line } from "../terminal/line.ts";
 
-const TOTALS: readonly (readonly [key: keyof SwitchEffects, noun: string, outcome: string])[] = [
-  ["restarts", "workload", "restart"],
-  ["hooks", "hook", "run"],
-  ["removedFields", "field", "go"],
-  ["changedFields", "field", "change"],
-  ["created", "object", "be created"],
-  ["deleted", "object", "be deleted"],
-];
+const TOTALS = [
+  { key: "restarts", noun: "workload", outcome: "restart", zero: "no restart" },
+  { key: "hooks", noun: "hook", outcome: "run", zero: "no hook" },
+  { key: "removedFields", noun: "field", outcome: "go", zero: "no field goes" },
+  { key: "changedFields", noun: "field", outcome: "change", zero: "no field changes" },
+  { key: "created", noun: "object", outcome: "be created", zero: "nothing is created" },
+  { key: "deleted", noun: "object", outcome: "be deleted", zero: "nothing is deleted" },
+] as const;
 
 /** How many examples follow a total, unless all are asked for. */
 const EXAMPLES_MAX = 2;
@@ -21,12 +21,10 @@ export function listSwitchEffects(
   stackCount: number,
   showsAll = false,
 ): readonly Line[] {
-  const zeros = TOTALS.filter(([key]) => effects[key].length === 0).map(
-    ([, noun, outcome]) => `no ${noun} will ${outcome}`,
-  );
+  const zeros = TOTALS.flatMap(({ key, zero }) => (effects[key].length === 0 ? zero : []));
   return [
     [{ text: `At the switch of ${countText(stackCount, "stack")}:`, tone: "strong" }],
-    ...TOTALS.flatMap(([key, noun, outcome]): readonly Line[] => {
+    ...TOTALS.flatMap(({ key, noun, outcome }): readonly Line[] => {
       const items = effects[key].flatMap(describeEffect);
       if (items.length === 0) return [];
       const shown = showsAll ? items : items.slice(0, EXAMPLES_MAX);

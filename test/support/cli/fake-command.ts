@@ -60,10 +60,12 @@ export async function runFakeCommand(
     config = [],
     files = {},
     overrides = {},
+    run = runCommand,
   }: {
     readonly config?: readonly string[];
     readonly files?: Record<string, string>;
     readonly overrides?: Partial<CommandContext>;
+    readonly run?: typeof runCommand;
   } = {},
 ): Promise<LockstepResult> {
   const parsed = parseArguments(commandLine.split(" "), "0.0.0-test");
@@ -136,6 +138,6 @@ export async function runFakeCommand(
     ...overrides,
   };
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a command that needs more of the context throws
-  const code = await runCommand(parsed.value, context as CommandContext);
+  const code = await run(parsed.value, context as CommandContext);
   return { code, ...output };
 }

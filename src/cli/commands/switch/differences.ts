@@ -10,10 +10,13 @@ import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { allowsManager, usesKeel } from "../../../core/config/children/automation/keel.ts";
 import type { Manifest, Warning } from "../../../core/manifests/manifest.ts";
 import { objectAt, valueAt } from "../../../core/model/object/json.ts";
+import { ROLLING_KINDS } from "../../../core/model/object/kind-family.ts";
 import { kindKey } from "../../../core/model/object/object-id.ts";
 import { modeInManifest } from "../../../core/plan/model/mode.ts";
 import { holdsData } from "../../../core/plan/policy/data-loss.ts";
 import { isProtectedKind } from "../../../core/plan/policy/keep.ts";
+import { ENCLOSING_KINDS } from "../../../core/plan/prune/removal.ts";
+import type { StackContents } from "../../../core/report/diff/switch-effects.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 
@@ -40,9 +43,11 @@ interface Row {
   readonly instead?: string;
 }
 
-export interface Difference extends Row {
+export interface SwitchDifference extends Row {
   readonly stacks: readonly string[];
 }
+
+const RESTART_MARK = "/spec/template/metadata/annotations/*restartedAt";
 
 /** Where Lockstep differs from Flux and Argo CD on purpose. A row stops applying once its key is set. */
 export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) => boolean })[] = [
@@ -89,6 +94,30 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
     applies: ({ manifests }) => manifests.length > 0,
   },
   {
+    code: "RestartMarksKept",
+    what: "The annotation of `kubectl rollout restart` stays",
+    before: "A Kustomization removes it, which restarts the pods again",
+    keep: `\`ownership.revert: [${RESTART_MARK}]\``,
+    applies: ({ kind, config, manifests }) =>
+      kind === "Kustomization" &&
+      !config.ownership.revert.includes(RESTART_MARK) &&
+      manifests.some(({ id }) => ROLLING_KINDS.has(kindKey(id))),
+  },
+  {
+    code: "AutoscaledReplicasKept",
+    what: "An autoscaler's replicas stay, although Git sets them",
+    before: "Both tools reset them",
+    instead: "remove the autoscaler, if Git should decide",
+    applies: ({ manifests }) => {
+      const scaled = new Set(
+        manifests.map(({ body }) => valueAt(body, "spec", "scaleTargetRef", "name")),
+      );
+      return manifests.some(
+        ({ id, body }) => scaled.has(id.name) && valueAt(body, "spec", "replicas") !== undefined,
+      );
+    },
+  },
+  {
     code: "KeelReverted",
     what: "Images that Keel sets are reverted, so the two fight",
     before: "Without self-healing, or with the image ignored, they stay",
@@ -114,7 +143,7 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
   },
   {
     code: "EditsOutlastCommits",
-    what: "Without self-healing, an edit stays until a commit changes that object",
+    what: "Without self-healing, an edit can outlast commits to other objects",
     before: "The next sync or upgrade reverts it, and runs the hooks",
     instead: "annotate the live object with `lockstep.dev/revert=all`",
     applies: ({ config, manifests }) => config.apply.selfHeal === false && manifests.length > 0,
@@ -168,15 +197,17 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
     instead: "add the trailer `Lockstep-Confirm-Prune: <stack>` to that commit",
     applies: ({ config, manifests }) =>
       config.parent?.tool?.prunesOnRemoval === true &&
-      manifests.some(({ body, isImplicit }) => !isImplicit && holdsData(body, config.apply)),
+      manifests.some(
+        ({ body, id }) => holdsData(body, config.apply) && !ENCLOSING_KINDS.has(kindKey(id)),
+      ),
   },
   {
     code: "PrunesWait",
     what: "Nothing is pruned while a pod uses it, or if a folder or set becomes empty",
     before:
       "Both tools delete at once, although Argo CD needs `allowEmpty` to empty an Application",
-    instead: "remove its user, or the application or set itself",
-    applies: ({ config }) => config.prune.isEnabled,
+    instead: "remove the workload that uses it, or the whole application or set",
+    applies: ({ config }) => deletes(config),
   },
   {
     code: "ForceLimited",
@@ -245,11 +276,11 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
 export function findDifferences(
   { config: { stacks }, children }: LoadedConfig,
   plans: readonly StackStatus[],
-  manifests: ReadonlyMap<string, readonly Manifest[]>,
-): readonly Difference[] {
+  contents: StackContents,
+): readonly SwitchDifference[] {
   const configs = new Map(stacks.map((each) => [each.name, each]));
   const applications = plans.flatMap((plan): Application | [] => {
-    const config = configs.get(plan.name);
+    const { config, manifests = [] } = contents.get(plan.name) ?? {};
     if (config === undefined) return [];
     const { declarations = [] } = children?.get(config.parent?.name ?? "") ?? {};
     const { name: kind } = profileOf(config);
@@ -259,7 +290,7 @@ export function findDifferences(
       plan,
       object: declarations.find(({ name }) => name === plan.name)?.object,
       kind: kind === "Lockstep" ? rootKind : kind,
-      manifests: manifests.get(plan.name) ?? [],
+      manifests,
       dependencies: (config.dependsOn ?? []).flatMap((name) => configs.get(name) ?? []),
     };
   });
@@ -269,8 +300,8 @@ export function findDifferences(
   });
 }
 
-function deletes({ parent, prune }: StackConfig): boolean {
-  return prune.isEnabled || parent?.tool?.prunesOnRemoval === true;
+function deletes({ apply, parent, prune }: StackConfig): boolean {
+  return prune.isEnabled || apply.manual === true || parent?.tool?.prunesOnRemoval === true;
 }
 
 function hasMark({ body }: Manifest, keySuffix: string, markValue = "disabled"): boolean {

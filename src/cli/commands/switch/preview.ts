@@ -1,14 +1,14 @@
 import { countText, listText } from "../../../core/model/base/text.ts";
 import { findLastingHolds } from "../../../core/report/diff/lasting-holds.ts";
 import { findSwitchEffects, type SwitchEffects } from "../../../core/report/diff/switch-effects.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import type { ObjectStatus, StackStatus } from "../../../core/report/documents/status-document.ts";
 import { describeApiError, describeValidationError } from "../../../core/report/messages/errors.ts";
 import type { Invocation } from "../../invocation/invocation.ts";
 import { hasStackError } from "../../output/exit-code.ts";
 import { listSwitchEffects } from "../../status/switch-effects.ts";
 import { type Line, paintSections } from "../../terminal/line.ts";
 import { planStacks } from "../plan.ts";
-import { type Difference, findDifferences } from "./differences.ts";
+import { findDifferences, type SwitchDifference } from "./differences.ts";
 
 /** A stack that must not be switched as it is. */
 interface BlockedStack {
@@ -19,7 +19,7 @@ interface BlockedStack {
 }
 
 export interface SwitchPreview extends SwitchEffects {
-  readonly differences: readonly Difference[];
+  readonly differences: readonly SwitchDifference[];
   readonly blocked: readonly BlockedStack[];
 }
 
@@ -41,12 +41,12 @@ export async function previewSwitch(
   const selected = invocation.select(
     loaded.config.stacks.filter(({ name }) => names.includes(name)),
   );
-  const { stacks, manifests } = await selected.withAllStacks(async (opened) =>
+  const { stacks, contents } = await selected.withAllStacks(async (opened) =>
     planStacks(selected.loaded, opened, { assumesSwitch: true }),
   );
   const document = {
-    ...findSwitchEffects(stacks, manifests),
-    differences: findDifferences(selected.loaded, stacks, manifests),
+    ...findSwitchEffects(stacks, contents),
+    differences: findDifferences(selected.loaded, stacks, contents),
     blocked: findBlockedStacks(stacks),
   };
   const sections = [
@@ -67,10 +67,20 @@ function findBlockedStacks(plans: readonly StackStatus[]): readonly BlockedStack
       return { stack, code: "NotPlanned", message };
     }
     const hold = holds.find((each) => each.stack === stack);
-    if (hold === undefined) return [];
-    const message = hold.id === "" ? hold.message : `${hold.id}: ${hold.message}`;
-    return { stack, code: "CannotRun", message };
+    if (hold !== undefined) {
+      const message = hold.id === "" ? hold.message : `${hold.id}: ${hold.message}`;
+      return { stack, code: "CannotRun", message };
+    }
+    const unknown = plan.objects.find(lacksDryRun);
+    return unknown
+      ? { stack, code: "NotPlanned", message: `${unknown.id}: its dry run failed` }
+      : [];
   });
+}
+
+/** A plan does not report the error of a dry run that only its diff has needed. */
+function lacksDryRun({ action, diff, takesOver }: ObjectStatus): boolean {
+  return action !== "recreate" && takesOver !== undefined && diff?.source === "git";
 }
 
 function listSections(

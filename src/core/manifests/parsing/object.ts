@@ -242,7 +242,14 @@ function toManifest(value: JsonObject, context: ParseContext): ParsedObjects {
     // The location of rendered output omits the object's name here, because a test Pod's random
     // name would change the stored status on every render.
     const where = context.isBuilt === true ? context.file : whereOf(context, []);
-    return { ...NO_OBJECTS, warnings: [{ where, what: exclusion }] };
+    const events = hookEventsOf(value, context.profile);
+    const isForRollback = events.some((each) => each.endsWith("rollback"));
+    const warning: Warning = {
+      where,
+      what: exclusion,
+      ...(isForRollback && { code: "RollbackHook" }),
+    };
+    return { ...NO_OBJECTS, warnings: [warning] };
   }
   if (isLocalConfig(value, context.profile)) {
     const what = "skipped an object annotated with config.kubernetes.io/local-config";

@@ -1,4 +1,5 @@
 import { APPLIERS } from "../../catalogue/delivery/tracking.ts";
+import type { StackConfig } from "../../config/agent-config.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
@@ -23,6 +24,12 @@ export type SwitchEffects = Readonly<
   >
 >;
 
+/** What was planned, by the stack's name. */
+export type StackContents = ReadonlyMap<
+  string,
+  { readonly config: StackConfig; readonly manifests: readonly Manifest[] }
+>;
+
 /** Whether Flux or Argo CD still runs the stack, or still owns some of its objects. */
 export function precedesSwitch({ objects, otherAgent }: StackStatus): boolean {
   const managers = new Set([...APPLIERS.values()].map(({ manager }) => manager));
@@ -35,16 +42,22 @@ export function precedesSwitch({ objects, otherAgent }: StackStatus): boolean {
 /** @param plans Planned with diffs, and as if the switch had happened. */
 export function findSwitchEffects(
   plans: readonly StackStatus[],
-  manifests: ReadonlyMap<string, readonly Manifest[]>,
+  contents: StackContents,
 ): SwitchEffects {
   const steps = orderSteps(plans);
   const tasks = new Set<string>(
-    [...manifests.values()].flat().flatMap(({ hook, id }) => (hook?.isTask ? objectKey(id) : [])),
+    [...contents.values()]
+      .flatMap(({ manifests }) => manifests)
+      .flatMap(({ hook, id }) => (hook?.isTask ? objectKey(id) : [])),
   );
   const writes = plans.flatMap((plan) =>
     plan.objects.filter(isWritten).map((object) => ({ object, effect: effectOf(plan, object) })),
   );
   const others = writes.filter(({ object }) => !tasks.has(object.id));
+  function effectOf({ name }: StackStatus, { id }: { readonly id: string }): SwitchEffect {
+    const isManual = contents.get(name)?.config.apply.manual === true;
+    return { stack: name, id, ...(isManual && { awaitsApproval: true }) };
+  }
   function select(from: typeof writes, test: (object: ObjectStatus) => boolean) {
     return from.flatMap(({ object, effect }) => (test(object) ? effect : []));
   }
@@ -73,8 +86,4 @@ export function findSwitchEffects(
 
 function isWritten({ action, mode }: ObjectStatus): boolean {
   return action !== "keep" && action !== "skip" && mode !== "observe" && mode !== "off";
-}
-
-function effectOf({ name, suspended }: StackStatus, { id }: { readonly id: string }): SwitchEffect {
-  return { stack: name, id, ...(suspended?.manual && { awaitsApproval: true }) };
 }

@@ -7,6 +7,7 @@ import { CHART_RENDERER } from "../../../support/agent/chart-renderer.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
+import { podOwner } from "../../../support/cli/switch-preview.ts";
 
 const URL = "https://git.example/team/fleet.git";
 const INIT = `init ${URL} --from argocd`;
@@ -477,3 +478,16 @@ test.each(["flux", "argocd"] as const)(
     expect(stdout).toContain("0 of 1 application can run; 1 not checked");
   },
 );
+
+test.each([
+  { policy: "minor", isNamed: true },
+  { policy: "never", isNamed: false },
+])("init names a workload with Keel's policy $policy: $isNamed", async ({ policy, isNamed }) => {
+  const workload = podOwner("Deployment", "web", { annotations: { "keel.sh/policy": policy } });
+  const { stdout, stderr } = await run(INIT, {
+    git: { "web/a.yaml": yaml(workload) },
+    live: [app("web", on("in-cluster"))],
+  });
+  const warning = /shop\/web is updated by Keel.*ownership.allow: \[\{ manager: keel \}\]/;
+  expect(warning.test(stdout + stderr)).toBe(isNamed);
+});

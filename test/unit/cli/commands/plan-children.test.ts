@@ -1,16 +1,14 @@
 import { expect, test } from "vitest";
-import { ConfiguredStacks } from "../../../../src/agent/runtime/configured-stacks.ts";
-import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import type { Renderer } from "../../../../src/ports/renderer.ts";
 import { CHART, CHART_RENDERER } from "../../../support/agent/chart-renderer.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import type { FakeEntry } from "../../../support/agent/fake-source.ts";
-import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { requestRollback } from "../../../support/agent/pins.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
-import { runFakeCommand } from "../../../support/cli/fake-command.ts";
+import { runOnFamily } from "../../../support/cli/family-command.ts";
 
 type Files = Readonly<Record<string, FakeEntry | null>>;
 
@@ -25,37 +23,6 @@ const RELEASE_RENDERER: Renderer = {
   },
 };
 const renderers = [RELEASE_RENDERER, ...PLAIN_RENDERERS];
-
-async function runOnFamily(agent: Awaited<ReturnType<typeof runParent>>, commandLine: string) {
-  const source = agent.repository("prod");
-  const fake = { ...openFakeStack(), cluster: agent.cluster, clock: agent.clock, source };
-  const config = JSON.stringify({
-    cluster: { name: "demo", connect: "kubeconfig" },
-    agent: { namespace: "agents" },
-    stacks: [{ name: "prod", ...agent.prod }],
-  });
-  const registry = new StackRegistry();
-  const command = runFakeCommand(fake, commandLine, {
-    overrides: {
-      readConfig: async () => ({ ok: true, value: config }),
-      openSource: () => source,
-      async openStack({ stacks: all }, stack, _, { stacks = new ConfiguredStacks(all) } = {}) {
-        const managed = { config: stack, stacks, sourceOf: () => source };
-        const { reconciler } = openFakeStack({
-          reuseFrom: fake,
-          registry,
-          managed,
-          renderers,
-          term: undefined,
-        });
-        return { stack: reconciler };
-      },
-    },
-  });
-  // Stacks are planned at the same time, and one may poll for another's first observation.
-  const ticker = setInterval(() => void agent.clock.advance(50), 50);
-  return command.finally(() => clearInterval(ticker));
-}
 
 /** Syncs the files, commits the changes while no agent runs, and returns what `plan` would delete. */
 async function planDeletes(files: Files, changes: Files) {
@@ -134,7 +101,7 @@ test("the plan of a child's rollback does not take Helm's annotations for drift"
   const agent = await runParent(recordedRelease("a"), {}, manager);
   await agent.push(recordedRelease("b"));
   await agent.uninstall();
-  const { stdout } = await runOnFamily(agent, "rollback db --dry-run");
+  const { stdout } = await runOnFamily(agent, "rollback db --dry-run", { renderers });
   expect(stdout).not.toContain("meta.helm.sh");
   expect(stdout).toContain("1. change ConfigMap/shop/db");
 });

@@ -1,6 +1,7 @@
 import {
   ARGO_CD_ADDONS,
   IMAGE_KINDS,
+  KEEL,
   NOTIFICATION_KINDS,
 } from "../../../catalogue/delivery/automation.ts";
 import { isFluxGroup } from "../../../compat/flux/names.ts";
@@ -13,6 +14,7 @@ import type { StackConfig } from "../../agent-config.ts";
 import { entryOf } from "../../values/entries.ts";
 import type { AutomationNeeds } from "../declarations.ts";
 import { toolsNamed } from "../tools.ts";
+import { usesKeel } from "./keel.ts";
 import { type DenyAccess, findReferenceDenial, findServer, findSourceRefs } from "./references.ts";
 
 /** Which of a stack's Flux objects are applied after all, because a controller that stays reads them. */
@@ -113,13 +115,26 @@ function findNeeds(all: StackObjects, stack: StackConfig, deny: DenyAccess): Aut
       ({ id, body, rendering }) => (rendering?.isSensitive ? [] : (findServer(id, body) ?? [])),
     ),
     ending: [...objects, ...leftOut].flatMap((each) =>
-      describeEnd(each, stack).map((what) => about(each, what)),
-    ),
-    notes: uses
-      .filter(({ reader }) => !isImageKind(reader))
-      .map(({ reader, id }) =>
-        about(reader, `reads ${describeToolObject(id)}, so keep Flux's source-controller running`),
+      describeEnd(each, stack).map(
+        (what): Warning => ({
+          ...about(each, what),
+          ...(isFluxGroup(each.id.group) && { code: "Notifications" }),
+        }),
       ),
+    ),
+    notes: [
+      ...uses
+        .filter(({ reader }) => !isImageKind(reader))
+        .map(({ reader, id }) =>
+          about(
+            reader,
+            `reads ${describeToolObject(id)}, so keep Flux's source-controller running`,
+          ),
+        ),
+      ...objects
+        .filter(({ body }) => usesKeel(body, stack))
+        .map((each) => about(each, KEEL_FIGHTS)),
+    ],
   };
 }
 
@@ -146,6 +161,8 @@ function idOf({ id }: ParsedManifest, { namespace }: StackConfig): ObjectId {
 function isImageKind({ id }: ParsedManifest): boolean {
   return isFluxGroup(id.group) && IMAGE_KINDS.includes(id.kind);
 }
+
+const KEEL_FIGHTS = `is updated by Keel, whose images Lockstep would revert; to keep them, set ${KEEL.rule}`;
 
 const IMAGES_END = `is not applied, so image automation no longer follows Git and stops with Flux; to keep it, set children.apply: [${IMAGE_KINDS.join(", ")}] and leave Flux's image controllers running`;
 

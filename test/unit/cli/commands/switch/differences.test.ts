@@ -1,0 +1,264 @@
+import { describe, expect, test } from "vitest";
+import { parse } from "yaml";
+import { DIFFERENCES } from "../../../../../src/cli/commands/switch/differences.ts";
+import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
+import { applyObject, editObject } from "../../../../support/agent/server-side-apply.ts";
+import {
+  type App,
+  configMap,
+  filesOf,
+  podOwner,
+  runApps,
+} from "../../../../support/cli/switch-preview.ts";
+import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
+import { fluxObject } from "../../../../support/stack/flux-objects.ts";
+
+type Agent = Awaited<ReturnType<typeof runApps>>;
+
+const EVERYWHERE = [
+  "ForeignFieldsRemoved",
+  "LargePrunesConfirmed",
+  "PrunesWait",
+  "LiveObjectsUnread",
+];
+const CLAIM = {
+  apiVersion: "v1",
+  kind: "PersistentVolumeClaim",
+  metadata: { name: "data", namespace: "shop" },
+};
+const WEB = podOwner("Deployment", "web");
+const KEEL = podOwner("Deployment", "web", { labels: { "keel.sh/policy": "minor" } });
+
+function annotated(key: string, value: string): JsonObject {
+  return { annotations: { [key]: value } };
+}
+
+async function codesOf(agent: Agent): Promise<readonly string[]> {
+  return (await agent.preview()).differences.map(({ code }) => code);
+}
+
+test.each<[App["kind"], readonly string[]]>([
+  ["Kustomization", EVERYWHERE],
+  ["HelmRelease", ["HelmDriftReverted", "AddedFieldsRemoved", ...EVERYWHERE]],
+  ["Application", ["AddedFieldsRemoved", ...EVERYWHERE]],
+])("a plain %s has only the differences that concern it", async (kind, codes) => {
+  expect(await codesOf(await runApps([{ kind }], { mode: "observe" }))).toEqual(codes);
+});
+
+const WITHOUT_KEY: Readonly<Record<string, App>> = {
+  ImageUpdaterStops: {
+    kind: "Application",
+    metadata: annotated("argocd-image-updater.argoproj.io/image-list", "web"),
+  },
+  NotificationsStop: {
+    kind: "Kustomization",
+    objects: [fluxObject("Alert", "a", {}), fluxObject("Alert", "b", {})],
+  },
+  AutoscaledReplicasKept: {
+    kind: "Application",
+    objects: [
+      { ...WEB, spec: { ...WEB.spec, replicas: 2 } },
+      {
+        apiVersion: "autoscaling/v2",
+        kind: "HorizontalPodAutoscaler",
+        metadata: { name: "web" },
+        spec: { scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "web" } },
+      },
+    ],
+  },
+  EditsOutlastCommits: { kind: "Application", spec: { syncPolicy: { automated: {} } } },
+  IgnoredFieldsStay: {
+    kind: "Application",
+    spec: { ignoreDifferences: [{ kind: "ConfigMap", jsonPointers: ["/data/x"] }] },
+  },
+  DataRemovalConfirmed: { kind: "Application", objects: [CLAIM] },
+  ForceLimited: { kind: "Kustomization", spec: { force: true } },
+  RollbackHooksSkipped: {
+    kind: "HelmRelease",
+    objects: [configMap("web"), podOwner("Job", "undo", annotated("helm.sh/hook", "pre-rollback"))],
+  },
+  UpgradeNotRetried: { kind: "HelmRelease", spec: { upgrade: { remediation: { retries: 2 } } } },
+  HooksNeedChange: {
+    kind: "Application",
+    objects: [podOwner("Job", "migrate", annotated("argocd.argoproj.io/hook", "PreSync"))],
+  },
+  DependentsWait: { kind: "Kustomization", spec: { dependsOn: [{ name: "other" }] } },
+  FieldsIgnored: { kind: "Kustomization", spec: { buildMetadata: ["originAnnotations"] } },
+};
+
+test.each(Object.entries(WITHOUT_KEY))(
+  "%s names the application that it concerns",
+  async (code, app) => {
+    const agent = await runApps([app, { kind: app.kind, name: "other" }], { mode: "observe" });
+    const { differences } = await agent.preview();
+    expect(differences.find((each) => each.code === code)).toMatchObject({
+      stacks: [app.kind === "HelmRelease" ? "shop-web-helm" : "web"],
+      instead: expect.any(String),
+    });
+  },
+);
+
+interface KeyCase {
+  readonly code: string;
+  readonly app: App;
+  /** What stands for the placeholder in the key. */
+  readonly value?: string;
+  /** Sets the key in Git. By default, it is set on the top-level stack. */
+  readonly inGit?: (key: JsonObject) => App;
+  /** Whether it stays listed, because the key covers one program only. */
+  readonly staysListed?: boolean;
+  readonly behavesAsBefore: (agent: Agent, app: App) => Promise<boolean>;
+}
+
+function keepsEdit(manager: string, patch: JsonObject, id = "ConfigMap/shop/web") {
+  return async ({ clock, cluster }: Agent): Promise<boolean> => {
+    cluster.put(editObject(cluster.objects.get(keyFrom(id)) ?? {}, manager, patch));
+    await clock.advance(10_000);
+    return JSON.stringify(cluster.objects.get(keyFrom(id))).includes("edited");
+  };
+}
+
+function prunes(id: string) {
+  return async (agent: Agent, app: App): Promise<boolean> => {
+    expect(agent.has(id)).toBe(true);
+    await agent.push(filesOf({ ...app, objects: [configMap("web")] }));
+    return !agent.has(id);
+  };
+}
+
+const IGNORED = { "kustomize.toolkit.fluxcd.io/reconcile": "disabled" };
+const MERGED = configMap("web", annotated("kustomize.toolkit.fluxcd.io/ssa", "Merge"));
+const MANY = Array.from({ length: 12 }, (_, index) => configMap(`page-${index}`));
+const KINDS = ["Kustomization", "HelmRelease", "Application"] as const;
+const KEEL_EDIT = {
+  spec: { template: { spec: { containers: [{ name: "main", image: "web:edited" }] } } },
+};
+
+const WITH_KEY: readonly KeyCase[] = [
+  {
+    code: "HelmDriftReverted",
+    app: { kind: "HelmRelease" },
+    inGit: (key) => ({ kind: "HelmRelease", spec: objectAt(key, "spec") ?? {} }),
+    behavesAsBefore: keepsEdit("kubectl-edit", { data: { x: "edited" } }),
+  },
+  {
+    code: "DriftMarkIgnored",
+    app: {
+      kind: "HelmRelease",
+      objects: [configMap("web", annotated("helm.toolkit.fluxcd.io/driftDetection", "disabled"))],
+    },
+    value: "web",
+    behavesAsBefore: keepsEdit("kubectl-edit", { data: { x: "edited" } }),
+  },
+  ...KINDS.flatMap((kind): KeyCase[] => [
+    {
+      code: "AddedFieldsRemoved",
+      app: { kind, ...(kind === "Kustomization" && { objects: [MERGED] }) },
+      behavesAsBefore: keepsEdit("kubectl-annotate", { metadata: annotated("note", "edited") }),
+    },
+    {
+      code: "ForeignFieldsRemoved",
+      app: { kind },
+      value: "k9s",
+      staysListed: true,
+      behavesAsBefore: keepsEdit("k9s", { data: { y: "edited" } }),
+    },
+    {
+      code: "KeelReverted",
+      app: { kind, objects: [KEEL] },
+      behavesAsBefore: keepsEdit("keel", KEEL_EDIT, "Deployment.apps/shop/web"),
+    },
+    {
+      code: "LargePrunesConfirmed",
+      app: { kind, objects: [configMap("web"), ...MANY] },
+      behavesAsBefore: prunes("ConfigMap/shop/page-0"),
+    },
+    {
+      code: "ProtectedKindsKept",
+      app: { kind, objects: [configMap("web"), CLAIM] },
+      value: "PersistentVolumeClaim",
+      behavesAsBefore: prunes("PersistentVolumeClaim/shop/data"),
+    },
+  ]),
+  {
+    code: "LargePrunesConfirmed",
+    app: { kind: "Application", objects: MANY },
+    async behavesAsBefore(agent) {
+      await agent.push({ "clusters/prod/web.yaml": null });
+      return !agent.has("ConfigMap/shop/page-0");
+    },
+  },
+  {
+    code: "RestartMarksKept",
+    app: { kind: "Kustomization", objects: [WEB] },
+    async behavesAsBefore(agent) {
+      const metadata = annotated("kubectl.kubernetes.io/restartedAt", "edited");
+      const patch = { spec: { template: { metadata } } };
+      return !(await keepsEdit("kubectl-rollout", patch, "Deployment.apps/shop/web")(agent));
+    },
+  },
+  {
+    code: "IgnoredObjectsCreated",
+    app: { kind: "Kustomization", objects: [configMap("web", { annotations: IGNORED })] },
+    inGit: (key) => ({
+      kind: "Kustomization",
+      objects: [configMap("web", { annotations: { ...IGNORED, ...key } })],
+    }),
+    behavesAsBefore: async (agent) => !agent.has("ConfigMap/shop/web"),
+  },
+  {
+    code: "UnsetVariablesFail",
+    app: {
+      kind: "Kustomization",
+      spec: { postBuild: { substitute: { A: "1" } } },
+      objects: [configMap("web", {}, { x: `a$\{UNSET}` })],
+    },
+    behavesAsBefore: async (agent) => agent.has("ConfigMap/shop/web"),
+  },
+];
+
+/** The key as the screen prints it, so that the test fails if a user could not copy it. */
+function keyOf({ code, value = "" }: Pick<KeyCase, "code" | "value">): JsonObject {
+  const { keep = "" } = DIFFERENCES.find((each) => each.code === code) ?? {};
+  const [, path = "", text = ""] = /`(\S+): (.*?)`/.exec(keep.replace(/<.*>/, value)) ?? [];
+  const names = path.includes("/") ? [path] : path.split(".");
+  return names.reduceRight((inner, name) => ({ [name]: inner }), parse(text));
+}
+
+describe.each(WITH_KEY)("$code in a $app.kind", (each) => {
+  const { app, behavesAsBefore, code, inGit, staysListed = false } = each;
+  const sibling: App = { kind: app.kind, name: "other", objects: [configMap("other")] };
+
+  test("is listed, and differs without its key", async () => {
+    const agent = await runApps([app, sibling]);
+    expect(await codesOf(agent)).toContain(code);
+    expect(await behavesAsBefore(agent, app)).toBe(false);
+  });
+
+  test("behaves as before with its key", async () => {
+    const key = keyOf(each);
+    const agent = await runApps([inGit?.(key) ?? app, sibling], inGit ? {} : key);
+    const { blocked, differences } = await agent.preview();
+    const { stacks = [] } = differences.find((difference) => difference.code === code) ?? {};
+    expect(blocked).toEqual([]);
+    expect(stacks.some((name) => name.includes("web"))).toBe(staysListed);
+    expect(await behavesAsBefore(agent, app)).toBe(true);
+  });
+});
+
+test("with the key for added fields, a field that leaves Git still goes", async () => {
+  const before = configMap("web", {}, { x: "1", y: "1" });
+  const key = keyOf({ code: "AddedFieldsRemoved" });
+  const live = [applyObject(undefined, before, "argocd-controller")];
+  const agent = await runApps([{ kind: "Application", objects: [before] }], key, live);
+  await agent.push(filesOf({ kind: "Application" }));
+  expect(agent.cluster.objects.get(keyFrom("ConfigMap/shop/web"))?.["data"]).toEqual({ x: "1" });
+});
+
+test("every difference has a case", () => {
+  const tested = [...EVERYWHERE, ...Object.keys(WITHOUT_KEY), ...WITH_KEY.map(({ code }) => code)];
+  expect(new Set(tested)).toEqual(new Set(DIFFERENCES.map(({ code }) => code)));
+  expect(new Set(WITH_KEY.map(({ code }) => code))).toEqual(
+    new Set(DIFFERENCES.flatMap(({ code, keep }) => (keep === undefined ? [] : code))),
+  );
+});
