@@ -268,7 +268,7 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
     what: "Commands and edits for the old tool's live objects have no effect",
     before: "`flux suspend`, `argocd app set` and the like take effect",
     instead: "commit the change, or use `lockstep suspend` and `lockstep hotfix`",
-    applies: ({ object }) => object !== undefined,
+    applies: () => true,
   },
 ];
 

@@ -26,6 +26,9 @@ export interface SwitchPreview extends SwitchEffects {
 /** How many stacks a line names, and how many blocked ones are explained, unless all are asked for. */
 const STACKS_MAX = 3;
 
+/** With more differences than this, those without a key get one line each, so that all fit on a screen. */
+const ADVISED_DIFFERENCES_MAX = 8;
+
 /**
  * Plans the named stacks as they will run after the switch, and writes nothing.
  * @param invocation Loaded as for `plan`, so that it has the children that Git declares.
@@ -51,8 +54,9 @@ export async function previewSwitch(
   };
   const sections = [
     listSwitchEffects(document, stacks.length, showsAll),
-    ...listSections(document, showsAll),
-  ];
+    listBlocked(document.blocked, showsAll),
+    listDifferences(document.differences, showsAll),
+  ].filter((lines) => lines.length > 0);
   return { document, text: paintSections(sections, context.palette) };
 }
 
@@ -83,25 +87,32 @@ function lacksDryRun({ action, diff, takesOver }: ObjectStatus): boolean {
   return action !== "recreate" && takesOver !== undefined && diff?.source === "git";
 }
 
-function listSections(
-  { blocked, differences }: SwitchPreview,
-  showsAll: boolean,
-): readonly (readonly Line[])[] {
-  const countMax = showsAll ? Infinity : STACKS_MAX;
-  const sections: readonly (readonly [title: string, lines: readonly Line[]])[] = [
-    [
-      `Not counted in full, because ${countText(blocked.length, "stack")} cannot run or could not be planned:`,
-      blocked.slice(0, countMax).map(({ stack, message }) => [`  ${stack}: ${message}`]),
-    ],
-    [
-      "From then on, unlike before:",
-      differences.flatMap(({ what, stacks, keep, instead }) => [
-        [`  ${what} `, { text: `(${listText(stacks, countMax)})`, tone: "faint" }],
-        [keep === undefined ? `    instead: ${instead}` : `    to keep it as it was: ${keep}`],
-      ]),
-    ],
+function listBlocked(blocked: readonly BlockedStack[], showsAll: boolean): readonly Line[] {
+  if (blocked.length === 0) return [];
+  const text = `${countText(blocked.length, "stack")} cannot run, or could not be planned:`;
+  const shown = showsAll ? blocked : blocked.slice(0, STACKS_MAX);
+  return [
+    [{ text, tone: "bad" }],
+    ...shown.map(({ stack, message }) => [`  ${stack}: ${message}`]),
   ];
-  return sections.flatMap(([text, lines]) =>
-    lines.length === 0 ? [] : [[[{ text, tone: "strong" }], ...lines]],
-  );
+}
+
+function listDifferences(
+  differences: readonly SwitchDifference[],
+  showsAll: boolean,
+): readonly Line[] {
+  const showsAdvice = showsAll || differences.length <= ADVISED_DIFFERENCES_MAX;
+  const rest = `every object and stack${showsAdvice ? "" : ", and what to do where there is no key"}`;
+  return [
+    [{ text: "From then on, unlike before:", tone: "strong" }],
+    ...differences.flatMap(({ what, stacks, keep, instead }): readonly Line[] => [
+      [
+        `  ${what} `,
+        { text: `(${listText(stacks, showsAll ? Infinity : STACKS_MAX)})`, tone: "faint" },
+      ],
+      ...(keep === undefined ? [] : [[`    to keep it as it was: ${keep}`]]),
+      ...(instead !== undefined && showsAdvice ? [[`    instead: ${instead}`]] : []),
+    ]),
+    ...(showsAll ? [] : [[`  --dry-run lists ${rest}.`]]),
+  ];
 }

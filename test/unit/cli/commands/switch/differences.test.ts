@@ -98,6 +98,14 @@ test.each(Object.entries(WITHOUT_KEY))(
   },
 );
 
+test("Keel is also found by its edit in the cluster", async () => {
+  const live = editObject(applyObject(undefined, WEB, "argocd-controller"), "keel", KEEL_EDIT);
+  const agent = await runApps([{ kind: "Application", objects: [WEB] }], { mode: "observe" }, [
+    live,
+  ]);
+  expect(await codesOf(agent)).toContain("KeelReverted");
+});
+
 interface KeyCase {
   readonly code: string;
   readonly app: App;

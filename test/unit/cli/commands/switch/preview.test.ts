@@ -176,21 +176,48 @@ test("plan leads with the same summary before a switch, and has none after it", 
   expect((await after.command("plan")).stdout).not.toContain("At the switch");
 });
 
-test("100 applications fit on one screen, and all can be listed", async () => {
-  const names = Array.from({ length: 100 }, (_, index) => `app-${index}`);
-  const apps = names.map(
-    (name, index): App => ({
-      kind: index % 2 === 0 ? "Kustomization" : "HelmRelease",
+/** Flux applications with many differences, of which every one restarts. */
+async function runFleet(count: number) {
+  const names = Array.from({ length: count }, (_, index) => `app-${index}`);
+  const specs = {
+    Kustomization: {
+      force: true,
+      postBuild: { substitute: { A: "1" } },
+      buildMetadata: ["originAnnotations"],
+    },
+    HelmRelease: { upgrade: { remediation: { retries: 1 } } },
+  };
+  const apps = names.map((name, index): App => {
+    const kind = index % 2 === 0 ? "Kustomization" : "HelmRelease";
+    const claim = {
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { name, namespace: "shop" },
+    };
+    const workload = podOwner(
+      "Deployment",
       name,
-      objects: [podOwner("Deployment", name), configMap(name)],
-    }),
-  );
+      { labels: { "keel.sh/policy": "minor" } },
+      "web:2",
+    );
+    return { kind, name, spec: specs[kind], objects: [workload, claim] };
+  });
   const live = names.map((name) => withPodAnnotation(podOwner("Deployment", name)));
   const agent = await runApps(apps, OBSERVE, live);
   await agent.uninstall();
-  const { text } = await agent.preview();
+  return agent;
+}
+
+test("100 applications fit on one screen", async () => {
+  const { differences, text } = await (await runFleet(100)).preview();
+  expect(differences).toHaveLength(14);
   expect(text).toContain("100 workloads will restart");
-  expect(text.split("\n").length).toBeLessThanOrEqual(40);
-  const all = await agent.preview({ showsAll: true });
-  expect(names.filter((name) => !all.text.includes(`/shop/${name}\n`))).toEqual([]);
+  expect(text.trimEnd().split("\n").length).toBeLessThanOrEqual(40);
 }, 60_000);
+
+test("the full text names every object and stack, and what to do where there is no key", async () => {
+  const { text } = await (await runFleet(4)).preview({ showsAll: true });
+  expect(text.match(/Deployment.apps\/shop\/app-\d$/gm)).toHaveLength(4);
+  expect(text).not.toMatch(/ and \d+ more/);
+  expect(text).toContain("instead: ");
+});
