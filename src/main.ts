@@ -228,6 +228,7 @@ function createCommandContext(): CommandContext {
     openSource: (config, stack, preview = {}) =>
       sourceOf(stack, sourceOptionsOf(config, stack), preview),
     inspect: async (config) => (await connectOnce(config)).inspector,
+    connectTo: (config) => connect(config, undefined).cluster,
     openForge: openForgeOf,
     locateSource: async (argument, folders) =>
       locateSource(argument, folders, {
@@ -504,10 +505,14 @@ function openReceivers({ config, stack }: OpenStackOptions): ReportOutputs["rece
 async function connectOnce(config: AgentConfig): Promise<NonNullable<typeof connection>> {
   const isEmbedded = config.cluster.connect === "embedded";
   const kubeconfig = isEmbedded ? (await startEmbedded(config)).kubeconfig : undefined;
-  if (connection !== undefined) return connection;
+  return (connection ??= connect(config, kubeconfig));
+}
+
+/** @param kubeconfig That of the embedded cluster. */
+function connect(config: AgentConfig, kubeconfig: string | undefined) {
   const { configFolder, version } = invocation;
   const { concurrency, name: manager, namespace } = config.agent;
-  connection = connectKubernetes({
+  return connectKubernetes({
     host: {
       env: process.env,
       stderr: process.stderr,
@@ -533,7 +538,6 @@ async function connectOnce(config: AgentConfig): Promise<NonNullable<typeof conn
     log,
     clock,
   });
-  return connection;
 }
 
 /** Starts or joins the embedded cluster, at most once per process. */

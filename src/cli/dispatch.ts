@@ -55,6 +55,7 @@ const CHILD_SEARCHES: Partial<Record<RunnableCommand["name"], ChildSearch>> = {
   blame: { git: {}, readsState: true },
   drift: { git: {}, readsState: true },
   release: { git: {}, readsState: true },
+  switch: { git: {}, readsState: true },
 };
 
 /**
@@ -148,6 +149,7 @@ const HANDLERS: {
   rollback: async (each) => (await import("./commands/rollback/command.ts")).rollBackStack(each),
   status: showStatus,
   suspend: suspendOrResume,
+  switch: async (each) => (await import("./commands/switch/command.ts")).switchStacks(each),
   sync: syncStacks,
   wait: waitForStacks,
 };

@@ -25,6 +25,11 @@ export interface ElectionCandidate {
   onRelayedWebhook(): void;
 }
 
+/** Agents with different top-level stacks have different Leases, and so do not compete. */
+export function electionLeaseNameOf(names: readonly string[], digest: Digest): string {
+  return `lockstep.leader.${digest(names.toSorted().join(" ")).slice(-16)}`;
+}
+
 /**
  * Chooses the replica that may acquire the stacks' Leases, among those with the same stacks. Its Lease also
  * carries the few signals that they exchange, so that no pod needs to reach another.
@@ -57,10 +62,8 @@ export class Election {
     return this.#lease?.error;
   }
 
-  /** Agents with different top-level stacks have different Leases, and so do not compete. */
   setStacks(names: readonly string[]): void {
-    const digest = this.#deps.digest(names.toSorted().join(" ")).slice(-16);
-    const name = `lockstep.leader.${digest}`;
+    const name = electionLeaseNameOf(names, this.#deps.digest);
     if (name !== this.#wanted.name) this.#wanted = { name, sinceMs: this.#deps.clock.now() };
   }
 

@@ -416,11 +416,10 @@ export class Reconciler {
     const { applied, drifts } = await this.#judge(planned, execution, run);
     if (mayWrite) await this.#publish(planned, applied, run);
 
-    const { plan } = execution;
     const needsRequeue =
       execution.needsRequeue ||
       haveWindowsClosed() ||
-      plan.active.some(({ isDriftUnknown }) => isDriftUnknown);
+      execution.plan.active.some(({ isDriftUnknown }) => isDriftUnknown);
     const hasManualSyncEnded =
       mayWrite &&
       (await this.#manualSync.onPassEnded({
@@ -433,8 +432,8 @@ export class Reconciler {
       planned: isPreview ? planned : undefined,
       drifts,
       needsRequeue: needsRequeue || hasManualSyncEnded,
-      requeueAtMs: this.#nextRequeueAtMs(plan.requeueAtMs, planned.snapshot.nowMs),
-      waits: this.#dependencies.describeWaits(plan, planned.snapshot),
+      requeueAtMs: this.#nextRequeueAtMs(execution.plan.requeueAtMs, planned.snapshot.nowMs),
+      waits: this.#dependencies.describeWaits(execution.plan, planned.snapshot),
     };
   }
 
@@ -495,6 +494,7 @@ export class Reconciler {
     errors.clear("cluster");
     await planning.digestWritten(planned, execution.results);
     planning.updateHistory({ ...planned, plan: execution.plan }, execution.results);
+    planning.otherAgent.endPass(planning.history, planned.snapshot);
     return execution;
   }
 

@@ -2,7 +2,6 @@ import { dequal } from "dequal";
 import { type Controller, GITOPS_TOOL_FACTS } from "../../core/catalogue/delivery/agents.ts";
 import type { ToolName } from "../../core/manifests/files/conventions.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
-import { idOf } from "../../core/model/object/live-object.ts";
 import { apiVersionOf, parseKind } from "../../core/model/object/object-id.ts";
 import {
   type KindActivity,
@@ -116,27 +115,27 @@ export class AgentActivity {
       name === undefined
         ? []
         : [this.#watch({ apiVersion: "coordination.k8s.io/v1", kind: "Lease", name })];
-    const runningController =
-      describeWorkload(workloads, controller) ?? this.#describeLeaseHolder(leases);
+    const isRunning =
+      workloads.some(({ objects }) =>
+        [...objects.values()].some((each) => runsController(each, controller)),
+      ) || this.#isLeaseHeld(leases);
     const unknownActivity = this.#unknownUnlessSynced([...workloads, ...leases]);
     return controller.kinds.map((kind) => [
       kind,
-      runningController === undefined
-        ? (unknownActivity ?? STOPPED)
-        : this.#readActivity(kind, runningController),
+      isRunning ? this.#readActivity(kind) : (unknownActivity ?? STOPPED),
     ]);
   }
 
-  #describeLeaseHolder(states: readonly WatchState[]): string | undefined {
+  #isLeaseHeld(states: readonly WatchState[]): boolean {
     const lease = states
       .flatMap(({ objects }) => [...objects.values()])
       .find((each) => leaseExpiryOf(each) > this.#ports.clock.now());
-    if (lease === undefined) return undefined;
+    if (lease === undefined) return false;
     this.#updateAtMs = Math.min(this.#updateAtMs, leaseExpiryOf(lease));
-    return `the controller that holds Lease ${idOf(lease).namespace}/${idOf(lease).name}`;
+    return true;
   }
 
-  #readActivity(kind: string, controller: string): KindActivity {
+  #readActivity(kind: string): KindActivity {
     const { title } = this.#tool;
     const { apiVersion, failure } = this.#discover(kind);
     if (failure !== undefined) return { state: "unknown", title, reason: failure };
@@ -145,7 +144,7 @@ export class AgentActivity {
     const objects = new Map(
       states.flatMap((each) => [...each.objects]).map(([key, live]) => [key, readToolObject(live)]),
     );
-    return this.#unknownUnlessSynced(states) ?? { state: "running", title, controller, objects };
+    return this.#unknownUnlessSynced(states) ?? { state: "running", title, objects };
   }
 
   #discover(kind: string): DiscoveryResult {
@@ -211,14 +210,3 @@ interface DiscoveryResult {
 }
 
 const LOOKING_UP: DiscoveryResult = { failure: "its API is being looked up", retryAtMs: Infinity };
-
-function describeWorkload(
-  states: readonly WatchState[],
-  controller: Controller,
-): string | undefined {
-  const workload = states
-    .flatMap(({ objects }) => [...objects.values()])
-    .find((each) => runsController(each, controller));
-  const id = workload && idOf(workload);
-  return id && `${id.kind} ${id.namespace}/${id.name}`;
-}

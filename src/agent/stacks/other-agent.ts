@@ -12,6 +12,7 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import { AgentActivity } from "./agent-activity.ts";
 import { LeftBehindObjects, type OtherStacksView } from "./left-behind.ts";
+import { type SwitchFamily, SwitchState } from "./switch-state.ts";
 
 interface Shared {
   /** The watches that the stacks of the process share. */
@@ -19,15 +20,21 @@ interface Shared {
   readonly children: { readonly tree: StackTree };
 }
 
+const LEFT_TO_TOOL: OtherAgentStatus = {
+  state: "running",
+  message: "it is left to the other tool; to take it over, run lockstep switch",
+};
+
 /**
- * Puts a stack in observe mode while Flux or Argo CD still reconciles it, and requeues it when that
- * changes. A top-level stack also follows the suspension and prune setting of the Flux or Argo CD object
+ * Puts a stack in observe mode while Flux or Argo CD still reconciles it, or `lockstep switch` leaves it to them,
+ * and requeues it when that changes. A top-level stack also follows the suspension and prune setting of the Flux or Argo CD object
  * that declares its folder.
  */
 export class OtherAgent {
   readonly #setup: StackSetup;
   readonly #queue: Pick<WorkQueue, "requestPass">;
   readonly #shared: Shared;
+  readonly #switch: SwitchState;
   readonly #leftBehind: LeftBehindObjects;
   #subscriptions:
     | readonly { readonly activity: AgentActivity; readonly stop: () => void }[]
@@ -37,7 +44,12 @@ export class OtherAgent {
   #assumedRules: StackRules | undefined;
   readonly #limitRules = memoize(limitRules);
 
-  constructor(setup: StackSetup, queue: Pick<WorkQueue, "requestPass">, shared: Shared) {
+  constructor(
+    setup: StackSetup,
+    queue: Pick<WorkQueue, "requestPass">,
+    shared: Shared & SwitchFamily,
+  ) {
+    this.#switch = new SwitchState(setup, shared);
     this.#setup = setup;
     this.#queue = queue;
     this.#shared = shared;
@@ -70,6 +82,7 @@ export class OtherAgent {
     this.#subscriptions ??=
       config.mode === "off" ? [] : predecessorsOf(config).map(({ name }) => this.#listen(name));
     for (const { activity } of this.#subscriptions) await activity.waitUntilLoaded();
+    if (this.#subscriptions.length > 0) await this.#switch.refresh();
     const status = this.#computeStatus();
     if (!dequal(status, this.#status)) {
       this.#status = status;
@@ -81,6 +94,12 @@ export class OtherAgent {
     const { pruneBan, suspension } =
       leftOut.find(({ selfDeclaration }) => selfDeclaration)?.selfDeclaration ?? {};
     return this.#limitRules(this.#assumedRules ?? this.#rules, suspension, pruneBan);
+  }
+
+  /** Passes on a new decision of `lockstep switch`, and forgets the objects that it has handed back. */
+  endPass(history: { forgetReleased(snapshot: Snapshot): void }, snapshot: Snapshot): void {
+    this.#switch.announce();
+    if (this.#switch.isLeftToTool) history.forgetReleased(snapshot);
   }
 
   /** Warns of objects that the tool has applied and would have pruned, had it kept running. */
@@ -118,6 +137,12 @@ export class OtherAgent {
   }
 
   #computeStatus(): OtherAgentStatus | undefined {
+    const seen = this.#findRunningTool();
+    if (!this.#switch.isLeftToTool) return seen;
+    return { ...(seen ?? LEFT_TO_TOOL), modeAfterSwitch: this.#setup.config.mode };
+  }
+
+  #findRunningTool(): OtherAgentStatus | undefined {
     const kinds = (this.#subscriptions ?? []).flatMap(({ activity }) => [...activity.kinds]);
     if (kinds.every(([, { state }]) => state === "stopped")) return undefined;
     const { config, stacks } = this.#setup;

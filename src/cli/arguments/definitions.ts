@@ -373,6 +373,26 @@ export const COMMANDS = {
     }),
   },
   logout: { description: "end the login to an agent's status page", argument: PAGE_URL },
+  switch: {
+    ...ON_STACK,
+    argument: ["[stack]", "limit to this application, and those that it declares"],
+    description: "take over from Flux or Argo CD, or hand back to it",
+    options: [
+      ["--back", "hand back to Flux or Argo CD"],
+      ["--hub-context <name>", "the kubeconfig context of an Argo CD in another cluster"],
+      ["--dry-run", "only show what would happen"],
+      ["--yes", "do not ask"],
+      ["--timeout <duration>", "maximum time to wait, after the question", "15m"],
+    ],
+    read: (line) => ({
+      isBack: line.has("back"),
+      hubContext: line.text("hubContext"),
+      isDryRun: line.has("dryRun"),
+      isConfirmed: line.has("yes"),
+      /** Not `timeoutMs`, which would also limit the time that a person takes to answer. */
+      waitMs: line.timeoutMs,
+    }),
+  },
   release: {
     description: "stop managing an object or a stack, without deleting it",
     argument: ["[id]", "an object such as Deployment.apps/shop/web, or the name of a stack"],

@@ -29,7 +29,7 @@ const GROUPS: Readonly<Record<string, readonly (keyof typeof DEFINITIONS)[]>> = 
   "Every day:": ["status", "plan", "sync", "wait", "history", "validate", "explain"],
   "During an incident:": ["rollback", "suspend", "resume", "hotfix", "restart", "retry"],
   "Look closer:": ["drift", "blame", "graph", "consumers", "fleet"],
-  "Change what Lockstep manages:": ["adopt", "release", "disown"],
+  "Change what Lockstep manages:": ["switch", "adopt", "release", "disown"],
   "Set up:": ["init", "check", "install", "run", "login", "logout", "completion"],
   "Try it without a cluster:": ["demo", "cluster"],
   "About Lockstep:": ["version"],

@@ -10,6 +10,7 @@ import type {
 } from "../../core/config/agent-config.ts";
 import type { Parsed, Problem } from "../../core/model/base/problem.ts";
 import type { FleetDocument } from "../../core/report/fleet/fleet.ts";
+import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
 import type { ClusterInspector } from "../../ports/inspector.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
@@ -89,6 +90,8 @@ export interface CommandContext {
   ) => SourcePort;
   /** Opens a connection to the cluster only, without a repository. */
   readonly inspect: (config: AgentConfig) => Promise<ClusterInspector>;
+  /** Opens a second connection, to another cluster. The caller closes it. */
+  readonly connectTo: (config: AgentConfig) => ClusterPort;
   /** `section` is where the configuration has the forge's keys, for messages. */
   readonly openForge: (config: PullRequestConfig, section: string) => ForgePort;
   /** Opens the status files that the agents write to a stack's repository. */

@@ -108,8 +108,7 @@ export const CONDITION_TEXTS: Readonly<Record<ConditionType, CodeText>> = {
   },
   OtherAgent: {
     cause: "Flux or Argo CD [still manages it](../migration.md), or may still run.",
-    nextStep:
-      "Suspend its application in that tool, or stop the tool. Do not delete the application.",
+    nextStep: "Run `lockstep switch`. Do not delete the application in that tool.",
   },
   Unmarked: {
     cause: "A webhook removes Lockstep's labels, so the object cannot be pruned.",

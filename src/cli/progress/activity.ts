@@ -31,6 +31,7 @@ const ACTIVITIES: Readonly<
   run: undefined,
   status: "Reading the status",
   suspend: "Suspending",
+  switch: "Working on the switch",
   sync: "Syncing",
   validate: "Validating",
   wait: "Waiting for the rollout",

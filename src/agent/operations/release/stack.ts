@@ -41,10 +41,12 @@ export async function releaseStack(
   stack: StackToRelease,
   {
     isDryRun,
+    keepsState = false,
     beforeEachWrite,
     successors = new Map(),
   }: {
     readonly isDryRun: boolean;
+    readonly keepsState?: boolean;
     readonly beforeEachWrite: () => Promise<void>;
     readonly successors?: SuccessorsByStack;
   },
@@ -62,7 +64,7 @@ export async function releaseStack(
   // Any failed release has the outcome `refused`.
   const hasNoFailures = results.every(({ outcome }) => outcome !== "refused");
   const mayHaveMoreMembers = members.listFailures.length > 0;
-  if (!hasNoFailures || isDryRun) return { objects: results, mayHaveMoreMembers };
+  if (!hasNoFailures || isDryRun || keepsState) return { objects: results, mayHaveMoreMembers };
   await beforeEachWrite();
   return { objects: [...results, ...(await deleteStackState(stack))], mayHaveMoreMembers };
 }

@@ -123,6 +123,34 @@ export async function deleteStackState(stack: StackToRelease): Promise<readonly 
   return failures;
 }
 
+/** The keys of the state that would hold or repeat something that another tool has since superseded. */
+const DEPLOYMENT_KEYS = [
+  "hooks",
+  "release",
+  "receipts",
+  "reads",
+  "hotfixes",
+  "requestedSync",
+  "approvedContent",
+  "rollback",
+  "keptRollbacks",
+  "failure",
+];
+
+/**
+ * Makes a later take-over start like the first one. The rest of the state stays, because the agent goes on observing.
+ * @throws {ClusterError}
+ */
+export async function forgetDeployments(stack: StackToRelease): Promise<void> {
+  // An `add` first makes each removal succeed, whatever the agent stores meanwhile.
+  const patch = DEPLOYMENT_KEYS.flatMap((key) => [
+    { op: "add", path: `/data/${key}`, value: "" } as const,
+    { op: "remove", path: `/data/${key}` } as const,
+  ]);
+  const ref = { id: stack.stateId, apiVersion: "v1" };
+  if (await readCurrentState(stack)) await stack.ports.agentCluster.patchMetadata({ ref, patch });
+}
+
 /** A running agent gives up the Lease of a released stack at its next renewal. */
 const LEASE_WAIT_MS = 10_000;
 const LEASE_POLL_MS = 500;

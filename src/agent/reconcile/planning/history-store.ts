@@ -11,7 +11,11 @@ import type { StoredState } from "../../../core/plan/inventory/state-config-map.
 import { readFights, renderFights } from "../../../core/plan/inventory/stored-fights.ts";
 import { listPossiblyChanged } from "../../../core/plan/inventory/unfinished-work.ts";
 import type { Plan } from "../../../core/plan/model/plan.ts";
-import { NO_HISTORY, type ObjectHistory } from "../../../core/plan/model/snapshot.ts";
+import {
+  NO_HISTORY,
+  type ObjectHistory,
+  type Snapshot,
+} from "../../../core/plan/model/snapshot.ts";
 import { restoreProgress } from "../../../core/plan/result/standstill.ts";
 import { listProving } from "../../../core/release/judgement/workloads.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
@@ -163,6 +167,14 @@ export class ObjectHistoryStore {
     if (endedJobs.size === 0) return;
     const ownJobs = this.endedJobs;
     for (const [id, ended] of endedJobs) if (!ownJobs.has(id)) this.#update(id, { ended });
+  }
+
+  /** Forgets the objects that were handed to another tool, so that its writes are no drift at a later take-over. */
+  forgetReleased({ members, observations }: Pick<Snapshot, "members" | "observations">): void {
+    for (const [key, { appliedRevision }] of this.#entries) {
+      const isReleased = observations.get(key)?.kind === "present" && !members.has(key);
+      if (isReleased && appliedRevision !== "") this.set(key, undefined);
+    }
   }
 
   /** For a stale state: gives each missing object a digest that matches no manifest, so it counts as changed. */

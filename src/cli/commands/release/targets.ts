@@ -155,7 +155,7 @@ async function readAsAnyStack(ref: ObjectRef, lookup: LookupContext): Promise<Ob
   return agentObservation;
 }
 
-function stackToRelease(name: string, lookup: LookupContext): StackToRelease {
+export function stackToRelease(name: string, lookup: LookupContext): StackToRelease {
   const { loaded, opened } = lookup;
   const { agent, stacks } = loaded.config;
   const { setup } = opened.stack;

@@ -233,8 +233,38 @@ async function checkRepository(
   return [...findings, forge];
 }
 
+/**
+ * Describes each account that lacks a right which the named stacks need, and prints the rules to add. A check
+ * that cannot be made is only a warning.
+ * @throws {AgentError}
+ */
+export async function findMissingRights(
+  config: AgentConfig,
+  names: readonly string[],
+  context: CommandContext,
+): Promise<readonly string[]> {
+  const inspector = await context.inspect(config);
+  const user = await findInstalledAccount(config, inspector);
+  if (user === undefined) return [];
+  const findings = await withStacksByRef(config, context, async (stacksByRef) => {
+    const contents: StackContent[] = [];
+    for (const stack of (await stacksByRef.list([])).filter(({ name }) => names.includes(name))) {
+      const result = await readStackContents(stack, [], stacksByRef);
+      if (result.ok) contents.push(...result.value);
+    }
+    return checkPermissions({ user, isSelf: false, refs: [] }, contents, stacksByRef);
+  });
+  const failed = findings.filter(({ result }) => result === "failed");
+  for (const { code, message } of failed) {
+    if (code !== undefined) context.log.warn(`the agent's rights are not checked: ${message}`);
+  }
+  const denied = failed.filter(({ code }) => code === undefined);
+  context.stderr.write(paintLines(denied.flatMap(linesOf), context.stderr.palette));
+  return denied.map(({ message }) => message);
+}
+
 async function checkPermissions(
-  command: CheckCommand,
+  command: Pick<CheckCommand, "isSelf" | "refs" | "user">,
   contents: readonly StackContent[],
   stacksByRef: StacksByRef,
 ): Promise<readonly Finding[]> {

@@ -57,6 +57,8 @@ export interface StoredState {
   readonly approvedContent?: readonly string[] | undefined;
   /** Set while the stack is suspended. */
   readonly suspension: Suspension | undefined;
+  /** For a top-level stack: who deploys the stacks of its family (`parseSwitchRecord`). */
+  readonly switched?: string | undefined;
   /** The former parents and names of a child that were suspended when it moved, and still are. */
   readonly suspendedWith?: readonly string[] | undefined;
   /** See `RecordedChild.keptBecause`. */
@@ -207,6 +209,8 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     approvedContent: { ...optionalList("approvedContent"), damage: "tolerated" },
     // Any start time suspends the stack, and an invalid end time never comes.
     suspension: { ...SUSPENSION_KEYS, damage: "tolerated" },
+    // An unknown value leaves its stack with the other tool.
+    switched: { ...optionalText("switched"), damage: "tolerated" },
     // A name without a state ConfigMap suspends nothing, and any text keeps the objects.
     suspendedWith: { ...optionalList("suspendedWith"), damage: "tolerated" },
     keptBecause: { ...optionalText("keptBecause"), damage: "tolerated" },

@@ -20,8 +20,6 @@ export type KindActivity =
   | {
       readonly state: "running";
       readonly title: string;
-      /** Names the controller that the user has to stop. */
-      readonly controller: string;
       readonly objects: ReadonlyMap<ObjectKey, LiveToolObject>;
     };
 
@@ -150,10 +148,10 @@ function findByPath(
 }
 
 function describeRunning(
-  { title, controller }: Extract<KindActivity, { state: "running" }>,
+  { title }: Extract<KindActivity, { state: "running" }>,
   { id }: LiveToolObject,
 ): OtherAgentStatus {
-  const message = `${title} still reconciles ${id.kind} ${id.namespace}/${id.name}; to switch over, stop ${controller}`;
+  const message = `${title} still reconciles ${id.kind} ${id.namespace}/${id.name}; to take it over, run lockstep switch`;
   return { state: "running", message };
 }
 

@@ -490,6 +490,8 @@ const otherAgent = z.object({
   /** `unknown`: its controllers or objects cannot be read. */
   state: z.enum(["running", "unknown"]),
   message: z.string(),
+  /** Set while `lockstep switch` leaves the stack to the tool: the mode that the agent has for it. */
+  modeAfterSwitch: mode.exactOptional(),
 });
 export type OtherAgentStatus = ReadonlyOutput<typeof otherAgent>;
 

@@ -278,7 +278,7 @@ test.each([
   }
   expect(applied()).toEqual(["own"]);
   expect(agent.statusOf("team-set")?.otherAgent?.message).toContain(
-    "stop Deployment flux-system/flux-operator",
+    "Flux still reconciles ResourceSet",
   );
   agent.cluster.put(change);
   await agent.clock.advance(10_000);

@@ -77,7 +77,7 @@ describe("a stack that reads Flux's objects", () => {
       RUNNING_CONTROLLER,
     ]);
     const message =
-      "Flux still reconciles Kustomization flux-system/flux-system; to switch over, stop Deployment flux-system/kustomize-controller";
+      "Flux still reconciles Kustomization flux-system/flux-system; to take it over, run lockstep switch";
     expect(has("ConfigMap/shop/settings")).toBe(false);
     expect(statusOf("prod")).toMatchObject({
       inSync: false,
@@ -131,6 +131,37 @@ describe("a stack that reads Flux's objects", () => {
       },
     );
     expect([has("ConfigMap/shop/settings"), has("ConfigMap/shop/other")]).toEqual([false, false]);
+  });
+
+  test("observes what a switch leaves to a tool that it cannot see, also in a child that is added later", async () => {
+    const settings = { children: { from: ["flux"], folders: ["/apps/*"] } };
+    const agent = await runBesideTool([], settings);
+    const { has, push, statusOf } = agent;
+    await agent.editState("prod", { switched: "prod=tool,web=lockstep" }, 1_000);
+    expect(statusOf("prod")?.otherAgent?.modeAfterSwitch).toBe("enforce");
+
+    await push({ ...configMaps("db", 1), ...configMaps("web", 1) });
+    await agent.restart();
+    expect(has("ConfigMap/shop/web-0")).toBe(true);
+    expect(has("ConfigMap/shop/db-0")).toBe(false);
+
+    await agent.editState("prod", { switched: "prod=lockstep" }, 1_000);
+    expect(has("ConfigMap/shop/db-0")).toBe(true);
+    expect(statusOf("prod")?.otherAgent).toBeUndefined();
+  });
+
+  test("takes an object over again after a switch back, even without self-healing", async () => {
+    const agent = await runBesideTool([], {
+      apply: { selfHeal: false },
+    });
+    const { live, put, statusOf } = agent;
+    const labels = objectAt(live(), "metadata", "labels");
+    await agent.editState("prod", { switched: "prod=tool" });
+    const { uid = "" } = objectAt(live(), "metadata") ?? {};
+    await put(applyObject(undefined, settingsConfigMap("a", { uid }), "kustomize-controller"));
+    await agent.editState("prod", { switched: "prod=lockstep" });
+    expect(objectAt(live(), "metadata", "labels")).toEqual(labels);
+    expect(statusOf("prod")?.inSync).toBe(true);
   });
 
   test("waits for the Lease of Flux's controller to expire", async () => {

@@ -19,7 +19,7 @@ function formatParsed(parsed: Parsed<Command>): string {
 
 const DEFAULTS = "config=agent.config.yaml output=text";
 const COMMANDS =
-  "status, plan, sync, wait, history, validate, explain, rollback, suspend, resume, hotfix, restart, retry, drift, blame, graph, consumers, fleet, adopt, release, disown, init, check, install, run, login, logout, completion, demo, cluster, version";
+  "status, plan, sync, wait, history, validate, explain, rollback, suspend, resume, hotfix, restart, retry, drift, blame, graph, consumers, fleet, switch, adopt, release, disown, init, check, install, run, login, logout, completion, demo, cluster, version";
 
 describe("a valid command line", () => {
   test.each([
@@ -298,6 +298,7 @@ Look closer:
   fleet [options] <url>       show what each cluster runs, from the reports in a repository
 
 Change what Lockstep manages:
+  switch [options] [stack]    take over from Flux or Argo CD, or hand back to it
   adopt [options] [ids...]    copy drift from the cluster into the manifests of a Git working tree
   release [options] [id]      stop managing an object or a stack, without deleting it
   disown [options] <id>       remove the owner references that Wave added to a Secret or ConfigMap

@@ -1,0 +1,167 @@
+import { GITOPS_TOOL_FACTS } from "../catalogue/delivery/agents.ts";
+import { findRoot } from "../compat/roots.ts";
+import { predecessorsOf } from "../config/children/tools.ts";
+import type { Problem } from "../model/base/problem.ts";
+import type { JsonObject } from "../model/object/json.ts";
+import { idOf } from "../model/object/live-object.ts";
+import { isStoredAs } from "../plan/desired/live-match.ts";
+import { findOtherAgentStatus, readToolObject } from "../plan/stacks/other-agent.ts";
+import type { SwitchScope } from "./scope.ts";
+import {
+  dependencyKeysOf,
+  isPaused,
+  isPausedBySwitch,
+  keyOf,
+  kindOf,
+  nameOf,
+  PRESERVED_KEYS,
+  preservedAnnotationsOf,
+  sourceKeysOf,
+} from "./tool-objects.ts";
+
+/** Why the switch must not begin. */
+export function findObstaclesForward(scope: SwitchScope): readonly Problem[] {
+  const { isAgentRunning, selected, statuses } = scope.situation;
+  if (!isAgentRunning) {
+    const expected = "an agent from lockstep install, in mode observe";
+    return [{ where: "switch", what: "no agent is running", expected }];
+  }
+  if (scope.moving.size === 0) return [NOTHING_LIVE];
+  const unread = selected
+    .filter(({ name, parent }) => !parent?.isRemoved && !statuses.get(name)?.revision)
+    .map(({ name }) => ({
+      where: name,
+      what: "the agent cannot run it yet; lockstep status says why",
+      expected: "a fix, or its object in children.exclude, which leaves it with the tool",
+    }));
+  return [
+    ...unread,
+    ...findFrozen(scope, scope.staying, (each) => scope.moving.has(each)),
+    ...findUnprotectable(scope),
+    ...findStillReconciled(scope),
+  ];
+}
+
+/** Why the way back must not begin. */
+export function findObstaclesBack(scope: SwitchScope): readonly Problem[] {
+  if (scope.moving.size === 0) return [NOTHING_LIVE];
+  const resumed = [...scope.moving].filter(isPausedBySwitch);
+  const { stacks } = scope.situation;
+  const outdated = resumed.flatMap((each) => {
+    const key = scope.parentOf(keyOf(each));
+    const parent = key && scope.live.get(key);
+    if (!parent || !isPaused(parent) || resumed.includes(parent)) return [];
+    const stack = stacks.find(({ name }) => scope.keys.get(name) === key);
+    // Lockstep has then only observed the child too.
+    if (stack === undefined || scope.situation.statuses.get(stack.name)?.suspendedInGit) return [];
+    const what = `it may be outdated, and ${nameOf(parent)}, which would update it, stays paused`;
+    const expected = isPausedBySwitch(parent)
+      ? `lockstep switch --back ${stack.name}`
+      : "that object to be resumed, as the switch did not pause it";
+    return { where: nameOf(each), what, expected };
+  });
+  return [
+    ...outdated,
+    ...findEditedRoots(scope),
+    ...findFrozen(scope, resumed, (each) => isPausedBySwitch(each) && !scope.moving.has(each)),
+  ];
+}
+
+/** Nothing updates the live object of an entry of `children.roots`. */
+function findEditedRoots(scope: SwitchScope): readonly Problem[] {
+  const { selected, stacks } = scope.situation;
+  const keys = selected.flatMap(({ name }) => scope.keys.get(name) ?? []);
+  return scope
+    .find(keys.flatMap((key) => scope.lineageOf(key)))
+    .filter((live) => {
+      const root = stacks
+        .filter(({ parent }) => !parent)
+        .map((each) => findRoot(idOf(live), each))
+        .find(Boolean);
+      return root !== undefined && !isStoredAs({ ...root.spec, suspend: null }, live["spec"]);
+    })
+    .map((live) => ({
+      where: nameOf(live),
+      what: "it differs from its copy in children.roots, so it could undo what Lockstep has deployed",
+      expected: "the same spec in the live object",
+    }));
+}
+
+const NOTHING_LIVE: Problem = {
+  where: "switch",
+  what: "no live object of Flux or Argo CD matches the stacks",
+  expected: "the cluster that the tool runs in, or --hub-context for an Argo CD in another one",
+};
+
+/**
+ * Flux holds a Kustomization until each dependency with the same source has applied the same commit, which a
+ * suspended one never does. Of any other dependency, it only asks that it is ready.
+ */
+function findFrozen(
+  scope: SwitchScope,
+  running: readonly JsonObject[],
+  willBePaused: (live: JsonObject) => boolean,
+): readonly Problem[] {
+  function stackOf(live: JsonObject): string | undefined {
+    return [...scope.keys].find(([, key]) => key === keyOf(live))?.[0];
+  }
+  return running
+    .filter((each) => kindOf(each) === "Kustomization")
+    .flatMap((dependent) =>
+      scope
+        .find(dependencyKeysOf(dependent))
+        .filter((each) => willBePaused(each) && stackOf(each) !== undefined)
+        .filter((each) => sourceKeysOf(each)[0] === sourceKeysOf(dependent)[0])
+        .map((each) => ({
+          where: nameOf(dependent),
+          what: `it depends on ${nameOf(each)}, so Flux would stop updating it while that is paused`,
+          expected: scope.moving.has(dependent)
+            ? `lockstep switch --back ${stackOf(each)} first`
+            : `${describeSwitchOf(stackOf(dependent))}its dependsOn without ${idOf(each).name}`,
+        })),
+    );
+}
+
+function describeSwitchOf(stack: string | undefined): string {
+  return stack === undefined ? "" : `lockstep switch ${stack} first, or `;
+}
+
+/** A list that Git sets is replaced at each sync of the set's parent. */
+function findUnprotectable(scope: SwitchScope): readonly Problem[] {
+  return scope
+    .setsThatUnpause([...scope.moving])
+    .filter((set) => preservedAnnotationsOf(set).length > 0 && scope.parentOf(keyOf(set)))
+    .map((set) => ({
+      where: nameOf(set),
+      what: "it would remove the pause of its Applications",
+      expected: `${PRESERVED_KEYS.join(" and ")} in its preservedFields.annotations in Git`,
+    }));
+}
+
+/** Asks the agent's own rule whether it would go on observing, so that no stack is left to neither. */
+function findStillReconciled(scope: SwitchScope): readonly Problem[] {
+  const { selected, spoke, stacks } = scope.situation;
+  if (spoke !== undefined) return [];
+  const objects = new Map(
+    scope.deployers.map((each) => {
+      const object = readToolObject(each);
+      return [
+        keyOf(each),
+        { ...object, isSuspended: object.isSuspended || scope.moving.has(each) },
+      ];
+    }),
+  );
+  const staying = new Set(scope.staying);
+  return selected.flatMap((stack) => {
+    const activities = predecessorsOf(stack).flatMap(({ name }) => {
+      const { controllers, title } = GITOPS_TOOL_FACTS[name];
+      const activity = { state: "running", title, objects } as const;
+      return controllers.flatMap(({ kinds }) => kinds.map((kind) => [kind, activity] as const));
+    });
+    const ancestors = stacks.filter(({ name }) => stack.parent?.lineage.includes(name));
+    const status = findOtherAgentStatus([stack, ...ancestors.toReversed()], new Map(activities));
+    if (status === undefined || staying.has(scope.objectOf(stack) ?? {})) return [];
+    const what = `the agent would go on observing it: ${status.message}`;
+    return { where: stack.name, what, expected: "that object to be switched too, or paused" };
+  });
+}
