@@ -1,4 +1,4 @@
-import { withoutGeneratedValues } from "../../../manifests/inputs/generated/generated-fields.ts";
+import { stableBodyOf } from "../../../manifests/inputs/generated/generated-fields.ts";
 import type { ParsedManifest } from "../../../manifests/manifest.ts";
 import {
   isEmptyValue,
@@ -110,12 +110,7 @@ function isAdopted(
 }
 
 function comparableBodies(objects: readonly ParsedManifest[]): Map<string, Json> {
-  return new Map(
-    objects.map(({ id, body, rendering }) => [
-      objectKey(id),
-      withoutGeneratedValues(body, rendering?.generated ?? []),
-    ]),
-  );
+  return new Map(objects.map((each) => [objectKey(each.id), stableBodyOf(each)]));
 }
 
 /**
