@@ -21,6 +21,7 @@ import {
   findPresentObstacle,
   type RollbackFacts,
 } from "../../core/release/response/obstacles.ts";
+import { listAwaitedByHelm } from "../../core/release/response/remediation.ts";
 import { decideFailureResponse, type FailedRollout } from "../../core/release/response/response.ts";
 import { isUndoneCleared, type RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -147,7 +148,8 @@ export class FailureResponder {
     if (this.#actsAtMs !== undefined) return this.explainNoRollback(status);
     const [newest] = this.#deps.rollouts.records;
     const present = newest && findPresentObstacle(newest, status.faults ?? [], this.#afterMs);
-    return present && ((newest.stalls && this.explainNoRollback(status)) ?? present);
+    const mayAct = newest?.stalls !== undefined || this.#facts.isRemediated;
+    return present && ((mayAct && this.explainNoRollback(status)) || present);
   }
 
   get #facts(): Omit<RollbackFacts, "records"> {
@@ -156,6 +158,11 @@ export class FailureResponder {
     const dependencies = dependsOn.flatMap((each) => registry.get(each)?.rollouts.records ?? []);
     const isRemediated = parent?.isRemediated === true;
     return { stack: name, hasChildren: declaresChildren(setup.config), dependencies, isRemediated };
+  }
+
+  get #isEnabled(): boolean {
+    const { onFailure: { pullRequest, rollback } = {}, parent } = this.#deps.setup.config;
+    return (pullRequest === true || rollback === true) && parent?.isRemoved !== true;
   }
 
   get #afterMs(): number {
@@ -188,20 +195,20 @@ export class FailureResponder {
   }
 
   async #updateFailureAndRollback(snapshot: Snapshot, status: StackStatus): Promise<void> {
-    const { queue, rollouts, setup, source, state } = this.#deps;
-    const { onFailure: { pullRequest, rollback } = {}, parent } = setup.config;
-    const isEnabled = (pullRequest === true || rollback === true) && parent?.isRemoved !== true;
+    const { queue, rollouts, source, state } = this.#deps;
     const blamed =
       snapshot.isRollback === true
         ? undefined
         : blameForTarget(rollouts.records, this.#linked.awaited, snapshot.desired.graph);
-    const isOver = !isEnabled || (blamed === undefined && this.#hasRecovered(snapshot, status));
+    const isOver =
+      !this.#isEnabled || (blamed === undefined && this.#hasRecovered(snapshot, status));
     if (isOver || isUndoneCleared(rollouts.records)) {
       if (this.#storedFailure.failure === undefined) return;
       await state.write(({ failure }) => ({ failure: updateFailure(failure, NO_FAILURE) }));
       return;
     }
-    const failedRollout = this.#findFailedRollout(snapshot) ?? blamed;
+    const failedRollout =
+      this.#findFailedRollout(snapshot) ?? this.#findTimedOutUpgrade(snapshot, status) ?? blamed;
     if (failedRollout === undefined || !source.isCurrent(status.revision)) return;
     const isWritten = await state.write((newest) => {
       const isRolledBack = snapshot.isRollback === true || parseRollback(newest.rollback);
@@ -257,6 +264,25 @@ export class FailureResponder {
     if (dueAtMs <= nowMs || isRecorded) return failed;
     this.#actsAtMs = dueAtMs;
     this.#timer.set(dueAtMs - nowMs, () => queue.requestPass());
+    return undefined;
+  }
+
+  /** The newest rollout, if a HelmRelease's remediation is due. If it may become so, a pass is scheduled. */
+  #findTimedOutUpgrade(
+    snapshot: Snapshot,
+    { objects }: StackStatus,
+  ): Pick<FailedRollout, "records" | "stalled"> | undefined {
+    const { queue, rollouts, setup } = this.#deps;
+    if (setup.config.parent?.isRemediated !== true || snapshot.isRollback) return undefined;
+    const [record, ...earlier] = rollouts.records;
+    if (record === undefined) return undefined;
+    const stalled = listAwaitedByHelm(record, objects, snapshot);
+    const dueAtMs = Math.min(...stalled.map(({ sinceMs }) => sinceMs)) + this.#afterMs;
+    if (dueAtMs <= snapshot.nowMs) return { records: [record, ...earlier], stalled };
+    if (dueAtMs >= (this.#actsAtMs ?? Infinity)) return undefined;
+    // Pods that are only starting are no reason to announce a rollback.
+    if (record.watch?.faults !== undefined) this.#actsAtMs = dueAtMs;
+    this.#timer.set(dueAtMs - snapshot.nowMs, () => queue.requestPass());
     return undefined;
   }
 

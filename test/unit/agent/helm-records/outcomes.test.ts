@@ -6,7 +6,7 @@ import type { Renderer } from "../../../../src/ports/renderer.ts";
 import { CHART_RENDERER } from "../../../support/agent/chart-renderer.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
-import { FakeNode } from "../../../support/agent/fake-node.ts";
+import { FakeNode, tagOf } from "../../../support/agent/fake-node.ts";
 import { FLUX_PARENT, FLUX_SOURCES, helmRelease } from "../../../support/agent/flux-inputs.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { heldIn, upgradeFromPrevious } from "../../../support/agent/upgrades.ts";
@@ -44,7 +44,7 @@ async function runRelease(
         run: async () =>
           (await job.run()).map((each) => ({
             ...each,
-            text: each.text + otherText.replace(":TAG", `:${textAt(context.helm.values, "x")}`),
+            text: each.text + otherText.replaceAll(":TAG", `:${textAt(context.helm.values, "x")}`),
             isInRelease: true,
           })),
         readChart: async () => ({ chart: {}, config: context.helm.values }),
@@ -118,8 +118,8 @@ test.each([
   },
 );
 
-test("Helm's record follows a late failure and its recovery, and is not written meanwhile", async () => {
-  const agent = await runRelease({}, [JSON.parse(workload("db", "TAG"))]);
+async function runOnNode(spec: JsonObject, others: readonly JsonObject[], parent: JsonObject = {}) {
+  const agent = await runRelease(spec, others, parent);
   const node = new FakeNode(agent.cluster);
   async function wait(seconds: number): Promise<void> {
     for (let second = 0; second < seconds; second += 2) {
@@ -127,8 +127,70 @@ test("Helm's record follows a late failure and its recovery, and is not written 
       await agent.clock.advance(2_000);
     }
   }
-  const deployed = ["superseded: Install complete", "deployed: Upgrade complete"];
   await wait(10);
+  return { agent, node, wait };
+}
+
+const REMEDIATED = { timeout: "1m", upgrade: TESTED.upgrade };
+
+/** `db` does not start, and `cache` crashes beside it, so the commit may be innocent. `store` has a claim, and is well. */
+async function upgradeInDoubt(spec: JsonObject, parent: JsonObject = {}) {
+  const claims = { volumeClaimTemplates: [{ metadata: { name: "data" } }] };
+  const store = JSON.parse(workload("store", "TAG"));
+  const others = [
+    JSON.parse(workload("db", "TAG")),
+    JSON.parse(workload("cache", "1.0.0")),
+    { ...store, spec: { ...store.spec, ...claims } },
+  ];
+  const { agent, node, wait } = await runOnNode(spec, others, parent);
+  await agent.clock.advance(700_000);
+  node.runsMs.set("cache:1.0.0", 2_000);
+  await wait(4);
+  agent.commit(releaseAt("2.0.0", spec));
+  await wait(2);
+  node.tick(agent.clock.now());
+  node.evict("db", 600_000);
+  function tagAt(name: string): string {
+    return tagOf(agent.cluster.objects.get(keyFrom(`StatefulSet.apps/shop/${name}`)));
+  }
+  return { ...agent, tagAt, wait };
+}
+
+test("a HelmRelease that is not ready at its timeout is remediated without blame, but keeps a healthy image with a claim", async () => {
+  const agent = await upgradeInDoubt(REMEDIATED);
+  await agent.wait(50);
+  expect(agent.tagAt("db")).toBe("2.0.0");
+  await agent.wait(12);
+  expect(agent.tagAt("db")).toBe("a");
+  expect(agent.tagAt("store")).toBe("2.0.0");
+  expect(agent.statusOf(CHILD)?.rollback?.reason).toContain("UpgradeTimedOut");
+});
+
+test("a HelmRelease in doubt stays if only its parent asks for rollbacks", async () => {
+  const onFailure = { rollback: true, after: "30s" };
+  const agent = await upgradeInDoubt({ timeout: "1m" }, { onFailure });
+  await agent.wait(100);
+  expect(agent.tagAt("db")).toBe("2.0.0");
+});
+
+test("a late crash of a HelmRelease still needs blame, because its upgrade has succeeded", async () => {
+  const others = [workload("db", "TAG"), workload("cache", "1.0.0")].map((each) =>
+    JSON.parse(each),
+  );
+  const { agent, node, wait } = await runOnNode(REMEDIATED, others);
+  await agent.clock.advance(700_000);
+  agent.commit(releaseAt("2.0.0", REMEDIATED));
+  await wait(20);
+  node.runsMs.set("cache:1.0.0", 2_000);
+  await wait(4);
+  node.runsMs.set("db:2.0.0", 2_000);
+  await wait(100);
+  expect(agent.value()).toBe("2.0.0");
+});
+
+test("Helm's record follows a late failure and its recovery, and is not written meanwhile", async () => {
+  const { agent, node, wait } = await runOnNode({}, [JSON.parse(workload("db", "TAG"))]);
+  const deployed = ["superseded: Install complete", "deployed: Upgrade complete"];
   node.runsMs.set("db:2.0.0", 20_000);
   agent.commit(releaseAt("2.0.0"));
   await wait(20);
