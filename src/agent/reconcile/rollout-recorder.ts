@@ -60,6 +60,7 @@ import {
   isRolloutOf,
   type RolloutOrigin,
 } from "../../core/report/history/transitions.ts";
+import { addWellRuns } from "../../core/report/history/well-runs.ts";
 import type { Execution } from "../apply/executor.ts";
 import { locationOf } from "../source/revision.ts";
 import { digestDeclarations, mayContainSecret } from "../source/revision-content.ts";
@@ -206,7 +207,7 @@ export class RolloutRecorder {
       : records;
     const history = this.withEarlierOfChildren(currentRecords);
     return addChanges(
-      currentRecords,
+      addWellRuns(currentRecords, plan),
       [
         ...ownChanges,
         ...findChildChanges(children, history),

@@ -123,6 +123,8 @@ export interface ObjectState {
   readonly isProtectedInRollback?: true;
   /** The active rollback leaves the object unchanged, to protect its data. */
   readonly isKeptByRollback?: true;
+  /** The active rollback applies the manifest with which it last ran well, in place of the target's. */
+  readonly returnsToWellRun?: true;
   /**
    * Set if nothing is to be run or applied: for a deleted Job that ran this manifest, a Job that a
    * rollback skips, and a hook of any kind that has ended or is not due.

@@ -1,8 +1,9 @@
+import type { UnmanagedPathInputs } from "../../drift/unmanaged/detection.ts";
 import type { JobResult } from "../../model/object/job-result.ts";
 import { uidOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 import type { ObjectPlan } from "../model/plan.ts";
-import type { Snapshot } from "../model/snapshot.ts";
+import { manifestAtKey, type Snapshot } from "../model/snapshot.ts";
 import { findImageChangeOverData, hasNeverRolledOut } from "../policy/claimed-data.ts";
 import {
   describeDowngrade,
@@ -14,14 +15,18 @@ import { isProtectedKind } from "../policy/keep.ts";
 import { isSparedByRollback } from "../policy/rollback.ts";
 import { findLossyScaleDown, type SpecChange } from "../policy/scale-down.ts";
 import { asJobResult, isPlainJob, outcomeOf } from "./job-result.ts";
-import type { ObjectState } from "./object-state.ts";
+import { buildObjectState, type ObjectState } from "./object-state.ts";
 
 /**
  * Drops the changes that a rollback must not make: running a Job again, and anything that may lose
  * data. That includes changes to volumes, claims and CRDs: a claim cannot shrink, and an older CRD
  * makes the API server drop stored fields.
  */
-export function withoutRollbackChange(item: ObjectState, snapshot: Snapshot): ObjectState {
+export function withoutRollbackChange(
+  item: ObjectState,
+  snapshot: Snapshot,
+  inputs: UnmanagedPathInputs,
+): ObjectState {
   if (!item.isPending || snapshot.isRollback !== true || item.isOwnedByOther) return item;
   const { manifest, live, observation, history, wanted } = item;
   if (isPlainJob(manifest) && (live !== undefined || observation?.kind === "absent")) {
@@ -35,11 +40,36 @@ export function withoutRollbackChange(item: ObjectState, snapshot: Snapshot): Ob
       history: { ...history, ...results },
     };
   }
-  if (live === undefined) return withKeptVersion(item, snapshot);
+  const next = withWellRun(item, snapshot, inputs);
+  if (live === undefined) return withKeptVersion(next, snapshot);
   const marked: ObjectState = isSparedByRollback(live, snapshot)
-    ? { ...item, isProtectedInRollback: true }
-    : item;
-  return item.mode.mode === "enforce" ? protectData(marked, snapshot) : marked;
+    ? { ...next, isProtectedInRollback: true }
+    : next;
+  return next.mode.mode === "enforce" ? protectData(marked, snapshot) : marked;
+}
+
+/** If a failed workload has run another image than the target's well since, that image has had its data. */
+function withWellRun(
+  item: ObjectState,
+  snapshot: Snapshot,
+  inputs: UnmanagedPathInputs,
+): ObjectState {
+  const { key, ref, wanted } = item;
+  const { commit, digest } = snapshot.undoneObjects?.wellRuns.find(({ id }) => id === key) ?? {};
+  if (!commit || snapshot.isManualRollback || !hasFailedWithImage(item, snapshot)) return item;
+  const earlier = snapshot.earlierManifests.get(manifestAtKey(key, commit, digest));
+  if (earlier === undefined) {
+    return { ...item, queries: [...item.queries, { type: "manifest-at", ref, commit, digest }] };
+  }
+  if (typeof earlier === "string") {
+    return asLeftUnchanged(item, "the manifest with which it last ran well cannot be read");
+  }
+  const change = { live: earlier.body, wanted: wanted.body, applied: undefined };
+  const step = findImageChangeOverData(change, snapshot.rules.versionPaths);
+  if (step === undefined) return item;
+  const desired = { ...snapshot.desired, revision: commit };
+  const state = buildObjectState(earlier, { ...snapshot, desired }, inputs);
+  return state.isPending ? { ...state, returnsToWellRun: true } : asKeptVersion(item, step);
 }
 
 /** The outcome of the Job's newer manifest, which must not run again when the rollback ends. */
@@ -69,7 +99,8 @@ function findRiskyDowngrade(item: ObjectState, snapshot: Snapshot): VersionStep 
   const downgrade = findDatabaseDowngrade(change);
   if (downgrade !== undefined || item.manifest.hook !== undefined) return downgrade;
   const step = findImageChangeOverData(change, snapshot.rules.versionPaths);
-  return step && !hasFailedWithImage(item, snapshot) ? step : undefined;
+  const wasKept = snapshot.undoneObjects?.kept.includes(item.key) && !item.returnsToWellRun;
+  return step && (wasKept || !hasFailedWithImage(item, snapshot)) ? step : undefined;
 }
 
 /**
@@ -80,8 +111,7 @@ function hasFailedWithImage(
   { history: { outage }, key, live = {} }: ObjectState,
   { undoneObjects }: Snapshot,
 ): boolean {
-  const { failed = [], kept = [] } = undoneObjects ?? {};
-  if (kept.includes(key)) return false;
+  const { failed = [] } = undoneObjects ?? {};
   const isFailing = outage?.symptom === "cannot-start" || outage?.isFailing === true;
   return failed.includes(key) || (isFailing && hasNeverRolledOut(live));
 }
@@ -94,11 +124,7 @@ function protectData(item: ObjectState, snapshot: Snapshot): ObjectState {
     return asLeftUnchanged(item, history.droppedChange.reason);
   }
   const downgrade = findRiskyDowngrade(item, snapshot);
-  if (downgrade !== undefined && snapshot.isManualRollback !== true) {
-    const claim = downgrade.hasClaim ? "it has a volume claim, and " : "";
-    const reason = `${claim}a downgrade ${describeDowngrade(downgrade)} may damage its data; keep the newer version when you fix Git`;
-    return asLeftUnchanged(item, reason);
-  }
+  if (downgrade && snapshot.isManualRollback !== true) return asKeptVersion(item, downgrade);
   const field = item.isProtectedInRollback && findLossyScaleDown(changeOf(item));
   if (field !== undefined) {
     const reason = `scaling down may delete claims; to roll it back too, lower ${field} by hand`;
@@ -112,6 +138,12 @@ function protectData(item: ObjectState, snapshot: Snapshot): ObjectState {
       { where: key, what: warnOfDowngrade(downgrade), code: "Downgrade" },
     ],
   };
+}
+
+function asKeptVersion(item: ObjectState, downgrade: VersionStep): ObjectState {
+  const claim = downgrade.hasClaim ? "it has a volume claim, and " : "";
+  const reason = `${claim}a downgrade ${describeDowngrade(downgrade)} may damage its data; keep the newer version when you fix Git`;
+  return asLeftUnchanged(item, reason);
 }
 
 export function changeOf({ live = {}, wanted, lastApplied }: ObjectState): SpecChange {

@@ -111,6 +111,7 @@ export class StateTable {
         withoutRollbackChange(
           buildObjectState(entry.manifest, snapshot, unmanagedInputs),
           snapshot,
+          unmanagedInputs,
         ),
         this.#reinstall,
         snapshot,

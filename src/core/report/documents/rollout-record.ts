@@ -89,6 +89,10 @@ export const rolloutRecordSchema = z.object({
       hasClaim: z.literal(true).exactOptional(),
     }),
   ),
+  /** The workloads with a volume claim that ran well until it changed them, and what they ran. Bounded. */
+  wellRuns: z
+    .array(z.object({ id: z.string(), commit: z.string(), digest: z.string().exactOptional() }))
+    .exactOptional(),
   /** The ids of the Secrets whose values it replaces or removes. Bounded. */
   secrets: z.array(z.string()).exactOptional(),
   /** For a child that only prunes: the commit of the parent's rollout that removed the objects. */

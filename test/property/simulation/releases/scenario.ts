@@ -96,11 +96,12 @@ class ReleaseScenario {
     const behavior = this.#drawFault();
     const drawn = this.#workloads.includes("api") && this.#random.chance(0.5) ? "api" : "db";
     const culprit = behavior.servesErrors && (gate === "db" || gate === "api") ? gate : drawn;
-    const staysForData = culprit === "db" && this.#keepsDb(behavior);
     this.#laws.mayRollBack = true;
     let version = this.#release(culprit, behavior, world.settings.parts);
     const deployment = world.deployments[culprit];
-    if (staysForData) {
+    // A check of the whole stack does not show that `db` is at fault, so it keeps its image for its data.
+    const isUnblamed = gate === "stack" && behavior.servesErrors;
+    if (isUnblamed && culprit === "db" && world.settings.extras?.hasClaim) {
       await world.wait(STAYS_MS);
       return;
     }
@@ -116,17 +117,6 @@ class ReleaseScenario {
     }, DEADLINE_MS);
     if (isBack) await this.#commitDuringRollback();
     else world.report("Rollback", `${culprit}:${version} is not taken back`);
-  }
-
-  /**
-   * Whether the next release of `db` must stay for its data. A check of the whole stack does not show that it is
-   * at fault. And if a rollback has kept it, the target is older than a version that has used the data.
-   */
-  #keepsDb({ servesErrors }: Behavior): boolean {
-    const { world } = this;
-    const { extras, gate } = world.settings;
-    const wasKept = this.#laws.mayRollBack && world.versionOf("db") === this.#version;
-    return extras?.hasClaim === true && (wasKept || (gate === "stack" && servesErrors === true));
   }
 
   /** Others go on committing, and know nothing of the rollback. */

@@ -139,6 +139,31 @@ test("a workload with a claim goes back if its own new image fails", async () =>
   expect(agent.tags()).toBe("15.8 1.0.0 1.0.0");
 });
 
+test.each([
+  { first: "is kept by a rollback", seconds: 100, bad: ["17.1"] },
+  { first: "is replaced before any rollback", seconds: 10, bad: ["17.1"] },
+  { first: "is kept, and two bad ones follow", seconds: 100, bad: ["17.0", "17.1"] },
+])(
+  "a failing workload with a claim returns to the image that last ran well, which $first",
+  async ({ bad, seconds }) => {
+    const agent = await runPlainShop();
+    await agent.deploy(plainRelease("16.4", "2.0.0"), seconds);
+    for (const tag of bad) {
+      agent.node.runsMs.set(`db:${tag}`, 3_000);
+      await agent.deploy(plainRelease(tag, "1.1.0"), 30);
+      expect(agent.tags()).toContain(tag);
+    }
+    await agent.wait(70);
+    expect(agent.tags()).toBe("16.4 1.0.0 1.0.0");
+    expect(agent.statusOf("shop")?.rollout).toBe("complete");
+
+    await agent.interrupt(5);
+    agent.cluster.remove("StatefulSet.apps/shop/db");
+    await agent.wait(20);
+    expect(agent.tags()).toBe("16.4 1.0.0 1.0.0");
+  },
+);
+
 test("a child that goes back with its parent's automatic rollback keeps such an image too", async () => {
   const agent = await runPlainShop();
   const own = { "clusters/prod/own.yaml": configMapText("own", "bad") };
