@@ -28,14 +28,12 @@ export async function ensureJob(
   status: CommitStatus,
 ): Promise<boolean> {
   const pipeline = await findHeadPipeline(http, root, pull);
+  // A fork's pipeline runs in the fork, and no job of this project can be part of it.
+  if (pipeline === "foreign") return false;
   const isFailure = status.state === "failure" && status.isNeutral !== true;
   if (pipeline === undefined && !isFailure) return true;
   const { id: pipelineId, commit = pull.headCommit, ref: branch = pull.branch } = pipeline ?? {};
-  const filter: Record<string, string> = pipeline ? { pipeline_id: String(pipeline.id) } : {};
-  // Filter again, because GitLab before version 17.9 ignores `pipeline_id` in the query.
-  const jobs = (await listJobs({ http, root }, commit, filter)).filter(
-    (each) => !pipeline || (numberAt(each, "pipeline_id") ?? pipelineId) === pipelineId,
-  );
+  const jobs = await listPipelineJobs({ http, root }, commit, pipelineId);
   const own = jobs.find((each) => textAt(each, "name") === status.context);
   const mayPost = isFailure || jobs.some(isJobOfCi);
   // An outdated job of ours is canceled, which lets no pipeline pass.
@@ -46,6 +44,17 @@ export async function ensureJob(
     await setCommitStatus(commit, { ...wanted, branch, pipelineId });
   }
   return !mayPost || (status.state !== "success" && status.isNeutral !== true);
+}
+
+async function listPipelineJobs(
+  project: Parameters<typeof listJobs>[0],
+  commit: string,
+  id: number | undefined,
+): Promise<readonly Json[]> {
+  if (id === undefined) return listJobs(project, commit, {});
+  const jobs = await listJobs(project, commit, { pipeline_id: String(id) });
+  // Filter again, because GitLab before version 17.9 ignores `pipeline_id` in the query.
+  return jobs.filter((each) => (numberAt(each, "pipeline_id") ?? id) === id);
 }
 
 /** A pipeline of skipped and manual jobs has not passed, but would with a success of ours. */
@@ -65,7 +74,7 @@ function shows(job: Json | undefined, { description, isNeutral, state }: CommitS
  * The pipeline that decides whether GitLab allows the merge, or `undefined` if the head commit has
  * none yet. Like GitLab's `MergeRequest#diff_head_pipeline`, it ignores the pipeline of an earlier
  * commit. A "merged results pipeline" runs on a temporary merge commit, and counts if the head
- * commit is one of the merge's parents.
+ * commit is one of the merge's parents. `foreign` means that it runs in another project.
  *
  * @see https://gitlab.com/gitlab-org/gitlab/-/blob/master/app/models/merge_request.rb
  */
@@ -73,15 +82,17 @@ async function findHeadPipeline(
   http: ForgeClient,
   projectPath: string,
   { number, headCommit }: Pick<OpenPullRequest, "number" | "headCommit">,
-): Promise<Pipeline | undefined> {
+): Promise<Pipeline | "foreign" | undefined> {
   const action = `find the pipeline of merge request ${number}`;
   async function read(path: string): Promise<Json> {
     return http.get(`${projectPath}/${path}`, action, { isConditional: true });
   }
-  const json = objectAt(await read(`merge_requests/${number}`), "head_pipeline");
+  const request = await read(`merge_requests/${number}`);
+  const json = objectAt(request, "head_pipeline");
   const [id, commit, ref] = [numberAt(json, "id"), textAt(json, "sha"), textAt(json, "ref")];
   if (id === undefined || commit === undefined || ref === undefined) return undefined;
-  if (commit === headCommit) return { id, commit, ref };
+  const projects = new Set([json, request].flatMap((each) => numberAt(each, "project_id") ?? []));
+  if (commit === headCommit) return projects.size > 1 ? "foreign" : { id, commit, ref };
   // Only a merged results pipeline can still count. Its commit id is validated, because it goes
   // into the path of the next request.
   if (ref !== `refs/merge-requests/${number}/merge` || !/^[\w-]+$/.test(commit)) return undefined;

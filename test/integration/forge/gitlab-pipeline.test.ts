@@ -5,7 +5,7 @@ const PULL = { number: 1, url: "url", branch: "bump", headCommit: "head" };
 // GitLab's pipelines. `DETACHED` is a merge request pipeline, and `MERGED` is a merged results
 // pipeline. The `OLD` ones ran for an earlier commit.
 const BRANCH = { id: 1, sha: "head", ref: "bump" };
-const DETACHED = { id: 2, sha: "head", ref: "refs/merge-requests/1/head" };
+const DETACHED = { id: 2, project_id: 7, sha: "head", ref: "refs/merge-requests/1/head" };
 const MERGED = { id: 3, sha: "merge-of-head", ref: "refs/merge-requests/1/merge" };
 const OLD = { id: 4, sha: "old", ref: "refs/merge-requests/1/head" };
 const OLD_MERGED = { id: 5, sha: "merge-of-old", ref: "refs/merge-requests/1/merge" };
@@ -24,7 +24,9 @@ async function openGitLab(
   const statuses = [];
   const { previews } = await openScriptedForge("gitlab", ({ method, path, body }) => {
     const commit = /(?:commits|statuses)\/([^/]+)/.exec(path)?.[1];
-    if (commit === undefined) return { json: { head_pipeline: pipelines.at(-1) ?? null } };
+    if (commit === undefined) {
+      return { json: { project_id: 7, head_pipeline: pipelines.at(-1) ?? null } };
+    }
     if (method === "POST") {
       if (body.state === "skipped" && !knowsSkipped) return { status: 400, json: {} };
       const pipeline = pipelines.findLast(
@@ -117,4 +119,10 @@ test("a failure status is posted again when the merge request gets a new head pi
   await gitLab.ensure("failure");
   await gitLab.ensure("failure");
   expect(gitLab.pipelineIds()).toEqual([BRANCH.id, DETACHED.id]);
+});
+
+test("a pipeline that runs in a fork gets no status, and is not asked for again", async () => {
+  const gitLab = await openGitLab([{ ...DETACHED, project_id: 8 }], { job: "none" });
+  expect(await gitLab.ensure("failure")).toBe(false);
+  expect(gitLab.states()).toEqual([]);
 });
