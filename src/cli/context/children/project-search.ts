@@ -36,6 +36,8 @@ interface Definition {
 }
 
 interface SearchOptions {
+  /** The keys of `cluster` in the configuration. */
+  readonly cluster?: JsonObject | undefined;
   /** Whether a project that is not found permits everything, though not in `copies`. */
   readonly assumesProjects?: true;
   /** What a hub or exported files have. */
@@ -141,7 +143,8 @@ export class ProjectSearch {
       ),
     );
     const spec = copyProject(found.body, globals);
-    return { ...found, body: withScopedSecrets(name, spec, this.#liveObjects) };
+    const cluster = objectAt(this.#options.cluster, "argocd");
+    return { ...found, body: withScopedSecrets(name, spec, this.#liveObjects, cluster) };
   }
 
   async #find(name: string): Promise<Definition | undefined> {

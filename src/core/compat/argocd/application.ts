@@ -6,6 +6,7 @@ import {
   identifyCluster,
   identifyHub,
   isForArgoCluster,
+  LOCAL_CLUSTER,
 } from "../../config/surroundings/cluster.ts";
 import { UNREADABLE_ADVICE } from "../../config/surroundings/objects.ts";
 import { findProjectDenial, type ProjectLimits } from "../../config/values/project-limits.ts";
@@ -54,6 +55,15 @@ export function mapApplication(
   name: string,
   context: MappingContext,
 ): Mapping {
+  if (!isForDisabledCluster(application.body, context)) {
+    return mapEnabled(application, name, context);
+  }
+  const reason =
+    "it is for Argo CD's own cluster, and argocd-cm has cluster.inClusterEnabled: false";
+  return { type: "left-out", reason };
+}
+
+function mapEnabled(application: ToolObject, name: string, context: MappingContext): Mapping {
   const { id, body, where } = application;
   const { argo, parent } = context;
   const namespace = nonEmptyAt(body, "spec", "destination", "namespace");
@@ -114,6 +124,12 @@ export function mapApplication(
     chartSecrets: findChartSecrets(projectNameOf(application), context),
     warnings,
   };
+}
+
+/** Source: GetCluster and GetClusterServersByName in util/db/cluster.go of github.com/argoproj/argo-cd. */
+function isForDisabledCluster(body: JsonObject, { argo, parent }: MappingContext): boolean {
+  const own = argo.cluster.servers[0] === LOCAL_CLUSTER.server ? argo.cluster : identifyHub(parent);
+  return argo.settings.isInClusterDisabled === true && isForArgoCluster(body, own.name);
 }
 
 function checkDestination(

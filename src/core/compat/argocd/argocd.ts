@@ -1,10 +1,9 @@
-import { baseNameOf, toStackName } from "../stack-name.ts";
 import { type Tool } from "../tool.ts";
 import { mapApplication } from "./application.ts";
 import { APPLICATION_SET_FIELDS } from "./application-set/fields.ts";
 import { APPLICATION_FIELDS, PROJECT_FIELDS } from "./fields.ts";
 import { isInstallation } from "./installation.ts";
-import { mapApplicationSet } from "./set-mapping.ts";
+import { mapApplicationSet, splitSet } from "./set-mapping.ts";
 import { splitIntoStacks } from "./sources.ts";
 
 export const ARGO_CD: Tool = {
@@ -21,11 +20,11 @@ export const ARGO_CD: Tool = {
   ],
   isInstallation,
   stackNamesOf(object) {
-    if (object.id.kind === "ApplicationSet") return [toStackName(baseNameOf(object))];
+    if (object.id.kind === "ApplicationSet") return splitSet(object).map(({ name }) => name);
     return object.id.kind === "Application" ? splitIntoStacks(object).map(({ name }) => name) : [];
   },
   map: (object, name, context) =>
     object.id.kind === "ApplicationSet"
-      ? mapApplicationSet(object, context)
+      ? mapApplicationSet(object, name, context)
       : mapApplication(object, name, context),
 };

@@ -2,10 +2,12 @@ import { PROFILES } from "../../catalogue/profiles/profiles.ts";
 import type { StackConfig } from "../../config/agent-config.ts";
 import { refuseEnvironments } from "../../config/environments/settings.ts";
 import { repositoryOrFolderKey } from "../../config/values/git.ts";
+import { groupBy } from "../../model/base/group-by.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../model/object/json.ts";
 import { checkFields } from "../fields.ts";
 import { sourceKeysOf } from "../repositories.ts";
+import { baseNameOf, toStackName } from "../stack-name.ts";
 import { describeToolObject, type Mapping, type MappingContext, type ToolObject } from "../tool.ts";
 import { APPLICATION_SET_FIELDS } from "./application-set/fields.ts";
 import { listsPullRequests } from "./application-set/pull-requests.ts";
@@ -15,11 +17,44 @@ import { argoAnnotationOf } from "./sync-policy.ts";
 import { findPreviousWaveStacks } from "./waves.ts";
 
 /**
+ * A stack reads one commit, so a set has one for each repository and revision that its generators read.
+ * Generators that read none belong to the first.
+ */
+export function splitSet(
+  set: ToolObject,
+): readonly { readonly name: string; readonly spec: JsonObject }[] {
+  const spec = objectAt(set.body, "spec") ?? {};
+  const first = keyOfSource(spec);
+  const groups = groupBy(
+    listAt(spec, "generators"),
+    (each) => keyOfSource({ generators: [each] }) ?? first,
+  );
+  if (groups.size < 2) return [{ name: toStackName(baseNameOf(set)), spec }];
+  return [...groups.values()].map((generators, index) => ({
+    name: toStackName(baseNameOf(set) + (index === 0 ? "" : `-${index + 1}`)),
+    spec: { ...spec, generators },
+  }));
+}
+
+/** The usual names of a default branch have one key, because one stack may read them all. */
+function keyOfSource(spec: JsonObject): string | undefined {
+  const source = findSource(spec);
+  const revision = source?.revision
+    .replace(/^refs\/heads\//, "")
+    .replace(/^(?:main|master)$/, "HEAD");
+  return source && `${repositoryOrFolderKey(source.url)} ${revision}`;
+}
+
+/**
  * Converts an ApplicationSet to a stack that reads the repository of its Git generators, with the
  * credentials of its template's project.
  */
-export function mapApplicationSet(object: ToolObject, context: MappingContext): Mapping {
-  const spec = objectAt(object.body, "spec") ?? {};
+export function mapApplicationSet(
+  object: ToolObject,
+  name: string,
+  context: MappingContext,
+): Mapping {
+  const { spec = {} } = splitSet(object).find((each) => each.name === name) ?? {};
   const problems = checkNestedGenerators(object);
   if (problems.length > 0) return { type: "invalid", problems };
   const diagnostics = new Diagnostics(object.where, describeToolObject(object.id));

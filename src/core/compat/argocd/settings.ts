@@ -46,7 +46,7 @@ export function toSettingsObject(data: ArgoObject["data"]): ArgoObject {
 
 /** The keys that `readSettings` uses. */
 export const READ_KEY =
-  /^(?:globalProjects$|resource\.(?:(?:exclusions|inclusions|customizations)$|customizations\.(?:health|ignoreDifferences)\.))/;
+  /^(?:globalProjects$|cluster\.inClusterEnabled$|resource\.(?:(?:exclusions|inclusions|customizations)$|customizations\.(?:health|ignoreDifferences)\.))/;
 
 /** The keys that change what Argo CD renders or compares, and that Lockstep does not read. */
 const UNREAD_KEY =
@@ -102,6 +102,7 @@ export function* readSettings({ data, where }: ArgoObject): Steps<SharedSettings
       globalProjects: yield* parse(globalProjectsSchema, "globalProjects", []),
       exclusions,
       inclusions,
+      ...(data["cluster.inClusterEnabled"] === "false" && { isInClusterDisabled: true }),
       warnings: notes.map((what) => ({ where, what })),
     };
   } catch (error) {

@@ -14,9 +14,12 @@ import {
   type JsonObject,
   membersOf,
   objectAt,
+  textAt,
+  textsAt,
 } from "../../model/object/json.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 import type { StackConfig } from "../agent-config.ts";
+import { identifyCluster } from "../surroundings/cluster.ts";
 import type { ArgoSettings } from "../surroundings/model.ts";
 import type { ArgoObject, LiveArgo } from "../surroundings/objects.ts";
 import type { RenderedTree } from "./argocd/selection.ts";
@@ -136,11 +139,17 @@ export function copyProject(
   return limits;
 }
 
-/** Adds what the Secrets that name a project permit, because a spoke and `validate` do not have them. */
+/**
+ * Adds what the Secrets that name a project permit, because a spoke and `validate` do not have them.
+ * `permitOnlyProjectScopedClusters` is a test on top of `destinations`, and is dropped if this cluster passes it.
+ *
+ * @param cluster The keys of `cluster.argocd`.
+ */
 export function withScopedSecrets(
   name: string,
   spec: JsonObject,
   objects: readonly ArgoObject[],
+  cluster: JsonObject | undefined,
 ): JsonObject {
   const own = objects.filter(({ data }) => data["project"] === name);
   const sourceRepos = own.flatMap(({ type, data }) => (type === "repository" && data["url"]) || []);
@@ -149,9 +158,15 @@ export function withScopedSecrets(
       ? (namespaces || "*").split(",").map((each) => ({ server, namespace: each.trim() }))
       : [],
   );
-  const { permitOnlyProjectScopedClusters, ...limits } = spec;
-  const isScopedOnly = permitOnlyProjectScopedClusters === true && destinations.length > 0;
-  return inheritLists({ spec: isScopedOnly ? { ...limits, destinations: [] } : spec }, [
+  const servers = textsAt(cluster, "servers");
+  const { project } = identifyCluster(
+    {
+      argocd: { name: textAt(cluster, "name"), servers: servers.length > 0 ? servers : undefined },
+    },
+    objects.filter(({ type }) => type === "cluster"),
+  );
+  const { permitOnlyProjectScopedClusters: _, ...limits } = spec;
+  return inheritLists({ spec: project === name ? limits : spec }, [
     { spec: { sourceRepos, destinations } },
   ]);
 }

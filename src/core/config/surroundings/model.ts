@@ -85,6 +85,8 @@ export interface ArgoSettings {
     readonly projectName: string;
     readonly labelSelector?: JsonObject | null | undefined;
   }[];
+  /** Set if Argo CD syncs nothing to the cluster that it runs in. */
+  readonly isInClusterDisabled?: true;
   readonly warnings: readonly Warning[];
   /** Set if the settings are not known. */
   readonly problem?: Problem | undefined;

@@ -79,7 +79,10 @@ export function readArgoObject(
   where: string,
 ): ArgoObject | undefined {
   if (kindKey(id) === "ConfigMap" && id.name === "argocd-cm") {
-    const data = pick(dataOf(body, id.kind), /^(?:resource\.|kustomize\.|globalProjects$)/);
+    const data = pick(
+      dataOf(body, id.kind),
+      /^(?:resource\.|kustomize\.|(?:globalProjects|cluster\.inClusterEnabled)$)/,
+    );
     return { type: "settings", id, where, data };
   }
   const type = kindKey(id) === "Secret" ? labelOf(body, SECRET_TYPE_LABEL) : undefined;

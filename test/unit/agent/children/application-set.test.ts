@@ -11,6 +11,7 @@ import {
   templateFor,
 } from "../../../support/agent/application-sets.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { runPreviewedParent } from "../../../support/agent/previewed-parent.ts";
 
@@ -181,8 +182,8 @@ describe("an ApplicationSet", () => {
       "git.typo in a nested generator",
     ],
     [
-      "two revisions",
-      { generators: [folders("apps/a"), folders("apps/b", { revision: "v1" })] },
+      "two revisions in one matrix",
+      { generators: [matrix(folders("apps/a"), folders("apps/b", { revision: "v1" }))] },
       "apps-set",
       "another repository or revision",
     ],
@@ -269,4 +270,66 @@ test("a merge whose override cannot be read does not fall back to the defaults",
   });
   expect(agent.has("ConfigMap/shop/default")).toBe(false);
   expect(agent.errorsOf("apps-set")).toEqual([expect.stringContaining("teams/a.yaml")]);
+});
+
+describe("an ApplicationSet with Git generators for two repositories", () => {
+  const OTHER_URL = "https://git.example/team/other";
+  const OWN = folders("apps/*");
+  const OTHER = folders("more/*", { repoURL: OTHER_URL });
+
+  async function run(repositories = [OTHER_URL]) {
+    const manager = runFakeManager();
+    manager.repository("other").commit({ "more/b/README.md": "" });
+    const files = {
+      [SET_FILE]: applicationSet({ generators: [OWN, OTHER] }),
+      "apps/a/a.yaml": configMapText("a", "1"),
+      "more/b/b.yaml": configMapText("b", "1"),
+      "more/c/c.yaml": configMapText("c", "1"),
+    };
+    const children = { from: ["argocd"], allow: { repositories } };
+    const agent = await runParent(files, { children }, manager);
+    await agent.clock.advance(10_000);
+    function running(): string[] {
+      return ["a", "b", "c"].filter((each) => agent.has(`ConfigMap/shop/${each}`));
+    }
+    return { ...agent, running };
+  }
+
+  test("follows the commits of both", async () => {
+    const agent = await run();
+    expect(agent.running()).toEqual(["a", "b"]);
+    agent.repository("other").commit({ "more/c/README.md": "" });
+    await agent.clock.advance(10_000);
+    expect(agent.running()).toEqual(["a", "c"]);
+    expect(agent.statusOf("prod").inSync).toBe(true);
+  });
+
+  test("does not read one that is not allowed", async () => {
+    expect((await run([])).running()).toEqual(["a"]);
+  });
+
+  test.each([
+    ["swapped", [OTHER, OWN], ["a", "b"]],
+    ["reduced to the second", [OTHER], ["b"]],
+    ["reduced to the first", [OWN], ["a"]],
+  ])("keeps the Applications that stay if its generators are %s", async (_, generators, kept) => {
+    const agent = await run();
+    // One repository answers late, so for a while no stack declares its Applications.
+    const other = agent.repository("other");
+    const findTip = other.findTip.bind(other);
+    other.findTip = async (...args) => {
+      await new Promise<void>((resolve) => agent.clock.after(20_000, resolve));
+      return findTip(...args);
+    };
+    await agent.push({ [SET_FILE]: applicationSet({ generators }) });
+    await agent.clock.advance(120_000);
+    other.findTip = findTip;
+    await agent.clock.advance(30_000);
+    expect(agent.running()).toEqual(kept);
+    const deleted = agent
+      .deletes()
+      .flatMap((each) => /^ConfigMap\/shop\/(.*)/.exec(each)?.[1] ?? []);
+    expect(deleted).toEqual(["a", "b"].filter((each) => !kept.includes(each)));
+    expect(agent.statusOf("prod").inSync).toBe(true);
+  });
 });

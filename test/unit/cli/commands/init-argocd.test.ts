@@ -491,3 +491,53 @@ test.each([
   const warning = /shop\/web is updated by Keel.*ownership.allow: \[\{ manager: keel \}\]/;
   expect(warning.test(stdout + stderr)).toBe(isNamed);
 });
+
+test.each([
+  ["east", "kube-system", "0 of 1"],
+  ["east", "shop", "1 of 1"],
+  ["west", "shop", "0 of 1"],
+])(
+  "the copy of a project for its own clusters only: on %s, in %s, %s can run",
+  async (name, namespace, count) => {
+    const east = clusterSecret("east", EAST);
+    const hub = [
+      argo("AppProject", "team", {
+        sourceRepos: ["*"],
+        destinations: [{ server: "*", namespace: "!kube-system" }],
+        permitOnlyProjectScopedClusters: true,
+      }),
+      { ...east, data: { ...objectAt(east, "data"), project: btoa("team") } },
+      clusterSecret("west", "https://west.example"),
+      app("web", { project: "team", destination: { name, namespace } }),
+    ];
+    const files = { "hub.yaml": yaml(...hub) };
+    const { stdout, stderr } = await run(`${INIT} -f hub.yaml --cluster-name ${name} --dry-run`, {
+      files,
+    });
+    expect(stdout + stderr).toContain(`${count} application can run`);
+  },
+);
+
+test("a hub that syncs nothing to itself leaves out what a set generates for it, and a spoke does not", async () => {
+  const { template } = objectAt(SET, "spec");
+  const set = argo("ApplicationSet", "all", { generators: [{ clusters: {} }], template });
+  const disabled = settings({ "cluster.inClusterEnabled": "false" });
+  const hub = [set, argo("AppProject", "team", ANYTHING), disabled, clusterSecret("east", EAST)];
+  const files = { "hub.yaml": yaml(...hub) };
+  const own = await run(`${INIT} -f hub.yaml --cluster-name in-cluster`, { files });
+  expect(own.stdout).toMatch(/web-in-cluster, .*cluster.inClusterEnabled: false/);
+  expect(own.config.cluster.argocd.settings).toEqual({ "cluster.inClusterEnabled": "false" });
+  const spoke = await run(`${INIT} -f hub.yaml --cluster-name east`, { files });
+  expect(spoke.stdout).toContain("1 of 1 application can run");
+});
+
+test("the cluster's version label is copied for the sets that select by it, with a warning", async () => {
+  const matchLabels = { "argocd.argoproj.io/kubernetes-version": "v1.34.1" };
+  const generators = [{ clusters: { selector: { matchLabels } } }];
+  const set = argo("ApplicationSet", "all", { ...objectAt(SET, "spec"), generators });
+  const hub = [set, argo("AppProject", "team", ANYTHING), clusterSecret("east", EAST, matchLabels)];
+  const files = { "hub.yaml": yaml(...hub) };
+  const { stdout, stderr } = await run(`${INIT} -f hub.yaml --cluster-name east`, { files });
+  expect(stdout).toContain("1 of 1 application can run");
+  expect(stderr).toContain("update it with each upgrade of Kubernetes");
+});

@@ -77,7 +77,7 @@ export class GitGenerators {
     if (!this.#commit.matchesSource(git.repoURL, git.revision || PROFILES.Application.defaultRef)) {
       throw new GeneratorError(
         "a Git generator names another repository or revision than the set reads",
-        "one repository and revision in each set; if it is a template, the parent stack's",
+        "one repository and revision in each matrix or merge; if it is a template, the parent stack's",
       );
     }
     if ((git.directories?.length ?? 0) > 0) {

@@ -45,7 +45,8 @@ export function listClusters(
 }
 
 /** Keys that steer or track the cluster Secret itself, and that no generator is meant to see. */
-const OWN_KEY = /^argocd\.argoproj\.io\/(?!secret-type$)/;
+const OWN_KEY =
+  /^argocd\.argoproj\.io\/(?!(?:secret-type|kubernetes-version|auto-label-cluster-info)$)/;
 
 export interface ChosenCluster {
   /** The keys of `cluster` in the configuration. */

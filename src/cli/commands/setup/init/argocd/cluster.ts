@@ -21,6 +21,7 @@ import type { Applications } from "../../../validate/applications.ts";
 import type { InitCommand, Question } from "../drafting/questions.ts";
 import { type ArgoDiscovery, isEmpty } from "./discovery.ts";
 
+const VERSION_LABEL = "argocd.argoproj.io/kubernetes-version";
 const WHICH_CLUSTER = "Which of Argo CD's clusters is this agent for?";
 
 /** The cluster that the file is for. */
@@ -62,6 +63,8 @@ function describeGaps(
 ): readonly string[] {
   const namespaces = isSpoke && chosen.secret?.data["namespaces"];
   return [
+    textAt(chosen.settings, "labels", VERSION_LABEL) &&
+      `cluster.labels has a copy of ${VERSION_LABEL}; if a set selects by it, update it with each upgrade of Kubernetes`,
     namespaces &&
       `the cluster Secret limits Argo CD to the namespaces ${namespaces}; to keep that limit, set allow.namespaces`,
     lacksAddress(chosen, discovery) &&
