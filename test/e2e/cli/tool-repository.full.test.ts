@@ -93,7 +93,7 @@ describeReal("a Flux repository without a configuration file", () => {
     expect(stdout.trim().split("\n")).toEqual([
       expect.stringMatching(/^left out: Kustomization flux-system\/edge/),
       expect.stringMatching(/^cannot run: Kustomization flux-system\/future: spec.colour/),
-      "1 of 2 applications can run; 1 cannot run; any declared by stack future are not counted",
+      "1 of 2 applications can run; 1 cannot run; stack future could not be rendered, and may declare more applications",
     ]);
     const withoutHelm = await run(`validate ${FROM_FLUX}`, {
       ...noCluster,

@@ -80,7 +80,7 @@ function summarize(applications: Applications): string {
     [waiting, `${waiting.length} waiting`],
     [notChecked, `${notChecked.length} not checked`],
     [emptySets, `${countText(emptySets.length, "set")} yielded nothing`],
-    [unread, `any declared by ${stacks} are not counted`],
+    [unread, `${stacks} could not be rendered, and may declare more applications`],
   ] as const;
   return [
     `${canRun} of ${countText(total, "application")} can run`,

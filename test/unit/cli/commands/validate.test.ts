@@ -150,7 +150,7 @@ test("counts no wrapper, and separates what cannot run, what waits for it and wh
     "not checked: Kustomization flux-system/mail, because a download failed",
     "waiting: Kustomization flux-system/api, Kustomization flux-system/web, for Kustomization flux-system/db",
     expect.stringMatching(/^cannot run: Kustomization flux-system\/db: not valid YAML/),
-    "1 of 5 applications can run; 1 cannot run; 2 waiting; 1 not checked; any declared by 2 stacks are not counted",
+    "1 of 5 applications can run; 1 cannot run; 2 waiting; 1 not checked; 2 stacks could not be rendered, and may declare more applications",
   ]);
   expect(stderr).toMatch(/^error: db\/a.yaml:/m);
   const { applications } = JSON.parse(
