@@ -37,8 +37,12 @@ const EDITIONS: Readonly<Record<2 | 3 | 4 | typeof EDITION, Edition>> = {
   },
   // The image has newer versions of Helm and kustomize, which render some files differently.
   4: { writes: () => true, inputs: () => false, ref: () => false },
-  // A broken stack or parent holds fewer prunes and removals.
-  5: { writes: () => true, inputs: () => false, ref: () => false },
+  // A broken stack or parent holds fewer prunes and removals. Some YAML is read differently, also in values.
+  5: {
+    writes: () => true,
+    inputs: ({ helm, parent }) => helm.valuesFrom !== undefined || parent?.tool !== undefined,
+    ref: () => false,
+  },
 };
 
 /** Whether an edition since that of the previous agent, even a skipped one, affects the stack. */

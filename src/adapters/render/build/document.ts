@@ -25,7 +25,7 @@ export function* readMappingDocuments(
   const lineCounter = new LineCounter();
   const documents = yield* parseSyntaxTreesInSteps(
     text,
-    { customTags: ["null"], merge: true, lineCounter },
+    { dialect: "go", customTags: ["null"], merge: true, lineCounter },
     lexemesMax,
   );
   return documents.flatMap((document) => {

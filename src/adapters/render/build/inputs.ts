@@ -7,6 +7,7 @@ import { isNonManifestFile } from "../../../core/manifests/files/unread-input.ts
 import { hideSecrets } from "../../../core/manifests/inputs/placeholders.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { finishAsync, type Steps } from "../../../core/manifests/yaml/steps.ts";
+import { toPortableJson } from "../../../core/manifests/yaml/strings.ts";
 import { takeTurn } from "../../clock/system-clock.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import type { Sops } from "../sops/sops.ts";
@@ -83,7 +84,7 @@ export class BuildInputs {
 
   /** Replaces the secret values from the stack's settings with placeholders. */
   withoutSecrets(text: string): string {
-    const escaped = this.#settingsSecrets.map((each) => JSON.stringify(each).slice(1, -1));
+    const escaped = this.#settingsSecrets.map((each) => toPortableJson(each).slice(1, -1));
     return hideSecrets(text, [...this.#settingsSecrets, ...escaped]);
   }
 

@@ -126,6 +126,7 @@ async function prepare(
     args,
     capabilities,
     isOffline: clusterCapabilities === undefined,
+    lacksLookup: context.helm.templateOnly === true,
     pathOf,
     locate,
   };

@@ -46,6 +46,8 @@ export interface ChartBuild {
   readonly capabilities: Capabilities;
   /** Whether `capabilities` are assumed, because there is no cluster. */
   readonly isOffline: boolean;
+  /** Whether `lookup` finds nothing even with a cluster, as in Argo CD. */
+  readonly lacksLookup: boolean;
   /** Turns Helm's name of a template into a path of the repository. */
   readonly pathOf: (template: string) => string;
   /** Finds the `file:line` that an error message of Helm refers to. */
@@ -62,8 +64,8 @@ export class TemplateRun {
   readonly #chart: ChartBuild;
   readonly #release: Release;
   readonly #tools: TemplateTools;
-  /** Whether the chart or a dependency has a word of `CLUSTER_WORDS`. Known once its files are loaded. */
-  #mayReadCluster = false;
+  /** The `CLUSTER_WORDS` in the chart or a dependency. Known once its files are loaded. */
+  #clusterWords: readonly string[] = [];
   /** The APIs that the chart's `crds/` are taken to define. `undefined` until its files are loaded. */
   #ownApis: readonly string[] | undefined;
   /**
@@ -86,10 +88,10 @@ export class TemplateRun {
   async render(): Promise<readonly RenderedFile[]> {
     let output = await this.#runWithSchemaRetry().catch(async (error: unknown) => {
       if (!isChartError(error)) throw error;
-      if (this.#addedApis.length === 0) throw this.#withOfflineAdvice(error);
+      if (this.#addedApis.length === 0) throw this.#withClusterAdvice(error);
       this.#ownApis = [];
       return this.#runWithSchemaRetry().catch((secondError: unknown) => {
-        throw isChartError(secondError) ? this.#withOfflineAdvice(error) : secondError;
+        throw isChartError(secondError) ? this.#withClusterAdvice(error) : secondError;
       });
     });
     if (!this.#mayReadCluster) return output;
@@ -103,6 +105,10 @@ export class TemplateRun {
     const own = selectAskedApis(ownApis, apiUseOf(output));
     const apiUse = { ...apiUseOf(output), own };
     return own.length === 0 ? output : output.map((file) => ({ ...file, apiUse }));
+  }
+
+  get #mayReadCluster(): boolean {
+    return this.#clusterWords.length > 0;
   }
 
   /** The chart's own APIs that the cluster does not serve yet. */
@@ -155,7 +161,7 @@ export class TemplateRun {
 
   async #adapt(packedFiles: Files): Promise<Adaptation> {
     const files = await unpackDependencyArchives(packedFiles);
-    this.#mayReadCluster = CLUSTER_WORDS.some((word) => containsText(files, word));
+    this.#clusterWords = CLUSTER_WORDS.filter((word) => containsText(files, word));
     // These include the files of disabled dependencies.
     const crdFiles = this.#chart.args.includes(CRDS_FLAG) ? selectCrdFiles(files) : [];
     this.#ownApis ??= this.#mayReadCluster ? await findDefinedApis(crdFiles) : [];
@@ -196,11 +202,23 @@ export class TemplateRun {
     return ["--dry-run=server", ...(helm3Minor === undefined ? [] : ["--validate"])];
   }
 
-  /** Adds advice to an error if the chart may need a cluster and there is none. */
-  #withOfflineAdvice(error: RenderError): RenderError {
-    if (!this.#chart.isOffline || !this.#mayReadCluster) return error;
-    const advice =
-      "there is no cluster here: name the APIs that the chart needs with --api-versions, or run lockstep plan if it needs lookup";
+  /** Adds advice to an error if the chart may need something of a cluster that it does not get. */
+  #withClusterAdvice(error: RenderError): RenderError {
+    const { isOffline, lacksLookup } = this.#chart;
+    const [usesLookup, usesApis] = CLUSTER_WORDS.map((word) => this.#clusterWords.includes(word));
+    const remedies = [
+      usesApis && "name the APIs that the chart needs with --api-versions",
+      usesLookup && !lacksLookup && "run lockstep plan if it needs lookup",
+    ].filter(Boolean);
+    const advice = [
+      isOffline && remedies.length > 0 && `there is no cluster here: ${remedies.join(", or ")}`,
+      usesLookup &&
+        lacksLookup &&
+        "as in Argo CD, lookup finds nothing: pass what the chart looks up as a value",
+    ]
+      .filter(Boolean)
+      .join("; ");
+    if (advice === "") return error;
     return new RenderError({ ...error.problem, what: `${error.problem.what} (${advice})` }, error);
   }
 }

@@ -6,6 +6,7 @@ import {
   withoutOptionalPrefix,
 } from "../../../core/manifests/render/settings.ts";
 import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
+import { toPortableJson } from "../../../core/manifests/yaml/strings.ts";
 import { type JsonObject } from "../../../core/model/object/json.ts";
 import { takeTurn } from "../../clock/system-clock.ts";
 import { unpackChart } from "../build/archive.ts";
@@ -41,10 +42,12 @@ export async function addValues(context: Context, settings: HelmSettings): Promi
   const { inputs, buildPath } = context;
   const { valuesFiles, parameters = [], fileParameters = [] } = settings;
   const isOptional = settings.ignoreMissingValuesFiles === true;
+  const search = { ...context, isApplication: settings.templateOnly === true };
+  const key = search.isApplication ? "helm.valueFiles" : "helm.valuesFiles";
   const files: TreeFile[] = [];
   const filesByEntry = new Map<string, TreeFile>();
   for (const [index, reference] of valuesFiles.entries()) {
-    const file = await findFile(context, reference, `helm.valuesFiles[${index}]`, isOptional);
+    const file = await findFile(search, reference, `${key}[${index}]`, isOptional);
     if (file === undefined) continue;
     files.push(file);
     filesByEntry.set(reference, file);
@@ -59,7 +62,7 @@ export async function addValues(context: Context, settings: HelmSettings): Promi
     }
   }
   paths.push("values/inline.yaml");
-  inputs.addText("values/inline.yaml", JSON.stringify(settings.values));
+  inputs.addText("values/inline.yaml", toPortableJson(settings.values));
   const args = [
     ...paths.map((each) => `--values=${each}`),
     ...parameters.map(
@@ -67,7 +70,7 @@ export async function addValues(context: Context, settings: HelmSettings): Promi
     ),
   ];
   for (const [index, { name, path }] of fileParameters.entries()) {
-    const file = await findFile(context, path, `helm.fileParameters[${index}]`, false);
+    const file = await findFile(search, path, `helm.fileParameters[${index}]`, false);
     if (file === undefined) inputs.addText(`values/file-${index}`, "");
     else {
       inputs.add(`values/file-${index}`, file, "decrypt");
@@ -79,7 +82,7 @@ export async function addValues(context: Context, settings: HelmSettings): Promi
 }
 
 async function findFile(
-  { tree, inputs, folder, buildPath }: Context,
+  { tree, inputs, folder, buildPath, isApplication }: Context & { readonly isApplication: boolean },
   entry: string,
   where: string,
   ignoresMissing: boolean,
@@ -92,8 +95,26 @@ async function findFile(
   const archive = isInChart ? inputs.fileAt(buildPath) : undefined;
   if (archive !== undefined) return fileInArchive(archive, path, where, isOptional);
   const baseFolder = reference.startsWith("/") ? "." : folder;
-  if (isOptional && (await tree.find(baseFolder, path, where)) === undefined) return undefined;
-  return tree.getFile(baseFolder, path, where);
+  if ((await tree.find(baseFolder, path, where)) !== undefined) {
+    return tree.getFile(baseFolder, path, where);
+  }
+  if (isOptional) return undefined;
+  const isAtRoot =
+    !posix.normalize(path).startsWith("..") && (await tree.find(".", path, where)) !== undefined;
+  const expected = isAtRoot
+    ? `${quote(`/${posix.normalize(path)}`)}: without the leading /, a path starts at ${folder}`
+    : "a path to something in the repository";
+  const what = `${quote(posix.join(baseFolder, path))} does not exist`;
+  // `validate` shows an error of an Application's folder at that Application's file and line.
+  throw new RenderError(
+    isApplication
+      ? { where: folder, what: `${where}: ${what}`, expected }
+      : { where, what, expected },
+  );
+}
+
+function quote(path: string): string {
+  return JSON.stringify(path.slice(0, 200));
 }
 
 /**
@@ -128,7 +149,7 @@ function mergeFiles(files: readonly TreeFile[]): TreeFile {
   async function read(): Promise<Buffer> {
     const values: JsonObject[] = [];
     for (const file of files) values.push(await readValues(file));
-    return Buffer.from(JSON.stringify(mergeValues(values, [])));
+    return Buffer.from(toPortableJson(mergeValues(values, [])));
   }
   const id = JSON.stringify(files.map((each) => [each.path, each.id]));
   return { path: "helm.valuesFiles", id, read };

@@ -5,6 +5,7 @@
 import { type Document, isAlias, isMap, isScalar, isSeq, type Scalar } from "yaml";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { Steps } from "../../../core/manifests/yaml/steps.ts";
+import { toPortableJson } from "../../../core/manifests/yaml/strings.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -21,11 +22,6 @@ const UNQUOTED_MARK = "\0";
 const MAY_BE_TYPED = /^(?:[-+]?\.?\d[\w.+-]*|[-+]?\.(?:inf|nan)|y|n|yes|no|on|off|true|false)$/i;
 const STRING_TAG = "tag:yaml.org,2002:str";
 const BINARY_TAG = "tag:yaml.org,2002:binary";
-/**
- * The slash is escaped so that an inline configuration cannot be read as a path with folders. Go's
- * YAML parser rejects the other characters or reads them as line breaks.
- */
-const CHARACTERS_TO_ESCAPE = /[/\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/g;
 /** Inline configurations are padded to this length, which is too long for a file name. */
 const INLINE_LENGTH_MIN = 256;
 
@@ -112,8 +108,6 @@ function write(value: Json): string {
   if (typeof value === "string" && withoutUnquotedMark(value) !== value) {
     return withoutUnquotedMark(value);
   }
-  return JSON.stringify(value).replace(
-    CHARACTERS_TO_ESCAPE,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
+  // The slash is escaped so that an inline configuration cannot be read as a path with folders.
+  return toPortableJson(value).replaceAll("/", String.raw`\u002f`);
 }

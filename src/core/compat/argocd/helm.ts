@@ -106,7 +106,8 @@ export function* readHelmValues(
   if (valuesObject !== undefined) return { values: valuesObject };
   const text = valueAt(helm, "values") ?? "";
   if (typeof text !== "string") return {};
-  const documents = yield* parseShortYaml(text);
+  // Argo CD runs Helm 3, which adds no final line break to the text.
+  const documents = yield* parseShortYaml(text, Infinity, { total: 0 }, "go");
   // A repeated key is not an error, because Helm uses the last value.
   const problem = documents
     .flatMap(({ problems }) => problems)

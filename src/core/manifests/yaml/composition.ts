@@ -2,9 +2,11 @@
 // items of a large collection are composed first, a slice at a time. The collection is then
 // composed empty, and filled with them.
 
-import { Composer, type CST, type Document, isCollection, visit, type YAMLError } from "yaml";
+import { Composer, CST, type Document, isCollection, visit, type YAMLError } from "yaml";
 import { isTolerated } from "./dialect.ts";
+import { rereadScalar } from "./line-breaks.ts";
 import { extractQuoted, isLongQuoted } from "./long-scalars.ts";
+import type { YamlDialect } from "./scalars.ts";
 import { type Steps, weightOf } from "./steps.ts";
 
 /** The most syntax errors reported for one document. Later ones often follow from the first. */
@@ -40,13 +42,18 @@ export class SlicingComposer {
   readonly #valueByToken = new WeakMap<CST.Token, string>();
   /** The errors in an emptied collection, by the token that stands for its items. */
   readonly #errorsByPlaceholder = new WeakMap<object, readonly YAMLError[]>();
+  readonly #text: string;
+  readonly #dialect: YamlDialect;
   readonly #options: ComposerOptions;
   readonly #composer: Composer;
   #hasSlices = false;
   /** The stray tokens since the last document or directive. Each costs a stack trace. */
   #strayCount = 0;
 
-  constructor(options: ComposerOptions = {}) {
+  /** @param text The text whose tokens it gets. */
+  constructor(text: string, dialect: YamlDialect, options: ComposerOptions = {}) {
+    this.#text = text;
+    this.#dialect = dialect;
     this.#options = options;
     this.#composer = this.#createComposer();
   }
@@ -75,10 +82,7 @@ export class SlicingComposer {
   /** Returns the number of tokens that are left in the token, and its depth. */
   *#extract(token: CST.Token | null | undefined): Steps<{ size: number; depth: number }> {
     if (token === null || token === undefined) return { size: 0, depth: 0 };
-    if (isLongQuoted(token)) {
-      this.#valueByToken.set(token, yield* extractQuoted(token));
-      this.#hasSlices = true;
-    }
+    if (CST.isScalar(token)) yield* this.#extractScalar(token);
     if (!("items" in token)) {
       return { size: weightOf("source" in token ? token.source.length : 0), depth: 1 };
     }
@@ -100,6 +104,17 @@ export class SlicingComposer {
     }
     if (from > 0) this.#empty(token, slices);
     return { size, depth };
+  }
+
+  *#extractScalar(token: CST.FlowScalar | CST.BlockScalar): Steps<void> {
+    // `extractQuoted` overwrites the source, so it comes last.
+    const reread = rereadScalar(token, this.#text, this.#dialect);
+    const extracted = isLongQuoted(token) ? yield* extractQuoted(token) : undefined;
+    const text = reread ?? extracted;
+    if (text !== undefined) {
+      this.#valueByToken.set(token, text);
+      this.#hasSlices = true;
+    }
   }
 
   #compose(token: Collection, from: number, to: number, offset: number): Slice {

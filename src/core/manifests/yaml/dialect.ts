@@ -21,14 +21,15 @@ export function isTolerated(code: string, message: string): boolean {
 
 const STEP_LENGTH = 64 * 1024;
 
-/** Replaces each lone carriage return with a line feed, as kubectl reads it. */
+/** Replaces each lone carriage return with a line feed, and outside JSON the other line breaks of YAML 1.1. */
 export function* normalizeLineBreaks(text: string): Steps<string> {
-  if (!/\r(?!\n)/.test(text)) return text;
+  const breaks = isJsonStream(text) ? /\r(?!\n)/g : /\r(?!\n)|[\u0085\u2028\u2029]/g;
+  if (text.search(breaks) < 0) return text;
   let normalized = "";
   for (let start = 0; start < text.length; start += STEP_LENGTH) {
     // One more character shows whether a carriage return at the end is alone.
     const part = text.slice(start, start + STEP_LENGTH + 1);
-    normalized += part.replaceAll(/\r(?!\n)/g, "\n").slice(0, STEP_LENGTH);
+    normalized += part.replaceAll(breaks, "\n").slice(0, STEP_LENGTH);
     yield;
   }
   return normalized;
@@ -50,9 +51,15 @@ interface LexerInternals {
   parseQuotedScalar: () => Generator<string, string>;
   parseFlowCollection: () => Generator<string, string>;
   pushIndicators: () => Generator<string, number>;
+  readonly buffer: string;
+  /** In brackets, only a plain scalar sets `allowsEmpty`. */
+  pushToIndex: (end: number, allowsEmpty: boolean) => Generator<string, number>;
 }
 
-/** A lexer that ignores indentation inside quotes and brackets, and reads the dash of `[cat, -]` as a string. */
+/**
+ * A lexer that ignores indentation inside quotes and brackets, and reads the dash of `[cat, -]` and the
+ * colon of `[x:]` as text.
+ */
 function createLexer(): Lexer {
   const lexer = new Lexer();
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- private members have no declared type
@@ -63,6 +70,13 @@ function createLexer(): Lexer {
   }
   const pushIndicators = internals.pushIndicators.bind(lexer);
   internals.pushIndicators = () => skipLoneDash(internals, pushIndicators());
+  const pushToIndex = internals.pushToIndex.bind(lexer);
+  const finalColon = /[ \t]*:(?=[,\]}])/y;
+  internals.pushToIndex = (end, allowsEmpty) => {
+    finalColon.lastIndex = end;
+    const hasColon = allowsEmpty && internals.flowLevel > 0 && finalColon.test(internals.buffer);
+    return pushToIndex(hasColon ? finalColon.lastIndex : end, allowsEmpty);
+  };
   return lexer;
 }
 

@@ -72,7 +72,7 @@ export function* parseFullYaml(
   options: Partial<Options> = {},
 ): Generator<YamlDocument | undefined, void, void> {
   const context = { ...DEFAULTS, count: { total: 0 }, ...options, text, lines: new LineCounter() };
-  const composer = new SlicingComposer();
+  const composer = new SlicingComposer(text, context.dialect);
   const isJson = isJsonStream(text);
   let documentCount = 0;
   function* read(

@@ -39,13 +39,14 @@ export function* parseShortYaml(
   text: string,
   countMax: number = Number.POSITIVE_INFINITY,
   count: LexemeCount = { total: 0 },
+  dialect: YamlDialect = "kubectl",
 ): Steps<readonly YamlDocument[]> {
   // The fast reader takes one document at a time.
   const mayBeFast = text.length <= SHORT_LENGTH_MAX && !text.includes("\n---");
-  const result = mayBeFast ? yield* readCommonSubset(text, 0, "kubectl") : undefined;
+  const result = mayBeFast ? yield* readCommonSubset(text, 0, dialect) : undefined;
   const items =
     result === undefined
-      ? parseFullYaml(text, { lexemesMax: UNINTERRUPTED_LEXEMES_MAX, count })
+      ? parseFullYaml(text, { lexemesMax: UNINTERRUPTED_LEXEMES_MAX, count, dialect })
       : [result.document];
   const documents: YamlDocument[] = [];
   for (const item of items) {
@@ -60,9 +61,10 @@ export function* parseShortYaml(
 export function* listDocumentsInSteps(
   text: string,
   countMax: number = Number.POSITIVE_INFINITY,
+  dialect: YamlDialect = "kubectl",
 ): Steps<readonly YamlDocument[]> {
   const documents: YamlDocument[] = [];
-  for (const document of parseYamlInSteps(text)) {
+  for (const document of parseYamlInSteps(text, dialect)) {
     if (document !== undefined && documents.push(document) === countMax) break;
     if (document === undefined || text.length > UNINTERRUPTED_LENGTH_MAX) yield;
   }

@@ -56,8 +56,11 @@ export function parseScalar(text: string): PlainScalar {
   return /^[-+.0-9]/.test(text) ? numberOrText(text) : { kind: "text", value: text };
 }
 
-/** The program whose reading of YAML applies. */
-export type YamlDialect = "kubectl" | "kustomize";
+/**
+ * The program whose reading of YAML applies. `go` is kubectl's parser alone, as Flux and Helm 3 use it for values.
+ * Only `kubectl` adds a line break to a text that ends without one.
+ */
+export type YamlDialect = "kubectl" | "kustomize" | "go";
 
 /**
  * Parses an unquoted scalar as the dialect's program does. For kustomize, only `true` and `false`
@@ -69,7 +72,7 @@ export function resolveScalar(
   text: string,
   isInBrackets: boolean,
 ): PlainScalar {
-  if (dialect === "kubectl") return parseScalar(text);
+  if (dialect !== "kustomize") return parseScalar(text);
   if (isInBrackets && (text === "" || text.includes(":"))) return { kind: "text", value: text };
   const scalar = parseScalar(text);
   if (scalar.kind === "text") return { kind: "text", value: normalizeTimestamp(text) ?? text };

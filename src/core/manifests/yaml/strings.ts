@@ -12,3 +12,11 @@ export function compactString(text: string): string {
   const copy = String(JSON.parse(JSON.stringify(text)));
   return copy.length > SHARED_LENGTH_MAX ? copy : intern(copy);
 }
+
+/** JSON that Go's YAML parser reads as the same value. Unescaped, it rejects these characters or takes them for line breaks. */
+export function toPortableJson(value: unknown): string {
+  return JSON.stringify(value).replaceAll(
+    /[\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/g,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+}

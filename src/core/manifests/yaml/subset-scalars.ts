@@ -2,6 +2,7 @@
 // so both readers give the same text.
 
 import { CST } from "yaml";
+import { ESCAPE_BEFORE_EMPTY_LINE } from "./line-breaks.ts";
 
 /** Thrown for text that only the full parser can read, or report. */
 export const UNSUPPORTED: Error = new Error("outside the common subset of YAML");
@@ -67,6 +68,7 @@ export function readQuoted(source: string, start: number): ScalarText {
   const content = source.slice(start + 1, end - 1);
   if (!/['\\\n]/.test(content)) return { text: content, end };
   if (content.length > ESCAPED_LENGTH_MAX) throw UNSUPPORTED;
+  if (ESCAPE_BEFORE_EMPTY_LINE.test(content)) throw UNSUPPORTED;
   // A document marker ends even a quoted scalar.
   if (/\n(?:---|\.\.\.)/.test(content)) throw UNSUPPORTED;
   const type = isSingle ? "single-quoted-scalar" : "double-quoted-scalar";
@@ -95,6 +97,8 @@ export function readBlock(source: string, start: number, parentIndent: number): 
     }
     end = endOfLine(source, content) + 1;
   }
+  // The dialect decides how a text ends that has no final line break.
+  if (end > source.length) throw UNSUPPORTED;
   const body = source.slice(bodyStart, end);
   const props = [{ type: "block-scalar-header", offset: 0, indent: 0, source: header } as const];
   const text = resolve({

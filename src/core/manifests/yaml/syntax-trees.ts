@@ -18,6 +18,7 @@ import { SlicingComposer } from "./composition.ts";
 import { forEachNode, UNINTERRUPTED_LEXEMES_MAX } from "./document.ts";
 import { settleListItems } from "./full-parser.ts";
 import { hasTooManyLines, SCALAR_LINES_MAX } from "./long-scalars.ts";
+import type { YamlDialect } from "./scalars.ts";
 import { finish, Pace, type Steps, weightOf } from "./steps.ts";
 
 const DEPTH_MAX = 256;
@@ -28,7 +29,7 @@ const ALIASED_VALUES_MAX = 100_000;
 /** The code of the error that marks a document as unsafe to convert. */
 export const BEYOND_LIMITS = "RESOURCE_EXHAUSTION";
 
-type Options = DocumentOptions & ParseOptions & SchemaOptions;
+type Options = DocumentOptions & ParseOptions & SchemaOptions & { readonly dialect?: YamlDialect };
 
 /**
  * Like `parseAllDocuments` of the `yaml` package, but limits nesting and aliases. The package's
@@ -62,12 +63,12 @@ interface SyntaxTrees {
 /** For a caller that has its own limit on aliases. */
 export function* parseSyntaxTreesWithoutAliasLimit(
   text: string,
-  options: Options,
+  { dialect = "kubectl", ...options }: Options,
   lexemesMax: number = Number.POSITIVE_INFINITY,
 ): Steps<SyntaxTrees> {
   const parser = new Parser(options.lineCounter?.addNewLine);
   options.lineCounter?.addNewLine(0);
-  const composer = new SlicingComposer({ resolveKnownTags: true, ...options });
+  const composer = new SlicingComposer(text, dialect, { resolveKnownTags: true, ...options });
   const documents: Document[] = [];
   function* compose(tokens: Iterable<CST.Token>): Steps<void> {
     for (const token of tokens) {

@@ -58,7 +58,7 @@ test("parameters override the values, and missing values files may be ignored", 
     objectsPrinting({ a: 1, b: 2, c: ["3"], d: "x,y", greeting: "hello" }),
   );
   expect((await renderOnce(files, { config: { helm } })).errors).toEqual([
-    'helm.valuesFiles[0]: "missing.yaml" does not exist',
+    'helm.valuesFiles[0]: "app/missing.yaml" does not exist',
   ]);
 });
 

@@ -23,6 +23,21 @@ function chartPrinting(expression: string): Files {
 describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
   const variables = { PATH: pathWith(helm) };
 
+  test("rare characters in values reach the chart, and come back from toYaml", async () => {
+    const values = { sent: "x\u0085y\u007Fz", back: { x: "x\u2028y", z: "x\u2029y\nz" } };
+    const template = `apiVersion: v1
+kind: ConfigMap
+metadata: { name: a }
+data:
+  sent: {{ b64enc .Values.sent }}
+{{ toYaml (dict "binaryData" .Values.back) }}`;
+    const files = { ...BASE_CHART, "app/templates/map.yaml": template };
+    const result = await renderOnce(files, { variables, config: { helm: { values } } });
+    expect(result.files.map((each) => parseFile(each).value.manifests[0].body)).toMatchObject([
+      { data: { sent: Buffer.from(values.sent).toString("base64") }, binaryData: values.back },
+    ]);
+  });
+
   test("renders the same objects as helm template", async () => {
     const dependencies = [
       { name: "shared", version: "^1.0.0", repository: "file://../shared", alias: "common" },
@@ -187,7 +202,7 @@ test("does not render a file:// dependency a second time on its own", async () =
 
 test.each([
   ["../../values.yaml", 'helm.valuesFiles[0]: "../../values.yaml" leaves the repository'],
-  ["prod.yaml", 'helm.valuesFiles[0]: "prod.yaml" does not exist'],
+  ["prod.yaml", 'helm.valuesFiles[0]: "app/prod.yaml" does not exist'],
   ["broken.yaml", "app/broken.yaml: helm failed"],
 ])("rejects the values file %s", async (file, error) => {
   const { errors } = await renderOnce(
@@ -239,3 +254,28 @@ test("refuses a reference to a vault in a file of helm-secrets, and warns of one
     { where: "helm.values" },
   ]);
 });
+
+test("an Application's missing values file is named by its path and Argo CD's key", async () => {
+  const helm = { templateOnly: true, valuesFiles: ["env/prod.yaml"] };
+  const stack = await openRenderStack({ config: { helm } });
+  const { problems } = await stack.render({ ...BASE_CHART, "env/prod.yaml": "a: 1" });
+  expect(problems).toEqual([
+    {
+      where: "app",
+      what: 'helm.valueFiles[0]: "app/env/prod.yaml" does not exist',
+      expected: '"/env/prod.yaml": without the leading /, a path starts at app',
+    },
+  ]);
+});
+
+test.each([
+  [true, "as in Argo CD, lookup finds nothing: pass what the chart looks up as a value"],
+  [false, "there is no cluster here: run lockstep plan if it needs lookup"],
+])(
+  "with templateOnly: %s, a chart that needs a lookup gets the advice %j",
+  async (templateOnly, advice) => {
+    const files = chartPrinting('required "no Secret" (lookup "v1" "Secret" "a" "b").data');
+    const { errors } = await renderOnce(files, { config: { helm: { templateOnly } } });
+    expect(errors).toEqual([expect.stringContaining(`(${advice})`)]);
+  },
+);

@@ -1,7 +1,16 @@
 import { describe, expect, test } from "vitest";
 import { EDITION } from "../../../../src/core/plan/inventory/stored-upgrade.ts";
+import { CHART_RENDERER } from "../../../support/agent/chart-renderer.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import {
+  dataObject,
+  FLUX_PARENT,
+  FLUX_SOURCES,
+  helmRelease,
+} from "../../../support/agent/flux-inputs.ts";
+import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import {
   heldIn,
   start,
@@ -88,6 +97,21 @@ describe("a plain top-level stack", () => {
     expect(agent.cluster.objects.get(keyFrom("ConfigMap/shop/a")).data).toEqual(added.data);
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, drift: [] });
   });
+});
+
+test("Helm values that are now read without a final line break wait for the stack's next change", async () => {
+  const manager = runFakeManager();
+  manager.hooks.renderers = [CHART_RENDERER, ...PLAIN_RENDERERS];
+  // The earlier rules read the second text as the first.
+  manager.cluster.put(dataObject("Secret", "db", { "values.yaml": "x: |\n  pw\n" }));
+  const release = helmRelease("db", { valuesFrom: [{ kind: "Secret", name: "db" }] });
+  const agent = await runParent({ ...FLUX_SOURCES, [A]: release }, FLUX_PARENT, manager);
+  const before = valuesOf(agent, "db");
+  await stopEarlierVersion(agent, EDITION - 1);
+  manager.cluster.put(dataObject("Secret", "db", { "values.yaml": "x: |\n  pw" }));
+  expect(await start(agent)).toEqual([]);
+  expect(heldIn(agent, "shop-db-helm")).toEqual(["ConfigMap/shop/db"]);
+  expect(valuesOf(agent, "db")).toEqual(before);
 });
 
 describe("what the earlier rules refused, and the new ones accept, waits for the next change", () => {

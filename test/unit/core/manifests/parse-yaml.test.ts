@@ -1,5 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { parseYaml } from "../../../../src/core/manifests/yaml/parser.ts";
+import { readHelmValues } from "../../../../src/core/compat/argocd/helm.ts";
+import { parseValuesInSteps } from "../../../../src/core/manifests/inputs/values/merge.ts";
+import { listDocumentsInSteps, parseYaml } from "../../../../src/core/manifests/yaml/parser.ts";
+import { finish } from "../../../../src/core/manifests/yaml/steps.ts";
 
 /**
  * Formats each document as JSON or as `<line>:<column> <error>`. Documents are joined by `|`,
@@ -173,4 +176,46 @@ describe("parseYaml, positions", () => {
     const position = [...parseYaml(text)][index]?.positionOf(steps);
     expect(`${String(position?.line)}:${String(position?.column)}`).toBe(expected);
   });
+});
+
+// Each result is that of `fromYaml` in Helm 4.2.
+describe("forms that Go's parser reads in its own way", () => {
+  test.each([
+    ['a: "x\\\n\n  y"\n', "x\ny"],
+    ['a: "x \\\r\n\r\n \r\n  y"\r\n', "x \n\ny"],
+    ['a: "x\\\\\n\n  y"\n', "x\\\ny"],
+    ["a: [x:, z :]\n", ["x:", "z :"]],
+    ["a: {k: x:}\n", { k: "x:" }],
+    ['a: [x: , "z":]\n', [{ x: null }, { z: null }]],
+    ["a: |2\n     \n", "   \n"],
+    ["a: >2-\n     \n    \n", "   \n  "],
+    ["a: |2\n   x\n   \n", " x\n \n"],
+    ["a: 'x\u2028    y'\n", "x\u2028y"],
+    ["a: x\u2029  y\n", "x\u2029y"],
+    ['a: "x\u0085y"\n', "x y"],
+    ["a: |\n  x\n\u2028  y\u2028", "x\n\u2028y\u2028"],
+    ["a: |\n  x\u0085  y\n", "x\ny\n"],
+  ])("%j", (text, a) => {
+    expect(parseAndFormat(text)).toBe(JSON.stringify({ a }));
+  });
+
+  test("JSON keeps the characters that are line breaks only in YAML", () => {
+    const text = JSON.stringify({ a: "x\u0085 \u2028 y" });
+    expect(parseAndFormat(text)).toBe(text);
+  });
+
+  test.each([
+    ["a: |\n  pw", "pw", "pw\n"],
+    ["a: >+\n  p\n  w", "p w", "p w\n"],
+    ["a: |\n  pw\n  ", "pw\n", "pw\n"],
+    ["a: |\n  pw\n# end", "pw\n", "pw\n"],
+  ])(
+    "%j is %j for Flux's files and either tool's values, and %j for kubectl",
+    (text, forTool, forKubectl) => {
+      expect(finish(listDocumentsInSteps(text, 1, "kustomize"))[0]?.value).toEqual({ a: forTool });
+      expect(finish(parseValuesInSteps(text))).toEqual({ a: forTool });
+      expect(finish(readHelmValues({ values: text })).values).toEqual({ a: forTool });
+      expect(parseAndFormat(text)).toBe(JSON.stringify({ a: forKubectl }));
+    },
+  );
 });

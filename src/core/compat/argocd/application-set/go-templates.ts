@@ -2,6 +2,7 @@
 // Argo CD. It accepts no custom functions or template options, so this file rewrites the templates
 // to emulate Argo CD's own functions (`normalize`, `slugify`) and the `missingkey` option.
 
+import { toPortableJson } from "../../../manifests/yaml/strings.ts";
 import { type Json, parseJson, textsAt, valueAt } from "../../../model/object/json.ts";
 import { GeneratorError, type Parameters } from "./parameters.ts";
 
@@ -101,7 +102,7 @@ export class TemplateChart {
       return [textIndex, parametersIndex];
     });
     const data = JSON.stringify({ requests: pairs, parameters: [...parameterIndexes.keys()] });
-    this.files.set("values.json", JSON.stringify({ data }));
+    this.files.set("values.json", toPortableJson({ data }));
     this.files.set("chart/templates/_helpers", [...this.#helpers].join(""));
   }
 

@@ -36,6 +36,7 @@ export function* parseEditableText(
   const lines = new LineCounter();
   // Aliases need no limit here, because the conversion limits them in each document.
   const { documents: trees } = yield* parseSyntaxTreesWithoutAliasLimit(text, {
+    dialect,
     merge: false,
     resolveKnownTags: false,
     keepSourceTokens: true,

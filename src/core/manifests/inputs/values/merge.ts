@@ -91,7 +91,7 @@ export function mergeValues(
  * that document is empty or a valid mapping.
  */
 export function* parseValuesInSteps(text: string): Steps<JsonObject | undefined> {
-  const [document] = yield* listDocumentsInSteps(text, 1);
+  const [document] = yield* listDocumentsInSteps(text, 1, "go");
   return valuesOf(document);
 }
 
