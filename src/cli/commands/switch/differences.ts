@@ -226,6 +226,14 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
       application.kind === "HelmRelease" && hasWarning(application, "RollbackHook"),
   },
   {
+    code: "OldHooksPruned",
+    what: "What a hook left behind is pruned with the hook or its HelmRelease",
+    before: "Flux leaves it, unless the hook has a delete policy",
+    instead: "save what you need, such as a Job's log, before you remove it",
+    applies: ({ kind, config, manifests }) =>
+      kind === "HelmRelease" && deletes(config) && manifests.some(({ hook }) => hook !== undefined),
+  },
+  {
     code: "UpgradeNotRetried",
     what: "An upgrade that was rolled back is not tried again",
     before: "Flux tries it `upgrade.remediation.retries` more times",

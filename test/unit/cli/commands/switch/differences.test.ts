@@ -77,6 +77,10 @@ const WITHOUT_KEY: Readonly<Record<string, App>> = {
     kind: "HelmRelease",
     objects: [configMap("web"), podOwner("Job", "undo", annotated("helm.sh/hook", "pre-rollback"))],
   },
+  OldHooksPruned: {
+    kind: "HelmRelease",
+    objects: [podOwner("Job", "migrate", annotated("helm.sh/hook", "pre-install,pre-upgrade"))],
+  },
   UpgradeNotRetried: { kind: "HelmRelease", spec: { upgrade: { remediation: { retries: 2 } } } },
   HooksNeedChange: {
     kind: "Application",
