@@ -40,7 +40,7 @@ const DEFAULTS =
 /** Values by their dotted path. */
 export type Fields = Readonly<Record<string, string>>;
 
-export interface ObjectState {
+interface ObjectState {
   readonly uid: string;
   readonly fields: Fields;
   /** The uids of a workload's ready pods. */
