@@ -20,6 +20,8 @@ export interface ChangeQuery {
   readonly paths: Footprint;
   /** Set if a render shows all that a commit changes. */
   readonly comparer: Pick<Comparer, "compareCommits"> | undefined;
+  /** For a child: the comparer of its parent, which renders its declaration. */
+  readonly parentComparer: Pick<Comparer, "compareCommits"> | undefined;
 }
 
 export interface FoundCommits {
@@ -68,6 +70,8 @@ export async function searchChanges(
     // A file may declare several children, so it counts only if no file of this one has changed.
     if (own.length === 0) {
       found = { commits: declaring.length > 0 ? declaring : newest, isIncomplete: false };
+      const forChild = await dropSiblings(declaring, config.name, query, signal);
+      if (forChild.length > 0) found = { ...found, commits: forChild };
       return;
     }
     found = { commits: own, isIncomplete: declaring.some((each) => !own.includes(each)) };
@@ -91,4 +95,23 @@ async function dropIneffective(
     count += 1;
   }
   return commits.slice(count);
+}
+
+/** Of the commits to a file that declares several children, drops the newest that concern only the others. */
+async function dropSiblings(
+  commits: readonly HistoryCommit[],
+  child: string,
+  { base, parentComparer }: ChangeQuery,
+  signal: AbortSignal,
+): Promise<readonly HistoryCommit[]> {
+  const kept: HistoryCommit[] = [];
+  for (const [index, commit] of commits.entries()) {
+    const isCompared = commits.length > 1 && index < RENDERS_MAX && !signal.aborted;
+    const before = commits[index + 1]?.id ?? base;
+    const changed = isCompared
+      ? await parentComparer?.compareCommits(before, commit.id, { onlyChildren: [child] })
+      : undefined;
+    if (typeof changed !== "object" || changed.has(child)) kept.push(commit);
+  }
+  return kept;
 }

@@ -162,6 +162,7 @@ export class NamedChanges {
       isChanged,
       paths: isChanged ? [...this.#listOwnPaths(checkout), ...hiddenPaths] : hiddenPaths,
       comparer: checkout && !declaresChildren(setup.config) ? source.pins.comparer : undefined,
+      parentComparer: registry.get(setup.config.parent?.name ?? "")?.source.pins.comparer,
     });
   }
 

@@ -9,6 +9,7 @@ import { nameAction } from "../../../../src/core/report/documents/actions.ts";
 import { approveCommand } from "../../../../src/core/report/messages/incidents.ts";
 import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
 import { child } from "../../../support/agent/child-removal.ts";
+import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { requestRollback } from "../../../support/agent/pins.ts";
 import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
@@ -81,6 +82,25 @@ test("the history lists every commit of one rollout, but no later one that rende
   expect(text).toMatch(new RegExp(`${shortCommit(second)} +someone +Configure`));
   expect(text).toContain(`with ${shortCommit(first)} Upgrade (someone)`);
   expect(text).not.toContain("Explain");
+});
+
+function declare(versions: Record<string, string>) {
+  const documents = Object.entries(versions).map(([name, version]) =>
+    stackDocument(name, { source: { path: name }, commonMetadata: { labels: { version } } }),
+  );
+  return {
+    "clusters/prod/web.yaml": documents.join("\n---\n"),
+    "clusters/prod/other.yaml": null,
+  };
+}
+
+test("of the commits to a file that declares two children, each history lists only its own", async () => {
+  const agent = await run();
+  await agent.deploy(declare({ web: "1", other: "1" }));
+  agent.commit(declare({ web: "1", other: "2" }), "For other");
+  const commit = agent.commit(declare({ web: "2", other: "2" }), "For web");
+  await agent.deploy(declare({ web: "2", other: "3" }));
+  expect(agent.records()[0]?.change).toEqual({ commit, subject: "For web", author: "someone" });
 });
 
 test("a rollback names both changes, and accepts the commit that the history shows", async () => {
