@@ -17,6 +17,7 @@ import {
 } from "../../core/release/judgement/stalls.ts";
 import { blameForTarget } from "../../core/release/response/dependents.ts";
 import {
+  contentOf,
   findHistoryObstacle,
   findPresentObstacle,
   type RollbackFacts,
@@ -78,7 +79,10 @@ export class FailureResponder {
   get status(): Pick<StackStatus, "onFailure" | "revertPullRequest"> {
     const { failure } = this.#storedFailure;
     const { pullRequest, noPullRequest } = this.#describeRevert(failure);
-    const obstacle = this.#knownObstacle ?? failure?.noRollback;
+    // The failure stays stored until a fix has rolled out, but its obstacle is not the fix's.
+    const [newest] = this.#deps.rollouts.records;
+    const isCurrent = newest !== undefined && contentOf(newest) === failure?.content;
+    const obstacle = this.#knownObstacle ?? (isCurrent ? failure.noRollback : undefined);
     const noRollback = this.#isRollbackOnButInactive ? obstacle : undefined;
     const willAct =
       this.#knownObstacle === undefined || this.#deps.setup.config.onFailure?.pullRequest === true;

@@ -74,6 +74,15 @@ test("a hook with a new image stops it and is named, also after a commit that re
   }
 });
 
+test("the reason against a rollback is not shown while the fix rolls out", async () => {
+  const agent = await start(certificates());
+  await agent.deploy(release("bad", certificates("1.1.0")));
+  // Nothing completes the fix's hook.
+  await agent.push(release("2", certificates("1.2.0")));
+  expect(agent.stackOf("web")?.rollouts.records[0]?.outcome).toBe("in-progress");
+  expect(agent.statusOf("web")?.onFailure?.noRollback).toBeUndefined();
+});
+
 test.each([
   { tag: "1.0.0", value: "1" },
   { tag: "1.1.0", value: "2" },
