@@ -102,7 +102,7 @@ export function findBlame(facts: Incident): Answer {
     if (answer !== undefined) return answer;
   }
   if (suspect === undefined) {
-    const evidence = "no commit changed it or what it reads shortly before";
+    const evidence = "no recent commit has changed it or its configuration";
     return { blame: "unknown", evidence: withRelease(evidence, incident) };
   }
   const rest = describeRelease(incident) ?? "no other change or outage was found";
@@ -239,7 +239,7 @@ function neighbourFailed(incident: Incident): Answer | undefined {
       stillMatters(each, incident),
   );
   if (found === undefined) return undefined;
-  const evidence = `${found.id} began to fail with it, though the commit did not change that`;
+  const evidence = `${found.id}, which the commit did not change, began to fail at about the same time`;
   return withRecovery({ blame: "unknown", evidence: withRelease(evidence, incident) }, found);
 }
 

@@ -322,7 +322,7 @@ export function describeFault(fault: WatchedFault): FaultStatus {
   const { dueAt: _, excusedMs: __, firstExit: ___, recoveredAt, rollout: ____, ...shown } = fault;
   if (recoveredAt === undefined) return shown;
   // The advice points to `object`, or else to the workload itself.
-  const { evidence, object: _____, ...rest } = shown;
-  const recovery = `; that has recovered, and it is judged again if it still fails`;
+  const { evidence, object, ...rest } = shown;
+  const recovery = `. Now that ${object} has recovered, Lockstep waits to see whether the failure lasts`;
   return { ...rest, evidence: evidence + recovery };
 }
