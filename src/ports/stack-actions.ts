@@ -13,6 +13,8 @@ export interface ActionRequest {
   readonly object?: string | undefined;
   readonly for?: string | undefined;
   readonly end?: boolean | undefined;
+  /** Whether a sync also deletes what a manual Application no longer has. */
+  readonly prune?: boolean | undefined;
   /** Set for the page of a form, which must change nothing. */
   readonly isPreview: boolean;
   /** Set for the form of a resume, if its user may get the stack. The verb `resume` alone shows no object. */

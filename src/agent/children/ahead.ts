@@ -29,6 +29,8 @@ interface Given {
   readonly declarations: Declarations | undefined;
   /** Whether a child that the tip does not declare may go. A window would have to hold that. */
   readonly mayRemove: boolean;
+  /** Whether all windows are those of an Application's project. They hold only the parent's declarations. */
+  readonly hasOnlySyncWindows: boolean;
   rolloutsOf(child: string): readonly RolloutRecord[];
 }
 
@@ -45,7 +47,7 @@ export class AheadTracker {
     const { childrenAhead: text = "", revision } = (await state.read()).content;
     const { active, target, tipDeclarations } = source;
     if (target.kind === "superseded") return this.#last?.ahead;
-    if (target.kind === "tip" || (text === "" && !letsChildrenGo(target))) {
+    if (target.kind === "tip" || (text === "" && !letsChildrenGo(target, given))) {
       this.#last = undefined;
       // Until the tip is recorded, a restart would return to the earlier revision.
       if (text !== "" && revision === target.commit) {
@@ -54,7 +56,13 @@ export class AheadTracker {
       return undefined;
     }
     const rollback = source.pins.requestedRollback;
-    const key = [active, tipDeclarations, target.tip.state, rollback && rollbackKeyOf(rollback)];
+    const key = [
+      active,
+      source.held.declarations,
+      tipDeclarations,
+      target.tip.state,
+      rollback && rollbackKeyOf(rollback),
+    ];
     if (haveSameItems(this.#last?.key ?? [], [...key, text])) return this.#last?.ahead;
     const ahead = await findAhead(source, given, parseChildrenAhead(text));
     const childrenAhead = ahead ? JSON.stringify({ ...ahead, declarations: undefined }) : text;
@@ -64,8 +72,13 @@ export class AheadTracker {
   }
 }
 
-/** A window with a valid tip, and an upgrade of the agent, hold the children together with their parent. */
-function letsChildrenGo(target: Target<unknown>): boolean {
+function isInOwnWindow(target: Target<unknown>, { hasOnlySyncWindows }: Given): boolean {
+  return hasOnlySyncWindows && target.kind === "pinned" && target.cause === "window";
+}
+
+/** Lockstep's own window with a valid tip, and an upgrade of the agent, hold the children together with their parent. */
+function letsChildrenGo(target: Target<unknown>, given: Given): boolean {
+  if (isInOwnWindow(target, given)) return true;
   const cause = target.kind === "pinned" ? target.cause : undefined;
   return cause === "rollback" || (target.tip.state === "invalid" && cause !== "upgrade");
 }
@@ -105,6 +118,8 @@ async function findNewest(
   isNewRollback: boolean,
 ): Promise<{ readonly newest: Declarations | undefined; readonly unread: string[] }> {
   const { target, tipDeclarations } = source;
+  const kept = findKept(source, given);
+  if (kept !== undefined) return { newest: kept, unread: [] };
   if (target.tip.state === "valid" && (given.mayRemove || isNewRollback)) {
     return { newest: tipDeclarations, unread: [] };
   }
@@ -113,6 +128,11 @@ async function findNewest(
   const newest = overlayDeclarations(earlier, tipDeclarations);
   const names = new Set(newest?.children.map(({ name }) => name));
   return { newest, unread: stored?.newer.filter((name) => !names.has(name)) ?? [] };
+}
+
+/** The declarations that a setting of Flux or Argo CD keeps from following the tip. */
+function findKept({ active, held, target }: SourceTracker, given: Given): Declarations | undefined {
+  return held.declarations ?? (isInOwnWindow(target, given) ? active?.declarations : undefined);
 }
 
 /** The parent's newest stored revision. At the start of a rollback, that is the one which it undoes. */

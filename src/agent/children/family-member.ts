@@ -1,3 +1,4 @@
+import { prunesByItself } from "../../core/config/children/holds.ts";
 import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
 import { isForeignEnvironment } from "../../core/config/environments/settings.ts";
 import { parseHookState } from "../../core/manifests/hooks/state.ts";
@@ -217,14 +218,15 @@ export class FamilyMember {
 
   /** Records that pruning is off, so that a move cannot turn it on unnoticed. */
   async #recordPruneSetting({ orphans, revision }: Plan): Promise<void> {
-    const { parent, prune } = this.#deps.setup.config;
+    const { parent } = this.#deps.setup.config;
+    const prunes = prunesByItself(this.#deps.setup.config);
     const { state, source } = this.#deps.stack;
     if (parent === undefined || (parent.isRemoved ?? parent.invalid) !== undefined) return;
-    if (prune.isEnabled && this.#movedFrom !== undefined) {
+    if (prunes && this.#movedFrom !== undefined) {
       const mayPrune = orphans.some(({ action }) => action !== "keep");
       if (mayPrune || revision !== source.tip || !this.#deps.stack.ownStatus.inSync) return;
     }
-    const pruneOffUnder = prune.isEnabled ? undefined : parent.name;
+    const pruneOffUnder = prunes ? undefined : parent.name;
     if (state.current?.content.pruneOffUnder === pruneOffUnder) return;
     await state.write(() => ({ pruneOffUnder }));
   }

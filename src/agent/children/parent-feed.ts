@@ -211,7 +211,7 @@ export class ParentFeed {
     const untouched = isNew ? findUntouched(this.#name, changes, this.#family) : undefined;
     const record = nextRecord(previous, {
       target,
-      declarations: active?.declarations,
+      declarations: parent.source.held.declarations ?? active?.declarations,
       environments: parent.environments?.publish(previous.declarations),
       staysAt: untouched ?? previous.staysAt,
       ahead,
@@ -232,10 +232,11 @@ export class ParentFeed {
   }
 
   get #given(): Parameters<AheadTracker["update"]>[1] {
-    const { windows = [] } = this.#family.tree().byName.get(this.#name) ?? {};
+    const { parent, windows = [] } = this.#family.tree().byName.get(this.#name) ?? {};
     return {
       declarations: this.#record.declarations,
       mayRemove: windows.length === 0,
+      hasOnlySyncWindows: parent?.tool !== undefined && !windows.some((each) => each.inheritedFrom),
       rolloutsOf: (name) =>
         parseRollouts(readStoredState(this.#family.stateConfigMapOf(name) ?? {}).rollouts),
     };

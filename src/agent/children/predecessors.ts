@@ -1,4 +1,5 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { prunesByItself } from "../../core/config/children/holds.ts";
 import type { StateOwners } from "../../core/config/children/names.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
@@ -46,7 +47,7 @@ export function explainKeptByRename(removed: StackConfig, lookup: StackLookup): 
     .byRoot.get(rootNameOf(removed))
     ?.find(
       (each) =>
-        (!each.prune.isEnabled || pruneOffUnder !== undefined) &&
+        (!prunesByItself(each) || pruneOffUnder !== undefined) &&
         isRenameOf(each, { name: removed.name, state }, lookup),
     );
   return (

@@ -86,25 +86,29 @@ async function findUnchangedSince(stack: Reconciler, prefix: string): Promise<st
 }
 
 /**
- * Records that a stack with `apply.manual` may apply its tip once. Nothing is recorded for a
+ * Records that a stack that needs an approval may apply its tip once. Nothing is recorded for a
  * suspended stack, because the request would take effect when the stack is resumed.
  * @param plannedTip The commit whose plan the user has seen.
- * @param contents The `contentKey` of each stack in that plan.
+ * @param options `contents` is the `contentKey` of each stack in that plan.
  * @returns the commit that is now approved, if any.
  * @throws {ClusterError}
  */
 export async function requestSync(
-  { setup, source, state }: Reconciler,
+  { source, state }: Reconciler,
   plannedTip?: string,
-  contents?: readonly string[],
+  {
+    contents,
+    prune,
+  }: { readonly contents?: readonly string[]; readonly prune?: boolean | undefined } = {},
 ): Promise<string | undefined> {
-  if (setup.config.apply.manual !== true) return undefined;
-  if (plannedTip === undefined) await source.fetch();
   await state.read();
+  if (!state.needsApproval) return undefined;
+  if (plannedTip === undefined) await source.fetch();
   if (source.tip === "" || state.suspension !== undefined) return undefined;
   const requestedSync = plannedTip ?? source.tip;
   await state.request(() => ({
     requestedSync,
+    requestedPrune: prune === true ? requestedSync : undefined,
     approvedContent: contents?.slice(0, APPROVED_STACKS_MAX),
   }));
   return requestedSync;

@@ -1,4 +1,7 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { isApprovedAlone } from "../../core/config/children/holds.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
+import { NO_SYNC_REQUEST } from "../../core/plan/inventory/sync-request.ts";
 import type { ObjectPlan, Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
@@ -30,7 +33,7 @@ interface Deps {
   >;
   readonly source: Pick<
     SourceTracker,
-    "active" | "contentKey" | "fetch" | "isNewest" | "pins" | "tip"
+    "contentKey" | "fetch" | "held" | "isNewest" | "pins" | "tip"
   >;
   readonly recorder: Pick<Recorder, "flush">;
 }
@@ -73,6 +76,7 @@ export class ManualSync {
    */
   async onPassEnded({ planned, isSettled }: Progress): Promise<boolean> {
     const { currentStatus, recorder, registry, setup, state } = this.#deps;
+    await this.#deps.source.held.onPassEnded(isObserved(setup.config, currentStatus()));
     if (await this.#approveTakeOver(planned)) return true;
     const commit = state.current?.content.requestedSync;
     const isChanged = commit !== undefined && (await this.#reviewContent(commit));
@@ -89,18 +93,15 @@ export class ManualSync {
     this.#quietEndsAtMs = undefined;
     // Store the status first, because `lockstep sync` prints it as soon as the request is removed.
     await recorder.flush();
-    return state.write(({ requestedSync }) =>
-      requestedSync === commit ? { requestedSync: undefined, approvedContent: undefined } : {},
-    );
+    return state.write(({ requestedSync }) => (requestedSync === commit ? NO_SYNC_REQUEST : {}));
   }
 
   /** A manual Application that Argo CD has synced only gets Lockstep's marks, which needs no approval. */
   async #approveTakeOver({ plan, snapshot }: Progress["planned"]): Promise<boolean> {
     const { setup, source, state } = this.#deps;
-    const { defaults, isManualInTool } = setup.config.parent ?? {};
-    if (!isManualInTool || defaults?.apply.manual === true || !state.awaitsSync) return false;
+    if (!isApprovedAlone(setup.config) || !state.awaitsSync) return false;
     if (state.suspension !== undefined || !source.isNewest(plan.revision)) return false;
-    if (!onlyAddsMarks(plan, snapshot) || source.active?.declarations?.children[0]) return false;
+    if (!onlyAddsMarks(plan, snapshot) || source.held.changes.length > 0) return false;
     const approvedContent = [source.contentKey ?? ""];
     return state.write(({ requestedSync }) =>
       requestedSync === undefined ? { requestedSync: plan.revision, approvedContent } : {},
@@ -167,6 +168,11 @@ export class ManualSync {
     if (pins.requestedRollback !== undefined) return false;
     return (await pins.unchanged.readRecent(tip)).slice(1).some(({ id }) => id === commit);
   }
+}
+
+/** A suspension in Git also sets the mode `observe`, but then the tool applies nothing either. */
+function isObserved({ parent }: StackConfig, { otherAgent }: StackStatus): boolean {
+  return otherAgent !== undefined || parent?.modeMax === "observe";
 }
 
 function onlyAddsMarks({ objects }: Plan, { members, rules }: Snapshot): boolean {

@@ -328,7 +328,9 @@ export class StatusTracker {
   /** Whether nothing newer than this revision may be waiting, and no object had a slow request. */
   #isUpToDate(revision: string): boolean {
     const { planning, source } = this.#deps;
-    return source.isNewest(revision) && !planning.hasSlowObjects;
+    return (
+      source.isNewest(revision) && source.held.changes.length === 0 && !planning.hasSlowObjects
+    );
   }
 
   /** Adds the other reasons to be out of sync: unmet health checks, hot-fixes, manual repairs. */
@@ -339,7 +341,12 @@ export class StatusTracker {
       {
         ...describeStalls(summarized, rollouts.records, declaresChildren(setup.config)),
         ...(checks.length > 0 && { checks }),
-        ...withApproval(summarized, setup.config, () => source.contentKey ?? ""),
+        ...withApproval(
+          summarized,
+          setup.config,
+          source.held.changes.length,
+          () => source.contentKey ?? "",
+        ),
         ...(healthChecks.unmet.length > 0 && { healthChecks: healthChecks.unmet }),
       },
       hotfixes.status,
@@ -389,8 +396,10 @@ export class StatusTracker {
    * preview, which shows what the sync would do.
    */
   #suspension(isPreview: boolean): StackStatus["suspended"] {
-    const { setup, state } = this.#deps;
-    const awaitsManualSync = state.awaitsSync && !isPreview;
+    const { planning, setup, state } = this.#deps;
+    const isObserving = setup.config.mode === "observe" || planning.otherAgent.status !== undefined;
+    const isShown = setup.config.apply.manual === true || !isObserving;
+    const awaitsManualSync = state.awaitsSync && isShown && !isPreview;
     return state.suspension ?? (awaitsManualSync ? manualSuspension(setup.config) : undefined);
   }
 

@@ -8,6 +8,7 @@ import {
   parseChildrenAhead,
 } from "../../core/plan/inventory/children-ahead.ts";
 import { parseRollback, type StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import { NO_SYNC_REQUEST } from "../../core/plan/inventory/sync-request.ts";
 import type { ActivationFacts, PinForChildren, WindowDecision } from "../../core/target/facts.ts";
 import { inheritRollback } from "../../core/target/inheritance.ts";
 import type { TargetNeed } from "../../core/target/target.ts";
@@ -237,7 +238,7 @@ export class Pins {
     const isWritten = await this.#deps.state.write(({ keptRollbacks = [], ...latestState }) => {
       if (!isSameRollback(parseRollback(latestState.rollback), rollback)) return {};
       // A sync that was still running must not deploy the undone change again after a resume.
-      const endedSync = !rollback.seen && { requestedSync: undefined, approvedContent: undefined };
+      const endedSync = !rollback.seen && NO_SYNC_REQUEST;
       if (updatedRollback) return { ...endedSync, rollback: JSON.stringify(updatedRollback) };
       const kept = [...keptRollbacks, rollback.since].filter(this.#deps.isKeptByChild);
       return { rollback: "", keptRollbacks: kept.length > 0 ? kept : undefined };

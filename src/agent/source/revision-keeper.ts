@@ -3,6 +3,7 @@ import type { Manifest } from "../../core/manifests/manifest.ts";
 import { haveSameItems, memoizeScan } from "../../core/model/base/memoize.ts";
 import { compareText } from "../../core/model/base/text.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
+import { parseHeldDeclarations } from "../../core/plan/inventory/held-declarations.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import { hasChanges } from "../../core/report/history/observation.ts";
 import { findEntry, PARTIAL, selectEntriesToKeep } from "../../core/target/stored-revisions.ts";
@@ -93,11 +94,12 @@ export class RevisionKeeper {
       ancestorHistories: config.parent?.sharesCommit === true ? state.ancestorHistories : [],
       targetsMax: config.history.revisions,
     });
+    const declaring = parseHeldDeclarations(state.current?.content.heldDeclarations);
     await store.save(stored, {
       appliedAt: (each) => this.#commits.get(each) ?? commit,
       snapshotCommits: () => this.#commits.snapshot(commit),
       held,
-      targets,
+      targets: declaring ? [...targets, { ...declaring, inputsId: declaring.inputs }] : targets,
       values,
       isUrgent,
     });

@@ -2,7 +2,7 @@ import { dequal } from "dequal";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { type Manifest, withoutSideHooks } from "../../core/manifests/manifest.ts";
 import { type ResolvedInput, unpinnedKeyOf } from "../../core/manifests/render/unpinned.ts";
-import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
+import { ClusterError, SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import { withEditedValues } from "../../core/plan/desired/live-release.ts";
 import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
@@ -198,6 +198,18 @@ export class RevisionLoader {
       findEntry(entries, { commit: at.commit }, this.history);
     const stored = entry && (await restorer.read(entry));
     return stored?.inputs.release ? undefined : stored?.checkout;
+  }
+
+  /** The declarations of an earlier revision. `undefined` while it can be neither restored nor rendered. */
+  async readDeclarations(at: CommitWithInputs): Promise<Checkout["declarations"]> {
+    const { inputs, renderer, restorer } = this.#deps;
+    const entry = findEntry(await restorer.list(), at, this.history);
+    const stored = entry && (await restorer.read(entry));
+    if (stored !== undefined) return stored.checkout.declarations;
+    const options = await inputs.find(at.inputs);
+    const render = options && renderer.checkOutToCompare(at.commit, options);
+    const result = await render?.catch(tolerate(SourceError));
+    return result?.ok === true ? result.value.declarations : undefined;
   }
 
   /**

@@ -23,6 +23,7 @@ import { ChartTracker } from "./chart-tracker.ts";
 import type { CheckOutOptions, checkOut, readManifests } from "./checkout.ts";
 import { EarlierDigests } from "./earlier-digests.ts";
 import { EarlierManifests } from "./earlier-manifests.ts";
+import { HeldDeclarations } from "./held-declarations.ts";
 import type { Inputs } from "./input-history.ts";
 import { type InputOptions, StackInputs } from "./inputs.ts";
 import { type PinDeps, Pins } from "./pins.ts";
@@ -71,6 +72,7 @@ export class SourceTracker {
   readonly inputs: StackInputs;
   readonly chart: ChartTracker;
   readonly pins: Pins;
+  readonly held: HeldDeclarations;
   readonly loader: RevisionLoader;
   readonly earlierManifests: EarlierManifests;
   readonly readManifests: (
@@ -141,6 +143,7 @@ export class SourceTracker {
     });
     this.chart = new ChartTracker(setup, deps);
     this.pins = new Pins(setup, deps, { inputs, renderer, loader });
+    this.held = new HeldDeclarations(setup, { state, loader });
     this.#tip = new TipTracker(setup, { ...deps, inputs, loader, chart: this.chart });
     this.#keeper = new RevisionKeeper(setup, {
       ...base,
@@ -219,9 +222,9 @@ export class SourceTracker {
     return this.#tip.problems;
   }
 
-  /** Warnings about the rollback and the stored revisions. */
+  /** Warnings about the rollback, the stored revisions and held declarations. */
   get warnings(): ActiveRevision["warnings"] {
-    return [...this.pins.warningsOf(this.#facts), ...this.#keeper.warnings];
+    return [...this.pins.warningsOf(this.#facts), ...this.#keeper.warnings, ...this.held.warnings];
   }
 
   /** The commits that were rolled out from another `source.path`, and that a rollback can still reach. */
@@ -317,6 +320,7 @@ export class SourceTracker {
     this.#activation = this.#activation
       .catch(() => undefined)
       .then(async () => this.#activate())
+      .then(async () => this.held.update(this.target))
       .then(this.#deps.onActivated);
     await this.#activation;
   }

@@ -125,7 +125,22 @@ export class UpgradeHold {
       // A hold with a new identity would make the planner plan every object again.
       this.#record = reuseIfEqual(record, { ...record, hold: assessed ?? hold });
     }
+    if (tip !== undefined) await this.#reviewWait(tip, pin);
     await this.#store();
+  }
+
+  /** Ends the wait for an approval once Git or an input has changed the stack. */
+  async #reviewWait(tip: LoadedRevision, pin: Pin | undefined): Promise<void> {
+    if (this.#record?.waiting === undefined || this.#setup.config.parent?.isRemoved) return;
+    const { waiting, ...record } = this.#record;
+    const seen = { commit: tip.commit, settings: this.#digestSettings(tip) };
+    const hasSameSettings = (waiting.settings ?? seen.settings) === seen.settings;
+    // The stack's own window goes on holding what an ancestor's held.
+    const isOver = !hasSameSettings || (waiting.commit === "" && pin?.isWindow === true);
+    const comparison = isOver ? "changed" : await this.#compare(waiting, tip);
+    if (comparison === "unknown") return;
+    const next = comparison === "same" ? { ...record, waiting: seen } : record;
+    this.#record = reuseIfEqual(this.#record, next);
   }
 
   /**
@@ -155,6 +170,11 @@ export class UpgradeHold {
 
   /** Call it after each pass. A stack that is in sync has no difference left to hold. */
   async onStatus(status: StackStatus): Promise<void> {
+    if (status.inSync && this.#record?.waiting !== undefined) {
+      const { waiting: _, ...rest } = this.#record;
+      this.#record = rest;
+      await this.#store();
+    }
     const record = this.#record;
     if (record?.hold === undefined) return;
     const isOver = status.inSync && this.#reviewed !== undefined;
@@ -328,7 +348,10 @@ export class UpgradeHold {
     return ports.digest(`${inputsId} ${declared}`).slice(-16);
   }
 
-  async #compare({ commit, runs }: StoredHold, revision: LoadedRevision): Promise<Comparison> {
+  async #compare(
+    { commit, runs }: Pick<StoredHold, "commit" | "runs">,
+    revision: LoadedRevision,
+  ): Promise<Comparison> {
     // A child whose declaration was never valid had no commit.
     if (commit === revision.commit || commit === "") return "same";
     // The pin also keeps the children at their commit, and any commit may change one of them.

@@ -1,9 +1,11 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { isApprovedWithParent } from "../../core/config/children/holds.ts";
 import { hasPlaceholderSettings } from "../../core/config/children/record.ts";
 import { findSuspensionInGit } from "../../core/config/children/suspension.ts";
 import { declaresChildren, rootNameOf, type StackTree } from "../../core/config/children/tree.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
+import { parseHeldDeclarations } from "../../core/plan/inventory/held-declarations.ts";
 import {
   countUnreported,
   fastForward,
@@ -24,6 +26,7 @@ import {
   type StoredRollback,
 } from "../../core/plan/inventory/stored-rollback.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
+import { parseUpgrade } from "../../core/plan/inventory/stored-upgrade.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import { inheritSuspension, suspensionAfterMove } from "../../core/report/status/suspension.ts";
 import type { Target } from "../../core/target/target.ts";
@@ -70,6 +73,8 @@ interface RunningStack {
  * came from.
  */
 export class InheritingStateStore extends StateStore {
+  /** Makes a stack that only plans show what `sync --prune` would do. */
+  previewsPrune = false;
   readonly #setup: StackSetup;
   readonly #runningStacks: RunningStacks;
   /**
@@ -139,26 +144,57 @@ export class InheritingStateStore extends StateStore {
     if (isStored || !sharesCommit || !pin?.rollback?.inheritedFrom) {
       return pin?.rollback !== undefined;
     }
-    return revision?.isSubstitute === true || stacks.current.get(name)?.apply.manual === true;
+    return (
+      revision?.isSubstitute === true || isApprovedWithParent(config, stacks.current.get(name))
+    );
   }
 
-  /** Whether `apply.manual` stops all writes, because no sync of the stack or an ancestor is running. */
+  /**
+   * Whether the stack writes only in a sync: it is manual, it was waiting when the agent was upgraded, or an
+   * ancestor has yet to apply its declaration.
+   */
+  get needsApproval(): boolean {
+    const { apply, name, parent } = this.#setup.config;
+    if (apply.manual === true || parent === undefined) return apply.manual === true;
+    const state = parent.isRemoved === true ? this.#contentOf(parent.name) : this.#lastKnownState;
+    if (state && readWaits(state).sinceUpgrade) return true;
+    return parent.lineage.some((ancestor, index) => {
+      const content = this.#contentOf(ancestor);
+      return content && readWaits(content).children.has(parent.lineage[index + 1] ?? name);
+    });
+  }
+
+  /** Whether `needsApproval` stops all writes, because no sync that covers the stack is running. */
   get awaitsSync(): boolean {
+    if (!this.needsApproval || this.#isInApprovedRollback) return false;
+    const isRemoved = this.#setup.config.parent?.isRemoved === true;
+    return this.#listApprovals().length === 0 || (isRemoved && this.awaitsPrune);
+  }
+
+  /** Whether a manual Application keeps its orphans, because no `sync --prune` is running. */
+  get awaitsPrune(): boolean {
+    return (
+      this.#setup.config.parent?.isManualInTool === true &&
+      !this.previewsPrune &&
+      !this.#listApprovals().some((each) => each.requestedPrune === each.requestedSync)
+    );
+  }
+
+  /** The states, here or in an ancestor, whose sync request covers this stack. */
+  #listApprovals(): readonly StoredState[] {
     const { config, stacks } = this.#setup;
-    if (config.apply.manual !== true || this.#isInApprovedRollback) return false;
-    // A sync request, here or in an ancestor, counts once this stack has rendered its commit. Where
-    // a parent and its child follow different repositories or refs, the parent is checked instead.
+    const approvals: StoredState[] = [];
+    // A request counts once this stack has rendered its commit. Where a parent and its child follow
+    // different repositories or refs, the parent is checked instead.
     let stackToCompare: StackConfig = config;
-    let sharesCommit = true;
-    let stack: StackConfig | undefined = config;
-    while (stack?.apply.manual === true) {
-      if (!sharesCommit) stackToCompare = stack;
+    for (let stack = config; ; ) {
       const content = stack === config ? this.#lastKnownState : this.#contentOf(stack.name);
-      if (this.isApprovedBy(content, stackToCompare)) return false;
-      sharesCommit = stack.parent?.sharesCommit === true;
-      stack = stack.parent && stacks.current.get(stack.parent.name);
+      if (content && this.isApprovedBy(content, stackToCompare)) approvals.push(content);
+      const above = stacks.current.get(stack.parent?.name ?? "");
+      if (above === undefined || !isApprovedWithParent(stack, above)) return approvals;
+      if (stack.parent?.sharesCommit !== true) stackToCompare = above;
+      stack = above;
     }
-    return true;
   }
 
   /** Whether a state has a sync request for this stack's content, or for a commit that `compared` has rendered. */
@@ -266,6 +302,9 @@ export class InheritingStateStore extends StateStore {
         each?.suspension,
         each?.requestedSync,
         each?.approvedContent,
+        each?.requestedPrune,
+        each && readWaits(each).sinceUpgrade,
+        each && [...readWaits(each).children],
         each?.keptBecause,
         config.parent?.isRemoved ? each?.rollback : Boolean(each?.rollback),
         each?.keptRollbacks,
@@ -390,3 +429,9 @@ export class InheritingStateStore extends StateStore {
     this.#fetchedAncestorStates.set(name, { content, rollouts, atMs });
   }
 }
+
+/** Whether a stack has waited since the agent was upgraded, and which of its children wait for its sync. */
+const readWaits = memoize(({ heldDeclarations, upgrade }: StoredState) => ({
+  sinceUpgrade: parseUpgrade(upgrade)?.waiting !== undefined,
+  children: new Set(parseHeldDeclarations(heldDeclarations)?.unapproved),
+}));

@@ -102,6 +102,7 @@ export const COMMANDS = {
       ["--one-pass", "run one reconciliation pass and do not wait"],
       ["--timeout <duration>", "maximum time to wait", "1h"],
       ["--commit <commit>", "approve the named stack only if it is still as in this commit"],
+      ["--prune", "let the named manual Application delete what has left Git"],
       [
         "--confirm-prune <commit>",
         "confirm the deletions of this commit that the prune limit blocks",
@@ -113,6 +114,7 @@ export const COMMANDS = {
       isOnePass: line.has("onePass"),
       /** The commit that the user has reviewed. It may be abbreviated. */
       reviewed: line.text("commit"),
+      prune: line.has("prune"),
       /** The commit whose deletes the user confirms, as a SHA or a prefix of it. */
       confirmedPrune: line.text("confirmPrune"),
       /** The tip to apply even if the cluster records a newer commit. It may be abbreviated. */

@@ -19,6 +19,7 @@ import { withDeadline } from "../../agent/runtime/timers.ts";
 import { accessNamespaceOf } from "../../core/config/access/stack-namespace.ts";
 import type { Action } from "../../core/config/access/verbs.ts";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
+import { isApprovedAlone } from "../../core/config/children/holds.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { parseDuration } from "../../core/config/values/duration.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
@@ -252,7 +253,7 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
     }
     if (window !== undefined) return refuse("a deployment window holds the newest commit");
     return withPlan(run, async (plan, contents) => {
-      const approved = await requestSync(stack, plan.tip, contents);
+      const approved = await requestSync(stack, plan.tip, { contents, prune: request.prune });
       const message = `${request.stack}: syncing ${nameChange(plan, plan.tip)}`;
       return { ...done(message), ...describeApproval(plan, approved) };
     });
@@ -360,6 +361,7 @@ async function readPlans(
   const { stack, replica, context } = run;
   const { config, ports, stacks } = stack.setup;
   run.replica.requestFetch(run.stack.setup.config);
+  stack.state.previewsPrune = run.request.prune === true;
   const limit = { timeoutMs: LIMITS.timeoutMs, signal: context.signal };
   const plan = await withDeadline(ports.clock, limit, async () =>
     previewStack(stack, { hasDiffs: true }),
@@ -367,8 +369,11 @@ async function readPlans(
   if (plan === undefined) return refuse("planning took too long");
   const denial = await checkReach(run, plan.tip);
   if (denial !== undefined) return denial;
+  // The sync of a manual Application deploys nothing below it, and removes children only with `prune`.
+  const isAlone = run.request.verb === "sync" && isApprovedAlone(config);
   const descendants = stacks.current.all
     .filter(({ parent }) => parent?.lineage.includes(config.name))
+    .filter(({ parent }) => !isAlone || (parent?.isRemoved === true && run.request.prune === true))
     .map(({ name }) => replica.view.statusOf(name));
   const isBehind =
     descendants.length > 0 &&
@@ -410,7 +415,6 @@ async function withPlan(
   heading = "",
 ): Promise<ActionResult> {
   const { stack, replica, context } = run;
-  const { config } = stack.setup;
   const result = await readPlans(run);
   if (!("plans" in result)) return result;
   const { plans } = result;
@@ -432,7 +436,7 @@ async function withPlan(
     orphans.map(({ id }) => id),
   ]);
   // An automatic stack may apply the commit between the two requests.
-  const isAutomatic = run.request.verb === "sync" && config.apply.manual !== true;
+  const isAutomatic = run.request.verb === "sync" && !stack.state.needsApproval;
   const content = isAutomatic ? contents[0] : [heading, contents[0], changesOf(plan), changes];
   const isApproval = run.request.verb === "sync" && !isAutomatic;
   const { rollouts } = stack.state;
@@ -471,7 +475,9 @@ async function ifPlanIsSeen(
   { text, content }: { readonly text: string; readonly content: unknown },
   act: () => Promise<ActionResult>,
 ): Promise<ActionResult> {
-  const plan = context.sha256(JSON.stringify([request.stack, request.verb, content]));
+  const plan = context.sha256(
+    JSON.stringify([request.stack, request.verb, content, ...(request.prune ? ["prune"] : [])]),
+  );
   if (request.plan === plan) return act();
   return { outcome: request.plan === undefined ? "planned" : "plan-changed", plan, message: text };
 }

@@ -147,7 +147,7 @@ const ACTIONS: Record<keyof CommandResults, (action: CommandAction) => Promise<A
     return answer({ planned, preview: planned });
   },
 
-  async sync({ stack, options, replica, checkReach, readPlans }) {
+  async sync({ stack, request, options, replica, checkReach, readPlans }) {
     if (options.isDryRun === true) {
       const result = await readPlans();
       return "plans" in result ? answer(result.plans, false) : result;
@@ -163,9 +163,12 @@ const ACTIONS: Record<keyof CommandResults, (action: CommandAction) => Promise<A
       return reject({ ok: false, problems });
     }
     // Only a stack that the user has named is approved.
-    const mayApprove = options.isForAll !== true && stack.setup.config.apply.manual === true;
+    await stack.state.read();
+    const mayApprove = options.isForAll !== true && stack.state.needsApproval;
     const changes = mayApprove ? await readChanges(stack) : undefined;
-    const approved = mayApprove ? await requestSync(stack, tip) : undefined;
+    const approved = mayApprove
+      ? await requestSync(stack, tip, { prune: request.prune })
+      : undefined;
     replica.requestFetch(stack.setup.config, tip);
     return { ...answer(null), ...(changes && describeApproval(changes, approved)) };
   },

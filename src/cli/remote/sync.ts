@@ -40,7 +40,7 @@ async function requestSyncs(
   names: readonly string[],
   { agent, command }: RemoteRun<"sync">,
 ): Promise<readonly Problem[]> {
-  const { confirmedPrune, confirmedReset, reviewed, stack: named } = command;
+  const { confirmedPrune, confirmedReset, prune, reviewed, stack: named } = command;
   const isConfirming = (confirmedPrune ?? confirmedReset) !== undefined;
   if (isConfirming && names.length > 1) {
     const where = confirmedPrune === undefined ? "--confirm-reset" : "--confirm-prune";
@@ -52,6 +52,7 @@ async function requestSyncs(
       : undefined;
     if (confirmed?.ok === false) return confirmed.problems;
     const requested = await agent.run(name, "sync", {
+      ...(prune && { prune }),
       command: { isForAll: name !== named, reviewed },
     });
     if (!requested.ok) return requested.problems;

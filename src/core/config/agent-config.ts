@@ -175,7 +175,7 @@ export interface ChildInfo {
   readonly tool?: ToolOrigin;
   /** Set if that is a HelmRelease whose own remediation turns `onFailure.rollback` on. */
   readonly isRemediated?: true;
-  /** Set if that is an Application without automated sync. */
+  /** Set if that is an Application without automated sync, or if one has removed the child or has its Stack document. */
   readonly isManualInTool?: true;
   /**
    * Set whenever `tool` is. It holds the settings of the nearest ancestor that is not declared by a
@@ -208,8 +208,8 @@ export interface ChildInfo {
    */
   readonly modeMax?: Mode;
   /**
-   * Set while the Flux or Argo CD object of this child or an ancestor is suspended in Git. The value is
-   * a sentence that names the suspending field.
+   * Set while the Flux or Argo CD object of this child is suspended in Git, or that of the parent of a
+   * Stack document. The value is a sentence that names the suspending field.
    */
   readonly suspendedInGit?: string;
   /** For a child that has no valid settings: the namespace that it asks for, if its parent allows that. */
@@ -259,6 +259,8 @@ export type ChildDefaults = Pick<
   | "gates"
   | "health"
   | "ignore"
+  | "mode"
+  | "modes"
   | "namespace"
   | "onFailure"
   | "prune"
@@ -276,6 +278,8 @@ export function toolChildDefaultsOf(stack: StackConfig): ChildDefaults {
       gates,
       health,
       ignore,
+      mode: stack.mode,
+      modes: stack.modes,
       namespace,
       onFailure: stack.onFailure,
       prune,

@@ -33,7 +33,7 @@ const EFFECTS: Readonly<Record<Action, string>> = {
 };
 
 type FormValues = Partial<
-  Pick<ActionRequest, "reason" | "to" | "until" | "object" | "for" | "end">
+  Pick<ActionRequest, "reason" | "to" | "until" | "object" | "for" | "end" | "prune">
 > & {
   /** The objects not to offer. */
   readonly denied?: readonly string[];
@@ -69,9 +69,7 @@ export function showActionForm(
   const { outcome = "planned", commit, consent, plan, message = "" } = result ?? {};
   const form = html.form(
     { method: "post", action: `/api${path}` },
-    Object.entries({ plan, to: values.to }).map(
-      ([key, value]) => value && html.input({ type: "hidden", name: key, value }),
-    ),
+    renderHiddenFields(plan, values),
     FIELDS[verb]?.(stack, values),
     field("Reason", "reason", values.reason),
     consent &&
@@ -108,6 +106,12 @@ export function showActionForm(
   );
 }
 
+function renderHiddenFields(plan: string | undefined, { prune, to }: FormValues): ElementContent {
+  return Object.entries({ plan, to, prune: prune?.toString() }).map(
+    ([name, value]) => value && html.input({ type: "hidden", name, value }),
+  );
+}
+
 /** A risky action has no main button, in its form either. */
 function describeAction(
   verb: Action,
@@ -135,7 +139,8 @@ function submitClassOf(isRisky: boolean, plan: string): string {
   return isRisky || hasWarning(plan) ? "button" : "button primary";
 }
 
-function submitLabelOf(verb: Action, { end }: FormValues): string | undefined {
+function submitLabelOf(verb: Action, { end, prune }: FormValues): string | undefined {
+  if (prune === true) return "Approve and prune";
   return verb === "hotfix" && end === true ? "End the hot-fix" : SUBMIT_LABELS[verb];
 }
 

@@ -16,6 +16,7 @@ const REVIEWED_OBJECTS_MAX = 50;
 
 const optional = z.string().max(500).optional();
 const reason = z.string().max(500).default("");
+const flag = z.union([z.boolean(), z.stringbool()]).optional();
 
 const commit = z.string().min(7).max(64).optional();
 /** What a command with `--server` adds to the body of any verb. */
@@ -31,7 +32,7 @@ const commandSchema = z.looseObject({
 });
 
 const BODIES = {
-  sync: z.strictObject({ reason, plan: optional }),
+  sync: z.strictObject({ reason, plan: optional, prune: flag }),
   rollback: z.strictObject({ reason, plan: optional, to: optional }),
   confirm: z.strictObject({ reason, plan: optional }),
   suspend: z.strictObject({ reason, until: optional }),
@@ -40,7 +41,7 @@ const BODIES = {
     reason,
     object: z.string(),
     for: optional,
-    end: z.union([z.boolean(), z.stringbool()]).optional(),
+    end: flag,
   }),
   restart: z.strictObject({ reason, object: z.string() }),
   retry: z.strictObject({ reason }),
@@ -64,8 +65,9 @@ export function listActionRoutes(act: StackActions): readonly RouteEntry[] {
       path: `/stacks/:stack/${verb}`,
       needs: onStack("get", verbOf(verb)),
       async handle(visit) {
-        const { to, object, end } = Object.fromEntries(visit.query);
-        if ("plan" in BODIES[verb].shape) return perform(visit, verb, to ? { to } : {}, act);
+        const { to, object, end, prune } = Object.fromEntries(visit.query);
+        const body = { ...(to && { to }), ...(prune && { prune }) };
+        if ("plan" in BODIES[verb].shape) return perform(visit, verb, body, act);
         const denied = verb === "hotfix" ? await findDeniedObjects(visit) : [];
         return showActionForm(visit, verb, { object, end: end === "true", denied });
       },

@@ -72,7 +72,11 @@ export function findResumedRollback({
 export function labelOf(action: Action, stack: PageStack | undefined): string {
   const rollback = action === "resume" && stack && findResumedRollback(stack);
   if (rollback) return `Deploy ${shortCommit(rollback.fromChange ?? rollback.from)} again`;
-  return action === "sync" && stack?.isManual === true ? "Approve" : ACTION_LABELS[action];
+  return action === "sync" && stack && needsApproval(stack) ? "Approve" : ACTION_LABELS[action];
+}
+
+function needsApproval({ isManual, status }: PageStack): boolean {
+  return isManual === true || status.approval?.stack === status.name;
 }
 
 /**
@@ -84,11 +88,15 @@ export function renderButtons(
   stacks: readonly PageStack[],
   omitted: ReadonlySet<string | undefined>,
 ): ElementContent {
-  const { isManual = false, status, verbs = [] } = stack;
+  const { status, verbs = [] } = stack;
   if (verbs.length === 0) return undefined;
   const isSuspended = status.suspended !== undefined && status.suspended.manual !== true;
   const applies: Partial<Record<ActionVerb, boolean>> = {
-    sync: isManual && !isSuspended && !isTipRejected(status) && mayNeedApproval(status, stacks),
+    sync:
+      needsApproval(stack) &&
+      !isSuspended &&
+      !isTipRejected(status) &&
+      mayNeedApproval(status, stacks),
     rollback: canRollBack(stack),
     hotfix: status.hotfixes !== undefined || status.objects.some(canHotfix),
     resume: [isSuspended ? status.suspended : undefined, status.rollback].some(
@@ -104,6 +112,19 @@ export function renderButtons(
     verbs
       .filter((verb) => !omitted.has(verb) && (applies[verb] ?? true))
       .map((verb) => formLink(stack, verb)),
+    verbs.includes("sync") &&
+      applies.sync === true &&
+      renderPruneButton(status.name, [stack, ...stacks]),
+  );
+}
+
+/** A parent also prunes its removed children. */
+function renderPruneButton(name: string, stacks: readonly PageStack[]): ElementContent {
+  const href = `${stackPath(name)}/sync?prune=true`;
+  return (
+    stacks.some(
+      ({ status: { approval } }) => approval?.prune === true && approval.stack === name,
+    ) && html.a({ class: "button", href }, "Approve and prune")
   );
 }
 

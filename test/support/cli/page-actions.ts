@@ -35,7 +35,7 @@ export async function openPageActions(
 /** Acts as `alice`, who has every right, and gives the agent a second. */
 export async function actOnPage(
   agent: Agent,
-  request: Pick<ActionRequest, "stack" | "verb" | "object" | "plan" | "command">,
+  request: Pick<ActionRequest, "stack" | "verb" | "object" | "plan" | "prune" | "command">,
 ) {
   const actions = await openPageActions(agent);
   const fields = { user: "alice", reason: "", isPreview: false };

@@ -131,6 +131,8 @@ const DEPLOYMENT_KEYS = [
   "reads",
   "hotfixes",
   "requestedSync",
+  "requestedPrune",
+  "heldDeclarations",
   "approvedContent",
   "rollback",
   "keptRollbacks",

@@ -41,7 +41,7 @@ import type { ActiveRevision, SourceTracker } from "../../source/tracker.ts";
 import type { StackDependencies } from "../../stacks/dependencies.ts";
 import type { OtherAgent } from "../../stacks/other-agent.ts";
 import type { OtherStacks } from "../../stacks/other-stacks.ts";
-import type { StateStore } from "../../state/store.ts";
+import type { InheritingStateStore } from "../../state/inheriting-store.ts";
 import type { QueryResult } from "./cluster-queries.ts";
 import { ExternalTargets } from "./external-targets.ts";
 import { preflightFirstCreates } from "./first-creates.ts";
@@ -74,7 +74,7 @@ const NO_CONTENT = {};
 
 interface Deps extends QueryDeps {
   readonly source: SourceTracker;
-  readonly state: StateStore;
+  readonly state: InheritingStateStore;
   readonly otherStacks: Pick<
     OtherStacks,
     | "closeOutdated"
@@ -406,6 +406,8 @@ export class PlannerState {
       podUsers: this.#podUsers.read(cache.watches, changedKeys.size > 0, nowMs),
       isSinglePass: options.isSinglePass,
       isSuspended: state.suspension !== undefined,
+      // The whole removal of a child waits instead.
+      awaitsPrune: state.awaitsPrune && this.#setup.config.parent?.isRemoved !== true,
       hotfixes: this.#deps.hotfixes.beginPlan(liveOrphans.filter((each) => each !== undefined)),
       ...describeTarget(target, rules, state.rollouts),
       upgrade: this.#deps.source.pins.upgradeHold.forPlanner,
@@ -560,7 +562,7 @@ function findIncompleteLists(
 function describeTarget(
   { commit, freshness, isRollback, pin }: SourceTracker["target"],
   { deletesStuckPods }: Snapshot["rules"],
-  rollouts: StateStore["rollouts"],
+  rollouts: InheritingStateStore["rollouts"],
 ): Pick<
   Snapshot,
   "isManualRollback" | "isRollback" | "mayBeBehind" | "undoneObjects" | "undoneRollouts"

@@ -160,7 +160,14 @@ async function syncWithChildren(
  */
 async function recordRequests(
   stack: Reconciler,
-  { confirmedPrune, confirmedReset, reviewed, timeoutMs, stack: selectedStack }: CommandOf<"sync">,
+  {
+    confirmedPrune,
+    confirmedReset,
+    reviewed,
+    prune,
+    timeoutMs,
+    stack: selectedStack,
+  }: CommandOf<"sync">,
 ): Promise<StackStatus | undefined> {
   const { name } = stack.setup.config;
   if (reviewed !== undefined) {
@@ -181,7 +188,7 @@ async function recordRequests(
     // `refusals` is the status field for API and Git errors.
     return withVerdict({ ...stack.status, refusals: stack.errors.list() }, false);
   }
-  if (selectedStack === name) await requestSync(stack, reviewedTip);
+  if (selectedStack === name) await requestSync(stack, reviewedTip, { prune });
   return undefined;
 }
 

@@ -74,9 +74,9 @@ export function mapSyncPolicy(application: JsonObject, diagnostics: Diagnostics)
   for (const option of options) checkOption(option, diagnostics);
   const policy = objectAt(application, "spec", "syncPolicy");
   const isAutomatic = isAutomated(application);
+  // A manual Application prunes only in a sync that asks for it.
   const prunes =
-    isAutomatic &&
-    valueAt(policy, "automated", "prune") === true &&
+    (!isAutomatic || valueAt(policy, "automated", "prune") === true) &&
     !options.some((each) => /^Prune=(?:false|confirm)$/.test(each));
   const selfHeal = valueAt(policy, "automated", "selfHeal") === true ? undefined : false;
   return withoutUnset({

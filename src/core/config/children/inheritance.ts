@@ -93,7 +93,7 @@ export function inherit(configuredParent: StackConfig, declared: ParsedDeclarati
     ...limitModes(inherited, own.mode),
     dependsOn: mergeLists(inherited.dependsOn, own.dependsOn),
     windows: mergeWindows(parent, own, info),
-    apply: mergeApply(inherited.apply, own.apply, parent.apply),
+    apply: mergeApply(inherited.apply, own.apply),
     gates: {
       ...own.gates,
       progressDeadlineMs: (setsKey(declared, "gates", "progressDeadline") ? own : inherited).gates
@@ -143,21 +143,21 @@ function buildChildInfo(
   const isChartOnly = declared.own.helm.chart !== undefined && !setsKey(declared, "source", "path");
   const tools = ownAndInheritedTools(parent).map(({ name }) => name);
   const environment = parent.parent?.environment ?? declared.declaration.environment;
-  const defaults = toolChildDefaultsOf(inheritableSettingsOf(parent, declared.declaration));
+  const inherited = inheritableSettingsOf(parent, declared.declaration);
   return {
     name: parent.name,
     ...(environment && { environment }),
     lineage: [...(parent.parent?.lineage ?? []), parent.name],
     file,
-    ...(tool && { tool, defaults }),
+    ...(tool && { tool, defaults: toolChildDefaultsOf(inherited) }),
     ...readRemediation(declared),
-    ...readManualSync(declared),
+    ...readManualSync(parent, declared),
     ...(tools.length > 0 && { tools }),
     ...(secrets && { secrets }),
     ...inheritSuspension(parent, declared.declaration),
     sharesCommit,
     ...(isChartOnly && { isChartOnly }),
-    ...(parent.mode !== "enforce" && { modeMax: parent.mode }),
+    ...(inherited.mode !== "enforce" && { modeMax: inherited.mode }),
   };
 }
 
@@ -166,18 +166,19 @@ function readRemediation({ declaration, own }: ParsedDeclaration): Pick<ChildInf
   return isHelmRelease && own.onFailure?.rollback === true ? { isRemediated: true } : {};
 }
 
-function readManualSync({
-  declaration,
-  own,
-}: ParsedDeclaration): Pick<ChildInfo, "isManualInTool"> {
-  return declaration.tool && own.apply.manual === true ? { isManualInTool: true } : {};
+function readManualSync(
+  { parent }: StackConfig,
+  { declaration, own }: ParsedDeclaration,
+): Pick<ChildInfo, "isManualInTool"> {
+  const isManual = declaration.tool ? own.apply.manual : parent?.isManualInTool;
+  return isManual === true ? { isManualInTool: true } : {};
 }
 
 function inheritSuspension(
   { parent: parentInfo }: StackConfig,
   { tool }: Declaration,
 ): Pick<ChildInfo, "suspendedInGit"> {
-  const suspendedInGit = tool?.suspension ?? parentInfo?.suspendedInGit;
+  const suspendedInGit = tool ? tool.suspension : parentInfo?.suspendedInGit;
   return suspendedInGit === undefined ? {} : { suspendedInGit };
 }
 
@@ -368,7 +369,10 @@ function narrowPrune(
 }
 
 /** Caps the child's `mode` at its parent's. The result also caps the inherited per-kind `modes`. */
-function limitModes(parent: StackConfig, declaredMode: Mode): Pick<StackConfig, "mode" | "modes"> {
+export function limitModes(
+  parent: StackConfig,
+  declaredMode: Mode,
+): Pick<StackConfig, "mode" | "modes"> {
   const mode = weakerOf(parent.mode, declaredMode);
   return {
     mode,
@@ -385,20 +389,16 @@ function withoutValuesOrPullRequests(reports: StackConfig["reports"]): StackConf
   return { ...reports, values: false, pullRequest: undefined };
 }
 
-/**
- * Overrides the inherited `apply` settings with the child's. A child of a stack with `apply.manual`
- * is always manual, because a change to its declaration is a change to that stack.
- */
+/** Overrides the inherited `apply` settings with the child's, which cannot turn `manual` off. */
 function mergeApply(
   inherited: StackConfig["apply"],
   { force, selfHeal, manual }: StackConfig["apply"],
-  parent: StackConfig["apply"],
 ): StackConfig["apply"] {
   return {
     ...inherited,
     ...(force !== undefined && { force }),
     ...(selfHeal !== undefined && { selfHeal }),
-    ...((manual === true || parent.manual === true) && { manual: true }),
+    ...(manual === true && { manual: true }),
   };
 }
 

@@ -84,7 +84,7 @@ export function readSelfDeclaration(
   stack: StackConfig,
   { suspension }: ToolOrigin,
 ): SelfDeclaration {
-  const prunes = valueAt(spec, "prune", "enabled") !== false;
+  const prunes = valueAt(spec, "prune", "enabled") !== false && !valueAt(spec, "apply", "manual");
   return {
     problems: findRenderDifferences(object, spec, stack),
     suspension,

@@ -25,6 +25,7 @@ import {
   withClosing,
 } from "./environments.ts";
 import { isFolderDeclaration } from "./folders.ts";
+import { prunesByItself } from "./holds.ts";
 import { type ChildConfig, inherit, inheritableSettingsOf } from "./inheritance.ts";
 import { declaresChildren, type NameInput, StackNames } from "./names.ts";
 import { findAllowedNamespace, findPermissionErrors } from "./permissions.ts";
@@ -294,7 +295,7 @@ class TreeBuilder {
       ) {
         const removed = withClosing(this.#configureRecorded(recorded, parent), declarations);
         const renamedTo = this.#findSuccessorWithoutPrune(removed)?.name;
-        this.#add(asRemoved(removed, this.#children, renamedTo), parent, children);
+        this.#add(asRemoved(removed, parent, this.#children, renamedTo), parent, children);
         continue;
       }
       const unread = unreadDeclarationOf(recorded, keptBecause);
@@ -328,7 +329,7 @@ class TreeBuilder {
     const findFormerName = indexFormerNames([removed], this.#input.states);
     return this.#stacks.find(
       (each) =>
-        !each.prune.isEnabled &&
+        !prunesByItself(each) &&
         (each.parent?.isRemoved ?? each.parent?.invalid) === undefined &&
         findFormerName(each) !== undefined,
     );

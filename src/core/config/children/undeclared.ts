@@ -1,7 +1,9 @@
 import { dequal } from "dequal";
 import type { ObjectId } from "../../model/object/object-id.ts";
+import type { StackConfig } from "../agent-config.ts";
 import type { ConvertedDeclarations } from "./conversion.ts";
-import type { ChildConfig } from "./inheritance.ts";
+import { prunesByItself } from "./holds.ts";
+import { type ChildConfig, limitModes } from "./inheritance.ts";
 
 interface Siblings extends Pick<ConvertedDeclarations, "leftOut"> {
   readonly stacks: readonly ChildConfig[];
@@ -24,10 +26,12 @@ export function isLeftOut(
  * @param renamedTo The child's new name, if it does not prune under that name.
  */
 export function asRemoved(
-  child: ChildConfig,
+  recorded: ChildConfig,
+  parent: StackConfig,
   byParent: ReadonlyMap<string, Siblings>,
   renamedTo?: string,
 ): ChildConfig {
+  const child = withRemovalHolds(recorded, parent);
   const { chart: _, valuesFrom: __, ...helm } = child.helm;
   const isEnabled =
     child.prune.isEnabled && renamedTo === undefined && !wouldToolKeepObjects(child, byParent);
@@ -44,6 +48,18 @@ export function asRemoved(
       isRemoved: true,
       sharesCommit: true,
     },
+  };
+}
+
+/** A removal is a change of the parent, so it waits while that is manual or suspended in Git. */
+function withRemovalHolds(child: ChildConfig, { apply, mode, parent }: StackConfig): ChildConfig {
+  const { isManualInTool, suspendedInGit } = parent ?? {};
+  const held = suspendedInGit === undefined ? undefined : { suspendedInGit, modeMax: mode };
+  return {
+    ...child,
+    ...(held && limitModes(child, mode)),
+    apply: { ...child.apply, ...(apply.manual === true && { manual: true }) },
+    parent: { ...child.parent, ...held, ...(isManualInTool && { isManualInTool }) },
   };
 }
 
@@ -65,6 +81,6 @@ function wouldToolKeepObjects(
   );
   return (
     siblingFromSameObject !== undefined &&
-    (!siblingFromSameObject.prune.isEnabled || siblingFromSameObject.parent.invalid !== undefined)
+    (!prunesByItself(siblingFromSameObject) || siblingFromSameObject.parent.invalid !== undefined)
   );
 }

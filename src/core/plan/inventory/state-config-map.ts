@@ -53,6 +53,10 @@ export interface StoredState {
    * cleared when that sync ends.
    */
   readonly requestedSync?: string | undefined;
+  /** Equals `requestedSync` if that sync may also prune a manual Application. */
+  readonly requestedPrune?: string | undefined;
+  /** The revision whose declarations the children get, while newer ones are held (`parseHeldDeclarations`). */
+  readonly heldDeclarations?: string | undefined;
   /** The `contentKey` of each stack that `requestedSync` covers. Later commits with that content are covered too. */
   readonly approvedContent?: readonly string[] | undefined;
   /** Set while the stack is suspended. */
@@ -207,6 +211,9 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     confirmedOrphans: { ...optionalList("confirmedOrphans"), damage: "tolerated" },
     requestedSync: { ...optionalText("requestedSync"), damage: "tolerated" },
     approvedContent: { ...optionalList("approvedContent"), damage: "tolerated" },
+    requestedPrune: { ...optionalText("requestedPrune"), damage: "tolerated" },
+    // Damaged text keeps the children as they are.
+    heldDeclarations: { ...optionalText("heldDeclarations"), damage: "tolerated" },
     // Any start time suspends the stack, and an invalid end time never comes.
     suspension: { ...SUSPENSION_KEYS, damage: "tolerated" },
     // An unknown value leaves its stack with the other tool.

@@ -54,6 +54,11 @@ const upgradeSchema = z.object({
   /** The stack's commit when the agent was upgraded. */
   from: z.string().exactOptional(),
   hold: holdSchema.exactOptional(),
+  /**
+   * Set for a child whose changes a setting of Flux or Argo CD held, perhaps an ancestor's. It waits for a sync
+   * or a change. `commit` is empty if it is not known yet, and `settings` is as in the hold.
+   */
+  waiting: z.object({ commit: z.string(), settings: z.string().exactOptional() }).exactOptional(),
 });
 
 export type StoredUpgrade = ReadonlyOutput<typeof upgradeSchema>;

@@ -9,6 +9,7 @@ import {
   NO_UPGRADE,
   parseUpgrade,
   type StoredHold,
+  type StoredUpgrade,
 } from "./stored-upgrade.ts";
 import { findPause, findUnfinishedWork } from "./unfinished-work.ts";
 
@@ -30,7 +31,26 @@ export function migrateUpgrade(state: EarlierState): string {
   const unfinished = earlier.hold?.isReleased === true ? undefined : earlier.hold;
   const hold = unfinished === undefined ? found : carryForward(unfinished, found);
   const from = state.revision || hold?.commit;
-  return JSON.stringify({ edition: EDITION, from, hold });
+  const waiting = findWait(state);
+  const paused = waiting && hold && { waitedFor: "resume", ...hold };
+  return JSON.stringify({ edition: EDITION, from, hold: paused ?? hold, waiting });
+}
+
+/** Earlier rules passed a manual sync, a suspension or a sync window of Flux or Argo CD on to all descendants. */
+function findWait({
+  childSettings,
+  revision,
+  status: text,
+}: EarlierState): StoredUpgrade["waiting"] {
+  const [settings, status] = [parseJson(childSettings), readStatus(text)];
+  if (valueAt(settings, "tool") === undefined || status?.inSync !== false) return undefined;
+  const { suspended, suspendedInGit, tip, window } = status;
+  // The child was not given the commit that waited.
+  if (window?.inheritedFrom !== undefined) return { commit: "" };
+  // `lockstep suspend` hides that a stack is manual.
+  const isManual = suspended?.manual ?? valueAt(settings, "declared", "apply", "manual") === true;
+  const wasHeld = (suspended !== undefined && isManual) || suspendedInGit !== undefined;
+  return wasHeld ? { commit: revision || tip } : undefined;
 }
 
 function findHold(state: EarlierState, since: number): StoredHold | undefined {

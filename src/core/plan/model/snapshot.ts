@@ -245,6 +245,8 @@ export interface Snapshot {
     /** The stack has run under an earlier edition of the rules, none of which ran Helm's tests. */
     readonly isFromEarlierAgent?: boolean;
   };
+  /** Set for a manual Application, unless `sync --prune` is running. */
+  readonly awaitsPrune?: boolean;
   /** Until a HelmRelease is taken over: the objects in Helm's newest record, if that is deployed. */
   readonly helmObjects?: ReadonlyMap<ObjectKey, JsonObject> | undefined;
   /**

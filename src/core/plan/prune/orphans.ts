@@ -17,6 +17,7 @@ import {
   originText,
 } from "../model/mode.ts";
 import type { KeepReason } from "../model/plan.ts";
+import type { Snapshot } from "../model/snapshot.ts";
 import { findKeepReason } from "../policy/keep.ts";
 import type { Orphan } from "./dependents.ts";
 import { explainKeptByClosing, keepPasswords } from "./removal.ts";
@@ -28,17 +29,13 @@ export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
   const orphanCandidates = [...context.select(selectOrphan)];
   if (orphanCandidates.length === 0) return withoutQueries([]);
   const uidsInGit = context.snapshot.memos.call(toSet, context.select(selectUidInGit));
-  const { modeOverride } = context.snapshot.rules;
-  const observeOnlyKeepReason: KeepReason | undefined = modeOverride && {
-    reason: modeOverride.reason,
-    keptAs: "held",
-  };
+  const stackHold = explainStackHold(context.snapshot);
   const found = orphanCandidates.flatMap(([key, object]): Queried<readonly Orphan[]>[] => {
     // Git has the same object under another API group.
     if (uidsInGit.has(uidOf(object))) return [];
     const orphan = { key, ref: refOf(object), object };
     const protection = findKeepReason(object, context.snapshot) ?? explainUnproven(orphan, context);
-    const { value: keepReason = observeOnlyKeepReason, queries } =
+    const { value: keepReason = stackHold, queries } =
       protection === undefined
         ? explainKeptUnprotected(orphan, context)
         : withoutQueries(protection);
@@ -66,6 +63,13 @@ function explainUnproven(
   const commit = annotationOf(object, CONTROL_KEYS.revision)?.slice(0, 10) ?? "";
   const reason = `it may be a copy: its commit ${commit} cannot be read from the repository`;
   return { reason, keptAs: "held" };
+}
+
+/** Why the stack prunes nothing for now. */
+function explainStackHold({ awaitsPrune, rules }: Snapshot): KeepReason | undefined {
+  const request = `a manual Application deletes it only with: lockstep sync --stack ${rules.name} --prune`;
+  const reason = rules.modeOverride?.reason ?? (awaitsPrune === true ? request : undefined);
+  return reason === undefined ? undefined : { reason, keptAs: "held" };
 }
 
 function selectUidInGit(key: ObjectKey, { states }: PlanContext): string | undefined {

@@ -91,12 +91,14 @@ export const incidentFields = {
   /** Set while a stack with `apply.manual` has changes that only wait for a sync. */
   approval: z
     .object({
-      /** The number of its own objects to write or prune. */
+      /** The number of its own objects to write or prune, and of its declarations to update. */
       changes: z.int(),
       /** The stack to sync: this one or, if it was removed, its parent. */
       stack: z.string(),
       /** A digest of the stack's own content. A commit that does not change the stack keeps it. */
       content: z.string(),
+      /** Set if some of the changes are deletions, which only `sync --prune` makes. */
+      prune: z.literal(true).exactOptional(),
     })
     .exactOptional(),
   rollback: rollbackSchema.exactOptional(),

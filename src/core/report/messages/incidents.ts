@@ -144,7 +144,8 @@ export function approveCommand({
   const { stack = name } = approval ?? {};
   // The revision of a parent that is itself a child may be older than the changes of its children.
   const isExact = stack === name && !(children && parent) && /^[\da-f]{40}$/.test(revision);
-  return `lockstep sync --stack ${stack}${isExact ? ` --commit ${shortCommit(revision)}` : ""}`;
+  const commit = isExact ? ` --commit ${shortCommit(revision)}` : "";
+  return `lockstep sync --stack ${stack}${commit}${approval?.prune ? " --prune" : ""}`;
 }
 
 function noteRetry(stack: StackStatus): IncidentNote | undefined {

@@ -5,19 +5,26 @@ import { listFailedHooks } from "../documents/status-predicates.ts";
 /**
  * Says what a manual stack waits for between syncs. A stack that is in sync needs no sync. One that is only
  * unhealthy, or whose hook has failed, gains nothing from an approval.
+ * @param heldDeclarations How many changes of its declarations wait.
  * @param readContent Returns the digest of the stack's own content.
  */
 export function withApproval(
   status: StackStatus,
   config: StackConfig,
+  heldDeclarations: number,
   readContent: () => string,
 ): StackStatus {
   const { suspended, ...unsuspended } = status;
   if (suspended?.manual !== true) return status;
-  if (status.inSync) return unsuspended;
-  const changes = listFailedHooks(status).length > 0 ? 0 : countChanges(status, config);
+  if (status.inSync && heldDeclarations === 0) return unsuspended;
+  const ownChanges = listFailedHooks(status).length > 0 ? 0 : countChanges(status, config);
+  const changes = ownChanges + (config.mode === "observe" ? 0 : heldDeclarations);
   if (changes === 0) return status;
-  return { ...status, approval: { changes, stack: approverOf(config), content: readContent() } };
+  const { isManualInTool, isRemoved = false } = config.parent ?? {};
+  const prunes =
+    isManualInTool && (isRemoved || status.orphans.some(({ action }) => action !== "keep"));
+  const approval = { changes, stack: approverOf(config), content: readContent() };
+  return { ...status, approval: { ...approval, ...(prunes && { prune: true }) } };
 }
 
 /** The stack to sync. `--stack` cannot select a removed child, so that is its parent. */

@@ -17,7 +17,8 @@ export function withSuspension(
 
 /** The suspension that a stack with `apply.manual` reports between syncs. */
 export function manualSuspension(config: StackConfig): SuspensionStatus {
-  const reason = `it is synced manually; run: lockstep sync --stack ${approverOf(config)}`;
+  const flag = config.parent?.isRemoved && config.parent.isManualInTool ? " --prune" : "";
+  const reason = `it is synced manually; run: lockstep sync --stack ${approverOf(config)}${flag}`;
   return { reason, until: "", since: "", manual: true };
 }
 

@@ -42,8 +42,7 @@ export function assess(status: StackStatus, mode?: Mode): StackVerdict {
   const { group, tone } = effects[0] ?? { group: "in-sync", tone: "good" };
   // Git suspends a stack by observing it, so such a stack can still be known to match.
   const isWaiting = isPaused && !(status.suspendedInGit !== undefined && reasons.length === 0);
-  // A sync also reverts drift.
-  const needsApproval = status.approval && (tone !== "bad" || reasons[0] === "Reverting");
+  const needsApproval = status.approval && (tone !== "bad" || isEndedBySync(reasons[0], status));
   return {
     reasons,
     group: isPaused ? "paused" : chooseGroup(needsApproval ? "approval" : group, status, mode),
@@ -83,6 +82,12 @@ export function awaitsOnlyRollouts(status: StackStatus): boolean {
       (each) => isSettled(each) || each.phase === "ApplyingChanges",
     )
   );
+}
+
+/** A sync also reverts drift, prunes if asked, and updates declarations, which have no reason of their own. */
+function isEndedBySync(reason: Reason | undefined, { approval }: StackStatus): boolean {
+  if (reason === "PruneHeld") return approval?.prune === true;
+  return reason === "Reverting" || reason === "Unverified";
 }
 
 /** A suspension is no reason, because a suspended stack may match Git. It hides all but these reasons. */

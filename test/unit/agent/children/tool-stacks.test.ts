@@ -130,10 +130,10 @@ test("a suspended Kustomization applies no commit until it is resumed", async ()
 
 // Columns: the Kustomization's name, its path, the stacks that are shown as suspended.
 test.each([
-  ["web", "./web", ["web", "deep"]],
-  ["flux-system", "./clusters/prod", ["prod", "web", "deep"]],
+  ["web", "./web", ["web"]],
+  ["flux-system", "./clusters/prod", ["prod", "web"]],
 ])(
-  "suspending Kustomization %s shows its stack and all descendants as suspended in Git",
+  "suspending Kustomization %s shows the stacks that it holds as suspended in Git",
   async (name, path, stacks) => {
     const grandchildFiles = {
       "web/deep.yaml": yaml(kustomization("deep")),
@@ -149,6 +149,7 @@ test.each([
       expect(group).toBe("paused");
       expect(state).toMatch(new RegExp(`Suspended in Git.*flux-system/${name} .*spec.suspend$`));
     }
+    expect(agent.statusOf("deep")).not.toHaveProperty("suspendedInGit");
   },
 );
 

@@ -6,6 +6,7 @@ import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { describeAction, parseActions } from "../../../../src/core/report/documents/actions.ts";
 import { approveCommand } from "../../../../src/core/report/messages/incidents.ts";
+import { application, runArgoParent } from "../../../support/agent/argocd-parent.ts";
 import { child } from "../../../support/agent/child-removal.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
@@ -33,6 +34,10 @@ async function openTerminal(
     "web/b.yaml": configMap("b", "ConfigMap/db"),
     "web/c.yaml": configMap("c", "ConfigMap/payroll"),
   });
+  return connect(agent);
+}
+
+async function connect(agent: Awaited<ReturnType<typeof runParent>>) {
   storeLease({ ...agent, reconciler: agent.stackOf("prod") });
   const send = await openPageRoutes(agent, ["web", "db", "mail"]);
   const interrupt = new AbortController();
@@ -89,6 +94,33 @@ test("graph shows what depends on what, among the team's stacks", async () => {
   expect(stdout).toContain("web after db (dependsOn)");
   expect(stdout).toMatch(/after ConfigMap\/shop\/db \(.*in stack db/);
   expect(stdout + (await run("graph web -o json")).stdout).not.toMatch(/payroll|prod/);
+});
+
+test("the advised sync --prune deletes the orphan of a manual Application", async () => {
+  const agent = await runArgoParent({
+    "clusters/prod/web.yaml": application("web", { syncPolicy: {} }),
+    "web/a.yaml": configMapText("web", "1"),
+    "web/b.yaml": configMapText("old", "1"),
+  });
+  const { run } = await connect(agent);
+  async function sync(commandLine: string): Promise<number> {
+    const done = new AbortController();
+    const ticks = tickUntil(agent, done.signal);
+    // The command waits for a renewal of the Lease.
+    const { code } = await run(`${commandLine} --timeout 30s`, async () => {
+      storeLease({ ...agent, reconciler: agent.stackOf("prod") });
+    });
+    done.abort();
+    await ticks;
+    return code;
+  }
+  expect(await sync("sync --stack web")).toBe(0);
+  await agent.push({ "web/b.yaml": null });
+  expect(await sync("sync --stack web")).toBe(1);
+  expect(agent.values()).toEqual({ web: "1", old: "1" });
+  const advice = approveCommand(agent.stackOf("web").status).replace("lockstep ", "");
+  expect(await sync(advice)).toBe(0);
+  expect(agent.values()).toEqual({ web: "1" });
 });
 
 test("an approval is of the reviewed content, and is recorded as one", async () => {

@@ -65,6 +65,14 @@ test("every stack fetches in one step, and only a manual one asks", () => {
   expect(manual.text).not.toContain("In progress");
 });
 
+test("only a stack whose approval has deletions offers to prune", () => {
+  const page = { verbs: ["sync"], isManual: true } as const;
+  const link = 'href="/stacks/shop/sync?prune=true">Approve and prune<';
+  const approval = { changes: 1, stack: "shop", content: "", prune: true } as const;
+  expect(render({ ...WAITING, approval }, page).html).toContain(link);
+  expect(render(WAITING, page).html).not.toContain(link);
+});
+
 test("a stack that was never applied offers no rollback and no hot-fix", () => {
   const objects = [objectStatus("ConfigMap/shop/a", { phase: "Pending", appliedRevision: "" })];
   expect(render({ objects }, { verbs: ACTION_VERBS }).html).not.toMatch(/shop\/(rollback|hotfix)/);

@@ -81,8 +81,9 @@ test("an Application for another cluster is left out", async () => {
 });
 
 test.each([
-  [{}, { manual: true }, false],
-  [{ automated: { enabled: false, prune: true } }, { manual: true }, false],
+  [{}, { manual: true }, true],
+  [{ automated: { enabled: false, prune: true } }, { manual: true }, true],
+  [{ syncOptions: ["Prune=false"] }, { manual: true }, false],
   [{ automated: {} }, { selfHeal: false }, false],
   [AUTOMATED, {}, true],
   [withOptions("Prune=confirm").syncPolicy, {}, false],
