@@ -63,6 +63,8 @@ export interface RunningStack {
   readonly rollouts: {
     /** Newest first. */
     readonly records: readonly RolloutRecord[];
+    /** With the releases of another tool. */
+    readonly history: readonly RolloutRecord[];
     readonly lastChange: {
       readonly commit: string | undefined;
       readonly status: StackStatus["lastChange"];

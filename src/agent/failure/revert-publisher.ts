@@ -9,6 +9,7 @@ import {
   updateFailure,
 } from "../../core/plan/inventory/stored-failure.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import { TAKEN_OVER } from "../../core/release/response/obstacles.ts";
 import { findRecordedChange, recordedCommit } from "../../core/report/documents/named-commit.ts";
 import { isUndoneCleared } from "../../core/report/documents/rollout-record.ts";
 import {
@@ -54,6 +55,7 @@ export function findRevertObstacle(
   if (!followsBranch(source)) return `its source is ${describeRef(source)}, not a branch`;
   if (!mayOpenPullRequests(setup)) return "its files are in another repository or branch";
   if (failure.good === undefined) return "no earlier rollout succeeded";
+  if (failure.isTakenOver) return TAKEN_OVER;
   return failure.isInputsOnly && "only inputs have changed, and no commit";
 }
 

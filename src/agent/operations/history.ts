@@ -5,7 +5,7 @@ import {
   parseRollouts,
   ROLLOUTS_MAX,
 } from "../../core/plan/inventory/rollout-history.ts";
-import { withChildrenOnly } from "../../core/plan/inventory/tree-history.ts";
+import { withChildrenOnly, withObserved } from "../../core/plan/inventory/tree-history.ts";
 import { parseActions } from "../../core/report/documents/actions.ts";
 import type { ListedRollout, StackHistory } from "../../core/report/documents/history-document.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
@@ -41,7 +41,10 @@ export async function readHistory(
   const actions = parseActions(content.actions);
   const { records: older, ...incompleteness } = await readOlder(setup, stored, request);
   const own = older.length === 0 ? stored : mergeRollouts([...older, ...stored]);
-  const records = withChildrenOnly(own, content.childRollouts);
+  const records = withObserved(
+    withChildrenOnly(own, content.childRollouts),
+    content.observedRollouts,
+  );
   const links = linksOf(config, stacks.current.get(rootNameOf(config)) ?? config);
   function withLinks(record: RolloutRecord, index: number): ListedRollout {
     const url = commitUrl(links, record.commit);

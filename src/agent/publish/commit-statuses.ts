@@ -124,7 +124,7 @@ export class CommitStatusPublisher {
     const commits = [
       ...records
         .slice(0, ROLLOUTS_MAX)
-        .flatMap((each) => (each.outcome === "superseded" ? each.commit : [])),
+        .flatMap((each) => (each.outcome === "superseded" && !each.observed ? each.commit : [])),
       this.#context.rollouts.records[0]?.commit ?? "",
       content.revision,
       stored?.window === undefined ? "" : stored.tip,
@@ -160,8 +160,8 @@ export class CommitStatusPublisher {
     const status = this.#context.currentStatus();
     const { children, records } = this.#context.rollouts;
     const rollouts = { children, records };
-    for (const { commit, failedLate } of records.slice(0, ROLLOUTS_MAX)) {
-      if (failedLate === true) this.#track(commit);
+    for (const { commit, failedLate, observed } of records.slice(0, ROLLOUTS_MAX)) {
+      if (failedLate === true && observed === undefined) this.#track(commit);
     }
     const lengthMax = forge.limits.description;
     const history = this.#context.rollouts.withEarlierOfChildren(records);

@@ -21,7 +21,7 @@ export function listChildRollouts(
     const child = registry.get(name);
     const hasOwnSource = config.parent?.sharesCommit !== true;
     if (hasOwnSource && child === undefined && !registry.isInTransition(name)) return [];
-    const records = child?.rollouts.records ?? [];
+    const records = child?.rollouts.records.filter(({ observed }) => !observed) ?? [];
     const listsChildren = !hasOwnSource && declaresChildren(config);
     const children = listsChildren ? listChildRollouts(config, records, registry) : [];
     const status = child && statusOf(child, children.length > 0);

@@ -70,6 +70,7 @@ import { listChildRollouts } from "./child-rollouts.ts";
 import { ChildrenOnlyRecorder } from "./children-only-recorder.ts";
 import { LastChange } from "./last-change.ts";
 import { NamedChanges } from "./named-changes.ts";
+import { ObservedRecorder } from "./observed-recorder.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
 import type { StateAge } from "./planning/state-age.ts";
 import { findResumedChange } from "./resumed-change.ts";
@@ -102,9 +103,9 @@ interface Deps extends ObserverDeps {
 export class RolloutRecorder {
   readonly lastChange: LastChange;
   readonly namedChanges: NamedChanges;
-  /** When the judgement may change without any event. */
-  retryAtMs = 0;
+  #retryAtMs = 0;
   readonly #deps: Deps;
+  readonly #observed: ObservedRecorder;
   readonly #observer: RolloutObserver;
   readonly #childrenOnly: ChildrenOnlyRecorder;
   /** A history that is not stored yet. It is valid only while the stored history equals `base`. */
@@ -125,6 +126,27 @@ export class RolloutRecorder {
       begin: async (history, origin) => this.#beginAfterAncestors(history, origin),
       mask: this.#mask,
     });
+    this.#observed = new ObservedRecorder(deps, {
+      records: () => this.records,
+      describe: async (snapshot) => (await this.#begin([], this.#origin(snapshot)))[0],
+      tasksOf: (manifests, snapshot) => this.#tasksOf(snapshot, manifests),
+      mask: this.#mask,
+    });
+  }
+
+  /** When the judgement may change without any event, or 0. */
+  get retryAtMs(): number {
+    return this.#observed.retryAtMs || this.#retryAtMs;
+  }
+
+  /** The rollouts with the later releases of another tool, newest first. Nothing may act on these. */
+  get history(): Records {
+    return this.#observed.history;
+  }
+
+  /** Whether another tool has released since the newest rollout, which thus no longer runs. */
+  get #isOvertaken(): boolean {
+    return this.history[0]?.observed !== undefined;
   }
 
   get children(): readonly ChildRollout[] {
@@ -163,8 +185,9 @@ export class RolloutRecorder {
   }
 
   stop(): void {
-    this.retryAtMs = 0;
+    this.#retryAtMs = 0;
     this.#observer.stop();
+    this.#observed.stop();
   }
 
   /** The history to store before the plan's steps, or `undefined` if it is unchanged. */
@@ -187,7 +210,11 @@ export class RolloutRecorder {
     { plan, snapshot }: PlannedPass,
   ): Promise<Records> {
     const ownChanges = hasChanges(plan)
-      ? [findChanges(plan, snapshot, (key) => isMigration(key, this.#tasksOf(snapshot), records))]
+      ? [
+          findChanges(plan, snapshot, (key) =>
+            isMigration(key, this.#tasksOf(snapshot), this.history),
+          ),
+        ]
       : [];
     const hasChanged = ownChanges.length > 0 || this.#deps.stateAge.lacksRollout;
     const mayBeginWithoutWrites =
@@ -197,7 +224,7 @@ export class RolloutRecorder {
       hasMoved(records[0], this.#location);
     if (!hasChanged && !mayBeginWithoutWrites) return records;
     const origin = this.#withRemoval(this.#origin(snapshot), plan);
-    const continuesNewestRollout = hasSameContent(records[0], origin);
+    const continuesNewestRollout = !this.#isOvertaken && hasSameContent(records[0], origin);
     const beginsRollout =
       (hasChanged && !continuesNewestRollout) ||
       (await this.#beginsWithoutWrites(origin, listSameSourceRollouts(children)));
@@ -259,10 +286,11 @@ export class RolloutRecorder {
    * @param status The stack's own status, without its children.
    */
   async judge(planned: PlannedPass, execution: Execution, status: StackStatus): Promise<void> {
-    const { currentStatus, queue, setup, source, state } = this.#deps;
+    const { queue, setup, source, state } = this.#deps;
     await this.#childrenOnly.update(() => this.children);
     const isPaused = (state.suspension ?? status.otherAgent) !== undefined;
     const isJudged = !isPaused && state.current !== undefined && source.isCurrent(status.revision);
+    if (isJudged) await this.#observed.update(planned, status);
     const observation = isJudged ? await this.#observer.observe(planned, status) : undefined;
     if (state.current === undefined) return;
     const { rollouts: base = "" } = state.current.content;
@@ -273,28 +301,45 @@ export class RolloutRecorder {
       this.stop();
       next = pauseHealthyTime(records, setup.ports.clock.now());
     } else if (observation !== undefined) {
-      // Listing them reads every descendant.
-      const listChildren = once(() => this.children);
-      const family = { records: advanceFaults(records, observation), listChildren };
-      const ending = await this.#assessEnd(family, planned.snapshot, execution, observation);
-      const { inSync, total } = currentStatus().children ?? {};
-      const isSettled = inSync === total && records.every(({ ruledOutBy }) => !ruledOutBy);
-      const descendants = isSettled ? [] : listDescendants(listChildren());
-      const { progress } = ending;
-      next = advanceRollout(ending.records, {
-        ...observation,
-        progress,
-        descendants,
-        mask: this.#mask,
-      });
-      next = this.#withTasks(next, planned.snapshot);
-      this.retryAtMs = findNextJudgementTime(next[0], observation) ?? 0;
-      this.#observer.runChecks(next[0]);
+      next = await this.#advance(records, planned.snapshot, execution, observation);
     }
     if (next === records) return;
     this.#unstored = { base, ...reparseRollouts(previous, this.#serialize(next)) };
     state.expectRollouts(this.#unstored);
     if (!isSameForPlanAndStatus(records[0], next[0])) queue.requestPass();
+  }
+
+  async #advance(
+    records: Records,
+    snapshot: Snapshot,
+    execution: Execution,
+    observation: RolloutObservation,
+  ): Promise<Records> {
+    // Listing them reads every descendant.
+    const listChildren = once(() => this.children);
+    const running = this.#isOvertaken ? [] : records;
+    const family = { records: advanceFaults(running, observation), listChildren };
+    const ending = await this.#assessEnd(family, snapshot, execution, observation);
+    const { inSync, total } = this.#deps.currentStatus().children ?? {};
+    const isSettled = inSync === total && records.every(({ ruledOutBy }) => !ruledOutBy);
+    const descendants = isSettled ? [] : listDescendants(listChildren());
+    const { progress } = ending;
+    const advanced = advanceRollout(ending.records, {
+      ...observation,
+      progress,
+      descendants,
+      mask: this.#mask,
+    });
+    const next = this.#withTasks(advanced, snapshot);
+    this.#retryAtMs = findNextJudgementTime(next[0], observation) ?? 0;
+    this.#observer.runChecks(next[0]);
+    return next.length > 0 ? next : this.#retire(records, observation.nowMs);
+  }
+
+  /** Ends the judgement of a rollout that another tool has overtaken. */
+  #retire(records: Records, nowMs: number): Records {
+    const ended = records[0]?.watch ? this.history.slice(-records.length) : records;
+    return pauseHealthyTime(ended, nowMs);
   }
 
   /** Stores what a rollout that has succeeded runs, also if an earlier release of Lockstep recorded it. */
@@ -306,13 +351,8 @@ export class RolloutRecorder {
     return isActive ? [{ ...newest, tasks }, ...earlier] : records;
   }
 
-  #tasksOf({ desired, digest, memos }: Snapshot): Tasks {
-    return memos.call(
-      digestTasks,
-      desired.manifests,
-      digest,
-      this.#deps.source.inputs.receiptSecret,
-    );
+  #tasksOf({ desired, digest, memos }: Snapshot, manifests = desired.manifests): Tasks {
+    return memos.call(digestTasks, manifests, digest, this.#deps.source.inputs.receiptSecret);
   }
 
   /** The history with the active revision's rollout first, and the progress if that rollout may end. */
@@ -373,7 +413,8 @@ export class RolloutRecorder {
     if (isPartial || ["observe", "off"].includes(setup.config.mode)) return undefined;
     if (this.#childrenOnly.isNewest) return undefined;
     // The trigger `found` means that the cluster already matched Git when the history began.
-    return this.#begin(records, newest === undefined ? { ...origin, trigger: "found" } : origin);
+    const trigger = newest === undefined ? "found" : origin.trigger;
+    return this.#begin(this.#withObserved(records), { ...origin, trigger });
   }
 
   /** What is being rolled out, and what triggered it. */
@@ -472,7 +513,12 @@ export class RolloutRecorder {
   async #beginAfterAncestors(records: Records, origin: RolloutOrigin): Promise<Records> {
     const { registry, setup } = this.#deps;
     await registry.children.waitForAncestorRollouts(setup.config, { ...origin, start: this.#now });
-    return this.#begin(records, origin);
+    return this.#begin(origin.childrenOnly ? records : this.#withObserved(records), origin);
+  }
+
+  /** A new rollout takes the observed releases into the stored history. */
+  #withObserved(records: Records): Records {
+    return this.#isOvertaken ? this.history : records;
   }
 
   async #begin(records: Records, origin: RolloutOrigin): Promise<Records> {

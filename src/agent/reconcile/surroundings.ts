@@ -59,7 +59,7 @@ export class ReleaseSurroundings {
     const namespaces = registry.memos.call(listWorkloadNamespaces, desired);
     const dependencies = new Set(stacks.current.withDependencies([config]).map(({ name }) => name));
     function releasesOf(name: string): NearbyStack["releases"] {
-      return listReleases(registry.get(name)?.rollouts.records ?? [], nowMs);
+      return listReleases(registry.get(name)?.rollouts.history ?? [], nowMs);
     }
     const names = stacks.current.all.map(({ name }) => name);
     const further = new Set(
@@ -80,7 +80,7 @@ export class ReleaseSurroundings {
       if (stacks.current.withDependencies([other]).some(({ name }) => name === config.name)) {
         return [];
       }
-      const changed = (stack.rollouts.records[0]?.watch?.workloads ?? []).filter(
+      const changed = (stack.rollouts.history[0]?.watch?.workloads ?? []).filter(
         ({ endedAt }) => endedAt === undefined || isWithin(nowMs, endedAt, rules),
       );
       const { objects } = stack.ownStatus;

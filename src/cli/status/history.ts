@@ -11,6 +11,7 @@ import {
   describeDuration,
   describeOutcome,
   describeVersionChange,
+  describeWouldBeRollback,
   listRolloutNotes,
 } from "../../core/report/messages/rollouts.ts";
 import { warningLine } from "../output/warnings.ts";
@@ -141,6 +142,7 @@ function listDetails(rollout: ListedRollout): readonly Line[] {
     reason !== "" && [`reason: ${reason}`],
     ...changes.map((text): Line => [{ text, tone: "faint" }]),
     cause !== undefined && [{ text: "cause", tone: "bad" }, `: ${cause}`],
+    ...describeWouldBeRollback(rollout).map((text): Line => [text]),
     held.length > 0 && [{ text: "held", tone: "wait" }, `: ${truncateList(held).join(", ")}`],
     outcome === "failed" && compareUrl !== undefined && [`changes: ${compareUrl}`],
   ];

@@ -49,7 +49,7 @@ export function canHotfix({ appliedRevision }: ObjectStatus): boolean {
 /** A rollback undoes the newest recorded rollout, even if a later commit is held. */
 export function canRollBack({ rollouts }: PageStack): boolean {
   const records = parseRollouts(rollouts);
-  return hasRollbackTarget(records, records[0]?.commit ?? "");
+  return !records[0]?.observed && hasRollbackTarget(records, records[0]?.commit ?? "");
 }
 
 export function renderFetchButton(stack: string, label = ACTION_LABELS.fetch): PageNode {

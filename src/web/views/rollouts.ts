@@ -13,6 +13,7 @@ import {
   describeDuration,
   describeOutcome,
   describeVersionChange,
+  describeWouldBeRollback,
   findCommitRange,
   listRolloutNotes,
   pullRequestNumberOf,
@@ -130,6 +131,7 @@ function renderEntry(entry: Entry, context: StackContext): PageNode {
       !isInHead(cause, context) &&
       html.p({ class: "rollout-cause" }, sentence(cause)),
     doubt && html.p({ class: "rollout-cause" }, sentence("in doubt, because ", doubt.reason)),
+    describeWouldBeRollback(record).map((text) => html.p(sentence(text))),
     renderHeldObjects(held, context),
     renderVersions(record, context),
   );

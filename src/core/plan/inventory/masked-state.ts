@@ -11,6 +11,7 @@ const QUOTING_KEYS = [
   "queue",
   "rollouts",
   "childRollouts",
+  "observedRollouts",
   "rollback",
   "failure",
   "hotfixes",

@@ -163,6 +163,11 @@ export function listGood(
     const end = records.findIndex((each, at) => at > index && each.content !== content);
     return records.at(end < 0 ? -1 : end - 1)?.outcome === "succeeded";
   }
+  function hasSucceeded(record: RolloutRecord, index: number): boolean {
+    // A parent's observed releases leave out those of its children, so Lockstep cannot return to one.
+    if (record.observed && record.declarations && !records[0]?.observed) return false;
+    return isGoodRollout(record) || isGoodForParent(record, index);
+  }
   const excludedKeys = new Set(from && keysOf(from));
   return records.filter((record, index) => {
     const keys = keysOf(record);
@@ -170,7 +175,7 @@ export function listGood(
     const newer = records[index - 1];
     const wasRolledBack = newer?.trigger === "rollback" && newer.number === record.number + 1;
     const isGood =
-      (isGoodRollout(record) || isGoodForParent(record, index)) &&
+      hasSucceeded(record, index) &&
       !record.doubt &&
       !wasRolledBack &&
       !keys.some((each) => excludedKeys.has(each));

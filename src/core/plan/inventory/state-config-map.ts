@@ -122,6 +122,8 @@ export interface StoredState {
   readonly rollouts?: string | undefined;
   /** For a parent, the latest rollouts that only its children ran (`readTreeHistory`). */
   readonly childRollouts?: string | undefined;
+  /** The releases of another tool since the last of `rollouts` (`withObserved`). */
+  readonly observedRollouts?: string | undefined;
   /** The order in which the objects' versions and images came (`readImageHistories`). */
   readonly images?: string | undefined;
   /** The newest rollout that the report branch has (`reportedRolloutsMarkerOf`). */
@@ -307,6 +309,7 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     offers: { ...text("offers"), damage: "tolerated" },
     queue: { ...text("queue"), damage: "tolerated" },
     rollouts: { ...optionalText("rollouts"), damage: "tolerated" },
+    observedRollouts: { ...optionalText("observedRollouts"), damage: "tolerated" },
     reportedRollouts: { ...optionalText("reportedRollouts"), damage: "tolerated" },
     failure: { ...optionalText("failure"), damage: "tolerated" },
     actions: { ...optionalText("actions"), damage: "tolerated" },

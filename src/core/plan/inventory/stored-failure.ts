@@ -12,6 +12,8 @@ const failureSchema = rolloutRecordSchema
     good: z.string().exactOptional(),
     /** Set if only settings, variables or chart versions changed since the last good commit. */
     isInputsOnly: z.literal(true).exactOptional(),
+    /** Set if another tool released what fails. */
+    isTakenOver: z.literal(true).exactOptional(),
     stalled: z.array(z.object({ id: z.string(), reason: z.string(), message: z.string() })),
     /** Set if a hook has started since the last good rollout. */
     startedHooks: z.literal(true).exactOptional(),

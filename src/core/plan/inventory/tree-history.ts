@@ -4,7 +4,7 @@ import type { StoredState } from "./state-config-map.ts";
 
 type Records = readonly RolloutRecord[];
 
-type StoredHistory = Pick<StoredState, "rollouts" | "childRollouts">;
+type StoredHistory = Pick<StoredState, "rollouts" | "childRollouts" | "observedRollouts">;
 
 /** Identifies a rollout of a tree. One that only children ran has the number of their parent's. */
 export type RolloutId = Pick<RolloutRecord, "commit" | "number">;
@@ -24,6 +24,19 @@ export function withChildrenOnly(own: Records, childRollouts: string | undefined
   });
 }
 
+/** A stack's rollouts with the later releases of another tool, which are stored apart. Newest first. */
+export function withObserved(own: Records, observedRollouts: string | undefined): Records {
+  const [newest, ...older] = own;
+  const later = parseRollouts(observedRollouts).filter(
+    (each) => each.number > (newest?.number ?? 0),
+  );
+  const end = later.at(-1)?.start;
+  if (end === undefined || newest === undefined) return newest ? own : later;
+  const { stalls: _, watch: __, ...last } = newest;
+  const isOpen = last.outcome === "in-progress";
+  return [...later, isOpen ? { ...last, outcome: "superseded", end } : last, ...older];
+}
+
 export function indexOfRollout(history: Records, id: Partial<RolloutId> | undefined): number {
   return history.findIndex(({ commit, number }) => number === id?.number && commit === id.commit);
 }
@@ -32,10 +45,10 @@ export function readTreeHistory({ childRollouts, rollouts }: StoredHistory): Rec
   return withChildrenOnly(parseRollouts(rollouts), childRollouts);
 }
 
-/** The same, in the stored format. */
+/** The same with the observed releases, in the stored format. */
 export function formatTreeHistory(state: StoredHistory): string {
-  if (!state.childRollouts) return state.rollouts ?? "";
-  return readTreeHistory(state)
+  if (!state.childRollouts && !state.observedRollouts) return state.rollouts ?? "";
+  return withObserved(readTreeHistory(state), state.observedRollouts)
     .map((each) => JSON.stringify(each))
     .join("\n");
 }

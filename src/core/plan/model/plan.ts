@@ -180,6 +180,8 @@ export interface ObjectPlan {
   readonly isAppliedAsDeclared?: true;
   /** It is no member yet, but already has the manifest's values. */
   readonly isAdoptable?: true;
+  /** In mode `observe`: how the live object does, whatever Git has since. */
+  readonly observed?: Pick<ObjectPlan, "cause" | "phase"> & { readonly matchesGit: boolean };
   /** The field managers from which the first apply takes the object over. */
   readonly takesOver: readonly string[];
   /** A hook that is `Done`, although Lockstep has not run it. */

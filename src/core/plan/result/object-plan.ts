@@ -17,7 +17,7 @@ import { resolveEndpoint } from "../context/endpoints.ts";
 import type { PlanContext, Queried } from "../context/plan-context.ts";
 import { findJobExpiryMs } from "../desired/job-expiry.ts";
 import { findJobResultsToStore } from "../desired/job-result.ts";
-import { isLiveAsRendered } from "../desired/live-match.ts";
+import { isLiveAsRendered, isSyncedExternally } from "../desired/live-match.ts";
 import {
   equalsLastApplied,
   holdsSecrets,
@@ -46,7 +46,7 @@ import { describeFight, planDrifts } from "./drifts.ts";
 import { warnOfExistingSkew } from "./existing-skew.ts";
 import { describeFailingPod } from "./failing-pod.ts";
 import { warnOfMixedBuilds } from "./mixed-builds.ts";
-import { choosePhase, type PhaseDecision } from "./phase.ts";
+import { chooseObservedPhase, choosePhase, type PhaseDecision } from "./phase.ts";
 import { restartsPods } from "./pod-replacement.ts";
 import { reportPods } from "./pod-report.ts";
 import { describeRestartRateLimit } from "./restarts.ts";
@@ -63,13 +63,14 @@ export function buildObjectPlan(
   const { rules } = context.snapshot;
   const permittedDecision = isWritable(item) ? decision : { ...decision, step: undefined };
   const phase = choosePhase(item, permittedDecision, context);
+  const { livePhase, ...observedField } = observeLive(item, phase, context);
   const fight = describeFight(item, decision, context.snapshot);
   const rateLimit = describeRestartRateLimit(item, context.snapshot);
   const pods = reportPods(item, phase.phase, context.snapshot);
-  const standstill = reportStandstill(item, phase, context.snapshot);
+  const standstill = reportStandstill(item, livePhase, context.snapshot);
   const nextHistory = {
     ...pods.nextHistory,
-    progress: phase.progress,
+    progress: livePhase.progress,
     fights: fight.nextHistory,
     restarts: rateLimit.nextHistory,
   };
@@ -81,12 +82,13 @@ export function buildObjectPlan(
     snapshot: context.snapshot,
     drifts: permittedDecision === decision ? drifts : planDrifts(item, decision),
   });
-  const recoveries = findRecoveryTimers(item, phase, decision, context);
-  const timers = [phase, fight, rateLimit, failingPod, pods, standstill, ...recoveries];
+  const recoveries = findRecoveryTimers(item, livePhase, decision, context);
+  const timers = [livePhase, fight, rateLimit, failingPod, pods, standstill, ...recoveries];
   const plan: ObjectPlan = {
     ref: item.ref,
     tier: item.tier,
     ...phaseFieldsOf(phase),
+    ...observedField,
     action: chooseAction(item, decision),
     blockers: decision.blockers,
     conditions: [
@@ -151,6 +153,17 @@ function phaseFieldsOf({
   phase,
 }: PhaseDecision): Pick<ObjectPlan, "cause" | "isRecovering" | "isUnproven" | "phase"> {
   return { phase, cause, ...(isUnproven && { isUnproven }), ...(isRecovering && { isRecovering }) };
+}
+
+function observeLive(
+  item: ObjectState,
+  phase: PhaseDecision,
+  context: PlanContext,
+): Pick<ObjectPlan, "observed"> & { readonly livePhase: PhaseDecision } {
+  const livePhase = chooseObservedPhase(item, context);
+  if (livePhase === undefined) return { livePhase: phase };
+  const matchesGit = !item.isPending || isSyncedExternally(item, context.snapshot.memos);
+  return { livePhase, observed: { phase: livePhase.phase, cause: livePhase.cause, matchesGit } };
 }
 
 /** No event ends a recovery, whether it is the object's own or that of a gate's target. */

@@ -68,6 +68,16 @@ export function choosePhase(
   return withIgnoredHealth(phase, item, context);
 }
 
+/** For an object that another tool deploys: the phase of what is live, whatever Git has since. */
+export function chooseObservedPhase(
+  item: ObjectState,
+  context: PlanContext,
+): PhaseDecision | undefined {
+  const rollout = item.mode.mode === "observe" && context.snapshot.rollouts.get(item.key);
+  if (!rollout || item.live === undefined || isTerminating(item.live)) return undefined;
+  return withIgnoredHealth(phaseOfRollout(item, rollout, context), item, context);
+}
+
 /** An applied object that is left out of the stack's health counts as ready, and says that it is not. */
 function withIgnoredHealth(
   decision: PhaseDecision,

@@ -9,6 +9,7 @@ import { changeOf, nameRollout } from "../../report/documents/named-commit.ts";
 import { findMigration, type RolloutRecord } from "../../report/documents/rollout-record.ts";
 
 export const NO_GOOD_ROLLOUT = "no earlier rollout succeeded";
+export const TAKEN_OVER = "it was released before Lockstep took over";
 
 /** What decides whether a stack may go back from its newest rollout. */
 export interface RollbackFacts {
@@ -49,6 +50,7 @@ export function findHistoryObstacle(facts: RollbackFacts): string | undefined {
     findResumedCause(failed, undone) ??
     (rolledBack?.includes(contentOf(failed)) === true && changeOf(failed).commit);
   const rows: readonly (string | false | undefined)[] = [
+    rolledBack && isTakenOverFailure(records) && TAKEN_OVER,
     rolledBack && repeated && `${shortCommit(repeated)} was already rolled back once`,
     // The stored history has dropped some of the rollouts since the target.
     isRemediated !== true &&
@@ -58,6 +60,20 @@ export function findHistoryObstacle(facts: RollbackFacts): string | undefined {
     explainNamespaceOrPathChange({ target, undone }),
   ];
   return rows.find((each) => typeof each === "string");
+}
+
+/** Whether a rollout of Lockstep's fails only by what another tool has released. `onFailure` leaves that alone. */
+export function isTakenOverFailure(records: readonly RolloutRecord[]): boolean {
+  const index = records.findIndex(({ observed }) => observed !== undefined);
+  const [{ stalls, watch } = {}, released] = [records[0], records[index]];
+  if (index < 1 || released === undefined) return false;
+  const { faults = [] } = watch ?? {};
+  return (
+    records.slice(0, index).every(({ content }) => content === released.content) ||
+    stalls?.every(({ id }) =>
+      faults.some((each) => each.id === id && (each.rollout ?? Infinity) <= released.number),
+    ) === true
+  );
 }
 
 /** The commit that a person has resumed after its rollback, if it is what fails again. */

@@ -11,6 +11,7 @@ import { changedSecretsField, type RolloutRecord } from "../../report/documents/
 import {
   contentOf,
   findHistoryObstacle,
+  isTakenOverFailure,
   NO_GOOD_ROLLOUT,
   type RollbackFacts,
 } from "./obstacles.ts";
@@ -64,6 +65,7 @@ export function decideFailureResponse(
   const failure = {
     ...description,
     ...describeChange(target, undone),
+    ...(isTakenOverFailure(records) && { isTakenOver: true as const }),
     ...changedSecretsField(undone),
     ...findDowngrades(records, target),
     newData: findNewData(snapshot, target, undone),

@@ -47,7 +47,7 @@ export interface StackCommits {
 }
 
 function recordsOf({ rollouts }: FollowingStack): readonly RolloutRecord[] {
-  return parseRollouts(rollouts).filter(({ childrenOnly }) => childrenOnly !== true);
+  return parseRollouts(rollouts).filter(({ childrenOnly, observed }) => !childrenOnly && !observed);
 }
 
 export async function readHistories(

@@ -48,6 +48,19 @@ export const rolloutRecordSchema = z.object({
    * and has the `number` of the rollout that their parent ran meanwhile.
    */
   childrenOnly: z.literal(true).exactOptional(),
+  /** Another tool released it, while the stack only observed. */
+  observed: z
+    .object({
+      /** The tool's field manager. Absent if no write was seen. */
+      manager: z.string().exactOptional(),
+      /** When `onFailure.rollback` would have undone it, and to which commit. */
+      rollback: z.object({ at: z.string(), to: z.string() }).exactOptional(),
+      /** Why it would not have, although the release failed. */
+      noRollback: z.string().exactOptional(),
+      /** What the failure is blamed on. */
+      evidence: z.string().exactOptional(),
+    })
+    .exactOptional(),
   /** The children that Git had added, removed or moved since the revision that their parent ran. */
   movedChildren: z.array(z.string()).exactOptional(),
   /** Those, and the children whose declaration had changed in any other way. */

@@ -1,4 +1,5 @@
-import { durationText } from "../../model/base/text.ts";
+import { durationText, shortCommit } from "../../model/base/text.ts";
+import { timeText } from "../../model/base/time.ts";
 import { changeOf, nameRollout } from "../documents/named-commit.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 
@@ -11,7 +12,8 @@ export function describeOutcome({ failedLate, outcome, trigger }: RolloutRecord)
 
 /** Who caused a rollout. The author of a rollback's commit did not. */
 export function authorOf(record: RolloutRecord): string {
-  return record.trigger === "rollback" ? (record.requestedBy ?? "") : changeOf(record).author;
+  const { observed, requestedBy = observed?.manager ?? "", trigger } = record;
+  return trigger === "rollback" ? requestedBy : changeOf(record).author;
 }
 
 /** A line for the plan of the first rollout after a rollback. Otherwise empty. */
@@ -37,6 +39,7 @@ export function listRolloutNotes(
   {
     childrenOnly,
     doubt,
+    observed,
     overrodeWindow,
     partial,
     startedHooks,
@@ -47,6 +50,7 @@ export function listRolloutNotes(
 ): readonly string[] {
   return [
     ...(next?.trigger === "rollback" ? ["rolled back"] : []),
+    ...(observed === undefined ? [] : ["observed"]),
     ...(childrenOnly === true ? ["children only"] : []),
     ...(partial === true && childrenOnly !== true ? ["other stacks not rolled out"] : []),
     ...(trigger === "inputs" ? ["inputs changed"] : []),
@@ -55,6 +59,15 @@ export function listRolloutNotes(
     ...(startedJob === undefined ? [] : [`ran ${startedJob}`]),
     ...(doubt === undefined ? [] : [`in doubt, because ${doubt.reason}`]),
   ];
+}
+
+/** What Lockstep would have done about another tool's release, and why. */
+export function describeWouldBeRollback({ observed, outcome }: RolloutRecord): readonly string[] {
+  const { evidence, noRollback, rollback } = observed ?? {};
+  const verdict = rollback
+    ? `Lockstep would have rolled back to ${shortCommit(rollback.to)} at ${timeText(rollback.at)}`
+    : outcome === "failed" && noRollback && `Lockstep would not have rolled back: ${noRollback}`;
+  return verdict ? [verdict, ...(evidence === undefined ? [] : [`evidence: ${evidence}`])] : [];
 }
 
 /** `1.4.0 → 1.5.0`. */

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { pullRequestNumberOf } from "../../../../src/core/report/messages/rollouts.ts";
 import { renderHtml } from "../../../../src/web/html/serializer.ts";
+import { canRollBack } from "../../../../src/web/views/actions.ts";
 import { BAD, GOOD, ROLLBACK } from "../../../support/documents/incidents.ts";
 import { NOW_MS, objectStatus } from "../../../support/documents/status-builder.ts";
 import { incidentPage, ROLLOUTS, rolledBackPage } from "../../../support/web/incident-pages.ts";
@@ -35,6 +36,16 @@ test("the timeline gives each rollout's outcome, cause, author and versions", ()
   expect(lines).toEqual(
     expect.arrayContaining([`${FAILED.cause}.`, "1.4.0 → 1.5.0", "1.5.0 → 1.4.0"]),
   );
+});
+
+test("an observed release says what Lockstep would have done, and cannot be rolled back", () => {
+  const rollback = { at: "2026-12-30T21:29:05Z", to: GOOD };
+  const failed = { ...FAILED, observed: { rollback, evidence: "the earlier version is ready" } };
+  const text = pageLines(timelineOf([failed, LAST_GOOD])).join("\n");
+  expect(text).toContain("Lockstep would have rolled back to 1a2b3c4");
+  expect(text).toContain("Evidence: the earlier version is ready.");
+  expect(incidentPage({}, [FAILED, LAST_GOOD]).stacks.some(canRollBack)).toBe(true);
+  expect(incidentPage({}, [failed, LAST_GOOD]).stacks.some(canRollBack)).toBe(false);
 });
 
 test("a rollback links to the same comparison as the rollout that it undid", () => {

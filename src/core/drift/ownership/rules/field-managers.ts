@@ -57,7 +57,7 @@ const DEPLOY_TOOLS: ReadonlySet<string> = new Set([
 ]);
 
 /** Whether the manager is a known tool that applies manifests, as Lockstep does. */
-export function isDeployTool({ manager }: ManagerEntry): boolean {
+export function isDeployTool({ manager }: Pick<ManagerEntry, "manager">): boolean {
   return DEPLOY_TOOLS.has(manager);
 }
 
