@@ -246,7 +246,13 @@ export class Standby {
       ...status.children,
       notInSync: status.children.notInSync.filter(({ name }) => this.#stacks.current.get(name)),
     };
-    return { ...withBegunRollout(status, content), ...(children && { children }), writes: 0 };
+    const diffs = this.#visited.diffsOf(config.name);
+    const objects = status.objects.map((each) => {
+      const diff = diffs?.get(each.id);
+      return diff === undefined ? each : { ...each, diff };
+    });
+    const shown = withBegunRollout({ ...status, objects }, content);
+    return { ...shown, ...(children && { children }), writes: 0 };
   }
 }
 

@@ -5,6 +5,7 @@ import type { StackDetail } from "../../core/report/page-document.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { pause, Timer, untilAborted } from "../runtime/timers.ts";
+import { type HeldDiffs, readHeldDiffs } from "./held-diffs.ts";
 
 /** How long a stack stays open after the last request for it. An open page repeats its request more often. */
 const IDLE_MS = 60_000;
@@ -32,6 +33,7 @@ interface Visit {
   readonly loading: Promise<void>;
   readonly details: Map<StackDetail, Promise<void>>;
   stack?: Reconciler;
+  diffs?: HeldDiffs | undefined;
 }
 
 /**
@@ -49,6 +51,10 @@ export class VisitedStacks {
 
   get(name: string): Reconciler | undefined {
     return this.#visits.get(name)?.stack;
+  }
+
+  diffsOf(name: string): HeldDiffs | undefined {
+    return this.#visits.get(name)?.diffs;
   }
 
   /** Opens a stack, or keeps it open. If it cannot be read, it only lacks the detail. */
@@ -105,26 +111,29 @@ export class VisitedStacks {
       if (stack.setup.config.parent?.sharesCommit !== true) await stack.source.fetch();
       return;
     }
-    await this.#observe(stack);
-    this.#follow(stack, end.signal).catch(visit.onInternalError);
+    await this.#observe(stack, visit);
+    this.#follow(stack, visit).catch(visit.onInternalError);
   }
 
-  async #follow(stack: Reconciler, signal: AbortSignal): Promise<void> {
+  async #follow(stack: Reconciler, visit: Visit): Promise<void> {
+    const { signal } = visit.end;
     while (!signal.aborted) {
       await untilAborted(stack.queue.wait(), signal);
       await pause(this.#deps.clock, OBSERVE_MS, signal);
-      if (!signal.aborted) await this.#observe(stack);
+      if (!signal.aborted) await this.#observe(stack, visit);
     }
     // An observation that was under way may have started watches after the stack was closed.
     stack.cache.close();
   }
 
-  async #observe({ cache, otherStacks, setup, source }: Reconciler): Promise<void> {
+  async #observe(stack: Reconciler, visit: Visit): Promise<void> {
+    const { cache, otherStacks, setup, source } = stack;
     const { desired, unknownKinds } = source.active ?? {};
     if (desired === undefined || unknownKinds === undefined) return;
     const options = { unknownKinds, watchByName: [], mayWrite: false };
     await cache.observe(desired, options).catch(tolerate(AgentError));
     await otherStacks.collectSecrets();
+    visit.diffs = await readHeldDiffs(stack, visit.diffs).catch(tolerate(AgentError));
     this.#deps.onChange(setup.config.name);
   }
 }

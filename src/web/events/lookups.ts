@@ -76,10 +76,10 @@ function pollStack(visitor: Visitor, name: string, onChange: () => void): () => 
 /** What a standby must load for a page. An object's dependents, and a commit, may be in any stack. */
 function listDetails(visitor: Visitor, route: Route): readonly (() => Promise<void>)[] {
   const needsCommits = route.kind === "commit" || (route.kind === "search" && route.query !== "");
-  if (!needsCommits && route.kind !== "stack") return [];
+  if (!needsCommits && route.kind !== "stack" && route.kind !== "graph") return [];
   return visitor.read().stacks.flatMap(({ load, status }) => {
     if (load === undefined) return [];
-    if (route.kind !== "stack") return async () => load("commits");
+    if (route.kind !== "stack") return async () => load(needsCommits ? "commits" : "revision");
     if (status.name === route.name) return async () => load("objects");
     return route.tab === "graph" ? async () => load("revision") : [];
   });

@@ -3,6 +3,7 @@ import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { stateText } from "../../../support/agent/pins.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 
 const FILES = {
@@ -71,6 +72,35 @@ test("a standby opens the one stack that a visitor looks at, and lets it go a mi
   await leader.clock.advance(61_000);
   expect(pageOf(standby, "db").inspect).toBeUndefined();
   expect([standby.watched(), leader.cluster.writes()]).toEqual([["ConfigMap in agents"], []]);
+});
+
+function held(value: string, annotations = {}) {
+  const metadata = { name: "a", annotations };
+  const secret = {
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata,
+    stringData: { x: `secret-${value}` },
+  };
+  return {
+    "apps/db/a.yaml": configMapText("a", value, JSON.stringify(annotations)),
+    "apps/db/secret.yaml": JSON.stringify(secret),
+  };
+}
+
+test("a standby shows the leader's diffs of held changes, which are neither stored nor unmasked", async () => {
+  const leader = await runParent(held("old"));
+  const standby = await joinStandby(leader);
+  await leader.push(held("pending", { "lockstep.dev/after": "ConfigMap/db/missing" }));
+  void pageOf(standby, "db").load("objects");
+  await leader.clock.advance(1_000);
+  const [led, shown] = [leader, standby].map((each) =>
+    pageOf(each, "db").status.objects.flatMap(({ diff }) => diff ?? []),
+  );
+  expect(led).toHaveLength(2);
+  expect(shown).toEqual(led);
+  expect(JSON.stringify(shown)).not.toContain("secret-");
+  expect(stateText(leader.cluster, "db", "status.json")).not.toContain('"pending"');
 });
 
 test("a standby lists new children, and drops removed ones", async () => {
