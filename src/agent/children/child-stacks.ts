@@ -29,6 +29,7 @@ import {
   summarizeChildren,
 } from "../../core/report/status/children.ts";
 import { awaitsOnlyRollouts } from "../../core/report/verdict/assessment.ts";
+import { wordsOf } from "../../core/rollout/messages/message.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -491,7 +492,8 @@ export class ChildStacks {
   /** For a removed child, why its removal is held; `undefined` if it is not. */
   findRemovalHold(child: StackConfig): string | undefined {
     // Holds come from the running family. `plan` runs none, and shows what the removal will do.
-    return this.runsChildren ? findRemovalHold(child, this.#lookup) : undefined;
+    const why = this.runsChildren ? findRemovalHold(child, this.#lookup) : undefined;
+    return why && wordsOf(why);
   }
 
   /**

@@ -21,6 +21,7 @@ import {
   type PruneCount,
 } from "../../core/plan/prune/limit.ts";
 import { findMoves } from "../../core/plan/prune/removal.ts";
+import { heldFor } from "../../core/rollout/messages/message.ts";
 import { explainKeptByRename } from "./predecessors.ts";
 import {
   explainUndecidedRemoval,
@@ -198,7 +199,9 @@ export class PruneTotals {
         isUndecided: explainUndecidedRemoval(config, this.#lookup) !== undefined,
         keptDependent: findKeptDependent(config, this.#lookup),
         predatesRollback: predatesRollback(config, this.#lookup),
-        hold: findRemovalHold(config, this.#lookup) ?? explainKeptByRename(config, this.#lookup),
+        hold:
+          findRemovalHold(config, this.#lookup) ??
+          heldFor(explainKeptByRename(config, this.#lookup)),
       },
       replacement: findAwaitedReplacement(
         config,

@@ -8,6 +8,7 @@ import { isForeignEnvironment } from "../../core/config/environments/settings.ts
 import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Memos } from "../../core/model/base/memoize.ts";
 import { descendsFrom, StackSet } from "../../core/plan/stacks/stack-set.ts";
+import type { Message } from "../../core/rollout/messages/message.ts";
 import type { Family } from "./affected-children.ts";
 import type { EndedJobs } from "./ended-jobs.ts";
 import type { ParentFeed } from "./parent-feed.ts";
@@ -73,24 +74,23 @@ function ancestorsOf({ parent }: StackConfig, tree: StackTree): readonly StackCo
 }
 
 /** Why nothing of a removed child may be deleted yet; `undefined` if its removal may proceed. */
-export function findRemovalHold(child: StackConfig, lookup: StackLookup): string | undefined {
+export function findRemovalHold(child: StackConfig, lookup: StackLookup): Message | undefined {
   const dependent = findDependent(child, lookup);
-  return (
-    explainUndecidedRemoval(child, lookup) ??
-    (dependent && `waits for stack ${dependent}, which still depends on it`)
-  );
+  const undecided = explainUndecidedRemoval(child, lookup);
+  if (undecided !== undefined || dependent === undefined) return undecided;
+  return { code: "DependentStack", stack: dependent };
 }
 
 /** Why the child may yet stay, or be removed at another commit than the one that it has. */
 export function explainUndecidedRemoval(
   child: StackConfig,
   lookup: StackLookup,
-): string | undefined {
+): Message | undefined {
   const ancestors = ancestorsOf(child, lookup.tree());
   return (
     explainPossibleDeclaration(child, ancestors, lookup) ??
     explainUnconfirmedClosing(child, ancestors, lookup) ??
-    (isAtTip(lookup.running(child.name)) ? undefined : "waits for its parent's newest commit") ??
+    (isAtTip(lookup.running(child.name)) ? undefined : { code: "ParentBehind" }) ??
     ancestors.map((each) => explainReadOnly(each, child, lookup)).find((each) => each !== undefined)
   );
 }
@@ -100,12 +100,12 @@ function explainUnconfirmedClosing(
   child: StackConfig,
   ancestors: readonly StackConfig[],
   lookup: StackLookup,
-): string | undefined {
+): Message | undefined {
   const index = ancestors.findIndex((each) => isForeignEnvironment(child, each));
   const [set, first] = [ancestors[index], ancestors[index - 1] ?? child];
   if (set === undefined || first.parent?.isRemoved !== true) return undefined;
   if (lookup.running(set.name)?.environments?.isListed !== false) return undefined;
-  return `waits for stack ${set.name} to list its pull requests`;
+  return { code: "PullRequestsUnlisted", stack: set.name };
 }
 
 function findDependent(child: StackConfig, lookup: StackLookup): string | undefined {
@@ -168,10 +168,10 @@ function explainPossibleDeclaration(
   child: StackConfig,
   ancestors: readonly StackConfig[],
   lookup: StackLookup,
-): string | undefined {
+): Message | undefined {
   const [parent] = ancestors;
   const origin = { name: child.name, file: child.parent?.file ?? "" };
-  if (parent === undefined) return "its parent is unknown";
+  if (parent === undefined) return { code: "ParentUnknown" };
   // No commit can declare the environment of a closed pull request, so the commit need not be valid.
   const isClosed = child.parent?.environment?.isClosed === true;
   // Check up to the nearest ancestor that is still declared, because it decided the removal.
@@ -194,9 +194,7 @@ function explainPossibleDeclaration(
     return !isKnownNotToDeclare && mayExchangeChildren(each, parent);
   });
   const possibleParent = ancestorBehindTip ?? otherParent;
-  return (
-    possibleParent && `waits for stack ${possibleParent.name}, whose newest commit may declare it`
-  );
+  return possibleParent && { code: "MayBeDeclared", stack: possibleParent.name };
 }
 
 function declares(parent: StackConfig, child: StackConfig, lookup: StackLookup): boolean {
@@ -228,14 +226,14 @@ function explainReadOnly(
   ancestor: StackConfig,
   child: StackConfig,
   lookup: StackLookup,
-): string | undefined {
+): Message | undefined {
   const { name, mode, parent } = ancestor;
   const state = lookup.running(name)?.state;
-  if (state?.current === undefined) return `waits for stack ${name} to start`;
-  if (!state.allowsWrites && !state.awaitsSync) return `stack ${name} is suspended`;
-  if (lookup.running(child.name)?.state.awaitsSync === true) return "waits for approval";
+  if (state?.current === undefined) return { code: "AncestorStarting", stack: name };
+  if (!state.allowsWrites && !state.awaitsSync) return { code: "AncestorSuspended", stack: name };
+  if (lookup.running(child.name)?.state.awaitsSync === true) return { code: "RemovalUnapproved" };
   // A child that only ever ran in observe mode owns no objects, so its state may be deleted.
   const hasMembers = (lookup.running(child.name)?.cache.orphans.size ?? 1) > 0;
   const isObserving = parent?.isRemoved !== true && (mode === "observe" || mode === "off");
-  return isObserving && hasMembers ? `stack ${name} has mode ${mode}` : undefined;
+  return isObserving && hasMembers ? { code: "AncestorMode", stack: name, name: mode } : undefined;
 }

@@ -9,7 +9,7 @@ import { readChanges } from "../children/affected-children.ts";
 import { resolveTree, type TreeWalk } from "../children/tree-walk.ts";
 import { Reconciler } from "../reconcile/reconciler.ts";
 import { StackRegistry } from "../stacks/registry.ts";
-import { NO_CHECKOUT_REASONS, StackCheckout } from "../stacks/stack-checkout.ts";
+import { StackCheckout } from "../stacks/stack-checkout.ts";
 
 const CONCURRENT_RENDERS_MAX = 4;
 
@@ -106,7 +106,7 @@ async function readDeclared(
   }
   // A running stack keeps its children when it rejects a commit.
   const active = move.running.get(config.name)?.source.desired;
-  const isRejected = reader.fault === NO_CHECKOUT_REASONS.invalid;
+  const isRejected = reader.fault === "InvalidCommit";
   return active && isRejected ? { commit: active.revision } : undefined;
 }
 

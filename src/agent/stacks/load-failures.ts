@@ -4,19 +4,13 @@ import { declaresChildren } from "../../core/config/children/tree.ts";
 import { repositoryKey } from "../../core/config/values/git.ts";
 import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import { isJsonList, isJsonObject, type Json, textAt } from "../../core/model/object/json.ts";
+import type { LoadFault } from "../../core/rollout/messages/prune.ts";
 import type { SearchInput } from "./possible-scope-reader.ts";
-import { NO_CHECKOUT_REASONS } from "./stack-checkout.ts";
 import type { SourceView, StackReader } from "./stack-reader.ts";
-
-export const UNKNOWN_CHILDREN = "whose children are not known yet";
 
 /** Why some of a stack's manifests may be unknown. */
 export interface LoadFailure {
-  /**
-   * A clause that follows "stack db, " in a message. It quotes no file content, because other
-   * tenants see it.
-   */
-  readonly reason: string;
+  readonly code: LoadFault;
   /**
    * Where to search for the objects that the stack may have. Absent if it may have any object. `origin` is
    * the stack whose repository has the files.
@@ -31,31 +25,31 @@ export interface LoadFailure {
  */
 export function findLoadFailure(stack: StackConfig, reader: StackReader): LoadFailure | undefined {
   const view = reader.cachedViewOf(stack);
-  const reason = explainFailure(stack, reader);
-  if (reason === undefined) {
+  const code = explainFailure(stack, reader);
+  if (code === undefined) {
     return view.isAtTip ? findUnreadParts(stack, view, reader) : undefined;
   }
-  if (view.held !== undefined) return { reason, search: describeHeld(stack, view.held, reader) };
+  if (view.held !== undefined) return { code, search: describeHeld(stack, view.held, reader) };
   // A parent that is pinned or cannot be read holds its children, whose objects are then unknown too.
   // Every Flux or Argo CD child may declare children, and in a large setup one of them is often
   // broken, so such a child does not count as a parent here.
   const countsAsParent = declaresChildren(stack) && stack.parent?.tool === undefined;
-  const isInvalid = reason === NO_CHECKOUT_REASONS.invalid || stack.parent?.invalid !== undefined;
+  const isInvalid = code === "InvalidCommit" || stack.parent?.invalid !== undefined;
   const isSearched = countsAsParent ? isInvalid : stack.parent !== undefined;
-  return isSearched ? { reason, search: describeSearch(stack, reader) } : { reason };
+  return isSearched ? { code, search: describeSearch(stack, reader) } : { code };
 }
 
 /** A stack that gets its commits from a broken Flux or Argo CD child is not just loading either. */
-function explainFailure(stack: StackConfig, reader: StackReader): string | undefined {
-  if (stack.parent?.invalid !== undefined) return "whose declaration is invalid";
+function explainFailure(stack: StackConfig, reader: StackReader): LoadFault | undefined {
+  if (stack.parent?.invalid !== undefined) return "InvalidDeclaration";
   const { fault, isAtTip } = reader.cachedViewOf(stack);
   if (fault !== undefined || isAtTip || stack.parent?.sharesCommit !== true) return fault;
   const parent = reader.parentOf(stack);
   if (parent?.parent?.tool === undefined) return undefined;
   const cause = explainFailure(parent, reader);
   // The children of a pinned parent do get its commit.
-  const isHeld = cause !== undefined && cause !== NO_CHECKOUT_REASONS.pinned;
-  return isHeld ? "whose parent cannot run" : undefined;
+  const isHeld = cause !== undefined && cause !== "Pinned";
+  return isHeld ? "ParentCannotRun" : undefined;
 }
 
 /**
@@ -140,7 +134,7 @@ function describeKnown(
   const { desired, footprint } = checkout ?? {};
   const path = normalizeFolder(stack.source.path);
   const followers = reader.followersOf(stack);
-  const isUsable = fault === NO_CHECKOUT_REASONS.invalid && footprint?.includes(path) === true;
+  const isUsable = fault === "InvalidCommit" && footprint?.includes(path) === true;
   if (!isUsable || desired === undefined || followers.length === 0) return undefined;
   const childPaths = followers
     .flatMap(({ parent, source }) => (parent?.isChartOnly ? [] : normalizeFolder(source.path)))
@@ -175,7 +169,7 @@ function findUnreadParts(
   if (!isParent && stack.parent === undefined) return undefined;
   const children = isParent ? reader.childrenOf(stack) : { stacks: [], rejected: [] };
   if (children === undefined) {
-    return hasLeftGit(stack, reader) ? undefined : { reason: UNKNOWN_CHILDREN };
+    return hasLeftGit(stack, reader) ? undefined : { code: "UnknownChildren" };
   }
   const unparsed = unparsedFilesOf(checkout);
   if (unparsed.length + children.rejected.length === 0) return undefined;
@@ -197,11 +191,8 @@ function findUnreadParts(
     isDamaged: declared.isDamaged || !isSetStack(stack),
     isOtherRepository: false,
   };
-  const reason =
-    unparsed.length > 0
-      ? "which has a file that does not parse"
-      : "which declares a child that is rejected";
-  return { reason, search: { input, origin: stack } };
+  const code = unparsed.length > 0 ? "HasUnparsedFile" : "RejectedChild";
+  return { code, search: { input, origin: stack } };
 }
 
 /** A command knows children from their state ConfigMaps, and so also those that await their removal. */

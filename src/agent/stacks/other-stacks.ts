@@ -39,7 +39,7 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "../source/checkout.ts";
 import { readStoredStatus } from "../state/stored-status.ts";
 import { ForeignInstability } from "./foreign-instability.ts";
-import { findLoadFailure, UNKNOWN_CHILDREN } from "./load-failures.ts";
+import { findLoadFailure } from "./load-failures.ts";
 import { findFaults, type RegisteredStack, type StackRegistry } from "./registry.ts";
 import { ReturnOrder } from "./return-order.ts";
 import { type SourceView, StackReader } from "./stack-reader.ts";
@@ -342,17 +342,17 @@ export class OtherStacks {
     const { config } = this.#setup;
     if (!declaresChildren(config)) return undefined;
     const { isAtTip } = this.#reader.cachedViewOf(config);
-    return this.#findLoadProblem(config) ?? (isAtTip ? undefined : { reason: UNKNOWN_CHILDREN });
+    return this.#findLoadProblem(config) ?? (isAtTip ? undefined : { code: "UnknownChildren" });
   }
 
   #findLoadProblem(stack: StackConfig): LoadProblem | undefined {
     const failure = findLoadFailure(stack, this.#reader);
     if (failure === undefined) return undefined;
-    const { reason, search } = failure;
+    const { code, search } = failure;
     const possibleScope = search && this.#registry.possibleScopes.get(stack, search.input);
     const { checkout, isAtTip } = this.#reader.cachedViewOf(stack);
     return {
-      reason,
+      code,
       possibleScope,
       lastKeys:
         checkout && !isAtTip

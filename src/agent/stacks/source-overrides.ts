@@ -4,6 +4,7 @@ import { haveSameItems } from "../../core/model/base/memoize.ts";
 import type { DesiredState, StackWait } from "../../core/plan/model/snapshot.ts";
 import { applyOverrides } from "../../core/plan/stacks/overrides.ts";
 import { createStackWait } from "../../core/plan/stacks/rollout.ts";
+import { wordsOf } from "../../core/rollout/messages/message.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { checkOutSettingsOf } from "../source/checkout.ts";
 import type { OtherStacks } from "./other-stacks.ts";
@@ -73,6 +74,6 @@ function findWait(name: string, view: SourceView | undefined): StackWait | undef
       : createStackWait(name, "NotObserved", `${subject}, and has not read its newest commit`);
   }
   return view.checkout === undefined
-    ? createStackWait(name, "Unreadable", `${subject}, ${view.fault}`)
+    ? createStackWait(name, "Unreadable", `${subject}, ${wordsOf({ code: view.fault })}`)
     : undefined;
 }

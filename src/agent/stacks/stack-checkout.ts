@@ -8,6 +8,7 @@ import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import { EMPTY_STORED_STATE, readStoredState } from "../../core/plan/inventory/state-config-map.ts";
+import type { LoadFault } from "../../core/rollout/messages/prune.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { CheckOutResult, Checkout } from "../source/checkout.ts";
@@ -19,13 +20,6 @@ import { type RenderableStack, StackRenderer } from "../source/stack-renderer.ts
 import { readStateObject } from "../state/store.ts";
 import type { SecretCollector } from "./secrets.ts";
 
-/** Why a stack's tip has no checkout. Each text is a clause that follows "stack db, " in a message. */
-export const NO_CHECKOUT_REASONS = {
-  invalid: "whose newest commit is invalid",
-  unreadable: "whose repository or chart cannot be read",
-  pinned: "whose newest commit waits for a window, or for the end of a rollback",
-};
-
 /** The checkout of a stack that does not run in this process. */
 export class StackCheckout {
   readonly #setup: StackSetup;
@@ -35,7 +29,7 @@ export class StackCheckout {
   #hasUnpinned = false;
   #checkout: Checkout | undefined;
   #tip = "";
-  #fault: string | undefined;
+  #fault: LoadFault | undefined;
   #inputs: StackInputs | undefined;
   #lastWarning = "";
 
@@ -57,7 +51,7 @@ export class StackCheckout {
   }
 
   /** Why the last refresh gave no checkout. */
-  get fault(): string | undefined {
+  get fault(): LoadFault | undefined {
     return this.#fault;
   }
 
@@ -88,9 +82,9 @@ export class StackCheckout {
         !this.#hasUnpinned &&
         !hasFloatingVersion(this.#stack.helm.chart);
       this.#checkout = isReusable ? previous : await this.#read(source, tip);
-      this.#fault = this.#checkout === undefined ? NO_CHECKOUT_REASONS.invalid : undefined;
+      this.#fault = this.#checkout === undefined ? "InvalidCommit" : undefined;
     } catch (error) {
-      if (!(error instanceof ClusterError)) this.#fault = NO_CHECKOUT_REASONS.unreadable;
+      if (!(error instanceof ClusterError)) this.#fault = "UnreadableSource";
       if (!(error instanceof SourceError)) throw error;
       this.#warn(error.code, error.message);
     }

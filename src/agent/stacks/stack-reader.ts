@@ -5,12 +5,13 @@ import type { Declarations } from "../../core/config/children/declarations.ts";
 import { type Children, declaresChildren } from "../../core/config/children/tree.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import { descendsFrom, followSameRef } from "../../core/plan/stacks/stack-set.ts";
+import type { LoadFault } from "../../core/rollout/messages/prune.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { resolveTree, type TreeWalk } from "../children/tree-walk.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "../source/checkout.ts";
 import type { RegisteredStack, StackRegistry } from "./registry.ts";
-import { NO_CHECKOUT_REASONS, StackCheckout } from "./stack-checkout.ts";
+import { StackCheckout } from "./stack-checkout.ts";
 
 /** What is known about a stack's source, without a request. */
 export interface SourceView {
@@ -26,7 +27,7 @@ export interface SourceView {
   /** Whether `tipCheckout`, or else `checkout`, is up to date with the tip or the pinned commit. */
   readonly isAtTip: boolean;
   /** Why the tip has no checkout; `undefined` if it has one, or is still loading. */
-  readonly fault: string | undefined;
+  readonly fault: LoadFault | undefined;
   /**
    * For an ancestor whose window this stack is released from: the tip, and the stacks whose changes
    * stay held. Absent while those are not known.
@@ -150,7 +151,7 @@ export class StackReader {
     );
     const held = isAhead ? this.#findHeld(name, localStack) : undefined;
     if (isParent && !passesTipOn) {
-      return { tip, checkout, isAtTip: false, fault: NO_CHECKOUT_REASONS.pinned, held };
+      return { tip, checkout, isAtTip: false, fault: "Pinned", held };
     }
     const isTipKnown = tipRevision !== undefined && !errors.has("source");
     const fault = isTipKnown ? undefined : faultOf(localStack, false);
@@ -401,15 +402,15 @@ function isAtTip({ source, errors }: RegisteredStack): boolean {
   return source.isCurrent(source.tip) && !errors.has("source") && !source.chart.isUnresolved;
 }
 
-function faultOf(stack: RegisteredStack, isCurrent = isAtTip(stack)): string | undefined {
+function faultOf(stack: RegisteredStack, isCurrent = isAtTip(stack)): LoadFault | undefined {
   const { source, errors } = stack;
   if (isCurrent) return undefined;
   const code = errors.get("source")?.code;
   if (code !== undefined) {
-    return code === "held-by-parent" ? undefined : NO_CHECKOUT_REASONS.unreadable;
+    return code === "held-by-parent" ? undefined : "UnreadableSource";
   }
-  if (source.chart.isUnresolved && errors.has("chart")) return NO_CHECKOUT_REASONS.unreadable;
+  if (source.chart.isUnresolved && errors.has("chart")) return "UnreadableSource";
   return source.target.tip.state === "invalid" && source.problems.length > 0
-    ? NO_CHECKOUT_REASONS.invalid
+    ? "InvalidCommit"
     : undefined;
 }

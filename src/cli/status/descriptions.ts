@@ -89,7 +89,7 @@ export function driftAgeSuffix(
  * Describes the fields that Lockstep stops managing (`releases`), the cause of a stall, the
  * object's own mode and its conditions.
  */
-function describeNotes(object: ObjectStatus, nowMs: number): readonly string[] {
+export function describeNotes(object: ObjectStatus, nowMs: number): readonly string[] {
   const { cause, conditions, disruptions, releases = [], warning } = object;
   const unmanagedNotes = releases.length === 0 ? [] : [explainUnmanagedPaths({ releases })];
   return [

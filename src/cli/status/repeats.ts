@@ -4,7 +4,6 @@ import type {
   StackStatus,
 } from "../../core/report/documents/status-document.ts";
 import { listFailedHooks } from "../../core/report/documents/status-predicates.ts";
-import { withoutRetryAdvice } from "../../core/report/messages/blockers.ts";
 import { explainCheck, findFailedCheck } from "../../core/report/messages/checks.ts";
 import { createObjectNamer, withoutListedConditions } from "../../core/report/messages/objects.ts";
 import { describeState } from "../../core/report/messages/stack-state.ts";
@@ -21,9 +20,13 @@ export function withoutRepeats(stack: StackStatus): StackStatus {
     fights: stack.fights.slice(0, FIGHTS_MAX),
   };
   const hasRetryNote = listFailedHooks(stack).length > 0;
-  function shortenMessage({ message, reason }: NonNullable<ObjectStatus["cause"]>): string {
+  function shortenMessage({
+    finding,
+    message,
+    reason,
+  }: NonNullable<ObjectStatus["cause"]>): string {
     if (reason === CHECK_FAILED && findFailedCheck(stack) !== undefined) return "";
-    return hasRetryNote ? withoutRetryAdvice(message) : message;
+    return hasRetryNote ? (finding ?? message) : message;
   }
   const quotedErrors = new Set<string>();
   function shortenBlocker(blocker: BlockerStatus): BlockerStatus {

@@ -141,5 +141,6 @@ function cycleText(ids: readonly string[], name: ObjectNamer): string {
 
 /** A labelled line below a stack's summary. */
 export function findingLine(label: string, text: string, tone: Tone): Line {
-  return ["  ", { text: label, tone }, `: ${text}`];
+  const role = ["warning", "error", "invalid"].includes(label) ? "warning" : undefined;
+  return ["  ", { text: label, tone, role }, `: ${text}`];
 }

@@ -1,7 +1,9 @@
 import { escapeInvisibleCharacters } from "../../core/model/base/text.ts";
 import type { Palette, Tone } from "./palette.ts";
 
-export type StyledText = string | { readonly text: string; readonly tone: Tone };
+export type StyledText =
+  | string
+  | { readonly text: string; readonly tone: Tone; readonly role?: "stack" | "warning" | undefined };
 
 /**
  * One line of output, without its newline. The text may be untrusted: `paintLine` escapes it, and

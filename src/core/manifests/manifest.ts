@@ -1,5 +1,5 @@
 import type { Profile } from "../catalogue/profiles/profiles.ts";
-import type { Problem } from "../model/base/problem.ts";
+import type { FindingCode, Problem } from "../model/base/problem.ts";
 import type { JsonObject, PathSegment } from "../model/object/json.ts";
 import type { ObjectId } from "../model/object/object-id.ts";
 import { type Hook, isSideHook } from "./hook-annotations.ts";
@@ -131,8 +131,7 @@ export interface Manifest {
 export interface Warning {
   readonly where: string;
   readonly what: string;
-  /** Set if a command acts on the warning. */
-  readonly code?: "Downgrade" | "Notifications" | "RollbackHook";
+  readonly code?: FindingCode;
   /** Warnings with the same topic are counted as repeats. Defaults to `what`. */
   readonly topic?: string;
   /** The objects whose changes it concerns. A preview of such a change shows it. */

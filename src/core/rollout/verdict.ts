@@ -1,5 +1,6 @@
 import type { ObjectId } from "../model/object/object-id.ts";
-import { type REASONS } from "./reasons.ts";
+import type { REASONS } from "./reasons.ts";
+import type { StallCode } from "./stall-codes.ts";
 
 /** Why a gate is closed. These codes are stable: logs, metrics and the JSON output use them. */
 export type ReasonCode = keyof typeof REASONS;
@@ -71,6 +72,8 @@ export type Verdict =
       readonly reason: ReasonCode;
       readonly message: string;
       readonly facts?: ObservedFacts;
+      /** For the cause, if the wait becomes a stall. */
+      readonly codes?: readonly StallCode[] | undefined;
     }
   | { readonly kind: "failed"; readonly message: string; readonly cause: StallCause | undefined };
 
@@ -86,6 +89,10 @@ export interface StallCause {
   readonly lastExit?: { readonly reason: string; readonly code: number };
   /** With `CrashLoopBackOff`: how often the container has exited. */
   readonly exits?: number;
+  /** See `StallCode`. */
+  readonly codes?: readonly string[];
+  /** For a failed hook: `message` without the advice on how to retry it. */
+  readonly finding?: string;
 }
 
 /** A container that has exited with an error, and its pod. */

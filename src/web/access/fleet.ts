@@ -102,7 +102,7 @@ function restrictFile(
   names: ReadonlySet<string>,
   conceal: Visitor["concealData"],
 ): StatusFile {
-  const { hold: _, promotion, ...rest } = file;
+  const { hold: _, heldStack: ___, promotion, ...rest } = file;
   const stacks = file.stacks
     .filter(({ name }) => names.has(name))
     .map(({ cause, parent: __, ...stack }) => {

@@ -1,5 +1,11 @@
 import { OTHER_TEAM } from "../../core/report/documents/other-team.ts";
 import { isOutsideNamespaces } from "../../core/report/messages/errors.ts";
+import {
+  isArgument,
+  messageSchema,
+  type StoredMessage,
+} from "../../core/rollout/messages/arguments.ts";
+import { isKnownCode, wordsOf } from "../../core/rollout/messages/message.ts";
 import { type HiddenNames, listObjectIds, listReferences, mentionsHidden } from "./hidden-names.ts";
 
 /** Both sides of what one visitor may see. */
@@ -82,6 +88,8 @@ export class Omission {
     }
     const fields = Object.entries(data)
       .filter(([key]) => FIELD_KINDS.get(key) !== "private")
+      // `#describeMessage` puts back a message that may be shown.
+      .filter(([key, value]) => key !== "why" || typeof value === "string")
       .map(([key, value]) => [key, this.#copy(value, key, isQuoted || field === "cause")] as const);
     return { ...Object.fromEntries(fields), ...this.#describeWait({ ...data }) };
   }
@@ -105,7 +113,7 @@ export class Omission {
       // A suspension says nothing but its reason, whereas a rollback names its origin.
       return { reason: "until" in entry ? `it follows ${OTHER_TEAM} above it` : "" };
     }
-    return "branch" in entry && "state" in entry ? this.#describePromotion(entry) : undefined;
+    return this.#describeMessage(entry);
   }
 
   #isOutsideNamespaces(message: unknown): boolean {
@@ -118,11 +126,36 @@ export class Omission {
     return !this.#names.showsStack(inheritedFrom) || this.#mentions(reason);
   }
 
-  #describePromotion({ interruption, reason }: Fields): Fields {
+  /** A message's arguments decide on its text. Only a text without a known code is searched for names. */
+  #describeMessage(entry: Fields): Fields | undefined {
+    const isPromotion = "branch" in entry && "state" in entry;
+    const message = "why" in entry ? messageSchema.safeParse(entry["why"]).data : undefined;
+    const why = message && isKnownCode(message.code) ? message : undefined;
+    if (why && this.#showsMessage(why, isPromotion)) {
+      return { why, ["interruption" in entry ? "interruption" : "reason"]: wordsOf(why) };
+    }
+    if (!isPromotion) return why && { reason: WITHHELD };
+    const hides = (field: string): boolean =>
+      field in entry && (why !== undefined || this.#hidesTarget(entry[field]));
     return {
-      ...(this.#hidesTarget(reason) && { reason: `it waits for ${OTHER_TEAM}` }),
-      ...(this.#hidesTarget(interruption) && { interruption: `${OTHER_TEAM} was not healthy` }),
+      ...(hides("reason") && { reason: `it waits for ${OTHER_TEAM}` }),
+      ...(hides("interruption") && { interruption: `${OTHER_TEAM} was not healthy` }),
     };
+  }
+
+  /** @param isPromotion Its arguments may come from another cluster. */
+  #showsMessage(
+    { code, parts = [], stack, ...values }: StoredMessage,
+    isPromotion: boolean,
+  ): boolean {
+    const hides = (value: unknown): boolean =>
+      isPromotion ? this.#hidesTarget(value) : this.#mentions(value);
+    return (
+      isKnownCode(code) &&
+      (stack === undefined || this.#names.showsStack(stack)) &&
+      Object.entries(values).every(([name, value]) => isArgument(name) && !hides(value)) &&
+      parts.every((part) => this.#showsMessage(part, isPromotion))
+    );
   }
 
   /** A stack that this replica does not know, such as one of another cluster, is hidden too. */

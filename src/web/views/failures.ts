@@ -1,6 +1,6 @@
 import { objectLogPath, objectPath } from "../../agent/runtime/page-paths.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
-import { explainCause, withoutRetryAdvice } from "../../core/report/messages/blockers.ts";
+import { explainCause } from "../../core/report/messages/blockers.ts";
 import { isNotStarted } from "../../core/report/messages/next-steps.ts";
 import { reasonLabel } from "../../core/rollout/stall-reasons.ts";
 import { ago } from "../html/elements.ts";
@@ -65,6 +65,6 @@ export function renderCause({ cause, id }: ObjectStatus, stack: string): Element
   if (cause === undefined) return undefined;
   const hasLog = cause.pod !== "" && !NEVER_STARTED.test(cause.reason) && !isNotStarted(cause);
   const link = html.a({ class: "button", href: objectLogPath(stack, id) }, "Log");
-  const text = explainCause({ ...cause, message: withoutRetryAdvice(cause.message) });
+  const text = explainCause({ ...cause, message: cause.finding ?? cause.message });
   return [sentence(text), hasLog && [" ", html.span({ class: "step" }, link)]];
 }

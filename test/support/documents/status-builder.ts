@@ -1,4 +1,5 @@
 import type { Json } from "../../../src/core/model/object/json.ts";
+import { migrateCause } from "../../../src/core/plan/inventory/status-migration.ts";
 import { redactStored } from "../../../src/core/report/documents/redaction.ts";
 import type {
   BlockerStatus,
@@ -37,7 +38,16 @@ export function stackStatus(overrides: Partial<StackStatus> = {}): StackStatus {
     lints: [],
     refusals: [],
     ...overrides,
+    ...(overrides.objects?.some(({ cause }) => cause) && {
+      objects: overrides.objects.map(withCodes),
+    }),
   };
+}
+
+/** A test may give a cause as its text, like an earlier release. */
+function withCodes(object: ObjectStatus): ObjectStatus {
+  const cause = object.cause?.message ? migrateCause(object.cause) : undefined;
+  return cause && (cause.codes ?? cause.finding) ? { ...object, cause } : object;
 }
 
 /** A `Ready` object in tier 0, without a known version. */

@@ -20,6 +20,7 @@ import {
 import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../../core/report/status/empty-status.ts";
+import type { Message } from "../../../core/rollout/messages/message.ts";
 import { pause } from "../../runtime/timers.ts";
 import type { Checkout } from "../../source/checkout.ts";
 import { digestDeclarations } from "../../source/revision-content.ts";
@@ -150,7 +151,7 @@ export class HealthMonitor {
     };
   }
 
-  #findLag(stack: StackConfig): string | undefined {
+  #findLag(stack: StackConfig): Message | undefined {
     const { config } = this.#deps.setup;
     const commit = followSameRef(stack, config) ? this.#statusOf(config.name).revision : undefined;
     return findLag(this.#statusOf(stack.name), commit);

@@ -25,6 +25,7 @@ import {
   listChanges,
   type PromotedStack,
 } from "../../../core/report/messages/promotion.ts";
+import { because, wordsOf } from "../../../core/rollout/messages/message.ts";
 import type { PromotionPort } from "../../../ports/promotion-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
 import { pause } from "../../runtime/timers.ts";
@@ -37,7 +38,10 @@ import { createHider, StatusPublisher } from "./status-publisher.ts";
 import { type WaveDeps, WaveReports } from "./wave-reports.ts";
 
 const BACKOFF: Backoff = { firstMs: 60_000 };
-const LOST: ProposalVerdict = { state: "withdrawn", reason: "a force-push has removed it" };
+const LOST: ProposalVerdict = {
+  state: "withdrawn",
+  ...because({ code: "Held", detail: "a force-push has removed it" }),
+};
 
 interface Deps extends MonitorDeps, WaveDeps, Pick<PublisherContext, "errors"> {
   readonly notifier: Pick<Notifier, "announce">;
@@ -259,7 +263,7 @@ export class Promoter {
     } catch (error) {
       if (!(error instanceof AgentError)) throw error;
       this.#retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: clock.now(), error });
-      return { state: "failed", reason: error.message };
+      return { state: "failed", ...because({ code: "PushFailed", quote: error.message }) };
     }
   }
 
@@ -320,15 +324,21 @@ export class Promoter {
 }
 
 function describeWait(decision: Exclude<PromotionDecision, { state: "due" }>): Outcome {
-  if (decision.state === "held") return { state: "held", reason: decision.reason };
-  const { dueAtMs, interruption } = decision;
-  return { state: "waiting", dueAt: formatTime(dueAtMs), ...(interruption && { interruption }) };
+  if (decision.state === "held") {
+    return { state: "held", reason: decision.reason, why: decision.why };
+  }
+  const { dueAtMs, interruption: why } = decision;
+  return {
+    state: "waiting",
+    dueAt: formatTime(dueAtMs),
+    ...(why && { interruption: wordsOf(why), why }),
+  };
 }
 
 function withVerdict(status: PromotionStatus, verdict: ProposalVerdict): PromotionStatus {
   if (status.state !== "proposed") return status;
-  const { reason: _, ...rest } = status;
-  return verdict.state === "success" ? rest : { ...rest, reason: verdict.reason };
+  const { reason: _, why: __, ...rest } = status;
+  return verdict.state === "success" ? rest : { ...rest, reason: verdict.reason, why: verdict.why };
 }
 
 function isDone(status: PromotionStatus | undefined): boolean {

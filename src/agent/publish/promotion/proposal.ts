@@ -8,6 +8,7 @@ import {
   describeWithdrawal,
   listChanges,
 } from "../../../core/report/messages/promotion.ts";
+import { because } from "../../../core/rollout/messages/message.ts";
 import type { ForgePort, PostedStatus, PullRequest } from "../../../ports/forge-port.ts";
 import type { PromotionPort } from "../../../ports/promotion-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
@@ -34,7 +35,7 @@ interface Route {
 type StoredProposal = NonNullable<PromotionStatus["proposal"]>;
 
 /** How a proposal has ended, unless a user closed it. */
-export type ProposalEnd = Pick<PromotionStatus, "commit" | "reason" | "state">;
+export type ProposalEnd = Pick<PromotionStatus, "commit" | "reason" | "state" | "why">;
 
 /** The pull request of a promotion, from when it is opened until it is merged or closed. */
 export class PromotionProposal {
@@ -98,7 +99,9 @@ export class PromotionProposal {
       queue.requestPass();
     }
     const { commit, withdrawn } = this.current;
-    const status = withdrawn ? { state: "withdrawn" as const, reason: withdrawn } : verdict;
+    const status = withdrawn
+      ? { state: "withdrawn" as const, ...because({ code: "Held", detail: withdrawn }) }
+      : verdict;
     // A token that may not post statuses must still close the pull request.
     if (status !== undefined) await this.#post(commit, toCommitStatus(status));
     if (clock.now() < this.#mergeCheckAtMs && !isUrgent) return undefined;
@@ -136,7 +139,8 @@ export class PromotionProposal {
       return { commit, state: "promoted" };
     }
     if (withdrawn !== undefined) {
-      return { commit, state: "held", reason: `its pull request was closed: ${withdrawn}` };
+      const detail = `its pull request was closed: ${withdrawn}`;
+      return { commit, state: "held", ...because({ code: "Held", detail }) };
     }
     // Nothing judges it from now on, so it must not look green if it is opened again.
     await this.#post(commit, { state: "superseded", description: "its pull request was closed" });

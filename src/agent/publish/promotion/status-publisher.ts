@@ -7,6 +7,7 @@ import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
 import { assessPromotionHealth } from "../../../core/release/promotion/obstacles.ts";
 import {
   toReportedCommit,
+  toReportedHold,
   toReportedPaths,
   toReportedStack,
   toReportedWave,
@@ -132,7 +133,7 @@ export class StatusPublisher {
       writtenAt: new Date(setup.ports.clock.now()).toISOString(),
       sequence: await this.#takeSequence(),
       nextWriteSeconds: intervalMs / 1_000,
-      ...(health.hold !== undefined && { hold: health.hold }),
+      ...toReportedHold(health.hold),
       ...wave,
       stacks,
       commits,

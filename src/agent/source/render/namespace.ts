@@ -49,6 +49,7 @@ export function withNamespace(objects: ObjectsByFile, options: Options): Objects
 /** Only `validate` treats it as an error. A stack that runs with these settings must keep syncing. */
 export const METADATA_WITHOUT_CREATE: Warning = {
   where: "namespaceMetadata",
+  code: "UnusedMetadata",
   what: "it has no effect, because createNamespace is not true",
 };
 

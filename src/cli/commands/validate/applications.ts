@@ -3,7 +3,6 @@ import { UNKNOWN_ADDRESS } from "../../../core/compat/argocd/project.ts";
 import { describeToolObject } from "../../../core/compat/tool.ts";
 import { isSetStack, type StackConfig } from "../../../core/config/agent-config.ts";
 import { toolsNamed } from "../../../core/config/children/tools.ts";
-import { NO_DECRYPTION_KEY } from "../../../core/manifests/render/secret-errors.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
@@ -134,12 +133,12 @@ function assess(result: StackResult): Assessment {
   return reason === undefined ? { state: "can-run", reason: "" } : { state: "not-checked", reason };
 }
 
-function needsKey({ what }: Problem): boolean {
-  return what === NO_DECRYPTION_KEY.what;
+function needsKey({ code }: Problem): boolean {
+  return code === "NoDecryptionKey";
 }
 
-function needsAddress({ what }: Problem): boolean {
-  return what.endsWith(UNKNOWN_ADDRESS);
+function needsAddress({ code }: Problem): boolean {
+  return code === "UnknownAddress";
 }
 
 function cannotRun(problem: Problem | undefined): Assessment {

@@ -300,7 +300,7 @@ function listWarnings(
   const manifestWarnings = results.flatMap(({ stack, checkout }) =>
     checkout.ok
       ? [
-          ...checkout.value.warnings.filter(({ what }) => what !== METADATA_WITHOUT_CREATE.what),
+          ...checkout.value.warnings.filter(({ code }) => code !== METADATA_WITHOUT_CREATE.code),
           ...mergeRepeatedWarnings(checkout.value.declarations?.automation?.notes ?? []),
           ...warnOfAutoscaledReplicas(
             checkout.value.desired.manifests,

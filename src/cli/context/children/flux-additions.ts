@@ -8,7 +8,6 @@ import {
 } from "../../../core/config/init/additions.ts";
 import type { ToolName } from "../../../core/manifests/files/conventions.ts";
 import type { TreeEntry } from "../../../core/manifests/files/source-tree.ts";
-import { isUnsetVariable } from "../../../core/manifests/inputs/variables/expansion.ts";
 import { ClusterError, SourceError, tolerate } from "../../../core/model/base/errors.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { apiVersionOf, type ObjectId } from "../../../core/model/object/object-id.ts";
@@ -35,7 +34,7 @@ export async function findAdditions(
     each instanceof SourceError ? [] : each,
   );
   // The stacks that then render may declare the missing sources.
-  if (problems.some(isUnsetVariable)) return [UNSET_VARIABLES];
+  if (problems.some(({ code }) => code === "UnsetVariable")) return [UNSET_VARIABLES];
   const supplied: Addition[] = [];
   for (const missing of findMissingSources(tree)) {
     const live = hasNoCluster

@@ -17,8 +17,14 @@ export class Diagnostics {
   }
 
   /** @param what Continues a sentence that starts with the subject. */
-  fail(what: string, expected: string): void {
-    this.problems.push({ where: this.#where, what: `${this.#subject} ${what}`, expected });
+  fail(what: string, expected: string, code?: Problem["code"]): void {
+    const where = this.#where;
+    this.problems.push({
+      where,
+      what: `${this.#subject} ${what}`,
+      expected,
+      ...(code && { code }),
+    });
   }
 
   warn(what: string, topic: string): void {

@@ -217,6 +217,7 @@ export function resolveProjectLimits(
     diagnostics.fail(
       `may not be permitted by ${subject}, because ${UNKNOWN_ADDRESS}`,
       "that address in cluster.argocd.servers, or as --cluster-server",
+      "UnknownAddress",
     );
   } else if (denied.length > 0) {
     const cures = [

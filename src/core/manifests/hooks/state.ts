@@ -8,9 +8,6 @@ export const RETRY_HOOKS_ANNOTATION = "lockstep.dev/retry-hooks";
 /** The reason in the cause of a failed test. Unlike a stall, it cannot pass by itself. */
 export const TEST_FAILED = "TestFailed";
 
-/** Starts the last sentence of a failed hook's cause. */
-export const RETRY_ADVICE = ". To retry, ";
-
 /** The states of a run. `lost`: the Job or Pod was deleted before its outcome was observed. */
 const STATUSES = ["pending", "running", "complete", "failed", "lost"] as const;
 

@@ -3,6 +3,7 @@ import { RenderError } from "./error.ts";
 
 /** The error for an encrypted file of a stack without `decryption`. The file itself may be valid. */
 export const NO_DECRYPTION_KEY = {
+  code: "NoDecryptionKey",
   what: "the file is encrypted with SOPS, and the stack has no decryption key",
   expected:
     "decryption.secretRef or decryption.ageKeyFile in the stack's configuration, or decryption: {} for a cloud KMS",

@@ -12,7 +12,18 @@ export interface Problem {
   readonly isSuggestion?: true;
   /** The input may be valid, but only a command with a cluster can tell. */
   readonly needsCluster?: true;
+  readonly code?: FindingCode;
 }
+
+/** Set for the errors and warnings that a command acts on. */
+export type FindingCode =
+  | "Downgrade"
+  | "NoDecryptionKey"
+  | "Notifications"
+  | "RollbackHook"
+  | "UnknownAddress"
+  | "UnsetVariable"
+  | "UnusedMetadata";
 
 /** The advice for a probable misspelling of one of the names. */
 export function didYouMean(...names: string[]): Pick<Problem, "expected" | "isSuggestion"> {

@@ -1,6 +1,7 @@
 import type { JsonObject } from "../../model/object/json.ts";
 import { isTerminating, refOf, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
+import { because } from "../../rollout/messages/message.ts";
 import { DELETE_HASH, type OrphanPlan } from "../model/plan.ts";
 import type { ObjectHistory, Snapshot } from "../model/snapshot.ts";
 
@@ -14,7 +15,8 @@ export function planCleanup(
   const plan = { ref, ...cause, hook: true, blockingStacks: [], requeueAtMs: undefined } as const;
   const refused = findRefusedDelete(object, snapshot);
   if (refused !== undefined && snapshot.nowMs < refused.retryAtMs) {
-    return { ...plan, action: "hold", reason: refused.error.message, step: undefined };
+    const hold = because({ code: "DeleteRefused", quote: refused.error.message });
+    return { ...plan, action: "hold", ...hold, step: undefined };
   }
   const preconditions = { uid: uidOf(object), resourceVersion: resourceVersionOf(object) };
   const step = { ref, ...preconditions, isBackground: true, after: [] } as const;

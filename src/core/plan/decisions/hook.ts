@@ -1,5 +1,5 @@
 import { type Hook, phaseNameOf } from "../../manifests/hook-annotations.ts";
-import { RETRY_ADVICE, TEST_FAILED } from "../../manifests/hooks/state.ts";
+import { TEST_FAILED } from "../../manifests/hooks/state.ts";
 import { isActiveHook } from "../../manifests/hooks/task.ts";
 import { joinSentences } from "../../model/base/sentences.ts";
 import { textAt } from "../../model/object/json.ts";
@@ -94,7 +94,7 @@ function asWaiting(plan: ObjectPlan, outlook: string): ObjectPlan {
 function withFailure(plan: ObjectPlan, item: ObjectState, context: PlanContext): ObjectPlan {
   // No commit changes the hooks of a child that Git does not declare.
   const byCommit = item.manifest.hook?.trigger === "delete" ? "" : "commit a change or ";
-  const retry = `${RETRY_ADVICE}${byCommit}run lockstep retry ${context.snapshot.rules.name}`;
+  const retry = `. To retry, ${byCommit}run lockstep retry ${context.snapshot.rules.name}`;
   const podCause = findFailedPod(item, context);
   const failure = joinSentences([podCause?.message, describeFailure(item, context)]);
   if (item.jobOutcome === "complete") {
@@ -102,7 +102,11 @@ function withFailure(plan: ObjectPlan, item: ObjectState, context: PlanContext):
   }
   const reason = isTest(item) ? TEST_FAILED : "Failed";
   const message = failure + retry;
-  return { ...plan, conditions: [], cause: { pod: "", ...podCause, reason, message } };
+  return {
+    ...plan,
+    conditions: [],
+    cause: { pod: "", ...podCause, reason, message, finding: failure },
+  };
 }
 
 /** The pod of a failed run. Once it is gone, the run's record stands in. */

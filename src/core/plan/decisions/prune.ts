@@ -6,6 +6,7 @@ import { hasOperatorFinalizer } from "../../model/object/finalizers.ts";
 import { type JsonObject, listAt } from "../../model/object/json.ts";
 import { isTerminating, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
 import { type ObjectKey, objectKey, parseObjectId } from "../../model/object/object-id.ts";
+import { because, type Message } from "../../rollout/messages/message.ts";
 import { type PlanContext, requestQueries } from "../context/plan-context.ts";
 import { isOverdue } from "../desired/hook-runs.ts";
 import type { OrphanPlan } from "../model/plan.ts";
@@ -74,12 +75,13 @@ function decideKeptOrTerminating(orphan: Orphan, context: PlanContext): OrphanPl
   const { ref, object, keepReason } = orphan;
   const plan = { ref, blockingStacks: [], step: undefined, ...carryOverHistory(orphan, context) };
   if (isTerminating(object)) {
-    return { ...plan, action: "prune", reason: describeTerminating(object), terminating: true };
+    return { ...plan, action: "prune", ...because(describeTerminating(object)), terminating: true };
   }
   if (keepReason === undefined) return undefined;
   const action = keepReason.keptAs === "held" ? "hold" : "keep";
+  const hold = action === "hold" && because({ code: "Held", detail: keepReason.reason });
   const { profile } = context.snapshot.rules;
-  return { ...plan, action, ...keepReason, isActiveHook: isActiveHook(object, profile) };
+  return { ...plan, action, ...keepReason, ...hold, isActiveHook: isActiveHook(object, profile) };
 }
 
 function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {
@@ -93,7 +95,14 @@ function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {
   const { holds, untilMs } = runRules(rules, { orphan, inputs, context: inputs.context });
   const [hold] = holds;
   if (hold !== undefined) {
-    return { ...plan, action: "hold", step: undefined, requeueAtMs: untilMs, ...hold };
+    return {
+      ...plan,
+      action: "hold",
+      step: undefined,
+      requeueAtMs: untilMs,
+      ...hold,
+      ...because(hold.why),
+    };
   }
   const cycle = inputs.cyclicComponents.get(key);
   const after = cycle === undefined ? [] : findEarlierInCycle(key, cycle, inputs);
@@ -157,11 +166,9 @@ function carryOverHistory(
   };
 }
 
-function describeTerminating(object: JsonObject): string {
-  const finalizers = listAt(object, "metadata", "finalizers").map(String).join(", ");
-  return finalizers === ""
-    ? "it is being deleted"
-    : `it is being deleted and waits for finalizers: ${finalizers}`;
+function describeTerminating(object: JsonObject): Message {
+  const name = listAt(object, "metadata", "finalizers").map(String).join(", ");
+  return name === "" ? { code: "Terminating" } : { code: "Finalizers", name };
 }
 
 /**
@@ -178,7 +185,7 @@ function holdUnreadable(context: PlanContext): readonly OrphanPlan[] {
         // The API version is unknown, and only a step would need it.
         ref: { id, apiVersion: "" },
         action: "hold",
-        reason: `it cannot be read (${cause})`,
+        ...because({ code: "OrphanUnreadable", quote: cause }),
         ...(ownMode === undefined ? {} : { ownMode }),
         blockingStacks: [],
         requeueAtMs: undefined,

@@ -3,10 +3,11 @@ import { taskStatusOf } from "../../manifests/hooks/task.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { isTerminating, refOf, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
 import type { ObjectId, ObjectKey } from "../../model/object/object-id.ts";
+import { because } from "../../rollout/messages/message.ts";
 import { listContainers, START_ERRORS } from "../../rollout/pods/containers.ts";
 import { conditionStatus } from "../../rollout/status-fields.ts";
 import { findFreshQueries } from "../context/endpoints.ts";
-import { type PlanContext, type Queried } from "../context/plan-context.ts";
+import type { PlanContext, Queried } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { DELETE_HASH, type OrphanPlan } from "../model/plan.ts";
 import { findLive } from "../model/snapshot.ts";
@@ -26,7 +27,8 @@ export function planHookDeletes(context: PlanContext): readonly OrphanPlan[] {
     if (!isDeletable(item) || findDeleteProtection(live) !== undefined) return [];
     const plan = { ref, hook: true, blockingStacks: [], requeueAtMs: undefined } as const;
     if (refused?.desiredHash === DELETE_HASH && nowMs < refused.retryAtMs) {
-      return [{ ...plan, action: "hold", reason: refused.error.message, step: undefined }];
+      const hold = because({ code: "DeleteRefused", quote: refused.error.message });
+      return [{ ...plan, action: "hold", ...hold, step: undefined }];
     }
     const step = { ref, uid: uidOf(live), resourceVersion: resourceVersionOf(live), after: [] };
     const reason = "the hook has finished, and its delete policy or TTL removes it";
@@ -42,12 +44,11 @@ function isDeletable({ isMember, mode, skipStatus }: ObjectState): boolean {
  * Names the hook that pruning waits for, if any. The previous version of the application is in use
  * until all hook Jobs and Pods, other than post hooks, have completed.
  */
-export function explainPruneWaitForHook(context: PlanContext): string | undefined {
-  const unfinishedHook = listHooks(context).find(
+export function findPendingHook(context: PlanContext): string | undefined {
+  return listHooks(context).find(
     ({ manifest: { hook }, jobOutcome }) =>
       hook?.isTask === true && hook.phase !== "post" && jobOutcome !== "complete",
-  );
-  return unfinishedHook && `waits for the hook ${unfinishedHook.key} to complete`;
+  )?.key;
 }
 
 export function listHooks(context: PlanContext): readonly ObjectState[] {

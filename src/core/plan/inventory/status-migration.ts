@@ -1,4 +1,11 @@
-import type { BlockerStatus, StackStatus } from "../../report/documents/status-document.ts";
+import type {
+  BlockerStatus,
+  OrphanStatus,
+  PromotionStatus,
+  StackStatus,
+} from "../../report/documents/status-document.ts";
+import { SOME_ORDINARY_WAIT } from "../../rollout/messages/prune.ts";
+import type { StallCause } from "../../rollout/verdict.ts";
 
 /**
  * Adds the fields that earlier releases did not store, by recognizing the wording that those
@@ -10,16 +17,52 @@ export function migrateStatus(status: StackStatus): StackStatus {
     objects: status.objects.map((object) => ({
       ...object,
       blockers: object.blockers.map(migrateBlocker),
+      ...(object.cause && { cause: migrateCause(object.cause) }),
     })),
-    orphans: status.orphans.map((orphan) =>
-      orphan.action === "prune" && orphan.reason.startsWith("it is being deleted")
-        ? { ...orphan, terminating: true }
-        : orphan,
-    ),
+    orphans: status.orphans.map(migrateOrphan),
+    ...(status.promotion && { promotion: migratePromotion(status.promotion) }),
     problems: status.problems.map((problem) =>
       problem.expected.startsWith("did you mean") ? { ...problem, isSuggestion: true } : problem,
     ),
   };
+}
+
+const CAUSE_TEXTS = [
+  ["MissingStorageClass", /StorageClass \S+ does not exist/],
+  ["Paused", /it is paused \(spec\.paused\)/],
+  ["UnreplacedPod", /kubectl delete pod /],
+  ["RunsUnready", /runs, but is not ready/],
+  ["NotStarted", /waits \((?:ContainerCreating|PodInitializing)\)/],
+] as const;
+
+export function migrateCause(cause: StallCause): StallCause {
+  const [finding, advice] = cause.message.split(". To retry, ");
+  const codes = CAUSE_TEXTS.flatMap(([code, text]) => (text.test(cause.message) ? code : []));
+  return { ...(finding && advice && { finding }), ...(codes.length > 0 && { codes }), ...cause };
+}
+
+/** A wait for a pod, a rollout, a hook, another prune or `resume`. A text that is not recognized keeps the object. */
+const ORDINARY_WAIT =
+  /^(?!.*which is kept)(?:waits for (?!stack )|.*seems to replace it|.*is suspended$)/;
+
+function migrateOrphan(orphan: OrphanStatus): OrphanStatus {
+  const { action, reason, why } = orphan;
+  if (why !== undefined) return orphan;
+  if (action === "hold" && ORDINARY_WAIT.test(reason)) {
+    return { ...orphan, why: { code: SOME_ORDINARY_WAIT } };
+  }
+  if (action !== "prune" || !reason.startsWith("it is being deleted")) return orphan;
+  const [, name] = reason.split("waits for finalizers: ");
+  return { ...orphan, terminating: true, ...(name && { why: { code: "Finalizers", name } }) };
+}
+
+function migratePromotion(promotion: PromotionStatus): PromotionStatus {
+  const [, stack, pruning] =
+    /^stack (\S+) (?:is not rolled out and healthy|(has not finished pruning))$/.exec(
+      promotion.reason ?? "",
+    ) ?? [];
+  const code = pruning ? "StackPruning" : "StackIncomplete";
+  return stack === undefined ? promotion : { why: { code, stack }, ...promotion };
 }
 
 function migrateBlocker(blocker: BlockerStatus): BlockerStatus {

@@ -4,6 +4,7 @@ import { isDeeperThan, parseJson } from "../../model/object/json.ts";
 import { redactEntry } from "../../report/documents/redaction.ts";
 import { type StackStatus, statusDocumentSchema } from "../../report/documents/status-document.ts";
 import { withoutReady } from "../../report/documents/status-predicates.ts";
+import { isOrdinaryWait, SOME_ORDINARY_WAIT } from "../../rollout/messages/prune.ts";
 import { migrateStatus } from "./status-migration.ts";
 
 /**
@@ -17,8 +18,9 @@ const STATUS_BYTES_MAX = 600_000;
 const OBJECT_BYTES_MIN = 140;
 
 /**
- * Serializes the status for the state ConfigMap. If it is too large, ready objects and minor lists
- * are dropped first, then the main lists. Returns "" if it still does not fit. The next pass
+ * Serializes the status for the state ConfigMap. If it is too large, the arguments of the orphans' reasons are
+ * dropped first, then ready objects and minor lists, then the main lists.
+ * Returns "" if it still does not fit. The next pass
  * recomputes what was dropped, except for the times at which each state began.
  */
 export function renderStatusText(status: Masked<StackStatus>): string {
@@ -30,8 +32,13 @@ export function renderStatusText(status: Masked<StackStatus>): string {
   // the API server, Git or the forge.
   const { leftOut: _, declined: __, ...baseStatus } = status;
   const unreadyObjects = withoutReady(status.objects).filter(({ phase }) => phase !== "Ready");
+  const orphans = status.orphans.map(({ why, ...orphan }) => ({
+    ...orphan,
+    ...(why && { why: { code: isOrdinaryWait(why) ? SOME_ORDINARY_WAIT : "SomeReason" } }),
+  }));
   const reducedStatuses: readonly StackStatus[] = [
-    { ...baseStatus, objects: unreadyObjects, lints: [] },
+    ...(orphans.length > 0 && mayFit(status.objects) ? [{ ...status, orphans }] : []),
+    { ...baseStatus, objects: unreadyObjects, lints: [], orphans },
     { ...baseStatus, objects: [], drift: [], lints: [], orphans: [], refusals: [] },
   ];
   return reducedStatuses.map(serializeStatus).find(fitsLimit) ?? "";

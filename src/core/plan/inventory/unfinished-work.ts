@@ -6,6 +6,7 @@ import type {
   StackStatus,
 } from "../../report/documents/status-document.ts";
 import { hasUpgradeHold } from "../../report/documents/status-predicates.ts";
+import { isOrdinaryWait } from "../../rollout/messages/prune.ts";
 
 /** With more unfinished objects than this, a rollout is under way, and nothing is held. */
 export const UNFINISHED_MAX = 1_000;
@@ -90,13 +91,7 @@ function isPending(object: ObjectStatus): boolean {
   return isWaiting || (appliedRevision === "" && phase !== "Stalled");
 }
 
-/**
- * A wait for a pod, a rollout, a hook, another prune or `resume`. Released versions store no code for a held
- * prune. A text that is not recognized errs on the side of keeping the object.
- */
-const ORDINARY_WAIT = /^waits for (?!stack )|seems to replace it|is suspended$/;
-
-function isPruneUnderWay({ action, endsByItself, reason }: OrphanStatus): boolean {
+function isPruneUnderWay({ action, endsByItself, why }: OrphanStatus): boolean {
   if (action !== "hold") return action === "prune";
-  return endsByItself === true || (ORDINARY_WAIT.test(reason) && !reason.includes("which is kept"));
+  return endsByItself === true || (why !== undefined && isOrdinaryWait(why));
 }

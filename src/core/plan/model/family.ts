@@ -1,4 +1,5 @@
 import type { ObjectId, ObjectKey } from "../../model/object/object-id.ts";
+import type { Message } from "../../rollout/messages/message.ts";
 
 /** How many objects a confirmation would let a stack delete. */
 export interface StackDeletions {
@@ -56,7 +57,7 @@ export interface PendingDeleteHooks {
 
 interface ChildRemoval {
   /** The reason why none of the child's objects is deleted yet. */
-  readonly hold: string | undefined;
+  readonly hold: Message | undefined;
   /** Set for an environment whose pull request is closed. It goes without a confirmation. */
   readonly closing?: "keeps-claims" | "deletes-claims" | undefined;
   /** The child may yet stay, or be removed at another commit. */

@@ -2,7 +2,6 @@ import { describeMark, findProtection } from "../../catalogue/protections/matchi
 import type { JsonObject } from "../../model/object/json.ts";
 import { uidOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import { PRUNE_TRAILER } from "../inventory/state-config-map.ts";
 import type { Plan } from "../model/plan.ts";
 import { findLive, type Snapshot } from "../model/snapshot.ts";
 
@@ -53,10 +52,7 @@ export function findMissingConfirmation(
   object: JsonObject,
   snapshot: Snapshot,
 ): string | undefined {
-  const { isRollback, rules } = snapshot;
   const protection = findProtection(object, ["confirm"]);
   if (protection === undefined || isConfirmed(object, snapshot)) return undefined;
-  const cause = `${describeMark(protection)}: ${protection.value} asks for confirmation`;
-  if (isRollback === true) return cause;
-  return `${cause}: add the commit trailer "${PRUNE_TRAILER}: ${rules.name}"`;
+  return `${describeMark(protection)}: ${protection.value} asks for confirmation`;
 }

@@ -2,7 +2,7 @@ import { groupBy } from "../../model/base/group-by.ts";
 import { once } from "../../model/base/memoize.ts";
 import type { ObjectKey } from "../../model/object/object-id.ts";
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
-import { explainPruneWaitForHook } from "../hooks/cleanup.ts";
+import { findPendingHook } from "../hooks/cleanup.ts";
 import type { ObjectPlan, Query } from "../model/plan.ts";
 import { findAddressSuccessors, withoutDependentsAwaitingSuccessor } from "./address-successors.ts";
 import { findCycleBreakers, findOrphanCycles } from "./cycles.ts";
@@ -28,8 +28,8 @@ export interface PruneInputs extends OrphanGraph {
   readonly orderError: string | undefined;
   /** Outstanding queries. Until they are answered, `dependents` is provisional. */
   readonly queries: readonly Query[];
-  /** The reason to hold prunes for a hook that has not completed. */
-  readonly hookHold: string | undefined;
+  /** A hook that has not completed, and so holds prunes. */
+  readonly pendingHook: string | undefined;
   /** Whether the orphans are those of a removal that runs delete hooks. */
   readonly isUninstall: boolean;
   /** Set if the delete hooks need a user's confirmation. */
@@ -111,10 +111,10 @@ export function buildPruneInputs(
 function describeHookHolds(
   orphans: readonly Orphan[],
   context: PlanContext,
-): Pick<PruneInputs, "hookHold" | "isUninstall" | "hookConfirmationRequest"> {
+): Pick<PruneInputs, "pendingHook" | "isUninstall" | "hookConfirmationRequest"> {
   const { snapshot } = context;
   return {
-    hookHold: explainPruneWaitForHook(context),
+    pendingHook: findPendingHook(context),
     isUninstall:
       snapshot.deleteHooks !== undefined && isUninstall(snapshot.deleteHooks, orphans, snapshot),
     hookConfirmationRequest: explainUnconfirmedHooks(orphans, snapshot),

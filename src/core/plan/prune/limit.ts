@@ -1,10 +1,11 @@
 import { retentionOf } from "../../manifests/hooks/retention.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { groupBy } from "../../model/base/group-by.ts";
-import { compareText, countText, listText } from "../../model/base/text.ts";
+import { compareText, countText } from "../../model/base/text.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { createdAt, isTerminating } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import type { Message } from "../../rollout/messages/message.ts";
 import { findEarlierManifest, type Queried } from "../context/plan-context.ts";
 import { findLastWrite } from "../inventory/last-write.ts";
 import { PRUNE_TRAILER } from "../inventory/state-config-map.ts";
@@ -21,7 +22,7 @@ type PruneLimit = Pick<StackRules["prune"], "objectsMax" | "percentMax">;
 const LISTED_STACKS_MAX = 20;
 
 export interface ConfirmationRequest {
-  readonly text: string;
+  readonly parts: readonly Message[];
   /**
    * The stack on which the user confirms the prune. If several stacks of a family exceed the limit
    * together, it is the highest ancestor at the same commit. Its descendants are covered too.
@@ -48,9 +49,14 @@ export function findConfirmationRequest(
   );
   const covered = [{ stack: rules.name, count: orphans.filter(mayBePruned).length }, ...others]
     .toSorted((a, b) => compareText(a.stack, b.stack))
-    .map(({ count, stack }) => `${countText(count, "object")} in stack ${stack}`);
-  const scope = `. Confirming stack ${named} covers ${listText(covered, LISTED_STACKS_MAX)}`;
-  return requestFor(cause.text + (others.length > 0 ? scope : ""), cause.stack, snapshot);
+    .slice(0, LISTED_STACKS_MAX)
+    .map(({ count, stack }) => ({ code: "Deletions", count, stack }) as const);
+  const scope = { code: "Covers", stack: named, parts: covered, count: others.length + 1 } as const;
+  return requestFor(
+    others.length > 0 ? [...cause.parts, scope] : cause.parts,
+    cause.stack,
+    snapshot,
+  );
 }
 
 /** A stack must pass its own limit, and its family must pass the top-level stack's limit as a whole. */
@@ -61,20 +67,20 @@ function findCause(
   const { desired, family, rules } = snapshot;
   const stack = rules.name;
   const ownCause = explainOwnCause(orphans, snapshot);
-  if (ownCause !== undefined) return { text: ownCause, stack };
+  if (ownCause !== undefined) return { parts: ownCause, stack };
   const count = countPrunes(orphans.filter(mayBePruned), snapshot).value;
   if (count === 0) return undefined;
   if (desired.manifests.length === 0 && desired.hasChildren !== true && !family?.removal) {
-    return { text: "Git contains no objects", stack };
+    return { parts: [{ code: "NoObjectsInGit" }], stack };
   }
   const members = countMembers(snapshot);
   const ownExcess = explainExcess(count, members, rules.prune, "");
-  if (ownExcess !== undefined) return { text: ownExcess, stack };
+  if (ownExcess !== undefined) return { parts: ownExcess, stack };
   if (family === undefined) return undefined;
   const { confirmingStack, limit = rules.prune, otherMembers, otherOrphans } = family;
   const scope = ", counting the parent stack and all its children";
-  const text = explainExcess(count + otherOrphans, members + otherMembers, limit, scope);
-  return text === undefined ? undefined : { text, stack: confirmingStack };
+  const parts = explainExcess(count + otherOrphans, members + otherMembers, limit, scope);
+  return parts && { parts, stack: confirmingStack };
 }
 
 function explainExcess(
@@ -82,10 +88,11 @@ function explainExcess(
   total: number,
   limit: PruneLimit,
   scope: string,
-): string | undefined {
+): readonly Message[] | undefined {
   if (!exceedsLimit(count, total, limit)) return undefined;
   const text = `${countText(limit.objectsMax, "object")} or ${limit.percentMax}%, whichever is more`;
-  return `prune limit exceeded (${countText(count, "object")} of ${total})${scope}. The limit is ${text}`;
+  const detail = `(${countText(count, "object")} of ${total})${scope}. The limit is ${text}`;
+  return [{ code: "LimitExceeded" }, { code: "LimitCounts", detail }];
 }
 
 /** Whether a user has asked for the prunes, by a confirmation or by closing a pull request. */
@@ -95,31 +102,36 @@ function isIntended({ confirmedPrune, desired, family }: Snapshot): boolean {
 }
 
 export function requestFor(
-  cause: string,
+  cause: readonly Message[],
   stack: string,
   { isRollback }: Snapshot,
+  code: "AddTrailer" | "AddTrailerForMark" = "AddTrailer",
 ): ConfirmationRequest {
-  if (isRollback === true) return { text: cause, stack };
-  const text = `${cause}. To confirm pruning, add the commit trailer "${PRUNE_TRAILER}: ${stack}"`;
-  return { text, stack };
+  return { parts: isRollback ? cause : [...cause, { code, name: PRUNE_TRAILER, stack }], stack };
 }
 
 /** A cause that does not depend on the number of orphans. */
-function explainOwnCause(orphans: readonly Orphan[], snapshot: Snapshot): string | undefined {
+function explainOwnCause(
+  orphans: readonly Orphan[],
+  snapshot: Snapshot,
+): readonly Message[] | undefined {
   const { movedFrom } = snapshot.family ?? {};
   return movedFrom !== undefined && orphans.some(({ keepReason }) => keepReason === undefined)
-    ? `pruning was off before the move from stack ${movedFrom}`
+    ? [{ code: "PruningWasOff", stack: movedFrom }]
     : explainAbandonedData(orphans, snapshot);
 }
 
-function explainAbandonedData(orphans: readonly Orphan[], snapshot: Snapshot): string | undefined {
+function explainAbandonedData(
+  orphans: readonly Orphan[],
+  snapshot: Snapshot,
+): readonly Message[] | undefined {
   const [holder] = findAbandonedData(orphans, snapshot);
   if (holder === undefined) return undefined;
   const { removal, replacement: next } = snapshot.family ?? {};
-  const risk = next ? `. If stack ${next.stack} is held as a move, confirming starts it empty` : "";
+  const risk = next ? [{ code: "StartsEmpty", stack: next.stack } as const] : [];
   return removal === undefined
-    ? `${holder.key} holds data, and Git has none of the objects that were applied with it${risk}`
-    : `stack ${snapshot.rules.name} was removed, and ${holder.key} holds data${risk}`;
+    ? [{ code: "AbandonedData", object: holder.key }, ...risk]
+    : [{ code: "RemovedWithData", stack: snapshot.rules.name, object: holder.key }, ...risk];
 }
 
 /** The members on which the limit's percentage is based. Confirmed orphans are as good as gone. */

@@ -7,6 +7,7 @@ import { findEdges } from "../../rollout/graph/edges.ts";
 import { graphObjectOf, indexObjects } from "../../rollout/graph/model/object-set.ts";
 import { describeOrigin } from "../../rollout/graph/model/origin.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
+import type { Message } from "../../rollout/messages/message.ts";
 import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { isOrderOnly } from "../context/live-edges.ts";
@@ -21,7 +22,7 @@ export interface OtherStackUse {
   readonly by: ObjectKey;
   readonly stack: string;
   /** What the orphan waits for. */
-  readonly reason: string;
+  readonly why: Message;
 }
 
 /**
@@ -66,8 +67,8 @@ function findReferenceUses(
     const [target, dependent] = [objectKey(edge.target), objectKey(edge.dependent)];
     const isUse = orphans.has(target) && !orphans.has(dependent);
     if (!isUse || edge.informational || isOrderOnly(edge)) return [];
-    const reason = `waits for ${dependent} in stack ${name}, which still depends on it (${describeOrigin(edge.origin)})`;
-    return [{ target, by: dependent, stack: name, reason }];
+    const facts = { object: dependent, stack: name, name: describeOrigin(edge.origin) };
+    return [{ target, by: dependent, stack: name, why: { code: "DependentInStack", ...facts } }];
   });
 }
 
@@ -85,10 +86,10 @@ function findRolloutUses(
   return unfinishedRollouts.flatMap(({ object }) => {
     const id = idOf(object);
     const by = objectKey(id);
-    const reason = `waits for ${by} in stack ${name}, which may use it until its rollout completes`;
+    const why = { code: "UsedByStackRollout", object: by, stack: name } as const;
     return podUsableOrphans
       .filter(([, { ref }]) => ref.id.namespace === id.namespace)
-      .map(([target]) => ({ target, by, stack: name, reason }));
+      .map(([target]) => ({ target, by, stack: name, why }));
   });
 }
 

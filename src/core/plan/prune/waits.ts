@@ -1,6 +1,8 @@
+import { uniqueBy } from "../../model/base/collections.ts";
 import { compareText } from "../../model/base/text.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { describeOrigin } from "../../rollout/graph/model/origin.ts";
+import type { Message } from "../../rollout/messages/message.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { OrphanCycle } from "./cycles.ts";
 import type { Dependents, LiveDependent, Orphan } from "./dependents.ts";
@@ -22,7 +24,7 @@ export interface OrphanGraph {
 
 /** What has to happen before an orphan is deleted. */
 export interface OrphanWait {
-  readonly reason: string;
+  readonly why: Message;
   readonly blockingStacks: readonly string[];
   /** The objects that must be deleted or stop using the orphan. */
   readonly waits: readonly ObjectKey[];
@@ -42,25 +44,24 @@ export function findOrphanWaits(key: ObjectKey, graph: OrphanGraph): OrphanWait 
     .flatMap((each) => graph.dependents.get(each) ?? [])
     .filter(({ id }) => !cycleKeySet.has(objectKey(id)));
   const waits = dependents.flatMap((dependent): Wait[] => {
-    const reason = explainWait(dependent, graph);
-    return reason === undefined ? [] : [{ by: objectKey(dependent.id), reason }];
+    const why = explainWait(dependent, graph);
+    return why === undefined ? [] : [{ by: objectKey(dependent.id), why }];
   });
   const dependentKeys = new Set(dependents.map(({ id }) => objectKey(id)));
   const uses = cycleKeys
     .flatMap((each) => graph.uses.get(each) ?? [])
     .filter(({ by }) => !dependentKeys.has(by));
   const allWaits = [...waits, ...uses];
-  const reasons = [...new Set(allWaits.map(({ reason }) => reason))].toSorted(compareText);
+  const sorted = allWaits.toSorted((a, b) => compareText(a.by, b.by)).map(({ why }) => why);
+  const reasons = uniqueBy(sorted, (why) => JSON.stringify(why));
   if (reasons.length === 0) return undefined;
-  const more = reasons.length > NAMES_MAX ? [`and for ${reasons.length - NAMES_MAX} more`] : [];
-  const cycleNote =
-    cycle === undefined
-      ? []
-      : [`will be pruned with the rest of the dependency cycle ${cycle.text}`];
+  const count = reasons.length - NAMES_MAX;
+  const more = count > 0 ? [{ code: "MoreWaits", count } as const] : [];
+  const cycleNote = cycle ? [{ code: "InCycle", detail: cycle.text } as const] : [];
   const keys = [...new Set(allWaits.map(({ by }) => by))];
   const endsWithRollout = uses.length === 0 && dependents.every(({ isInGit }) => !isInGit);
   return {
-    reason: [...cycleNote, ...reasons.slice(0, NAMES_MAX), ...more].join("; "),
+    why: { code: "Waits", parts: [...cycleNote, ...reasons.slice(0, NAMES_MAX), ...more] },
     blockingStacks: [...new Set([...uses, ...dependents].map(({ stack }) => stack))].filter(
       Boolean,
     ),
@@ -69,21 +70,19 @@ export function findOrphanWaits(key: ObjectKey, graph: OrphanGraph): OrphanWait 
   };
 }
 
-type Wait = Pick<OtherStackUse, "by" | "reason">;
+type Wait = Pick<OtherStackUse, "by" | "why">;
 
 function explainWait(
   { id, isInGit, origin }: LiveDependent,
   graph: OrphanGraph,
-): string | undefined {
-  const key = objectKey(id);
-  const dependentOrphan = graph.orphans.get(key);
+): Message | undefined {
+  const [object, name] = [objectKey(id), describeOrigin(origin)];
+  const dependentOrphan = graph.orphans.get(object);
   if (dependentOrphan !== undefined) {
     return dependentOrphan.keepReason === undefined
-      ? `waits for ${key}, which must be pruned first`
-      : `waits for ${key}, which is kept and depends on it (${describeOrigin(origin)})`;
+      ? { code: "PrunedFirst", object }
+      : { code: "KeptDependent", object, name };
   }
-  if (isInGit) return `waits for ${key}, which depends on it in Git (${describeOrigin(origin)})`;
-  return graph.context.states.has(key)
-    ? `waits for ${key}, which still depends on it (${describeOrigin(origin)})`
-    : undefined;
+  if (isInGit) return { code: "DependentInGit", object, name };
+  return graph.context.states.has(object) ? { code: "LiveDependent", object, name } : undefined;
 }

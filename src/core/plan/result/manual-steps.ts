@@ -36,7 +36,10 @@ export function findManualSteps(
     const [podStallCause] = blockingPods.flatMap(
       (object) => findStallCause({ ...rollout, object, pods: [] }) ?? [],
     );
-    steps.push({ message, cause: podStallCause && { ...podStallCause, message } });
+    steps.push({
+      message,
+      cause: podStallCause && { ...podStallCause, message, codes: ["UnreplacedPod"] },
+    });
   }
   return steps;
 }

@@ -81,6 +81,13 @@ function findLastApplyTime(object: JsonObject, snapshot: Snapshot): number {
   return Math.max(...times);
 }
 
+function codesOf(verdict: Unready, podCause?: StallCause): Pick<StallCause, "codes"> {
+  const codes = [verdict.kind === "waiting" && verdict, podCause].flatMap((each) =>
+    each ? (each.codes ?? []) : [],
+  );
+  return codes.length === 0 ? {} : { codes };
+}
+
 function findCause(verdict: Unready, rollout: RolloutStatus): StallCause {
   const { message } = verdict;
   const verdictCause = verdict.kind === "failed" ? verdict.cause : undefined;
@@ -88,11 +95,14 @@ function findCause(verdict: Unready, rollout: RolloutStatus): StallCause {
   const reason = verdict.kind === "failed" ? "Failed" : "ProgressDeadlineExceeded";
   if (isBuiltInKind(rollout.object)) {
     const unready = findUnreadyPod(rollout);
-    const ownCause = unready && { ...unready, reason, message: `${unready.message}; ${message}` };
-    return podCause ?? verdictCause ?? ownCause ?? { pod: "", reason, message };
+    const text = unready ? `${unready.message}; ${message}` : message;
+    return (
+      podCause ??
+      verdictCause ?? { pod: "", ...unready, reason, message: text, ...codesOf(verdict, unready) }
+    );
   }
   // Prefer a failure that the operator reports over a pod that is only waiting.
   const isReportedByOperator = verdict.kind === "failed" && verdictCause === undefined;
-  const operatorCause = { pod: podCause?.pod ?? "", reason, message };
+  const operatorCause = { pod: podCause?.pod ?? "", reason, message, ...codesOf(verdict) };
   return isReportedByOperator ? operatorCause : (podCause ?? verdictCause ?? operatorCause);
 }

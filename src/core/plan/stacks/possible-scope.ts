@@ -1,6 +1,7 @@
 import type { JsonObject } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import type { LoadFault } from "../../rollout/messages/prune.ts";
 import type { OtherStack } from "../model/snapshot.ts";
 
 /** What the settings and files of a stack that cannot run tell about the objects that it could own. */
@@ -22,8 +23,7 @@ export interface PossibleScope {
 
 /** Why some or all of another stack's manifests are unknown. */
 export interface LoadProblem {
-  /** A clause that follows "stack db, " in a message. */
-  readonly reason: string;
+  readonly code: LoadFault;
   /** Which objects the stack could own. `undefined` if that may be any object. */
   readonly possibleScope?: PossibleScope | undefined;
   /** The objects of its last valid commit. */

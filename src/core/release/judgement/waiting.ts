@@ -1,4 +1,3 @@
-import { isWebhookFailure } from "../../model/base/errors.ts";
 import { countText } from "../../model/base/text.ts";
 import { type JsonObject, valueAt } from "../../model/object/json.ts";
 import { idOf, isTerminating } from "../../model/object/live-object.ts";
@@ -9,23 +8,23 @@ import { listContainers } from "../../rollout/pods/containers.ts";
 import { findUnreplacedPods } from "../../rollout/pods/replacement.ts";
 import { findPodRevisions } from "../../rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
+import { hasCode } from "../../rollout/stall-codes.ts";
 import { conditionStatus } from "../../rollout/status-fields.ts";
 import type { JudgementRules, RolloutObservation } from "./observation.ts";
 
-/** What the API server says if it cannot admit a pod, whatever its containers are. */
-const MISSING_PREREQUISITE =
-  /error looking up service account|no PriorityClass with name|RuntimeClass "[^"]*" not found/;
+/** Why the API server cannot admit a pod, whatever its containers are. */
+const ADMISSION_FAULTS = ["MissingServiceAccount", "MissingClass", "WebhookFailed"] as const;
 
 const PULL_ERRORS: ReadonlySet<string> = new Set(["ErrImagePull", "ImagePullBackOff"]);
 
 /** Whether a stall is for lack of room on the nodes or in a quota. */
 export function lacksRoom({ cause }: ObjectStatus): boolean {
-  return cause?.reason === "Unschedulable" || cause?.message.includes("exceeded quota") === true;
+  return cause?.reason === "Unschedulable" || hasCode(cause, "QuotaExceeded");
 }
 
 /** An operator may be about to create it. For a volume, the kubelet waits without an error. */
 function lacksSource({ cause }: ObjectStatus): boolean {
-  return cause?.reason === "CreateContainerConfigError" && / not found\b/.test(cause.message);
+  return cause?.reason === "CreateContainerConfigError" && hasCode(cause, "NotFound");
 }
 
 /** The progress deadline of a workload whose new pods have never started. */
@@ -111,9 +110,7 @@ function findWaitForAdmission(
   { containers, endedAt, hasNewPods }: WatchedWorkload,
 ): string | undefined {
   const needsTheSame = (containers ?? endedAt) !== undefined || hasNewPods !== true;
-  return needsTheSame &&
-    cause?.pod === "" &&
-    (MISSING_PREREQUISITE.test(cause.message) || isWebhookFailure(cause.message))
+  return needsTheSame && cause?.pod === "" && ADMISSION_FAULTS.some((code) => hasCode(cause, code))
     ? "Kubernetes refuses its pods for something that the commit did not change"
     : undefined;
 }

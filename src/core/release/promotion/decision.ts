@@ -8,6 +8,7 @@ import {
   type ReportedCommit,
   type StatusFile,
 } from "../../report/fleet/status-file.ts";
+import { type Explained, type Message, wordsOf } from "../../rollout/messages/message.ts";
 import type { PromotionCandidate } from "./candidate-log.ts";
 import { lengthMsOf, type Soak } from "./soak.ts";
 
@@ -33,11 +34,11 @@ export interface WaveReport {
 export interface FamilyHealth {
   /** The active commit, and why not all stacks are healthy on it. */
   readonly commit: string;
-  readonly obstacle: string | undefined;
+  readonly obstacle: Message | undefined;
   /** Why no commit may be promoted. */
-  readonly hold: string | undefined;
+  readonly hold: Message | undefined;
   /** A stall or a failed check, which holds every commit too. */
-  readonly failure: string | undefined;
+  readonly failure: Message | undefined;
   /** Newest first. */
   readonly candidates: readonly PromotionCandidate[];
   /** Whether a stack may be about to show a revert or a failure. */
@@ -58,14 +59,18 @@ export type PromotionDecision =
       readonly state: "waiting";
       readonly commit: string;
       readonly dueAtMs: number;
-      readonly interruption: string | undefined;
+      readonly interruption: Message | undefined;
     }
-  | { readonly state: "held"; readonly commit: string; readonly reason: string };
+  | ({ readonly state: "held"; readonly commit: string } & Explained);
 
 /** What a proposed commit's pull request shows. `withdrawn` is final. */
 export type ProposalVerdict =
   | { readonly state: "success" }
-  | { readonly state: "pending" | "failure" | "withdrawn"; readonly reason: string };
+  | ({ readonly state: "pending" | "failure" | "withdrawn" } & Explained);
+
+function explain(why: Message): Explained {
+  return { why, reason: truncate(wordsOf(why), REASON_LENGTH_MAX) };
+}
 
 /**
  * Chooses the newest candidate that has run healthy for `afterMs` here and in the other clusters.
@@ -79,7 +84,7 @@ export function decidePromotion(facts: PromotionFacts): PromotionDecision | unde
   const active = candidates.find((each) => each.commit === commit);
   if (hold !== undefined) {
     const held = active ?? candidates[0];
-    return held && { state: "held", commit: held.commit, reason: hold };
+    return held && { state: "held", commit: held.commit, ...explain(hold) };
   }
   const usable = candidates.flatMap((each) => findProgress(each, afterMs, nowMs) ?? []);
   const checked = usable
@@ -89,14 +94,14 @@ export function decidePromotion(facts: PromotionFacts): PromotionDecision | unde
   if (chosen !== undefined) {
     return chosen.reason === undefined
       ? { state: "due", commit: chosen.commit, ready: checked.map((each) => each.commit) }
-      : { state: "held", commit: chosen.commit, reason: chosen.reason };
+      : { state: "held", commit: chosen.commit, ...explain(chosen.reason) };
   }
   const [next] = usable.toSorted((a, b) => a.dueAtMs - b.dueAtMs);
   if (next !== undefined) return describeProgress(next);
   const reason = active?.skipped
-    ? `it was ${SKIP_TEXTS[active.skipped]}`
+    ? { code: SKIP_CODES[active.skipped] }
     : (obstacle ?? explainFailure(active));
-  return active && reason !== undefined ? { state: "held", commit, reason } : undefined;
+  return active && reason !== undefined ? { state: "held", commit, ...explain(reason) } : undefined;
 }
 
 /**
@@ -110,23 +115,25 @@ export function judgeProposal(commit: string, facts: PromotionFacts): ProposalVe
     ...(candidate?.skipped ? [`it was ${WITHDRAWAL_TEXTS[candidate.skipped]}`] : []),
     ...reports.flatMap((each) => findWithdrawal(commit, each) ?? []),
   ];
-  if (withdrawal !== undefined) return { state: "withdrawn", reason: withdrawal };
+  if (withdrawal !== undefined) {
+    return { state: "withdrawn", ...explain({ code: "Held", detail: withdrawal }) };
+  }
   const [failure] = [
     facts.failure ?? explainFailure(candidate) ?? [],
     ...reports.map((each) => findFailingStack(each) ?? []),
   ].flat();
-  if (failure) return { state: "failure", reason: truncate(failure, REASON_LENGTH_MAX) };
-  if (hold !== undefined) return { state: "pending", reason: hold };
+  if (failure) return { state: "failure", ...explain(failure) };
+  if (hold !== undefined) return { state: "pending", ...explain(hold) };
   if (facts.isDeciding) return undefined;
   const progress = candidate && findProgress(candidate, afterMs, nowMs);
-  const reason = progress?.isReady
+  const reason: Message | undefined = progress?.isReady
     ? findWaveHold(commit, facts)
-    : (obstacle ?? `it is not known to have stayed healthy for ${durationText(afterMs)}`);
-  return reason === undefined ? { state: "success" } : { state: "pending", reason };
+    : (obstacle ?? { code: "Unproven", time: durationText(afterMs) });
+  return reason === undefined ? { state: "success" } : { state: "pending", ...explain(reason) };
 }
 
-function explainFailure(candidate: PromotionCandidate | undefined): string | undefined {
-  return candidate?.failedIn && `its rollout has failed in stack ${candidate.failedIn}`;
+function explainFailure(candidate: PromotionCandidate | undefined): Message | undefined {
+  return candidate?.failedIn ? { code: "RolloutFailed", stack: candidate.failedIn } : undefined;
 }
 
 const WITHDRAWAL_TEXTS = { "rolled-back": "rolled back", reverted: "reverted by a later commit" };
@@ -148,10 +155,7 @@ function findWithdrawal(
   return skipped && `it was ${WITHDRAWAL_TEXTS[skipped]} in cluster ${cluster}`;
 }
 
-const SKIP_TEXTS = {
-  "rolled-back": "rolled back, so only a later commit can be promoted",
-  reverted: "reverted by a later commit",
-};
+const SKIP_CODES = { "rolled-back": "CommitRolledBack", reverted: "CommitReverted" } as const;
 
 interface Progress {
   readonly commit: string;
@@ -162,16 +166,12 @@ interface Progress {
 }
 
 function describeProgress({ awaited, commit, dueAtMs }: Progress): PromotionDecision {
+  const { interruption: detail, stack = "", state } = awaited ?? {};
   // The due time would move with every second of the pause.
-  if (awaited?.state === "paused") {
-    return {
-      state: "held",
-      commit,
-      reason: `the healthy time of stack ${awaited.stack} is paused`,
-    };
+  if (state === "paused") {
+    return { state: "held", commit, ...explain({ code: "HealthyTimePaused", stack }) };
   }
-  const interruption =
-    awaited?.interruption && `in stack ${awaited.stack}, ${awaited.interruption}`;
+  const interruption = detail ? ({ code: "Interrupted", stack, detail } as const) : undefined;
   return { state: "waiting", commit, dueAtMs, interruption };
 }
 
@@ -193,41 +193,40 @@ function findProgress(
   };
 }
 
-function findWaveHold(commit: string, facts: PromotionFacts): string | undefined {
+function findWaveHold(commit: string, facts: PromotionFacts): Message | undefined {
   const { afterMs, nowMs, reports } = facts;
   // A fault needs a person, so it is named before a cluster that is only slow.
-  const [reason] = [
+  return [
     ...reports.flatMap((each) => findReportFault(each, nowMs) ?? []),
     ...reports.flatMap(({ cluster, content, neighbors }) => {
       if (content.kind !== "valid") return [];
       if (hasRunFiles(content.file, neighbors?.get(commit), afterMs)) return [];
       const entry = content.file.commits.find((each) => each.commit === commit);
-      const wait = findWait(entry, content.file, afterMs);
-      return wait === undefined ? [] : `cluster ${cluster} ${wait}`;
+      return findWait(entry, content.file, afterMs, cluster) ?? [];
     }),
-  ];
-  return reason && truncate(reason, REASON_LENGTH_MAX);
+  ][0];
 }
 
-function findReportFault(report: WaveReport, nowMs: number): string | undefined {
+function findReportFault(report: WaveReport, nowMs: number): Message | undefined {
   const { branch, cluster, content, writtenAtMs } = report;
-  const subject = `the report of cluster ${cluster} on ${branch}`;
-  if (content.kind !== "valid") return `${subject} ${content.message}`;
+  const fault = { code: "ReportFault", cluster } as const;
+  if (content.kind !== "valid") return { ...fault, quote: `${branch} ${content.message}` };
   const { file } = content;
   if (isStale(file, nowMs, writtenAtMs)) {
-    return `${subject} is stale: it was written at ${timeText(file.writtenAt)}`;
+    return { ...fault, quote: `${branch} is stale: it was written at ${timeText(file.writtenAt)}` };
   }
-  if (file.hold !== undefined) return `in cluster ${cluster}, ${file.hold}`;
-  return findFailingStack(report);
+  if (file.hold === undefined) return findFailingStack(report);
+  const quote = truncate(file.hold, REASON_LENGTH_MAX);
+  return { code: "ClusterHeld", cluster, stack: file.heldStack ?? "", quote };
 }
 
-function findFailingStack({ cluster, content }: WaveReport): string | undefined {
+function findFailingStack({ cluster, content }: WaveReport): Message | undefined {
   if (content.kind !== "valid") return undefined;
   const failing = content.file.stacks.findLast(
     ({ unhealthy, verdict }) => unhealthy && verdict === "failing",
   );
-  const causeSuffix = failing?.cause === undefined ? "" : `: ${failing.cause}`;
-  return failing && `in cluster ${cluster}, stack ${failing.name} is failing${causeSuffix}`;
+  const quote = truncate(failing?.cause ?? "", REASON_LENGTH_MAX);
+  return failing && { code: "ClusterFailing", cluster, stack: failing.name, quote };
 }
 
 /**
@@ -255,19 +254,22 @@ function findWait(
   entry: ReportedCommit | undefined,
   file: StatusFile,
   afterMs: number,
-): string | undefined {
-  const inStack = `in stack ${file.stack}`;
+  cluster = "",
+): Message | undefined {
+  const where = { cluster, stack: file.stack };
   if (entry === undefined) {
-    return `has not reported this commit ${inStack}, which is at ${shortCommit(file.stacks[0]?.commit ?? "")}`;
+    return { code: "ClusterBehind", ...where, commit: shortCommit(file.stacks[0]?.commit ?? "") };
   }
   const { fetchedAt, healthy, skipped } = entry;
-  if (skipped !== undefined) return `reports that it was ${SKIP_TEXTS[skipped]}`;
-  if (healthy === undefined) return `has not reported it healthy ${inStack}`;
+  if (skipped !== undefined) {
+    return { code: "ClusterSkipped", cluster, parts: [{ code: SKIP_CODES[skipped] }] };
+  }
+  if (healthy === undefined) return { code: "ClusterUnhealthy", ...where };
   const writtenAtMs = Date.parse(file.writtenAt);
   const healthyMs = Math.min(Date.parse(healthy.to), writtenAtMs) - Date.parse(healthy.from);
   return Math.min(healthyMs, writtenAtMs - Date.parse(fetchedAt)) >= afterMs
     ? undefined
-    : `has not yet reported it healthy for ${durationText(afterMs)} ${inStack}`;
+    : { code: "ClusterUnproven", ...where, time: durationText(afterMs) };
 }
 
 /**

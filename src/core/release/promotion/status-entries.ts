@@ -8,6 +8,8 @@ import { isOpenDrift } from "../../report/documents/status-predicates.ts";
 import type { ReportedCommit, ReportedStack, StatusFile } from "../../report/fleet/status-file.ts";
 import { describeStack } from "../../report/messages/overview.ts";
 import { assess, isHeld } from "../../report/verdict/assessment.ts";
+import type { StoredMessage } from "../../rollout/messages/arguments.ts";
+import { wordsOf } from "../../rollout/messages/message.ts";
 import type { PromotionCandidate } from "./candidate-log.ts";
 import { shorterPeriod } from "./soak.ts";
 
@@ -60,12 +62,20 @@ export function toReportedStack(
   };
 }
 
+export function toReportedHold(
+  hold: StoredMessage | undefined,
+): Pick<StatusFile, "heldStack" | "hold"> {
+  return { ...(hold && { hold: wordsOf(hold) }), ...(hold?.stack && { heldStack: hold.stack }) };
+}
+
 /** What places a top-level stack in the waves. */
 export function toReportedWave(
   { promote, source }: StackConfig,
   status: StackStatus["promotion"],
 ): Pick<StatusFile, "branch" | "promotion"> {
-  const { interruption: _, proposal: __, reportBranches: ___, ...current } = status ?? {};
+  const { interruption, why, proposal: _, reportBranches: __, ...rest } = status ?? {};
+  // An interruption may quote private values, and so may its message.
+  const current = { ...rest, ...(why && interruption === undefined && { why }) };
   return {
     ...(followsBranch(source) && { branch: source.branch }),
     ...(promote && { promotion: { branch: promote.branch, ...current } }),

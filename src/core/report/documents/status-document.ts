@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { MODES } from "../../model/base/mode.ts";
 import type { Json } from "../../model/object/json.ts";
+import { messageSchema } from "../../rollout/messages/arguments.ts";
 import { childrenSchema } from "./children-status.ts";
 import { healthCheckSchema } from "./health-check-status.ts";
 import { incidentFields } from "./incident-status.ts";
@@ -224,6 +225,10 @@ const object = z.object({
       lastExit: z.object({ reason: z.string(), code: z.int() }).exactOptional(),
       /** With `CrashLoopBackOff`: how often the container has exited. */
       exits: z.int().exactOptional(),
+      /** What `reason` does not tell apart, such as `MissingStorageClass`. */
+      codes: z.array(z.string()).exactOptional(),
+      /** For a failed hook: `message` without the advice on how to retry it. */
+      finding: z.string().exactOptional(),
     })
     .exactOptional(),
   /**
@@ -341,6 +346,8 @@ export const orphanSchema = z.object({
   /** Only in a plan. Absent for a terminating orphan, which is not deleted again. */
   writes: writes.exactOptional(),
   reason: z.string(),
+  /** For a held or terminating orphan: `reason` as a code with arguments. */
+  why: messageSchema.exactOptional(),
   /** Only in a plan: the objects of the stack whose rollout or deletion a held prune waits for. */
   after: z.array(z.string()).exactOptional(),
   /** It has a deletion timestamp. */
@@ -428,6 +435,8 @@ const promotion = z.object({
   reason: z.string().exactOptional(),
   /** With `waiting`: what last started the healthy time again. */
   interruption: z.string().exactOptional(),
+  /** `reason` or `interruption` as a code with arguments. */
+  why: messageSchema.exactOptional(),
   /** RFC 3339, with `waiting`. */
   dueAt: z.string().exactOptional(),
   /** The pull request, with `proposed`. */

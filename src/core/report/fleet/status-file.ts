@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { decodeUtf8 } from "../../model/base/encoding.ts";
 import { parseJson, valueAt } from "../../model/object/json.ts";
+import { messageSchema } from "../../rollout/messages/arguments.ts";
 import type { ReadonlyOutput } from "../documents/schema-types.ts";
 import { STACK_GROUPS } from "../verdict/effects.ts";
 
@@ -67,6 +68,7 @@ const reportedPromotion = z.object({
   /** Any text, so that a state of a later release does not make the file unreadable. */
   state: z.string().exactOptional(),
   reason: z.string().exactOptional(),
+  why: messageSchema.exactOptional(),
   dueAt: z.string().exactOptional(),
   url: z.string().exactOptional(),
 });
@@ -87,6 +89,8 @@ const statusFileSchema = z.object({
   nextWriteSeconds: z.number().min(1).max(604_800),
   /** Why no commit may be promoted: a suspension, rollback, hot-fix, skipped object or check. */
   hold: z.string().exactOptional(),
+  /** The stack that `hold` is about. */
+  heldStack: z.string().exactOptional(),
   /** The branch that the top-level stack follows. Absent for another kind of ref. */
   branch: z.string().exactOptional(),
   promotion: reportedPromotion.exactOptional(),

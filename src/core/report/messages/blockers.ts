@@ -1,4 +1,3 @@
-import { RETRY_ADVICE } from "../../manifests/hooks/state.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { maskedExcerpt } from "../../model/base/masking.ts";
 import { afterName, joinSentences } from "../../model/base/sentences.ts";
@@ -24,11 +23,6 @@ export function explainCause(cause: NonNullable<ObjectStatus["cause"]>): string 
   return formatCause(
     isNamed || pod === "" ? cause : { ...cause, pod: `${pod} (container ${container})` },
   );
-}
-
-/** A failed hook's message, for a place where a next step says how to retry it. */
-export function withoutRetryAdvice(message: string): string {
-  return message.split(RETRY_ADVICE, 1).join("");
 }
 
 /** A stalled object and what is wrong with it, in a few words: `Deployment/shop/api crashes`. */

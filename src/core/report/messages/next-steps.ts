@@ -1,6 +1,7 @@
 import { parseObjectId } from "../../model/object/object-id.ts";
 import { START_ERRORS } from "../../rollout/pods/containers.ts";
 import { REASONS } from "../../rollout/reasons.ts";
+import { hasCode, type StallCode } from "../../rollout/stall-codes.ts";
 import { STALL_REASONS } from "../../rollout/stall-reasons.ts";
 import { STACK_ORIGIN } from "../../rollout/verdict.ts";
 import type { BlockerStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
@@ -57,17 +58,14 @@ function findSuspectProbe({ cause, warning }: ObjectStatus): string | undefined 
   const probe = /^(Liveness|Readiness|Startup) probe failed/.exec(warning.message)?.[1];
   const isSuspect =
     probe === "Readiness"
-      ? cause?.reason !== "LostReadiness" && cause?.message.includes("runs, but is not ready")
+      ? cause?.reason !== "LostReadiness" && hasCode(cause, "RunsUnready")
       : KILL_CODES.has(cause?.lastExit?.code);
   return isSuspect ? probe?.toLowerCase() : undefined;
 }
 
 /** Such a container has no log. */
 export function isNotStarted(cause: ObjectStatus["cause"]): boolean {
-  const { message = "", reason = "" } = cause ?? {};
-  return (
-    START_ERRORS.has(reason) || /waits \((?:ContainerCreating|PodInitializing)\)/.test(message)
-  );
+  return START_ERRORS.has(cause?.reason ?? "") || hasCode(cause, "NotStarted");
 }
 
 function pointToEvidence({ id, cause }: ObjectStatus): NoteParts | undefined {
@@ -95,7 +93,7 @@ export function findFirstStep({ objects }: StackStatus): string | undefined {
 }
 
 function findRepair({ cause, warning }: ObjectStatus): string | undefined {
-  const [, repair] = MESSAGE_REPAIRS.find(([pattern]) => pattern.test(cause?.message ?? "")) ?? [];
+  const [, repair] = CODE_REPAIRS.find(([code]) => hasCode(cause, code)) ?? [];
   if (repair !== undefined) return repair;
   const reason = cause && STALL_REASONS[cause.reason];
   if (reason?.isSelfEvident) return asClause(reason.nextStep);
@@ -108,24 +106,18 @@ function findRepair({ cause, warning }: ObjectStatus): string | undefined {
   return EXIT_REPAIRS.get(cause?.lastExit?.reason);
 }
 
-/** Causes that share their reason with others, so that only the message tells them apart. */
-const MESSAGE_REPAIRS: readonly (readonly [pattern: RegExp, repair: string])[] = [
+/** Causes that share their reason with others, so that only a code tells them apart. */
+const CODE_REPAIRS: readonly (readonly [code: StallCode, repair: string])[] = [
   [
-    /StorageClass \S+ does not exist/,
+    "MissingStorageClass",
     "create the StorageClass, or correct storageClassName in Git and delete the pending claim",
   ],
-  [
-    /error looking up service account/,
-    "add the ServiceAccount to Git, or correct serviceAccountName",
-  ],
-  [/exceeded quota/, "raise the ResourceQuota, or ask for fewer replicas or resources in Git"],
-  [/runAsNonRoot and image/, "set runAsUser in Git, or use an image with a numeric, non-root user"],
-  [/kubectl delete pod /, "delete that pod"],
-  [/it is paused \(spec\.paused\)/, "to continue the rollout, remove spec.paused in Git"],
-  [
-    /are available: \d+ node\(s\) didn't match Pod's node affinity\/selector\./,
-    "compare the pod's nodeSelector and affinity in Git with the nodes' labels",
-  ],
+  ["MissingServiceAccount", "add the ServiceAccount to Git, or correct serviceAccountName"],
+  ["QuotaExceeded", "raise the ResourceQuota, or ask for fewer replicas or resources in Git"],
+  ["RunsAsRoot", "set runAsUser in Git, or use an image with a numeric, non-root user"],
+  ["UnreplacedPod", "delete that pod"],
+  ["Paused", "to continue the rollout, remove spec.paused in Git"],
+  ["NoMatchingNode", "compare the pod's nodeSelector and affinity in Git with the nodes' labels"],
 ];
 
 const EXIT_REPAIRS: ReadonlyMap<string | undefined, string> = new Map([
@@ -195,7 +187,7 @@ function adviseOnPrune({ orphans }: StackStatus): NoteParts | undefined {
     return ["if the prune is a mistake, revert the commit that caused it"];
   }
   // An ordinary prune has the garbage collector's finalizer for a moment.
-  return orphans.some(({ reason }) => /waits for finalizers: (?!foregroundDeletion$)/.test(reason))
+  return orphans.some(({ why }) => why?.code === "Finalizers" && why.name !== "foregroundDeletion")
     ? [
         "if the deletion does not finish, check the finalizer's controller. Remove the finalizer by hand only if its cleanup is not needed",
       ]

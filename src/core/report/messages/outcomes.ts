@@ -1,6 +1,7 @@
 import { protectionsWithKey } from "../../catalogue/protections/matching.ts";
 import { countText } from "../../model/base/text.ts";
 import { parseTime, timeText } from "../../model/base/time.ts";
+import { wordsOf } from "../../rollout/messages/message.ts";
 import type {
   DriftStatus,
   ObjectStatus,
@@ -85,20 +86,23 @@ export function explainOrphan(
   return `${explainOrphanOrigin(orphan, rollback !== undefined)}, ${explainOrphanAction(orphan, tense)}${explainDataLoss(orphan)}`;
 }
 
-const PRUNE_COUNTS =
-  /(?<=prune limit exceeded) \(.{1,200}?whichever is more(?:\. Confirming stack \S+ covers [^.]+)?/;
-const CONFIRMATION_ADVICE =
-  /(?:\. To confirm,|(?:\. To confirm pruning,|:) add the commit trailer "[^"]+" \([^)]+\), or) run: lockstep sync .*$/;
+const CONFIRMATION_ADVICE = /^(?:LimitCounts|AddTrailer\w*|LapsesWith\w+|ToConfirm|RunConfirm)$/;
 
 /**
  * For a user who is confirming. The counts go too, because a stack that is planned alone lacks its family's.
  * The rest of a reason stays: it may warn of data loss, or ask for a delete hook's own confirmation.
  */
 export function withoutConfirmationAdvice(stack: StackStatus): StackStatus {
-  const orphans = stack.orphans.map((each) => ({
-    ...each,
-    reason: each.reason.replace(PRUNE_COUNTS, "").replace(CONFIRMATION_ADVICE, ""),
-  }));
+  const orphans = stack.orphans.map((each) => {
+    if (each.why?.code !== "NeedsConfirmation") return each;
+    const { parts = [] } = each.why;
+    const isOverLimit = parts.some(({ code }) => code === "LimitExceeded");
+    const rest = parts.filter(({ code }) =>
+      code === "Covers" ? !isOverLimit : !CONFIRMATION_ADVICE.test(code),
+    );
+    const why = { ...each.why, parts: rest };
+    return { ...each, why, reason: wordsOf(why) };
+  });
   return { ...stack, orphans };
 }
 

@@ -19,6 +19,7 @@ import {
   type PlannedDrift,
 } from "../../plan/model/plan.ts";
 import { CONFLICTS_MAX, type WriteError } from "../../plan/model/snapshot.ts";
+import { because, type Explained } from "../../rollout/messages/message.ts";
 import { hasStatus } from "../../rollout/status-fields.ts";
 import { diffManifests } from "../diff/change.ts";
 import { driftIdentity } from "../documents/drift-entries.ts";
@@ -195,7 +196,10 @@ function isDeferred(plan: ObjectPlan, pass: PassSummaryInput): boolean {
   return plan.waitsForNextPass || isRetriedSoon(plan, pass);
 }
 
-function summarizeOrphan(orphan: OrphanPlan, pass: PassSummaryInput): OrphanStatus {
+function summarizeOrphan(
+  orphan: OrphanPlan & Partial<Explained>,
+  pass: PassSummaryInput,
+): OrphanStatus {
   const { ref, action, reason, confirm, dataLoss, ownMode } = orphan;
   const id = objectKey(ref.id);
   const facts = {
@@ -207,13 +211,15 @@ function summarizeOrphan(orphan: OrphanPlan, pass: PassSummaryInput): OrphanStat
   };
   const result = pass.results.get(id);
   if (result?.kind === "refused") {
-    return { id, action: "hold", reason: result.error.message, ...facts };
+    const hold = because({ code: "DeleteRefused", quote: result.error.message });
+    return { id, action: "hold", ...hold, ...facts };
   }
   return {
     id,
     action,
     ...describeWrites(orphan, pass),
     reason,
+    ...(orphan.why && { why: orphan.why }),
     ...describePruneOrder(orphan, pass),
     ...(orphan.terminating && { terminating: true }),
     ...(confirm !== undefined && { confirm }),

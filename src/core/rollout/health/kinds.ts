@@ -10,6 +10,7 @@ import {
 import { annotationOf, idOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
+import type { StallCode } from "../stall-codes.ts";
 import {
   conditionOf,
   conditionStatus,
@@ -99,8 +100,9 @@ function assessClaim(rollout: RolloutStatus): Verdict {
   if (phase === "Lost") return failed("phase Lost: its volume is gone");
   if (phase === "Pending" && waitsForFirstPod(rollout)) return OK;
   if (phase !== "Bound") {
-    const cause = phase === "Pending" ? explainPendingClaim(rollout) : "";
-    return waiting("NotReady", `phase ${phase ?? "unknown"}, not Bound${cause && `: ${cause}`}`);
+    const [cause, ...codes] = phase === "Pending" ? explainPendingClaim(rollout) : [""];
+    const message = `phase ${phase ?? "unknown"}, not Bound${cause && `: ${cause}`}`;
+    return { kind: "waiting", reason: "NotReady", message, ...(codes.length > 0 && { codes }) };
   }
   const changeConditionType = VOLUME_CHANGE_CONDITIONS.find(
     (type) => conditionStatus(object, type) === "True",
@@ -113,14 +115,14 @@ function assessClaim(rollout: RolloutStatus): Verdict {
 }
 
 /** `related` has the claim's StorageClass, and is `undefined` if that could not be read. */
-function explainPendingClaim({ object, related }: RolloutStatus): string {
+function explainPendingClaim({ object, related }: RolloutStatus): [string, ...StallCode[]] {
   const volume = textAt(object, "spec", "volumeName") ?? "";
-  if (volume !== "") return `it waits for PersistentVolume ${volume}`;
+  if (volume !== "") return [`it waits for PersistentVolume ${volume}`];
   const className = textAt(object, "spec", "storageClassName") ?? "";
-  if (className === "") return "it names no StorageClass";
+  if (className === "") return ["it names no StorageClass"];
   return related?.length === 0
-    ? `StorageClass ${className} does not exist`
-    : `it waits for a volume of StorageClass ${className}`;
+    ? [`StorageClass ${className} does not exist`, "MissingStorageClass"]
+    : [`it waits for a volume of StorageClass ${className}`];
 }
 
 /** Fails a claim whose resize is infeasible, such as `NodeResizeInfeasible`. */

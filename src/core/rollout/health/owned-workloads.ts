@@ -56,7 +56,8 @@ function asOwnerVerdict(workload: RolloutStatus, verdict: Verdict): Verdict {
     return failed(message, verdict.cause ?? { pod: "", reason: "Failed", message });
   }
   const cause = kind === "Pod" ? undefined : findStallCause(workload);
-  if (cause === undefined) return waiting("RollingOut", message);
+  const { codes } = verdict;
+  if (cause === undefined) return { ...waiting("RollingOut", message), ...(codes && { codes }) };
   const podPrefix = cause.pod === "" ? "" : `pod ${cause.pod}: `;
   return waiting("RollingOut", `${message}; ${podPrefix}${cause.reason}: ${cause.message}`);
 }

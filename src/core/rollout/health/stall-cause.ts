@@ -11,6 +11,7 @@ import {
 import { findAllOwnedPods } from "../pods/owned-pods.ts";
 import { currentReplicaSet, findPodRevisions } from "../pods/revisions.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
+import type { StallCode } from "../stall-codes.ts";
 import { conditionOf, conditionStatus, formatCondition } from "../status-fields.ts";
 import type { FailedContainer, StallCause } from "../verdict.ts";
 
@@ -79,6 +80,12 @@ export function findFailedContainer(rollout: RolloutStatus): FailedContainer | u
     )[0];
 }
 
+const STATE_CODES: ReadonlyMap<string, StallCode> = new Map([
+  ["Running", "RunsUnready"],
+  ["ContainerCreating", "NotStarted"],
+  ["PodInitializing", "NotStarted"],
+]);
+
 function unreadyCauseOf(pod: JsonObject): StallCause {
   const unhealthy = listContainers(pod).filter(({ isHealthy, state }) => !isHealthy && state);
   const container = unhealthy.find(({ lastExit }) => lastExit !== undefined) ?? unhealthy[0];
@@ -95,7 +102,11 @@ function unreadyCauseOf(pod: JsonObject): StallCause {
   const { lastExit, state } = container;
   const stateText = state === "Running" ? "runs, but is not ready" : `waits (${state})`;
   const message = lastExit === undefined ? `${nameContainer(container)} ${stateText}` : "";
-  return withContainer({ ...cause, message: podText || message }, container);
+  const code = podText === "" && lastExit === undefined ? STATE_CODES.get(state) : undefined;
+  return withContainer(
+    { ...cause, message: podText || message, ...(code && { codes: [code] }) },
+    container,
+  );
 }
 
 /** The exit comes first in the message, because a commit status cuts it short. */

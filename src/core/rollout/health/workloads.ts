@@ -35,7 +35,12 @@ export function assessDeployment(rollout: RolloutStatus): Verdict {
   const surgeText = `${countText(surgeCount, "pod")} more than the desired ${desiredCount}`;
   return firstNotOk([
     valueAt(object, "spec", "paused") === true
-      ? waiting("RollingOut", "it is paused (spec.paused)")
+      ? {
+          kind: "waiting",
+          reason: "RollingOut",
+          message: "it is paused (spec.paused)",
+          codes: ["Paused"],
+        }
       : OK,
     isOverdue ? failed(formatCondition(object, "Progressing")) : OK,
     assessRevisions(pods, desiredCount),

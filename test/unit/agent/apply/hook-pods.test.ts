@@ -100,6 +100,7 @@ describe.each([
       message: expect.stringMatching(
         /^container migrate last exited with code 3 \(Error\)\. The hook failed \(.+\)\. To retry/,
       ),
+      finding: expect.not.stringContaining("To retry"),
     });
   });
 });
@@ -205,5 +206,6 @@ test("the next run of a hook does not inherit the exit of the last", async () =>
     pod: "",
     reason: "Failed",
     message: expect.stringMatching(/^the hook failed .*DeadlineExceeded/),
+    finding: expect.any(String),
   });
 });

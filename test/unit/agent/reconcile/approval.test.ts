@@ -42,7 +42,11 @@ test("a manual stack waits for approval, and tells its team once for each conten
   const status = agent.stackOf("web").status;
   expect(status.approval).toMatchObject({ changes: 2, stack: "web" });
   expect(assess(status)).toMatchObject({ group: "approval", tone: "wait", exitCode: 1 });
-  expect(assessPromotionHealth(status).hold).toBe("stack web waits for approval (2 changes)");
+  expect(assessPromotionHealth(status).hold).toEqual({
+    code: "StackUnapproved",
+    stack: "web",
+    count: 2,
+  });
   const reported = toReportedStack(status, { mode: "enforce", hide: (text) => text });
   expect(reported).toMatchObject({ verdict: "on-hold", approval: true });
   agent.hooks.pageUrl = "https://lockstep.example";

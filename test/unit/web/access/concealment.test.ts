@@ -6,6 +6,7 @@ import { describeApiErrors } from "../../../../src/core/report/messages/errors.t
 import { noteRollback } from "../../../../src/core/report/messages/incidents.ts";
 import { childStateOf, summarizeChildren } from "../../../../src/core/report/status/children.ts";
 import { assess } from "../../../../src/core/report/verdict/assessment.ts";
+import { wordsOf } from "../../../../src/core/rollout/messages/message.ts";
 import { Concealment, StackOwners } from "../../../../src/web/access/concealment.ts";
 import { ROLLBACK } from "../../../support/documents/incidents.ts";
 import {
@@ -101,6 +102,49 @@ test.each([
     });
   },
 );
+
+const NORTH = { code: "ClusterFailing", cluster: "north" };
+
+test.each([
+  [{ code: "StackSuspended", stack: "cart" }, true],
+  [{ code: "StackSuspended", stack: "payroll" }, false],
+  [{ code: "StackSuspended", stack: "of-another-cluster" }, false],
+  [{ code: "PrunedFirst", object: WEB }, true],
+  [{ code: "PrunedFirst", object: LEDGER }, false],
+  [{ code: "PodsUnlisted", name: "payroll" }, false],
+  [{ code: "Waits", parts: [{ code: "PrunedFirst", object: LEDGER }] }, false],
+  [{ code: "Waits", parts: [{ code: "OfALaterRelease" }] }, false],
+  [{ code: "DeleteRefused", quote: "the webhook denied it" }, true],
+  [{ code: "DeleteRefused", quote: "payroll denied it" }, false],
+  [{ ...NORTH, stack: "cart", quote: "no pod" }, true],
+  [{ ...NORTH, stack: "payroll", quote: "no pod" }, false],
+  [{ code: "ClusterHeld", cluster: "north", stack: "", quote: "anything" }, false],
+  [{ code: "RunningJob", ofALaterRelease: "x" }, false],
+])("the arguments of the message %j decide that it is shown: %s", (why, isShown) => {
+  const promotion = { branch: "live", state: "held" };
+  const orphan = { id: WEB, action: "hold" };
+  const stored = { reason: "words that name nobody", why };
+  const entries = [promotion, orphan].map((each) => ({ ...each, ...stored }));
+  const shown = { reason: wordsOf(why), why };
+  expect(concealing("cart").document(entries, [])).toEqual([
+    { ...promotion, ...(isShown ? shown : { reason: `it waits for ${OTHER_TEAM}` }) },
+    { ...orphan, ...(isShown ? shown : { reason: WITHHELD }) },
+  ]);
+});
+
+test("a `why` that is a text stays", () => {
+  const consumer = { id: WEB, why: "it mounts it" };
+  expect(concealing("cart").document(consumer, [])).toEqual(consumer);
+});
+
+test("an interruption that names a stack of another cluster is hidden with its message", () => {
+  const why = { code: "Interrupted", stack: "cart", detail: "it waited for Stack/elsewhere" };
+  const promotion = { branch: "live", state: "waiting" };
+  expect(concealing("cart").document({ ...promotion, interruption: "", why }, [])).toEqual({
+    ...promotion,
+    interruption: `${OTHER_TEAM} was not healthy`,
+  });
+});
 
 test("a wait for another team's object or stack stays, without what it found", () => {
   const gate = {

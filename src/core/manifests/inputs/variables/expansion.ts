@@ -1,4 +1,5 @@
 import { utf8Size } from "../../../model/base/encoding.ts";
+import type { Problem } from "../../../model/base/problem.ts";
 import { trim } from "./trimming.ts";
 
 /** The value of a variable; `undefined` when it is not set. */
@@ -16,7 +17,7 @@ interface Options {
 
 export interface Expansion {
   readonly text: string;
-  readonly errors: readonly { readonly what: string; readonly expected: string }[];
+  readonly errors: readonly Omit<Problem, "where">[];
 }
 
 export const VARIABLE_NAME = /^[A-Za-z_]\w*$/;
@@ -219,11 +220,10 @@ function literal(text: string): Expansion {
 function unset(name: string, isForFlux: boolean): Expansion {
   const setting = isForFlux ? ", children.allowUnsetVariables in the agent's configuration" : "";
   const expected = `a value in substitute.vars or substitute.from, a default as in \${${name}:=value}, \${${name}:=} for an empty one${setting}, or ${ESCAPE_HINT}`;
-  return { text: "", errors: [{ what: `variable ${name} is not set`, expected }] };
-}
-
-export function isUnsetVariable({ what }: { readonly what: string }): boolean {
-  return /^variable \w+ is not set$/.test(what);
+  return {
+    text: "",
+    errors: [{ what: `variable ${name} is not set`, expected, code: "UnsetVariable" }],
+  };
 }
 
 function invalid(what: string): Expansion {

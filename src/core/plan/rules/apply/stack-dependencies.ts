@@ -1,3 +1,4 @@
+import { wordsOf } from "../../../rollout/messages/message.ts";
 import { findStackBlockersOfChange } from "../../gates/stacks.ts";
 import { needs, PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type GateSubject, selfBlocker } from "./subject.ts";
@@ -9,7 +10,11 @@ export function checkStackDependencies(subject: Omit<GateSubject, "edges">): App
   const { trigger } = item.manifest.hook ?? {};
   const { hold } = context.snapshot.family?.removal ?? {};
   if (trigger === "delete" && hold !== undefined) {
-    const blocker = selfBlocker(item, { reason: "NotReady", want: "the removal", have: hold });
+    const blocker = selfBlocker(item, {
+      reason: "NotReady",
+      want: "the removal",
+      have: wordsOf(hold),
+    });
     return blockWith([blocker], "event");
   }
   if (trigger !== undefined) return PASS;

@@ -11,7 +11,7 @@ export function checkDeleteBackoff({ orphan, inputs, context }: PruneSubject): P
   for (const { key } of findCycleMembers(orphan.key, inputs)) {
     const refused = context.snapshot.history.get(key)?.refused;
     if (refused?.desiredHash === DELETE_HASH && context.snapshot.nowMs < refused.retryAtMs) {
-      return holdFor(refused.error.message, "backoff");
+      return holdFor({ code: "DeleteRefused", quote: refused.error.message }, "backoff");
     }
   }
   return PASS;

@@ -1,6 +1,8 @@
 import type { ObjectKey } from "../../../model/object/object-id.ts";
+import { type Message, wordsOf } from "../../../rollout/messages/message.ts";
 import { findMissingConfirmation, isConfirmed } from "../../policy/confirmation.ts";
 import { findCycleMembers, type PruneInputs } from "../../prune/inputs.ts";
+import { requestFor } from "../../prune/limit.ts";
 import { holdWith, PASS, type Until } from "../rule.ts";
 import type { PruneCheck, PruneSubject } from "./subject.ts";
 
@@ -11,14 +13,14 @@ import type { PruneCheck, PruneSubject } from "./subject.ts";
 export function checkConfirmation(subject: PruneSubject): PruneCheck {
   const { orphan, inputs } = subject;
   const request =
-    inputs.confirmationRequest?.text ?? explainMissingConfirmation(orphan.key, inputs);
+    inputs.confirmationRequest?.parts ?? explainMissingConfirmation(orphan.key, inputs);
   return request === undefined ? PASS : holdUntilConfirmed(subject, request, "event");
 }
 
-/** @param trailerRequest Why confirmation is needed, and which commit trailer gives it. */
+/** @param request Why confirmation is needed, and which commit trailer gives it. */
 export function holdUntilConfirmed(
   { orphan: { key, ref }, inputs, context }: PruneSubject,
-  trailerRequest: string,
+  request: readonly Message[],
   until: Until,
 ): PruneCheck {
   const prunedTogether = findCycleMembers(key, inputs);
@@ -28,17 +30,19 @@ export function holdUntilConfirmed(
   const stack = family?.removal
     ? family.confirmingStack
     : (inputs.confirmationRequest?.stack ?? rules.name);
-  const command = `lockstep sync --stack ${stack} --confirm-prune ${desired.revision.slice(0, 10)}`;
   // Check the other stacks once, because an orphan that only moves to one needs no confirmation.
   const needsStackCheck = otherStacks.all().length > 0 && !stackChecks.has(key);
   // A commit trailer cannot confirm the prunes of a rollback, so only the command is offered.
-  const end = family === undefined ? "with the next commit" : "when the stack changes";
-  const textBeforeCommand = isRollback === true ? ". To confirm," : ` (it lapses ${end}), or`;
-  const hookNote = inputs.hookConfirmationRequest
-    ? `${inputs.hookConfirmationRequest}. Also, `
-    : "";
-  const reason = `${hookNote}${trailerRequest}${textBeforeCommand} run: ${command}`;
-  const hold = { reason, trailerRequest, confirm: desired.revision };
+  const lapse = family === undefined ? "LapsesWithCommit" : "LapsesWithChange";
+  const { hookConfirmationRequest: detail } = inputs;
+  const parts: readonly Message[] = [
+    ...(detail === undefined ? [] : [{ code: "UnconfirmedHooks", detail } as const]),
+    ...request,
+    { code: isRollback === true ? "ToConfirm" : lapse },
+    { code: "RunConfirm", stack, commit: desired.revision.slice(0, 10) },
+  ];
+  const why = { code: "NeedsConfirmation", parts } as const;
+  const hold = { why, trailerRequest: request.map(wordsOf).join(""), confirm: desired.revision };
   return holdWith(hold, until, needsStackCheck ? [{ type: "other-stacks", ref }] : []);
 }
 
@@ -46,11 +50,21 @@ export function holdUntilConfirmed(
  * Why a member of the orphan's dependency cycle needs confirmation. The members are deleted
  * together, so one holds them all.
  */
-function explainMissingConfirmation(key: ObjectKey, inputs: PruneInputs): string | undefined {
-  return findCycleMembers(key, inputs)
-    .map(({ key: member, object }) => {
-      const reason = findMissingConfirmation(object, inputs.context.snapshot);
-      return reason && (member === key ? reason : `it is pruned with ${member}, whose ${reason}`);
-    })
-    .find((reason) => reason !== undefined);
+function explainMissingConfirmation(
+  key: ObjectKey,
+  inputs: PruneInputs,
+): readonly Message[] | undefined {
+  const { snapshot } = inputs.context;
+  for (const { key: member, object } of findCycleMembers(key, inputs)) {
+    const cause = findMissingConfirmation(object, snapshot);
+    if (cause === undefined) continue;
+    const detail = member === key ? cause : `it is pruned with ${member}, whose ${cause}`;
+    return requestFor(
+      [{ code: "Held", detail }],
+      snapshot.rules.name,
+      snapshot,
+      "AddTrailerForMark",
+    ).parts;
+  }
+  return undefined;
 }

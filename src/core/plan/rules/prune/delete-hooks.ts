@@ -1,4 +1,5 @@
 import { kindKey } from "../../../model/object/object-id.ts";
+import { heldFor } from "../../../rollout/messages/message.ts";
 import { explainLostHooks } from "../../prune/delete-hooks.ts";
 import { holdWith, PASS } from "../rule.ts";
 import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
@@ -12,13 +13,15 @@ export function checkDeleteHooks(subject: PruneSubject): PruneCheck {
   if (deleteHooks === undefined) return PASS;
   const { stage, keys, hasPostHooks, isLost } = deleteHooks;
   if (stage === "due" && !subject.inputs.isUninstall) return PASS;
-  if (isLost) return holdFor(explainLostHooks(subject.context.snapshot), "event");
-  const wait = { reason: `waits for the delete hook ${keys.join(", ")}`, endsByItself: true };
+  if (isLost) return holdFor(heldFor(explainLostHooks(subject.context.snapshot)), "event");
+  const wait = { why: { code: "DeleteHooks", name: keys.join(", ") }, endsByItself: true } as const;
   const start = holdWith({ ...wait, startsDeleteHooks: true } as const, "event");
   switch (stage) {
     case "due": {
       const { hookConfirmationRequest } = subject.inputs;
-      if (hookConfirmationRequest !== undefined) return holdFor(hookConfirmationRequest, "event");
+      if (hookConfirmationRequest !== undefined) {
+        return holdFor(heldFor(hookConfirmationRequest), "event");
+      }
       // A preview stores no stage, and shows the prunes that follow the hooks.
       return subject.context.snapshot.waitsUntilSecretsStored === true ? start : PASS;
     }

@@ -5,9 +5,6 @@ import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 export function checkFailedLists({ context }: PruneSubject): PruneCheck {
   const [first] = context.snapshot.listFailed;
   if (first === undefined) return PASS;
-  const [kind, reason] = first;
-  return holdFor(
-    `${kind} cannot be listed (${reason}), so the object's dependents are unknown`,
-    "event",
-  );
+  const [name, quote] = first;
+  return holdFor({ code: "ListFailed", name, quote }, "event");
 }

@@ -22,7 +22,7 @@ export function checkFamilyPlans({ orphan: { key, ref }, context }: PruneSubject
   // towards the shared prune limit.
   const needsStackCheck = otherStacks.all().length > 0 && !stackChecks.has(key);
   return holdWith(
-    { reason: "waits until the other stacks of its parent are planned", endsByItself: true },
+    { why: { code: "FamilyUnplanned" }, endsByItself: true },
     nowMs + RECHECK_MS,
     needsStackCheck ? [{ type: "other-stacks", ref }] : [],
   );
@@ -35,10 +35,8 @@ export function checkFamilyPlans({ orphan: { key, ref }, context }: PruneSubject
  */
 export function checkChildRemoval({ context, inputs }: PruneSubject): PruneCheck {
   const { removal } = context.snapshot.family ?? {};
-  const recordHold = inputs.hasUnrecordedPassword
-    ? "recording that its data stays in the cluster"
-    : undefined;
-  return holdFor(removal?.hold ?? recordHold, "event");
+  if (removal?.hold !== undefined) return holdFor(removal.hold, "event");
+  return inputs.hasUnrecordedPassword ? holdFor({ code: "RecordingData" }, "event") : PASS;
 }
 
 /** Holds a prune until the stack that seems to replace the orphans is ready, unless it needs this one gone. */
@@ -47,7 +45,7 @@ export function checkReplacingStack({ orphan, inputs, context }: PruneSubject): 
   if (family?.replacement === undefined) return PASS;
   const { stack, neededKeys } = family.replacement;
   if (memos.call(withDependents, inputs, neededKeys).has(orphan.key)) return PASS;
-  return holdFor(`waits for stack ${stack}, which seems to replace it, to roll out`, "event");
+  return holdFor({ code: "ReplacingStack", stack }, "event");
 }
 
 /** These orphans, and the objects that must be deleted before them. */

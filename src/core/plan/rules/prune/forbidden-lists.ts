@@ -9,9 +9,9 @@ import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
  */
 export function checkForbiddenLists({ orphan, inputs, context }: PruneSubject): PruneCheck {
   for (const { ref } of findCycleMembers(orphan.key, inputs)) {
-    const kind = kindKey(ref.id);
-    const reason = context.snapshot.listForbidden.get(kind);
-    if (reason !== undefined) return holdFor(`no permission to list ${kind} (${reason})`, "event");
+    const name = kindKey(ref.id);
+    const quote = context.snapshot.listForbidden.get(name);
+    if (quote !== undefined) return holdFor({ code: "ListForbidden", name, quote }, "event");
   }
   return PASS;
 }

@@ -1,3 +1,4 @@
+import { heldFor } from "../../../rollout/messages/message.ts";
 import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 
 /**
@@ -5,5 +6,5 @@ import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
  * which objects that orphan depends on.
  */
 export function checkInvalidOrder({ inputs }: PruneSubject): PruneCheck {
-  return holdFor(inputs.orderError, "event");
+  return holdFor(heldFor(inputs.orderError), "event");
 }

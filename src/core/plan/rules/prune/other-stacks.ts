@@ -1,4 +1,5 @@
 import type { JsonObject } from "../../../model/object/json.ts";
+import type { Message } from "../../../rollout/messages/message.ts";
 import type { Snapshot } from "../../model/snapshot.ts";
 import { isNeededBy } from "../../policy/account-rights.ts";
 import { holdsData } from "../../policy/data-loss.ts";
@@ -14,8 +15,8 @@ export function checkLeavingAccounts({ orphan, context }: PruneSubject): PruneCh
   const account = context.snapshot.leavingAccounts?.find((each) => isNeededBy(orphan.object, each));
   if (account === undefined) return PASS;
   const { name, namespace, stack } = account;
-  const reason = `waits for the removal of stack ${stack}, which runs as ${namespace}/${name}`;
-  return holdWith({ reason, blockingStacks: [stack] }, "event");
+  const why = { code: "LeavingAccount", stack, name: `${namespace}/${name}` } as const;
+  return holdWith({ why, blockingStacks: [stack] }, "event");
 }
 
 /**
@@ -32,7 +33,7 @@ export function checkOtherStacks({ orphan, context }: PruneSubject): PruneCheck 
     lastCheck === undefined ||
     !(lastCheck.isFromThisPass || (hold !== undefined && nowMs - lastCheck.atMs < RECHECK_MS))
   ) {
-    return holdWith({ reason: "checking whether another stack uses it" }, "event", [
+    return holdWith({ why: { code: "CheckingStacks" } }, "event", [
       { type: "other-stacks", ref: orphan.ref },
     ]);
   }
@@ -62,10 +63,10 @@ function findHold(
       keys === undefined ? loadProblem === undefined : rollouts === undefined,
     );
   if (blockingStack === undefined) return undefined;
-  const { name, keys } = blockingStack;
-  const reason =
+  const { name: stack, keys, loadProblem } = blockingStack;
+  const why: Message =
     brokenStack === undefined && keys !== undefined
-      ? `it may be used by stack ${name}, which has not read the cluster yet`
-      : `it may be moving to stack ${name}, ${blockingStack.loadProblem?.reason ?? "whose manifests are not loaded yet"}`;
-  return { reason, blockingStacks: [name] };
+      ? { code: "MayBeUsed", stack }
+      : { code: "MayBeMoving", stack, parts: [{ code: loadProblem?.code ?? "NotLoaded" }] };
+  return { why, blockingStacks: [stack] };
 }

@@ -38,8 +38,8 @@ export function checkOwnedClaims(subject: PruneSubject): PruneCheck {
   if (queries.length > 0) return needs(queries);
   for (const { member, value: loss } of losses) {
     if (loss.kind === "unreadable") {
-      const reason = `the claims in namespace ${loss.namespace} cannot be listed, and it may own some`;
-      return holdWith({ reason }, snapshot.nowMs + POD_USE_RECHECK_MS);
+      const why = { code: "ClaimsUnlisted", name: loss.namespace } as const;
+      return holdWith({ why }, snapshot.nowMs + POD_USE_RECHECK_MS);
     }
     const cause = isClosing
       ? explainUnsettledData(member, loss, inputs)
@@ -47,8 +47,12 @@ export function checkOwnedClaims(subject: PruneSubject): PruneCheck {
     if (cause === undefined) continue;
     const split = explainSplitTraffic(orphan.object, context);
     const warning = split === undefined ? "" : `, and until then ${split}`;
-    const { text } = requestFor(`${cause}${warning}`, snapshot.rules.name, snapshot);
-    return holdUntilConfirmed(subject, text, snapshot.nowMs + CLAIMS_RECHECK_MS);
+    const { parts } = requestFor(
+      [{ code: "Held", detail: cause + warning }],
+      snapshot.rules.name,
+      snapshot,
+    );
+    return holdUntilConfirmed(subject, parts, snapshot.nowMs + CLAIMS_RECHECK_MS);
   }
   return PASS;
 }

@@ -7,6 +7,6 @@ import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
  * webhook configuration or APIService that causes an outage does not wait, as it may block them.
  */
 export function checkPendingHooks({ orphan, inputs, context }: PruneSubject): PruneCheck {
-  if (inputs.hookHold === undefined || causesOutage(orphan.object, context)) return PASS;
-  return holdFor(inputs.hookHold, "event");
+  if (inputs.pendingHook === undefined || causesOutage(orphan.object, context)) return PASS;
+  return holdFor({ code: "PendingHook", object: inputs.pendingHook }, "event");
 }

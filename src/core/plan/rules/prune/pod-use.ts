@@ -30,21 +30,16 @@ export function checkPodUse({ orphan, inputs: { orphans }, context }: PruneSubje
   for (const id of user === undefined ? findUsedIds(orphan, orphans) : []) {
     const { value: pods, queries } = findListedPods(id.namespace, orphan.ref, context);
     if (pods === "unreadable") {
-      const reason = `the pods in namespace ${id.namespace} cannot be listed, and may use it`;
-      return holdWith({ reason }, untilMs, queries);
+      return holdWith({ why: { code: "PodsUnlisted", name: id.namespace } }, untilMs, queries);
     }
     if (pods === "forbidden") continue;
     user ??= context.snapshot.memos.call(indexUsers, pods).get(objectKey(id));
   }
   if (user === undefined) return PASS;
-  const relativeClause = user.key.startsWith("Pod/") ? "which" : "whose next pod";
   const endsByItself =
     user.isTerminating ||
     [...context.select(selectRollbackPods).values()].flat().includes(user.key);
-  return holdWith(
-    { reason: `waits for ${user.key}, ${relativeClause} uses it`, user, endsByItself },
-    untilMs,
-  );
+  return holdWith({ why: { code: "UsedByPod", object: user.key }, user, endsByItself }, untilMs);
 }
 
 /** The pods that an operator keeps for a rollback, and later removes itself. */

@@ -30,14 +30,13 @@ function findRolloutHold(orphan: Orphan, inputs: PruneInputs): Queried<PruneHold
   const awaitedPlan = successor.value ?? rollout.value;
   if (awaitedPlan === undefined) return { value: undefined, queries };
   const id = objectKey(awaitedPlan.ref.id);
-  const reason =
-    successor.value === undefined
-      ? `waits for ${id}, which may use it until its rollout completes`
-      : `waits for its successor ${id} to become ready`;
+  const code = successor.value === undefined ? "UsedByRollout" : "UnreadySuccessor";
   const deadlock = findCapacityDeadlock(awaitedPlan, orphan.object, inputs.context);
   return {
     value:
-      deadlock === undefined ? { reason, after: [id] } : { reason: deadlock.message, deadlock },
+      deadlock === undefined
+        ? { why: { code, object: id }, after: [id] }
+        : { why: { code: "Held", detail: deadlock.message }, deadlock },
     queries,
   };
 }

@@ -12,7 +12,7 @@ export function checkRunningHook({ orphan, context }: PruneSubject): PruneCheck 
   if (task === undefined) return PASS;
   const deadlineMs = findDeadlineMs(orphan.object, context.snapshot.rules.progressDeadlineMs);
   return holdWith(
-    { reason: "the hook is still running", endsByItself: true },
+    { why: { code: "RunningHook" }, endsByItself: true },
     deadlineMs === Infinity ? "event" : deadlineMs,
     task.queries,
   );

@@ -18,6 +18,5 @@ export function checkRunningJob({ orphan, context }: PruneSubject): PruneCheck {
   );
   const task = hasStarted ? findActiveTask(key, context) : undefined;
   if (task === undefined) return PASS;
-  const reason = "the Job is still running; delete it by hand to stop it";
-  return holdWith({ reason, endsByItself: true }, "event", task.queries);
+  return holdWith({ why: { code: "RunningJob" }, endsByItself: true }, "event", task.queries);
 }

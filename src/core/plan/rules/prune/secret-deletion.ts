@@ -1,6 +1,7 @@
 import { isEntryTrue } from "../../../catalogue/schema/entries.ts";
 import { SECRET_PRODUCERS } from "../../../catalogue/security/secret-producers.ts";
 import { kindKey } from "../../../model/object/object-id.ts";
+import { heldFor } from "../../../rollout/messages/message.ts";
 import { PASS } from "../rule.ts";
 import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 
@@ -11,5 +12,5 @@ export function checkSecretDeletion({ orphan: { ref, object } }: PruneSubject): 
   const { kind, name, namespace } = ref.id;
   const patch = JSON.stringify(deletesSecret.patch);
   const command = `kubectl patch ${kind.toLowerCase()} ${name} -n ${namespace} --type merge -p '${patch}'`;
-  return holdFor(`its operator would delete the Secret with it; run: ${command}`, "event");
+  return holdFor(heldFor(`its operator would delete the Secret with it; run: ${command}`), "event");
 }

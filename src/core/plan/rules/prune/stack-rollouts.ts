@@ -1,4 +1,3 @@
-import { afterName } from "../../../model/base/sentences.ts";
 import { findStackBlockers } from "../../gates/stacks.ts";
 import { holdWith, PASS } from "../rule.ts";
 import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
@@ -8,10 +7,13 @@ export function checkStackRollouts({ orphan, context }: PruneSubject): PruneChec
   const { value, queries } = findStackBlockers(orphan.ref, context);
   const [first] = value;
   if (queries.length > 0) {
-    return holdWith({ reason: "checking the stacks that it depends on" }, "event", queries);
+    return holdWith({ why: { code: "CheckingDependencies" } }, "event", queries);
   }
   // A removed child ignores an invalid `dependsOn`, because it has no declaration left in which to fix it.
   const isInvalid = first?.reason === "TargetNotFound" || first?.reason === "Cycle";
   if (isInvalid && context.snapshot.family?.removal !== undefined) return PASS;
-  return holdFor(first && `waits for Stack/${first.to.name}${afterName(first.have)}`, "event");
+  return holdFor(
+    first && { code: "StackRollout", stack: first.to.name, detail: first.have },
+    "event",
+  );
 }

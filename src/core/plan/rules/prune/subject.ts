@@ -1,3 +1,4 @@
+import type { Message } from "../../../rollout/messages/message.ts";
 import type { PlanContext } from "../../context/plan-context.ts";
 import type { OrphanPlan } from "../../model/plan.ts";
 import type { Orphan } from "../../prune/dependents.ts";
@@ -14,7 +15,6 @@ export interface PruneSubject {
 export interface PruneHold
   extends Pick<
     OrphanPlan,
-    | "reason"
     | "after"
     | "confirm"
     | "startsDeleteHooks"
@@ -24,12 +24,13 @@ export interface PruneHold
     | "user"
     | "waits"
   > {
+  readonly why: Message;
   readonly blockingStacks?: OrphanPlan["blockingStacks"];
 }
 
 export type PruneCheck = Check<PruneHold>;
 
-/** Holds the prune with this reason, or passes if there is none. */
-export function holdFor(reason: string | undefined, until: Until): PruneCheck {
-  return reason === undefined ? PASS : holdWith({ reason }, until);
+/** Holds the prune for this reason, or passes if there is none. */
+export function holdFor(why: Message | undefined, until: Until): PruneCheck {
+  return why === undefined ? PASS : holdWith({ why }, until);
 }

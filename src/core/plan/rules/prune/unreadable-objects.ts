@@ -9,6 +9,6 @@ import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 export function checkUnreadableObjects({ context }: PruneSubject): PruneCheck {
   const [first] = context.select(selectUnreadable);
   if (first === undefined) return PASS;
-  const [key, cause] = first;
-  return holdFor(`waits for ${key}, which cannot be read (${cause}) and may depend on it`, "event");
+  const [object, quote] = first;
+  return holdFor({ code: "UnreadableDependent", object, quote }, "event");
 }

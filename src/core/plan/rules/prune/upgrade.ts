@@ -1,4 +1,3 @@
-import { explainUpgradeHold } from "../../../rollout/reasons.ts";
 import { isHeldAfterUpgrade } from "../../policy/upgrade.ts";
 import { PASS } from "../rule.ts";
 import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
@@ -9,6 +8,6 @@ export function checkUpgradeHold({ orphan, context }: PruneSubject): PruneCheck 
   // The previous version had asked for this confirmation.
   if (upgrade?.refused.has(orphan.key) === true && confirmedPrune === desired.revision) return PASS;
   return isHeldAfterUpgrade(orphan.key, context.snapshot)
-    ? holdFor(explainUpgradeHold("prune it"), "event")
+    ? holdFor({ code: "UpgradeHold" }, "event")
     : PASS;
 }

@@ -105,13 +105,13 @@ test.each([
   [{ checks: [{ name: "errors", state: "unknown" }] }, undefined, undefined],
   [
     { checks: [{ name: "errors", state: "unknown", holds: true }] },
-    "the check errors of stack web has no data",
+    { code: "CheckUnknown", name: "errors", stack: "web" },
     undefined,
   ],
   [
     { objects: [objectStatus("Deployment.apps/web/web", { phase: "Stalled" })] },
     undefined,
-    "stack web is not rolled out and healthy",
+    { code: "StackIncomplete", stack: "web" },
   ],
 ])("a check that holds, or a stall, holds every commit (%#)", (changes, hold, failure) => {
   const { monitor, web } = setUp();

@@ -70,6 +70,7 @@ describe("an object that was removed from Git", () => {
       id: B,
       action: "hold",
       reason: "forbidden!",
+      why: { code: "DeleteRefused", quote: "forbidden!" },
     });
     await fake.clock.advance(120_000);
     expect(listDeleteRequests(fake)).toEqual([

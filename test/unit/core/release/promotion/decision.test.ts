@@ -11,6 +11,7 @@ function at(seconds: number): string {
   return new Date(seconds * 1_000).toISOString();
 }
 
+const WHY = { code: "StackSuspended", stack: "apps" };
 const ENTRY = { commit: "c2", fetchedAt: at(40), healthy: { from: at(40), to: at(100) } };
 const FILE = {
   stack: "apps",
@@ -38,7 +39,7 @@ function decide(changes: Parameters<typeof factsOf>[0]) {
 }
 
 test.each(["hold", "failure"])("a %s holds a commit that has qualified", (key) => {
-  expect(decide({ facts: { [key]: "why" } })).toMatchObject({ state: "held", reason: "why" });
+  expect(decide({ facts: { [key]: WHY } })).toMatchObject({ state: "held", why: WHY });
 });
 
 const FAILING = { name: "apps", unhealthy: true, verdict: "failing" };
@@ -46,7 +47,7 @@ const FAILING = { name: "apps", unhealthy: true, verdict: "failing" };
 test.each([
   ["still qualifies", {}, "success"],
   ["may be about to be reverted", { facts: { isDeciding: true } }, undefined],
-  ["is held", { facts: { hold: "why" } }, "pending"],
+  ["is held", { facts: { hold: WHY } }, "pending"],
   ["is no longer known", { facts: { candidates: [] } }, "pending"],
   ["has a stale report", { report: { writtenAtMs: 0 } }, "pending"],
   ["has failed late", { candidate: { periods: undefined, failedIn: "web" } }, "failure"],

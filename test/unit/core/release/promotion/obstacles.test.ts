@@ -7,15 +7,15 @@ import {
 import { objectStatus, stackStatus } from "../../../../support/documents/status-builder.ts";
 
 test.each([
-  ["stack shop has not finished pruning", "complete", true],
-  ["stack shop is not rolled out and healthy", "complete", true],
-  ["stack shop has not finished pruning", "pruning", false],
-  ["stack db has not finished pruning", "complete", false],
+  ["StackPruning", "shop", "complete", true],
+  ["StackIncomplete", "shop", "complete", true],
+  ["StackPruning", "shop", "pruning", false],
+  ["StackPruning", "db", "complete", false],
 ])(
-  "a promotion that is held because '%s', while shop's rollout is %s, has an outdated reason: %s",
-  (reason, rollout, isOutdated) => {
+  "a promotion that is held for %s in %s, while shop's rollout is %s, has an outdated reason: %s",
+  (code, stack, rollout, isOutdated) => {
     const status = stackStatus({ name: "shop", rollout });
-    const promotion = { state: "held", branch: "production", commit: status.revision, reason };
+    const promotion = { state: "held", commit: status.revision, why: { code, stack } };
     expect(isOutdatedHold(promotion, status)).toBe(isOutdated);
   },
 );
@@ -26,17 +26,21 @@ test("the hold of a rolled-out stack that is suspended is not outdated", () => {
     rollout: "complete",
     suspended: { reason: "freeze" },
   });
-  const promotion = { state: "held", commit: status.revision, reason: "stack shop is suspended" };
+  const promotion = {
+    state: "held",
+    commit: status.revision,
+    why: { code: "StackSuspended", stack: "shop" },
+  };
   expect(isOutdatedHold(promotion, status)).toBe(false);
 });
 
 test.each([
   [{}, { state: "healthy" }],
   [{ inSync: false, rollout: undefined }, { state: "unknown" }],
-  [{ hotfixes: [{ id: "ConfigMap/shop/a" }] }, { hold: "stack shop has a live hot-fix" }],
+  [{ hotfixes: [{ id: "ConfigMap/shop/a" }] }, { hold: { code: "StackHotfixed" } }],
   [
     { objects: [objectStatus("ConfigMap/shop/a", { phase: "Skipped", skip: {} })] },
-    { hold: "stack shop has skipped objects" },
+    { hold: { code: "StackSkips" } },
   ],
 ])("the health of a stack for a promotion (%#)", (changes, expected) => {
   const status = stackStatus({ name: "shop", rollout: "complete", ...changes });

@@ -13,14 +13,14 @@ const JOB = objectStatus("Job.batch/shop/job", { phase: "Stalled", cause: CAUSE 
 const HOOK = { ...JOB, conditions: [{ type: "Hook", since: "", message: "" }] };
 const KILLED = { ...JOB, cause: { ...CAUSE, lastExit: { reason: "OOMKilled", code: 137 } } };
 const CLAIM = objectStatus("PersistentVolumeClaim/shop/data", { phase: "Stalled" });
-const NO_CLASS = { ...CLAIM, cause: { ...CAUSE, message: "StorageClass fast does not exist" } };
+const NO_CLASS = { ...CLAIM, cause: { ...CAUSE, codes: ["MissingStorageClass"] } };
 const OBSERVED = driftStatus("ConfigMap/shop/a", { action: "observed", mode: "observe" });
 const ORPHAN = { id: "ConfigMap/shop/a", action: "hold", reason: "", confirm: "1a2b3c4" };
 const READ_LOG = "kubectl logs -n shop job-1 -c app and then push a fix";
-const CREATING = { message: "container app waits (ContainerCreating)" };
+const CREATING = { codes: ["NotStarted"] };
 const LIVENESS = { reason: "Unhealthy", message: "Liveness probe failed: refused" };
 const READINESS = { reason: "Unhealthy", message: "Readiness probe failed: 404" };
-const UNREADY = { message: "container app runs, but is not ready" };
+const UNREADY = { codes: ["RunsUnready"] };
 const NO_ACCOUNT = { reason: "FailedCreate", message: "error looking up service account shop/app" };
 const NO_NODE = {
   reason: "Unschedulable",
@@ -29,7 +29,8 @@ const NO_NODE = {
 const FINALIZING = {
   id: ORPHAN.id,
   action: "prune",
-  reason: "it is being deleted and waits for finalizers: a",
+  reason: "",
+  why: { code: "Finalizers", name: "a" },
   terminating: true,
 };
 const FIGHT = {
@@ -63,7 +64,7 @@ function sourceError(code: string, message = "") {
 test.each([
   ["a liveness kill", failing({ lastExit: { code: 137 } }, LIVENESS), "check the liveness probe"],
   ["a pod that is never ready", failing(UNREADY, READINESS), "check the readiness probe"],
-  ["a paused Deployment", failing({ message: "it is paused (spec.paused)" }), "remove spec.paused"],
+  ["a paused Deployment", failing({ codes: ["Paused"] }), "remove spec.paused"],
   ["a selector that no node matches", failing(NO_NODE), "nodeSelector"],
   ["a quota", failing({ message: "exceeded quota: team" }), "raise the ResourceQuota"],
   [
@@ -71,11 +72,7 @@ test.each([
     failing({ message: "container has runAsNonRoot and image will run as root" }),
     "set runAsUser",
   ],
-  [
-    "a pod in the way",
-    failing({ message: "to replace it, run: kubectl delete pod db-0" }),
-    "delete that pod",
-  ],
+  ["a pod in the way", failing({ codes: ["UnreplacedPod"] }), "delete that pod"],
   ["a missing ServiceAccount", failing(NO_ACCOUNT), "add the ServiceAccount"],
   [
     "a skipped change",
@@ -131,7 +128,7 @@ test.each([
   ["a probe that has passed before", failing({ reason: "LostReadiness" }, READINESS), /probe/],
   [
     "the garbage collector's finalizer",
-    { orphans: [{ ...FINALIZING, reason: "it waits for finalizers: foregroundDeletion" }] },
+    { orphans: [{ ...FINALIZING, why: { code: "Finalizers", name: "foregroundDeletion" } }] },
     /finalizer/,
   ],
   [
