@@ -23,12 +23,14 @@ export function advanceDoubts(records: Records, observation: RolloutObservation)
   if (newest?.watch === undefined) return records;
   const { watch } = newest;
   const faults = listStalledFaults(watch, observation);
+  const unproven = listReplacedUnproven(records, observation);
   const doubts = [
     ...faults.flatMap((each) => findDoubt(each, newest, observation) ?? []),
     ...listReplacedWhileFailing(records),
-    ...listReplacedUnproven(records, observation),
+    ...unproven,
   ];
-  const next = clearUndone(records, faults, observation).map((record): RolloutRecord => {
+  const proven = records.map((record) => withoutUnprovenRuns(record, unproven));
+  const next = clearUndone(proven, faults, observation).map((record): RolloutRecord => {
     const { doubt, ...rest } = record;
     const found = doubts.find(({ from, to }) => record.number >= from && record.number <= to);
     if (found !== undefined) return { ...rest, doubt: { id: found.id, reason: found.reason } };
@@ -132,6 +134,15 @@ function listReplacedUnproven(records: Records, observation: RolloutObservation)
     const reason = `${id} was replaced before it had proved itself, and fails now`;
     return from === undefined ? [] : { id, from, to: rollout - 1, reason };
   });
+}
+
+/** A rollout notes the runs that it ends, which belong to the rollouts before it. */
+function withoutUnprovenRuns(record: RolloutRecord, unproven: readonly Doubt[]): RolloutRecord {
+  const { number, wellRuns = [] } = record;
+  const kept = wellRuns.filter(
+    (run) => !unproven.some(({ from, id }) => id === run.id && number > from),
+  );
+  return kept.length === wellRuns.length ? record : { ...record, wellRuns: kept };
 }
 
 /** Whether a workload still has the pods of a rollout as its current ones. */

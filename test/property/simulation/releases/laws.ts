@@ -12,6 +12,8 @@ export class ReleaseLaws {
   readonly #crashed = new Set<string>();
   /** The images that the agent has written, as `name:version`. */
   readonly written = new Set<string>();
+  /** The bad images that a rollback must keep, because they have had the data and nothing points at them. */
+  readonly kept = new Set<string>();
 
   constructor(world: ReleaseWorld) {
     this.#world = world;
@@ -32,6 +34,10 @@ export class ReleaseLaws {
     return this.#world.isBad(part, version);
   }
 
+  mayReturnTo(part: Part, version: number): boolean {
+    return !this.isBad(part, version) || this.kept.has(`${part}:${version}`);
+  }
+
   /** Evictions may end each pod of an image before its first crash. Then nothing shows that it is bad. */
   #isSeenBad(part: Part, version: number): boolean {
     const { crash } = this.#world.behaviorOf(part, version);
@@ -50,7 +56,8 @@ export class ReleaseLaws {
     this.written.add(image);
     if (version < world.versionOf(part)) {
       if (!this.mayRollBack) world.report("Blame", `${part} is rolled back to ${version}`);
-      if (this.isBad(part, version)) world.report("Last good", `the agent returns to ${image}`);
+      if (!this.mayReturnTo(part, version))
+        world.report("Last good", `the agent returns to ${image}`);
       return;
     }
     const { gate } = world.settings;

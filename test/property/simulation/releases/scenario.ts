@@ -102,6 +102,7 @@ class ReleaseScenario {
     // A check of the whole stack does not show that `db` is at fault, so it keeps its image for its data.
     const isUnblamed = gate === "stack" && behavior.servesErrors;
     if (isUnblamed && culprit === "db" && world.settings.extras?.hasClaim) {
+      this.#laws.kept.add(`db:${version}`);
       await world.wait(STAYS_MS);
       return;
     }
@@ -113,7 +114,7 @@ class ReleaseScenario {
     }
     const isBack = await this.#disturbUntil(() => {
       const wasWritten = this.#laws.written.has(`${culprit}:${version}`);
-      return wasWritten && !this.#laws.isBad(culprit, deployment.version) && deployment.isUp;
+      return wasWritten && this.#laws.mayReturnTo(culprit, deployment.version) && deployment.isUp;
     }, DEADLINE_MS);
     if (isBack) await this.#commitDuringRollback();
     else world.report("Rollback", `${culprit}:${version} is not taken back`);

@@ -141,7 +141,7 @@ test("a workload with a claim goes back if its own new image fails", async () =>
 
 test.each([
   { first: "is kept by a rollback", seconds: 100, bad: ["17.1"] },
-  { first: "is replaced before any rollback", seconds: 10, bad: ["17.1"] },
+  { first: "is replaced before any rollback", seconds: 25, bad: ["17.1"] },
   { first: "is kept, and two bad ones follow", seconds: 100, bad: ["17.0", "17.1"] },
 ])(
   "a failing workload with a claim returns to the image that last ran well, which $first",
@@ -163,6 +163,15 @@ test.each([
     expect(agent.tags()).toBe("16.4 1.0.0 1.0.0");
   },
 );
+
+test("a failing workload with a claim does not return to an image that was replaced before it had proved itself", async () => {
+  const agent = await runPlainShop();
+  await agent.wait(60);
+  agent.node.runsMs.set("db:16.4", 20_000).set("db:17.1", 20_000);
+  await agent.deploy(plainRelease("16.4", "1.1.0"), 10);
+  await agent.deploy(plainRelease("17.1", "1.1.0"), 200);
+  expect(agent.tags()).toBe("15.8 1.0.0 1.0.0");
+});
 
 test("a child that goes back with its parent's automatic rollback keeps such an image too", async () => {
   const agent = await runPlainShop();
