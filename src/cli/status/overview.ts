@@ -1,3 +1,4 @@
+import { groupBy } from "../../core/model/base/group-by.ts";
 import { countText, listText } from "../../core/model/base/text.ts";
 import type {
   StackStatus,
@@ -6,15 +7,10 @@ import type {
 } from "../../core/report/documents/status-document.ts";
 import { CONFIG_REJECTED } from "../../core/report/messages/errors.ts";
 import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
-import {
-  DETAILED_STACKS_MAX,
-  describeSize,
-  describeStack,
-  GROUP_NAMES,
-  groupStacks,
-} from "../../core/report/messages/overview.ts";
-import { assess, isHeld } from "../../core/report/verdict/assessment.ts";
-import { STACK_GROUPS, type StackGroup } from "../../core/report/verdict/effects.ts";
+import { DETAILED_STACKS_MAX, describeSize } from "../../core/report/messages/overview.ts";
+import { describeVictims, explainTriaged, NEED_NAMES } from "../../core/report/messages/triage.ts";
+import { type Need } from "../../core/report/verdict/concerns.ts";
+import { foldVictims, type Triaged, triage } from "../../core/report/verdict/triage.ts";
 import { maxTextWidth, padText } from "../terminal/fit.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
@@ -22,25 +18,16 @@ import { overflowNotice } from "./findings.ts";
 import { adviseOnUnwatched, renderStatus, statusAgeText } from "./report.ts";
 import { findingLine } from "./summary.ts";
 
-type Group = StackGroup | "held";
-
-const GROUP_ORDER = STACK_GROUPS.flatMap((group): Group[] =>
-  group === "progressing" ? ["held", group] : [group],
-);
-
-/** Each group's colour, and the maximum number of its stacks to list. */
-const GROUPS: Readonly<Record<Group, { readonly tone: Tone; readonly rowsMax: number }>> = {
-  failing: { tone: "bad", rowsMax: 50 },
-  approval: { tone: "wait", rowsMax: 50 },
-  held: { tone: "wait", rowsMax: 10 },
-  progressing: { tone: "wait", rowsMax: 10 },
-  waiting: { tone: "wait", rowsMax: 10 },
-  "waiting-for-parent": { tone: "wait", rowsMax: 10 },
-  observed: { tone: "wait", rowsMax: 50 },
-  "on-hold": { tone: "wait", rowsMax: 10 },
-  paused: { tone: "wait", rowsMax: 10 },
+/** The colour of each list, and the most stacks in it. */
+const LISTS: Readonly<Record<Need, { readonly tone: Tone; readonly rowsMax: number }>> = {
+  "needs-person": { tone: "bad", rowsMax: 50 },
+  affected: { tone: "wait", rowsMax: 10 },
+  automatic: { tone: "wait", rowsMax: 10 },
+  "left-alone": { tone: "faint", rowsMax: 50 },
   "in-sync": { tone: "good", rowsMax: 0 },
 };
+
+type Row = Triaged & { readonly victims: readonly Triaged[] };
 
 /** The most stacks that a warning names. */
 const NAMES_MAX = 5;
@@ -57,26 +44,32 @@ export function renderStatusOrOverview(
   selected?: string,
 ): string {
   const { stacks } = document;
-  if (stacks.length <= DETAILED_STACKS_MAX) return renderStatus(document, view);
+  if (stacks.length <= DETAILED_STACKS_MAX) {
+    return renderCauses(stacks, view) + renderStatus(document, view);
+  }
   const selectedStack = stacks.find(({ name }) => name === selected);
   if (selectedStack === undefined) return renderOverview(stacks, view);
   const descendants = stacks.filter((each) => each !== selectedStack);
   return `${renderStatus({ stacks: [selectedStack] }, view)}\n${renderOverview(descendants, view)}`;
 }
 
+/** In a few full statuses, a cause looks like its victims. */
+function renderCauses(stacks: readonly StackStatus[], { nowMs, palette }: View): string {
+  const rows = foldVictims(triage(stacks.map((status) => ({ status })))).filter(
+    ({ need }) => need === "needs-person",
+  );
+  const hasVictim = rows.some(({ victims }) => victims.length > 0);
+  return hasVictim ? paintSections([listRows("needs-person", rows, nowMs), []], palette) : "";
+}
+
 function renderOverview(stacks: readonly StackStatus[], view: View): string {
-  const { progressing, ...others } = groupStacks(stacks.map((status) => ({ status })));
-  const held = new Set(progressing.filter(({ status }) => isHeld(status, assess(status))));
-  const stacksByGroup = {
-    ...others,
-    held: [...held],
-    progressing: progressing.filter((each) => !held.has(each)),
-  };
-  const groups = GROUP_ORDER.filter((group) => stacksByGroup[group].length > 0);
-  const totals: Line = groups.flatMap((group, index) => [
-    index === 0 ? ": " : ", ",
-    { text: `${stacksByGroup[group].length} ${GROUP_NAMES[group]}`, tone: GROUPS[group].tone },
-  ]);
+  const triaged = triage(stacks.map((status) => ({ status })));
+  const totals: Line = [...groupBy(triaged, ({ need }) => need)].flatMap(
+    ([need, { length }], index) => [
+      index === 0 ? ": " : ", ",
+      { text: `${length} ${NEED_NAMES[need]}`, tone: LISTS[need].tone },
+    ],
+  );
   const sections: readonly (readonly Line[])[] = [
     [
       [{ text: describeSize(stacks), tone: "strong" }, ...totals],
@@ -87,15 +80,9 @@ function renderOverview(stacks: readonly StackStatus[], view: View): string {
       ...listClosedWindows(stacks, view.nowMs),
       ...warnOfRejectedConfig(stacks),
     ],
-    ...groups
-      .filter((group) => GROUPS[group].rowsMax > 0)
-      .map((group) =>
-        listGroup(
-          group,
-          stacksByGroup[group].map(({ status }) => status),
-          view.nowMs,
-        ),
-      ),
+    ...[...groupBy(foldVictims(triaged), ({ need }) => need)]
+      .filter(([need]) => LISTS[need].rowsMax > 0)
+      .map(([need, rows]) => listRows(need, rows, view.nowMs)),
     [[{ text: "For the details of a stack, run lockstep status <stack>", tone: "faint" }]],
   ];
   return paintSections(sections, view.palette);
@@ -157,25 +144,32 @@ function warnOfRejectedConfig(stacks: readonly StackStatus[]): readonly Line[] {
   return isRejected ? [findingLine("warning", `${where}: ${what}`, "wait")] : [];
 }
 
-function listGroup(group: Group, stacks: readonly StackStatus[], nowMs: number): readonly Line[] {
-  const { tone, rowsMax } = GROUPS[group];
-  const listed = stacks.slice(0, rowsMax);
-  const columns = maxTextWidth(listed.map(({ name }) => name));
+function listRows(need: Need, rows: readonly Row[], nowMs: number): readonly Line[] {
+  const { tone, rowsMax } = LISTS[need];
+  const listed = rows.slice(0, rowsMax);
+  const columns = maxTextWidth(listed.map(({ stack }) => stack.status.name));
   return [
-    [{ text: GROUP_NAMES[group], tone }],
-    ...listed.map(
-      (stack): Line => [
-        "  ",
-        { text: padText(stack.name, columns), tone: "strong" },
-        `  ${explainStack(stack)}${statusAgeText(stack, nowMs)}`,
-      ],
-    ),
-    ...overflowNotice(stacks.length - rowsMax).map((text) => [`  ${text}`]),
+    [{ text: NEED_NAMES[need], tone }],
+    ...listed.flatMap((row): Line[] => {
+      const { status } = row.stack;
+      const {
+        next,
+        reasons: [reason, ...causes],
+      } = explainTriaged(row, nowMs);
+      const details = [
+        ...causes,
+        next && `next: ${next}`,
+        row.victims.length > 0 && describeVictims(row.victims),
+      ];
+      return [
+        [
+          "  ",
+          { text: padText(status.name, columns), tone: "strong" },
+          `  ${reason}${statusAgeText(status, nowMs)}`,
+        ],
+        ...details.flatMap((text) => (text ? [[" ".repeat(columns + 4), text]] : [])),
+      ];
+    }),
+    ...overflowNotice(rows.length - rowsMax).map((text) => [`  ${text}`]),
   ];
-}
-
-function explainStack(stack: StackStatus): string {
-  const { state, cause } = describeStack({ status: stack });
-  if (cause === "") return state;
-  return stack.notEnforcing === undefined ? cause : `not syncing: ${cause}`;
 }

@@ -1,7 +1,6 @@
 import type { Memos } from "../../core/model/base/memoize.ts";
-import { groupStacks } from "../../core/report/messages/overview.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
-import { STACK_GROUPS } from "../../core/report/verdict/effects.ts";
+import { triage } from "../../core/report/verdict/triage.ts";
 import { elementId } from "../html/elements.ts";
 import type { ElementContent } from "../html/node.ts";
 import { renderExcerpt, renderStackRows } from "./stack-list.ts";
@@ -15,8 +14,7 @@ export function renderChildren(
   memos: Memos,
 ): ElementContent {
   const { name } = parent.status;
-  const groups = groupStacks(stacks.filter(({ status }) => status.parent === name));
-  const children = STACK_GROUPS.flatMap((group) => groups[group]);
+  const children = triage(stacks).filter(({ stack }) => stack.status.parent === name);
   return renderExcerpt(
     { id: elementId("children", name), title: "Children", count: children.length },
     renderStackRows(children.slice(0, ROWS_MAX), memos),

@@ -1,6 +1,7 @@
+import { NEEDS } from "../../core/report/verdict/concerns.ts";
 import { STACK_GROUPS } from "../../core/report/verdict/effects.ts";
 
-const STATES = [...STACK_GROUPS, "held"] as const;
+const STATES = [...NEEDS, ...STACK_GROUPS, "held"] as const;
 export type ListState = (typeof STATES)[number];
 
 const SORT_KEYS = ["state", "name", "namespace", "rollout"] as const;

@@ -4,27 +4,14 @@ import { compareText } from "../../core/model/base/text.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
-import { assess } from "../../core/report/verdict/assessment.ts";
-import { STACK_GROUPS, type StackGroup } from "../../core/report/verdict/effects.ts";
-import { stackAppearance } from "./badge.ts";
+import { assess, isHeld } from "../../core/report/verdict/assessment.ts";
+import type { Triaged } from "../../core/report/verdict/triage.ts";
 import type { ListChoice, ListState, SortKey } from "./list-choice.ts";
 import { findLastRollout } from "./rollouts.ts";
 
-/** The list counts stacks by the colour of their badges, as the graph does. The most urgent come first. */
-const STATE_BY_TONE: ReadonlyMap<string, ListState> = new Map([
-  ["bad", "failing"],
-  ["moving", "progressing"],
-  ["held", "held"],
-  ["quiet", "waiting"],
-  ["good", "in-sync"],
-]);
-export const COUNTED_STATES: readonly ListState[] = [...STATE_BY_TONE.values()];
-
-/** What the list counts, filters and sorts a stack by. */
-export interface ListEntry {
-  readonly stack: PageStack;
+/** What the list filters and sorts a stack by. */
+interface Traits {
   readonly state: ListState;
-  readonly group: StackGroup;
   /** The one with the most objects comes first. */
   readonly namespaces: readonly [string, ...string[]];
   readonly team: string;
@@ -34,19 +21,20 @@ export interface ListEntry {
   readonly rolloutAtMs: () => number;
 }
 
+export type ListEntry = Traits & Triaged<PageStack>;
+
 function listNamespaces(objects: readonly ObjectStatus[]): readonly string[] {
   return [...groupBy(objects, ({ id }) => parseObjectId(id)?.namespace ?? "")]
     .toSorted(([a, inA], [b, inB]) => inB.length - inA.length || compareText(a, b))
     .flatMap(([namespace]) => namespace || []);
 }
 
-export function entryOf(stack: PageStack): ListEntry {
+export function traitsOf(stack: PageStack): Traits {
+  const verdict = assess(stack.status, stack.mode);
   const [namespace = stack.namespace, ...others] = listNamespaces(stack.status.objects);
   const labels = Object.entries(stack.status.labels ?? {});
   return {
-    stack,
-    state: STATE_BY_TONE.get(stackAppearance(stack).tone) ?? "failing",
-    group: assess(stack.status, stack.mode).group,
+    state: isHeld(stack.status, verdict) ? "held" : verdict.group,
     namespaces: [namespace, ...others],
     team: labels.find(([key, value]) => /(?:^|\/)team$/.test(key) && value)?.[1] ?? namespace,
     labels: labels.map((each) => each.join("=")),
@@ -54,9 +42,17 @@ export function entryOf(stack: PageStack): ListEntry {
   };
 }
 
-/** A state that has no count of its own, such as `paused`, is a kind of `held`. */
-function hasState({ state, group }: ListEntry, wanted: ListState): boolean {
-  return COUNTED_STATES.includes(wanted) ? state === wanted : state === "held" && group === wanted;
+/** Links from earlier releases rely on `held` to list these too. */
+const ALSO_HELD = new Set<ListState>([
+  "approval",
+  "waiting-for-parent",
+  "observed",
+  "on-hold",
+  "paused",
+]);
+
+function hasState({ need, state }: ListEntry, wanted: ListState): boolean {
+  return wanted === need || wanted === state || (wanted === "held" && ALSO_HELD.has(state));
 }
 
 export function filterEntries(
@@ -71,21 +67,20 @@ export function filterEntries(
   );
 }
 
-const COMPARISONS: Readonly<Record<SortKey, (a: ListEntry, b: ListEntry) => number>> = {
-  // Top-level stacks come first, because their errors affect their children.
-  state: (a, b) =>
-    COUNTED_STATES.indexOf(a.state) - COUNTED_STATES.indexOf(b.state) ||
-    STACK_GROUPS.indexOf(a.group) - STACK_GROUPS.indexOf(b.group) ||
-    Number("parent" in a.stack.status) - Number("parent" in b.stack.status),
+const COMPARISONS: Readonly<
+  Record<Exclude<SortKey, "state">, (a: ListEntry, b: ListEntry) => number>
+> = {
   name: (a, b) => compareText(a.stack.status.name, b.stack.status.name),
   namespace: (a, b) => compareText(a.namespaces[0], b.namespaces[0]),
   rollout: (a, b) => b.rolloutAtMs() - a.rolloutAtMs(),
 };
 
+/** @param entries In the order of `triage`. */
 export function sortEntries(
   entries: readonly ListEntry[],
   { sort = "state", isReversed }: ListChoice,
 ): readonly ListEntry[] {
+  if (sort === "state") return isReversed === true ? entries.toReversed() : entries;
   const sign = isReversed === true ? -1 : 1;
   return entries.toSorted((a, b) => sign * COMPARISONS[sort](a, b) || COMPARISONS.name(a, b));
 }

@@ -10,7 +10,7 @@ import { filterEntries, type ListEntry } from "./list-entries.ts";
 const OPTIONS_MAX = 200;
 
 const ORDERS: Readonly<Record<SortKey | `-${SortKey}`, string>> = {
-  state: "Failing first",
+  state: "Urgent first",
   "-state": "In sync first",
   name: "Name, A to Z",
   "-name": "Name, Z to A",

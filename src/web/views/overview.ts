@@ -1,43 +1,27 @@
 import type { Memos } from "../../core/model/base/memoize.ts";
 import { countText } from "../../core/model/base/text.ts";
 import { explainPullRequest } from "../../core/report/messages/adoption.ts";
-import { describeSize, GROUP_NAMES } from "../../core/report/messages/overview.ts";
+import { describeSize } from "../../core/report/messages/overview.ts";
 import { explainPromotion } from "../../core/report/messages/promotion.ts";
+import { NEED_NAMES } from "../../core/report/messages/triage.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
-import { STACK_GROUPS } from "../../core/report/verdict/effects.ts";
+import { NEEDS, type Need } from "../../core/report/verdict/concerns.ts";
+import { foldVictims, triage } from "../../core/report/verdict/triage.ts";
 import { entryElement, hint, moreInStatus } from "../html/elements.ts";
-import { DECORATIVE, type IconStyle, icon } from "../html/icon.ts";
-import {
-  type ElementContent,
-  element,
-  joinWith,
-  joinWithSpaces,
-  type PageNode,
-} from "../html/node.ts";
+import { DECORATIVE, icon } from "../html/icon.ts";
+import { type ElementContent, element, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { sentence } from "../html/sentence.ts";
 import { html } from "../html/tags.ts";
-import { GROUP_STYLES } from "./badge.ts";
 import { linkUrl } from "./forge-links.ts";
 import { renderHeader } from "./header.ts";
 import { type ListChoice, type ListState, listPath } from "./list-choice.ts";
-import {
-  COUNTED_STATES,
-  entryOf,
-  filterEntries,
-  type ListEntry,
-  sortEntries,
-} from "./list-entries.ts";
+import { filterEntries, type ListEntry, sortEntries, traitsOf } from "./list-entries.ts";
 import { renderFilters } from "./list-filters.ts";
 import { stackLink } from "./route.ts";
-import { renderListing, renderStackRows } from "./stack-list.ts";
+import { NEED_STYLES, renderListing, renderStackRows } from "./stack-list.ts";
 
 const PAGE_SIZE = 50;
 const PULL_REQUESTS_MAX = 20;
-
-const STATE_STYLES: Readonly<Record<ListState, IconStyle>> = {
-  ...GROUP_STYLES,
-  held: { iconName: "pause", tone: "held" },
-};
 
 /** The totals, the filters, and one page of the table of stacks. */
 export function renderOverview(
@@ -45,9 +29,10 @@ export function renderOverview(
   choice: ListChoice,
   memos: Memos,
 ): ElementContent {
-  const entries = stacks.map((each) => memos.call(entryOf, each));
+  const entries = triage(stacks).map((each) => ({ ...memos.call(traitsOf, each.stack), ...each }));
   const inAnyState = filterEntries(entries, { ...choice, group: undefined });
-  const listed = sortEntries(filterEntries(entries, choice), choice).map(({ stack }) => stack);
+  const matches = sortEntries(filterEntries(entries, choice), choice);
+  const listed = (choice.sort ?? "state") === "state" ? foldVictims(matches) : matches;
   const pageCount = Math.max(1, Math.ceil(listed.length / PAGE_SIZE));
   // The list can shrink while one of its last pages is open.
   const page = Math.min(choice.page ?? 1, pageCount);
@@ -65,11 +50,11 @@ export function renderOverview(
       rows.length === 0 ? hint("No stack matches.") : renderStackRows(rows, memos, choice),
       pageCount > 1 && renderPager(choice, page, pageCount),
     ),
-    choice.group === undefined && renderPullRequests(listed),
+    choice.group === undefined && renderPullRequests(matches.map(({ stack }) => stack)),
   ];
 }
 
-/** The count of each state, as a link that filters the table. That nothing fails is worth saying. */
+/** The count of each state, as a link that filters the table. That nobody is needed is worth saying. */
 function renderTotals(entries: readonly ListEntry[], choice: ListChoice): PageNode {
   function countOf(group: ListState | undefined): number {
     return filterEntries(entries, { group }).length;
@@ -78,27 +63,23 @@ function renderTotals(entries: readonly ListEntry[], choice: ListChoice): PageNo
     const href = listPath({ ...choice, group, page: 1 });
     return html.a({ href, "aria-current": group === choice.group ? "page" : undefined }, content);
   }
-  function renderTotal(group?: ListState): PageNode {
-    const [style, count] = [group && STATE_STYLES[group], countOf(group)];
+  function renderTotal(group?: Need): PageNode {
+    const [style, count] = [group && NEED_STYLES[group], countOf(group)];
     const text = joinWithSpaces(
       element("b", {}, String(count)),
-      group ? GROUP_NAMES[group] : "in all",
+      group ? NEED_NAMES[group] : "in all",
     );
     return html.li(
       { "data-tone": style && count > 0 ? style.tone : "quiet" },
       linkTo(group, style && icon(style.iconName), text),
     );
   }
-  function isShown(group: ListState): boolean {
-    return countOf(group) > 0 || group === "failing" || group === choice.group;
+  function isShown(group: Need): boolean {
+    return countOf(group) > 0 || group === "needs-person" || group === choice.group;
   }
-  const holds = STACK_GROUPS.filter((each) => !COUNTED_STATES.includes(each) && isShown(each)).map(
-    (each) => linkTo(each, `${countOf(each)} ${GROUP_NAMES[each]}`),
-  );
   return html.nav(
     { id: "totals", class: "totals", "aria-label": "Stacks by state" },
-    html.ul(renderTotal(), COUNTED_STATES.filter(isShown).map(renderTotal)),
-    holds.length > 0 && hint("Held includes ", joinWith(", ", holds), "."),
+    html.ul(renderTotal(), NEEDS.filter(isShown).map(renderTotal)),
     renderBar(countOf, entries.length),
   );
 }
@@ -107,10 +88,10 @@ function renderTotals(entries: readonly ListEntry[], choice: ListChoice): PageNo
 function renderBar(countOf: (state: ListState) => number, total: number): PageNode {
   let start = 0;
   const segments: PageNode[] = [];
-  for (const state of COUNTED_STATES.filter((each) => countOf(each) > 0)) {
+  for (const state of NEEDS.filter((each) => countOf(each) > 0)) {
     const width = (countOf(state) / total) * 100;
     const box = { x: start.toFixed(2), y: "0", width: width.toFixed(2), height: "4" };
-    segments.push(element("rect", { ...box, "data-tone": STATE_STYLES[state].tone }));
+    segments.push(element("rect", { ...box, "data-tone": NEED_STYLES[state].tone }));
     start += width;
   }
   const attributes = { class: "bar", viewBox: "0 0 100 4", preserveAspectRatio: "none" };

@@ -1,7 +1,9 @@
+import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Memos } from "../../core/model/base/memoize.ts";
 import { countText, escapeInvisibleCharacters } from "../../core/model/base/text.ts";
-import { groupStacks } from "../../core/report/messages/overview.ts";
+import { NEED_NAMES } from "../../core/report/messages/triage.ts";
 import type { PageDocument, PageStack } from "../../core/report/page-document.ts";
+import { triage } from "../../core/report/verdict/triage.ts";
 import { type ElementContent, element, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
 import { stackState } from "./badge.ts";
@@ -88,9 +90,10 @@ function summarizeStacks(stacks: readonly PageStack[]): string {
   const [firstStack] = stacks;
   if (firstStack === undefined) return "No stacks";
   if (stacks.length === 1) return `${firstStack.status.name}: ${stackState(firstStack).text}`;
-  const { failing, "in-sync": inSync } = groupStacks(stacks);
-  const failingText = failing.length === 0 ? "" : `, ${failing.length} failing`;
-  return `${inSync.length} of ${countText(stacks.length, "stack")} in sync${failingText}`;
+  const needs = groupBy(triage(stacks), ({ need }) => need);
+  const urgent = needs.get("needs-person");
+  const urgentText = urgent ? `, ${urgent.length} ${NEED_NAMES["needs-person"]}` : "";
+  return `${needs.get("in-sync")?.length ?? 0} of ${countText(stacks.length, "stack")} in sync${urgentText}`;
 }
 
 function renderMissingStack(name: string): PageNode {

@@ -4,9 +4,9 @@ import { countText } from "../../core/model/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
 import { createObjectNamer, describeVersion } from "../../core/report/messages/objects.ts";
-import { describeStack, GROUP_NAMES, groupStacks } from "../../core/report/messages/overview.ts";
+import { describeStack, GROUP_NAMES } from "../../core/report/messages/overview.ts";
 import type { PageDocument, PageStack } from "../../core/report/page-document.ts";
-import { STACK_GROUPS } from "../../core/report/verdict/effects.ts";
+import { type Triaged, triage } from "../../core/report/verdict/triage.ts";
 import { elementId, hint } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";
 import { type ElementContent, joinWithSpaces, type PageNode } from "../html/node.ts";
@@ -81,12 +81,16 @@ export function renderSearch(
 }
 
 /** The stacks that match every word: first those named exactly by a word, then by urgency. */
-function findStacks(stacks: readonly PageStack[], words: readonly string[]): readonly PageStack[] {
-  const matches = stacks.filter((stack) => hasWords(stackText(stack), words));
-  const groups = groupStacks(matches);
-  return STACK_GROUPS.flatMap((group) => groups[group]).toSorted(
-    (a, b) => Number(words.includes(b.status.name)) - Number(words.includes(a.status.name)),
-  );
+function findStacks(
+  stacks: readonly PageStack[],
+  words: readonly string[],
+): readonly Triaged<PageStack>[] {
+  function isNamed({ stack }: Triaged): number {
+    return Number(words.includes(stack.status.name));
+  }
+  return triage(stacks)
+    .filter(({ stack }) => hasWords(stackText(stack), words))
+    .toSorted((a, b) => isNamed(b) - isNamed(a));
 }
 
 function stackText(stack: PageStack): string {

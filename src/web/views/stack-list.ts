@@ -1,15 +1,19 @@
 import { Memos } from "../../core/model/base/memoize.ts";
+import { capitalize } from "../../core/model/base/sentences.ts";
 import { changeOf, changingCommit } from "../../core/report/documents/named-commit.ts";
-import { describeStack } from "../../core/report/messages/overview.ts";
+import { describeVictims, explainTriaged, NEED_NAMES } from "../../core/report/messages/triage.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
+import type { Need } from "../../core/report/verdict/concerns.ts";
+import type { Triaged } from "../../core/report/verdict/triage.ts";
 import { elementId, hint } from "../html/elements.ts";
+import type { IconStyle } from "../html/icon.ts";
 import { type ElementContent, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { sentence } from "../html/sentence.ts";
 import { html } from "../html/tags.ts";
-import { stackBadge, stackState } from "./badge.ts";
+import { stackBadge } from "./badge.ts";
 import { commitLink, linkCommits } from "./forge-links.ts";
 import { type ListChoice, listPath, type SortKey } from "./list-choice.ts";
-import { entryOf } from "./list-entries.ts";
+import { traitsOf } from "./list-entries.ts";
 import { findLastRollout, renderRolloutAge } from "./rollouts.ts";
 import { stackLink } from "./route.ts";
 import { renderPodCount, renderVersions } from "./workloads.ts";
@@ -25,16 +29,34 @@ const COLUMNS: readonly Column[] = [
   ["Last rollout", "rollout"],
 ];
 
+const VICTIMS_MAX = 50;
+
+export const NEED_STYLES: Readonly<Record<Need, IconStyle>> = {
+  "needs-person": { iconName: "alert", tone: "bad" },
+  affected: { iconName: "pause", tone: "held" },
+  automatic: { iconName: "rolling", tone: "moving" },
+  "left-alone": { iconName: "dash", tone: "quiet" },
+  "in-sync": { iconName: "ready", tone: "good" },
+};
+
+type Row = Triaged<PageStack> & { readonly victims?: readonly Triaged<PageStack>[] };
+
 /** A table with a row for each stack. @param choice With it, the headings sort the list. */
 export function renderStackRows(
-  stacks: readonly PageStack[],
+  rows: readonly Row[],
   memos = new Memos(),
   choice?: ListChoice,
 ): PageNode {
   return html.table(
     { class: "table stacks" },
     html.thead(html.tr(COLUMNS.map((each) => renderHeading(each, choice)))),
-    html.tbody(stacks.map((each) => memos.call(renderRow, each))),
+    html.tbody(
+      rows.map(({ cause, need, stack, victims }, index) => [
+        // Only a list that is in the order of need has its victims folded.
+        victims && need !== rows[index - 1]?.need && renderNeed(need),
+        memos.call(renderRow, stack, need, cause, victims?.length ? victims : undefined),
+      ]),
+    ),
   );
 }
 
@@ -49,10 +71,21 @@ function renderHeading([title, sort]: Column, choice: ListChoice | undefined): P
   );
 }
 
-function renderRow(stack: PageStack): PageNode {
+function renderNeed(need: Need): PageNode {
+  return html.tr(
+    { id: `need-${need}`, class: "need", "data-tone": NEED_STYLES[need].tone },
+    html.th({ colspan: String(COLUMNS.length) }, capitalize(NEED_NAMES[need])),
+  );
+}
+
+function renderRow(
+  stack: PageStack,
+  need: Need,
+  cause?: string,
+  victims?: Row["victims"],
+): PageNode {
   const { name } = stack.status;
-  const { group, cause } = describeStack(stack);
-  const [namespace, ...others] = entryOf(stack).namespaces;
+  const [namespace, ...others] = traitsOf(stack).namespaces;
   const rollout = findLastRollout(stack);
   const change = rollout && changeOf(rollout);
   const commit = change?.commit ?? changingCommit(stack.status);
@@ -71,11 +104,8 @@ function renderRow(stack: PageStack): PageNode {
     html.td(
       { class: "row-state" },
       stackBadge(stack),
-      group !== "in-sync" &&
-        html.p(
-          { class: "row-text" },
-          sentence(linkCommits(cause || stackState(stack).text, stack.status)),
-        ),
+      need !== "in-sync" && renderExplanation({ stack, need, cause }),
+      victims && renderVictims(name, victims),
     ),
     html.td({ class: "row-version" }, renderVersions(stack)),
     html.td({ class: "row-pods" }, renderPodCount(stack)),
@@ -91,6 +121,38 @@ function renderRow(stack: PageStack): PageNode {
             ),
           ),
     ),
+  );
+}
+
+function renderExplanation(triaged: Triaged<PageStack>): ElementContent {
+  const { reasons, next } = explainTriaged(triaged);
+  return [
+    reasons.map((each) =>
+      html.p({ class: "row-text" }, sentence(linkCommits(each, triaged.stack.status))),
+    ),
+    next && html.p({ class: "row-next" }, html.strong("Next: "), sentence(next)),
+  ];
+}
+
+function renderVictims(cause: string, victims: readonly Triaged<PageStack>[]): PageNode {
+  const items = victims
+    .slice(0, VICTIMS_MAX)
+    .map((each) =>
+      html.li(
+        { id: elementId("stack", each.stack.status.name) },
+        joinWithSpaces(
+          stackLink(each.stack.status.name),
+          stackBadge(each.stack),
+          html.span(sentence(explainTriaged(each).reasons[0])),
+        ),
+      ),
+    );
+  return html.details(
+    { id: elementId("victims", cause), class: "victims" },
+    html.summary(capitalize(describeVictims(victims))),
+    html.ul(items),
+    victims.length > VICTIMS_MAX &&
+      html.a({ href: listPath({ group: "affected" }) }, "All affected stacks"),
   );
 }
 

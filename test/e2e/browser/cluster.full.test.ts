@@ -29,7 +29,7 @@ describe("the status page of many stacks", () => {
   test("without scripts, a user can filter the table, open a stack and go through its tabs", async () => {
     const tab = await openPage(browser, clusterPage(30), { javaScriptEnabled: false });
     const { page } = tab;
-    await page.getByRole("link", { name: "3 failing" }).click();
+    await page.getByRole("link", { name: "3 in need of a person" }).click();
     await page.getByRole("link", { name: "payments-api" }).click();
     await page.getByRole("link", { name: "Diagnostics" }).click();
     await page.getByText("Writes since startup").waitFor();

@@ -18,11 +18,11 @@ import {
 } from "../../../core/report/messages/checks.ts";
 import { approveCommand, explainApproval } from "../../../core/report/messages/incidents.ts";
 import { createObjectNamer } from "../../../core/report/messages/objects.ts";
-import { DETAILED_STACKS_MAX, groupStacks } from "../../../core/report/messages/overview.ts";
+import { DETAILED_STACKS_MAX } from "../../../core/report/messages/overview.ts";
 import { describeState, explainNotEnforcing } from "../../../core/report/messages/stack-state.ts";
 import { emptyStatus } from "../../../core/report/status/empty-status.ts";
 import { assess } from "../../../core/report/verdict/assessment.ts";
-import { STACK_GROUPS } from "../../../core/report/verdict/effects.ts";
+import { triage } from "../../../core/report/verdict/triage.ts";
 import type { CommandRun, InvocationOf } from "../../invocation/invocation.ts";
 import { showDocument } from "../../output/document.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
@@ -182,10 +182,9 @@ async function readUnfinishedChildren(
     (await Promise.race([Promise.all(reads), timeout]).catch((error: unknown) => {
       if (!(error instanceof AgentError)) throw error;
     })) ?? [];
-  const groups = groupStacks(statuses.flat().map((status) => ({ status })));
-  return STACK_GROUPS.flatMap((group) => groups[group].map(({ status }) => status)).filter(
-    ({ inSync }) => !inSync,
-  );
+  return triage(statuses.flat().map((status) => ({ status })))
+    .map(({ stack }) => stack.status)
+    .filter(({ inSync }) => !inSync);
 }
 
 function describeSuccess(status: StackStatus, nowMs: number): string {

@@ -63,6 +63,8 @@ export const faultSchema = z.object({
   commit: z.string().exactOptional(),
   /** The id of the other object that has failed or changed. The status leaves out one that has recovered. */
   object: z.string().exactOptional(),
+  /** When that object was first seen up again. RFC 3339. */
+  recoveredAt: z.string().exactOptional(),
   evidence: z.string(),
   /** It fails after a rollback as it did before. */
   failsInBoth: z.literal(true).exactOptional(),
@@ -74,8 +76,6 @@ export type FaultStatus = ReadonlyOutput<typeof faultSchema>;
 const watchedFaultSchema = faultSchema.extend({
   /** The number of the rollout of `commit`. */
   rollout: z.int().exactOptional(),
-  /** When `object` was first seen up again. */
-  recoveredAt: z.string().exactOptional(),
   /** The part of its down time that was not the commit's fault. */
   excusedMs: z.int().exactOptional(),
   /** The progress deadline of a doubt. Absent if version 0.5.0 or earlier began that doubt. */

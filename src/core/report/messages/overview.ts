@@ -1,5 +1,4 @@
-import type { Mode } from "../../model/base/mode.ts";
-import { compareUtf16, countText, truncate } from "../../model/base/text.ts";
+import { countText, truncate } from "../../model/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
   isOpenDrift,
@@ -10,6 +9,7 @@ import {
 import { assess, type StackVerdict } from "../verdict/assessment.ts";
 import type { StackGroup } from "../verdict/effects.ts";
 import { findRequiredAction, reasonOfError } from "../verdict/reasons.ts";
+import type { ListedStack } from "../verdict/triage.ts";
 import { explainCause, explainHeld } from "./blockers.ts";
 import { explainCheck, findFailedCheck, findHoldingCheck } from "./checks.ts";
 import { explainDriftWithValues } from "./drift.ts";
@@ -30,7 +30,7 @@ export const GROUP_NAMES: Readonly<Record<StackGroup | "held", string>> = {
   waiting: "waiting for children",
   "waiting-for-parent": "waiting for a parent",
   observed: "only observed",
-  "on-hold": "on hold",
+  "on-hold": "deferred",
   paused: "suspended or off",
   "in-sync": "in sync",
 };
@@ -46,12 +46,6 @@ export interface StackRow {
 
 /** Long enough for a finding that ends with a command and a full commit id. */
 const CAUSE_LENGTH_MAX = 400;
-
-/** A status, and the configured mode if it is known. */
-interface ListedStack {
-  readonly status: StackStatus;
-  readonly mode?: Mode;
-}
 
 /** A stack's group in the overview, its state, and the cause of that. */
 export function describeStack({ status, mode }: ListedStack): StackRow {
@@ -70,30 +64,6 @@ function findCause(stack: StackStatus, { group }: StackVerdict): string {
   // With `notEnforcing`, the statuses of the objects may be out of date.
   const delay = stack.notEnforcing === undefined ? findDelay(stack, nameOf) : undefined;
   return findFault(stack, nameOf) ?? delay ?? "";
-}
-
-/** The stacks of each group, sorted by name. Top-level stacks come first, because their errors affect their children. */
-export function groupStacks<Stack extends ListedStack>(
-  stacks: readonly Stack[],
-): Readonly<Record<StackGroup, readonly Stack[]>> {
-  const groups: Record<StackGroup, Stack[]> = {
-    failing: [],
-    approval: [],
-    progressing: [],
-    waiting: [],
-    "waiting-for-parent": [],
-    observed: [],
-    "on-hold": [],
-    paused: [],
-    "in-sync": [],
-  };
-  const sorted = stacks.toSorted(
-    ({ status: a }, { status: b }) =>
-      Number(a.parent !== undefined) - Number(b.parent !== undefined) ||
-      compareUtf16(a.name, b.name),
-  );
-  for (const stack of sorted) groups[assess(stack.status, stack.mode).group].push(stack);
-  return groups;
 }
 
 /** The size of a cluster: `200 stacks, 4000 objects`. */

@@ -85,7 +85,7 @@ function explainHoldAfterUpgrade(stack: StackStatus): string | undefined {
   const action = heldAfterUpgrade
     ? `move it to ${shortCommit(tip)}`
     : `apply ${countText(count, "object")} differently`;
-  return `on hold at ${nameChange(stack)}: ${explainUpgradeHold(action)}`;
+  return `deferred at ${nameChange(stack)}: ${explainUpgradeHold(action)}`;
 }
 
 /**
@@ -278,7 +278,7 @@ function explainChildren(
   const { inSync, progressing, rollingBack = 0, total } = children;
   const counts = `${inSync} of ${total} children in sync${onHoldCountsSuffix(children)}`;
   if (stack.rollback === undefined) {
-    return `${hold === "window" ? "on hold" : "out of sync"} at ${nameChange(stack)}, ${counts}`;
+    return `${hold === "window" ? "deferred" : "out of sync"} at ${nameChange(stack)}, ${counts}`;
   }
   // A child that the rollback leaves as it is may be out of sync for good.
   return progressing + rollingBack === 0
@@ -337,8 +337,8 @@ function explainOwnHold(stack: StackStatus): string {
   if (rollback !== undefined) return explainRollback(rollback, true);
   const childHolds = children === undefined ? "" : onHoldCountsSuffix(children);
   const suffix = childHolds === "" ? "" : `. Children: ${childHolds.slice(", ".length)}`;
-  // Only a change that waits for a window is shown as "on hold". A hot-fix is "out of sync".
-  return `${window === undefined ? "out of sync" : "on hold"} at ${nameChange(stack)}${suffix}`;
+  // Only a change that waits for a window is shown as "deferred". A hot-fix is "out of sync".
+  return `${window === undefined ? "out of sync" : "deferred"} at ${nameChange(stack)}${suffix}`;
 }
 
 /** `, 2 skipped, 1 off`. Empty if no object is skipped. */

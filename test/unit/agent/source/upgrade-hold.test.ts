@@ -103,7 +103,7 @@ describe("a Kustomization that the new rules render differently", () => {
   test("says so in its summary, reverts drift, and lets a dependent stack roll out", async () => {
     const agent = await runFlux();
     await upgrade(agent, DIFFERENCE);
-    expect(describeState(agent.statusOf("web")).text).toMatch(/^on hold at .* upgraded agent/);
+    expect(describeState(agent.statusOf("web")).text).toMatch(/^deferred at .* upgraded agent/);
     expect(describeStack({ status: agent.statusOf("web") }).group).toBe("on-hold");
     expect(agent.statusOf("prod").children.onHold).toEqual({ upgrade: 1 });
     agent.cluster.put(editObject(live(agent, "b"), "kubectl-edit", { data: { x: "edited" } }));

@@ -26,22 +26,26 @@ function lines(stacks: readonly StackStatus[]): readonly string[] {
 test("eight stacks are shown in full, and nine as an overview", () => {
   const few = { stacks: statuses(8) };
   expect(renderStatusOrOverview(few, VIEW)).toBe(renderStatus(few, VIEW));
-  expect(lines(statuses(9))[0]).toBe("9 stacks, 180 objects: 1 failing, 8 in sync");
+  expect(lines(statuses(9))[0]).toBe("9 stacks, 180 objects: 1 in need of a person, 8 in sync");
 });
 
-test("the overview shows totals, and one line for each stack that is not in sync", () => {
+test("the overview shows totals, and the reason and next step of each stack that is not in sync", () => {
   expect(lines(statuses(200))).toEqual([
-    "200 stacks, 4000 objects: 3 failing, 1 in progress, 1 suspended or off, 195 in sync",
+    "200 stacks, 4000 objects: 3 in need of a person, 1 going on unaided, 1 left alone on purpose, 195 in sync",
     "",
-    "failing",
+    "in need of a person",
     "  mail-worker   Deployment.apps/mail-worker/server: exceeded quota: compute (quota). Raise the quota or reduce usage. Lockstep will retry",
+    "                next: put that right. For the details, run lockstep status mail-worker",
     '  payments-api  Deployment/payments-api/server: pod server-7d4b9-x2x8q cannot pull image (ImagePullBackOff): Back-off pulling image "registry.example/payments:1.5.0": not found',
+    expect.stringMatching(/^ {16}next: .* lockstep rollback payments-api$/),
     "  search-web    apps/search-web/server.yaml:9:3: kind is missing; expected a kind such as Deployment",
+    "                next: correct the errors in Git, and push again",
     "",
-    "in progress",
+    "going on unaided",
     "  orders-web  Deployment/orders-web/server is rolling out",
+    "              next: nothing to do but wait",
     "",
-    "suspended or off",
+    "left alone on purpose",
     "  billing-worker  suspended until resumed (year-end freeze). No changes are applied",
     "",
     "For the details of a stack, run lockstep status <stack>",
@@ -88,10 +92,16 @@ test("stacks in observe mode are named, although they count as in sync", () => {
   );
 });
 
-test("a stack that only waits at a gate is held, not in progress", () => {
-  const blockers = [blockerStatus("Stack/db", { reason: "RollingOut" })];
-  const objects = [objectStatus("Deployment.apps/web/web", { phase: "Pending", blockers })];
-  const output = lines([...statuses(9), stackStatus({ objects })]);
-  expect(output[0]).toContain("1 failing, 1 held, 8 in sync");
-  expect(output).toContain("held");
+test.each([1, 9])("a cause comes first with its victims, among %i other stacks", (count) => {
+  const blockers = [blockerStatus("Stack/db", { reason: "Stalled" })];
+  const held = objectStatus("Deployment.apps/web/web", { phase: "DelayingChanges", blockers });
+  const stalled = objectStatus("Deployment.apps/db/db", { phase: "Stalled" });
+  const output = lines([
+    ...statuses(count),
+    stackStatus({ name: "web", objects: [held] }),
+    stackStatus({ name: "db", objects: [stalled] }),
+  ]);
+  expect(output.join("\n")).toMatch(
+    /^in need of a person\n {2}db .*\n +next: .*\n +affects 1 other stack: web$/m,
+  );
 });

@@ -42,12 +42,14 @@ function family(watch: StackStatus["watch"]): readonly StackStatus[] {
 }
 
 test("while Git is unreadable, only the parent is failing, and no child is in sync", () => {
-  expect(render(family(WATCHED))).toMatch(/^13 stacks.*: 1 failing, 12 waiting for a parent\n/);
+  expect(render(family(WATCHED))).toMatch(
+    /^13 stacks.*: 1 in need of a person, 12 affected by another stack\n/,
+  );
   expect(render(family(WATCHED), "staging")).toContain("children: 0 of 12 in sync");
 });
 
 test("a failing parent is listed before its failing children", () => {
-  expect(render(family(UNWATCHED))).toMatch(/\nfailing\n {2}staging +no route/);
+  expect(render(family(UNWATCHED))).toMatch(/\nin need of a person\n {2}staging +no route/);
 });
 
 test("a child that the agent could not start is not enforcing, and the advice is not to start an agent", () => {

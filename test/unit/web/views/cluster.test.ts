@@ -37,11 +37,10 @@ describe("the overview", () => {
     const page = renderPage(CLUSTER);
     expect(textOf(page, "totals")).toEqual([
       "30 in all",
-      "3 failing",
-      "1 in progress",
-      "1 held",
+      "3 in need of a person",
+      "1 going on unaided",
+      "1 left alone on purpose",
       "25 in sync",
-      "Held includes 1 suspended or off.",
     ]);
     expect(textOf(page, "row-name").slice(0, 6)).toEqual([
       "mail-worker",

@@ -35,27 +35,36 @@ function visit(query: string, className: string) {
 }
 
 test.each([
-  ["team=&label=&sort=unknown", "mail db web api"],
+  ["team=&label=&sort=unknown", "mail db api"],
   ["sort=name", "api db mail web"],
   ["sort=-namespace", "web api mail db"],
   ["sort=rollout", "mail api db web"],
-  ["team=cart", "db web"],
+  ["team=cart", "db"],
   ["team=post", "mail api"],
   ["team=shop", ""],
   ["label=tier=back", "db api"],
   ["label=tier=back&label=pci=true", "api"],
+  ["state=affected", "web"],
+  ["state=failing", "mail"],
   ["state=held", "web"],
   ["state=progressing", "db"],
 ])("?%s lists %j", (query, names) => {
   expect(visit(query, "row-name").flatMap(pageLines).join(" ")).toBe(names);
 });
 
+test("a victim is folded below its cause, unless a filter leaves the cause out", () => {
+  expect(visit("", "victims").flatMap(pageLines)[0]).toBe("Affects 1 other stack: web");
+  expect(visit("label=tier=front", "row-next").flatMap(pageLines)).toEqual([
+    "Next: See stack db, which is the cause.",
+  ]);
+});
+
 test("the totals and options count what the other filters leave", () => {
   expect(visit("team=cart", "totals").flatMap(pageLines)).toEqual([
     "2 in all",
-    "0 failing",
-    "1 in progress",
-    "1 held",
+    "0 in need of a person",
+    "1 affected by another stack",
+    "1 going on unaided",
   ]);
   const form = renderHtml(visit("team=cart", "list-filters")[0], 0);
   expect(form).toMatch(/selected>cart \(2\).*post \(2\).*tier=back \(1\)/);
@@ -64,7 +73,9 @@ test("the totals and options count what the other filters leave", () => {
 
 test("the totals and headings keep the rest of the choice", () => {
   const query = "team=cart&label=tier%3Dback&sort=name";
-  expect(visit(query, "totals").flatMap(linkTargets)).toContain(`/stacks?state=failing&${query}`);
+  expect(visit(query, "totals").flatMap(linkTargets)).toContain(
+    `/stacks?state=needs-person&${query}`,
+  );
   expect(visit(query, "stacks").flatMap(linkTargets)[0]).toBe(
     `/stacks?${query.replace("name", "-name")}`,
   );

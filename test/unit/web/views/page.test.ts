@@ -37,7 +37,7 @@ function shopPage(overrides: Partial<StackStatus>): PageDocument {
 test.each([
   ["no stacks", emptyPage(), "No stacks"],
   ["one stack", heldPage(), "elastic: 1a2b3c4 is rolling out, 3 of 8 objects ready, 4 held"],
-  ["several stacks", newStacksPage(), "1 of 3 stacks in sync, 1 failing"],
+  ["several stacks", newStacksPage(), "1 of 3 stacks in sync, 1 in need of a person"],
 ])("the page title and the screen reader text summarize %s", (_, document, text) => {
   expect(renderRoute(document, HOME, new Memos()).title).toBe(`${text} – Lockstep`);
   expect(pageLines(renderPage(document))[0]).toBe(text);
@@ -152,7 +152,7 @@ test("a child whose parent rejects a commit is held, and has no error to fix", (
     inSync: false,
     refusals: [{ id: "", code: "held-by-parent", message }],
   });
-  expect(textOfClass(document, "badge")).toEqual(["Held by parent"]);
+  expect(textOfClass(document, "badge")).toEqual(["Waits for parent"]);
   expect(textOfClass(document, "faults")).toEqual([]);
   expect(textOfClass(document, "incidents").join()).toMatch(
     /^Held Its parent.*\. It continues when /,

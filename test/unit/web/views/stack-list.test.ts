@@ -4,6 +4,7 @@ import type {
   StackStatus,
 } from "../../../../src/core/report/documents/status-document.ts";
 import type { PageStack } from "../../../../src/core/report/page-document.ts";
+import { triage } from "../../../../src/core/report/verdict/triage.ts";
 import { stackAppearance } from "../../../../src/web/views/badge.ts";
 import { renderStackRows } from "../../../../src/web/views/stack-list.ts";
 import { ROLLBACK, WINDOW } from "../../../support/documents/incidents.ts";
@@ -19,7 +20,7 @@ import { pageLines, withClass } from "../../../support/web/page-text.ts";
 const WEB = "Deployment.apps/shop/web";
 
 function cell(stack: PageStack, column: string): string {
-  return withClass(renderStackRows([stack]), `row-${column}`)
+  return withClass(renderStackRows(triage([stack])), `row-${column}`)
     .flatMap(pageLines)
     .join();
 }

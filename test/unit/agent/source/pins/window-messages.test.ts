@@ -166,14 +166,16 @@ test.each([
   },
 );
 
-test("a child's own window puts its parent on hold, and its sibling's rollout is announced", async () => {
+test("a child's own window defers its parent, and its sibling's rollout is announced", async () => {
   const web = stackDocument("web", { source: { path: "apps/web" }, windows: [FREEZE] });
   const prod = await runProd({}, { "clusters/prod/web.yaml": web });
   await prod.advanceToFreeze();
   prod.takeNotifications();
   const commit = await prod.push({ ...app("db", "2"), ...app("web", "2") });
   await prod.restart();
-  expect(describeState(prod.stack().status).text).toMatch(/^on hold at .* 1 waiting for a window$/);
+  expect(describeState(prod.stack().status).text).toMatch(
+    /^deferred at .* 1 waiting for a window$/,
+  );
   expect(prod.takeNotifications()).toMatchObject([
     {
       commit,

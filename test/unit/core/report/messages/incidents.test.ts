@@ -96,9 +96,9 @@ test.each<readonly [StackStatus, string, string]>([
   [
     shop({ window: { ...WINDOW, inheritedFrom: "apps" } }),
     "on-hold",
-    `on hold at 1a2b3c4. ${WINDOW_WAIT_TEXT.replace("f1f1f1f", "A change from stack apps")}`,
+    `deferred at 1a2b3c4. ${WINDOW_WAIT_TEXT.replace("f1f1f1f", "A change from stack apps")}`,
   ],
-  [waitingForWindow, "on-hold", `on hold at 1a2b3c4. ${WINDOW_WAIT_TEXT}`],
+  [waitingForWindow, "on-hold", `deferred at 1a2b3c4. ${WINDOW_WAIT_TEXT}`],
   [
     { ...waitingForWindow, objects: [rolling] },
     "progressing",
@@ -112,7 +112,7 @@ test.each<readonly [StackStatus, string, string]>([
   [
     shop({ window: { ...WINDOW, opensAt: "" } }),
     "on-hold",
-    "on hold at 1a2b3c4. A change of inputs waits for a deployment window, but none opens within a year",
+    "deferred at 1a2b3c4. A change of inputs waits for a deployment window, but none opens within a year",
   ],
   [
     shop({ hotfixes: [HOTFIX], drift: [driftStatus(WEB, { action: "hotfix" })] }),
@@ -145,7 +145,7 @@ test("a rollback is not finished while the status still describes the commit tha
   expect(describeState(requested).text).toMatch(/^rolling back to/);
 });
 
-test("a parent is on hold only while no child fails, and lists failing children first", () => {
+test("a parent is deferred only while no child fails, and lists failing children first", () => {
   expect(assess(parentOf({}, parentOf({}, waitingForWindow))).hold).toBe("window");
   const parent = parentOf({}, waitingForWindow, shop({ objects: [stalled] }));
   expect(assess(parent).hold).toBeUndefined();

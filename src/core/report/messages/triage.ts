@@ -1,0 +1,76 @@
+import { countText, listText } from "../../model/base/text.ts";
+import { timeText } from "../../model/base/time.ts";
+import { OTHER_TEAM } from "../documents/other-team.ts";
+import type { StackStatus } from "../documents/status-document.ts";
+import { findRollbackTime, type Need } from "../verdict/concerns.ts";
+import type { Triaged } from "../verdict/triage.ts";
+import { nameAwaitedFix } from "./awaited-fix.ts";
+import { listIncidentNotes, noteText } from "./incidents.ts";
+import { describeStack } from "./overview.ts";
+
+const VICTIM_NAMES_MAX = 12;
+
+/** Each follows a count, or heads a list. */
+export const NEED_NAMES: Readonly<Record<Need, string>> = {
+  "needs-person": "in need of a person",
+  affected: "affected by another stack",
+  automatic: "going on unaided",
+  "left-alone": "left alone on purpose",
+  "in-sync": "in sync",
+};
+
+/** What a list says about a stack. */
+export interface Explanation {
+  /** What is wrong, and then what is known of its cause. */
+  readonly reasons: readonly string[];
+  /** What to do, or what happens without anyone. */
+  readonly next: string | undefined;
+}
+
+/** @param nowMs If given, a deadline also shows the time left. */
+export function explainTriaged(triaged: Triaged, nowMs?: number): Explanation {
+  const { status } = triaged.stack;
+  const { cause, state } = describeStack(triaged.stack);
+  const isBlind = cause !== "" && status.notEnforcing !== undefined;
+  const notes = listIncidentNotes(status, nowMs).filter(({ label }) => label === "cause");
+  return {
+    reasons: [isBlind ? `not syncing: ${cause}` : cause || state, ...notes.map(noteText)],
+    next: findNext(triaged, nowMs),
+  };
+}
+
+function findNext({ cause, need, stack: { status } }: Triaged, nowMs?: number): string | undefined {
+  if (need === "needs-person") return advise(status);
+  if (need === "automatic") return predict(status, nowMs);
+  if (cause !== undefined) return `see stack ${cause}, which is the cause`;
+  const isHidden = status.faults?.some(({ object }) => object === OTHER_TEAM);
+  return isHidden ? `the cause is in ${OTHER_TEAM}. Ask that team if this lasts` : undefined;
+}
+
+function advise(status: StackStatus): string {
+  const { name, revertPullRequest, rollback } = status;
+  const notes = listIncidentNotes(status);
+  const step = notes.findLast(({ label }) => label === "next");
+  if (step !== undefined) return noteText(step);
+  if (rollback === undefined) return `put that right. For the details, run lockstep status ${name}`;
+  const revert = revertPullRequest && `, or merge the revert: ${revertPullRequest.url}`;
+  return `push a fix that changes ${nameAwaitedFix(status)}${revert ?? ""}`;
+}
+
+function predict(status: StackStatus, nowMs?: number): string {
+  const { hotfixes = [], suspended, window } = status;
+  const deadlines = [
+    ["it resumes", suspended?.until],
+    ["if it still fails, it rolls back", findRollbackTime(status)],
+    ["the change is deployed", window?.opensAt],
+    ["the hot-fix ends", hotfixes.map(({ until }) => until).toSorted()[0]],
+  ] as const;
+  const [what, at] = deadlines.find(([, time]) => time) ?? [];
+  return at ? `nothing to do: ${what} at ${timeText(at)}` : "nothing to do but wait";
+}
+
+/** `affects 2 other stacks: cart, web`. */
+export function describeVictims(victims: readonly Triaged[]): string {
+  const names = victims.map(({ stack }) => stack.status.name);
+  return `affects ${countText(names.length, "other stack")}: ${listText(names, VICTIM_NAMES_MAX)}`;
+}

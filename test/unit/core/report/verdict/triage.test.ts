@@ -1,0 +1,128 @@
+import { expect, test } from "vitest";
+import { OTHER_TEAM } from "../../../../../src/core/report/documents/other-team.ts";
+import type { StackStatus } from "../../../../../src/core/report/documents/status-document.ts";
+import { explainTriaged } from "../../../../../src/core/report/messages/triage.ts";
+import { triage } from "../../../../../src/core/report/verdict/triage.ts";
+import { ROLLBACK, WINDOW } from "../../../../support/documents/incidents.ts";
+import {
+  blockerStatus,
+  objectStatus,
+  stackStatus,
+} from "../../../../support/documents/status-builder.ts";
+
+type Fields = Partial<StackStatus>;
+type Fault = NonNullable<StackStatus["faults"]>[number];
+
+const AT = "2026-03-01T13:00:00Z";
+const SUSPENDED = { suspended: { reason: "", since: "", until: "" } };
+const PROBLEM = { where: "a.yaml", what: "", expected: "" };
+
+function idOf(name: string): string {
+  return `Deployment.apps/${name}/${name}`;
+}
+
+function stalled(name: string, fault?: Partial<Fault>): Fields {
+  const id = idOf(name);
+  const faults = fault && [{ id, blame: "other", evidence: "", ...fault } as const];
+  return { objects: [objectStatus(id, { phase: "Stalled" })], faults };
+}
+
+function waiting(name: string, to: string, reason = "Stalled"): Fields {
+  const blockers = [blockerStatus(to, { reason })];
+  return { objects: [objectStatus(idOf(name), { phase: "DelayingChanges", blockers })] };
+}
+
+function parentOf(name: string): Fields {
+  const notInSync = [{ name, isProgressing: false }];
+  const counts = { total: 1, inSync: 0, rolledOut: 0, progressing: 0 };
+  return { inSync: false, children: { ...counts, notInSync, rejected: [] } };
+}
+
+function run(stacks: Record<string, Fields>) {
+  return triage(
+    Object.entries(stacks).map(([name, each]) => ({ status: stackStatus({ name, ...each }) })),
+  );
+}
+
+/** `db: needs-person`, or `web: db` for a victim. */
+function summarize(stacks: Record<string, Fields>): readonly string[] {
+  return run(stacks).map(({ cause, need, stack }) => `${stack.status.name}: ${cause ?? need}`);
+}
+
+test.each<readonly [string, Fields, string]>([
+  ["waits for it", waiting("web", "Stack/db"), "db"],
+  ["waits for its object", waiting("web", idOf("db")), "db"],
+  ["failed after it", stalled("web", { object: idOf("db") }), "db"],
+  ["follows its rollback", { rollback: { ...ROLLBACK, inheritedFrom: "db" } }, "db"],
+  [
+    "may have failed with it",
+    stalled("web", { blame: "unknown", object: idOf("db") }),
+    "needs-person",
+  ],
+  ["failed after something unmanaged", stalled("web", { object: idOf("x") }), "needs-person"],
+  ["failed after something that has recovered", stalled("web", { recoveredAt: AT }), "automatic"],
+  [
+    "also is invalid",
+    { ...stalled("web", { object: idOf("db") }), problems: [PROBLEM] },
+    "needs-person",
+  ],
+  [
+    "needs a version that its Git lacks",
+    waiting("web", idOf("db"), "VersionUnsatisfiable"),
+    "needs-person",
+  ],
+  ["waits for a hidden stack", waiting("web", OTHER_TEAM), "affected"],
+  ["is about to go back", { ...stalled("web"), onFailure: { actsAt: AT } }, "automatic"],
+  [
+    "will only get a revert",
+    { ...stalled("web"), onFailure: { actsAt: AT, noRollback: "x" } },
+    "needs-person",
+  ],
+  ["is rolled back", { rollback: ROLLBACK }, "needs-person"],
+  ["waits for a window", { window: WINDOW }, "automatic"],
+  ["waits for a window that never opens", { window: { ...WINDOW, opensAt: "" } }, "needs-person"],
+  ["is suspended", SUSPENDED, "left-alone"],
+])("beside a stalled stack, one that %s", (_, web, expected) => {
+  expect(summarize({ db: stalled("db"), web })).toContain(`web: ${expected}`);
+});
+
+test("a chain leads through a parent to its start, and the cause with the most victims comes first", () => {
+  expect(
+    summarize({
+      a: stalled("a"),
+      db: stalled("db"),
+      infra: parentOf("db"),
+      api: waiting("api", "Stack/infra"),
+      web: waiting("web", "Stack/api"),
+      well: {},
+    }),
+  ).toEqual([
+    "db: needs-person",
+    "a: needs-person",
+    "api: db",
+    "web: db",
+    "infra: affected",
+    "well: in-sync",
+  ]);
+});
+
+test("of two stacks that blame each other, one stays in sight", () => {
+  const stacks = { a: stalled("a", { object: idOf("b") }), b: stalled("b", { object: idOf("a") }) };
+  expect(summarize(stacks)).toEqual(["b: needs-person", "a: b"]);
+});
+
+test("a suspended stack needs a person if it holds another up, but not for its own children", () => {
+  const child = { suspended: { ...SUSPENDED.suspended, inheritedFrom: "db" } };
+  expect(summarize({ db: SUSPENDED, child })).toContain("db: left-alone");
+  expect(summarize({ db: SUSPENDED, web: waiting("web", "Stack/db") })).toContain(
+    "db: needs-person",
+  );
+});
+
+test.each<readonly [Fields, string]>([
+  [{ ...stalled("web"), onFailure: { actsAt: AT } }, "it rolls back at 2026-03-01 13:00 UTC"],
+  [{ window: { ...WINDOW, opensAt: AT } }, "the change is deployed at 2026-03-01 13:00 UTC"],
+  [{ suspended: { ...SUSPENDED.suspended, until: AT } }, "it resumes at 2026-03-01 13:00 UTC"],
+])("what goes on unaided says when (%#)", (web, expected) => {
+  expect(explainTriaged(run({ web })[0]).next).toContain(expected);
+});
