@@ -83,11 +83,13 @@ export class FailureResponder {
     const [newest] = this.#deps.rollouts.records;
     const isCurrent = newest !== undefined && contentOf(newest) === failure?.content;
     const obstacle = this.#knownObstacle ?? (isCurrent ? failure.noRollback : undefined);
-    const noRollback = this.#isRollbackOnButInactive ? obstacle : undefined;
     const willAct =
       this.#knownObstacle === undefined || this.#deps.setup.config.onFailure?.pullRequest === true;
+    const actsAtMs = willAct ? this.#actsAtMs : undefined;
+    // A time without an obstacle promises a rollback.
+    const noRollback = this.#isRollbackOnButInactive || actsAtMs ? obstacle : undefined;
     const onFailure = {
-      ...(this.#actsAtMs !== undefined && willAct && { actsAt: formatTime(this.#actsAtMs) }),
+      ...(actsAtMs !== undefined && { actsAt: formatTime(actsAtMs) }),
       ...(noRollback !== undefined && { noRollback }),
       ...(noPullRequest !== undefined && { noPullRequest }),
     };

@@ -58,9 +58,9 @@ export class NamedChanges {
   }
 
   addTo(status: StackStatus): StackStatus {
-    const { change: _, ownChange: __, tipChange: ___, ...others } = status;
+    const { change: _, ownChange: __, tipChange: ___, undone: ____, ...others } = status;
     const { rollback } = status;
-    const { span } = this.#deps.source.pins.requestedRollback ?? {};
+    const { follows, span } = this.#deps.source.pins.requestedRollback ?? {};
     const [toChange, fromChange] = (["to", "from"] as const).map((end) => {
       const at = rollback?.[end];
       // A parent that undoes only its children's release stays at its own revision.
@@ -70,8 +70,10 @@ export class NamedChanges {
         (findLateFailure(this.#records(), at) ?? findRecordedChange(this.#records(), at))?.commit;
       return commit === at ? undefined : commit;
     });
+    const undone = rollback && describeUndone(this.#records(), fromChange ?? rollback.from);
     return {
       ...others,
+      ...(undone && { undone: { ...undone, ...(follows && { follows: { stack: follows } }) } }),
       ...(this.#active && { change: this.#active }),
       ...(this.#own && { ownChange: this.#own }),
       ...(this.#tip && { tipChange: this.#tip }),
@@ -237,6 +239,18 @@ export class NamedChanges {
 
   readonly #mask = (text: string): string =>
     this.#deps.source.inputs.secrets.mask(this.#deps.setup.mask.apply(text));
+}
+
+function describeUndone(records: readonly RolloutRecord[], at: string): StackStatus["undone"] {
+  const record = records.find(
+    (each) => each.trigger !== "rollback" && changeOf(each).commit === at,
+  );
+  if (record === undefined) return undefined;
+  const { author, commit, subject } = changeOf(record);
+  const versions = record.versions.flatMap(({ after, id }) =>
+    after ? { id, version: after } : [],
+  );
+  return { commit, subject, author, versions, ...(record.cause && { cause: record.cause }) };
 }
 
 function digestOf({ content = "", declarations = "" }: RolloutRecord): string {

@@ -6,7 +6,7 @@ import type {
   WatchStatus,
 } from "../../core/report/documents/status-document.ts";
 import { CONFIG_REJECTED } from "../../core/report/messages/errors.ts";
-import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
+import { explainClosedWindow, noteText } from "../../core/report/messages/incidents.ts";
 import { DETAILED_STACKS_MAX, describeSize } from "../../core/report/messages/overview.ts";
 import { describeVictims, explainTriaged, NEED_NAMES } from "../../core/report/messages/triage.ts";
 import { type Need } from "../../core/report/verdict/concerns.ts";
@@ -158,7 +158,7 @@ function listRows(need: Need, rows: readonly Row[], nowMs: number): readonly Lin
       } = explainTriaged(row, nowMs);
       const details = [
         ...causes,
-        next && `next: ${next}`,
+        next && `next: ${noteText({ label: "next", parts: next })}`,
         row.victims.length > 0 && describeVictims(row.victims),
       ];
       return [

@@ -126,11 +126,14 @@ function renderRow(
 
 function renderExplanation(triaged: Triaged<PageStack>): ElementContent {
   const { reasons, next } = explainTriaged(triaged);
+  const step = next?.map((each) =>
+    typeof each === "string" ? each : [each.lead, html.code(each.code)],
+  );
   return [
     reasons.map((each) =>
       html.p({ class: "row-text" }, sentence(linkCommits(each, triaged.stack.status))),
     ),
-    next && html.p({ class: "row-next" }, html.strong("Next: "), sentence(next)),
+    step && html.p({ class: "row-next" }, html.strong("Next: "), sentence(step)),
   ];
 }
 

@@ -324,5 +324,5 @@ export function describeFault(fault: WatchedFault): FaultStatus {
   // The advice points to `object`, or else to the workload itself.
   const { evidence, object, ...rest } = shown;
   const recovery = `. Now that ${object} has recovered, Lockstep waits to see whether the failure lasts`;
-  return { ...rest, evidence: evidence + recovery };
+  return { ...rest, recoveredAt, evidence: evidence + recovery };
 }

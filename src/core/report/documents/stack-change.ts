@@ -38,4 +38,15 @@ export const changeFields = {
   ownChange: trackedChangeSchema.exactOptional(),
   /** The same as `change`, up to a `tip` that is held or rejected. */
   tipChange: trackedChangeSchema.exactOptional(),
+  /** During a rollback: the change that it took back, if the history has it. */
+  undone: commitSummarySchema
+    .extend({
+      /** The versions that it brought. Bounded. */
+      versions: z.array(z.object({ id: z.string(), version: z.string() })),
+      /** Why it failed. */
+      cause: z.string().exactOptional(),
+      /** Set if it went back only for the rollback of another stack. */
+      follows: z.object({ stack: z.string() }).exactOptional(),
+    })
+    .exactOptional(),
 };

@@ -1,4 +1,4 @@
-import { listText } from "../../model/base/text.ts";
+import { listText, shortCommit } from "../../model/base/text.ts";
 import { changingCommit } from "../documents/named-commit.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { markdownCode } from "./markdown.ts";
@@ -16,6 +16,16 @@ export function nameAwaitedFix(
     stack.rollback?.awaitedFix?.objects.map(createObjectNamer(stack)).map((name) => quote(name)) ??
     [];
   return `${names.length > 1 ? "one of " : ""}${listText(names, countMax) || "the stack"}`;
+}
+
+/** What a rollback took back, and why. It outlasts the failed pods. */
+export function explainUndone({ undone }: StackStatus): string | undefined {
+  if (undone === undefined) return undefined;
+  const { cause, commit, subject } = undone;
+  const versions = [...new Set(undone.versions.map((each) => each.version))];
+  const version = versions.length === 0 ? "" : `version ${listText(versions, NAMES_MAX)} from `;
+  const change = `${version}commit ${shortCommit(commit)}${subject && ` "${subject}"`}`;
+  return cause === undefined ? `${change} was taken back` : `${change} failed: ${cause}`;
 }
 
 /** The newest commit that has changed a rolled-back stack, but not the cause of its rollback. */

@@ -1,11 +1,12 @@
-import { countText, listText } from "../../model/base/text.ts";
+import { countText, durationText, listText } from "../../model/base/text.ts";
 import { timeText } from "../../model/base/time.ts";
 import { OTHER_TEAM } from "../documents/other-team.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { findRollbackTime, type Need } from "../verdict/concerns.ts";
 import type { Triaged } from "../verdict/triage.ts";
-import { nameAwaitedFix } from "./awaited-fix.ts";
+import { explainUndone, nameAwaitedFix } from "./awaited-fix.ts";
 import { listIncidentNotes, noteText } from "./incidents.ts";
+import type { NoteParts } from "./next-steps.ts";
 import { describeStack } from "./overview.ts";
 
 const VICTIM_NAMES_MAX = 12;
@@ -24,7 +25,7 @@ export interface Explanation {
   /** What is wrong, and then what is known of its cause. */
   readonly reasons: readonly string[];
   /** What to do, or what happens without anyone. */
-  readonly next: string | undefined;
+  readonly next: NoteParts | undefined;
 }
 
 /** @param nowMs If given, a deadline also shows the time left. */
@@ -34,27 +35,34 @@ export function explainTriaged(triaged: Triaged, nowMs?: number): Explanation {
   const isBlind = cause !== "" && status.notEnforcing !== undefined;
   const notes = listIncidentNotes(status, nowMs).filter(({ label }) => label === "cause");
   return {
-    reasons: [isBlind ? `not syncing: ${cause}` : cause || state, ...notes.map(noteText)],
+    reasons: [
+      isBlind ? `not syncing: ${cause}` : cause || state,
+      explainUndone(status) ?? [],
+      ...notes.map(noteText),
+    ].flat(),
     next: findNext(triaged, nowMs),
   };
 }
 
-function findNext({ cause, need, stack: { status } }: Triaged, nowMs?: number): string | undefined {
+function findNext(
+  { cause, need, stack: { status } }: Triaged,
+  nowMs?: number,
+): NoteParts | undefined {
   if (need === "needs-person") return advise(status);
-  if (need === "automatic") return predict(status, nowMs);
-  if (cause !== undefined) return `see stack ${cause}, which is the cause`;
+  if (need === "automatic") return [predict(status, nowMs)];
+  if (cause !== undefined) return [`see stack ${cause}, which is the cause`];
   const isHidden = status.faults?.some(({ object }) => object === OTHER_TEAM);
-  return isHidden ? `the cause is in ${OTHER_TEAM}. Ask that team if this lasts` : undefined;
+  return isHidden ? [`the cause is in ${OTHER_TEAM}. Ask that team if this lasts`] : undefined;
 }
 
-function advise(status: StackStatus): string {
+function advise(status: StackStatus): NoteParts {
   const { name, revertPullRequest, rollback } = status;
-  const notes = listIncidentNotes(status);
-  const step = notes.findLast(({ label }) => label === "next");
-  if (step !== undefined) return noteText(step);
-  if (rollback === undefined) return `put that right. For the details, run lockstep status ${name}`;
-  const revert = revertPullRequest && `, or merge the revert: ${revertPullRequest.url}`;
-  return `push a fix that changes ${nameAwaitedFix(status)}${revert ?? ""}`;
+  const step = listIncidentNotes(status).findLast(({ label }) => label === "next");
+  if (step !== undefined) return step.parts;
+  const revert = revertPullRequest ? `, or merge the revert: ${revertPullRequest.url}` : "";
+  return rollback === undefined
+    ? ["put that right. For the details, run ", { code: `lockstep status ${name}` }]
+    : [`push a fix that changes ${nameAwaitedFix(status)}${revert}`];
 }
 
 function predict(status: StackStatus, nowMs?: number): string {
@@ -66,7 +74,9 @@ function predict(status: StackStatus, nowMs?: number): string {
     ["the hot-fix ends", hotfixes.map(({ until }) => until).toSorted()[0]],
   ] as const;
   const [what, at] = deadlines.find(([, time]) => time) ?? [];
-  return at ? `nothing to do: ${what} at ${timeText(at)}` : "nothing to do but wait";
+  return at
+    ? `nothing to do: ${what} at ${timeText(at)}${nowMs === undefined ? "" : `, in ${durationText(Date.parse(at) - nowMs)}`}`
+    : "nothing to do but wait";
 }
 
 /** `affects 2 other stacks: cart, web`. */

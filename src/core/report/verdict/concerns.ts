@@ -1,9 +1,8 @@
-import type { Mode } from "../../model/base/mode.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { isSelfBlocker } from "../../rollout/verdict.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { isAllHeld, withoutReady } from "../documents/status-predicates.ts";
-import { assess } from "./assessment.ts";
+import type { StackVerdict } from "./assessment.ts";
 import { EFFECTS, type Reason } from "./effects.ts";
 import { isStalled } from "./stuck-objects.ts";
 
@@ -20,7 +19,7 @@ export interface Concern {
 }
 
 const PERSON = { need: "needs-person" } as const;
-const AUTOMATIC = { need: "automatic" } as const;
+export const AUTOMATIC = { need: "automatic" } as const;
 
 /** Any other reason may only follow from the first one, as a held prune does from a rollout. */
 const INDEPENDENT_REASONS: ReadonlySet<Reason> = new Set([
@@ -32,8 +31,10 @@ const INDEPENDENT_REASONS: ReadonlySet<Reason> = new Set([
 ]);
 
 /** Empty if the stack is in sync. */
-export function listConcerns(status: StackStatus, mode: Mode | undefined): readonly Concern[] {
-  const { group, reasons } = assess(status, mode);
+export function listConcerns(
+  status: StackStatus,
+  { group, reasons }: StackVerdict,
+): readonly Concern[] {
   const { inheritedFrom, until = "" } = status.suspended ?? {};
   if (group === "paused") return [follow(inheritedFrom, until ? "automatic" : "left-alone")];
   if (group === "observed") return [{ need: "left-alone" }];
@@ -63,8 +64,11 @@ const CONCERNS: Readonly<Partial<Record<Reason, Finder>>> = {
   HeldByDependencyWindow: (status) => listGates(status, "automatic"),
   ChildrenFailing: listChildren,
   ChildrenOnHold: listChildren,
-  RolledBack: ({ rollback, window }) => [
-    follow(rollback?.inheritedFrom, window ? "automatic" : "needs-person"),
+  RolledBack: ({ rollback, undone, window }) => [
+    follow(
+      rollback?.inheritedFrom ?? undone?.follows?.stack,
+      window ? "automatic" : "needs-person",
+    ),
   ],
   HeldByWindow: ({ window }) => [
     follow(window?.inheritedFrom, window?.opensAt ? "automatic" : "needs-person"),

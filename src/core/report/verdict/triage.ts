@@ -1,12 +1,12 @@
 import { groupBy } from "../../model/base/group-by.ts";
-import { memoize, once } from "../../model/base/memoize.ts";
+import { once } from "../../model/base/memoize.ts";
 import type { Mode } from "../../model/base/mode.ts";
 import { compareUtf16 } from "../../model/base/text.ts";
 import { OTHER_TEAM } from "../documents/other-team.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { assess } from "./assessment.ts";
-import { type Concern, listConcerns, NEEDS, type Need } from "./concerns.ts";
-import { STACK_GROUPS } from "./effects.ts";
+import { AUTOMATIC, type Concern, listConcerns, NEEDS, type Need } from "./concerns.ts";
+import { STACK_GROUPS, type StackGroup } from "./effects.ts";
 
 /** A status, and what else is known of the stack. */
 export interface ListedStack {
@@ -23,14 +23,20 @@ export interface Triaged<Stack extends ListedStack = ListedStack> {
   readonly cause?: string | undefined;
 }
 
-const examine = memoize(({ lastPassAt, mode, status }: ListedStack) => {
-  const { group, tone } = assess(status, mode);
-  const isLoading = lastPassAt === "" && tone !== "bad";
-  const concerns: readonly Concern[] = isLoading
-    ? [{ need: "automatic" }]
-    : listConcerns(status, mode);
-  return { concerns, group, urgency: STACK_GROUPS.indexOf(group) };
-});
+interface Case<Stack> {
+  readonly stack: Stack;
+  readonly name: string;
+  readonly group: StackGroup;
+  readonly concerns: readonly Concern[];
+}
+
+function examine<Stack extends ListedStack>(stack: Stack): Case<Stack> {
+  const { lastPassAt, mode, status } = stack;
+  const verdict = assess(status, mode);
+  const isLoading = lastPassAt === "" && verdict.tone !== "bad";
+  const concerns = isLoading ? [AUTOMATIC] : listConcerns(status, verdict);
+  return { stack, name: status.name, group: verdict.group, concerns };
+}
 
 /**
  * Says for each stack who must act, and which other stack is the cause. The most urgent come first, and
@@ -41,70 +47,73 @@ export function triage<Stack extends ListedStack>(
   stacks: readonly Stack[],
 ): readonly Triaged<Stack>[] {
   // Top-level stacks come first, because their errors affect their children.
-  const sorted = stacks.toSorted(
-    (a, b) =>
-      examine(a).urgency - examine(b).urgency ||
-      Number("parent" in a.status) - Number("parent" in b.status) ||
-      compareUtf16(a.status.name, b.status.name),
+  const cases = stacks
+    .map(examine)
+    .toSorted(
+      (a, b) =>
+        STACK_GROUPS.indexOf(a.group) - STACK_GROUPS.indexOf(b.group) ||
+        Number("parent" in a.stack.status) - Number("parent" in b.stack.status) ||
+        compareUtf16(a.name, b.name),
+    );
+  const rootOf = traceCauses(cases);
+  // A parent passes a chain on, but it stands for all its children, and so below no one cause.
+  const victims = groupBy(
+    cases.filter((each) => each.group !== "waiting" && rootOf(each).at !== each),
+    (each) => rootOf(each).at,
   );
-  const found = traceCauses(sorted);
-  const victims = groupBy(found, ({ cause }) => cause);
-  function countVictims({ stack }: Triaged): number {
-    return victims.get(stack.status.name)?.length ?? 0;
-  }
-  return found
+  return cases
+    .toSorted((a, b) => (victims.get(b)?.length ?? 0) - (victims.get(a)?.length ?? 0))
     .map((each): Triaged<Stack> => {
-      // A child that follows the suspension is left alone on purpose too.
-      const holdsOthersUp = victims
-        .get(each.stack.status.name)
-        ?.some(({ stack }) => examine(stack).group !== "paused");
-      return each.need === "left-alone" && holdsOthersUp ? { ...each, need: "needs-person" } : each;
+      const { group, stack } = each;
+      const { at, need } = rootOf(each);
+      const cause = group === "waiting" ? undefined : at.name;
+      if (at !== each) return { stack, need: "affected", cause };
+      // A child that follows a suspension is left alone on purpose too.
+      const holdsOthersUp = victims.get(each)?.some((victim) => victim.group !== "paused");
+      return { stack, need: need === "left-alone" && holdsOthersUp ? "needs-person" : need };
     })
-    .toSorted((a, b) => byNeed(a, b) || countVictims(b) - countVictims(a));
+    .toSorted(byNeed);
 }
 
 function byNeed(a: Pick<Triaged, "need">, b: Pick<Triaged, "need">): number {
   return NEEDS.indexOf(a.need) - NEEDS.indexOf(b.need);
 }
 
-function traceCauses<Stack extends ListedStack>(stacks: readonly Stack[]): Triaged<Stack>[] {
-  const troubled = once(() => indexTroubled(stacks));
-  /** `undefined` while a stack is being traced, which ends a cycle. */
-  const roots = new Map<Stack, Triaged<Stack> | undefined>();
-  function rootOf(stack: Stack): Triaged<Stack> | undefined {
-    if (roots.has(stack)) return roots.get(stack);
-    roots.set(stack, undefined);
-    const candidates = examine(stack).concerns.map(({ need, on }): Triaged<Stack> => {
-      const other = on === undefined ? undefined : troubled().get(on);
-      return (other && rootOf(other)) ?? { stack, need: on === OTHER_TEAM ? "affected" : need };
-    });
-    // What a person must do here is never folded away. Anything else ends only once the cause has.
-    const own = candidates.find((each) => each.stack === stack && each.need === "needs-person");
-    const ranked = candidates.toSorted(byNeed);
-    const root = own ?? ranked.find((each) => each.stack !== stack) ?? ranked[0];
-    roots.set(stack, root);
-    return root;
-  }
-  return stacks.map((stack) => {
-    const root = rootOf(stack) ?? { stack, need: "in-sync" };
-    if (root.stack === stack) return root;
-    // A parent passes a chain on, but it stands for all its children, and so below no one cause.
-    const isParent = examine(stack).group === "waiting";
-    return { stack, need: "affected", cause: isParent ? undefined : root.stack.status.name };
-  });
+/** Where a stack's trouble begins, and what it needs there. */
+interface Root<Stack> {
+  readonly at: Case<Stack>;
+  readonly need: Need;
 }
 
-/** The stacks that are not in sync, by each id that another stack may wait for. */
-function indexTroubled<Stack extends ListedStack>(stacks: readonly Stack[]): Map<string, Stack> {
-  return new Map(
-    stacks
-      .filter((stack) => examine(stack).concerns.length > 0)
-      .flatMap((stack) =>
-        [{ id: `Stack/${stack.status.name}` }, ...stack.status.objects].map(
-          ({ id }) => [id, stack] as const,
+function traceCauses<Stack extends ListedStack>(
+  cases: readonly Case<Stack>[],
+): (start: Case<Stack>) => Root<Stack> {
+  const troubled = cases.filter(({ concerns }) => concerns.length > 0);
+  const byId = once(
+    () =>
+      new Map(
+        troubled.flatMap((each) =>
+          [{ id: `Stack/${each.name}` }, ...each.stack.status.objects].map(({ id }) => [id, each]),
         ),
       ),
   );
+  /** `undefined` while a stack is being traced, which ends a cycle. */
+  const roots = new Map<Case<Stack>, Root<Stack> | undefined>();
+  function trace(at: Case<Stack>): Root<Stack> | undefined {
+    if (roots.has(at)) return roots.get(at);
+    roots.set(at, undefined);
+    const found = at.concerns
+      .map(({ need, on }): Root<Stack> => {
+        const other = on === undefined ? undefined : byId().get(on);
+        return (other && trace(other)) ?? { at, need: on === OTHER_TEAM ? "affected" : need };
+      })
+      .toSorted(byNeed);
+    // What a person must do here is never folded away. Anything else ends only once the cause has.
+    const own = found.find((each) => each.at === at && each.need === "needs-person");
+    roots.set(at, own ?? found.find((each) => each.at !== at) ?? found[0]);
+    return roots.get(at);
+  }
+  return (at) => trace(at) ?? { at, need: "in-sync" };
 }
 
 /** Puts each victim below its cause, if that is among the entries too. */

@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
 import { listIncidentNotes } from "../../../../src/core/report/messages/incidents.ts";
+import { explainTriaged } from "../../../../src/core/report/messages/triage.ts";
+import { triage } from "../../../../src/core/report/verdict/triage.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { release, runReleasingParent } from "../../../support/agent/releasing-parent.ts";
@@ -36,6 +38,20 @@ test("a dependent in another stack goes back first, past its later rollouts, and
   expect(agent.statusOf("front")?.rollback).toBeDefined();
   await agent.deploy(release({ db: "2.0.1" }), 40);
   expect([agent.tags(), agent.statusOf("prod")?.inSync]).toEqual(["2.0.1 1.0.0 2.0.0", true]);
+});
+
+test("after the rollbacks, the list has one cause, with what failed and why", async () => {
+  const agent = await releaseBadDatabase();
+  await agent.wait(130);
+  await agent.interrupt(5);
+  await agent.wait(10);
+  const [shop, _parent, front] = triage(
+    agent.manager.view.read().stacks.map(({ status }) => ({ status })),
+  );
+  expect(front).toMatchObject({ need: "affected", cause: "shop" });
+  expect(explainTriaged(shop).reasons).toContainEqual(
+    expect.stringMatching(/^version 2\.0\.0 from commit \w{7} "change" failed: .*pod db-0 .*exit/),
+  );
 });
 
 test("the dependent goes back again if the fix crashes too", async () => {

@@ -124,5 +124,5 @@ test.each<readonly [Fields, string]>([
   [{ window: { ...WINDOW, opensAt: AT } }, "the change is deployed at 2026-03-01 13:00 UTC"],
   [{ suspended: { ...SUSPENDED.suspended, until: AT } }, "it resumes at 2026-03-01 13:00 UTC"],
 ])("what goes on unaided says when (%#)", (web, expected) => {
-  expect(explainTriaged(run({ web })[0]).next).toContain(expected);
+  expect(explainTriaged(run({ web })[0]).next?.[0]).toContain(expected);
 });
