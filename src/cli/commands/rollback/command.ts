@@ -82,7 +82,7 @@ export async function prepareRollback(
   const { choice, storedStatus } = chosen.value;
   const states = await readDescendantStates(stack.setup.config, invocation);
   const statuses = storedStatus === undefined ? [] : [storedStatus, ...listStatuses(states)];
-  const document = describeChoice(stack.setup.config.name, choice);
+  const document = describeChoice(stack.setup.config.name, choice, stack.state.rollouts);
   const described = {
     ...document,
     ...findUnappliedCommit(document, statuses),

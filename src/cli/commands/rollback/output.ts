@@ -4,7 +4,11 @@ import {
   reverseVersions,
 } from "../../../core/plan/inventory/rollback-target.ts";
 import { warnOfDowngrade } from "../../../core/plan/policy/downgrade.ts";
-import { changeOf, nameRollout } from "../../../core/report/documents/named-commit.ts";
+import {
+  changeOf,
+  nameRollout,
+  recordedCommit,
+} from "../../../core/report/documents/named-commit.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
@@ -32,12 +36,17 @@ const OBSTACLES_SHOWN_MAX = 10;
 export function describeChoice(
   name: string,
   choice: Exclude<RollbackChoice, { kind: "refused" }>,
+  records: readonly RolloutRecord[] = [],
 ): RollbackDocument {
   const { toInputs: _, fromInputs: __, seen: ___, span: ____, ...rollback } = choice.rollback;
   const undone = choice.kind === "chosen" ? choice.undone : [];
+  const [toChange, fromChange] = [
+    recordedCommit(records, rollback.to),
+    recordedCommit(records, rollback.from),
+  ];
   return {
     name,
-    rollback,
+    rollback: choice.kind === "chosen" ? rollback : { ...rollback, toChange, fromChange },
     outcome: "planned",
     ...(choice.kind === "chosen" && { target: choice.target }),
     undone,
@@ -82,7 +91,7 @@ export function renderPreview(document: RollbackDocument, view: View): string {
   const { name, plan, rollback, target, undone } = document;
   const head = [{ text: name, tone: "strong" }, ": "] as const;
   if (target === undefined) {
-    const text = `a rollback to ${shortCommit(rollback.to)} was already requested ${ageText(rollback.since, view.nowMs)} ago; to go further back, use --to`;
+    const text = `a rollback to ${nameTarget(document)} was already requested ${ageText(rollback.since, view.nowMs)} ago; to go further back, use --to`;
     return paintLines(
       [[...head, text], ...warnOfActiveHooks(document), ...listObstacles(document)],
       view.palette,
@@ -228,18 +237,19 @@ function adviseOnDependents(stacks: readonly StackStatus[]): readonly Line[] {
     : [[`  ${dependent.to} depends on the newer version; roll back its stack too`]];
 }
 
-/** A range, because commits that were fetched together roll out under the newest, which may be for another stack. */
-function describeCause({ rollback, target, undone: [newest] }: RollbackDocument): string {
+/** A range, because one rollout may bring several commits. Its ends are those that the history shows. */
+function describeCause({ rollback, target, undone }: RollbackDocument): string {
+  const [newest] = undone;
   if (newest?.childrenOnly === true) return `the children's changes up to ${nameRollout(newest)}`;
-  const { from } = rollback;
-  const to = target?.commit ?? rollback.to;
+  const to = target ? changeOf(target).commit : (rollback.toChange ?? rollback.to);
+  const from = rollback.fromChange ?? recordedCommit(undone, rollback.from);
   return from === to
     ? "the chart, base or other input that changed"
     : `the stack's changes in ${shortCommit(to)}..${shortCommit(from)}`;
 }
 
 function nameTarget({ rollback, target }: RollbackDocument): string {
-  return target ? nameRollout(target) : shortCommit(rollback.to);
+  return target ? nameRollout(target) : shortCommit(rollback.toChange ?? rollback.to);
 }
 
 /** For a rollback that has done all that it can, but is not complete. */

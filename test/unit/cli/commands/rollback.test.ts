@@ -9,7 +9,7 @@ import { rollbackDocumentSchema } from "../../../../src/core/report/documents/ro
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
-import { removeRevisions, stateText } from "../../../support/agent/pins.ts";
+import { removeRevisions, setStateText, stateText } from "../../../support/agent/pins.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { rollOut, workload } from "../../../support/agent/workload-parent.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
@@ -44,6 +44,26 @@ test("a dry run shows the plan and writes nothing", async () => {
   const { code, stdout } = await run("rollback shop --dry-run");
   expect(stdout).toMatch(/what the rollback to \w+ would do[^]*1\. change ConfigMap\/shop\/a/);
   expect([code, writes()]).toEqual([0, []]);
+});
+
+test("a rollback names the commits that the history shows, not the branch's", async () => {
+  const { fake, run } = await openAfterTwoCommits();
+  const [newest, good] = parseRollouts((await fake.reconciler.state.read()).content.rollouts);
+  const records = [
+    { ...newest, change: { commit: "bad", subject: "", author: "" } },
+    { ...good, change: { commit: "good", subject: "", author: "" } },
+  ];
+  setStateText(
+    fake.cluster,
+    "shop",
+    "rollouts",
+    records.map((each) => JSON.stringify(each)).join("\n"),
+  );
+  const document = JSON.parse((await run("rollback shop -o json")).stdout);
+  expect(
+    renderOutcome({ ...document, outcome: "rolled-back" }, { nowMs: 0, palette: PLAIN }),
+  ).toContain("changes in good..bad");
+  expect((await run("rollback shop --dry-run")).stdout).toContain("to good was already requested");
 });
 
 test("a dry run exits with 1 if a change would be refused", async () => {
