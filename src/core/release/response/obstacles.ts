@@ -1,3 +1,4 @@
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { lengthOf } from "../../model/base/period.ts";
 import { durationText, settingDurationText, shortCommit } from "../../model/base/text.ts";
 import {
@@ -56,7 +57,8 @@ export function findHistoryObstacle(facts: RollbackFacts): string | undefined {
     isRemediated !== true &&
       failed.number - target.number > undone.length &&
       "too many rollouts have failed to tell whether a hook has started",
-    migration && `${migration} has started, and its work may not be reversible`,
+    migration &&
+      `${migration} has started, and its work may not be reversible (if it changes no data, annotate it with ${CONTROL_KEYS.harmless})`,
     explainNamespaceOrPathChange({ target, undone }),
   ];
   return rows.find((each) => typeof each === "string");

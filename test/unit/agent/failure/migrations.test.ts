@@ -69,7 +69,7 @@ test("a hook with a new image stops it and is named, also after a commit that re
   for (const tag of ["1.1.0", "1.0.0"]) {
     await agent.deploy(release("bad", certificates(tag)));
     expect(agent.statusOf("web")?.onFailure?.noRollback).toBe(
-      "Job.batch/web/certificates has started, and its work may not be reversible",
+      "Job.batch/web/certificates has started, and its work may not be reversible (if it changes no data, annotate it with lockstep.dev/harmless)",
     );
   }
 });
