@@ -15,6 +15,7 @@ import { runHotfix } from "./commands/hotfix.ts";
 import { showPlan } from "./commands/plan.ts";
 import { releaseObjects } from "./commands/release/command.ts";
 import { runRestart, runRetry } from "./commands/restart.ts";
+import { resumeNeedless } from "./commands/resume-needless.ts";
 import { runUntilStopped } from "./commands/run.ts";
 import { showStatus } from "./commands/status.ts";
 import { suspendOrResumeStack } from "./commands/suspend.ts";
@@ -144,7 +145,8 @@ const HANDLERS: {
   plan: showPlan,
   release: releaseObjects,
   restart: runRestart,
-  resume: suspendOrResume,
+  resume: async (invocation) =>
+    invocation.command.endsNeedless ? resumeNeedless(invocation) : suspendOrResume(invocation),
   retry: runRetry,
   rollback: async (each) => (await import("./commands/rollback/command.ts")).rollBackStack(each),
   status: showStatus,

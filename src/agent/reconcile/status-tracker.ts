@@ -10,12 +10,13 @@ import { lastWriteTimeOf } from "../../core/plan/inventory/agent-liveness.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { describeChecks } from "../../core/release/judgement/checks.ts";
 import { isOutdatedHold } from "../../core/release/promotion/obstacles.ts";
-import { describeStalls } from "../../core/release/response/advice.ts";
+import { describeStalls, isNeedlessRollback } from "../../core/release/response/advice.ts";
 import { parseActions } from "../../core/report/documents/actions.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { describeFights } from "../../core/report/entries/drift.ts";
 import { CONFIG_REJECTED, explainListForbidden } from "../../core/report/messages/errors.ts";
 import { markServiceAccountDenial } from "../../core/report/messages/permissions.ts";
+import { warnOfUndoneRollout } from "../../core/report/messages/rollouts.ts";
 import { withApproval } from "../../core/report/status/approval.ts";
 import { withChildren, withRemoval } from "../../core/report/status/children.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
@@ -41,7 +42,10 @@ interface Deps {
   readonly setup: StackSetup;
   readonly registry: { readonly isConfigRejected: boolean };
   readonly source: SourceTracker;
-  readonly state: Pick<InheritingStateStore, "current" | "suspension" | "awaitsSync">;
+  readonly state: Pick<
+    InheritingStateStore,
+    "current" | "suspension" | "awaitsSync" | "needsApproval"
+  >;
   readonly cleared: { readonly status: StackStatus["cleared"] };
   readonly healthChecks: Pick<HealthChecks, "unmet">;
   readonly errors: Pick<StackErrors, "list" | "listWarnings">;
@@ -337,9 +341,12 @@ export class StatusTracker {
   #withOtherSyncConditions(summarized: StackStatus, snapshot: Snapshot): StackStatus {
     const { healthChecks, hotfixes, rollouts, setup, source } = this.#deps;
     const checks = snapshot.isRollback === true ? [] : describeChecks(rollouts.records[0]);
+    const hasChildren = declaresChildren(setup.config);
+    const isNeedless = snapshot.isRollback && isNeedlessRollback(rollouts.records, hasChildren);
     const status = withHotfixes(
       {
-        ...describeStalls(summarized, rollouts.records, declaresChildren(setup.config)),
+        ...describeStalls(summarized, rollouts.records, hasChildren),
+        ...(isNeedless && { needlessRollback: true }),
         ...(checks.length > 0 && { checks }),
         ...withApproval(
           summarized,
@@ -351,7 +358,20 @@ export class StatusTracker {
       },
       hotfixes.status,
     );
-    return rollouts.withManualRepairs(status, this.#own, snapshot);
+    return rollouts.withManualRepairs(
+      this.#withUndoneWarning(status, snapshot),
+      this.#own,
+      snapshot,
+    );
+  }
+
+  #withUndoneWarning(status: StackStatus, { isRollback }: Snapshot): StackStatus {
+    const { rollouts, state } = this.#deps;
+    const isDue = state.needsApproval && isRollback !== true && !status.inSync;
+    const what = isDue ? warnOfUndoneRollout(rollouts.records) : "";
+    return what === ""
+      ? status
+      : { ...status, lints: [{ where: "approval", what }, ...status.lints] };
   }
 
   /**

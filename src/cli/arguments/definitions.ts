@@ -312,7 +312,11 @@ export const COMMANDS = {
   resume: {
     ...ON_REQUIRED_STACK,
     description: "resume a suspended stack, or end its rollback",
-    options: [["--all", "resume every configured stack, but end no rollback"]],
+    options: [
+      ["--all", "resume every configured stack, but end no rollback"],
+      ["--needless", "only end the rollbacks after which the earlier version failed too"],
+    ],
+    read: (line) => ({ endsNeedless: line.has("needless") }),
   },
   rollback: {
     ...ON_REQUIRED_STACK,

@@ -384,7 +384,9 @@ async function readPlans(
   }
   const pending = descendants.flatMap((each) => (each?.inSync === false ? each : []));
   const withDiffs = await withDeadline(ports.clock, limit, async () => addDiffs(pending, run));
-  return { plans: [withStoredRollback(plan, stack), ...(withDiffs ?? pending)] };
+  // The page begins with that warning instead.
+  const lints = plan.lints.filter(({ where }) => run.request.command ?? where !== "approval");
+  return { plans: [withStoredRollback({ ...plan, lints }, stack), ...(withDiffs ?? pending)] };
 }
 
 function isStarting({ problems, refusals, tip }: StackStatus): boolean {
@@ -440,8 +442,9 @@ async function withPlan(
   const content = isAutomatic ? contents[0] : [heading, contents[0], changesOf(plan), changes];
   const isApproval = run.request.verb === "sync" && !isAutomatic;
   const { rollouts } = stack.state;
+  const undone = warnOfUndoneRollout(rollouts);
   const commits = isApproval
-    ? warnOfUndoneRollout(rollouts) + listApprovedCommits(plans, rollouts[0])
+    ? (undone && `warning: ${undone}\n`) + listApprovedCommits(plans, rollouts[0])
     : "";
   return ifPlanIsSeen(run, { text: commits + text, content }, async () => act(plan, contents));
 }

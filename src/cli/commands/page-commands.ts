@@ -19,6 +19,7 @@ import { HOTFIX_MS_MAX } from "../../core/plan/policy/hotfix-request.ts";
 import { describeActor, findConfirmation } from "../../core/report/documents/actions.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { describeApproval } from "../../core/report/messages/approval.ts";
+import { warnOfUndoneRollout } from "../../core/report/messages/rollouts.ts";
 import type { ActionRequest, ActionResult, CommandRequest } from "../../ports/stack-actions.ts";
 import { invalid, unreviewedTipProblem } from "../arguments/problems.ts";
 import { isEndTime } from "../arguments/validation.ts";
@@ -170,7 +171,8 @@ const ACTIONS: Record<keyof CommandResults, (action: CommandAction) => Promise<A
       ? await requestSync(stack, tip, { prune: request.prune })
       : undefined;
     replica.requestFetch(stack.setup.config, tip);
-    return { ...answer(null), ...(changes && describeApproval(changes, approved)) };
+    const message = approved ? warnOfUndoneRollout(stack.state.rollouts) : "";
+    return { ...answer(null), message, ...(changes && describeApproval(changes, approved)) };
   },
 
   async confirm({ stack, options: { confirmedPrune, confirmedReset }, checkReach }) {

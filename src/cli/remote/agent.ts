@@ -108,13 +108,14 @@ export class RemoteAgent {
     return result as unknown as ActionResult;
   }
 
-  /** Acts as the command of the same name does. A refusal is a problem. */
+  /** Acts as the command of the same name does. A refusal is a problem, and a message beside an answer is a warning. */
   async run<Verb extends keyof CommandResults>(
     stack: string,
     verb: Verb,
     body: Readonly<Record<string, unknown>> & { readonly command: CommandRequest },
   ): Promise<Parsed<CommandResults[Verb]>> {
     const { document, message } = await this.act(stack, verb, body);
+    if (document !== undefined && message !== "") this.#context.log.warn(message, { stack });
     return document === undefined
       ? { ok: false, problems: [{ where: "", what: message, expected: "" }] }
       : this.#documentOf(document);

@@ -5,6 +5,7 @@ import type { CommandOf } from "../arguments/command.ts";
 import type { SERVER_COMMANDS } from "../arguments/server-options.ts";
 import { showHotfix } from "../commands/hotfix.ts";
 import { showOutcome } from "../commands/restart.ts";
+import { endNeedlessRollbacks } from "../commands/resume-needless.ts";
 import { printStatuses } from "../commands/status.ts";
 import { renderSuspension } from "../commands/suspend.ts";
 import { printAllSuspensions, type StackSuspension } from "../commands/suspend-all.ts";
@@ -34,7 +35,7 @@ const REMOTE_HANDLERS: { [Name in RemoteName]: (run: RemoteRun<Name>) => Promise
   sync,
   rollback: rollBack,
   suspend: suspendOrResume,
-  resume: suspendOrResume,
+  resume: async (run) => (run.command.endsNeedless ? resumeNeedless(run) : suspendOrResume(run)),
   hotfix,
   restart,
   retry,
@@ -127,6 +128,17 @@ async function suspendOrResume(run: RemoteRun<"suspend" | "resume">): Promise<nu
     if (named?.ok === false) return showValidationErrors(command, named.problems, context);
   }
   return printAllSuspensions({ own, children, failures }, run);
+}
+
+async function resumeNeedless(run: RemoteRun<"resume">): Promise<number> {
+  const { agent, command, context } = run;
+  const found = await agent.query("status", { stack: command.stack, namespace: command.namespace });
+  if (!found.ok) return showValidationErrors(command, found.problems, context);
+  return endNeedlessRollbacks(run, found.value.stacks, async (name) => {
+    const answer = await agent.run(name, "resume", { command: {} });
+    if (answer.ok && "stack" in answer.value) return answer.value;
+    throw new ServerError("bad-answer", `${agent.url} did not resume the stack ${name}`);
+  });
 }
 
 async function hotfix(run: RemoteRun<"hotfix">): Promise<number> {

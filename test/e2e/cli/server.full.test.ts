@@ -146,6 +146,7 @@ describeReal("commands with --server, under the generated roles", () => {
     await expectSame("rollback alpha --reason slow", 0);
     await expectSame(`wait alpha --commit ${second}`, 1);
     await expectSame("status alpha -o json", 1);
+    await expectSame("resume alpha --needless -o json", 0);
     await expectSame("suspend alpha --reason audit --until 2h -o json", 0);
     await expectSame("resume alpha", 0);
     await expectSame("resume alpha -o json", 0);

@@ -23,6 +23,7 @@ import { ClusterError, tolerate } from "../../../core/model/base/errors.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { durationText } from "../../../core/model/base/text.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { warnOfUndoneRollout } from "../../../core/report/messages/rollouts.ts";
 import { withVerdict } from "../../../core/report/verdict/assessment.ts";
 import type { CommandOf } from "../../arguments/command.ts";
 import { oneStackRequiredProblem, unreviewedTipProblem } from "../../arguments/problems.ts";
@@ -188,7 +189,9 @@ async function recordRequests(
     // `refusals` is the status field for API and Git errors.
     return withVerdict({ ...stack.status, refusals: stack.errors.list() }, false);
   }
-  if (selectedStack === name) await requestSync(stack, reviewedTip, { prune });
+  const approved = selectedStack === name && (await requestSync(stack, reviewedTip, { prune }));
+  const warning = approved && warnOfUndoneRollout(stack.state.rollouts);
+  if (warning) stack.setup.ports.log.warn(warning, { stack: name });
   return undefined;
 }
 

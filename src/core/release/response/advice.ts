@@ -1,7 +1,8 @@
 import { hasRollbackTarget } from "../../plan/inventory/rollout-history.ts";
-import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import { isUndoneCleared, type RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { StackStatus } from "../../report/documents/status-document.ts";
 import { withoutReady } from "../../report/documents/status-predicates.ts";
+import { isRolloutOf } from "../../report/history/transitions.ts";
 import { describeFault, listShownFaults } from "../judgement/faults.ts";
 import { findHistoryObstacle } from "./obstacles.ts";
 
@@ -24,4 +25,17 @@ export function describeStalls(
   const rollbackObstacle =
     isGood || newest.trigger === "rollback" ? undefined : findHistoryObstacle(facts);
   return { ...shown, ...(rollbackObstacle && { rollbackObstacle }) };
+}
+
+/** Whether an automatic rollback has taken back no failed release. That of a parent may have, in any child. */
+export function isNeedlessRollback(
+  records: readonly RolloutRecord[],
+  hasChildren: boolean,
+): boolean {
+  const [newest, ...earlier] = records;
+  const isAutomatic = newest?.trigger === "rollback" && newest.requestedBy === "onFailure";
+  if (hasChildren || !isAutomatic) return false;
+  const targetIndex = earlier.findIndex((each) => isRolloutOf(each, newest));
+  const undone = earlier.slice(0, Math.max(targetIndex, 0));
+  return isUndoneCleared(undone) && undone.every(({ outcome }) => outcome !== "failed");
 }

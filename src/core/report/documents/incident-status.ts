@@ -102,6 +102,8 @@ export const incidentFields = {
     })
     .exactOptional(),
   rollback: rollbackSchema.exactOptional(),
+  /** With an automatic `rollback`: the earlier version failed too, and nothing that it undid counts as failed. */
+  needlessRollback: z.literal(true).exactOptional(),
   /** Set during a stall if the history has no good commit that a rollback could return to. */
   noGoodCommit: z.literal(true).exactOptional(),
   /** Set during a stall if going back to the last good commit may not be safe: why. */

@@ -171,6 +171,9 @@ export function noteText({ parts, pullRequest }: IncidentNote): string {
     : `${text}pull request ${pullRequest.number}: ${pullRequest.url}`;
 }
 
+const NEEDLESS_ADVICE =
+  ". The earlier version failed too; lockstep resume --all --needless ends all such rollbacks";
+
 export function noteRollback(
   rollback: RollbackStatus,
   stack: StackStatus,
@@ -195,6 +198,7 @@ export function noteRollback(
       origin,
       reason === "" ? "" : ` (${reason})`,
       hasChangeHeldByWindow ? ". It ends when a held change of the stack is deployed" : end,
+      stack.needlessRollback ? NEEDLESS_ADVICE : "",
       inheritedFrom === OTHER_TEAM
         ? ""
         : {
@@ -373,7 +377,7 @@ function adviseOnOtherCause(object: string | undefined, repair: string | undefin
 const BLAME_TEXTS: Readonly<Record<FaultStatus["blame"], string>> = {
   commit: "fails because of a commit",
   other: "fails, and the evidence points to another cause",
-  unknown: "fails, and a commit may or may not be the cause",
+  unknown: "fails, and the cause is not known",
 };
 
 /** `Deployment/shop/api fails, and the evidence points to another cause: its dependency … went down first`. */

@@ -16,12 +16,12 @@ export function authorOf(record: RolloutRecord): string {
   return trigger === "rollback" ? requestedBy : changeOf(record).author;
 }
 
-/** A line for the plan of the first rollout after a rollback. Otherwise empty. */
+/** A warning for the approval of the first rollout after a rollback. Otherwise empty. */
 export function warnOfUndoneRollout(records: readonly RolloutRecord[]): string {
   const undone = records.find(({ trigger }) => trigger !== "rollback");
   if (undone === undefined || undone === records[0]) return "";
   const why = undone.cause === undefined ? "" : ` It failed: ${undone.cause}`;
-  return `warning: ${nameRollout(undone)} was rolled back. Unless a later commit fixes it, this deploys its fault again.${why}\n`;
+  return `${nameRollout(undone)} was rolled back. Unless a later commit fixes it, an approval deploys its fault again.${why}`;
 }
 
 /** How long a rollout took. Empty if it is in progress, or was only `found` already in sync. */

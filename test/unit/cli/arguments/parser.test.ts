@@ -35,7 +35,7 @@ describe("a valid command line", () => {
       commandLine: "suspend shop --until 2h --reason freeze",
       command: `suspend ${DEFAULTS} stack=shop reason=freeze until=2h`,
     },
-    { commandLine: "resume shop", command: `resume ${DEFAULTS} stack=shop` },
+    { commandLine: "resume shop", command: `resume ${DEFAULTS} stack=shop endsNeedless=false` },
     {
       commandLine: "release Deployment.apps/shop/web --dry-run",
       command: `release ${DEFAULTS} target=Deployment.apps/shop/web isDryRun=true timeoutMs=60000`,
@@ -55,10 +55,13 @@ describe("a valid command line", () => {
     },
     { commandLine: "demo", command: `demo ${DEFAULTS} isFast=false` },
     { commandLine: "demo --fast", command: `demo ${DEFAULTS} isFast=true` },
-    { commandLine: "sync", command: `sync ${DEFAULTS} isOnePass=false timeoutMs=${HOUR_MS}` },
+    {
+      commandLine: "sync",
+      command: `sync ${DEFAULTS} isOnePass=false prune=false timeoutMs=${HOUR_MS}`,
+    },
     {
       commandLine: "sync --one-pass --timeout 1m30s",
-      command: `sync ${DEFAULTS} isOnePass=true timeoutMs=90000`,
+      command: `sync ${DEFAULTS} isOnePass=true prune=false timeoutMs=90000`,
     },
     { commandLine: "graph", command: `graph ${DEFAULTS} format=text` },
     { commandLine: "graph --output mermaid", command: `graph ${DEFAULTS} format=mermaid` },
@@ -352,6 +355,7 @@ Options:
   --one-pass                run one reconciliation pass and do not wait
   --timeout <duration>      maximum time to wait (default: "1h")
   --commit <commit>         approve the named stack only if it is still as in this commit
+  --prune                   let the named manual Application delete what has left Git
   --confirm-prune <commit>  confirm the deletions of this commit that the prune limit blocks
   --confirm-reset <commit>  apply this commit even if the cluster records a newer one
   -h, --help                print this help
