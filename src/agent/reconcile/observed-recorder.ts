@@ -96,6 +96,11 @@ export class ObservedRecorder {
     this.#deployed.clear();
   }
 
+  hasWork({ snapshot }: PlannedPass): boolean {
+    const stored = this.#deps.state.current?.content.observedRollouts;
+    return snapshot.rules.mode === "observe" || stored !== undefined;
+  }
+
   /** @throws {ClusterError} */
   async update(planned: PlannedPass, status: StackStatus): Promise<void> {
     const { queue, setup, state } = this.#deps;

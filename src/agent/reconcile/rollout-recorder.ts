@@ -290,7 +290,8 @@ export class RolloutRecorder {
     await this.#childrenOnly.update(() => this.children);
     const isPaused = (state.suspension ?? status.otherAgent) !== undefined;
     const isJudged = !isPaused && state.current !== undefined && source.isCurrent(status.revision);
-    if (isJudged) await this.#observed.update(planned, status);
+    if (!this.#observed.hasWork(planned)) this.#observed.stop();
+    else if (isJudged) await this.#observed.update(planned, status);
     const observation = isJudged ? await this.#observer.observe(planned, status) : undefined;
     if (state.current === undefined) return;
     const { rollouts: base = "" } = state.current.content;
