@@ -19,7 +19,7 @@ import {
   listFailedHooks,
   withoutReady,
 } from "../documents/status-predicates.ts";
-import { findWaitingCommit, nameAwaitedFix } from "./awaited-fix.ts";
+import { explainUndone, findWaitingCommit, nameAwaitedFix } from "./awaited-fix.ts";
 import {
   adviseOnCause,
   adviseOnFix,
@@ -68,7 +68,9 @@ export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly 
   const { hotfixes = [], revertPullRequest, rollback, window } = stack;
   const nameOf = createObjectNamer(stack);
   const approval = findOpenApproval(stack);
+  const undone = explainUndone(stack);
   const notes: readonly (IncidentNote | undefined)[] = [
+    undone === undefined ? undefined : { label: "cause", parts: [undone] },
     rollback && noteRollback(rollback, stack, window !== undefined),
     ...warnOfSecrets(rollback).map((text) => ({ label: "rollback", parts: [text] }) as const),
     ...listLeftoverHooks(stack).map(noteActiveHook),
@@ -371,7 +373,10 @@ function adviseWithoutRollback(stack: StackStatus, fix: NoteParts): NoteParts | 
 /** @param object What the evidence points to. */
 function adviseOnOtherCause(object: string | undefined, repair: string | undefined): string {
   if (object !== undefined) return `look at ${object} first. A rollback is unlikely to help`;
-  return repair ?? "find and remove the cause. A rollback is unlikely to help";
+  return (
+    repair ??
+    "read the logs and Events of the failing pods, and remove the cause. A rollback is unlikely to help"
+  );
 }
 
 const BLAME_TEXTS: Readonly<Record<FaultStatus["blame"], string>> = {
@@ -465,7 +470,7 @@ export function onHoldCountsSuffix({ onHold }: Pick<ChildrenStatus, "onHold">): 
   ).join("");
 }
 
-function deadlineText(time: string, nowMs: number | undefined): string {
+export function deadlineText(time: string, nowMs: number | undefined): string {
   const leftMs = Date.parse(time) - (nowMs ?? Number.NaN);
   return leftMs > 0 ? `${timeText(time)}, in ${durationText(leftMs)}` : timeText(time);
 }

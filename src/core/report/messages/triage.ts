@@ -1,11 +1,10 @@
-import { countText, durationText, listText } from "../../model/base/text.ts";
-import { timeText } from "../../model/base/time.ts";
+import { countText, listText } from "../../model/base/text.ts";
 import { OTHER_TEAM } from "../documents/other-team.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { findRollbackTime, type Need } from "../verdict/concerns.ts";
 import type { Triaged } from "../verdict/triage.ts";
-import { explainUndone, nameAwaitedFix } from "./awaited-fix.ts";
-import { listIncidentNotes, noteText } from "./incidents.ts";
+import { nameAwaitedFix } from "./awaited-fix.ts";
+import { deadlineText, listIncidentNotes, noteText } from "./incidents.ts";
 import type { NoteParts } from "./next-steps.ts";
 import { describeStack } from "./overview.ts";
 
@@ -35,11 +34,7 @@ export function explainTriaged(triaged: Triaged, nowMs?: number): Explanation {
   const isBlind = cause !== "" && status.notEnforcing !== undefined;
   const notes = listIncidentNotes(status, nowMs).filter(({ label }) => label === "cause");
   return {
-    reasons: [
-      isBlind ? `not syncing: ${cause}` : cause || state,
-      explainUndone(status) ?? [],
-      ...notes.map(noteText),
-    ].flat(),
+    reasons: [isBlind ? `not syncing: ${cause}` : cause || state, ...notes.map(noteText)],
     next: findNext(triaged, nowMs),
   };
 }
@@ -59,6 +54,12 @@ function advise(status: StackStatus): NoteParts {
   const { name, revertPullRequest, rollback } = status;
   const step = listIncidentNotes(status).findLast(({ label }) => label === "next");
   if (step !== undefined) return step.parts;
+  if (status.needlessRollback) {
+    return [
+      "the earlier version failed too, so run ",
+      { code: "lockstep resume --all --needless" },
+    ];
+  }
   const revert = revertPullRequest ? `, or merge the revert: ${revertPullRequest.url}` : "";
   return rollback === undefined
     ? ["put that right. For the details, run ", { code: `lockstep status ${name}` }]
@@ -74,9 +75,7 @@ function predict(status: StackStatus, nowMs?: number): string {
     ["the hot-fix ends", hotfixes.map(({ until }) => until).toSorted()[0]],
   ] as const;
   const [what, at] = deadlines.find(([, time]) => time) ?? [];
-  return at
-    ? `nothing to do: ${what} at ${timeText(at)}${nowMs === undefined ? "" : `, in ${durationText(Date.parse(at) - nowMs)}`}`
-    : "nothing to do but wait";
+  return at ? `nothing to do yet: ${what} at ${deadlineText(at, nowMs)}` : "nothing to do but wait";
 }
 
 /** `affects 2 other stacks: cart, web`. */

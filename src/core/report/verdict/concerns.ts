@@ -58,10 +58,17 @@ const CONCERNS: Readonly<Partial<Record<Reason, Finder>>> = {
   NotEnforcing: ({ parent }, reasons) => (reasons.includes("HeldByParent") ? [wait(parent)] : []),
   HeldByParent: ({ parent }) => [wait(parent)],
   Stalled: listFailures,
+  ObjectRejected: (status) => (findRollbackTime(status) === undefined ? [] : [AUTOMATIC]),
   HealthCheckFailed: listFailures,
   RollingOut: (status) => (isAllHeld(status) ? listGates(status, "automatic") : []),
   Held: (status) => [...listGates(status, "needs-person"), ...(isAllHeld(status) ? [] : [PERSON])],
   HeldByDependencyWindow: (status) => listGates(status, "automatic"),
+  PruneHeld: ({ orphans }) =>
+    orphans
+      .filter(({ action }) => action === "hold")
+      .map(({ confirm, why }) =>
+        confirm === undefined ? { ...wait(why?.stack), ...PERSON } : PERSON,
+      ),
   ChildrenFailing: listChildren,
   ChildrenOnHold: listChildren,
   RolledBack: ({ rollback, undone, window }) => [

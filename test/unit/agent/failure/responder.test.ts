@@ -3,6 +3,7 @@ import { suspendStack } from "../../../../src/agent/operations/controls.ts";
 import { ForgeError } from "../../../../src/core/model/base/errors.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
+import { triage } from "../../../../src/core/report/verdict/triage.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFailingParent } from "../../../support/agent/failing-parent.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
@@ -166,6 +167,18 @@ test.each([
     });
   },
 );
+
+test.each([
+  [true, "automatic"],
+  [false, "needs-person"],
+])("the list promises a rollback only if one will come (rollback: %s)", async (rollback, need) => {
+  const onFailure = { rollback, pullRequest: true, after: "5m" };
+  const agent = await runFailingParent(FILES, { onFailure });
+  await agent.pushAndWait(FAILING_CHANGE);
+  const status = agent.statusOf("web");
+  assert(status?.onFailure?.actsAt);
+  expect(triage([{ status }])[0].need).toBe(need);
+});
 
 test("a suspended stack is not rolled back", async () => {
   const agent = await runFailingParent(FILES);

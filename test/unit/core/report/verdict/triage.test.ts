@@ -32,6 +32,11 @@ function waiting(name: string, to: string, reason = "Stalled"): Fields {
   return { objects: [objectStatus(idOf(name), { phase: "DelayingChanges", blockers })] };
 }
 
+function pruning(fields: { confirm?: string }): Fields {
+  const why = { code: "DependentStack", stack: "db" };
+  return { orphans: [{ id: idOf("old"), action: "hold", reason: "", why, ...fields }] };
+}
+
 function parentOf(name: string): Fields {
   const notInSync = [{ name, isProgressing: false }];
   const counts = { total: 1, inSync: 0, rolledOut: 0, progressing: 0 };
@@ -78,6 +83,8 @@ test.each<readonly [string, Fields, string]>([
     { ...stalled("web"), onFailure: { actsAt: AT, noRollback: "x" } },
     "needs-person",
   ],
+  ["prunes after it", pruning({}), "db"],
+  ["needs its prune confirmed", pruning({ confirm: "1a2b3c4" }), "needs-person"],
   ["is rolled back", { rollback: ROLLBACK }, "needs-person"],
   ["waits for a window", { window: WINDOW }, "automatic"],
   ["waits for a window that never opens", { window: { ...WINDOW, opensAt: "" } }, "needs-person"],
