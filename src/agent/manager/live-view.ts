@@ -182,9 +182,14 @@ function shownStatusOf({ setup, state, status }: Reconciler): Masked<StackStatus
 /** Returns a function that keeps the page of a stack the same object until the stack changes. */
 function openPageMemo(): (view: StackView, promotion: PageStack["promotion"]) => PageStack {
   const edgesOf = memoize((graph: Graph) => describeGraph(graph).edges);
+  const withCallsOnce = memoize(withCalls);
   return memoize((all: StackView, promotion: PageStack["promotion"]) => {
     const { graph, readStatus, stack: _, ...view } = all;
-    const [edges, status] = [graph === undefined ? [] : edgesOf(graph), readStatus()];
+    const status = readStatus();
+    const { faults = [] } = status;
+    const calls = faults.flatMap(({ calls: ids = [], id }) => ids.map((to) => `${id} ${to}`));
+    // The page keeps a layout for as long as the edges are the same array.
+    const edges = withCallsOnce(graph === undefined ? NO_EDGES : edgesOf(graph), calls.join());
     // A standby does not know that setting of a child.
     const isManual = view.isManual ?? status.suspended?.manual;
     return {
@@ -195,6 +200,19 @@ function openPageMemo(): (view: StackView, promotion: PageStack["promotion"]) =>
       ...(isManual && { isManual }),
     };
   });
+}
+
+const NO_EDGES: PageStack["edges"] = [];
+
+/** Adds the calls of failing workloads, which order nothing. @param calls `caller callee`, joined by commas. */
+function withCalls(edges: PageStack["edges"], calls: string): PageStack["edges"] {
+  if (calls === "") return edges;
+  const facts = { gate: "exists", origin: "a call", informational: true, unversioned: false };
+  const added = calls.split(",").flatMap((call) => {
+    const [from = "", to = ""] = call.split(" ");
+    return edges.some((each) => each.from === from && each.to === to) ? [] : { from, to, ...facts };
+  });
+  return [...edges, ...added];
 }
 
 export function initialStatus({ name, parent }: Pick<StackConfig, "name" | "parent">): StackStatus {

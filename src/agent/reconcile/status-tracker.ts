@@ -20,6 +20,7 @@ import { warnOfUndoneRollout } from "../../core/report/messages/rollouts.ts";
 import { withApproval } from "../../core/report/status/approval.ts";
 import { withChildren, withRemoval } from "../../core/report/status/children.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
+import { countPods } from "../../core/report/status/pod-count.ts";
 import { type PassSummary, StatusSummarizer } from "../../core/report/status/summary.ts";
 import { manualSuspension, withSuspension } from "../../core/report/status/suspension.ts";
 import { findUnenforcedFights } from "../../core/report/status/waits.ts";
@@ -284,7 +285,7 @@ export class StatusTracker {
     const refusals = status.refusals.map((each) =>
       markServiceAccountDenial(each, setup.config.serviceAccount),
     );
-    const { promotion, ...changeField } = isPreview ? {} : this.#describeOutputs();
+    const { promotion, ...changeField } = isPreview ? {} : this.#describeOutputs(status, snapshot);
     const rollout = this.#assessOwnRollout(status, orphanWarnings.length > 0);
     const isFullyObserved =
       staleWarnings.length + cacheErrors.length === 0 &&
@@ -316,14 +317,18 @@ export class StatusTracker {
   }
 
   /** The fields that only a running agent knows. */
-  #describeOutputs(): Pick<
+  #describeOutputs(
+    { objects }: StackStatus,
+    { rollouts }: Snapshot,
+  ): Pick<
     StackStatus,
-    "promotion" | "promotionLog" | "rolledBackCommits" | "lastOwnChange" | "cleared"
+    "promotion" | "promotionLog" | "rolledBackCommits" | "lastOwnChange" | "cleared" | "pods"
   > {
     const { own: lastOwnChange } = this.#deps.rollouts.lastChange;
     const { status: cleared } = this.#deps.cleared;
     return {
       ...(cleared && { cleared }),
+      ...countPods(objects, rollouts, this.#deps.setup.rules.versionPaths),
       ...this.#deps.readers.promoter?.statusFields,
       ...(lastOwnChange && { lastOwnChange }),
     };

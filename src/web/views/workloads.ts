@@ -1,19 +1,10 @@
-import { memoize } from "../../core/model/base/memoize.ts";
-import { parseObjectId } from "../../core/model/object/object-id.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
+import { isBatch } from "../../core/report/status/pod-count.ts";
 import { type ElementContent, joinWith } from "../html/node.ts";
 import { html } from "../html/tags.ts";
 
 const VERSIONS_MAX = 2;
-
-/** Their pods come and go, and a failed one stays, so they say nothing about what is serving. */
-const BATCH_KINDS: ReadonlySet<string | undefined> = new Set(["Job", "CronJob"]);
-
-function isBatch({ conditions, id, phase }: ObjectStatus): boolean {
-  const runsOnce = phase === "Done" || conditions.some(({ type }) => type === "Hook");
-  return runsOnce || BATCH_KINDS.has(parseObjectId(id)?.kind);
-}
 
 /**
  * The versions that a stack runs. Unless all workloads agree, each is named: `api 1.4.0 → 1.5.0`.
@@ -67,29 +58,9 @@ function shorten(version: string): string {
 }
 
 /** `2/3`, for the ready pods of a stack's workloads. Nothing if it has none, or they are unknown. */
-export function renderPodCount({ inspect, status }: PageStack): ElementContent {
-  if (inspect === undefined || status.notEnforcing !== undefined) return undefined;
-  const { ready, total } = countPodsOnce(inspect, status.objects);
-  if (total === 0) return undefined;
+export function renderPodCount({ status }: PageStack): ElementContent {
+  if (status.pods === undefined || status.notEnforcing !== undefined) return undefined;
+  const { ready, total } = status.pods;
   const attributes = { class: "pod-count", "data-tone": ready === total ? undefined : "held" };
   return html.span(attributes, `${ready}/${total}`);
-}
-
-/** A stack gets a new `inspect` with each update, so all visitors can share the result by it. */
-const countPodsOnce = memoize(countPods);
-
-function countPods(
-  inspect: NonNullable<PageStack["inspect"]>,
-  objects: readonly ObjectStatus[],
-): Record<"ready" | "total", number> {
-  // An operator's resource and its workload may both be in the stack.
-  const conditions = new Map(
-    objects
-      .filter((each) => !isBatch(each))
-      .flatMap(({ id }) => inspect(id)?.groups ?? [])
-      .flatMap(({ pods }) => pods)
-      .map(({ namespace, name, condition }) => [`${namespace}/${name}`, condition]),
-  );
-  const active = [...conditions.values()].filter((each) => each !== "completed");
-  return { ready: active.filter((each) => each === "ready").length, total: active.length };
 }

@@ -1,4 +1,4 @@
-import { findReachable } from "../../model/base/collections.ts";
+import { findReachable, sortedUnique } from "../../model/base/collections.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { createdAt, generationOf, idOf, isTerminating } from "../../model/object/live-object.ts";
@@ -66,6 +66,8 @@ export interface Nearby {
   readonly bystanders: readonly Bystander[];
   /** Those of their dependencies. */
   readonly releases: readonly NearbyRelease[];
+  /** What their settings name as an address. */
+  readonly calls: readonly string[];
 }
 
 /**
@@ -126,7 +128,8 @@ export function indexBystanders(
         ({ id }) => !ids.includes(id) && (targets.has(id) || view.relation === "dependency"),
       ),
     );
-    return { bystanders: [...workloads, ...services], releases };
+    const calls = sortedUnique(ids.flatMap((id) => callees.get(id) ?? []));
+    return { bystanders: [...workloads, ...services], releases, calls };
   };
 }
 

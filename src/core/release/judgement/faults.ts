@@ -17,7 +17,13 @@ import { START_ERRORS } from "../../rollout/pods/containers.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { CHECK_FAILED } from "../../rollout/verdict.ts";
 import { findBlame, type Incident, isStillDown, SKEW_MS, type Suspect } from "./blame.ts";
-import { type Bystander, findEarlierWellTime, listFailingOldPods, onsetsOf } from "./bystanders.ts";
+import {
+  type Bystander,
+  findEarlierWellTime,
+  listFailingOldPods,
+  type Nearby,
+  onsetsOf,
+} from "./bystanders.ts";
 import { mayRunPods } from "./kinds.ts";
 import type { RolloutObservation } from "./observation.ts";
 import { listSourceChanges, listTemplateEdits } from "./source-changes.ts";
@@ -27,6 +33,7 @@ import { findWait, lacksRoom } from "./waiting.ts";
 
 /** The most workloads whose blame is kept. Further ones fail no rollout. */
 const FAULTS_MAX = 20;
+const CALLS_MAX = 10;
 /** For how long after its recovery a dependency may still refuse requests. */
 const SETTLING_MS = 30_000;
 /** After this long, a container has had its next start whatever its back-off. */
@@ -108,10 +115,11 @@ function judgeWorkload(
   const wait = findWait(object, workload, observation);
   if (wait !== undefined) return conclude({ id, ...wait }, trial);
   const firstExit = findFirstExit(observation.rolloutOf(id), trial);
+  const { calls, ...evidence } = gatherEvidence(id, suspect, history, observation);
   const answer = findBlame({
     ...symptoms,
     ...trial,
-    ...gatherEvidence(id, suspect, history, observation),
+    ...evidence,
     firstExit,
     hasFailedSince: (atMs) => hasFailedSince(object, atMs, nowMs),
   });
@@ -120,7 +128,8 @@ function judgeWorkload(
   const isOnlySlow = outage === undefined && phase !== "Stalled";
   if (isOnlySlow && (answer.object ?? excuse.excusedMs) === undefined) return undefined;
   const order = firstExit !== undefined && { firstExit };
-  return conclude({ id, ...answer, ...excuse, ...order }, trial);
+  const called = calls.length > 0 && { calls: calls.slice(0, CALLS_MAX) };
+  return conclude({ id, ...answer, ...excuse, ...order, ...called }, trial);
 }
 
 /** What has happened to a workload's earlier pods, to what it reads, and around it. */
@@ -129,16 +138,16 @@ function gatherEvidence(
   suspect: Suspect | undefined,
   { records, watch }: JudgedHistory,
   observation: RolloutObservation,
-): Pick<Incident, "bystanders" | "earlierReadySinceMs" | "releases" | "sourceChanges"> {
+): Nearby & Pick<Incident, "earlierReadySinceMs" | "sourceChanges"> {
   const { bystandersOf, nowMs, rolloutOf, rules, sourcesOf } = observation;
   const rollout = rolloutOf(id);
   const workload = watch.workloads.find((each) => each.id === id);
-  const { bystanders, releases } = bystandersOf([id]);
+  const { bystanders, ...nearby } = bystandersOf([id]);
   return {
     earlierReadySinceMs:
       suspect && findEarlierWellTime(rollout, suspect.changedAtMs - SKEW_MS, nowMs),
     bystanders: [...bystanders, ...listOldPodsAsEvidence(workload, records, observation)],
-    releases,
+    ...nearby,
     sourceChanges: [
       ...listSourceChanges(rollout, sourcesOf(id), suspect, records),
       ...listTemplateEdits(rollout?.object, rules.manager, { suspect, records }),

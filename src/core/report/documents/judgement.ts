@@ -66,6 +66,8 @@ export const faultSchema = z.object({
   /** When that object was first seen up again. RFC 3339. */
   recoveredAt: z.string().exactOptional(),
   evidence: z.string(),
+  /** The ids of the workloads or Services whose addresses are in its settings. Bounded. */
+  calls: z.array(z.string()).exactOptional(),
   /** It fails after a rollback as it did before. */
   failsInBoth: z.literal(true).exactOptional(),
   /** The doubt about `commit` has outlasted the progress deadline. */

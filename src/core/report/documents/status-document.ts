@@ -589,6 +589,8 @@ export const stackSchema = z.object({
   unpinned: z.array(chart).exactOptional(),
   /** `.Release.Revision`, for a stack with charts. */
   helmRevision: z.int().exactOptional(),
+  /** The pods of its workloads, without those of Jobs and hooks. Absent in a plan, and if there are none. */
+  pods: z.object({ ready: z.int(), total: z.int() }).exactOptional(),
   /** The number of writes since the process started; zero in a plan. */
   writes: z.int(),
   objects: z.array(object),

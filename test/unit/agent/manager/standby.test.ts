@@ -5,6 +5,8 @@ import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { stateText } from "../../../support/agent/pins.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
+import { runReleasingParent } from "../../../support/agent/releasing-parent.ts";
+import { workload } from "../../../support/agent/workload-parent.ts";
 
 const FILES = {
   "apps/db/a.yaml": configMapText("a", "1"),
@@ -101,6 +103,24 @@ test("a standby shows the leader's diffs of held changes, which are neither stor
   expect(shown).toEqual(led);
   expect(JSON.stringify(shown)).not.toContain("secret-");
   expect(stateText(leader.cluster, "db", "status.json")).not.toContain('"pending"');
+});
+
+test("a standby has the leader's pod counts, and the call of a workload that fails", async () => {
+  const leader = await runReleasingParent();
+  await leader.wait(20);
+  const spec = { selector: { app: "db" } };
+  const service = { apiVersion: "v1", kind: "Service", metadata: { name: "db" }, spec };
+  const caller = workload("cart", "1.0.0").replace('"image"', '"args": ["db:80"], "image"');
+  await leader.deploy({ "shop/service.yaml": JSON.stringify(service), "front/cart.yaml": caller });
+  const standby = await joinStandby(leader);
+  leader.node.runsMs.set("db:1.0.0", 0).set("cart:1.0.0", 0);
+  await leader.wait(60);
+  const call = { from: "StatefulSet.apps/shop/cart", to: "StatefulSet.apps/shop/db" };
+  for (const replica of [leader, standby]) {
+    expect(pageOf(replica, "front").status.pods).toEqual({ ready: 1, total: 2 });
+    expect(pageOf(replica, "front").edges).toContainEqual(expect.objectContaining(call));
+  }
+  expect(standby.events).toEqual([]);
 });
 
 test("a standby lists new children, and drops removed ones", async () => {

@@ -14,7 +14,7 @@ import {
   stackStatus,
 } from "../../../support/documents/status-builder.ts";
 import { rolledBackPage } from "../../../support/web/incident-pages.ts";
-import { inspectPods, pageStack } from "../../../support/web/page-builder.ts";
+import { pageStack } from "../../../support/web/page-builder.ts";
 import { pageLines, withClass } from "../../../support/web/page-text.ts";
 
 const WEB = "Deployment.apps/shop/web";
@@ -76,17 +76,11 @@ test.each<readonly [string, readonly (readonly [string | null, ...string[]])[]]>
   expect(cell(pageStack(stackStatus({ objects })), "version")).toBe(text);
 });
 
-test("each pod counts once, and those of Jobs and those that have completed do not", () => {
-  const job = "CronJob.batch/shop/report";
-  const objects = [WEB, "Shop.example.com/shop/web", job].map((id) => objectStatus(id));
-  function inspect(id: string) {
-    return id === job
-      ? inspectPods("report", "failing")
-      : inspectPods("web", "ready", "starting", "completed");
-  }
-  expect(cell(pageStack(stackStatus({ objects }), { inspect }), "pods")).toBe("1/2");
-  const unknown = stackStatus({ objects, notEnforcing: { lastSeenAt: "" } });
-  expect(cell(pageStack(unknown, { inspect }), "pods")).toBe("");
+test("the pods column is empty while the count may be outdated", () => {
+  const pods = { ready: 1, total: 2 };
+  expect(cell(pageStack(stackStatus({ pods })), "pods")).toBe("1/2");
+  const unknown = stackStatus({ pods, notEnforcing: { lastSeenAt: "" } });
+  expect(cell(pageStack(unknown), "pods")).toBe("");
 });
 
 test("the last rollout has its age, commit and subject", () => {

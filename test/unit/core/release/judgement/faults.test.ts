@@ -44,7 +44,7 @@ function observe(
     notable: new Map([[id, { id, phase, outage }]]),
     rolloutOf: () => rolloutStatusOf(pod, { pods: [pod] }),
     podsOf: () => "current",
-    bystandersOf: () => ({ bystanders, releases: [] }),
+    bystandersOf: () => ({ bystanders, releases: [], calls: [] }),
     sourcesOf: () => [],
   };
 }
