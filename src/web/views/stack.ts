@@ -131,7 +131,7 @@ function renderParentHold({ status }: PageStack): ElementContent {
     texts.length > 0 &&
     html.ul(
       { class: "incidents" },
-      texts.map((text) => labelledItem("Held", sentence(text))),
+      texts.map((text) => labelledItem("Cause", sentence(text))),
     )
   );
 }

@@ -102,7 +102,9 @@ function traceCauses<Stack extends ListedStack>(
   function trace(at: Case<Stack>): Root<Stack> | undefined {
     if (roots.has(at)) return roots.get(at);
     roots.set(at, undefined);
-    const found = at.concerns
+    // A fault of its own needs no search, which could lead back here through its victims.
+    const fault = at.concerns.find(({ need, on }) => need === "needs-person" && on === undefined);
+    const found = (fault ? [fault] : at.concerns)
       .map(({ need, on }): Root<Stack> => {
         const other = on === undefined ? undefined : byId().get(on);
         return (other && trace(other)) ?? { at, need: on === OTHER_TEAM ? "affected" : need };

@@ -155,7 +155,7 @@ test("a child whose parent rejects a commit is held, and has no error to fix", (
   expect(textOfClass(document, "badge")).toEqual(["Waits for parent"]);
   expect(textOfClass(document, "faults")).toEqual([]);
   expect(textOfClass(document, "incidents").join()).toMatch(
-    /^Held Its parent.*\. It continues when /,
+    /^Cause Its parent.*\. It continues when /,
   );
 });
 

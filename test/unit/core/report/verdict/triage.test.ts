@@ -37,9 +37,9 @@ function pruning(fields: { confirm?: string }): Fields {
   return { orphans: [{ id: idOf("old"), action: "hold", reason: "", why, ...fields }] };
 }
 
-function parentOf(name: string): Fields {
-  const notInSync = [{ name, isProgressing: false }];
-  const counts = { total: 1, inSync: 0, rolledOut: 0, progressing: 0 };
+function parentOf(...names: readonly string[]): Fields {
+  const notInSync = names.map((name) => ({ name, isProgressing: false }));
+  const counts = { total: names.length, inSync: 0, rolledOut: 0, progressing: 0 };
   return { inSync: false, children: { ...counts, notInSync, rejected: [] } };
 }
 
@@ -110,6 +110,16 @@ test("a chain leads through a parent to its start, and the cause with the most v
     "web: db",
     "infra: affected",
     "well: in-sync",
+  ]);
+});
+
+test("a rolled-back parent is the cause of the children that follow it, even while one fails", () => {
+  const child = { rollback: { ...ROLLBACK, inheritedFrom: "prod" } };
+  const prod = { ...parentOf("a", "b"), rollback: ROLLBACK };
+  expect(summarize({ prod, a: child, b: child })).toEqual([
+    "prod: needs-person",
+    "a: prod",
+    "b: prod",
   ]);
 });
 
