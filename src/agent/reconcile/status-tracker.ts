@@ -326,9 +326,10 @@ export class StatusTracker {
   > {
     const { own: lastOwnChange } = this.#deps.rollouts.lastChange;
     const { status: cleared } = this.#deps.cleared;
+    const { rules, workingSet } = this.#deps.setup;
     return {
       ...(cleared && { cleared }),
-      ...countPods(objects, rollouts, this.#deps.setup.rules.versionPaths),
+      ...countPods(objects, rollouts, rules.versionPaths, workingSet),
       ...this.#deps.readers.promoter?.statusFields,
       ...(lastOwnChange && { lastOwnChange }),
     };

@@ -76,7 +76,6 @@ const MODULE_MEMOS = [
   "web/views/stack-graph.ts: outlineOf",
   "web/views/stack-relations.ts: findRelations",
   "web/views/stack-relations.ts: listOutgoingEdges",
-  "web/views/workloads.ts: countPodsOnce",
 ];
 
 const ROOT = join(import.meta.dirname, "../../..");

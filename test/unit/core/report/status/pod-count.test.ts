@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { Memos } from "../../../../../src/core/model/base/memoize.ts";
 import { countPods } from "../../../../../src/core/report/status/pod-count.ts";
 import { objectStatus } from "../../../../support/documents/status-builder.ts";
 import { rolloutStatusOf } from "../../../../support/rollout/builders.ts";
@@ -18,5 +19,7 @@ test("each pod counts once, and those of Jobs and those that have completed do n
     ["CronJob.batch/shop/report", pod("report", "Failed")],
   ]);
   const objects = [...rollouts.keys()].map((id) => objectStatus(id));
-  expect(countPods(objects, rollouts, new Map())).toEqual({ pods: { ready: 1, total: 2 } });
+  expect(countPods(objects, rollouts, new Map(), new Memos())).toEqual({
+    pods: { ready: 1, total: 2 },
+  });
 });
