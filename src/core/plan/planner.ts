@@ -1,7 +1,7 @@
 import { warnOfAutoscalerListErrors } from "../drift/unmanaged/warnings.ts";
 import type { Warning } from "../manifests/manifest.ts";
 import { type ObjectKey, objectKey } from "../model/object/object-id.ts";
-import { because, type Explained } from "../rollout/messages/message.ts";
+import { because } from "../rollout/messages/message.ts";
 import {
   warnOfLostSources,
   warnOfSourceLimit,
@@ -165,10 +165,7 @@ function withDeadlock(plan: ObjectPlan, deadlocks: Deadlocks): ObjectPlan {
   return { ...plan, conditions: [...plan.conditions, { type: "Deadlock", message }] };
 }
 
-function orphanWithDeadlock(
-  plan: OrphanPlan & Partial<Explained>,
-  deadlocks: Deadlocks,
-): OrphanPlan {
+function orphanWithDeadlock(plan: OrphanPlan, deadlocks: Deadlocks): OrphanPlan {
   const detail = deadlocks.get(objectKey(plan.ref.id));
   if (detail === undefined) return plan;
   const { why = { code: "Held", detail: plan.reason } } = plan;

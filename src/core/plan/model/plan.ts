@@ -21,6 +21,7 @@ import type {
   Phase,
   PlannedWrite,
 } from "../../report/documents/status-document.ts";
+import type { Message } from "../../rollout/messages/message.ts";
 import type { WarningEvent } from "../../rollout/owned/warning-event.ts";
 import type { LostSource } from "../../rollout/restart/warnings.ts";
 import type { Blocker, StallCause } from "../../rollout/verdict.ts";
@@ -310,6 +311,8 @@ export interface OrphanPlan {
   readonly action: "prune" | "hold" | "keep";
   /** One sentence: what it waits for, why it stays, or why it is deleted. */
   readonly reason: string;
+  /** For a held or terminating orphan: `reason` as a code with arguments. */
+  readonly why?: Message;
   /**
    * The stack that a kept orphan is moving to. The orphan is pruned after all if that stack removes it from Git
    * before taking it over.

@@ -19,7 +19,7 @@ import {
   type PlannedDrift,
 } from "../../plan/model/plan.ts";
 import { CONFLICTS_MAX, type WriteError } from "../../plan/model/snapshot.ts";
-import { because, type Explained } from "../../rollout/messages/message.ts";
+import { because } from "../../rollout/messages/message.ts";
 import { hasStatus } from "../../rollout/status-fields.ts";
 import { diffManifests } from "../diff/change.ts";
 import { driftIdentity } from "../documents/drift-entries.ts";
@@ -196,10 +196,7 @@ function isDeferred(plan: ObjectPlan, pass: PassSummaryInput): boolean {
   return plan.waitsForNextPass || isRetriedSoon(plan, pass);
 }
 
-function summarizeOrphan(
-  orphan: OrphanPlan & Partial<Explained>,
-  pass: PassSummaryInput,
-): OrphanStatus {
+function summarizeOrphan(orphan: OrphanPlan, pass: PassSummaryInput): OrphanStatus {
   const { ref, action, reason, confirm, dataLoss, ownMode } = orphan;
   const id = objectKey(ref.id);
   const facts = {
