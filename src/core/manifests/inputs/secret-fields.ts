@@ -1,6 +1,6 @@
 import { type Json, membersOf, type PathSegment } from "../../model/object/json.ts";
 import type { ParsedManifest, SecretField } from "../manifest.ts";
-import { TOO_LONG, type YamlDocument } from "../yaml/document.ts";
+import type { YamlDocument } from "../yaml/document.ts";
 import { parseShortYaml } from "../yaml/parser.ts";
 import type { Steps } from "../yaml/steps.ts";
 import { scalarStringsOf } from "./secret-values.ts";
@@ -49,7 +49,7 @@ export function* secretsIn(fields: readonly SecretField[]): Steps<FoundSecrets> 
   const parts = documents.flatMap((each) => scalarStringsOf(valuesOf(each)));
   return {
     secrets: [...new Set([...texts, ...parts])].filter((each) => each !== ""),
-    hasUnreadSecret: documents.some((each) => each.problems.some(({ what }) => what === TOO_LONG)),
+    hasUnreadSecret: documents.some((each) => each.problems.some(({ isTooLong }) => isTooLong)),
   };
 }
 

@@ -15,7 +15,6 @@ import type { NodePositions } from "./node-positions.ts";
 export const LEXEMES_MAX = 1_000_000;
 /** The most lexemes in a text that is parsed without a pause. They take about 0.2 s. */
 export const UNINTERRUPTED_LEXEMES_MAX = 30_000;
-export const TOO_LONG = "the document is too long";
 /** The size limit of one document. The API server accepts requests of up to 3 MiB. */
 export const DOCUMENT_BYTES_MAX: number = 4 * 1024 * 1024;
 
@@ -36,6 +35,8 @@ export interface YamlIssue {
    * secret value.
    */
   readonly repeatedKey?: string;
+  /** The parser gave up, although the text may be valid. */
+  readonly isTooLong?: boolean;
   /** The value is still unambiguous, so a warning is enough. */
   readonly isHarmless?: boolean;
   /**

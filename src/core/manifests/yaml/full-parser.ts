@@ -10,7 +10,6 @@ import {
   locatorOf,
   positionAt,
   type TextLines,
-  TOO_LONG,
   type YamlDocument,
   type YamlIssue,
   type YamlProblem,
@@ -33,8 +32,9 @@ const TOO_LARGE: YamlIssue = {
   what: "the document is larger than 4 MiB",
   expected: "smaller documents separated by `---`, or the file listed in .lockstepignore",
 };
+const TOO_LONG = { what: "the document is too long", isTooLong: true };
 const TOO_MANY_LINES: YamlIssue = {
-  what: TOO_LONG,
+  ...TOO_LONG,
   expected: `at most ${SCALAR_LINES_MAX} lines in one value`,
 };
 const DROPPED_DOCUMENT: YamlIssue = {
@@ -154,7 +154,7 @@ function findExcess(
   if (hasTooManyLines(lexeme)) return TOO_MANY_LINES;
   if (parser.stack.length > STACK_MAX) return TOO_DEEP;
   if (lexemes <= LEXEMES_MAX && count.total <= lexemesMax) return undefined;
-  return { what: TOO_LONG, expected: `at most ${Math.min(LEXEMES_MAX, lexemesMax)} YAML tokens` };
+  return { ...TOO_LONG, expected: `at most ${Math.min(LEXEMES_MAX, lexemesMax)} YAML tokens` };
 }
 
 /**
