@@ -1,5 +1,6 @@
 import type { Action } from "../core/config/access/verbs.ts";
 import type { Parsed } from "../core/model/base/problem.ts";
+import type { PlanBlock } from "../core/report/diff/plan-blocks.ts";
 
 /** A request whose user has the verb on the stack, and on those that are below it now. */
 export interface ActionRequest {
@@ -41,6 +42,8 @@ export interface ActionResult {
   readonly outcome: "done" | "planned" | "plan-changed" | "invalid" | "refused" | "denied";
   /** What the command of the same name would print. */
   readonly message: string;
+  /** `message` for the page to draw, if it has a plan. */
+  readonly blocks?: readonly PlanBlock[];
   readonly plan?: string;
   /** What a person must agree to, beyond the plan, before the page's form can be sent. */
   readonly consent?: string;

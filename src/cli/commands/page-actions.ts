@@ -48,14 +48,15 @@ import type {
 import { isEndTime } from "../arguments/validation.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import { Invocation } from "../invocation/invocation.ts";
-import { renderPlan } from "../status/plan.ts";
-import { renderResumePlan } from "../status/resume-plan.ts";
+import { listPlans } from "../status/plan.ts";
+import { describePlan, type PlanParts, warningLine } from "../status/plan-parts.ts";
+import { listResumePlan } from "../status/resume-plan.ts";
 import { PLAIN } from "../terminal/palette.ts";
 import { actAsCommand } from "./page-commands.ts";
 import { type ActionStacks, findActionStacks } from "./page-stacks.ts";
 import { prepareRollback } from "./rollback/command.ts";
 import { listDowngraded } from "./rollback/downgrades.ts";
-import { renderPreview } from "./rollback/output.ts";
+import { listPreview } from "./rollback/output.ts";
 import { renderSuspension, resume, suspensionOf } from "./suspend.ts";
 
 const LIMITS = {
@@ -164,7 +165,7 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
     const denial = await checkReach(run, (suspension ? rollback?.to : undefined) ?? "tip");
     if (denial !== undefined) return denial;
     if (suspension !== undefined) {
-      const plan = { text: `ends the suspension (${suspension.reason})`, content: suspension };
+      const plan = { parts: [[`ends the suspension (${suspension.reason})`]], content: suspension };
       return request.isPreview || request.plan !== undefined
         ? ifResumeIsSeen(run, plan, act)
         : act();
@@ -177,8 +178,11 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
     const [to, from] = [rollback.to, rollback.from].map((at) =>
       shortCommit(recordedCommit(stack.state.rollouts, at)),
     );
-    const text = `ends the rollback to ${to}, and deploys the change of ${from} again${cause === undefined ? "" : `\nwarning: it failed: ${cause}`}`;
-    return ifResumeIsSeen(run, { text, content: [rollback.since, rollback.to] }, act);
+    const parts = [
+      [`ends the rollback to ${to}, and deploys the change of ${from} again`],
+      ...(cause === undefined ? [] : [warningLine(`it failed: ${cause}`)]),
+    ];
+    return ifResumeIsSeen(run, { parts, content: [rollback.since, rollback.to] }, act);
   },
 
   async hotfix({ stack, request, context: { signal } }) {
@@ -223,8 +227,8 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
     const { choice, preview } = prepared.value;
     const denial = await checkReach(run, choice.rollback.to);
     if (denial !== undefined) return denial;
-    const text = renderPreview(preview, { nowMs: context.now(), palette: PLAIN });
-    if (choice.kind !== "chosen") return refuse(text);
+    const parts = listPreview(preview, { nowMs: context.now(), palette: PLAIN });
+    if (choice.kind !== "chosen") return { outcome: "refused", ...describePlan(parts) };
     const rollouts = [choice.target, ...choice.undone].map(({ commit, number }) => [
       number,
       commit,
@@ -235,7 +239,7 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
       preview.children?.map(({ name, versions }) => [name, versions]),
       changesOf(preview.plan),
     ];
-    const result = await ifPlanIsSeen(run, { text, content }, async () => {
+    const result = await ifPlanIsSeen(run, { parts, content }, async () => {
       await requestRollback(stack, prepared.value.request, choice.rollback);
       return done(`${request.stack}: rolling back to ${nameRollout(choice.target)}`);
     });
@@ -264,7 +268,7 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
     const status = await stack.state.readStatus();
     const { kind, commit } = (status && findConfirmation(status)) ?? {};
     if (commit === undefined) return refuse("nothing waits for a confirmation");
-    const question = `confirms the ${kind} at ${shortCommit(commit)}\n`;
+    const question = `confirms the ${kind} at ${shortCommit(commit)}`;
     return withPlan(
       run,
       async () =>
@@ -421,10 +425,12 @@ async function withPlan(
   if (!("plans" in result)) return result;
   const { plans } = result;
   const [plan, ...descendants] = plans;
-  const view = { nowMs: context.now(), palette: PLAIN, isForAction: true };
+  const view = { nowMs: context.now(), isForAction: true };
   const stacks = run.request.verb === "confirm" ? plans.map(withoutConfirmationAdvice) : plans;
-  const text = heading + renderPlan({ stacks }, view);
-  if (plan.revision === "" || plan.problems.length > 0) return refuse(text);
+  const parts = [...(heading === "" ? [] : [[heading]]), ...listPlans({ stacks }, view)];
+  if (plan.revision === "" || plan.problems.length > 0) {
+    return { outcome: "refused", ...describePlan(parts) };
+  }
   const contents = plans.flatMap(
     (each) =>
       (each === plan ? stack : replica.running.get(each.name))?.source.contentKey ??
@@ -443,46 +449,51 @@ async function withPlan(
   const isApproval = run.request.verb === "sync" && !isAutomatic;
   const { rollouts } = stack.state;
   const undone = warnOfUndoneRollout(rollouts);
-  const commits = isApproval
-    ? (undone && `warning: ${undone}\n`) + listApprovedCommits(plans, rollouts[0])
-    : "";
-  return ifPlanIsSeen(run, { text: commits + text, content }, async () => act(plan, contents));
+  const commits = listApprovedCommits(plans, rollouts[0]).map((line) => [line]);
+  const lead = isApproval ? [...(undone === "" ? [] : [warningLine(undone)]), ...commits] : [];
+  return ifPlanIsSeen(run, { parts: [...lead, ...parts], content }, async () =>
+    act(plan, contents),
+  );
 }
 
 /** Adds the steps, and ties the request to their commit. A stack that cannot be planned can still be resumed. */
 async function ifResumeIsSeen(
   run: ActionRun,
-  { text, content }: { readonly text: string; readonly content: unknown },
+  { parts, content }: { readonly parts: PlanParts; readonly content: unknown },
   act: () => Promise<ActionResult>,
 ): Promise<ActionResult> {
   const { stack, request, context } = run;
-  if (request.showsSteps !== true) return ifPlanIsSeen(run, { text, content }, act);
+  if (request.showsSteps !== true) return ifPlanIsSeen(run, { parts, content }, act);
   const { clock } = stack.setup.ports;
   const limit = { timeoutMs: LIMITS.resumePlanMs, signal: context.signal };
   await withDeadline(clock, limit, async () => stack.source.fetch());
-  const result = await ifPlanIsSeen(run, { text, content: [content, stack.source.tip] }, act);
+  const result = await ifPlanIsSeen(run, { parts, content: [content, stack.source.tip] }, act);
   if (result.outcome === "done") return result;
   const plan = await withDeadline(clock, limit, async (signal) =>
     planResume(stack, signal).catch(tolerate(ClusterError)),
   );
   const steps =
     plan === undefined || (await checkReach(run, stack.source.tip)) !== undefined
-      ? "warning: the steps cannot be shown; to see them, run lockstep plan"
-      : renderResumePlan(plan, context.now());
-  return { ...result, message: `${text}\n${steps}` };
+      ? [warningLine("the steps cannot be shown; to see them, run lockstep plan")]
+      : listResumePlan(plan, context.now());
+  return { ...result, ...describePlan([...parts, ...steps]) };
 }
 
 /** Acts only if the request has the digest of this plan's content. */
 async function ifPlanIsSeen(
   { request, context }: ActionRun,
-  { text, content }: { readonly text: string; readonly content: unknown },
+  { parts, content }: { readonly parts: PlanParts; readonly content: unknown },
   act: () => Promise<ActionResult>,
 ): Promise<ActionResult> {
   const plan = context.sha256(
     JSON.stringify([request.stack, request.verb, content, ...(request.prune ? ["prune"] : [])]),
   );
   if (request.plan === plan) return act();
-  return { outcome: request.plan === undefined ? "planned" : "plan-changed", plan, message: text };
+  return {
+    outcome: request.plan === undefined ? "planned" : "plan-changed",
+    plan,
+    ...describePlan(parts),
+  };
 }
 
 /** What a plan would write, without the commits, times and phases that change by themselves. */

@@ -2,6 +2,12 @@ import { groupBy } from "../../core/model/base/group-by.ts";
 import { countText, listText, shortCommit } from "../../core/model/base/text.ts";
 import type { LastingHold } from "../../core/report/diff/lasting-holds.ts";
 import { diffLines } from "../../core/report/diff/lines.ts";
+import {
+  type PlanEntry,
+  type PlanStep,
+  VERBS,
+  type Verb,
+} from "../../core/report/diff/plan-blocks.ts";
 import { orderPrunes } from "../../core/report/diff/prune-steps.ts";
 import { explainRolledBackPlan } from "../../core/report/diff/review.ts";
 import { orderSteps, type PlanSteps } from "../../core/report/diff/steps.ts";
@@ -18,10 +24,10 @@ import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
 import { createObjectNamer } from "../../core/report/messages/objects.ts";
 import { explainDataLoss, explainOrphanOrigin } from "../../core/report/messages/outcomes.ts";
 import { explainUpgradeHold } from "../../core/rollout/reasons.ts";
-import { type Line, paintSections } from "../terminal/line.ts";
-import type { Tone, View } from "../terminal/palette.ts";
-import { blockerAndNoteLines, type TextOptions } from "./descriptions.ts";
+import { PLAIN, type View } from "../terminal/palette.ts";
+import { describeNotes, type TextOptions } from "./descriptions.ts";
 import { listFindings } from "./findings.ts";
+import { type PlanParts, paintPlan } from "./plan-parts.ts";
 import {
   childSummaryLines,
   findingLine,
@@ -29,51 +35,36 @@ import {
   withoutRepeatedErrors,
 } from "./summary.ts";
 
-/**
- * The verbs for what a sync would do with an object. An unchanged object has none.
- * - `release`: stop managing some of its fields.
- * - `acknowledge`: only remove the annotation that requests a revert.
- * - `leave`: not restart its pods now, although a Secret or ConfigMap changed.
- */
-const VERBS = [
-  "take over",
-  "create",
-  "change",
-  "recreate",
-  "revert",
-  "restart",
-  "release",
-  "delete",
-  "acknowledge",
-  "leave",
-  "skip",
-] as const;
-
-type Verb = (typeof VERBS)[number];
-
-interface PlanOptions extends View {
+interface PlanOptions extends Pick<View, "nowMs"> {
   readonly ref?: string | undefined;
   /** The plan leads up to an action, so it does not say that nothing was written. */
   readonly isForAction?: boolean;
   readonly holds?: readonly LastingHold[];
 }
 
-/**
- * Renders a plan as text: the numbered steps, what stays held, and the counts. Unchanged objects are
- * only counted. `web/html/plan.ts` reads this layout.
- */
 export function renderPlan(
+  document: StatusDocument,
+  options: PlanOptions & View,
+  showsContent = false,
+): string {
+  return paintPlan(listPlans(document, options, showsContent), options.palette);
+}
+
+/** The numbered steps, what stays held, and the counts. Unchanged objects are only counted. */
+export function listPlans(
   { stacks }: StatusDocument,
   options: PlanOptions,
   showsContent = false,
-): string {
+): PlanParts {
   const plans = stacks.map((stack) => markDeletedObjectsAsNew(withoutRepeatedErrors(stack)));
   const steps = orderSteps(plans, options.holds);
-  const sections = withoutUnchangedChildren(plans)
+  return withoutUnchangedChildren(plans)
     .map((stack) => ({ stack, first: findFirstStep(stack, steps) }))
     .toSorted((a, b) => a.first - b.first)
-    .map(({ stack }) => listPlan(stack, steps, showsContent, options));
-  return paintSections(sections, options.palette);
+    .flatMap(({ stack }, index) => [
+      ...(index > 0 ? [[]] : []),
+      ...listPlan(stack, steps, showsContent, options),
+    ]);
 }
 
 function findFirstStep({ objects }: StackStatus, { stepOf }: PlanSteps): number {
@@ -141,7 +132,7 @@ function listPlan(
   steps: PlanSteps,
   showsContent: boolean,
   { isForAction = false, nowMs, ref }: PlanOptions,
-): readonly Line[] {
+): PlanParts {
   const changed = stack.objects.filter((object) => verbOf(object) !== undefined);
   const isLarge = changed.length > DETAILED_OBJECTS_MAX;
   const prunes = orderPrunes(stack, steps);
@@ -153,7 +144,7 @@ function listPlan(
     `  ${hasPlan(stack) ? countsText(stack, view) : "no plan"}`,
     isForAction ? "" : "; nothing was written",
   ];
-  const details: readonly Line[] = [
+  const details: PlanParts = [
     ...listErrorsAndCycles(stack, ref),
     ...(rolledBackTo ? [findingLine("rollback", explainRolledBackPlan(rolledBackTo), "wait")] : []),
     ...(closedWindow
@@ -168,8 +159,8 @@ function listPlan(
     ...(leftOut === undefined ? [] : [[`  ${explainSkippedFiles(leftOut)}`]]),
   ];
   return [
-    [{ text: stack.name, tone: "strong" }, ": ", headlineOf(stack)],
-    ...(details.length > SHORT_PLAN_LINES_MAX ? [counts] : []),
+    [{ text: stack.name, tone: "strong", role: "stack" }, ": ", headlineOf(stack)],
+    ...(paintPlan(details, PLAIN).split("\n").length - 1 > SHORT_PLAN_LINES_MAX ? [counts] : []),
     ...details,
     counts,
   ];
@@ -195,20 +186,6 @@ function headlineOf(stack: StackStatus): string {
   const subject = stack.rollback === undefined ? "a sync of" : "the rollback to";
   return `what ${subject} ${nameChange(stack)} would do${headlineCondition(stack)}`;
 }
-
-const TONES: Readonly<Record<Verb, Tone>> = {
-  create: "good",
-  change: "good",
-  restart: "good",
-  delete: "bad",
-  recreate: "bad",
-  "take over": "wait",
-  revert: "wait",
-  release: "wait",
-  acknowledge: "wait",
-  leave: "faint",
-  skip: "faint",
-};
 
 /** The condition to add to the headline if the next sync would not execute the plan. */
 function headlineCondition(stack: StackStatus): string {
@@ -267,24 +244,16 @@ function writeVerbOf({ action, appliedRevision, blockers, diff, writes = [] }: O
   return isLive || writes.includes("apply") ? "take over" : "create";
 }
 
-/** An object's line and those below it. */
-type Entry = readonly [Line, ...Line[]];
-
-const UNNUMBERED = {
-  held: { text: "stays held:", tone: "wait" },
-  unwritten: { text: "not written:", tone: "faint" },
-} as const;
-
 function listSteps(
   stack: StackStatus,
   changed: readonly ObjectStatus[],
   view: PlanView,
-): readonly Line[] {
+): readonly PlanStep[] {
   const groups = groupBy(
     changed.toSorted((a, b) => a.tier - b.tier),
     (each) => (isWritten(each) ? view.steps.stepOf(each) : "unwritten"),
   );
-  function entriesOf(key: number | keyof typeof UNNUMBERED): readonly Entry[] {
+  function entriesOf(key: PlanStep["step"]): readonly PlanEntry[] {
     const entries = (groups.get(key) ?? []).map((each) => describeObject(each, view));
     // A prune without a step is listed with its reason among the findings.
     return typeof key === "number" ? [...entries, ...describePrunes(stack, key, view)] : entries;
@@ -292,40 +261,28 @@ function listSteps(
   const numbers = [...new Set([...view.prunes.values(), ...groups.keys()])].filter(
     (key) => typeof key === "number",
   );
-  return [
-    ...numbers.toSorted((a, b) => a - b).flatMap((step) => indent(entriesOf(step), `${step}.`)),
-    ...(["held", "unwritten"] as const).flatMap((key) =>
-      groups.has(key) ? [["  ", UNNUMBERED[key]], ...indent(entriesOf(key), "")] : [],
-    ),
-  ];
-}
-
-function indent(entries: readonly Entry[], marker: string): readonly Line[] {
-  return entries.flatMap(([first, ...below], index) => [
-    [`${(index === 0 ? marker : "").padStart(4)} `, ...first],
-    ...below.map((line) => [" ", ...line]),
-  ]);
+  const unnumbered = (["held", "unwritten"] as const).filter((key) => groups.has(key));
+  return [...numbers.toSorted((a, b) => a - b), ...unnumbered].map((step) => ({
+    step,
+    entries: entriesOf(step),
+  }));
 }
 
 function describePrunes(
   stack: StackStatus,
   step: number,
   { name, prunes }: PlanView,
-): readonly Entry[] {
+): readonly PlanEntry[] {
   const orphans = stack.orphans.filter(({ id }) => prunes.get(id) === step);
-  return orphans.map((orphan) => [
-    [
-      { text: "delete", tone: TONES.delete },
-      ` ${name(orphan.id)}: ${explainOrphanOrigin(orphan, stack.rollback !== undefined)}`,
-      explainDataLoss(orphan),
-    ],
-    ...(orphan.after
-      ? [[`      after ${listText(orphan.after.map(name), EARLIER_NAMES_MAX)}`]]
-      : []),
-  ]);
+  return orphans.map((orphan) => ({
+    verb: "delete",
+    text: `${name(orphan.id)}: ${explainOrphanOrigin(orphan, stack.rollback !== undefined)}${explainDataLoss(orphan)}`,
+    notes: orphan.after ? [`after ${listText(orphan.after.map(name), EARLIER_NAMES_MAX)}`] : [],
+    diff: [],
+  }));
 }
 
-function describeObject(object: ObjectStatus, view: PlanView): Entry {
+function describeObject(object: ObjectStatus, view: PlanView): PlanEntry {
   const { takesOver = [] } = object;
   const verb = verbOf(object) ?? "skip";
   const owners = takesOver.length === 0 ? "" : ` from ${takesOver.join(", ")}`;
@@ -335,17 +292,16 @@ function describeObject(object: ObjectStatus, view: PlanView): Entry {
   const hidesContent = isNew && !view.showsContent;
   const isOneLine = hidesContent && view.isLarge;
   const waits = describeWaits(object, view);
-  return [
-    [
-      { text: verb, tone: TONES[verb] },
-      ` ${view.name(object.id)}${versionText(object)}${owners}${restartText(object)}`,
-      isSuppressedByObserveMode(object) ? ": observed, not written" : "",
-      isOneLine && waits.length > 0 ? `: ${listText(waits, 1)}` : "",
-    ],
-    ...(isOneLine ? [] : waits.map((text) => [`      ${text}`])),
-    ...blockerAndNoteLines({ ...object, blockers: [] }, view),
-    ...(hidesContent ? [] : listDiff(object)),
+  const text = [
+    `${view.name(object.id)}${versionText(object)}${owners}${restartText(object)}`,
+    isSuppressedByObserveMode(object) ? ": observed, not written" : "",
+    isOneLine && waits.length > 0 ? `: ${listText(waits, 1)}` : "",
+  ].join("");
+  const notes = [
+    ...(isOneLine ? [] : waits),
+    ...describeNotes({ ...object, blockers: [] }, view.nowMs),
   ];
+  return { verb, text, notes, diff: hidesContent ? [] : listDiff(object) };
 }
 
 function versionText({ version: { declared, running } }: ObjectStatus): string {
@@ -377,12 +333,9 @@ const DIFF_LINES_MAX = 200;
  * The lines of an object's diff. A revert without blockers has none, because its values are listed
  * with the drift.
  */
-function listDiff({ action, blockers, diff }: ObjectStatus): readonly Line[] {
+function listDiff({ action, blockers, diff }: ObjectStatus): readonly string[] {
   if (diff === undefined || (action === "revert" && blockers.length === 0)) return [];
-  return diffLines(diff.fields, DIFF_LINES_MAX).map((text) => [
-    "      ",
-    text.startsWith(" ") ? text : { text, tone: text.startsWith("+") ? "good" : "bad" },
-  ]);
+  return diffLines(diff.fields, DIFF_LINES_MAX);
 }
 
 /**

@@ -2,29 +2,31 @@ import type { ResumeCaveat, ResumePlan } from "../../agent/operations/resume-pla
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { listText } from "../../core/model/base/text.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { PLAIN } from "../terminal/palette.ts";
-import { renderPlan } from "./plan.ts";
+import { listPlans } from "./plan.ts";
+import { type PlanParts, warningLine } from "./plan-parts.ts";
 
 const NAMES_MAX = 10;
 
 const CAVEATS: Readonly<Record<ResumeCaveat, string>> = {
   suspended: "stays suspended",
   "rolled-back": "stays rolled back until a commit changes it",
-  "rollback-may-end": "warning: a newer change may end the rollback, and then these steps apply",
+  "rollback-may-end": "a newer change may end the rollback, and then these steps apply",
   manual: "applies its steps only after an approval",
-  removed: "warning: no longer declared, so its objects may be deleted",
-  unplanned: "warning: not planned here, but may change too",
+  removed: "no longer declared, so its objects may be deleted",
+  unplanned: "not planned here, but may change too",
 };
 
 /** The steps that a resume sets off, below the stacks that do not simply follow them. */
-export function renderResumePlan({ caveats, plans }: ResumePlan, nowMs: number): string {
+export function listResumePlan({ caveats, plans }: ResumePlan, nowMs: number): PlanParts {
   const lines = [...groupBy([...caveats], ([, caveat]) => caveat)].map(([caveat, entries]) => {
-    const names = entries.map(([name]) => name).toSorted();
-    return `${CAVEATS[caveat]}: ${listText(names, NAMES_MAX)}\n`;
+    const text = `${CAVEATS[caveat]}: ${listText(entries.map(([name]) => name).toSorted(), NAMES_MAX)}`;
+    return ["rollback-may-end", "removed", "unplanned"].includes(caveat)
+      ? warningLine(text)
+      : [text];
   });
   const changing = plans.filter(hasSomethingToShow);
   const stacks = changing.length + caveats.size === 0 ? plans.slice(0, 1) : changing;
-  return lines.join("") + renderPlan({ stacks }, { nowMs, palette: PLAIN, isForAction: true });
+  return [...lines, ...listPlans({ stacks }, { nowMs, isForAction: true })];
 }
 
 /** Otherwise a parent's "nothing to do" would head the steps of its children. */

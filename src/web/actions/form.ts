@@ -1,14 +1,16 @@
 import { stackPath } from "../../agent/runtime/page-paths.ts";
 import type { Action } from "../../core/config/access/verbs.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import type { PlanBlock } from "../../core/report/diff/plan-blocks.ts";
 import { changeOf, nameRollout } from "../../core/report/documents/named-commit.ts";
+import { OTHER_TEAM } from "../../core/report/documents/other-team.ts";
 import { listFailedHooks } from "../../core/report/documents/status-predicates.ts";
 import { adviseAgainstRollback } from "../../core/report/messages/incidents.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import type { ActionRequest, ActionResult } from "../../ports/stack-actions.ts";
 import { hint } from "../html/elements.ts";
 import { type ElementContent, element, joinWith, type PageNode } from "../html/node.ts";
-import { hasWarning, renderPlanText } from "../html/plan.ts";
+import { renderPlanBlocks } from "../html/plan.ts";
 import { sentence } from "../html/sentence.ts";
 import { html } from "../html/tags.ts";
 import type { WebResponse } from "../http/response.ts";
@@ -76,7 +78,7 @@ export function showActionForm(
       html.label({ class: "check" }, html.input({ type: "checkbox", required: "" }), consent),
     html.div(
       { class: "form-buttons" },
-      html.button({ class: submitClassOf(isRisky, message) }, submitLabelOf(verb, values) ?? title),
+      html.button({ class: submitClassOf(isRisky, result) }, submitLabelOf(verb, values) ?? title),
       html.a({ class: "button", href: stackPath(name) }, "Cancel"),
     ),
   );
@@ -99,7 +101,7 @@ export function showActionForm(
       message &&
         html.div(
           { class: plan || outcome === "done" ? "plan" : "problem" },
-          renderPlanText(message, name),
+          renderPlanBlocks(blocksOf(result, name), name),
         ),
       ["done", "refused"].includes(outcome) ? renderWayBack(name, commit) : form,
     ),
@@ -135,8 +137,23 @@ function describeAction(
   };
 }
 
-function submitClassOf(isRisky: boolean, plan: string): string {
-  return isRisky || hasWarning(plan) ? "button" : "button primary";
+/** A message without a plan is drawn line by line, without the stack's name in front. */
+function blocksOf(result: ActionResult | undefined, name: string): readonly PlanBlock[] {
+  const { blocks, message = "" } = result ?? {};
+  const lines = message.split("\n");
+  return (
+    blocks ??
+    lines.map((line) => ({
+      text: line.startsWith(`${name}: `) ? line.slice(name.length + 2) : line,
+    }))
+  );
+}
+
+/** A line that is withheld from the visitor may be a warning too. */
+function submitClassOf(isRisky: boolean, result: ActionResult | undefined): string {
+  const { blocks = [], message = "" } = result ?? {};
+  const hasWarning = blocks.some((each) => !("step" in each) && each.isWarning === true);
+  return isRisky || hasWarning || message.includes(OTHER_TEAM) ? "button" : "button primary";
 }
 
 function submitLabelOf(verb: Action, { end, prune }: FormValues): string | undefined {

@@ -2,6 +2,7 @@ import { z } from "zod";
 import { ACTION_VERBS, type Action, verbOf } from "../../core/config/access/verbs.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import { parseJson } from "../../core/model/object/json.ts";
+import { mapLines } from "../../core/report/diff/plan-blocks.ts";
 import type { ActionRequest, ActionResult, StackActions } from "../../ports/stack-actions.ts";
 import { COMMAND_PROTOCOL } from "../../ports/stack-queries.ts";
 import { withoutGroup } from "../access/concealment.ts";
@@ -150,8 +151,15 @@ async function perform(
     act(request, async (reach) => visitor.may({ ...stackRight, reach })),
   );
   if (outcome.outcome === "denied") return denyRight(visit, stackRight);
-  const result = { ...outcome, message: visitor.conceal(outcome.message) };
-  return showResult(visit, request, result, status);
+  return showResult(visit, request, concealResult(visit, outcome), status);
+}
+
+/** Only the page gets the blocks of a plan. */
+function concealResult(visit: Visit, { blocks, message, ...rest }: ActionResult): ActionResult {
+  const { visitor } = visit;
+  const drawn =
+    wantsHtml(visit) && blocks?.map((each) => mapLines(each, (line) => visitor.conceal(line)));
+  return { ...rest, message: visitor.conceal(message), ...(drawn && { blocks: drawn }) };
 }
 
 async function showsResumeSteps(visit: Visit, verb: Action, stack: string): Promise<boolean> {

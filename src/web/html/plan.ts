@@ -1,19 +1,17 @@
 import { capitalize } from "../../core/model/base/sentences.ts";
-import { OTHER_TEAM } from "../../core/report/documents/other-team.ts";
+import {
+  type PlanBlock,
+  type PlanEntry,
+  type PlanRemark,
+  type PlanStep,
+  UNNUMBERED_STEPS,
+  type Verb,
+} from "../../core/report/diff/plan-blocks.ts";
 import { inPieces, renderDiff } from "./diff.ts";
 import type { ElementContent, PageNode } from "./node.ts";
 import { html } from "./tags.ts";
 
-// The page shows the text of `cli/status/plan.ts`, which is masked and which programs get too.
-
-/** A run of numbered steps, a heading with its objects, or any other line. */
-const BLOCKS =
-  /^(?: {0,2}\d+\. .*(?:\n {5}.*)*\n?)+|^ {2}(?:stays held|not written):(?:\n {5}.*)+|.+/gm;
-const STEPS = /^ {0,2}(\d+)\. (.*(?:\n {5}.*)*)/gm;
-const DIFF_LINE = /^ {7}[-+ ] /;
-const WARNING = /^ *(?:warning|error|invalid):|^\S+: not everything/m;
-
-const VERB_TONES: ReadonlyMap<string, string> = new Map([
+const VERB_TONES: ReadonlyMap<Verb, string> = new Map([
   ["create", "good"],
   ["change", "moving"],
   ["restart", "moving"],
@@ -23,56 +21,51 @@ const VERB_TONES: ReadonlyMap<string, string> = new Map([
   ["skip", "quiet"],
 ]);
 
-/**
- * Renders the text of a plan, or any other message of an action, without losing a line.
- * @param stack The page's stack, whose name no line needs to start with.
- */
-export function renderPlanText(text: string, stack: string): PageNode {
-  const blocks = (text.match(BLOCKS) ?? []).map((block) => {
-    const steps = [...block.matchAll(STEPS)].map(([, value, entries = ""]) =>
-      html.li({ value }, splitEntries(entries).map(renderEntry)),
-    );
-    if (steps.length > 0) return html.ol({ class: "plan-steps" }, steps);
-    const [heading = "", ...entries] = splitEntries(block);
-    if (entries.length === 0) return renderLine(heading, stack);
-    return html.div(
-      { class: "plan-apart", "data-tone": heading.includes("held") ? "held" : "quiet" },
-      html.h3(capitalize(heading.trim())),
-      entries.map(renderEntry),
+/** @param stack The page's stack, whose name no line needs to start with. */
+export function renderPlanBlocks(blocks: readonly PlanBlock[], stack: string): PageNode {
+  const nodes = blocks.map((block, index) => {
+    if (!("step" in block)) return renderRemark(block, stack);
+    if (typeof block.step !== "number") {
+      return html.div(
+        { class: "plan-apart", "data-tone": block.step === "held" ? "held" : "quiet" },
+        html.h3(capitalize(UNNUMBERED_STEPS[block.step])),
+        block.entries.map(renderEntry),
+      );
+    }
+    if (isNumbered(blocks[index - 1])) return undefined;
+    const end = blocks.findIndex((each, at) => at > index && !isNumbered(each));
+    const steps = blocks.slice(index, end < 0 ? undefined : end).filter(isNumbered);
+    return html.ol(
+      { class: "plan-steps" },
+      steps.map(({ step, entries }) => html.li({ value: String(step) }, entries.map(renderEntry))),
     );
   });
-  return html.div({ class: "plan-text" }, blocks);
+  return html.div({ class: "plan-text" }, nodes);
 }
 
-/** A line that is withheld from the visitor may be a warning too. */
-export function hasWarning(text: string): boolean {
-  return WARNING.test(text) || text.includes(OTHER_TEAM);
+function isNumbered(block: PlanBlock | undefined): block is PlanStep {
+  return block !== undefined && "step" in block && typeof block.step === "number";
 }
 
-function splitEntries(text: string): readonly string[] {
-  return text.split(/\n {5}(?=\S)/);
-}
-
-function renderEntry(entry: string): PageNode {
-  const [first = "", ...below] = entry.split("\n");
-  const [verb = ""] = /^(?:take over|\w+)/.exec(first) ?? [];
-  const notes = below.filter((line) => !DIFF_LINE.test(line));
-  const diff = below.filter((line) => DIFF_LINE.test(line)).map((line) => line.slice(7));
+function renderEntry({ verb, text, notes, diff }: PlanEntry): PageNode {
   return html.div(
-    { class: "change", "data-tone": VERB_TONES.get(verb) ?? "held" },
-    html.p(html.strong(capitalize(verb)), inPieces(first.slice(verb.length))),
-    notes.map((line) => html.p({ class: "hint" }, inPieces(capitalize(line.trim())))),
+    { class: "change", "data-tone": (verb && VERB_TONES.get(verb)) ?? "held" },
+    html.p(verb && html.strong(capitalize(verb)), inPieces(` ${text}`)),
+    notes.map((line) => html.p({ class: "hint" }, inPieces(capitalize(line)))),
     diff.length > 0 && renderDiff(diff),
   );
 }
 
-function renderLine(line: string, stack: string): ElementContent {
-  const isWarning = WARNING.test(line);
-  const depth = String(Math.min(Math.ceil(line.search(/\S|$/) / 2), 2));
-  const text = line.startsWith(`${stack}: `) ? line.slice(stack.length + 2) : line;
-  const startsWithName = !isWarning && (/^\S+: /.test(text) || text.startsWith(`${stack} `));
+function renderRemark(
+  { stack, text, depth = 0, isWarning }: PlanRemark,
+  own: string,
+): ElementContent {
+  if (text === "") return undefined;
+  // An id or a name keeps its case.
+  const startsWithName = !isWarning && (/^\S+: /.test(text) || text.startsWith(`${own} `));
+  const sentence = startsWithName ? text : capitalize(text);
   return html.p(
-    { "data-depth": depth, "data-tone": isWarning ? "held" : undefined },
-    inPieces(startsWithName ? text : capitalize(`${text.trim()} `).trimEnd()),
+    { "data-depth": String(Math.min(depth, 2)), "data-tone": isWarning ? "held" : undefined },
+    inPieces((stack ?? own) === own ? sentence : `${stack}: ${text}`),
   );
 }

@@ -22,7 +22,8 @@ import {
 } from "../../../core/report/messages/incidents.ts";
 import { describeOutcome, describeVersionChange } from "../../../core/report/messages/rollouts.ts";
 import { ageText } from "../../status/descriptions.ts";
-import { renderPlan } from "../../status/plan.ts";
+import { listPlans } from "../../status/plan.ts";
+import { type PlanParts, paintPlan } from "../../status/plan-parts.ts";
 import { renderStatus } from "../../status/report.ts";
 import { findingLine } from "../../status/summary.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";
@@ -88,14 +89,15 @@ function warnOfRestoredChildren(document: RollbackDocument): readonly Line[] {
 }
 
 export function renderPreview(document: RollbackDocument, view: View): string {
+  return paintPlan(listPreview(document, view), view.palette);
+}
+
+export function listPreview(document: RollbackDocument, view: View): PlanParts {
   const { name, plan, rollback, target, undone } = document;
-  const head = [{ text: name, tone: "strong" }, ": "] as const;
+  const head = [{ text: name, tone: "strong", role: "stack" }, ": "] as const;
   if (target === undefined) {
     const text = `a rollback to ${nameTarget(document)} was already requested ${ageText(rollback.since, view.nowMs)} ago; to go further back, use --to`;
-    return paintLines(
-      [[...head, text], ...warnOfActiveHooks(document), ...listObstacles(document)],
-      view.palette,
-    );
+    return [[...head, text], ...warnOfActiveHooks(document), ...listObstacles(document)];
   }
   const rolloutsWithHooks = undone.filter(
     ({ startedHooks, startedJob }) => startedHooks ?? startedJob,
@@ -114,15 +116,12 @@ export function renderPreview(document: RollbackDocument, view: View): string {
     // The plan of a parent does not cover its children.
     ...(plan === undefined || document.children !== undefined ? listVersions(document) : []),
   ];
-  const stacks = listPlans(document);
+  const stacks = selectPlans(document);
   const options = { ...view, isForAction: true, holds: document.obstacles ?? [] };
-  const planText = stacks.length === 0 ? "" : renderPlan({ stacks }, options);
-  const obstacles = listObstacles(document);
-  const end = obstacles.length === 0 ? "" : paintLines(obstacles, view.palette);
-  return paintLines(lines, view.palette) + planText + end;
+  return [...lines, ...listPlans({ stacks }, options), ...listObstacles(document)];
 }
 
-function listPlans({ children, plan }: RollbackDocument): readonly StackStatus[] {
+function selectPlans({ children, plan }: RollbackDocument): readonly StackStatus[] {
   const childPlans = (children ?? [])
     .slice(0, CHILDREN_SHOWN_MAX)
     .flatMap((each) => each.plan ?? []);
@@ -146,11 +145,18 @@ function listObstacles(document: RollbackDocument): readonly Line[] {
   const { keptVersions, name, obstacles = [] } = document;
   if (keptVersions) return [[`${name}: ${explainKeptVersions(keptVersions)}`]];
   if (obstacles.length === 0) return [];
-  const planned = new Set(listPlans(document).map((each) => each.name));
+  const planned = new Set(selectPlans(document).map((each) => each.name));
   const texts = obstacles.map(({ stack, id, message }) =>
     id !== "" && planned.has(stack) ? id : `${id || `stack ${stack}`} (${message})`,
   );
-  return [[`${name}: not everything can go back: ${listText(texts, OBSTACLES_SHOWN_MAX)}`]];
+  return [
+    [
+      { text: name, tone: "strong", role: "stack" },
+      ": ",
+      { text: "not everything can go back", tone: "wait", role: "warning" },
+      `: ${listText(texts, OBSTACLES_SHOWN_MAX)}`,
+    ],
+  ];
 }
 
 function explainKeptVersions(ids: readonly string[]): string {

@@ -22,22 +22,22 @@ export function describeApproval(
 }
 
 /**
- * The subjects and authors of the commits that a sync approves, as a paragraph. Empty if it only
+ * The subjects and authors of the commits that a sync approves, as lines. Empty if it only
  * applies a commit again.
  * @param newest The stack's last rollout.
  */
 export function listApprovedCommits(
   [plan, ...descendants]: readonly [StackStatus, ...StackStatus[]],
   newest: RolloutRecord | undefined,
-): string {
+): readonly string[] {
   const rolledOut = newest && changeOf(newest).commit;
   const changes: readonly StackChange[] = [plan, ...descendants.filter(({ approval }) => approval)]
     .flatMap((each) => findChange(each) ?? [])
     .filter(({ commit }) => commit !== rolledOut);
   const commits = changes.flatMap((each) => [each, ...(each.earlier ?? [])]);
   const lines = [...new Set(commits.map(describeCommit))];
-  if (lines.length === 0) return "";
+  if (lines.length === 0) return [];
   const isIncomplete = lines.length > COMMITS_MAX || changes.some(({ incomplete }) => incomplete);
   const shown = [...lines.slice(0, COMMITS_MAX), ...(isIncomplete ? ["and perhaps others"] : [])];
-  return `approves:\n${shown.map((line) => `  ${line}\n`).join("")}\n`;
+  return ["approves:", ...shown.map((line) => `  ${line}`), ""];
 }

@@ -186,6 +186,15 @@ test("Resume works without a plan while Git is down", async () => {
   expect((await send("POST /api/stacks/web/resume", fieldsOf(form))).status).toBe(303);
 });
 
+test("a line of a plan that names a hidden stack is withheld", async () => {
+  const { agent, read, send } = await openPage();
+  await send("POST /api/stacks/web/suspend", "reason=audit");
+  agent.repository("prod").error = new SourceError("unreachable", "stack prod has no Git");
+  const form = await read("GET /stacks/web/resume");
+  expect(form).toContain("The details involve");
+  expect(form).not.toContain("has no Git");
+});
+
 test("a user who may resume a stack, but not get it, sees no steps", async () => {
   const { agent } = await openPage();
   const send = await openPageRoutes(agent, ["web"], undefined, "get");

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
-import { renderPlan } from "../../../../src/cli/status/plan.ts";
-import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
-import { renderPlanText } from "../../../../src/web/html/plan.ts";
+import { listPlans } from "../../../../src/cli/status/plan.ts";
+import { describePlan, warningLine } from "../../../../src/cli/status/plan-parts.ts";
+import { mapLines } from "../../../../src/core/report/diff/plan-blocks.ts";
+import { renderPlanBlocks } from "../../../../src/web/html/plan.ts";
 import { renderHtml } from "../../../../src/web/html/serializer.ts";
 import {
   blockerStatus,
@@ -12,6 +13,17 @@ import {
 function wordsOf(markup: string): string {
   return markup.replaceAll(/<.*?>|\s/g, "").replace("&lt;b&gt;", "<b>");
 }
+
+test("a line that is withheld from a visitor loses its verb or its stack too", () => {
+  const entry = { verb: "delete", text: "Secret/payroll/key", notes: ["after payroll"], diff: [] };
+  const blocks = [
+    { stack: "payroll", text: "3 changes" },
+    { step: 1, entries: [entry, { ...entry, verb: "create", text: "Secret/shop/key" }] },
+  ].map((each) => mapLines(each, (line) => (line.includes("payroll") ? "hidden" : line)));
+  expect(wordsOf(renderHtml(renderPlanBlocks(blocks, "prod"), 0))).toBe(
+    "HiddenhiddenHiddenCreateSecret/shop/keyHidden",
+  );
+});
 
 test("a plan marks what it removes and adds by element and sign, and keeps every word", () => {
   const fields = [
@@ -29,9 +41,9 @@ test("a plan marks what it removes and adds by element and sign, and keeps every
       blockers: [blockerStatus("Deployment.apps/other/api")],
     }),
   ];
-  const plan = renderPlan({ stacks: [stackStatus({ objects })] }, { nowMs: 0, palette: PLAIN });
-  const text = `warning: ${"long ".repeat(100)}\n${plan}`;
-  const html = renderHtml(renderPlanText(text, "prod"), 0);
+  const plan = listPlans({ stacks: [stackStatus({ objects })] }, { nowMs: 0 });
+  const { message: text, blocks } = describePlan([warningLine("long ".repeat(100)), ...plan]);
+  const html = renderHtml(renderPlanBlocks(blocks, "prod"), 0);
   const changes = [...html.matchAll(/<(ins|del) .*?<\/\1>/g)];
   expect(changes.map(([line, tag]) => `${tag} ${wordsOf(line)}`)).toEqual([
     "del -1",
