@@ -50,6 +50,6 @@ export function heldIn(agent, stack) {
   const { objects, orphans } = agent.statusOf(stack);
   return [
     ...objects.filter(({ blockers }) => blockers[0]?.reason === "HeldAfterUpgrade"),
-    ...orphans.filter(({ reason }) => reason.includes("upgraded agent")),
+    ...orphans.filter(({ why }) => why?.code === "UpgradeHold"),
   ].map(({ id }) => id);
 }

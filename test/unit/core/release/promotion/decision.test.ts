@@ -81,14 +81,14 @@ test.each([
 });
 
 test.each([
-  [{ commit: "c1" }, "has not reported this commit"],
-  [{ skipped: "rolled-back" }, "it was rolled back"],
-  [{ healthy: undefined }, "has not reported it healthy"],
-  [{ healthy: { from: at(41), to: at(100) } }, "healthy for 1m"],
-  [{ healthy: { from: at(41), to: at(999) } }, "healthy for 1m"],
-  [{ fetchedAt: at(41) }, "healthy for 1m"],
-])("a faulty entry of another cluster (%#) holds the wave", (change, reason) => {
-  expect(decide({ file: { commits: [{ ...ENTRY, ...change }] } })?.reason).toContain(reason);
+  [{ commit: "c1" }, "ClusterBehind"],
+  [{ skipped: "rolled-back" }, "ClusterSkipped"],
+  [{ healthy: undefined }, "ClusterUnhealthy"],
+  [{ healthy: { from: at(41), to: at(100) } }, "ClusterUnproven"],
+  [{ healthy: { from: at(41), to: at(999) } }, "ClusterUnproven"],
+  [{ fetchedAt: at(41) }, "ClusterUnproven"],
+])("a faulty entry of another cluster (%#) holds the wave", (change, code) => {
+  expect(decide({ file: { commits: [{ ...ENTRY, ...change }] } })?.why.code).toBe(code);
 });
 
 test("another cluster's hold is quoted up to a limit", () => {
