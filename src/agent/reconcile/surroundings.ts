@@ -35,13 +35,19 @@ interface Deps {
   readonly registry: StackRegistry;
 }
 
+interface ServiceList {
+  readonly atMs: number;
+  /** Absent if the namespace's Services could not be listed. */
+  readonly empty: readonly EmptyService[] | undefined;
+}
+
 /** Gathers what else may explain a failing workload: other stacks, Services, and the writes to what it reads. */
 export class ReleaseSurroundings {
   readonly #deps: Deps;
   /** By workload and the start of its trouble. Only earlier writes matter, so each is read once. */
   #sources = new Map<string, readonly ReadSource[]>();
   /** By namespace. */
-  #services = new Map<string, { readonly atMs: number; readonly empty: readonly EmptyService[] }>();
+  #services = new Map<string, ServiceList>();
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -137,11 +143,24 @@ export class ReleaseSurroundings {
       const known = this.#services.get(namespace);
       if (known && nowMs < known.atMs + SERVICES_TTL_MS) return [namespace, known] as const;
       const listed = await this.#listEmptyServices(namespace).catch(tolerate(ClusterError));
-      const empty = listed ?? known?.empty ?? [];
-      return [namespace, { atMs: nowMs, empty }] as const;
+      return [namespace, { atMs: nowMs, empty: listed ?? known?.empty }] as const;
     });
     this.#services = new Map(await Promise.all(lists));
-    return [...this.#services.values()].flatMap(({ empty }) => empty);
+    return [...this.#services.values()].flatMap(({ empty = [] }) => empty);
+  }
+
+  /** The namespaces without a workload of this agent that a workload calls, and `readEmptyServices` could not list. */
+  listUnreadNamespaces(id: string, { rollouts }: Snapshot): readonly string[] {
+    const { registry, setup } = this.#deps;
+    const unread = listCalledNamespaces(id, rollouts).filter(
+      (each) => this.#services.has(each) && this.#services.get(each)?.empty === undefined,
+    );
+    if (unread.length === 0) return [];
+    const seen = setup.stacks.current.all.flatMap(({ name }) => {
+      const desired = registry.get(name)?.source.desired;
+      return desired ? registry.memos.call(listWorkloadNamespaces, desired) : [];
+    });
+    return unread.filter((each) => !seen.includes(each));
   }
 
   /** @throws {ClusterError} */

@@ -69,6 +69,8 @@ export interface Incident {
   /** The recent rollouts of its dependencies. */
   readonly releases: readonly NearbyRelease[];
   readonly sourceChanges: readonly SourceChange[];
+  /** The other namespaces in which it calls a Service, and the agent may not list those. */
+  readonly unreadNamespaces?: readonly string[];
   /** The answer of the last pass. */
   readonly previous: WatchedFault | undefined;
   readonly nowMs: number;
@@ -87,6 +89,7 @@ const ROWS: readonly ((incident: Incident) => Answer | undefined)[] = [
   failedBefore,
   sidecarFailed,
   isUpAgain,
+  mayBeCutOff,
 ];
 
 /** Whose fault is it? */
@@ -159,10 +162,15 @@ function earlierVersionIsWell(incident: Incident): Answer | undefined {
   const { bystanders, earlierReadySinceMs, hasFailedSince, isOverdue, suspect } = incident;
   if (suspect === undefined || earlierReadySinceMs === undefined) return undefined;
   const isAnyDown = bystanders.some(({ relation }) => relation === "earlier");
-  if (incident.isInherited || isAnyDown || !hasFailedSince(earlierReadySinceMs)) return undefined;
   const sourceChanges = incident.sourceChanges.filter(({ isReadAtStart }) => isReadAtStart);
-  const outage = dependencyFailed(incident) ?? awaitsOutageEnd(incident);
-  const excuse = outage ?? sourceChanged({ ...incident, sourceChanges });
+  // A further edit of the source in doubt hides the time of the first, and may be the repair.
+  const edits = sourceChanges.filter(({ id }) => id === incident.previous?.object);
+  const sinceMs = Math.max(earlierReadySinceMs, ...edits.map(({ atMs }) => atMs));
+  if (incident.isInherited || isAnyDown || !hasFailedSince(sinceMs)) return undefined;
+  const excuse =
+    dependencyFailed(incident) ??
+    (edits.length > 0 ? awaitsRecovery : awaitsOutageEnd)(incident) ??
+    sourceChanged({ ...incident, sourceChanges });
   if (excuse !== undefined && (!isOverdue || excuse.recoveredAt !== undefined)) return undefined;
   const caveat = excuse === undefined ? "" : `, although ${excuse.evidence}`;
   const evidence = `${describeSuspect(suspect)}, and the earlier version is ready${caveat}`;
@@ -294,6 +302,15 @@ function sidecarFailed(incident: Incident): Answer | undefined {
 function isUpAgain({ isDown, previous }: Incident): Answer | undefined {
   if (isDown || previous?.commit === undefined || previous.blame === "commit") return undefined;
   return { blame: previous.blame, evidence: previous.evidence };
+}
+
+/** An outage that the agent cannot see has until the deadline to pass. */
+function mayBeCutOff(incident: Incident): Answer | undefined {
+  const { isOverdue, looksCutOff, suspect, unreadNamespaces = [], wasReady } = incident;
+  const [namespace] = unreadNamespaces;
+  if (!namespace || !suspect || !wasReady || !looksCutOff || isOverdue) return undefined;
+  const evidence = `it calls a Service in the namespace ${namespace}, where the agent may not list Services and EndpointSlices`;
+  return { blame: "unknown", evidence };
 }
 
 function stillMatters({ upAtMs }: Bystander, { hasFailedSince, onsetsMs }: Incident): boolean {

@@ -59,6 +59,14 @@ const NEVER_READY = {
   firstExit: { container: "main", at: "2026-01-01T00:00:20Z" },
 };
 
+const RETRIED = { hasFailedSince: () => true };
+const UNREAD = { unreadNamespaces: ["ext"] };
+/** The second edit has replaced the time of the first. */
+const EDITED_AGAIN = {
+  ...edited(50, true),
+  previous: { id: "api", blame: "unknown", evidence: "", object: "Secret/shop/a" },
+} as const;
+
 const BOTH_EXIT = { ...MAIN_ONLY, containers: ["main", "proxy"], exited: ["main", "proxy"] };
 const DB_WAS_NAMED = {
   previous: { id: "api", blame: "unknown", evidence: "", object: "db" },
@@ -179,6 +187,17 @@ test.each<[string, Partial<Incident>, string]>([
     "unknown",
   ],
   ["that lasts until the deadline", { ...OLD_IS_WELL, ...edited(-60, true), ...OVERDUE }, "commit"],
+  ["the variable is edited again", { ...OLD_IS_WELL, ...EDITED_AGAIN, ...RETRIED }, "unknown"],
+  ["it has not tried since that edit", { ...OLD_IS_WELL, ...EDITED_AGAIN, ...OVERDUE }, "unknown"],
+  [
+    "it fails with that edit too, until the deadline",
+    { ...OLD_IS_WELL, ...EDITED_AGAIN, ...RETRIED, ...OVERDUE },
+    "commit",
+  ],
+  ["it looks cut off from a Service that cannot be read", UNREAD, "unknown"],
+  ["it looks so until the deadline", { ...UNREAD, ...OVERDUE }, "commit"],
+  ["it keeps coming back beside such a Service", { ...UNREAD, looksCutOff: false }, "commit"],
+  ["it was never ready beside such a Service", { ...UNREAD, wasReady: false }, "commit"],
   ["the old pods outlive a dependency", { ...OLD_IS_WELL, ...beside("dependency", -10) }, "other"],
   [
     "they outlive it until the deadline",
