@@ -100,6 +100,7 @@ export class RolloutObserver {
       unproven: new Set(unproven.map(({ ref }) => objectKey(ref.id))),
       rolloutOf: (id) => rollouts.get(id),
       bystandersOf: (ids) => index()(ids),
+      unreadNamespacesOf: (id) => this.#surroundings.listUnreadNamespaces(id, snapshot),
       sourcesOf: (id) => sources.get(id) ?? [],
       podsOf: (id) => describePods(rollouts.get(id)),
       health: assessPromotionHealth(status).state,

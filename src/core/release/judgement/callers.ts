@@ -14,6 +14,8 @@ const TEXT_LENGTH_MAX = 65_536;
 
 /** A word with the characters that show it to be a host: `//db`, `user@db`, `=db`, `db:5432`. */
 const WORD = /(\/\/|[@=])?([\w.-]+)(:\d)?/g;
+/** The agent notices an outage of the API server itself. */
+const API_SERVER_HOST = "kubernetes.default.";
 const SERVICE_VARIABLE = /^(\w+)_SERVICE_HOST$/;
 const SERVICE_NAMESPACE = /\.([a-z0-9-]{1,63})\.svc(?:\.|$)/;
 
@@ -61,9 +63,9 @@ export function listCalledNamespaces(
   const rollout = rollouts.get(id);
   if (rollout === undefined) return [];
   const { namespace } = idOf(rollout.object);
-  return [...listHosts(listSettings(rollout, rollouts), namespace)].flatMap(
-    (host) => SERVICE_NAMESPACE.exec(host)?.[1] ?? (namespace || []),
-  );
+  return [...listHosts(listSettings(rollout, rollouts), namespace)]
+    .filter((host) => !host.startsWith(API_SERVER_HOST))
+    .flatMap((host) => SERVICE_NAMESPACE.exec(host)?.[1] ?? (namespace || []));
 }
 
 function listObjects(rollout: RolloutStatus | undefined): readonly JsonObject[] {

@@ -121,6 +121,7 @@ function judgeWorkload(
     ...trial,
     ...evidence,
     firstExit,
+    unreadNamespaces: observation.unreadNamespacesOf(id),
     hasFailedSince: (atMs) => hasFailedSince(object, atMs, nowMs),
   });
   const excuse = answer.blame === "commit" ? findExcusedTime(object, previous, nowMs) : {};

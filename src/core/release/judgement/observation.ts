@@ -37,6 +37,8 @@ export interface RolloutObservation {
   readonly unproven: ReadonlySet<string>;
   readonly rolloutOf: (id: string) => RolloutStatus | undefined;
   readonly bystandersOf: (ids: readonly string[]) => Nearby;
+  /** Where a workload in trouble calls Services whose state cannot be read. */
+  readonly unreadNamespacesOf: (id: string) => readonly string[];
   /** The ConfigMaps and Secrets that a workload in trouble reads. */
   readonly sourcesOf: (id: string) => readonly ReadSource[];
   /** `unknown` if the object is not in the cluster. `replaced` while pods of an older template remain. */

@@ -29,6 +29,8 @@ export interface Wiring {
   readonly isDeclared: boolean;
   readonly reads: "env" | "volume";
   readonly isJobHarmless: boolean;
+  /** The host of its cache, which is outside Git. */
+  readonly cache?: string;
 }
 
 /** What a stack has besides the parts that it releases. */
@@ -99,7 +101,7 @@ function withSpec(
   return JSON.stringify(body);
 }
 
-function wire([container]: readonly JsonObject[], { reads }: Wiring): JsonObject {
+function wire([container]: readonly JsonObject[], { cache = "cache", reads }: Wiring): JsonObject {
   const volumes = [
     { name: "password", secret: { secretName: "password" } },
     ...(reads === "volume" ? [{ name: "flags", configMap: { name: "flags" } }] : []),
@@ -108,7 +110,7 @@ function wire([container]: readonly JsonObject[], { reads }: Wiring): JsonObject
   const env = reads === "env" && { envFrom: [{ configMapRef: { name: "flags" } }] };
   return {
     volumes,
-    containers: [{ ...container, args: ["--cache=cache:6379"], volumeMounts, ...env }],
+    containers: [{ ...container, args: [`--cache=${cache}:6379`], volumeMounts, ...env }],
   };
 }
 

@@ -173,8 +173,8 @@ test.each([
   expect([world.versionOf("db"), world.records[0]?.outcome]).toEqual([version, "succeeded"]);
 });
 
-async function installWithApi() {
-  const wiring = { isDeclared: true, reads: "env", isJobHarmless: false } as const;
+async function installWithApi(cache = "cache") {
+  const wiring = { cache, isDeclared: true, reads: "env", isJobHarmless: false } as const;
   const world = new ReleaseWorld(0, {
     gate: "none",
     parts: ["db", "api", "flags"],
@@ -223,6 +223,27 @@ test.each([
   await world.wait(400_000);
   expect(world.versionOf("api")).toBe(version);
 });
+
+test.each([
+  ["cache.ext.svc", "ext", 2],
+  ["cache.ext.svc", "other", 1],
+  ["kubernetes.default.svc", "default", 1],
+  ["cache", "shop", 1],
+])(
+  "crashes of a caller of %s, if Services in %s cannot be read, leave version %i",
+  async (host, namespace, version) => {
+    const world = await installWithApi(host);
+    world.forbiddenNamespace = namespace;
+    world.git.commit({ api: 2 });
+    await world.wait(30_000);
+    world.isBroken = (name) => name === "api";
+    world.deployments.api.crash();
+    await world.wait(150_000);
+    world.isBroken = () => false;
+    await world.wait(400_000);
+    expect(world.versionOf("api")).toBe(version);
+  },
+);
 
 test("a release that breaks its dependent goes back to the rollout that had just changed that dependent", async () => {
   const world = await installWithApi();

@@ -1,3 +1,4 @@
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { setImmediate } from "node:timers/promises";
 import { type JsonObject, numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
@@ -76,6 +77,8 @@ export class ReleaseWorld {
   onPromoted: (commit: Commit) => void = () => undefined;
   /** Whether something keeps the containers of a Deployment from starting. */
   isBroken: (name: string) => boolean = () => false;
+  /** The agent may list nothing there. */
+  forbiddenNamespace: string | undefined;
   /** Called after each change in the cluster. */
   onChange: () => void = () => undefined;
   readonly #cluster = new FamilyCluster();
@@ -269,6 +272,11 @@ export class ReleaseWorld {
     }
     const connection = new ClusterConnection(this.#cluster, (key, body) => this.#write(key, body));
     connection.onRequest = travel;
+    const list = connection.list.bind(connection);
+    connection.list = async (selection) => {
+      if (selection.namespace === this.forbiddenNamespace) throw new ClusterError("forbidden", "no");
+      return list(selection);
+    };
     const source = this.git.clone();
     const external = new FakeExternal();
     external.answer("errors", async () => travel().then(() => this.#answer()));

@@ -44,6 +44,7 @@ function observe(
     notable: new Map([[id, { id, phase, outage }]]),
     rolloutOf: () => rolloutStatusOf(pod, { pods: [pod] }),
     podsOf: () => "current",
+    unreadNamespacesOf: () => [],
     bystandersOf: () => ({ bystanders, releases: [], calls: [] }),
     sourcesOf: () => [],
   };
