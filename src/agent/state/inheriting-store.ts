@@ -87,6 +87,11 @@ export class InheritingStateStore extends StateStore {
   readonly #readSuspensionInGit = memoize(
     ({ status }: StoredState) => readStatus(status)?.suspendedInGit,
   );
+  /** Whether a stack has waited since the agent was upgraded, and which of its children wait for its sync. */
+  readonly #readWaits = memoize(({ heldDeclarations, upgrade }: StoredState) => ({
+    sinceUpgrade: parseUpgrade(upgrade)?.waiting !== undefined,
+    children: new Set(parseHeldDeclarations(heldDeclarations)?.unapproved),
+  }));
   readonly #fetchedAncestorStates = new Map<string, PublishedState & { readonly atMs: number }>();
 
   constructor(setup: StackSetup, running: RunningStacks, onConfigMapMissing: () => void) {
@@ -157,10 +162,10 @@ export class InheritingStateStore extends StateStore {
     const { apply, name, parent } = this.#setup.config;
     if (apply.manual === true || parent === undefined) return apply.manual === true;
     const state = parent.isRemoved === true ? this.#contentOf(parent.name) : this.#lastKnownState;
-    if (state && readWaits(state).sinceUpgrade) return true;
+    if (state && this.#readWaits(state).sinceUpgrade) return true;
     return parent.lineage.some((ancestor, index) => {
       const content = this.#contentOf(ancestor);
-      return content && readWaits(content).children.has(parent.lineage[index + 1] ?? name);
+      return content && this.#readWaits(content).children.has(parent.lineage[index + 1] ?? name);
     });
   }
 
@@ -303,8 +308,8 @@ export class InheritingStateStore extends StateStore {
         each?.requestedSync,
         each?.approvedContent,
         each?.requestedPrune,
-        each && readWaits(each).sinceUpgrade,
-        each && [...readWaits(each).children],
+        each && this.#readWaits(each).sinceUpgrade,
+        each && [...this.#readWaits(each).children],
         each?.keptBecause,
         config.parent?.isRemoved ? each?.rollback : Boolean(each?.rollback),
         each?.keptRollbacks,
@@ -429,9 +434,3 @@ export class InheritingStateStore extends StateStore {
     this.#fetchedAncestorStates.set(name, { content, rollouts, atMs });
   }
 }
-
-/** Whether a stack has waited since the agent was upgraded, and which of its children wait for its sync. */
-const readWaits = memoize(({ heldDeclarations, upgrade }: StoredState) => ({
-  sinceUpgrade: parseUpgrade(upgrade)?.waiting !== undefined,
-  children: new Set(parseHeldDeclarations(heldDeclarations)?.unapproved),
-}));

@@ -224,6 +224,11 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
     on: "a released object, only in `managedFields`",
     meaning: "Records that the object was [released](../guides/releasing-objects.md).",
   },
+  {
+    key: "lockstep.dev/before-switch",
+    on: "an object of Flux or Argo CD",
+    meaning: "The values that [`lockstep switch`](../migration.md) replaced, for the way back.",
+  },
   { key: "lockstep.dev/parent-of", type: "label", on: STATE, meaning: "The stack's name." },
   { key: "lockstep.dev/child-of", type: "label", on: STATE, meaning: "A child's parent." },
   {

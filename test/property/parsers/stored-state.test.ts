@@ -13,6 +13,7 @@ import { parseProposals, serializeProposals } from "../../../src/core/drift/prop
 import { parseHookState, serializeHookState } from "../../../src/core/manifests/hooks/state.ts";
 import { parseJson } from "../../../src/core/model/object/json.ts";
 import { parseHotfixes, serializeHotfixes } from "../../../src/core/plan/hotfixes/records.ts";
+import { parseHeldDeclarations } from "../../../src/core/plan/inventory/held-declarations.ts";
 import {
   parseRollouts,
   serializeRollouts,
@@ -29,6 +30,10 @@ import { readFights, renderFights } from "../../../src/core/plan/inventory/store
 import { parseRollback } from "../../../src/core/plan/inventory/stored-rollback.ts";
 import { readStatus, renderStatusText } from "../../../src/core/plan/inventory/stored-status.ts";
 import { parseUpgrade } from "../../../src/core/plan/inventory/stored-upgrade.ts";
+import {
+  formatSwitchRecord,
+  parseSwitchRecord,
+} from "../../../src/core/plan/inventory/switch-record.ts";
 import { parseActions } from "../../../src/core/report/documents/actions.ts";
 import { redactEntry } from "../../../src/core/report/documents/redaction.ts";
 import {
@@ -212,6 +217,20 @@ describeParser("a rollback", {
     toInputs: "a",
     seen: { commit: "b", baseline: { inputs: "c", declared: "d" } },
   }),
+});
+
+describeParser("held declarations", {
+  parse: parseHeldDeclarations,
+  acceptsAll: true,
+  write: JSON.stringify,
+  samples: jsonSamples({ commit: "a", inputs: "b", unapproved: ["web"], followsTool: true }),
+});
+
+describeParser("the record of a switch", {
+  parse: parseSwitchRecord,
+  acceptsAll: true,
+  write: formatSwitchRecord,
+  samples: ["prod=tool,web=lockstep"],
 });
 
 describeParser("an upgrade of the agent", {

@@ -116,7 +116,7 @@ test.each([
       "find kinds": 1,
       "read ConfigMap": 2,
       "read Secret": 5,
-      "list Secret": 2,
+      "list Secret": 3,
       "dry-run ConfigMap": 1,
       "dry-run Secret": 1,
       "apply ConfigMap": 4,
