@@ -1,5 +1,5 @@
-import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { setImmediate } from "node:timers/promises";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { type JsonObject, numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
 import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
@@ -274,7 +274,9 @@ export class ReleaseWorld {
     connection.onRequest = travel;
     const list = connection.list.bind(connection);
     connection.list = async (selection) => {
-      if (selection.namespace === this.forbiddenNamespace) throw new ClusterError("forbidden", "no");
+      if (selection.namespace === this.forbiddenNamespace) {
+        throw new ClusterError("forbidden", "cannot list");
+      }
       return list(selection);
     };
     const source = this.git.clone();
