@@ -50,7 +50,7 @@ const STATES: readonly (readonly [
   ["empty", emptyPage(), "/", "Add one under stacks: in agent.config.yaml"],
   ["new stacks", newStacksPage(), "/", "first-look Loading"],
   ["500 objects", largePage(), "/stacks/platform", "478 ready, not shown"],
-  ["many stacks", clusterPage(30), "/", "30 in all 3 in need of a person 1 going on unaided"],
+  ["many stacks", clusterPage(30), "/", "30 in all 3 in need of a person 1 handled automatically"],
   ["hostile", hostilePage(), "/", '<img src=x onerror="window.hacked=1">'],
 ];
 

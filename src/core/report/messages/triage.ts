@@ -14,7 +14,7 @@ const VICTIM_NAMES_MAX = 12;
 export const NEED_NAMES: Readonly<Record<Need, string>> = {
   "needs-person": "in need of a person",
   affected: "affected by another stack",
-  automatic: "going on unaided",
+  automatic: "handled automatically",
   "left-alone": "left alone on purpose",
   "in-sync": "in sync",
 };

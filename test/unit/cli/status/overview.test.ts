@@ -31,7 +31,7 @@ test("eight stacks are shown in full, and nine as an overview", () => {
 
 test("the overview shows totals, and the reason and next step of each stack that is not in sync", () => {
   expect(lines(statuses(200))).toEqual([
-    "200 stacks, 4000 objects: 3 in need of a person, 1 going on unaided, 1 left alone on purpose, 195 in sync",
+    "200 stacks, 4000 objects: 3 in need of a person, 1 handled automatically, 1 left alone on purpose, 195 in sync",
     "",
     "in need of a person",
     "  mail-worker   Deployment.apps/mail-worker/server: exceeded quota: compute (quota). Raise the quota or reduce usage. Lockstep will retry",
@@ -41,7 +41,7 @@ test("the overview shows totals, and the reason and next step of each stack that
     "  search-web    apps/search-web/server.yaml:9:3: kind is missing; expected a kind such as Deployment",
     "                next: correct the errors in Git, and push again",
     "",
-    "going on unaided",
+    "handled automatically",
     "  orders-web  Deployment/orders-web/server is rolling out",
     "              next: nothing to do but wait",
     "",

@@ -38,7 +38,7 @@ describe("the overview", () => {
     expect(textOf(page, "totals")).toEqual([
       "30 in all",
       "3 in need of a person",
-      "1 going on unaided",
+      "1 handled automatically",
       "1 left alone on purpose",
       "25 in sync",
     ]);

@@ -64,7 +64,7 @@ test("the totals and options count what the other filters leave", () => {
     "2 in all",
     "0 in need of a person",
     "1 affected by another stack",
-    "1 going on unaided",
+    "1 handled automatically",
   ]);
   const form = renderHtml(visit("team=cart", "list-filters")[0], 0);
   expect(form).toMatch(/selected>cart \(2\).*post \(2\).*tier=back \(1\)/);

@@ -140,6 +140,6 @@ test.each<readonly [Fields, string]>([
   [{ ...stalled("web"), onFailure: { actsAt: AT } }, "it rolls back at 2026-03-01 13:00 UTC"],
   [{ window: { ...WINDOW, opensAt: AT } }, "the change is deployed at 2026-03-01 13:00 UTC"],
   [{ suspended: { ...SUSPENDED.suspended, until: AT } }, "it resumes at 2026-03-01 13:00 UTC"],
-])("what goes on unaided says when (%#)", (web, expected) => {
+])("what is handled automatically says when (%#)", (web, expected) => {
   expect(explainTriaged(run({ web })[0]).next?.[0]).toContain(expected);
 });
