@@ -185,9 +185,13 @@ export class RolloutRecorder {
   }
 
   stop(): void {
+    this.#stopOwn();
+    this.#observed.stop();
+  }
+
+  #stopOwn(): void {
     this.#retryAtMs = 0;
     this.#observer.stop();
-    this.#observed.stop();
   }
 
   /** The history to store before the plan's steps, or `undefined` if it is unchanged. */
@@ -289,9 +293,11 @@ export class RolloutRecorder {
     const { queue, setup, source, state } = this.#deps;
     await this.#childrenOnly.update(() => this.children);
     const isPaused = (state.suspension ?? status.otherAgent) !== undefined;
-    const isJudged = !isPaused && state.current !== undefined && source.isCurrent(status.revision);
+    const isCurrent = state.current !== undefined && source.isCurrent(status.revision);
     if (!this.#observed.hasWork(planned)) this.#observed.stop();
-    else if (isJudged) await this.#observed.update(planned, status);
+    // Another tool goes on releasing while Lockstep's own work is paused.
+    else if (isCurrent) await this.#observed.update(planned, status);
+    const isJudged = isCurrent && !isPaused;
     const observation = isJudged ? await this.#observer.observe(planned, status) : undefined;
     if (state.current === undefined) return;
     const { rollouts: base = "" } = state.current.content;
@@ -299,7 +305,7 @@ export class RolloutRecorder {
     const previous = { text: this.historyToStore(state.current.content), records };
     let next = records;
     if (isPaused) {
-      this.stop();
+      this.#stopOwn();
       next = pauseHealthyTime(records, setup.ports.clock.now());
     } else if (observation !== undefined) {
       next = await this.#advance(records, planned.snapshot, execution, observation);

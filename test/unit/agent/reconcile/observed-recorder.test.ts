@@ -10,6 +10,7 @@ import { findLastGood } from "../../../../src/core/plan/inventory/rollout-histor
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFailingParent } from "../../../support/agent/failing-parent.ts";
 import { FakeNode, tagOf } from "../../../support/agent/fake-node.ts";
+import { fluxController, kustomization } from "../../../support/agent/other-agents.ts";
 import { applyObject } from "../../../support/agent/server-side-apply.ts";
 import { workload } from "../../../support/agent/workload-parent.ts";
 import { argoHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
@@ -109,6 +110,19 @@ test("a release begins with the tool's write, and names a commit that the tool h
     versions: [{ id: "StatefulSet.apps/shop/api", before: "1.0.0", after: "1.2.0" }],
     change: { earlier: [{ commit: skipped }] },
   });
+});
+
+test("releases are judged while the tool's controller is seen to run", async () => {
+  const agent = await observeShop({ children: { from: ["lockstep", "flux"] } });
+  agent.cluster.put(fluxController("kustomize-controller", 1));
+  agent.cluster.put(kustomization("flux-system", { path: "./clusters/prod" }));
+  await agent.restart();
+  await agent.wait(10);
+  expect(agent.statusOf("shop")?.otherAgent?.state).toBe("running");
+  await agent.release(api("1.1.0"), 70);
+  await agent.release(api("2.0.0"), 240);
+  expect(agent.outcomes()).toEqual(["commit failed", "commit succeeded", "found succeeded"]);
+  expect(agent.history()[0]?.observed?.rollback).toBeDefined();
 });
 
 test("without onFailure, the history says when Lockstep would have rolled back, and why", async () => {
