@@ -1,4 +1,5 @@
 import { dequal } from "dequal";
+import { isAppliedByTool } from "../../core/catalogue/delivery/tracking.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { helmRecordSettingsOf } from "../../core/config/helm-records.ts";
 import type { Manifest, Warning } from "../../core/manifests/manifest.ts";
@@ -298,7 +299,7 @@ export class HelmRecorder {
     if (record.origin !== undefined) return dequal(record.origin, origin);
     return (
       record.number === origin.revision &&
-      !this.#isAfterRollout(record, -1) &&
+      !this.#isManual(record) &&
       hasObjects(decodeRelease(record), selectReleaseObjects(manifests))
     );
   }
@@ -309,7 +310,7 @@ export class HelmRecorder {
    * @throws {ClusterError} while Helm is running.
    */
   async #mustWaitFor(record: ReleaseSecret, rollout: EndedRollout, plan: Plan): Promise<boolean> {
-    if (record.origin !== undefined || !this.#isAfterRollout(record, -1)) return false;
+    if (!this.#isManual(record)) return false;
     const { config, ports } = this.#deps.setup;
     const adopted = this.#adoption?.ids.map((id) => ({ id })) ?? [];
     const what = describeManualChange(record);
@@ -324,6 +325,12 @@ export class HelmRecorder {
     }
     this.#awaitsRevert = hasDrift(plan) && this.#isAfterRollout(record, 0);
     return this.#awaitsRevert;
+  }
+
+  /** Whether someone made it with Helm after the take-over. Flux makes its own while it runs the stack. */
+  #isManual(record: ReleaseSecret): boolean {
+    const { origin, secret } = record;
+    return origin === undefined && !isAppliedByTool(secret) && this.#isAfterRollout(record, -1);
   }
 
   /** @param index Of the rollout: 0 is the newest, and -1 the oldest. */

@@ -25,7 +25,10 @@ import {
 } from "./release/revisions.ts";
 
 interface Deps {
-  readonly inputs: Pick<StackInputs, "readLastApplied" | "isHistoryAccessible" | "revisions">;
+  readonly inputs: Pick<
+    StackInputs,
+    "readLastApplied" | "isHistoryAccessible" | "revisions" | "storedRelease"
+  >;
   readonly readState: () => Promise<Pick<StoredState, "revision" | "release">>;
   readonly checkOut: (commit: string, inputs: InputOptions) => Promise<CheckOutResult>;
   readonly readManifests: (commit: string, inputs: InputOptions) => Promise<readonly Manifest[]>;
@@ -51,6 +54,10 @@ export class ReleaseRenderer {
   /** The result of `#readUntrackedInstall`, once it has run. */
   #untrackedInstall: { readonly baseline: ReleaseBaseline | undefined } | undefined;
   #newestRevision: ReleaseRevision | undefined;
+  /** The revision in Helm's records that the pending take-over was last compared with. */
+  #takenOverRevision: number | undefined;
+  /** Set while the stored revision is older than Helm's records. */
+  #isOvertaken = false;
   /** The id of the last edited lookups that had no effect. `findLiveEdits` skips them. */
   #ineffectiveLookupsId = "";
 
@@ -149,6 +156,20 @@ export class ReleaseRenderer {
       });
     if (purpose === "tip") this.#newestRevision = release;
     return { release, isOutdated: lookups !== release.lookups };
+  }
+
+  /**
+   * Makes a take-over continue from Helm's newest record. Flux may have upgraded the release since the
+   * render, and since Lockstep last ran it.
+   * @returns whether the revision needs another number.
+   */
+  async followTakeOver(release: ReleaseRevision, { helmObjects }: Snapshot): Promise<boolean> {
+    const revision = helmObjects && (await this.#readFromHelm()).revision;
+    const isOutdated = ![undefined, this.#takenOverRevision, release.revision].includes(revision);
+    this.#takenOverRevision = revision;
+    if (isOutdated) this.#revisions.forgetLiveRelease();
+    this.#isOvertaken ||= isOutdated;
+    return isOutdated;
   }
 
   /**
@@ -291,6 +312,8 @@ export class ReleaseRenderer {
 
   async #readBaseline(key: string, inputs: InputOptions): Promise<ReleaseBaseline> {
     const { config } = this.#setup;
+    this.#isOvertaken &&= this.#deps.inputs.storedRelease === undefined;
+    if (this.#isOvertaken) return this.#readFromHelm();
     const { release, options = inputs } = (await this.#deps.inputs.readLastApplied()) ?? {};
     if (release) {
       const id = releaseIdOf(config.namespace, inputs.helm);

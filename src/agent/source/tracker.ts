@@ -372,7 +372,9 @@ export class SourceTracker {
     const active = activeOf(this.#facts);
     if (release === undefined || active === undefined) return true;
     if (snapshot.desired !== active.checkout.desired) return false;
-    const verdict = this.#renderer.review(release, storedRelease, snapshot);
+    const verdict = (await this.#renderer.followTakeOver(release, snapshot))
+      ? "wrong-revision"
+      : this.#renderer.review(release, storedRelease, snapshot);
     if (verdict === "wrong-revision") {
       this.#deactivate();
       return false;

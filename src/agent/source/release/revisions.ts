@@ -128,6 +128,12 @@ export class HelmRevisions {
     return this.#isMissing ? revision === 1 : revision >= this.numberFor(baseline, key);
   }
 
+  /** Call it when another tool has upgraded the release. */
+  forgetLiveRelease(): void {
+    this.#liveComparison = undefined;
+    this.reset();
+  }
+
   /** Forgets all revisions, except the one that has just been stored. */
   reset(stored?: ReleaseRevision): void {
     this.#cache.clear();

@@ -18,6 +18,8 @@ import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const FILE = "clusters/prod/db.yaml";
 const CHILD = "shop-db-helm";
+const DB = "ConfigMap/shop/db";
+const FLUX = "helm-controller";
 const POLLER = {
   apiVersion: "v1",
   kind: "ServiceAccount",
@@ -30,7 +32,7 @@ function releaseAt(x: string, spec: JsonObject = {}): Record<string, string> {
 }
 
 /** A record that Helm wrote, of the ConfigMap `db` with the value `x`. */
-function helmsRecord(version: number, x: string, status = "deployed"): JsonObject {
+function helmsRecord(version: number, x: string, status = "deployed", by = "helm"): JsonObject {
   const labels = { owner: "helm", name: "db", status, version: String(version) };
   const metadata = { name: `sh.helm.release.v1.db.v${version}`, namespace: "shop", labels };
   const release = {
@@ -42,7 +44,7 @@ function helmsRecord(version: number, x: string, status = "deployed"): JsonObjec
   const data = {
     release: btoa(gzipSync(JSON.stringify({ ...release, namespace: "shop" })).toString("base64")),
   };
-  return applyObject(undefined, { apiVersion: "v1", kind: "Secret", metadata, data }, "helm");
+  return applyObject(undefined, { apiVersion: "v1", kind: "Secret", metadata, data }, by);
 }
 
 /** @param records If there are any, Helm has installed the ConfigMap with the value `a`. */
@@ -122,6 +124,33 @@ test("a take-over that changes nothing leaves Helm's record as the newest", asyn
   await agent.push(releaseAt("b"));
   expect(await agent.history()).toEqual(["3 superseded a", "4 deployed b"]);
 });
+
+test.each([
+  ["a", true],
+  ["b", true],
+  ["b", false],
+])(
+  "a second take-over continues from Flux's upgrades to %s (restarted: %s)",
+  async (x, restarts) => {
+    const agent = await runRelease(releaseAt("a"));
+    await agent.editState("prod", { switched: "prod=tool" });
+    await agent.push(releaseAt(x));
+    const creationTimestamp = new Date(agent.clock.now()).toISOString();
+    agent.cluster.put(helmsRecord(1, "a", "superseded"));
+    agent.cluster.put(withMetadata(helmsRecord(5, x, "deployed", FLUX), { creationTimestamp }));
+    const { uid = "" } = objectAt(agent.cluster.objects.get(keyFrom(DB)), "metadata") ?? {};
+    const upgraded = configMapManifest("db", { x }, { namespace: "shop", uid });
+    agent.cluster.put(applyObject(undefined, upgraded, FLUX));
+    await (restarts ? agent.restart() : agent.clock.advance(10_000));
+    await agent.editState("prod", { switched: "prod=lockstep" });
+    expect(agent.statusOf(CHILD)).toMatchObject({ inSync: true, helmRevision: 5 });
+    expect(agent.warnings()).toEqual([]);
+    expect(await agent.history()).toEqual(["1 superseded a", `5 deployed ${x}`]);
+    await agent.push(releaseAt("c"));
+    await agent.push(releaseAt("d"));
+    expect(agent.statusOf(CHILD)?.helmRevision).toBe(7);
+  },
+);
 
 test("an unfinished record of Helm is marked as failed, and the next number does not change the revision", async () => {
   const records = [helmsRecord(3, "a"), helmsRecord(4, "b", "pending-upgrade")];
