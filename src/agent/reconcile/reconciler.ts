@@ -448,7 +448,7 @@ export class Reconciler {
   /**
    * Activates a revision and plans it. Starts again if planning shows that it was the wrong one,
    * because a rollback has begun or ended, or the Helm release needs another revision. It also does
-   * if an earlier commit turns out to confirm a prune.
+   * if an earlier commit turns out to confirm a prune, or objects to have been handed back to another tool.
    */
   async #activateAndPlan(
     mayWrite: boolean,
@@ -469,6 +469,7 @@ export class Reconciler {
       if (planned.plan.queries.length > 0) return { ...planned, isComplete: false };
       // Planning rereads the state ConfigMap, which may show that a rollback has begun or ended.
       const isComplete =
+        !planning.otherAgent.followSwitch(planning.history, planned.snapshot) &&
         !hasRollbackChanged(source.target) &&
         (await source.confirmRelease(planned.snapshot)) &&
         !(await planning.family.readEarlierConfirmations(planned.plan));
@@ -494,7 +495,6 @@ export class Reconciler {
     errors.clear("cluster");
     await planning.digestWritten(planned, execution.results);
     planning.updateHistory({ ...planned, plan: execution.plan }, execution.results);
-    planning.otherAgent.endPass(planning.history, planned.snapshot);
     return execution;
   }
 

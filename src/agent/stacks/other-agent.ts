@@ -96,10 +96,16 @@ export class OtherAgent {
     return this.#limitRules(this.#assumedRules ?? this.#rules, suspension, pruneBan);
   }
 
-  /** Passes on a new decision of `lockstep switch`, and forgets the objects that it has handed back. */
-  endPass(history: { forgetReleased(snapshot: Snapshot): void }, snapshot: Snapshot): void {
+  /**
+   * Passes on a new decision of `lockstep switch`, and forgets the objects that it has handed back.
+   * @returns whether there were any, so that the plan is outdated.
+   */
+  followSwitch(
+    history: { forgetReleased(snapshot: Snapshot): boolean },
+    snapshot: Snapshot,
+  ): boolean {
     this.#switch.announce();
-    if (this.#switch.isLeftToTool) history.forgetReleased(snapshot);
+    return this.#switch.isLeftToTool && history.forgetReleased(snapshot);
   }
 
   /** Warns of objects that the tool has applied and would have pruned, had it kept running. */

@@ -9,6 +9,7 @@ import { InternalError } from "../../../src/core/model/base/errors.ts";
 import { KnownCredentials } from "../../../src/core/model/masking/known-credentials.ts";
 import { OutputMask } from "../../../src/core/model/masking/output-mask.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import type { PromotionPort } from "../../../src/ports/promotion-port.ts";
 import type { Renderer } from "../../../src/ports/renderer.ts";
 import { digest } from "../plan/snapshot-builder.ts";
@@ -64,6 +65,7 @@ export function runFakeManager(
     /** More keys of the configuration's `cluster` section. */
     cluster?: JsonObject;
     onRefresh?: () => void;
+    onStatus?: (status: StackStatus) => void;
     /** Without it, an internal error in a stack stops all stacks, and `run` rejects. */
     expectsInternalErrors?: boolean;
     promotion?: PromotionPort;
@@ -116,7 +118,10 @@ export function runFakeManager(
       return { stack: reconciler };
     },
     refresh: async () => hooks.onRefresh?.(),
-    onStatus: (_, { name }) => void passes.push(name),
+    onStatus(_, status) {
+      passes.push(status.name);
+      hooks.onStatus?.(status);
+    },
     metrics: { internalErrorCaught: (name) => void internalErrors.push(name) },
     onStartError({ name }, error) {
       events.push(`fail ${name}`);

@@ -169,12 +169,17 @@ export class ObjectHistoryStore {
     for (const [id, ended] of endedJobs) if (!ownJobs.has(id)) this.#update(id, { ended });
   }
 
-  /** Forgets the objects that were handed to another tool, so that its writes are no drift at a later take-over. */
-  forgetReleased({ members, observations }: Pick<Snapshot, "members" | "observations">): void {
-    for (const [key, { appliedRevision }] of this.#entries) {
-      const isReleased = observations.get(key)?.kind === "present" && !members.has(key);
-      if (isReleased && appliedRevision !== "") this.set(key, undefined);
-    }
+  /**
+   * Forgets the objects that were handed to another tool, so that neither the hand-over nor its writes are drift.
+   * @returns whether there were any.
+   */
+  forgetReleased({ members, observations }: Pick<Snapshot, "members" | "observations">): boolean {
+    const released = [...this.#entries].filter(
+      ([key, { appliedRevision }]) =>
+        appliedRevision !== "" && observations.get(key)?.kind === "present" && !members.has(key),
+    );
+    for (const [key] of released) this.set(key, undefined);
+    return released.length > 0;
   }
 
   /** For a stale state: gives each missing object a digest that matches no manifest, so it counts as changed. */

@@ -164,6 +164,18 @@ describe("a stack that reads Flux's objects", () => {
     expect(statusOf("prod")?.inSync).toBe(true);
   });
 
+  test("does not report the hand-over of a switch back as drift", async () => {
+    const agent = await runBesideTool([]);
+    await agent.editState("prod", { switched: "prod=tool" });
+    const drifted = new Set<number>();
+    agent.hooks.onStatus = ({ drift }) => void drifted.add(drift.length);
+    const { uid = "" } = objectAt(agent.live(), "metadata") ?? {};
+    await agent.put(
+      applyObject(undefined, settingsConfigMap("a", { uid }), "kustomize-controller"),
+    );
+    expect([...drifted]).toEqual([0]);
+  });
+
   test("waits for the Lease of Flux's controller to expire", async () => {
     const { clock, live, push, put } = await runBesideTool([ROOT_KUSTOMIZATION]);
     await put({
