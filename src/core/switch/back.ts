@@ -167,12 +167,12 @@ class Resumption {
   /** A parent in Argo CD may still be deleting an Application, which then needs its finalizers removed. */
   #awaitResult(live: JsonObject): void {
     const [refresh] = REFRESHES.get(kindOf(live)) ?? [];
-    const isResumed =
-      this.#scope.moving.has(live) && this.#scope.situation.requests.has(keyOf(live));
+    const isMoving = this.#scope.moving.has(live);
+    const isResumed = isMoving && this.#scope.situation.requests.has(keyOf(live));
     const isUnfinished =
       refresh === undefined
-        ? isResumed && (isBusy(live) || !isReadyNow(live))
-        : isBusy(live) || (isResumed && annotationOf(live, refresh) !== undefined);
+        ? (isMoving && isBusy(live)) || (isResumed && !isReadyNow(live))
+        : isBusy(live) || (isMoving && annotationOf(live, refresh) !== undefined);
     if (isUnfinished) this.#wait(live, "to finish its sync");
   }
 

@@ -2,7 +2,9 @@ import { rootNameOf } from "../config/children/tree.ts";
 import type { JsonObject } from "../model/object/json.ts";
 import { runsController } from "../plan/stacks/other-agent.ts";
 import type { StackStatus } from "../report/documents/status-document.ts";
+import { isAllHeld } from "../report/documents/status-predicates.ts";
 import { assess } from "../report/verdict/assessment.ts";
+import type { Reason } from "../report/verdict/effects.ts";
 import { type Edit, editOf } from "./edits.ts";
 import {
   controllerOf,
@@ -147,13 +149,31 @@ function waitForSync(scope: SwitchScope): SwitchStep {
       return { name: stack.name, ...judge(status) };
     })
     .filter(({ state }) => state !== "synced");
-  const awaited = unfinished.filter(({ state }) => state === "awaited");
+  // Whether a stack that only waits for another one will go on is decided with that one.
+  const targets = new Set(unfinished.map(({ name }) => `Stack/${name}`));
+  const awaited = unfinished.filter(
+    ({ name, state }) => state === "awaited" && !waitsFor(targets, statuses.get(name)),
+  );
   return (
     waitStep(awaited.map(({ name, text }) => `${name} to be in sync: ${text}`)) ?? {
       kind: "done",
       notes: unfinished.map(({ name, text }) => `${name} is not in sync: ${text}`),
       hasFailed: unfinished.some(({ state }) => state === "failed"),
     }
+  );
+}
+
+function waitsFor(targets: ReadonlySet<string>, status: StackStatus | undefined): boolean {
+  if (status === undefined || status.otherAgent || !isAllHeld(status)) return false;
+  return status.objects.some(({ blockers }) => blockers.some(({ to }) => targets.has(to)));
+}
+
+/** Why a stack is not in sync, apart from its children. */
+export function listOwnReasons(status: StackStatus): readonly Reason[] {
+  const { pruning, rolledOut = 0, total = 0 } = status.children ?? {};
+  const inherited = [rolledOut < total && "NotRolledOut", pruning !== undefined && "NotPruned"];
+  return assess(status).reasons.filter(
+    (each) => !each.startsWith("Children") && !inherited.includes(each),
   );
 }
 
@@ -164,8 +184,8 @@ function judge(status: StackStatus | undefined): {
 } {
   if (status === undefined) return { state: "awaited", text: "it has no status" };
   if (status.otherAgent) return { state: "awaited", text: status.otherAgent.message };
-  const { group, hold, isQuiescent, reasons } = assess(status);
-  const own = reasons.filter((each) => !each.startsWith("Children"));
+  const { group, hold, isQuiescent } = assess(status);
+  const own = listOwnReasons(status);
   const text = own.join(", ");
   if (own.length === 0) return { state: "synced", text };
   if (status.reconciling || status.notEnforcing) return { state: "awaited", text };

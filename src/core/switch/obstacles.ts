@@ -1,11 +1,15 @@
 import { GITOPS_TOOL_FACTS } from "../catalogue/delivery/agents.ts";
+import { isAutomated } from "../compat/argocd/sync-policy.ts";
 import { findRoot } from "../compat/roots.ts";
+import type { StackConfig } from "../config/agent-config.ts";
 import { predecessorsOf } from "../config/children/tools.ts";
+import { rootNameOf } from "../config/children/tree.ts";
 import type { Problem } from "../model/base/problem.ts";
 import type { JsonObject } from "../model/object/json.ts";
 import { idOf } from "../model/object/live-object.ts";
 import { isStoredAs } from "../plan/desired/live-match.ts";
 import { findOtherAgentStatus, readToolObject } from "../plan/stacks/other-agent.ts";
+import { listObservingRoots } from "./forward.ts";
 import type { SwitchScope } from "./scope.ts";
 import {
   dependencyKeysOf,
@@ -36,10 +40,44 @@ export function findObstaclesForward(scope: SwitchScope): readonly Problem[] {
     }));
   return [
     ...unread,
+    ...findLivePauses(scope),
     ...findFrozen(scope, scope.staying, (each) => scope.moving.has(each)),
     ...findUnprotectable(scope),
     ...findStillReconciled(scope),
   ];
+}
+
+/**
+ * The stacks that someone holds back on the tool's live objects. Lockstep reads Git, and so would deploy them.
+ * @param start The scope at the start of the run, which shows what Lockstep did not deploy already.
+ */
+export function findLivePauses(scope: SwitchScope, start = scope): readonly Problem[] {
+  const observing = listObservingRoots(start);
+  return scope.situation.selected.flatMap((stack) => {
+    const { name } = stack;
+    const isTakenOver =
+      observing.includes(rootNameOf(stack)) || start.situation.statuses.get(name)?.otherAgent;
+    const { suspended, suspendedInGit } = scope.situation.statuses.get(name) ?? {};
+    const isKept = suspendedInGit !== undefined || (suspended && suspended.manual !== true);
+    const pause = isTakenOver && !isKept && describeLivePause(scope, stack);
+    if (!pause) return [];
+    const what = `${pause} in the cluster but not in Git, so Lockstep would deploy what that holds back`;
+    const expected = `lockstep suspend ${name}, which keeps it back until lockstep resume, or the same setting in both`;
+    return { where: name, what, expected };
+  });
+}
+
+function describeLivePause(scope: SwitchScope, stack: StackConfig): string | undefined {
+  const live = scope.objectOf(stack);
+  if (live === undefined) return undefined;
+  const paused = [live, ...scope.find(sourceKeysOf(live))].find(
+    (each) => isPaused(each) && !isPausedBySwitch(each),
+  );
+  if (paused !== undefined) return `${nameOf(paused)} is paused`;
+  const isAutomatedInGit = stack.parent?.tool?.id.kind === "Application" && !stack.apply.manual;
+  // An Application that the switch has paused is as old as that switch.
+  const isTurnedOff = isAutomatedInGit && !isAutomated(live) && !isPausedBySwitch(live);
+  return isTurnedOff ? `${nameOf(live)} has automated sync turned off` : undefined;
 }
 
 /** Why the way back must not begin. */

@@ -77,7 +77,7 @@ export async function runFakeCommand(
   const context: Partial<CommandContext> = {
     readConfig: async (path) => ({ ok: true, value: files[path] ?? configText }),
     hasFile: async (path) => path in files,
-    openManagerPorts: async () => ({ registry: new StackRegistry() }),
+    openManagerPorts: async () => ({ registry: new StackRegistry(), clock }),
     openStack: async (_config, _stack, _preview, { term } = {}) => ({
       stack: openFakeStack({ reuseFrom: fake, config, term }).reconciler,
       lease,

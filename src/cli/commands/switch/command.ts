@@ -3,10 +3,14 @@ import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { predecessorsOf } from "../../../core/config/children/tools.ts";
 import { rootNameOf } from "../../../core/config/children/tree.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
-import { durationText, listText } from "../../../core/model/base/text.ts";
+import { listText, settingDurationText } from "../../../core/model/base/text.ts";
 import { nextStepBack } from "../../../core/switch/back.ts";
 import { listObservingRoots, nextStepForward } from "../../../core/switch/forward.ts";
-import { findObstaclesBack, findObstaclesForward } from "../../../core/switch/obstacles.ts";
+import {
+  findLivePauses,
+  findObstaclesBack,
+  findObstaclesForward,
+} from "../../../core/switch/obstacles.ts";
 import type { SwitchScope, SwitchStep } from "../../../core/switch/scope.ts";
 import { nameOf } from "../../../core/switch/tool-objects.ts";
 import { NOTICE } from "../../../ports/log-port.ts";
@@ -95,7 +99,7 @@ async function askAndRun(session: Session, invocation: SwitchInvocation): Promis
       return EXIT_CODES.notInSync;
     }
   }
-  const outcome = await run(session, invocation);
+  const outcome = await run(session, scope, invocation);
   if (outcome.problems !== undefined) return invocation.reject(outcome.problems);
   const lines = outcome.notes.map((each) => `${printable(each)}\n`).join("");
   const { isFinished, notes } = outcome;
@@ -142,7 +146,7 @@ async function checkRights(
   // The agent of a spoke cannot see the hub, so its mode must not be set by hand.
   const expected = scope.situation.spoke
     ? "the rules above, or the output of lockstep install --rbac cluster"
-    : "mode: enforce, and the output of lockstep install; the agent only observes while the tool runs";
+    : "roles for enforcing: set mode: enforce and install the agent again, which only observes while the tool runs";
   return missing.map((what) => ({ where: "switch", what, expected }));
 }
 
@@ -170,6 +174,7 @@ type Outcome =
 
 async function run(
   session: Session,
+  start: SwitchScope,
   { command, context, loaded }: SwitchInvocation,
 ): Promise<Outcome> {
   const { log, signal } = context;
@@ -178,7 +183,8 @@ async function run(
   let mention = { text: "", atMs: clock.now() };
   let hasSetMode = false;
   for (;;) {
-    const step = (command.isBack ? nextStepBack : nextStepForward)(await session.read());
+    const step = decide(await session.read(), start, command.isBack);
+    if (step.kind === "refuse") return { problems: step.problems };
     if (step.kind === "done") return finish(step, command, hasSetMode);
     const text = describeWait(step);
     if (signal.aborted || clock.now() >= deadlineMs) {
@@ -200,10 +206,21 @@ async function run(
   }
 }
 
+/** Someone may pause an object at any time before the switch does. */
+function decide(
+  scope: SwitchScope,
+  start: SwitchScope,
+  isBack: boolean,
+): SwitchStep | { readonly kind: "refuse"; readonly problems: readonly Problem[] } {
+  if (isBack) return nextStepBack(scope);
+  const problems = findLivePauses(scope, start);
+  return problems.length > 0 ? { kind: "refuse", problems } : nextStepForward(scope);
+}
+
 /** @param timeoutMs `undefined` after a signal. */
 function giveUp(wait: string, timeoutMs: number | undefined): Outcome {
   const cause =
-    timeoutMs === undefined ? "Interrupted" : `Timed out after ${durationText(timeoutMs)}`;
+    timeoutMs === undefined ? "Interrupted" : `Timed out after ${settingDurationText(timeoutMs)}`;
   const notes = [
     `${cause}, ${wait}.`,
     "Run the command again to go on. The other direction undoes it.",

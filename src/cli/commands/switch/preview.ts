@@ -48,7 +48,7 @@ export async function previewSwitch(
     planStacks(selected.loaded, opened, { assumesSwitch: true }),
   );
   const document = {
-    ...findSwitchEffects(stacks, contents),
+    ...findSwitchEffects(stacks.filter(mayDeploy), contents),
     differences: findDifferences(selected.loaded, stacks, contents),
     blocked: findBlockedStacks(stacks),
   };
@@ -60,8 +60,13 @@ export async function previewSwitch(
   return { document, text: paintSections(sections, context.palette) };
 }
 
+/** A suspended stack is switched too, and deploys nothing until it is resumed. */
+function mayDeploy({ suspended }: StackStatus): boolean {
+  return suspended === undefined || suspended.manual === true;
+}
+
 function findBlockedStacks(plans: readonly StackStatus[]): readonly BlockedStack[] {
-  const holds = findLastingHolds(plans, () => true);
+  const holds = findLastingHolds(plans.filter(mayDeploy), () => true);
   return plans.flatMap((plan): BlockedStack | [] => {
     const { name: stack, children, problems, refusals } = plan;
     const [problem] = [...problems, ...(children?.rejected ?? [])];

@@ -3,9 +3,9 @@ import { countText, listText } from "../../../core/model/base/text.ts";
 import { numberAt, textAt } from "../../../core/model/object/json.ts";
 import { objectKey } from "../../../core/model/object/object-id.ts";
 import { listCancelledDeletions, listStarts } from "../../../core/switch/back.ts";
-import { listObservingRoots, listStops } from "../../../core/switch/forward.ts";
+import { listObservingRoots, listOwnReasons, listStops } from "../../../core/switch/forward.ts";
 import type { SwitchScope } from "../../../core/switch/scope.ts";
-import { isPaused, isPausedBySwitch, nameOf } from "../../../core/switch/tool-objects.ts";
+import { isBusy, isPaused, isPausedBySwitch, nameOf } from "../../../core/switch/tool-objects.ts";
 import { checkOutForCluster } from "../../context/checkouts.ts";
 import type { Invocation } from "../../invocation/invocation.ts";
 import { type Line, paintSections } from "../../terminal/line.ts";
@@ -13,6 +13,8 @@ import type { Palette } from "../../terminal/palette.ts";
 
 /** The lists of the screen, in its order. Each title is followed by its items. */
 const TITLES = {
+  syncing:
+    "Syncing now. The switch waits, so the tool may yet cause their restarts and hooks above:",
   uncovered: "No stack covers these, so they stay with the tool:",
   pausedBefore: "Paused already, and not by a switch. The way back does not resume:",
   pauses: "Pauses:",
@@ -37,6 +39,7 @@ const ROUTINE_MAX = 5;
 export function describeForward(scope: SwitchScope): ToolChanges {
   const moving = [...scope.moving];
   return {
+    syncing: moving.filter((each) => !isPaused(each) && isBusy(each)).map(nameOf),
     uncovered: scope.uncovered.filter((each) => !isPausedBySwitch(each)).map(nameOf),
     pausedBefore: listPausedBefore(scope),
     pauses: moving.filter((each) => !isPaused(each)).map(nameOf),
@@ -58,7 +61,10 @@ export async function describeBack(
     pausedBefore: listPausedBefore(scope),
     toolHooks: syncs.flatMap(({ toolHooks = [] }) => toolHooks),
     regenerated: syncs.flatMap(({ regenerated = [] }) => regenerated),
-    notInSync: ours.map(({ name }) => name).filter((name) => statuses.get(name)?.inSync === false),
+    notInSync: ours.flatMap(({ name, parent }) => {
+      const status = statuses.get(name);
+      return status && !parent?.isManualInTool && listOwnReasons(status).length > 0 ? name : [];
+    }),
     orphaned: ours.flatMap(({ name }) => {
       const key = scope.keys.get(name);
       return key && !scope.lineageOf(key).some((each) => scope.live.has(each)) ? name : [];
@@ -81,8 +87,9 @@ async function predictSync(
 ): Promise<Pick<ToolChanges, "toolHooks" | "regenerated">> {
   const live = scope.objectOf(stack);
   const { kind = "" } = stack.parent?.tool?.id ?? {};
-  const isRunning = live !== undefined && !isPaused(live) && !scope.isStopped(live);
-  if (isRunning || stack.parent?.isRemoved || !["Application", "HelmRelease"].includes(kind)) {
+  // A busy one may have been resumed by an earlier run, with its hooks still to come.
+  const isIdle = live !== undefined && !isPaused(live) && !isBusy(live) && !scope.isStopped(live);
+  if (isIdle || stack.parent?.isRemoved || !["Application", "HelmRelease"].includes(kind)) {
     return {};
   }
   const checkout = await checkOutForCluster(stack, loaded.config, context, loaded.preview ?? {});

@@ -43,7 +43,7 @@ export function syncsAutomatically(application: JsonObject): boolean {
   return isAutomated(application) && !skipsReconcile(application);
 }
 
-function isAutomated(application: JsonObject): boolean {
+export function isAutomated(application: JsonObject): boolean {
   const automated = objectAt(application, "spec", "syncPolicy", "automated");
   return automated !== undefined && automated["enabled"] !== false;
 }

@@ -27,3 +27,16 @@ test.each([
     expect(fake.cluster.writes()).toEqual([]);
   },
 );
+
+test("stops at a pause that someone sets while it asks", async () => {
+  const fake = await openSyncedStack(FILES);
+  storeLease(fake);
+  fake.cluster.put(kustomization("shop", {}));
+  async function ask(): Promise<string> {
+    fake.cluster.put(kustomization("shop", { suspend: true }));
+    return "y";
+  }
+  const result = await runFakeCommand(fake, "switch", { config: CONFIG, overrides: { ask } });
+  expect(result.stderr).toContain("Kustomization flux-system/shop is paused");
+  expect(fake.cluster.writes()).toEqual([]);
+});

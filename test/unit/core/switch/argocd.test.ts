@@ -15,7 +15,7 @@ function application(name: string, cluster: string, metadata: JsonObject = {}): 
     apiVersion: "argoproj.io/v1alpha1",
     kind: "Application",
     metadata: { name, namespace: "argocd", ...metadata },
-    spec: { destination: { name: cluster } },
+    spec: { destination: { name: cluster }, syncPolicy: { automated: {} } },
   };
 }
 
@@ -56,6 +56,18 @@ describe("the switch from Argo CD", () => {
       "resumed web",
     ]);
     expect(world.get("set")["spec"]).toEqual(openArgo().get("set")["spec"]);
+  });
+
+  test.each([
+    ["spec", { syncPolicy: {} }],
+    ["spec", { syncPolicy: { automated: { enabled: false } } }],
+    ["metadata", { annotations: { [SKIP]: "true" } }],
+  ])("refuses to deploy an Application that someone holds back with %s %j", (field, entries) => {
+    const world = openArgo();
+    world.merge("shop", field, entries);
+    expect(findObstaclesForward(world.scope())).toMatchObject([
+      { where: "shop", expected: expect.stringContaining("lockstep suspend shop") },
+    ]);
   });
 
   test("lets a sync finish that began as the pause arrived", () => {

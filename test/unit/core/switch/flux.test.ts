@@ -1,12 +1,14 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { isLeftToTool } from "../../../../src/core/plan/inventory/switch-record.ts";
+import { childStateOf, summarizeChildren } from "../../../../src/core/report/status/children.ts";
 import { nextStepBack } from "../../../../src/core/switch/back.ts";
 import { nextStepForward } from "../../../../src/core/switch/forward.ts";
 import { findObstaclesBack, findObstaclesForward } from "../../../../src/core/switch/obstacles.ts";
 import { isPaused } from "../../../../src/core/switch/tool-objects.ts";
 import { fluxController, kustomization } from "../../../support/agent/other-agents.ts";
 import { SwitchWorld } from "../../../support/agent/switch-world.ts";
+import { blockerStatus, objectStatus } from "../../../support/documents/status-builder.ts";
 
 const CHART = {
   apiVersion: "helm.toolkit.fluxcd.io/v2",
@@ -149,6 +151,30 @@ describe("the switch from Flux", () => {
     expect(step.kind).toBe(kind);
     expect(step.kind === "done" ? step.hasFailed : undefined).toBe(hasFailed);
   });
+
+  test("does not wait for the parent or the dependent of a stack that waits for a person", () => {
+    const world = openFlux();
+    const behind = { inSync: false, rollout: "incomplete" } as const;
+    const children = summarizeChildren([childStateOf("db", undefined)], []);
+    const objects = [
+      objectStatus("Service/web/web", {
+        phase: "Pending",
+        action: "hold",
+        blockers: [blockerStatus("Stack/db")],
+      }),
+    ];
+    world.statuses = {
+      prod: { ...behind, children },
+      db: { ...behind, approval: { commit: "a" } },
+      web: { ...behind, objects },
+    };
+    expect(world.run(nextStepForward)).toMatchObject({
+      kind: "done",
+      notes: [expect.stringMatching(/^db .*lockstep sync/), expect.stringMatching(/^web /)],
+    });
+    world.statuses = { web: { ...behind, objects } };
+    expect(world.run(nextStepForward).kind).toBe("wait");
+  });
 });
 
 describe("an obstacle", () => {
@@ -173,6 +199,27 @@ describe("an obstacle", () => {
     expect(findObstaclesForward(world.scope())).toMatchObject([
       { where: "prod", what: expect.stringContaining("Kustomization flux-system/all") },
     ]);
+  });
+
+  test.each([
+    ["chart", ["chart"]],
+    ["flux-system", ["prod", "db", "web"]],
+  ])("is a pause that someone has set on %s, until Lockstep keeps it", (name, stacks) => {
+    const world = openFlux();
+    world.merge(name, "spec", { suspend: true });
+    expect(findObstaclesForward(world.scope()).map(({ where }) => where)).toEqual(stacks);
+    const suspended = { reason: "", since: "", until: "" };
+    for (const kept of [{ suspended }, { suspendedInGit: "suspended" }]) {
+      world.statuses = Object.fromEntries(stacks.map((each) => [each, kept]));
+      expect(findObstaclesForward(world.scope())).toEqual([]);
+    }
+  });
+
+  test("is not a pause of an object whose stack Lockstep deploys already", () => {
+    const world = openFlux();
+    world.mode = "enforce";
+    world.merge("chart", "spec", { suspend: true });
+    expect(findObstaclesForward(world.scope())).toEqual([]);
   });
 
   test("on the way back is a dependency or a parent that stays paused", () => {
@@ -232,6 +279,17 @@ describe("the way back to Flux", () => {
     world.merge("web", "status", { conditions });
     world.run(nextStepBack);
     expect(world.log).toContain("resumed chart");
+  });
+
+  test("waits for an upgrade that an earlier run has started", () => {
+    const world = openSwitched();
+    world.run(nextStepBack);
+    const conditions = [{ type: "Reconciling", status: "True", reason: "Progressing" }];
+    world.merge("chart", "status", { conditions });
+    expect(world.run(nextStepBack)).toEqual({
+      kind: "wait",
+      awaited: ["HelmRelease flux-system/chart to finish its sync"],
+    });
   });
 
   test("does not resume what has left Git, or what someone else had paused", () => {

@@ -51,6 +51,15 @@ test("names the restart, the hook, the changed field and the new object of a com
   });
 });
 
+test("a suspended stack has no effects, and blocks nothing", async () => {
+  const objects = [podOwner("Deployment", "web", {}, "web:2"), MIGRATION];
+  const agent = await runApps([{ kind: "Application", objects }], OBSERVE, [
+    appliedBy("argocd-controller", WEB),
+  ]);
+  await agent.command("suspend web");
+  expect(await agent.preview()).toMatchObject(NO_EFFECTS);
+});
+
 test("names the fields that go while Flux still runs, shows no value, and writes nothing", async () => {
   const secret = { ...configMap("db", {}, { a: btoa("1") }), kind: "Secret" };
   const agent = await runApps([{ kind: "Kustomization", objects: [WEB, secret] }], {}, [
