@@ -137,7 +137,11 @@ test.each([
     await agent.push(releaseAt(x));
     const creationTimestamp = new Date(agent.clock.now()).toISOString();
     agent.cluster.put(helmsRecord(1, "a", "superseded"));
-    agent.cluster.put(withMetadata(helmsRecord(5, x, "deployed", FLUX), { creationTimestamp }));
+    const record = helmsRecord(5, x, "deployed", FLUX);
+    agent.cluster.put({
+      ...record,
+      metadata: { ...objectAt(record, "metadata"), creationTimestamp },
+    });
     const { uid = "" } = objectAt(agent.cluster.objects.get(keyFrom(DB)), "metadata") ?? {};
     const upgraded = configMapManifest("db", { x }, { namespace: "shop", uid });
     agent.cluster.put(applyObject(undefined, upgraded, FLUX));
