@@ -19,7 +19,7 @@ import { Index } from "../../core/model/base/collections.ts";
 import { type Json, listAt, textAt } from "../../core/model/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { shareSlices } from "../runtime/turns.ts";
-import { valuesPath } from "../source/render/published-chart.ts";
+import { namesPath } from "../source/render/published-chart.ts";
 import { readEditable } from "./draft-commit.ts";
 
 /** Finds the files of a repository that more than one build reads. */
@@ -92,7 +92,7 @@ export class SharedFiles {
           folderOf(buildFile) !== PUBLISHED_CHART_FOLDER &&
           isWithin(buildFile, folder);
         const base = isSameChart ? folderOf(buildFile) : folder;
-        return helm.valuesFiles.some((reference) => valuesPath(base, reference) === path);
+        return helm.valuesFiles.some((reference) => namesPath(base, reference, path));
       })
     );
   }

@@ -12,6 +12,7 @@ import { takeTurn } from "../../clock/system-clock.ts";
 import { unpackChart } from "../build/archive.ts";
 import type { BuildInputs } from "../build/inputs.ts";
 import type { CommitFileSystem, TreeFile } from "../build/tree.ts";
+import { expandGlobs } from "./values-globs.ts";
 
 /** Marks a path as inside the chart, as in `chart:values-prod.yaml`. */
 const CHART_PREFIX = "chart:";
@@ -46,7 +47,11 @@ export async function addValues(context: Context, settings: HelmSettings): Promi
   const key = search.isApplication ? "helm.valueFiles" : "helm.valuesFiles";
   const files: TreeFile[] = [];
   const filesByEntry = new Map<string, TreeFile>();
-  for (const [index, reference] of valuesFiles.entries()) {
+  const expanded = search.isApplication ? await expandGlobs(valuesFiles, context) : [];
+  const references = valuesFiles.flatMap((entry, index) =>
+    (expanded[index] ?? [entry]).map((reference) => ({ reference, index })),
+  );
+  for (const { reference, index } of references) {
     const file = await findFile(search, reference, `${key}[${index}]`, isOptional);
     if (file === undefined) continue;
     files.push(file);

@@ -13,6 +13,7 @@ import {
 import { withoutOptionalPrefix } from "../../../core/manifests/render/settings.ts";
 import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
 import { SourceError, tolerate } from "../../../core/model/base/errors.ts";
+import { matchesGlob } from "../../../core/model/base/glob.ts";
 import { takeTurn } from "../../runtime/turns.ts";
 import type { SelectionOptions } from "./selection-options.ts";
 
@@ -20,6 +21,12 @@ import type { SelectionOptions } from "./selection-options.ts";
 export function valuesPath(folder: string, entry: string): string {
   const reference = withoutOptionalPrefix(entry);
   return posix.join(reference.startsWith("/") ? "." : folder, reference.replace(/^\/+/, ""));
+}
+
+/** Whether such an entry, which for an Application may be a glob, names this repository path. */
+export function namesPath(folder: string, entry: string, path: string): boolean {
+  const pattern = valuesPath(folder, entry);
+  return pattern === path || matchesGlob(pattern.replaceAll("**/", "{**/,}"), path, "/");
 }
 
 /**
@@ -36,10 +43,12 @@ export async function withPublishedChart(
   if (chart === undefined) return selection;
   const valuesFolder = valuesFolderOf(options.path);
   const references = [...valuesFiles, ...fileParameters.map(({ path }) => path)];
-  const configuredPaths = new Set(references.map((each) => valuesPath(valuesFolder, each)));
+  function isUnlisted({ path }: { readonly path: string }): boolean {
+    return !references.some((each) => namesPath(valuesFolder, each, path));
+  }
   const plain: SelectedFile[] = [];
   const unread = [...selection.unread];
-  for (const file of selection.plain.filter(({ path }) => !configuredPaths.has(path))) {
+  for (const file of selection.plain.filter(isUnlisted)) {
     if (await isValuesFile(file, options)) unread.push({ where: file.path, fault: null });
     else plain.push(file);
   }
@@ -50,7 +59,7 @@ export async function withPublishedChart(
     ...selection,
     plain,
     unread,
-    unrecognized: selection.unrecognized.filter((each) => !configuredPaths.has(each.path)),
+    unrecognized: selection.unrecognized.filter(isUnlisted),
     builds: [
       ...kustomizations,
       { path, entry: { path, kind: "file", oid: "" }, published: { valuesFolder } },

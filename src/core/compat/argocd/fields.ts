@@ -33,7 +33,9 @@ const SOURCE_FIELDS: FieldTable = {
   "helm.skipCrds": honoured("helm.skipCrds"),
   "helm.skipSchemaValidation": honoured("helm.skipSchemaValidation"),
   "helm.skipTests": noEffect("an Application's tests never run"),
-  "helm.valueFiles": honoured("helm.valuesFiles, also with secrets://; no URLs or globs"),
+  "helm.valueFiles": honoured(
+    "helm.valuesFiles, also with secrets://; globs only for files in Git; no URLs",
+  ),
   ...sameRuleFor("helm", "values valuesObject", honoured("helm.values")),
   "helm.version": { ...honoured("Lockstep does not run Helm 2"), values: ["v3", "v4"] },
   "kustomize.apiVersions": honoured("helm.apiVersions"),

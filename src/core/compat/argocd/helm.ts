@@ -36,11 +36,13 @@ interface Context {
 export function mapHelm(helm: Json | undefined, context: Context): JsonObject {
   const { expand, diagnostics } = context;
   const secretFiles = new Set<string>();
-  function resolveFile(reference: string): string {
+  function resolveFile(reference: string, takesGlob: boolean): string {
     const { path: file, isOptional, hasDefaultBackend, refusal } = withoutSecretsScheme(reference);
     if (refusal !== undefined) diagnostics.fail(refusal, "a relative path to a SOPS file");
     const path = expand(context.locateFile(file));
-    if (/:\/\/|[*?[]/.test(path)) {
+    // Only a repository can be listed: a published chart is not downloaded until its build runs.
+    const isExpanded = takesGlob && file === reference && !path.startsWith("chart:");
+    if (path.includes("://") || (/[*?[]/.test(path) && !isExpanded)) {
       diagnostics.fail("reads Helm values from a URL or a glob", "the path of each file");
     }
     // An empty parameter of a template leaves two slashes.
@@ -55,13 +57,13 @@ export function mapHelm(helm: Json | undefined, context: Context): JsonObject {
   }));
   return withoutUnset({
     releaseName: nonEmptyAt(helm, "releaseName"),
-    valuesFiles: [...new Set(textsAt(helm, "valueFiles").map(resolveFile))],
+    valuesFiles: [...new Set(textsAt(helm, "valueFiles").map((each) => resolveFile(each, true)))],
     values: isJsonObject(helm) ? valuesOf(helm, context) : {},
     // Of parameters with the same name and `forceString`, only the last is passed to Helm.
     parameters: uniqueBy(parameters, ({ name, forceString }) => `${forceString} ${name}`),
     fileParameters: listAt(helm, "fileParameters").map((each) => ({
       name: textAt(each, "name") ?? "",
-      path: resolveFile(textAt(each, "path") ?? ""),
+      path: resolveFile(textAt(each, "path") ?? "", false),
     })),
     // `resolveFile` has seen every file by now.
     secretFiles: [...secretFiles],

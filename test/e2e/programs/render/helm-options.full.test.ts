@@ -62,6 +62,30 @@ test("parameters override the values, and missing values files may be ignored", 
   ]);
 });
 
+test.each([
+  [["envs/*.yaml"], "z"],
+  [["envs/**/*.yaml"], "nested"],
+  [["/app/*/[a-b].yaml"], "a"],
+  [["envs/z.yaml", "envs/*.yaml"], "a"],
+  [["envs/z*", "envs/?.yaml"], "a"],
+])("of an Application's values files %j, %s comes last", async (valuesFiles, last) => {
+  const files = {
+    ...chartPrinting("app", "toJson .Values.last"),
+    "app/envs/a.yaml": "last: a",
+    "app/envs/nested/c.yaml": "last: nested",
+    "app/envs/z.yaml": "last: z",
+  };
+  const config = { helm: { valuesFiles, templateOnly: true } };
+  expect((await renderOnce(files, { config })).objects).toMatchObject(objectsPrinting(last));
+});
+
+test("a glob without a match is a missing values file", async () => {
+  const config = { helm: { valuesFiles: ["envs/*.yaml"], templateOnly: true } };
+  expect((await renderOnce(chart("app", "words"), { config })).errors).toEqual([
+    'app: helm.valueFiles[0]: "app/envs/*.yaml" does not exist',
+  ]);
+});
+
 test("a file parameter's name cannot name another file", async () => {
   const helm = { fileParameters: [{ name: "a=other.txt,b", path: "run.sh" }] };
   await expect(openRenderStack({ config: { helm } })).rejects.toThrow("contains = or a comma");

@@ -8,6 +8,7 @@ test.each([
   ["app/staging.yaml", "values.yaml", true],
   [".", "app/values.yaml", true],
   ["other", "/app/values.yaml", true],
+  ["other", "/app/**/*.yaml", true],
   ["other", "values.yaml", false],
 ])(
   "if another stack at %s uses a Helm repository's chart with the values file %s, isFileShared(app/values.yaml) is %s",

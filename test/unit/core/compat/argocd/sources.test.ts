@@ -218,7 +218,7 @@ test.each([
   ],
   [specWithGitSource({ helm: { values: "a: [" } }), "of helm.values"],
   [specWithGitSource({ helm: { values: "- a" } }), "invalid helm.values"],
-  [specWithGitSource({ helm: { valueFiles: ["envs/*.yaml"] } }), "a URL or a glob"],
+  [specWithGitSource({ helm: { valueFiles: ["secrets://envs/*.yaml"] } }), "a URL or a glob"],
   [specWithGitSource({ helm: { valueFiles: ["secrets://vals!a.yaml"] } }), "another backend"],
   [specWithGitSource({ helm: { valueFiles: ["secrets:///a.yaml"] } }), "own file system"],
   [specWithGitSource({ helm: { valueFiles: ["secrets+literal://a"] } }), "a URL"],
