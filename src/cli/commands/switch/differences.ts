@@ -1,5 +1,6 @@
 // Sources: `apply` in kustomize-controller's internal/controller/kustomization_controller.go, helm-controller's
-// internal/action/diff.go and internal/reconcile, and Argo CD's controller/sync.go and controller/appcontroller.go.
+// internal/action/diff.go and internal/reconcile, and Argo CD's controller/sync.go, controller/appcontroller.go,
+// `GenerateManifests` in reposerver/repository/repository.go, and gitops-engine/pkg/sync/sync_context.go.
 
 import { ARGO_CD_ADDONS, KEEL } from "../../../core/catalogue/delivery/automation.ts";
 import { profileOf } from "../../../core/catalogue/profiles/profiles.ts";
@@ -54,7 +55,7 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
   {
     code: "HelmDriftReverted",
     what: "Edits of a HelmRelease's objects are reverted",
-    before: "Flux leaves them without `driftDetection`",
+    before: "Without `driftDetection`, Flux leaves them until the next upgrade",
     keep: "`spec.driftDetection.mode: disabled` in the HelmRelease",
     applies: ({ kind, object, config }) =>
       kind === "HelmRelease" &&
@@ -76,6 +77,17 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
             ({ pointer, names }) => pointer === "" && names.includes(each.id.name),
           ),
       ),
+  },
+  {
+    code: "ChartEditsApplied",
+    what: "A change to a chart in Git is applied, even without a new version",
+    before: "Flux waits for a new `version`, unless `reconcileStrategy` is `Revision`",
+    instead: "keep a change that should wait on another branch",
+    applies: ({ object }) => {
+      const chart = objectAt(object?.body, "spec", "chart", "spec");
+      const isInGit = valueAt(chart, "sourceRef", "kind") === "GitRepository";
+      return isInGit && valueAt(chart, "reconcileStrategy") !== "Revision";
+    },
   },
   {
     code: "AddedFieldsRemoved",
@@ -106,7 +118,7 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
   {
     code: "AutoscaledReplicasKept",
     what: "An autoscaler's replicas stay, although Git sets them",
-    before: "Both tools reset them",
+    before: "Both tools reset them whenever they apply the workload",
     instead: "remove the autoscaler, if Git should decide",
     applies: ({ manifests }) => {
       const scaled = new Set(
@@ -179,7 +191,7 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
   {
     code: "ProtectedKindsKept",
     what: "Namespaces, CRDs, volumes and claims that leave Git are kept",
-    before: "Both tools delete them",
+    before: "Both tools delete them, except that Argo CD keeps CRDs",
     keep: "`prune.allowKinds: [<kind>]`",
     applies: ({ config, manifests }) =>
       deletes(config) &&
@@ -212,7 +224,7 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
   {
     code: "ForceLimited",
     what: "`force` recreates only for an immutable field, and never what holds data",
-    before: "Both tools also recreate what holds data",
+    before: "Both tools recreate that too; with `Replace=true`, Argo CD recreates at every sync",
     instead: "delete the object with kubectl",
     applies: ({ config, manifests }) =>
       manifests.some(({ body }) => config.apply.force || hasForceMark(body, profileOf(config))),
@@ -227,11 +239,11 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
   },
   {
     code: "OldHooksPruned",
-    what: "What a hook left behind is pruned with the hook or its HelmRelease",
-    before: "Flux leaves it, unless the hook has a delete policy",
+    what: "What a hook left behind is pruned with the hook or its application",
+    before: "Flux leaves it; Argo CD leaves it until the Application is deleted",
     instead: "save what you need, such as a Job's log, before you remove it",
     applies: ({ kind, config, manifests }) =>
-      kind === "HelmRelease" && deletes(config) && manifests.some(({ hook }) => hook !== undefined),
+      kind !== "Kustomization" && deletes(config) && manifests.some(({ hook }) => hook !== undefined),
   },
   {
     code: "UpgradeNotRetried",
@@ -242,8 +254,8 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
   },
   {
     code: "HooksNeedChange",
-    what: "A sync that changes nothing from Git runs no hook",
-    before: "Argo CD runs them at every full sync",
+    what: "A sync that changes nothing from Git runs no hook, and a changed hook runs at once",
+    before: "Argo CD runs them at every full sync, but starts none for a changed hook",
     instead: "commit a change to the hook",
     applies: ({ kind, manifests }) =>
       kind === "Application" && manifests.some(({ hook }) => hook?.isTask),
@@ -251,7 +263,7 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
   {
     code: "DependentsWait",
     what: "A change waits until those of its `dependsOn` or earlier wave have rolled out",
-    before: "It waits only with Flux's `wait`, or a health check for Applications",
+    before: "It waits only with Flux's `wait` or `healthChecks`, or a health check for Applications",
     instead: "remove the `dependsOn` entry or the wave",
     applies: ({ kind, dependencies }) =>
       dependencies.some(({ parent }) => kind === "Application" || parent?.tool?.skipsHealth),

@@ -26,6 +26,7 @@ const CLAIM = {
   kind: "PersistentVolumeClaim",
   metadata: { name: "data", namespace: "shop" },
 };
+const GIT = { kind: "GitRepository", name: "flux-system", namespace: "flux-system" };
 const WEB = podOwner("Deployment", "web");
 const KEEL = podOwner("Deployment", "web", { labels: { "keel.sh/policy": "minor" } });
 
@@ -49,6 +50,10 @@ const WITHOUT_KEY: Readonly<Record<string, App>> = {
   ImageUpdaterStops: {
     kind: "Application",
     metadata: annotated("argocd-image-updater.argoproj.io/image-list", "web"),
+  },
+  ChartEditsApplied: {
+    kind: "HelmRelease",
+    spec: { chart: { spec: { chart: "./web", sourceRef: GIT } } },
   },
   NotificationsStop: {
     kind: "Kustomization",
