@@ -1,3 +1,4 @@
+import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
 import type { CommonMetadata } from "../../../core/manifests/inputs/common-metadata.ts";
 import type { ParsedManifest, Warning } from "../../../core/manifests/manifest.ts";
 import { kindKey } from "../../../core/model/object/object-id.ts";
@@ -9,6 +10,7 @@ interface Options {
   readonly defaultNamespace: string;
   readonly createNamespace?: boolean | undefined;
   readonly namespaceMetadata?: CommonMetadata | undefined;
+  readonly profile?: Profile | undefined;
   readonly cache: SourceCache;
 }
 
@@ -27,7 +29,14 @@ export function withNamespace(objects: ObjectsByFile, options: Options): Objects
   }
   // The API server sets this label anyway. Without a field to own, the apply would leave
   // `managedFields` empty, and a later apply would assign the fields to `before-first-apply`.
-  const labels = { ...namespaceMetadata?.labels, "kubernetes.io/metadata.name": name };
+  const nameKeys = [
+    "kubernetes.io/metadata.name",
+    options.profile?.namespaceNameLabel ?? [],
+  ].flat();
+  const labels = {
+    ...namespaceMetadata?.labels,
+    ...Object.fromEntries(nameKeys.map((each) => [each, name])),
+  };
   // With `namespaceMetadata`, the stack owns the Namespace to keep that metadata in sync, but never deletes
   // it.
   const annotations = { ...namespaceMetadata?.annotations, "lockstep.dev/prune": "disabled" };

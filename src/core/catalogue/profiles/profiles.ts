@@ -45,6 +45,8 @@ export interface Profile {
   readonly crdsFollowApplyMethod: boolean;
   /** Whether a dependency's copy in `charts/` is rendered even if Chart.yaml asks for another version. */
   readonly usesStaleChartCopies: boolean;
+  /** A label that the Namespace of `createNamespace` gets, with its name as the value. */
+  readonly namespaceNameLabel?: string;
   /** What a Git source without a ref follows: a branch, or `HEAD`, the server's default branch. */
   readonly defaultRef: "main" | "master" | "HEAD";
   /**
@@ -141,6 +143,7 @@ export const PROFILES = {
     appliesAllAfterHooks: true,
     crdsFollowApplyMethod: true,
     usesStaleChartCopies: true,
+    namespaceNameLabel: "name",
     defaultRef: "master",
     tags: { versions: "three-numbers", ties: "newest" },
     chartRanges: "tags",

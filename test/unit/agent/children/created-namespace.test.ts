@@ -6,6 +6,7 @@ import { labelOf } from "../../../../src/core/model/object/live-object.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
+import { runApps } from "../../../support/cli/switch-preview.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 // `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
@@ -135,5 +136,13 @@ describe("namespaceMetadata", () => {
     const { code, stderr } = await runFakeCommand(fake, "validate", { config });
     expect(stderr).toMatch(/^a\.yaml:1.* namespaceMetadata[^]*createNamespace: true/);
     expect(code).toBe(2);
+  });
+});
+
+test("a namespace that a HelmRelease creates has Helm's label", async () => {
+  const spec = { targetNamespace: "queue", install: { createNamespace: true } };
+  const { cluster } = await runApps([{ kind: "HelmRelease", spec }]);
+  expect(cluster.objects.get(keyFrom("Namespace/queue"))).toMatchObject({
+    metadata: { labels: { name: "queue" } },
   });
 });
