@@ -304,7 +304,7 @@ function describeRoots(
       objects.filter(({ body }) => argoAnnotationOf(body, "skip-reconcile") === "true"),
     ],
     [
-      "without syncPolicy.automated in children.roots, every stack below these waits for lockstep sync",
+      "without syncPolicy.automated in children.roots, a change to the Applications that these declare waits for lockstep sync",
       objects.filter(
         ({ id, entry, body }) =>
           id.kind === "Application" &&
