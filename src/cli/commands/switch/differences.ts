@@ -12,6 +12,7 @@ import { allowsManager, usesKeel } from "../../../core/config/children/automatio
 import type { Manifest, Warning } from "../../../core/manifests/manifest.ts";
 import { objectAt, valueAt } from "../../../core/model/object/json.ts";
 import { ROLLING_KINDS } from "../../../core/model/object/kind-family.ts";
+import { annotationOf } from "../../../core/model/object/live-object.ts";
 import { kindKey } from "../../../core/model/object/object-id.ts";
 import { modeInManifest } from "../../../core/plan/model/mode.ts";
 import { holdsData } from "../../../core/plan/policy/data-loss.ts";
@@ -222,6 +223,13 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
     applies: ({ config }) => deletes(config),
   },
   {
+    code: "OldOrphansPruned",
+    what: "An object that leaves Git while pruning is off is deleted by a later prune or removal",
+    before: "A Kustomization forgets it, and never deletes it",
+    instead: "annotate it with `kustomize.toolkit.fluxcd.io/prune: disabled`",
+    applies: ({ kind, config }) => kind === "Kustomization" && !config.prune.isEnabled,
+  },
+  {
     code: "ForceLimited",
     what: "`force` recreates only for an immutable field, and never what holds data",
     before: "Both tools recreate that too; with `Replace=true`, Argo CD recreates at every sync",
@@ -243,7 +251,32 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
     before: "Flux leaves it; Argo CD leaves it until the Application is deleted",
     instead: "save what you need, such as a Job's log, before you remove it",
     applies: ({ kind, config, manifests }) =>
-      kind !== "Kustomization" && deletes(config) && manifests.some(({ hook }) => hook !== undefined),
+      kind !== "Kustomization" &&
+      deletes(config) &&
+      manifests.some(({ hook }) => hook !== undefined),
+  },
+  {
+    code: "HooksDeletedSooner",
+    what: "A hook with `HookSucceeded` is deleted, even if the sync then waits or fails",
+    before: "Argo CD deletes it only when the whole sync has succeeded",
+    instead: "use `BeforeHookCreation` to keep the Job and its log",
+    applies: ({ kind, manifests }) =>
+      kind === "Application" &&
+      manifests.some(({ body }) =>
+        annotationOf(body, "argocd.argoproj.io/hook-delete-policy")?.includes("HookSucceeded"),
+      ),
+  },
+  {
+    code: "JobLabelsOmitted",
+    what: "A Job without labels does not get those of its pods, unless it is a hook",
+    before: "Kubernetes copies them, such as `job-name`, because Argo CD adds no label",
+    instead: "write the labels that you select it by in Git",
+    applies: ({ kind, manifests }) =>
+      kind === "Application" &&
+      manifests.some(
+        ({ id, body, hook }) =>
+          kindKey(id) === "Job.batch" && !hook && !valueAt(body, "metadata", "labels"),
+      ),
   },
   {
     code: "UpgradeNotRetried",
@@ -263,7 +296,8 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
   {
     code: "DependentsWait",
     what: "A change waits until those of its `dependsOn` or earlier wave have rolled out",
-    before: "It waits only with Flux's `wait` or `healthChecks`, or a health check for Applications",
+    before:
+      "It waits only with Flux's `wait` or `healthChecks`, or a health check for Applications",
     instead: "remove the `dependsOn` entry or the wave",
     applies: ({ kind, dependencies }) =>
       dependencies.some(({ parent }) => kind === "Application" || parent?.tool?.skipsHealth),
@@ -282,6 +316,13 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
     before: "It follows them",
     instead: "see which with `lockstep validate`",
     applies: ({ object }) => object?.findings.some(({ status }) => status !== "unknown") === true,
+  },
+  {
+    code: "NewSourcesHeld",
+    what: "An application with a new repository, ref, chart host or service account is held",
+    before: "The old tool deploys it, within its own limits",
+    instead: "add it to `children.allow` or `source.allowHosts` first",
+    applies: ({ config }) => config.parent === undefined,
   },
   {
     code: "LiveObjectsUnread",

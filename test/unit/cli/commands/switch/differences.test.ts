@@ -19,6 +19,7 @@ const EVERYWHERE = [
   "ForeignFieldsRemoved",
   "LargePrunesConfirmed",
   "PrunesWait",
+  "NewSourcesHeld",
   "LiveObjectsUnread",
 ];
 const CLAIM = {
@@ -77,6 +78,19 @@ const WITHOUT_KEY: Readonly<Record<string, App>> = {
     spec: { ignoreDifferences: [{ kind: "ConfigMap", jsonPointers: ["/data/x"] }] },
   },
   DataRemovalConfirmed: { kind: "Application", objects: [CLAIM] },
+  OldOrphansPruned: { kind: "Kustomization", spec: { prune: false } },
+  HooksDeletedSooner: {
+    kind: "Application",
+    objects: [
+      podOwner("Job", "check", {
+        annotations: {
+          "argocd.argoproj.io/hook": "Sync",
+          "argocd.argoproj.io/hook-delete-policy": "HookSucceeded",
+        },
+      }),
+    ],
+  },
+  JobLabelsOmitted: { kind: "Application", objects: [podOwner("Job", "index")] },
   ForceLimited: { kind: "Kustomization", spec: { force: true } },
   RollbackHooksSkipped: {
     kind: "HelmRelease",

@@ -219,7 +219,7 @@ async function runFleet(count: number) {
 
 test("100 applications fit on one screen", async () => {
   const { differences, text } = await (await runFleet(100)).preview();
-  expect(differences).toHaveLength(14);
+  expect(differences).toHaveLength(15);
   expect(text).toContain("100 workloads will restart");
   expect(text.trimEnd().split("\n").length).toBeLessThanOrEqual(40);
 }, 60_000);
