@@ -7,7 +7,7 @@ import { readResults } from "../../support/history/results.ts";
 
 const FOLDER = join(import.meta.dirname, "../../fixtures/histories");
 
-test.concurrent.for(["flux", "argocd"])(
+test.concurrent.for(["flux", "flux-manual", "argocd", "argocd-manual"])(
   "after each step of the history %s, the cluster is as under that tool, or differs as announced",
   { timeout: 600_000 },
   async (name, { expect, onTestFinished }) => {

@@ -18,7 +18,7 @@ const KINDS = Object.entries({
 
 /** The objects of Kubernetes and of the tools themselves, and Helm's records. */
 const OTHER_OBJECTS =
-  /^\w+\/(?:kube-[a-z-]+|argocd|flux-system|lockstep-system)(?:\/|$)|^ServiceAccount\/.*\/default$|\/kube-root-ca\.crt$|\/sh\.helm\.release\.|^Service\/default\/kubernetes$|^Namespace\/default$/;
+  /^\w+\/(?:kube-[a-z-]+|argocd|flux-system|lockstep-system)(?:\/|$)|^ServiceAccount\/.*\/default$|\/kube-root-ca\.crt$|\/sh\.helm\.release\.|^Service\/default\/kubernetes$|^Namespace\/default$|\.toolkit\.fluxcd\.io$/;
 
 const IGNORED_FIELDS = [
   /^(?:apiVersion|kind|status)\b/,
@@ -36,6 +36,9 @@ const DEFAULT_JOB_LABELS = /^metadata\.labels\..*job-name$/;
 /** The API server's defaults, which would be most of a recording. */
 const DEFAULTS =
   /\.(?:terminationMessagePath=.*|terminationMessagePolicy=File|imagePullPolicy=IfNotPresent|dnsPolicy=ClusterFirst|restartPolicy=Always|schedulerName=default-scheduler|terminationGracePeriodSeconds=30|progressDeadlineSeconds=600|revisionHistoryLimit=10|max(?:Surge|Unavailable)=25%|type=RollingUpdate|protocol=TCP|sessionAffinity=None|internalTrafficPolicy=Cluster|ipFamilies\.0=IPv4|ipFamilyPolicy=SingleStack|completionMode=NonIndexed|(?:completions|parallelism)=1|(?:manualSelector|suspend)=false|podReplacementPolicy=TerminatingOrFailed|when(?:Deleted|Scaled)=Retain)$/;
+
+/** Argo CD's note to itself on a Namespace with `managedNamespaceMetadata`. */
+const NAMESPACE_MARK = /sync-options=ServerSideApply=true$/;
 
 /** Values by their dotted path. */
 export type Fields = Readonly<Record<string, string>>;
@@ -105,7 +108,7 @@ export class StateReader {
     const fields = flatten(object, [])
       .filter(([path]) => !IGNORED_FIELDS.some((each) => each.test(path)))
       .filter(([path]) => this.#history.tool !== "flux" || !DEFAULT_JOB_LABELS.test(path))
-      .filter((field) => !DEFAULTS.test(field.join("=")))
+      .filter((field) => ![DEFAULTS, NAMESPACE_MARK].some((each) => each.test(field.join("="))))
       .map(([path, value]) => {
         if (this.#history.random.includes(key) && path.startsWith("data.")) {
           return [path, this.#numberValue(`${key} ${path}`, value)];

@@ -38,6 +38,7 @@ export async function openReplay(history: History, recorded: readonly StepResult
   const played: StepResult[] = [];
   let agent: RunningLockstep | undefined;
   let commandOutput = "";
+  let newestCommit = "";
 
   async function command(args: readonly string[]): Promise<void> {
     const { stdout, stderr } = await lockstep(args, { folder, env });
@@ -52,7 +53,7 @@ export async function openReplay(history: History, recorded: readonly StepResult
     const root = history.path === undefined ? ["-f", "roots.yaml"] : ["--path", history.path];
     const url = `${server.url}/fleet.git`;
     await command(["init", url, "--from", history.tool, "--stack", "fleet", ...root]);
-    await configure(join(folder, "agent.config.yaml"), server);
+    await configure(join(folder, "agent.config.yaml"), server, history);
     return spawnLockstep(["run"], { folder, env, timeoutMs: 0 });
   }
 
@@ -77,6 +78,7 @@ export async function openReplay(history: History, recorded: readonly StepResult
     /** Plays the next step, and returns the differences from the tool that begin with it. */
     async play(step: Step): Promise<readonly string[]> {
       const commit = await player.begin(step);
+      newestCommit = commit ?? newestCommit;
       agent ??= await start();
       const commands = [...syncCommandsOf(step), ...step.lockstep];
       if (commit !== undefined && step.kubectl.length + commands.length > 0) {
@@ -84,7 +86,7 @@ export async function openReplay(history: History, recorded: readonly StepResult
       }
       for (const args of step.kubectl) await player.kubectl(args);
       for (const args of commands) {
-        await command(args.map((each) => each.replace("$COMMIT", commit ?? "")));
+        await command(args.map((each) => each.replace("$COMMIT", newestCommit)));
       }
       const { state, result } = await settle(step, (each) =>
         isDeepStrictEqual(differencesOf(each), announcedBy(step)),
@@ -127,13 +129,15 @@ async function startServer(folder: string, onPoll: () => void): Promise<GitServe
   return server;
 }
 
-/** Makes the configuration that `init` wrote enforce, poll every second, and allow the server. */
-async function configure(path: string, server: GitServer): Promise<void> {
+/** Makes the configuration that `init` wrote enforce, poll every second, and allow the servers. */
+async function configure(path: string, server: GitServer, { steps }: History): Promise<void> {
   const config = parseDocument(await readFile(path, "utf8"));
   const [page, probes] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
   config.set("agent", { page, probes });
   config.setIn(["stacks", 0, "mode"], "enforce");
   config.setIn(["stacks", 0, "schedule"], "* * * * * *");
   config.setIn(["stacks", 0, "source", "allowHosts"], [new URL(server.url).host]);
+  const urls = steps.map(({ repository }) => `${server.url}/${repository}.git`);
+  config.setIn(["stacks", 0, "children", "allow", "repositories"], [...new Set(urls)]);
   await writeFile(path, String(config));
 }
