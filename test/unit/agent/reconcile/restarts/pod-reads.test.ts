@@ -19,6 +19,8 @@ const STEPS = {
     world.workload.pods.forEach((pod) => world.workload.startContainer(pod, "proxy")),
   suspend: async (world) => world.suspend(true),
   resume: async (world) => world.suspend(false),
+  // The agent stores its state at most once a second, and no loop runs the pass that it asks for.
+  "store the state": async (world) => world.pass(),
   kill: async (world) => world.stopAgent(),
   start: (world) => world.startAgent(),
 } as const satisfies Record<string, (world: World) => void | Promise<void>>;
@@ -37,7 +39,7 @@ const ROWS: readonly Row[] = [
   [0, ["suspend", "edit", "crash the proxy", "kill", "start", "resume"]],
   [0, ["kill", "rotate", "rotate back", "crash"]],
   [0, ["kill", "scale up", "roll out", "annotate"]],
-  [0, ["scale up", "roll out", "kill", "recreate"]],
+  [0, ["scale up", "roll out", "store the state", "kill", "recreate"]],
   [0, ["crash", "commit an annotation"]],
 ];
 

@@ -30,6 +30,7 @@ function snapshotOf(rendered: object, observation: object, generated: object[] =
     rendering: { isInRelease: true, generated },
   };
   return {
+    rules: {},
     desired: { manifests: [manifest], graph: {} },
     observations: new Map([[KEY, observation]]),
     members: new Set(),
