@@ -5,6 +5,7 @@ import type { StackStatus } from "../../../src/core/report/documents/status-docu
 import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
 import { editObject } from "../../support/agent/server-side-apply.ts";
 import { withoutElasticGroups } from "../../support/plan/graph-builders.ts";
+import { codesOf } from "../../support/plan/message-codes.ts";
 import { keyFrom } from "../../support/plan/snapshot-builder.ts";
 import { propertyRuns } from "../../support/runner/property-runs.ts";
 
@@ -101,8 +102,8 @@ function plannedWriteIds(status: StackStatus): readonly string[] {
  * write them.
  */
 function findStuck({ objects, orphans }: StackStatus): ReadonlySet<string> {
-  const neededOrphans = orphans.filter(({ reason }) =>
-    /which (?:depends on it in Git|is kept and depends on it)/.test(reason),
+  const neededOrphans = orphans.filter(({ why }) =>
+    /DependentInGit|KeptDependent/.test(codesOf(why)),
   );
   const stuck = new Set(neededOrphans.map(({ id }) => id));
   for (let previousSize = -1; previousSize < stuck.size; ) {
@@ -113,8 +114,9 @@ function findStuck({ objects, orphans }: StackStatus): ReadonlySet<string> {
       );
       if (isStuck) stuck.add(id);
     }
-    for (const { id, reason } of orphans) {
-      if ([...stuck].some((each) => reason.includes(`waits for ${each},`))) stuck.add(id);
+    for (const { id, why } of orphans) {
+      const waits = why?.parts ?? [why];
+      if (waits.some((each) => stuck.has(each?.object))) stuck.add(id);
     }
   }
   return stuck;

@@ -1,5 +1,6 @@
 import { configMapText, type FakeStack, openFakeStack } from "../agent/fake-stack.ts";
 import { yaml } from "../plan/graph-builders.ts";
+import { codesOf } from "../plan/message-codes.ts";
 
 // Fixtures for tests of pruning while a kind cannot be listed, or after Git has dropped it.
 
@@ -79,5 +80,7 @@ export function listInventoryKinds({ reconciler }: FakeStack): readonly string[]
 
 /** The action and reason for each orphan. */
 export function describeOrphans({ reconciler }: FakeStack): readonly string[] {
-  return reconciler.status.orphans.map(({ id, action, reason }) => `${action} ${id}: ${reason}`);
+  return reconciler.status.orphans.map(
+    ({ id, action, reason, why }) => `${action} ${id}: ${codesOf(why) || reason}`,
+  );
 }

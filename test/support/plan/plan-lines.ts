@@ -1,13 +1,14 @@
 import { objectKey } from "../../../src/core/model/object/object-id.ts";
 import type { ObjectPlan, Plan, Query } from "../../../src/core/plan/model/plan.ts";
 import { withoutElasticGroups } from "./graph-builders.ts";
+import { codesOf } from "./message-codes.ts";
 
-/** One line per query, or, if there are none, one per object and orphan. */
+/** One line per query, or, if there are none, one per object and orphan. A hold is named by its codes. */
 export function planLines(plan: Plan): readonly string[] {
   if (plan.queries.length > 0) return plan.queries.map(formatQuery);
   const orphans = plan.orphans.map(
-    ({ ref, action, reason, step }) =>
-      `${step === undefined ? action : "delete"} orphan ${withoutElasticGroups(objectKey(ref.id))}: ${withoutElasticGroups(reason)}`,
+    ({ ref, action, reason, why, step }) =>
+      `${step === undefined ? action : "delete"} orphan ${withoutElasticGroups(objectKey(ref.id))}: ${withoutElasticGroups(codesOf(why) || reason)}`,
   );
   return [...plan.objects.map(formatObjectPlan), ...orphans];
 }

@@ -107,7 +107,7 @@ test.each<[string, Record<string, string>, Record<string, string>, string]>([
       .toSorted()
       .join(" "),
   ).toBe(held);
-  expect(orphans.filter(({ reason }) => !reason.includes("may be moving"))).toEqual([]);
+  expect(orphans.filter(({ why }) => why?.code !== "MayBeMoving")).toEqual([]);
 });
 
 test("an invalid parent does not hold the removal of another application", async () => {

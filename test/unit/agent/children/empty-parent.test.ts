@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { codesOf } from "../../../support/plan/message-codes.ts";
 
 // `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
 // Stack document there and for each folder in `apps`.
@@ -32,6 +33,6 @@ test.each([
 ])("a parent whose path is empty needs a prune confirmation if %s", async (_, files) => {
   const agent = await runParent({ ...files, [OWN_MANIFEST_PATH]: configMapText("own", "1") });
   await agent.push({ [OWN_MANIFEST_PATH]: null, [DOCUMENT_PATH]: null });
-  expect(agent.statusOf("prod")?.orphans[0]?.reason).toContain("Git contains no objects");
+  expect(codesOf(agent.statusOf("prod")?.orphans[0]?.why)).toContain("NoObjectsInGit");
   expect(agent.has("ConfigMap/shop/own")).toBe(true);
 });

@@ -5,6 +5,7 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { labelOf } from "../../../../src/core/model/object/live-object.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { codesOf } from "../../../support/plan/message-codes.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 type Agent = Awaited<ReturnType<typeof runParent>>;
@@ -226,7 +227,7 @@ describe("a broken child", () => {
       "db/x.yaml": INVALID_MANIFEST,
       ...files,
     });
-    expect(agent.statusOf("a")?.orphans[0]?.reason).toMatch(/moving to stack db, whose/);
+    expect(codesOf(agent.statusOf("a")?.orphans[0]?.why)).toContain("MayBeMoving(db,");
   });
 
   test("whose repository is unreachable holds prunes only in its own namespace", async () => {
@@ -247,18 +248,14 @@ describe("a broken child", () => {
       "apps/b/gone.yaml": null,
     });
     expect(ownerOf(agent, "a/gone")).toBeUndefined();
-    expect(agent.statusOf("b")?.orphans[0]?.reason).toBe(
-      "it may be moving to stack db, whose repository or chart cannot be read",
-    );
+    expect(codesOf(agent.statusOf("b")?.orphans[0]?.why)).toBe("MayBeMoving(db, UnreadableSource)");
   });
 });
 
 test("a broken configured stack holds every prune, and says why", async () => {
   const agent = await runProdAndInfra({ "apps/a/gone.yaml": configMapText("gone", "1") });
   await agent.push({ "apps/a/gone.yaml": null, "infra/x.yaml": INVALID_MANIFEST });
-  expect(agent.statusOf("a")?.orphans[0]?.reason).toBe(
-    "it may be moving to stack infra, whose newest commit is invalid",
-  );
+  expect(codesOf(agent.statusOf("a")?.orphans[0]?.why)).toBe("MayBeMoving(infra, InvalidCommit)");
 });
 
 test.each(["infra", "a"])(

@@ -11,6 +11,7 @@ import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
+import { codesOf } from "../../../support/plan/message-codes.ts";
 
 type Agent = Awaited<ReturnType<typeof runParent>>;
 
@@ -229,9 +230,7 @@ test.each([
 test("the old stack's request for a confirmation names the child that would start empty", async () => {
   const agent = await runParentWithStatefulSets(folder("old", database()));
   await agent.deploy({ ...folder("old"), ...folder("new", database()) });
-  expect(agent.statusOf("old").orphans[0]?.reason).toContain(
-    "If stack new is held as a move, confirming starts it empty",
-  );
+  expect(codesOf(agent.statusOf("old").orphans[0]?.why)).toContain("StartsEmpty(new)");
 });
 
 test("each of two children that share out a removed child's data is held", async () => {

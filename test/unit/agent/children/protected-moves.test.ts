@@ -6,6 +6,7 @@ import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
+import { codesOf } from "../../../support/plan/message-codes.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 import { fluxObject, kustomization } from "../../../support/stack/flux-objects.ts";
 
@@ -211,7 +212,7 @@ describe("an object that leaves Git stays, if in the same commit", () => {
 test("a child that leaves a parent without pruning needs one confirmation to prune", async () => {
   const agent = await run("Stack", "Stack", OFF);
   await agent.move({ "other/db.yaml": DECLARE.Stack("db", "db"), "db/old.yaml": null });
-  expect(agent.statusOf("db")?.orphans[0]?.reason).toContain("off before the move from stack team");
+  expect(codesOf(agent.statusOf("db")?.orphans[0]?.why)).toContain("PruningWasOff(team)");
   await agent.push(
     { "db/new.yaml": configMapText("new", "1") },
     "Go\n\nLockstep-Confirm-Prune: db",

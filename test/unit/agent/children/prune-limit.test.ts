@@ -6,6 +6,7 @@ import { live } from "../../../support/agent/child-removal.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { withStatus } from "../../../support/agent/server-side-apply.ts";
+import { codesOf } from "../../../support/plan/message-codes.ts";
 
 function objects(stack: string, count: number, isRemoved = false) {
   return Object.fromEntries(
@@ -31,8 +32,8 @@ function pruned(agent: Agent): readonly string[] {
   return agent.deletes().filter((id) => !id.includes("/agents/"));
 }
 
-function reasonOf(agent: Agent, stack: string): string | undefined {
-  return agent.statusOf(stack)?.orphans[0]?.reason;
+function reasonOf(agent: Agent, stack: string): string {
+  return codesOf(agent.statusOf(stack)?.orphans[0]?.why);
 }
 
 test.each([
@@ -98,8 +99,8 @@ async function exceedTogether() {
 
 test("children that exceed the limit together show what a confirmation covers", async () => {
   const { agent, commit } = await exceedTogether();
-  expect(reasonOf(agent, "a")).toContain("prod covers 8 objects in stack a, 7 objects in stack b.");
-  expect(reasonOf(agent, "b")).toContain("prod covers 8 objects in stack a, 7 objects in stack b.");
+  expect(reasonOf(agent, "a")).toContain("Covers(prod, 2, Deletions(a, 8), Deletions(b, 7))");
+  expect(reasonOf(agent, "b")).toContain("Covers(prod, 2, Deletions(a, 8), Deletions(b, 7))");
   await agent.editState("prod", { confirmedPrune: commit });
   expect(pruned(agent)).toHaveLength(15);
 });
@@ -107,7 +108,7 @@ test("children that exceed the limit together show what a confirmation covers", 
 test("the status lists the deletions that a later commit adds", async () => {
   const { agent } = await exceedTogether();
   await agent.push(without("c", 12));
-  expect(reasonOf(agent, "a")).toContain("7 objects in stack b, 12 objects in stack c.");
+  expect(reasonOf(agent, "a")).toContain("Deletions(b, 7), Deletions(c, 12))");
 });
 
 test("a confirmation of the parent does not cover the deletions that a later commit adds", async () => {

@@ -16,6 +16,7 @@ import {
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { type FakeManager, runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { codesOf } from "../../../support/plan/message-codes.ts";
 
 // `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
 // Stack document there and for each folder in `apps`.
@@ -91,8 +92,8 @@ describe("removing a child", () => {
     const agent = await runChartChild(dataManifest);
     await agent.push(WITHOUT_DB);
     expect(agent.deletes()).toEqual([]);
-    expect(agent.statusOf("db")?.orphans[0]?.reason).toMatch(
-      /\/shop\/db holds data.*Prune: db".*--stack prod /,
+    expect(codesOf(agent.statusOf("db")?.orphans[0]?.why)).toMatch(
+      /RemovedWithData\(\S+\/shop\/db, db\).*AddTrailer\(db,.*RunConfirm\(prod,/,
     );
     await agent.push({}, CONFIRM_PRUNE_COMMIT_MESSAGE);
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 0 } });
@@ -231,7 +232,9 @@ describe("a child that stays declared", () => {
     await agent.push(changes);
     await agent.restart();
     expect([STATEFUL_SET, "ConfigMap/shop/db"].every(agent.has)).toBe(true);
-    expect(agent.statusOf("db")?.orphans[0]?.reason).toMatch(/holds data.*Prune: db".*--stack db /);
+    expect(codesOf(agent.statusOf("db")?.orphans[0]?.why)).toMatch(
+      /AbandonedData.*AddTrailer\(db,.*RunConfirm\(db,/,
+    );
     await agent.push({}, CONFIRM_PRUNE_COMMIT_MESSAGE);
     expect(agent.has("ConfigMap/shop/db")).toBe(false);
   });
@@ -264,7 +267,7 @@ describe("a child that stays declared", () => {
     agent.repository("other").commit({ "README.md": "" });
     await agent.clock.advance(10_000);
     expect(agent.deletes()).toEqual([]);
-    expect(agent.statusOf("db")?.orphans[0]?.reason).toContain('Prune: db"');
+    expect(codesOf(agent.statusOf("db")?.orphans[0]?.why)).toContain("AddTrailer(db,");
   });
 
   test("prunes a single StatefulSet as any stack does", async () => {

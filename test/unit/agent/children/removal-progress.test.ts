@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import { labelOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
+import { wordsOf } from "../../../../src/core/rollout/messages/message.ts";
 import {
   CLAIM,
   CONFIRM_PRUNE_COMMIT_MESSAGE,
@@ -12,6 +13,7 @@ import {
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { codesOf } from "../../../support/plan/message-codes.ts";
 
 // `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
 // Stack document there and for each folder in `apps`.
@@ -90,10 +92,10 @@ describe("after a failover", () => {
       if (setup === undefined || tracker?.desired?.revision !== leader.firstCommit) continue;
       holdReasons.add(standby.registry.children.findRemovalHold(setup.config));
     }
-    expect(holdReasons).toContain("waits for its parent's newest commit");
+    expect(holdReasons).toContain(wordsOf({ code: "ParentBehind" }));
     expect(holdReasons).not.toContain(undefined);
     expect(leader.deletes()).toEqual([]);
-    expect(standby.statusOf("db")?.orphans[0]?.reason).toContain("holds data");
+    expect(codesOf(standby.statusOf("db")?.orphans[0]?.why)).toContain("RemovedWithData(");
   });
 
   test("a replica that has not fetched the revert of a removal deletes nothing", async () => {
@@ -181,7 +183,9 @@ describe("the removal of a child", () => {
     });
     await agent.push({ ...WITHOUT_DB, "team/db.yaml": "{{ template" });
     expect(labelOf(live(agent, "ConfigMap/shop/db"), "lockstep.dev/stack")).toBe("db");
-    expect(JSON.stringify(agent.statusOf("db")?.lints)).toContain("waits for stack team");
+    expect(JSON.stringify(agent.statusOf("db")?.lints)).toContain(
+      wordsOf({ code: "MayBeDeclared", stack: "team" }),
+    );
   });
 
   test.each(["push", "restart"] as const)(

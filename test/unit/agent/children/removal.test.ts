@@ -12,6 +12,7 @@ import {
 } from "../../../support/agent/child-removal.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { codesOf } from "../../../support/plan/message-codes.ts";
 
 const FOLDER_CHILD_FILES = { "apps/a/a.yaml": configMapText("a", "1") };
 
@@ -89,7 +90,7 @@ describe("a child that is no longer declared", () => {
   test("stays while a declared stack depends on it", async () => {
     const agent = await runParent({ ...child("db"), ...child("web", { dependsOn: ["db"] }) });
     await agent.push(WITHOUT_DB);
-    expect(agent.statusOf("db")?.orphans[0]?.reason).toContain("stack web, which still depends");
+    expect(codesOf(agent.statusOf("db")?.orphans[0]?.why)).toContain("DependentStack(web)");
     await agent.push(child("web"));
     expect(agent.has("ConfigMap/shop/db")).toBe(false);
   });
@@ -350,8 +351,8 @@ describe("the prune limit of a parent", () => {
         line.startsWith("read ") ? delay(line) : undefined;
       await agent.push(appFiles(text));
       expect(agent.deletes()).toEqual([]);
-      expect(agent.statusOf("a0")?.orphans[0]?.reason).toMatch(
-        /4 objects of \d.*all its children.*Prune: prod"/,
+      expect(codesOf(agent.statusOf("a0")?.orphans[0]?.why)).toMatch(
+        /4 objects of \d.*all its children.*AddTrailer\(prod,/,
       );
       await agent.push({}, CONFIRM_PRUNE_COMMIT_MESSAGE);
       expect(agent.deletes().filter((id) => id.endsWith("/a"))).toHaveLength(4);
@@ -376,8 +377,8 @@ describe("the prune limit of a parent", () => {
       "apps/b/a.yaml": FOLDER_CHILD_FILES["apps/a/a.yaml"],
     });
     expect(agent.deletes()).toEqual([]);
-    expect(agent.statusOf("a")?.orphans[0]?.reason).toContain(
-      "PersistentVolumeClaim/a/data holds data",
+    expect(codesOf(agent.statusOf("a")?.orphans[0]?.why)).toContain(
+      "RemovedWithData(PersistentVolumeClaim/a/data, a)",
     );
     await agent.push({}, CONFIRM_PRUNE_COMMIT_MESSAGE);
     expect(agent.deletes()).toEqual(["ConfigMap/a/a", "ConfigMap/agents/lockstep-a"]);

@@ -6,6 +6,7 @@ import { objectKey } from "../../../../src/core/model/object/object-id.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
+import { codesOf } from "../../../support/plan/message-codes.ts";
 
 // `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
 // Stack document there and for each folder in `apps`.
@@ -39,7 +40,7 @@ describe("a renamed folder", () => {
     async (_, oldObjectNames, newObjectNames) => {
       const agent = await renameFolder(oldObjectNames, newObjectNames, /ConfigMap\/new\//);
       expect(agent.deletes()).toEqual([]);
-      expect(agent.statusOf("old")?.orphans[0]?.reason).toContain("waits for stack new");
+      expect(codesOf(agent.statusOf("old")?.orphans[0]?.why)).toContain("ReplacingStack(new)");
       agent.cluster.onRequest = () => undefined;
       for (const tick of agent.schedules) tick();
       await agent.clock.advance(120_000);
@@ -105,7 +106,7 @@ describe("a workload that serves", () => {
     await agent.uninstall();
     await agent.install({ prod: agent.prod });
     await agent.wait(50_000);
-    expect(agent.statusOf("old")?.orphans[0]?.reason).toContain("which seems to replace it");
+    expect(codesOf(agent.statusOf("old")?.orphans[0]?.why)).toContain("ReplacingStack(");
 
     agent.commit({ [path]: workload("web", "2") }, CONFIRMATION);
     await agent.wait(50_000);
@@ -139,7 +140,7 @@ describe("a workload that serves", () => {
     );
     expect(agent.configOf("shop")).toBeUndefined();
     expect(agent.has("StatefulSet.apps/shop/web")).toBe(false);
-    expect(agent.statusOf("old")?.orphans[0]?.reason).toContain("waits for stack new");
+    expect(codesOf(agent.statusOf("old")?.orphans[0]?.why)).toContain("ReplacingStack(new)");
   });
 
   test("stays for a successor with other images, although another environment runs its own", async () => {
@@ -209,12 +210,12 @@ describe("a removed child, and another with the same image", () => {
     await agent.deploy(folderFiles("third", ["a"]));
     await agent.restart();
     await agent.push(other(MANUAL, "blog", "2"), CONFIRMATION);
-    expect(agent.statusOf("old")?.orphans[0]?.reason).toContain("waits for stack other");
+    expect(codesOf(agent.statusOf("old")?.orphans[0]?.why)).toContain("ReplacingStack(other)");
   });
 
   test("the removal waits if an earlier commit added the same workload, which fails", async () => {
     const agent = await runAndCommit({ ...OLD, ...other({}, "web", "9") }, WITHOUT_OLD);
-    expect(agent.statusOf("old")?.orphans[0]?.reason).toContain("waits for stack other");
+    expect(codesOf(agent.statusOf("old")?.orphans[0]?.why)).toContain("ReplacingStack(other)");
   });
 });
 

@@ -14,6 +14,7 @@ import {
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { requestRollback } from "../../../support/agent/pins.ts";
+import { codesOf } from "../../../support/plan/message-codes.ts";
 
 // `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
 // Stack document there and for each folder in `apps`.
@@ -67,7 +68,9 @@ test("a trailer in the commit that a rollback returns to confirms no prune", asy
   );
   await rollBack(agent);
   expect(agent.deletes()).toEqual([]);
-  expect(readStatus(stateOf(agent, "web").status)?.orphans[0]?.reason).toContain("--confirm-prune");
+  expect(codesOf(readStatus(stateOf(agent, "web").status)?.orphans[0]?.why)).toContain(
+    "RunConfirm(",
+  );
 });
 
 test("a child is rolled back before the children that it depends on", async () => {

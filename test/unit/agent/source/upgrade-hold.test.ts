@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { describeStack } from "../../../../src/core/report/messages/overview.ts";
 import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
+import { explainUpgradeHold } from "../../../../src/core/rollout/reasons.ts";
 import { application, runArgoParent } from "../../../support/agent/argocd-parent.ts";
 import { CHART_RENDERER, SOURCE_WITH_CHARTS } from "../../../support/agent/chart-renderer.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
@@ -103,7 +104,9 @@ describe("a Kustomization that the new rules render differently", () => {
   test("says so in its summary, reverts drift, and lets a dependent stack roll out", async () => {
     const agent = await runFlux();
     await upgrade(agent, DIFFERENCE);
-    expect(describeState(agent.statusOf("web")).text).toMatch(/^deferred at .* upgraded agent/);
+    const { text } = describeState(agent.statusOf("web"));
+    expect(text).toMatch(/^deferred at /);
+    expect(text).toContain(explainUpgradeHold("apply 1 object differently"));
     expect(describeStack({ status: agent.statusOf("web") }).group).toBe("on-hold");
     expect(agent.statusOf("prod").children.onHold).toEqual({ upgrade: 1 });
     agent.cluster.put(editObject(live(agent, "b"), "kubectl-edit", { data: { x: "edited" } }));
@@ -376,7 +379,9 @@ describe("a ref that resolves to another commit after the upgrade", () => {
       heldAfterUpgrade: true,
       revision: agent.firstCommit,
     });
-    expect(describeState(status).text).toContain(`would move it to ${status.tip.slice(0, 7)}`);
+    expect(describeState(status).text).toContain(
+      explainUpgradeHold(`move it to ${status.tip.slice(0, 7)}`),
+    );
     agent.cluster.put(editObject(live(agent, "a"), "kubectl-edit", { data: { x: "edited" } }));
     await agent.clock.advance(10_000);
     expect(live(agent, "a").data.x).toBe("1");

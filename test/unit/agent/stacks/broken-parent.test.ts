@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { application, runArgoParent } from "../../../support/agent/argocd-parent.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { codesOf } from "../../../support/plan/message-codes.ts";
 
 const TYPO = "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: typo }\ndata: [";
 const GONE = "{ apiVersion: v1, kind: ConfigMap, metadata: { name: gone, namespace: a } }";
@@ -50,7 +51,7 @@ describe.each(["push", "restart"] as const)("after a %s, an invalid parent", (st
     await agent.push({ "apps/a/a.yaml": configMapText("kept", "2") });
     await agent.clock.advance(60_000);
     expect(agent.has("ConfigMap/a/gone")).toBe(true);
-    expect(agent.statusOf("a")?.orphans[0]?.reason).toContain("may be moving to stack prod");
+    expect(codesOf(agent.statusOf("a")?.orphans[0]?.why)).toContain("MayBeMoving(prod,");
   });
 });
 

@@ -13,6 +13,7 @@ import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { heldIn, start, stopEarlierVersion } from "../../../support/agent/upgrades.ts";
+import { codesOf } from "../../../support/plan/message-codes.ts";
 import { kustomization } from "../../../support/stack/flux-objects.ts";
 
 const GONE = "ConfigMap/shop/gone";
@@ -113,7 +114,7 @@ describe.each([
     await agent.push(declare(of("x", "typo"), of("y")));
     for (const each of commits) agent.commit(each);
     await agent.clock.advance(60_000);
-    expect(agent.statusOf("y")?.orphans[0]?.reason).toContain("may be moving to stack x");
+    expect(codesOf(agent.statusOf("y")?.orphans[0]?.why)).toContain("MayBeMoving(x,");
   });
 });
 

@@ -158,7 +158,7 @@ test("a stack that is in sync is not promoted while its dependsOn target fails",
   expect(fake.promotedCommits).toEqual([]);
   expect(fake.reconciler.status).toMatchObject({
     inSync: true,
-    promotion: { reason: "stack infra is not rolled out and healthy" },
+    promotion: { why: { code: "StackIncomplete", stack: "infra" } },
   });
 });
 

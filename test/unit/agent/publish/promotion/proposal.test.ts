@@ -4,6 +4,7 @@ import { ForgeError } from "../../../../../src/core/model/base/errors.ts";
 import { Memos } from "../../../../../src/core/model/base/memoize.ts";
 import { parseRollouts } from "../../../../../src/core/plan/inventory/rollout-history.ts";
 import { StackSet } from "../../../../../src/core/plan/stacks/stack-set.ts";
+import { wordsOf } from "../../../../../src/core/rollout/messages/message.ts";
 import { requestRollback, setStateText, stateText } from "../../../../support/agent/pins.ts";
 import {
   release,
@@ -113,12 +114,15 @@ test("the commit status follows a hold in a listed cluster and a stall, and is g
   const { west, north, run, status } = await runProposed({ hasNorth: true });
   setStateText(north.cluster, "prod", "suspendedSince", "now");
   await run(8);
-  expect(await status()).toBe("pending: in cluster demo, stack prod is suspended");
+  const quote = wordsOf({ code: "StackSuspended", stack: "prod" });
+  expect(await status()).toBe(
+    `pending: ${wordsOf({ code: "ClusterHeld", cluster: "demo", quote })}`,
+  );
   expect(west.promotion()).toMatchObject({ state: "proposed", reason: expect.any(String) });
   setStateText(north.cluster, "prod", "suspendedSince", "");
   west.crashing.add("web");
   await run(8);
-  expect(await status()).toBe("failure: stack web is not rolled out and healthy");
+  expect(await status()).toBe(`failure: ${wordsOf({ code: "StackIncomplete", stack: "web" })}`);
   west.crashing.clear();
   await run();
   expect([statesOf(west), await status()]).toEqual([

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { OperatedStack, resource } from "../../../../support/drift/operated-stack.ts";
 import { configMapManifest } from "../../../../support/manifests/kube-manifests.ts";
+import { codesOf } from "../../../../support/plan/message-codes.ts";
 import { fromSecret, podWithEnv } from "../../../../support/plan/restart-fixture.ts";
 import { workload } from "../../../../support/restarts/fake-restart-stack.ts";
 
@@ -62,7 +63,7 @@ test("a custom resource that names the Secret holds the prune of its producer", 
   });
   const stack = await open(SEALED, apicast);
   await stack.commit(OTHER, apicast);
-  expect(stack.status.orphans[0]?.reason).toContain("which depends on it in Git");
+  expect(codesOf(stack.status.orphans[0]?.why)).toContain("DependentInGit(");
 });
 
 test.each([SEALED, EXTERNAL])(

@@ -75,7 +75,7 @@ describe("after the state ConfigMap is lost", () => {
     });
     expect(listDeleteRequests(fake)).toEqual([]);
     expect(describeOrphans(fake)).toEqual([
-      expect.stringContaining(`hold ${CONFIG_MAP_A}: Secret cannot be listed`),
+      expect.stringContaining(`hold ${CONFIG_MAP_A}: ListFailed(Secret,`),
     ]);
   });
 
@@ -84,7 +84,7 @@ describe("after the state ConfigMap is lost", () => {
     await commitAndRunPasses(fake, C_ONLY);
     expect(listDeleteRequests(fake)).toEqual([]);
     expect(describeOrphans(fake)).toEqual([
-      expect.stringContaining(`hold ${CONFIG_MAP_A}: Secret cannot be listed`),
+      expect.stringContaining(`hold ${CONFIG_MAP_A}: ListFailed(Secret,`),
     ]);
     expect(listInventoryKinds(fake)).toEqual(["ConfigMap", "Secret"]);
     fake.cluster.unlistableKinds.clear();
@@ -101,7 +101,7 @@ describe("after the state ConfigMap is lost", () => {
     await commitAndRunPasses(fake, C_ONLY);
     expect(listDeleteRequests(fake)).toEqual([]);
     expect(describeOrphans(fake)).toEqual([
-      expect.stringContaining(`hold ${CONFIG_MAP_A}: *.sea.example cannot be`),
+      expect.stringContaining(`hold ${CONFIG_MAP_A}: ListFailed(*.sea.example,`),
     ]);
     expect(listInventoryKinds(fake)).toEqual(["*.sea.example", "ConfigMap"]);
     const restarted = openFakeStack({ reuseFrom: fake });

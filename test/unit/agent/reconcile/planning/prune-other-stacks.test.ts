@@ -101,7 +101,7 @@ describe("with another configured stack that does not run in this process", () =
       await fake.clock.advance(10_000);
       expect(listDeleteRequests(fake)).toEqual([]);
       expect(describeOrphans(fake)).toEqual([
-        expect.stringMatching(/^hold .*may be moving to stack billing/),
+        expect.stringMatching(/^hold .*MayBeMoving\(billing,/),
       ]);
       // "tip" is the request for the newest commit of the branch.
       const requestCount = billing.requests.filter((line) => line === "tip").length;
@@ -216,7 +216,7 @@ describe("with another stack that runs in this process", () => {
     shop.source.commit(C_ONLY);
     await shop.clock.advance(10_000);
     expect(describeOrphans(shop)).toEqual([
-      `hold ${CONFIG_MAP_A}: waits for ${DEPENDENT}, which depends on it in Git (from lockstep.dev/after)`,
+      `hold ${CONFIG_MAP_A}: DependentInGit(${DEPENDENT}, from lockstep.dev/after)`,
     ]);
     const before = countPasses();
     const requestCount = billing.source.requests.length;
@@ -253,9 +253,7 @@ describe("with another stack that runs in this process", () => {
     await shop.clock.advance(20_000);
     shop.source.commit({ "c.yaml": configMapText("c", "2") });
     await shop.clock.advance(20_000);
-    expect(describeOrphans(shop)).toEqual([
-      expect.stringMatching(/^hold .*may be moving to stack billing/),
-    ]);
+    expect(describeOrphans(shop)).toEqual([expect.stringMatching(/^hold .*MayBeMoving\(billing,/)]);
     // `refusals` are the errors from the API server, Git or the forge.
     expect(shop.reconciler.status.refusals).toEqual([]);
     expect(shop.cluster.writes().filter((line) => line === "apply ConfigMap/shop/c")).toHaveLength(
@@ -277,8 +275,8 @@ describe("with another stack that runs in this process", () => {
     billing.source.commit({ "u.yaml": DEPENDENT_TEXT });
     await shop.clock.advance(20_000);
     expect([...describeOrphans(shop), ...describeOrphans(billing)]).toEqual([
-      expect.stringContaining(`hold ${CONFIG_MAP_A}: waits for ${DEPENDENT}`),
-      expect.stringContaining("hold ConfigMap/shop/b: waits for ConfigMap/shop/v"),
+      expect.stringContaining(`hold ${CONFIG_MAP_A}: DependentInGit(${DEPENDENT},`),
+      expect.stringContaining("hold ConfigMap/shop/b: DependentInGit(ConfigMap/shop/v,"),
     ]);
     const before = countPasses();
     await shop.clock.advance(60_000);

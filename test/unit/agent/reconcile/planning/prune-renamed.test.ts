@@ -10,6 +10,7 @@ import {
 } from "../../../../support/agent/fake-stack.ts";
 import { runFakeStack as run } from "../../../../support/agent/run-fake-stack.ts";
 import { listDeleteRequests } from "../../../../support/manifests/dropped-kinds.ts";
+import { codesOf } from "../../../../support/plan/message-codes.ts";
 import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
 
 const A = "ConfigMap/shop/a";
@@ -108,8 +109,8 @@ describe("a stack that is renamed", () => {
     store.source.commit(C_ONLY);
     const shop = await runRenamed(store);
     expect(listDeleteRequests(shop)).toEqual([]);
-    expect(shop.reconciler.status.orphans[0]?.reason).toContain(
-      "prune limit exceeded (12 objects of 13)",
+    expect(codesOf(shop.reconciler.status.orphans[0]?.why)).toContain(
+      "LimitExceeded, LimitCounts((12 objects of 13)",
     );
   });
 });

@@ -56,7 +56,7 @@ describe("a kind that is not served", () => {
     await commitAndRunPasses(fake, C_ONLY);
     expect(listDeleteRequests(fake)).toEqual([]);
     expect(describeOrphans(fake)).toEqual([
-      expect.stringContaining(`hold ${CONFIG_MAP_A}: Boat.sea.example`),
+      expect.stringContaining(`hold ${CONFIG_MAP_A}: ListFailed(Boat.sea.example,`),
     ]);
     expect(listInventoryKinds(fake)).toEqual(["Boat.sea.example", "ConfigMap"]);
     fake.cluster.unservedKinds.clear();
@@ -119,7 +119,7 @@ describe("a kind that was unknown at checkout", () => {
     await commitAndRunPasses(fake, files);
     expect(listDeleteRequests(fake)).toEqual([]);
     expect(describeOrphans(fake)).toEqual([
-      expect.stringContaining(`hold ${CONFIG_MAP_A}: Boat.sea.example`),
+      expect.stringContaining(`hold ${CONFIG_MAP_A}: ListFailed(Boat.sea.example,`),
     ]);
     fake.cluster.unservedKinds.clear();
     fake.source.error = new SourceError("unreachable", "the repository is down");
@@ -167,9 +167,7 @@ describe("a written object that no watch shows yet", () => {
     expect(await fake.reconciler.cache.remainingMembers.mayExist("Secret")).toBe(true);
     await commitAndRunPasses(fake, C_ONLY);
     expect(listDeleteRequests(fake)).toEqual([`delete ${SECRET}`]);
-    expect(describeOrphans(fake)).toContain(
-      `hold ${CONFIG_MAP_A}: waits for ${SECRET}, which must be pruned first`,
-    );
+    expect(describeOrphans(fake)).toContain(`hold ${CONFIG_MAP_A}: PrunedFirst(${SECRET})`);
     expect(listInventoryKinds(fake)).toEqual(["ConfigMap", "Secret"]);
     fake.cluster.catchUp();
     fake.cluster.put(BOAT_API_SERVICE);

@@ -5,6 +5,7 @@ import { type WaitProgress, waitForCommit } from "../../../../../src/agent/opera
 import type { Term } from "../../../../../src/agent/runtime/term.ts";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import { parseRollouts } from "../../../../../src/core/plan/inventory/rollout-history.ts";
+import { REASONS } from "../../../../../src/core/rollout/reasons.ts";
 import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
 import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";
@@ -12,6 +13,7 @@ import { liveValue, requestRollback, stateText } from "../../../../support/agent
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { storeLease } from "../../../../support/agent/stored-lease.ts";
 import { runParentWithStatefulSets, workload } from "../../../../support/agent/workload-parent.ts";
+import { codesOf } from "../../../../support/plan/message-codes.ts";
 
 /** Denies rollouts from 00:20 to 00:25. The fake clock starts at 00:16:40. */
 const DENY_WINDOW = { kind: "deny", schedule: "20 0 * * *", duration: "5m", allowOverride: true };
@@ -230,8 +232,8 @@ describe("another stack", () => {
     const { "b.yaml": _, ...remainingFiles } = shop.files;
     shop.repository("other").commit(remainingFiles);
     await shop.clock.advance(10_000);
-    expect(shop.statusOf("other")?.orphans.map(({ reason }) => reason)).toEqual([
-      "waits for Stack/shop, whose change waits for a deployment window",
+    expect(shop.statusOf("other")?.orphans.map(({ why }) => codesOf(why))).toEqual([
+      `StackRollout(shop, ${REASONS.WaitingForWindow.message()})`,
     ]);
   });
 

@@ -183,7 +183,7 @@ describe("orphans that are not enforced", () => {
     {
       title: "an orphan is held, not kept, while its mode cannot be read",
       snapshot: { before: "unreachable", git: [manifestInGit] },
-      line: "hold orphan ConfigMap/shop/a: its mode at commit 1111111111 cannot be read from the repository",
+      line: "hold orphan ConfigMap/shop/a: Held(its mode at commit 1111111111 cannot be read from the repository)",
     },
     {
       title: "an orphan is kept if its kind has mode observe",
@@ -267,7 +267,7 @@ describe("orphans that are not enforced", () => {
         ],
       }),
     );
-    expect(held.lines.at(-1)).toMatch(/^hold orphan ConfigMap\/shop\/a: waits for Deployment/);
+    expect(held.lines.at(-1)).toMatch(/^hold orphan ConfigMap\/shop\/a: LiveDependent\(Deployment/);
   });
 
   test("a skipped orphan requeues the stack for the end of the skip, and is pruned then", () => {

@@ -223,7 +223,7 @@ describe("reverts and live edges also respect version skew", () => {
       lines: [
         "hold Elasticsearch/shop/es: Kibana/shop/kb VersionAhead 9.1.0<8.19.2 [DelayingChanges]",
         "apply Beat/shop/b change [ApplyingChanges]",
-        "hold orphan Kibana/shop/kb: waits for Beat/shop/b, which may use it until its rollout completes",
+        "hold orphan Kibana/shop/kb: UsedByRollout(Beat/shop/b)",
       ],
     },
     {

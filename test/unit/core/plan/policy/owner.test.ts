@@ -153,7 +153,7 @@ describe("which stack owns an object", () => {
       snapshot: { git: [b], live: [live], absent: ["ConfigMap/shop/b"] },
       lines: [
         "apply ConfigMap/shop/b create [Pending]",
-        "hold orphan ConfigMap/shop/a: waits for ConfigMap/shop/b, which depends on it in Git (from lockstep.dev/after)",
+        "hold orphan ConfigMap/shop/a: DependentInGit(ConfigMap/shop/b, from lockstep.dev/after)",
       ],
     },
     {

@@ -81,7 +81,7 @@ test.each<{
       ],
     },
     lines: [
-      "hold orphan ConfigMap/shop/settings: waits for ConfigMap/elsewhere/user, which depends on it in Git (from lockstep.dev/after)",
+      "hold orphan ConfigMap/shop/settings: DependentInGit(ConfigMap/elsewhere/user, from lockstep.dev/after)",
     ],
   },
   {
@@ -176,8 +176,8 @@ describe("orphans that depend on each other", () => {
       title: "all orphans in the cycle wait for a dependent of one of them",
       snapshot: { git: [manifestInGit], live: [liveObjectInGit, ...cycleMembers, web] },
       lines: [
-        `hold orphan ConfigMap/shop/a: will be pruned with the rest of the dependency cycle ${CYCLE}; waits for ConfigMap/shop/web, which must be pruned first`,
-        `hold orphan ConfigMap/shop/b: will be pruned with the rest of the dependency cycle ${CYCLE}; waits for ConfigMap/shop/web, which must be pruned first`,
+        `hold orphan ConfigMap/shop/a: InCycle(${CYCLE}) + PrunedFirst(ConfigMap/shop/web)`,
+        `hold orphan ConfigMap/shop/b: InCycle(${CYCLE}) + PrunedFirst(ConfigMap/shop/web)`,
         "delete orphan ConfigMap/shop/web: removed from Git",
       ],
     },
@@ -195,12 +195,12 @@ describe("orphans that depend on each other", () => {
       },
       lines: [
         expect.stringMatching(/^delete orphan ConfigMap\/shop\/a: /),
-        expect.stringMatching(/^hold orphan ConfigMap\/shop\/b: waits for ConfigMap\/shop\/a/),
+        "hold orphan ConfigMap/shop/b: PrunedFirst(ConfigMap/shop/a)",
         expect.stringMatching(
-          /^hold orphan ConfigMap\/shop\/c: will be pruned .*; waits for ConfigMap\/shop\/b/,
+          /^hold orphan ConfigMap\/shop\/c: InCycle.* PrunedFirst\(ConfigMap\/shop\/b/,
         ),
         expect.stringMatching(
-          /^hold orphan ConfigMap\/shop\/d: will be pruned .*; waits for ConfigMap\/shop\/b/,
+          /^hold orphan ConfigMap\/shop\/d: InCycle.* PrunedFirst\(ConfigMap\/shop\/b/,
         ),
       ],
     },
@@ -216,7 +216,7 @@ describe("orphans that depend on each other", () => {
       },
       lines: [
         "keep orphan ConfigMap/shop/a: it is skipped, no changes are applied (label lockstep.dev/skip-reconciliation)",
-        "hold orphan ConfigMap/shop/b: waits for ConfigMap/shop/a, which is kept and depends on it (from lockstep.dev/after)",
+        "hold orphan ConfigMap/shop/b: KeptDependent(ConfigMap/shop/a, from lockstep.dev/after)",
       ],
     },
     {
@@ -227,8 +227,8 @@ describe("orphans that depend on each other", () => {
         history: historyOf({ "ConfigMap/shop/b": { refused: REJECTED_DELETE } }),
       },
       lines: [
-        "hold orphan ConfigMap/shop/a: may not delete",
-        "hold orphan ConfigMap/shop/b: may not delete",
+        "hold orphan ConfigMap/shop/a: DeleteRefused(may not delete)",
+        "hold orphan ConfigMap/shop/b: DeleteRefused(may not delete)",
       ],
     },
     {
@@ -242,7 +242,7 @@ describe("orphans that depend on each other", () => {
         ],
       },
       lines: [
-        "prune orphan ConfigMap/shop/a: it is being deleted",
+        "prune orphan ConfigMap/shop/a: Terminating",
         expect.stringMatching(/^delete orphan ConfigMap\/shop\/b: /),
       ],
     },
@@ -267,8 +267,8 @@ describe("a kind that the agent is forbidden to list", () => {
     };
     const { lines } = planWithQueryResults(snapshotOf(snapshot));
     expect(lines.filter((line) => line.includes("orphan "))).toEqual([
-      "hold orphan ConfigMap/shop/a: no permission to list Secret (forbidden)",
-      "hold orphan Secret/shop/b: no permission to list Secret (forbidden)",
+      "hold orphan ConfigMap/shop/a: ListForbidden(Secret, forbidden)",
+      "hold orphan Secret/shop/b: ListForbidden(Secret, forbidden)",
     ]);
   });
 
@@ -286,9 +286,9 @@ describe("a kind that the agent is forbidden to list", () => {
     expect(
       planWithQueryResults(snapshotOf(snapshot)).lines.filter((line) => line.includes("orphan ")),
     ).toEqual([
-      "hold orphan ConfigMap/shop/db: waits for Secret/shop/key, which must be pruned first",
+      "hold orphan ConfigMap/shop/db: PrunedFirst(Secret/shop/key)",
       `delete orphan ${objectKey(orphanId)}: removed from Git`,
-      "hold orphan Secret/shop/key: no permission to list Secret (forbidden)",
+      "hold orphan Secret/shop/key: ListForbidden(Secret, forbidden)",
     ]);
   });
 });

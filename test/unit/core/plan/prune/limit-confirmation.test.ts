@@ -32,7 +32,7 @@ describe("the prune limit", () => {
     manifest(`ConfigMap/shop/r${index + 10}`),
   );
   const limitExceeded =
-    /^hold orphan .*: prune limit exceeded \(11 objects of \d+\). The limit is 10 objects or 20%, whichever is more. To confirm pruning, add the commit trailer "Lockstep-Confirm-Prune: shop" \(it lapses with the next commit\), or run: lockstep sync --stack shop --confirm-prune 2222222222$/;
+    /^hold orphan .*: NeedsConfirmation\(LimitExceeded, LimitCounts\(\(11 objects of \d+\). The limit is 10 objects or 20%, whichever is more\), AddTrailer\(shop, Lockstep-Confirm-Prune\), LapsesWithCommit, RunConfirm\(shop, 2222222222\)\)$/;
 
   // The limits are 10 objects and 20 percent of the stack.
   test.each([
@@ -72,7 +72,7 @@ describe("the prune limit", () => {
   test("holds even a single prune if Git has no objects", () => {
     expect(orphanLines({ git: [], live: liveObjectsOf(settings) })).toEqual([
       expect.stringContaining(
-        "hold orphan ConfigMap/shop/settings: Git contains no objects. To confirm",
+        "hold orphan ConfigMap/shop/settings: NeedsConfirmation(NoObjectsInGit, AddTrailer(",
       ),
     ]);
   });

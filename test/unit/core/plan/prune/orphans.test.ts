@@ -71,7 +71,7 @@ describe("an object that is removed from Git", () => {
       title: "is deleted after its dependents",
       snapshot: { git: [manifestInGit], live: liveObjectsOf(manifestInGit, db, web) },
       lines: [
-        "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which must be pruned first",
+        "hold orphan ConfigMap/shop/db: PrunedFirst(ConfigMap/shop/web)",
         "delete orphan ConfigMap/shop/web: removed from Git",
       ],
     },
@@ -85,15 +85,15 @@ describe("an object that is removed from Git", () => {
         ],
       },
       lines: [
-        "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which must be pruned first",
-        "prune orphan ConfigMap/shop/web: it is being deleted and waits for finalizers: example.com/hold",
+        "hold orphan ConfigMap/shop/db: PrunedFirst(ConfigMap/shop/web)",
+        "prune orphan ConfigMap/shop/web: Finalizers(example.com/hold)",
       ],
     },
     {
       title: "is deleted after the orphans of later waves",
       snapshot: { git: [manifestInGit], live: liveObjectsOf(manifestInGit, firstWave, secondWave) },
       lines: [
-        "hold orphan ConfigMap/shop/first: waits for ConfigMap/shop/second, which must be pruned first",
+        "hold orphan ConfigMap/shop/first: PrunedFirst(ConfigMap/shop/second)",
         "delete orphan ConfigMap/shop/second: removed from Git",
       ],
     },
@@ -106,14 +106,14 @@ describe("an object that is removed from Git", () => {
       title: "is held by a dependent in Git, which is named",
       snapshot: { git: [web, manifestInGit], live: liveObjectsOf(db, web, manifestInGit) },
       lines: [
-        "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which depends on it in Git (from lockstep.dev/after)",
+        "hold orphan ConfigMap/shop/db: DependentInGit(ConfigMap/shop/web, from lockstep.dev/after)",
       ],
     },
     {
       title: "is held by a pod template in Git that refers to it",
       snapshot: { git: [consumer], live: liveObjectsOf(consumer, settings) },
       lines: [
-        "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which depends on it in Git (built-in ConfigMap rule)",
+        "hold orphan ConfigMap/shop/settings: DependentInGit(Deployment.apps/shop/user, built-in ConfigMap rule)",
       ],
     },
     {
@@ -124,7 +124,7 @@ describe("an object that is removed from Git", () => {
         live: [appliedAt(consumer), settingsLive],
       },
       lines: [
-        "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which still depends on it (built-in ConfigMap rule)",
+        "hold orphan ConfigMap/shop/settings: LiveDependent(Deployment.apps/shop/user, built-in ConfigMap rule)",
       ],
     },
     {
@@ -134,9 +134,7 @@ describe("an object that is removed from Git", () => {
         git: [formerConsumer],
         live: [appliedAt(formerConsumer, NEW_COMMIT), settingsLive],
       },
-      lines: [
-        "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which may use it until its rollout completes",
-      ],
+      lines: ["hold orphan ConfigMap/shop/settings: UsedByRollout(Deployment.apps/shop/user)"],
     },
     {
       title: "is kept with the annotation prune: disabled",
@@ -226,9 +224,7 @@ describe("an object that is removed from Git", () => {
         live: liveObjectsOf(manifestInGit, settings),
         otherStacks: [billingStack({ keys: undefined })],
       },
-      lines: [
-        "hold orphan ConfigMap/shop/settings: it may be moving to stack billing, whose manifests are not loaded yet",
-      ],
+      lines: ["hold orphan ConfigMap/shop/settings: MayBeMoving(billing, NotLoaded)"],
     },
     {
       title: "is held while any kind cannot be listed",
@@ -237,9 +233,7 @@ describe("an object that is removed from Git", () => {
         live: liveObjectsOf(manifestInGit, settings),
         listFailed: { "Deployment.apps": "forbidden" },
       },
-      lines: [
-        "hold orphan ConfigMap/shop/settings: Deployment.apps cannot be listed (forbidden), so the object's dependents are unknown",
-      ],
+      lines: ["hold orphan ConfigMap/shop/settings: ListFailed(Deployment.apps, forbidden)"],
     },
     {
       title: "is held while a file does not parse, because that file may still define it",
@@ -248,9 +242,7 @@ describe("an object that is removed from Git", () => {
         live: liveObjectsOf(manifestInGit, settings),
         unparsed: ["settings.yaml:1:4"],
       },
-      lines: [
-        "hold orphan ConfigMap/shop/settings: settings.yaml:1:4 was not read and may still define this object; fix it, or list it in .lockstepignore",
-      ],
+      lines: ["hold orphan ConfigMap/shop/settings: UnparsedFile(settings.yaml:1:4)"],
     },
     {
       title: "is held until the retry time of a rejected delete",
@@ -268,7 +260,7 @@ describe("an object that is removed from Git", () => {
           },
         }),
       },
-      lines: ["hold orphan ConfigMap/shop/settings: may not delete"],
+      lines: ["hold orphan ConfigMap/shop/settings: DeleteRefused(may not delete)"],
     },
   ])("$title", ({ snapshot, lines }) => {
     expect(orphanLines(snapshot)).toEqual(lines);

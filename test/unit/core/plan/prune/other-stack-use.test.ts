@@ -67,23 +67,20 @@ describe("whether an orphan waits for a live object that another stack saw in it
     {
       title: "a reference in a pod template holds the prune",
       billingObjects: [inApplySet(appliedAt(consumer, NEW_COMMIT), "applyset-billing-v1")],
-      waitsFor:
-        "Deployment.apps/shop/user in stack billing, which still depends on it (built-in ConfigMap rule)",
+      waitsFor: "DependentInStack(Deployment.apps/shop/user, billing, built-in ConfigMap rule)",
     },
     {
       title: "a lockstep.dev/after annotation holds the prune",
       billingObjects: [
         inApplySet(appliedAt(withAfterAnnotation, NEW_COMMIT), "applyset-billing-v1"),
       ],
-      waitsFor:
-        "ConfigMap/elsewhere/user in stack billing, which still depends on it (from lockstep.dev/after)",
+      waitsFor: "DependentInStack(ConfigMap/elsewhere/user, billing, from lockstep.dev/after)",
     },
     {
       title: "an elasticsearchRef holds the prune",
       orphan: appliedAt(database, NEW_COMMIT),
       billingObjects: [inApplySet(appliedAt(kibana, NEW_COMMIT), "applyset-billing-v1")],
-      waitsFor:
-        "Kibana/shop/kb in stack billing, which still depends on it (from spec.elasticsearchRef)",
+      waitsFor: "DependentInStack(Kibana/shop/kb, billing, from spec.elasticsearchRef)",
     },
     {
       // The stack billing used to be named invoices.
@@ -91,14 +88,12 @@ describe("whether an orphan waits for a live object that another stack saw in it
       billingObjects: [
         inApplySet(appliedAt(withAfterAnnotation, NEW_COMMIT), "applyset-invoices-v1"),
       ],
-      waitsFor:
-        "ConfigMap/elsewhere/user in stack billing, which still depends on it (from lockstep.dev/after)",
+      waitsFor: "DependentInStack(ConfigMap/elsewhere/user, billing, from lockstep.dev/after)",
     },
     {
       title: "an unfinished rollout holds the prune",
       billingObjects: [inApplySet(appliedAt(formerConsumer, NEW_COMMIT), "applyset-billing-v1")],
-      waitsFor:
-        "Deployment.apps/shop/user in stack billing, which may use it until its rollout completes",
+      waitsFor: "UsedByStackRollout(Deployment.apps/shop/user, billing)",
     },
     {
       title: "a finished Job does not hold the prune",
@@ -133,7 +128,7 @@ describe("whether an orphan waits for a live object that another stack saw in it
     expect(waitsFor === undefined ? lastLine.startsWith("delete orphan") : lastLine).toEqual(
       waitsFor === undefined
         ? true
-        : `hold orphan ${withoutElasticGroups(keyOf(orphan))}: waits for ${waitsFor}`,
+        : `hold orphan ${withoutElasticGroups(keyOf(orphan))}: ${waitsFor}`,
     );
     expect(plan.orphans.flatMap(({ blockingStacks }) => blockingStacks)).toEqual(
       waitsFor === undefined ? [] : ["billing"],
@@ -168,7 +163,7 @@ describe("orphans of two stacks that depend on each other", () => {
       orphan: b,
       billingOrphans: [a],
       billingState: { pruneBlockersByOrphan: new Map([[keyOfA, [keyOfB]]]) },
-      line: /^hold orphan ConfigMap\/shop\/b: waits for ConfigMap\/shop\/a in stack billing/,
+      line: /^hold orphan ConfigMap\/shop\/b: DependentInStack\(ConfigMap\/shop\/a, billing,/,
     },
     {
       title: "ours is held unless the other stack's orphan is known to wait only for it",

@@ -37,7 +37,7 @@ function linesOf(snapshot: SnapshotOptions, queryResults: QueryResults = {}): re
 
 const DELETED_LINE = `delete orphan ${SETTINGS}: removed from Git`;
 const QUERY_LINE = `query other-stacks ${SETTINGS}`;
-const NOT_LOADED_LINE = `hold orphan ${SETTINGS}: it may be moving to stack billing, whose manifests are not loaded yet`;
+const NOT_LOADED_LINE = `hold orphan ${SETTINGS}: MayBeMoving(billing, NotLoaded)`;
 
 // `keys` holds the objects that another stack has in Git, and is undefined until its manifests are
 // loaded. `stackChecks` holds the time at which an earlier pass searched the other stacks for each
@@ -114,15 +114,12 @@ describe("the repositories of other stacks are checked", () => {
           },
         }),
       },
-      lines: [`hold orphan ${SETTINGS}: may not delete`],
+      lines: [`hold orphan ${SETTINGS}: DeleteRefused(may not delete)`],
     },
     {
       title: "a running stack that has not read the cluster yet holds the prune",
       snapshot: { live, otherStacks: [billingStack({ rollouts: undefined })] },
-      lines: [
-        QUERY_LINE,
-        `hold orphan ${SETTINGS}: it may be used by stack billing, which has not read the cluster yet`,
-      ],
+      lines: [QUERY_LINE, `hold orphan ${SETTINGS}: MayBeUsed(billing)`],
     },
   ])("$title", ({ snapshot, queryResults, lines }) => {
     expect(linesOf({ git: [manifestInGit], ...snapshot }, queryResults)).toEqual(lines);
@@ -163,6 +160,8 @@ describe("the repositories of other stacks are checked", () => {
     };
     const lines = linesOf({ ...snapshot, otherStacks: [billingStack()] });
     expect(lines).toHaveLength(manyConfigMaps.length);
-    expect(lines[0]).toContain("hold orphan ConfigMap/shop/m10: prune limit exceeded (11 objects");
+    expect(lines[0]).toContain(
+      "hold orphan ConfigMap/shop/m10: NeedsConfirmation(LimitExceeded, LimitCounts((11 objects",
+    );
   });
 });

@@ -78,7 +78,7 @@ test.each([
   const { lines } = planWithQueryResults(snapshotWithOrphans(manifest(`${kind}/shop/old`)), {
     pods: [liveWorkload("Pod", spec)],
   });
-  expect(lines.at(-1)).toBe(`hold orphan ${kind}/shop/old: waits for Pod/shop/user, which uses it`);
+  expect(lines.at(-1)).toBe(`hold orphan ${kind}/shop/old: UsedByPod(Pod/shop/user)`);
 });
 
 // `forbidden` means that the agent may not list pods, and `unreadable` is any other failure.

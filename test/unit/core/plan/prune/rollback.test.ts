@@ -3,6 +3,7 @@ import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
 import type { Snapshot } from "../../../../../src/core/plan/model/snapshot.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { codesOf } from "../../../../support/plan/message-codes.ts";
 import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import { appliedAt, rulesOf, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
@@ -100,8 +101,8 @@ describe("a rollback", () => {
 
   test("that exceeds the prune limit asks for confirmation by command, not by commit trailer", () => {
     const added = Array.from({ length: 11 }, (_, index) => manifest(`Service/shop/s${index}`));
-    expect(planOrphans(added)[0]?.reason).toBe(
-      "prune limit exceeded (11 objects of 12). The limit is 10 objects or 20%, whichever is more. To confirm, run: lockstep sync --stack shop --confirm-prune 2222222222",
+    expect(codesOf(planOrphans(added)[0]?.why)).toBe(
+      "NeedsConfirmation(LimitExceeded, LimitCounts((11 objects of 12). The limit is 10 objects or 20%, whichever is more), ToConfirm, RunConfirm(shop, 2222222222))",
     );
   });
 

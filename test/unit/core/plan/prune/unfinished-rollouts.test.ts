@@ -36,7 +36,7 @@ function queriesAndOrphanLine(live: JsonObject): readonly string[] {
 test("while the cache shows an unfinished rollout, no workload is read", () => {
   const status = { observedGeneration: 1, health: "red", version: "9.0.0" };
   expect(queriesAndOrphanLine(withStatus(appliedAt(slow, NEW_COMMIT), status))).toEqual([
-    "hold orphan ConfigMap/shop/settings: waits for Kibana/shop/slow, which may use it until its rollout completes",
+    "hold orphan ConfigMap/shop/settings: UsedByRollout(Kibana/shop/slow)",
   ]);
 });
 
@@ -67,7 +67,7 @@ test("an object that is restored from an earlier commit holds the orphans that i
   });
   expect(planWithQueryResults(snapshot).lines).toEqual([
     `apply ${web} create: refused invalid + missing reverted [Stalled]`,
-    `hold orphan ConfigMap/shop/settings: waits for ${web}, which may use it until its rollout completes`,
+    `hold orphan ConfigMap/shop/settings: UsedByRollout(${web})`,
   ]);
 });
 

@@ -92,9 +92,13 @@ test.each([
 });
 
 test("another cluster's hold is quoted up to a limit", () => {
-  expect(decide({ file: { hold: "x".repeat(9_000) } })?.reason).toMatch(
-    /^in cluster north, .{400,490}$/,
-  );
+  const hold = decide({ file: { hold: "x".repeat(9_000) } });
+  expect(hold?.why).toMatchObject({
+    code: "ClusterHeld",
+    cluster: "north",
+    quote: expect.stringMatching(/^.{400,500}$/),
+  });
+  expect(hold?.reason).toMatch(/^.{400,500}$/);
 });
 
 function changing(path: string): TreeChanges {
