@@ -233,7 +233,6 @@ export class StatusTracker {
     isPreview: boolean,
   ): Omit<PassSummary, "status"> {
     const { cache, errors, planning, readers, rollouts, setup, source } = this.#deps;
-    const { pullRequestState } = readers.pullRequests;
     const { plan } = execution;
     const nowMs = setup.ports.clock.now();
     this.#lastComparedAt = timeText(nowMs);
@@ -245,6 +244,7 @@ export class StatusTracker {
     const { status: summarized, ...summary } = summarizer.summarize({
       ...execution,
       isPreview,
+      staleState: snapshot.staleState,
       // A preview shows what would be done, not what was reverted earlier.
       previous: isPreview ? { ...this.#own, drift: [] } : this.#own,
       secrets: source.inputs.secrets,
@@ -265,8 +265,8 @@ export class StatusTracker {
       leftOut: source.active?.skippedInputs ?? [],
       suspension: this.#suspension(isPreview),
       refusals: [...errors.list(), ...cacheErrors],
-      pullRequest: pullRequestState.pullRequest,
-      declined: describeDeclined(pullRequestState.proposals, {
+      pullRequest: readers.pullRequests.pullRequestState.pullRequest,
+      declined: describeDeclined(readers.pullRequests.pullRequestState.proposals, {
         proposalMs: setup.proposalRules.proposalMs,
         timeText,
       }),

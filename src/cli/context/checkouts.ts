@@ -116,9 +116,7 @@ async function withSourceErrorsAsProblems(
   const problems = result.problems.map((each) => locateChart(each, declaration));
   // A repository Secret of Argo CD may have the login that a chart's server asks for.
   const needsLogin =
-    parent?.tool?.name === "argocd" &&
-    result.retryAtMs !== undefined &&
-    problems.every(({ what }) => /\bHTTP 40[13]\b/.test(what));
+    parent?.tool?.name === "argocd" && problems.every(({ code }) => code === "LoginRefused");
   return { ...result, problems, ...(needsLogin && { isUnreachable: true }) };
 }
 

@@ -339,9 +339,6 @@ export const REASONS = {
   },
 } as const satisfies Record<string, Reason & Documentation>;
 
-/** What a `StaleState` blocker has observed in the seconds after a start, before anything is known. */
-export const STATE_UNCHECKED = "the agent has just started and is checking the cluster";
-
 /** @param action What the agent would do: "change it". */
 export function explainUpgradeHold(action: string): string {
   return `the upgraded agent would ${action}, which waits for the stack's next change in Git`;

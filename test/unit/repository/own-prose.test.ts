@@ -23,10 +23,9 @@ const EXCEPTIONS = {
   "agent/helm-records/history.ts": ["then failed"],
   "core/report/history/commit-status.ts": ["failed after its rollout"],
   // Constants that are compared within one process, whatever their words are.
-  "core/compat/argocd/project.ts": ["address for this cluster is not known"],
   "core/drift/ownership/rules/controller-fields.ts": ["writes its status"],
   "core/report/documents/other-team.ts": ["another team's stack"],
-  "core/rollout/reasons.ts": ["the agent has just started and is checking the cluster", "it runs"],
+  "core/rollout/reasons.ts": ["it runs"],
   // A text without a code is searched for the names of hidden stacks.
   "web/access/omission.ts": ["a child", "the details involve"],
 };

@@ -240,21 +240,23 @@ export function checkStatus(response: DownloadResponse, where: string): void {
   if (status === 429 || status >= 500) {
     throw new SourceError("unreachable", `${where}: ${describeFailure(url, `HTTP ${status}`)}`);
   }
-  const advice =
-    status === 401 || status === 403 ? `; check ${secretDescription} for ${url.host}` : "";
-  throw downloadError({ url, where }, `HTTP ${status}${advice}`);
+  if (status !== 401 && status !== 403) throw downloadError({ url, where }, `HTTP ${status}`);
+  const reason = `HTTP ${status}; check ${secretDescription} for ${url.host}`;
+  throw downloadError({ url, where }, reason, "LoginRefused");
 }
 
 /**
  * The error for a failed download. It is transient, so the same commit is retried: the server may
  * respond differently later.
  */
-export function downloadError({ url, where }: Download, reason: string): RenderError {
+export function downloadError(
+  { url, where }: Download,
+  reason: string,
+  code?: "LoginRefused",
+): RenderError {
   const expected = "a published version that the agent may read";
-  return new RenderError(
-    { where, what: describeFailure(url, reason), expected },
-    { isTransient: true },
-  );
+  const problem = { where, what: describeFailure(url, reason), expected, ...(code && { code }) };
+  return new RenderError(problem, { isTransient: true });
 }
 
 /**

@@ -243,7 +243,8 @@ export function translateError(
   if (error.retry === "after-wait") {
     return new SourceError(error.code, `${where}: ${error.message}`, error);
   }
-  return new RenderError({ where, what: error.message, expected }, { isTransient: true });
+  const code = error.code === "unauthorized" && ({ code: "LoginRefused" } as const);
+  return new RenderError({ where, what: error.message, expected, ...code }, { isTransient: true });
 }
 
 function tagOf(ref: string): string {

@@ -8,7 +8,7 @@ import {
   findUnrecordedWrites,
   type Remains,
 } from "../../../core/plan/policy/unrecorded-writes.ts";
-import { STATE_UNCHECKED } from "../../../core/rollout/reasons.ts";
+import { heldFor, type Message } from "../../../core/rollout/messages/message.ts";
 import type { ObservedState } from "../../cache/observed-state.ts";
 import type { FamilyMember } from "../../children/family-member.ts";
 import { memberLabelSelector } from "../../runtime/selections.ts";
@@ -91,7 +91,7 @@ export class StateAge {
     state: StoredState,
     observed: ObservedState,
     isSinglePass: boolean,
-  ): Promise<string | undefined> {
+  ): Promise<Message | undefined> {
     const { family } = this.#deps;
     const isAtTip = this.#stage === "current" || family.isLineageAtTip;
     this.lacksRollout = false;
@@ -129,7 +129,7 @@ export class StateAge {
     return newest.commit === desired.revision || newest.content === loader.digestContent(desired);
   }
 
-  #reviewFamily(isSinglePass: boolean): string | undefined {
+  #reviewFamily(isSinglePass: boolean): Message | undefined {
     const nowMs = this.#setup.ports.clock.now();
     const ages = this.#deps.family.findStateAges();
     this.newerCommit ??= ages.find((each) => each.newerCommit !== undefined)?.newerCommit;
@@ -143,13 +143,13 @@ export class StateAge {
         this.newerCommit === UNKNOWN_COMMIT
           ? "the restored state has objects that a later commit may have removed"
           : `the stored state is older than objects from commit ${shortCommit(this.newerCommit)}`;
-      return `${sign}, so only the newest commit may be applied`;
+      return heldFor(`${sign}, so only the newest commit may be applied`);
     }
     this.#waitsUntilMs ??= nowMs + FAMILY_WAIT_MS;
     if (isSinglePass || !ages.some((each) => each.isUnchecked)) this.#waitsUntilMs = 0;
     if (nowMs >= this.#waitsUntilMs) return undefined;
     this.retryAtMs = nowMs + RECHECK_MS.waiting;
-    return STATE_UNCHECKED;
+    return { code: "StateUnchecked" };
   }
 
   async #findNewerCommit(state: StoredState, observed: ObservedState): Promise<string | undefined> {

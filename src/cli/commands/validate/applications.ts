@@ -5,7 +5,7 @@ import { isSetStack, type StackConfig } from "../../../core/config/agent-config.
 import { toolsNamed } from "../../../core/config/children/tools.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
-import type { Problem } from "../../../core/model/base/problem.ts";
+import type { FindingCode, Problem } from "../../../core/model/base/problem.ts";
 import { descendsFrom } from "../../../core/plan/stacks/stack-set.ts";
 import type { OfflineResult } from "../../context/checkouts.ts";
 import type { LoadedConfig } from "../../context/config.ts";
@@ -13,6 +13,7 @@ import type { LoadedConfig } from "../../context/config.ts";
 export interface ExplainedObject {
   readonly object: string;
   readonly reason: string;
+  readonly code?: FindingCode;
 }
 
 /**
@@ -54,9 +55,8 @@ export interface StackResult {
 /** From worst to best. An application with several stacks has the state of its worst. */
 const STATES = ["cannot-run", "not-checked", "waiting", "can-run"] as const;
 
-interface Assessment {
+interface Assessment extends Omit<ExplainedObject, "object"> {
   readonly state: (typeof STATES)[number];
-  readonly reason: string;
 }
 
 /** `undefined` unless a stack reads the objects of Flux or Argo CD. */
@@ -117,7 +117,8 @@ function assess(result: StackResult): Assessment {
     (each) => !each.needsCluster && !needsKey(each) && !needsAddress(each),
   );
   if (error !== undefined) return cannotRun(error);
-  if (problems.some(needsAddress)) return { state: "not-checked", reason: UNKNOWN_ADDRESS };
+  const { code } = problems.find(needsAddress) ?? {};
+  if (code !== undefined) return { state: "not-checked", reason: UNKNOWN_ADDRESS, code };
   if (problems.some(needsKey)) {
     return { state: "not-checked", reason: "the configuration has no decryption key" };
   }

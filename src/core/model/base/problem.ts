@@ -18,6 +18,7 @@ export interface Problem {
 /** Set for the errors and warnings that a command acts on. */
 export type FindingCode =
   | "Downgrade"
+  | "LoginRefused"
   | "NoDecryptionKey"
   | "Notifications"
   | "RollbackHook"

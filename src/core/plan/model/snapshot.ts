@@ -23,6 +23,7 @@ import type { Association } from "../../rollout/graph/associations/association-i
 import type { VersionPaths } from "../../rollout/graph/declared-version.ts";
 import type { Edge, Graph } from "../../rollout/graph/model/edge.ts";
 import type { HealthRule, HealthRules } from "../../rollout/health-rule.ts";
+import type { Message } from "../../rollout/messages/message.ts";
 import type { AwaitedReaction } from "../../rollout/owned/operator-reaction.ts";
 import type { WarningEvent } from "../../rollout/owned/warning-event.ts";
 import type { RestartMarks } from "../../rollout/restart/marks.ts";
@@ -274,7 +275,7 @@ export interface Snapshot {
   /** Orphans that may be copies. Only their commit can tell, and it has not been read yet. */
   readonly unprovenOrphans?: ReadonlySet<ObjectKey>;
   /** Why the stored state, which chose the revision, may be older than the live objects. */
-  readonly staleState?: string | undefined;
+  readonly staleState?: Message | undefined;
   /** Kinds of the stack's members that cannot be listed now, with the reason. */
   readonly listFailed: ReadonlyMap<string, string>;
   /**

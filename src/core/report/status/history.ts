@@ -1,6 +1,5 @@
 import { objectKey } from "../../model/object/object-id.ts";
 import type { Condition } from "../../plan/model/plan.ts";
-import { STATE_UNCHECKED } from "../../rollout/reasons.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
 import { driftIdentity, fieldKey, withoutRevertTime } from "../documents/drift-entries.ts";
 import {
@@ -29,13 +28,13 @@ export function toBlockerStatus(
 /**
  * An agent that has just started holds every write, and so cannot tell whether one would still fail.
  * Until it can, the object keeps its last known failure.
- * @param before The object's previous status, if that was for the same revision.
+ * @param before The object's previous status, if that was for the same revision and the state is unchecked.
  */
 export function withLastFailure(
   object: ObjectStatus,
   before: ObjectStatus | undefined,
 ): ObjectStatus {
-  if (before?.phase !== "Stalled" || object.blockers[0]?.have !== STATE_UNCHECKED) return object;
+  if (before?.phase !== "Stalled" || object.blockers[0]?.reason !== "StaleState") return object;
   const { phase, cause } = before;
   return { ...object, phase, ...(cause && { cause }) };
 }

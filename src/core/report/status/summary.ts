@@ -70,6 +70,7 @@ export interface PassSummaryInput {
   readonly results: ReadonlyMap<ObjectKey, StepResult>;
   /** True for a plan that is not executed. */
   readonly isPreview?: boolean;
+  readonly staleState?: { readonly code: string } | undefined;
   /** The results of removing revert-request annotations. */
   readonly acknowledgements?: ReadonlyMap<ObjectKey, StepResult>;
   readonly previous: StackStatus;
@@ -124,9 +125,10 @@ export class StatusSummarizer {
   readonly #objects = new ObjectStatuses();
 
   summarize(pass: PassSummaryInput): PassSummary {
-    const isSameRevision = pass.previous.revision === pass.plan.revision;
+    const keepsFailures =
+      pass.staleState?.code === "StateUnchecked" && pass.previous.revision === pass.plan.revision;
     const objects = this.#objects.update(pass.plan.objects, pass.previous.objects, (plan, before) =>
-      withLastFailure(summarizeObject(plan, before, pass), isSameRevision ? before : undefined),
+      withLastFailure(summarizeObject(plan, before, pass), keepsFailures ? before : undefined),
     );
     return summarizeStack(pass, objects);
   }

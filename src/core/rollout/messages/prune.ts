@@ -70,6 +70,7 @@ export const PRUNE_HOLDS = {
   DeleteRefused: ({ quote }: With<"quote">) => quote,
   RecordingData: () => "recording that its data stays in the cluster",
   UpgradeHold: () => explainUpgradeHold("prune it"),
+  StateUnchecked: () => "the agent has just started and is checking the cluster",
   CheckingDependencies: () => "checking the stacks that it depends on",
   CheckingStacks: () => "checking whether another stack uses it",
   MayBeUsed: ({ stack }: With<"stack">) =>

@@ -1,11 +1,12 @@
+import { wordsOf } from "../../../rollout/messages/message.ts";
 import { PASS } from "../rule.ts";
 import { type ApplyCheck, blockSelf, type ObjectSubject, type WriteSubject } from "./subject.ts";
 
 /** A revision from a stale state may bring back what a later one has removed or changed. */
 export function checkStaleState({ item, context }: ObjectSubject): ApplyCheck {
-  const have = context.snapshot.staleState;
-  if (have === undefined) return PASS;
-  return blockSelf(item, { reason: "StaleState", want: "the newest commit", have });
+  const why = context.snapshot.staleState;
+  if (why === undefined) return PASS;
+  return blockSelf(item, { reason: "StaleState", want: "the newest commit", have: wordsOf(why) });
 }
 
 /** Reverts and restarts go on, because they keep a live object at the manifest that it runs. */

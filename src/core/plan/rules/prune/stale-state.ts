@@ -1,7 +1,6 @@
-import { heldFor } from "../../../rollout/messages/message.ts";
 import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 
 /** To a revision from a stale state, everything that later commits have added looks like an orphan. */
 export function checkStaleState({ context }: PruneSubject): PruneCheck {
-  return holdFor(heldFor(context.snapshot.staleState), "event");
+  return holdFor(context.snapshot.staleState, "event");
 }

@@ -289,3 +289,14 @@ test("a change in a suspended stack stays Pending", () => {
   const { status } = summarizePass(passResultOf(planOf(changePlan), { suspension }));
   expect(status.objects.map(({ phase }) => phase)).toEqual(["Pending"]);
 });
+
+test.each([
+  ["StateUnchecked", "Stalled"],
+  ["Held", "DelayingChanges"],
+])("an object that had stalled, and is held by a state that is %s, is %s", (code, phase) => {
+  const stalled = planOf(objectPlan(ID, { phase: "Stalled" }));
+  const { status: previous } = summarizePass(passResultOf(stalled));
+  const held = planOf({ ...heldPlan, blockers: [blockerOf(ID, { reason: "StaleState" })] });
+  const { status } = summarizePass(passResultOf(held, { previous, staleState: { code } }));
+  expect(status.objects[0]?.phase).toBe(phase);
+});

@@ -1,4 +1,3 @@
-import { UNKNOWN_ADDRESS } from "../../../../../core/compat/argocd/project.ts";
 import {
   type ChosenCluster,
   type ClusterChoice,
@@ -136,7 +135,7 @@ export function askForAddress(
   { tree, declarationsOf }: RenderedTree,
   copies: JsonObject | undefined,
 ): Question | undefined {
-  if (!notChecked.some(({ reason }) => reason === UNKNOWN_ADDRESS)) return undefined;
+  if (!notChecked.some(({ code }) => code === "UnknownAddress")) return undefined;
   const specs = [
     ...Object.values(objectAt(copies, "projects") ?? {}),
     ...tree.stacks
