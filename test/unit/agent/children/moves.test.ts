@@ -77,18 +77,14 @@ const DB_CHILD_FILES = {
 
 /**
  * Broken versions of the child `db`. Deleting `db/x.yaml` and committing `DB_CHILD_FILES` repairs
- * each. Columns: title, files, the end of the reason why another stack's prune is held.
+ * each. Columns: title, files, the stack and the fault that hold another stack's prune.
  */
 const BROKEN_CHILDREN: readonly (readonly [string, Files, string])[] = [
-  [
-    "an invalid file",
-    { ...DB_CHILD_FILES, "db/x.yaml": INVALID_MANIFEST },
-    "db, whose newest commit is invalid",
-  ],
+  ["an invalid file", { ...DB_CHILD_FILES, "db/x.yaml": INVALID_MANIFEST }, "db, InvalidCommit"],
   [
     "a misspelled key",
     { ...DB_CHILD_FILES, "clusters/prod/db.yaml": stackDocument("db", { sorce: { path: "db" } }) },
-    "db, whose declaration is invalid",
+    "db, InvalidDeclaration",
   ],
   [
     "a misspelled kind",
@@ -99,7 +95,7 @@ const BROKEN_CHILDREN: readonly (readonly [string, Files, string])[] = [
         "Stak",
       ),
     },
-    "db, whose declaration is invalid",
+    "db, InvalidDeclaration",
   ],
   [
     "an invalid name",
@@ -107,7 +103,7 @@ const BROKEN_CHILDREN: readonly (readonly [string, Files, string])[] = [
       ...DB_CHILD_FILES,
       "clusters/prod/db.yaml": stackDocument("a.b", { source: { path: "db" } }),
     },
-    "prod, which declares a child that is rejected",
+    "prod, RejectedChild",
   ],
   [
     "a declaration that does not parse",
@@ -116,12 +112,12 @@ const BROKEN_CHILDREN: readonly (readonly [string, Files, string])[] = [
       "clusters/prod/db.yaml":
         "apiVersion: lockstep.dev/v1\nkind: Stack\nspec: {source: {path: db}",
     },
-    "prod, which has a file that does not parse",
+    "prod, HasUnparsedFile",
   ],
   [
     "a file that does not parse",
     { ...DB_CHILD_FILES, "db/db.yaml": configMapText("db", "1"), "db/moved.yaml": "name: [moved" },
-    "db, which has a file that does not parse",
+    "db, HasUnparsedFile",
   ],
 ];
 
@@ -141,15 +137,17 @@ describe.each(["prod", "infra", "a"])("an object that leaves stack %s", (from) =
 
   test.each(BROKEN_CHILDREN)(
     "is not pruned while it may be moving to a new child with %s",
-    async (_, files, reason) => {
+    async (_, files, cause) => {
       const agent = await runProdAndInfra({ [path]: MOVED_CONFIG_MAP });
       await agent.push({ [path]: null, ...files });
       // If the file that does not parse is the stack's own, the reason names that file instead.
-      const expected = reason.startsWith(`${from}, which has a file`)
-        ? "db.yaml was not read"
-        : `it may be moving to stack ${reason}`;
-      expect(agent.statusOf(from)?.orphans).toMatchObject([
-        { action: "hold", reason: expect.stringContaining(expected) },
+      const expected =
+        cause === `${from}, HasUnparsedFile`
+          ? "UnparsedFile(clusters/prod/db.yaml)"
+          : `MayBeMoving(${cause})`;
+      const { orphans } = agent.statusOf(from);
+      expect(orphans.map(({ action, why }) => `${action} ${codesOf(why)}`)).toEqual([
+        `hold ${expected}`,
       ]);
       await agent.push({ ...DB_CHILD_FILES, "db/x.yaml": null });
       expect(deletesOf(agent)).toEqual([]);
@@ -172,7 +170,8 @@ describe("if this process runs only `infra`, and not the parent `prod`,", () => 
     const agent = await runProdAndInfra({ "infra/moved.yaml": MOVED_CONFIG_MAP }, ["infra"]);
     await agent.push({ "infra/moved.yaml": null, ...files });
     expect(deletesOf(agent)).toEqual([]);
-    expect(agent.statusOf("infra")?.orphans[0]?.reason).toMatch(/moving to stack/);
+    const { reason, why } = agent.statusOf("infra").orphans[0];
+    expect(codesOf(why) || reason).toMatch(/^MayBeMoving|^it is moving to stack/);
   });
 
   test("an object that moves nowhere is pruned", async () => {

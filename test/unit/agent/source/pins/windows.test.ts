@@ -5,7 +5,6 @@ import { type WaitProgress, waitForCommit } from "../../../../../src/agent/opera
 import type { Term } from "../../../../../src/agent/runtime/term.ts";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import { parseRollouts } from "../../../../../src/core/plan/inventory/rollout-history.ts";
-import { REASONS } from "../../../../../src/core/rollout/reasons.ts";
 import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
 import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";
@@ -233,7 +232,7 @@ describe("another stack", () => {
     shop.repository("other").commit(remainingFiles);
     await shop.clock.advance(10_000);
     expect(shop.statusOf("other")?.orphans.map(({ why }) => codesOf(why))).toEqual([
-      `StackRollout(shop, ${REASONS.WaitingForWindow.message()})`,
+      "StackRollout(shop, its change waits for a deployment window)",
     ]);
   });
 
