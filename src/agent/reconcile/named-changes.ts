@@ -67,10 +67,10 @@ export class NamedChanges {
       if (span && rollback?.from === rollback?.to) return span[end].commit;
       const commit =
         at &&
-        (findLateFailure(this.#records(), at) ?? findRecordedChange(this.#records(), at))?.commit;
+        (findBlamedChange(this.#records(), at) ?? findRecordedChange(this.#records(), at))?.commit;
       return commit === at ? undefined : commit;
     });
-    const undone = rollback && describeUndone(this.#records(), fromChange ?? rollback.from);
+    const undone = rollback && describeUndone(this.#records(), rollback.from, fromChange);
     return {
       ...others,
       ...(undone && { undone: { ...undone, ...(follows && { follows: { stack: follows } }) } }),
@@ -241,27 +241,38 @@ export class NamedChanges {
     this.#deps.source.inputs.secrets.mask(this.#deps.setup.mask.apply(text));
 }
 
-function describeUndone(records: readonly RolloutRecord[], at: string): StackStatus["undone"] {
-  const record = records.find(
-    (each) => each.trigger !== "rollback" && changeOf(each).commit === at,
-  );
+function describeUndone(
+  records: readonly RolloutRecord[],
+  from: string,
+  blamed = from,
+): StackStatus["undone"] {
+  const releases = records.filter(({ trigger }) => trigger !== "rollback");
+  const record = releases.find((each) => changeOf(each).commit === blamed);
   if (record === undefined) return undefined;
+  // A rollout that was replaced before it failed has no cause of its own.
+  const cause = record.cause ?? releases.find(({ commit }) => commit === from)?.cause;
   const { author, commit, subject } = changeOf(record);
   const versions = record.versions.flatMap(({ after, id }) =>
     after ? { id, version: after } : [],
   );
-  return { commit, subject, author, versions, ...(record.cause && { cause: record.cause }) };
+  return { commit, subject, author, versions, ...(cause && { cause }) };
 }
 
 function digestOf({ content = "", declarations = "" }: RolloutRecord): string {
   return `${content};${declarations};`;
 }
 
-/** The earlier change whose late failure has also failed the rollout at a commit. */
-function findLateFailure(records: readonly RolloutRecord[], at: string): StackChange | undefined {
+/** The earlier change that has failed the rollout at a commit. */
+function findBlamedChange(records: readonly RolloutRecord[], at: string): StackChange | undefined {
   const index = records.findIndex(({ commit }) => commit === at);
-  const { cause, outcome } = records[index] ?? {};
+  const { cause, outcome, stalls = [] } = records[index] ?? {};
   if (outcome !== "failed") return undefined;
-  const first = records.slice(index).findLast((each) => each.failedLate && each.cause === cause);
+  const first = records
+    .slice(index)
+    .findLast(
+      (each) =>
+        stalls.some(({ rollout }) => rollout === each.number) ||
+        (each.failedLate && each.cause === cause),
+    );
   return first && changeOf(first);
 }

@@ -206,8 +206,12 @@ function asUnreadyPart(object: ObjectStatus, watch: RolloutWatch | undefined): U
     const isDown = watch?.checks?.some((each) => each.object === id && isFailingNow(each));
     return { ...object, phase: phaseOf(isDown === true) };
   }
-  const { excusedMs } = watch?.faults?.find((each) => each.id === id) ?? {};
-  const part = { ...object, ...(excusedMs !== undefined && { wasExcused: true as const }) };
+  const { excusedMs, rollout } = watch?.faults?.find((each) => each.id === id) ?? {};
+  const part = {
+    ...object,
+    ...(rollout !== undefined && { rollout }),
+    ...(excusedMs !== undefined && { wasExcused: true as const }),
+  };
   if (outage === undefined || outage.symptom === "cannot-start") return part;
   const from = preciseTime(Date.parse(outage.down.from) + (excusedMs ?? 0));
   return { ...part, down: { ...outage.down, from } };

@@ -13,7 +13,7 @@ const MESSAGE_LENGTH_MAX = 500;
 
 export interface UnreadyPart
   extends Pick<ObjectStatus, "id" | "phase" | "cause">,
-    Pick<Stall, "wasExcused"> {
+    Pick<Stall, "rollout" | "wasExcused"> {
   /** For how long its pods have been down, if they had been ready. */
   readonly down?: Period;
 }
@@ -27,7 +27,7 @@ export function advanceStalls(
   unready: readonly UnreadyPart[],
   nowMs: number,
 ): readonly Stall[] {
-  const stalls = unready.flatMap(({ cause, down, id, phase, wasExcused }): Stall | [] => {
+  const stalls = unready.flatMap(({ cause, down, id, phase, rollout, wasExcused }): Stall | [] => {
     const known = previous.find((each) => each.id === id);
     if (phase !== "Stalled") {
       const stalled = pausePeriod(known?.stalled, nowMs);
@@ -38,7 +38,8 @@ export function advanceStalls(
     const message =
       known?.reason === reason ? known.message : truncate(cause?.message ?? "", MESSAGE_LENGTH_MAX);
     const stalled = down ?? runPeriod(known?.stalled, nowMs);
-    return { id, reason, message, stalled, ...(wasExcused && { wasExcused }) };
+    const blame = { ...(rollout !== undefined && { rollout }), ...(wasExcused && { wasExcused }) };
+    return { id, reason, message, stalled, ...blame };
   });
   return stalls
     .toSorted((a, b) => a.stalled.from.localeCompare(b.stalled.from))

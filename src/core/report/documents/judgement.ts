@@ -214,6 +214,8 @@ export const stallSchema = z.object({
   id: z.string(),
   reason: z.string(),
   message: z.string(),
+  /** The number of the rollout that is to blame. */
+  rollout: z.int().exactOptional(),
   /** For how long it has been down in all. It has no end while it is down. */
   stalled: periodSchema,
   /** Something else has kept it from starting, so a missed progress deadline does not end its wait. */

@@ -10,6 +10,7 @@ import {
   stateText,
 } from "../../../../support/agent/pins.ts";
 import { runPreviewedParent } from "../../../../support/agent/previewed-parent.ts";
+import { release, runReleasingParent } from "../../../../support/agent/releasing-parent.ts";
 import { runReportingParent } from "../../../../support/agent/reporting-parent.ts";
 import { runParentWithStatefulSets, workload } from "../../../../support/agent/workload-parent.ts";
 
@@ -200,4 +201,17 @@ test.each([
   await agent.clock.advance(10_000);
   await agent.publish();
   expect(agent.comments[0]).toContain(note);
+});
+
+test("a rollback names the commit that is to blame, and not one that came before it began", async () => {
+  const agent = await runReleasingParent();
+  await agent.wait(90);
+  agent.node.runsMs.set("db:2.0.0", 0);
+  const bad = await agent.deploy(release({ db: "2.0.0" }), 4);
+  await agent.deploy(values("shop", { notes: "a" }), 120);
+  expect(agent.statusOf("shop")?.undone).toMatchObject({
+    commit: bad,
+    versions: [{ version: "2.0.0" }],
+    cause: expect.stringContaining("shop/db"),
+  });
 });
