@@ -1,7 +1,8 @@
 import { countText, listText } from "../../model/base/text.ts";
 import { OTHER_TEAM } from "../documents/other-team.ts";
 import type { StackStatus } from "../documents/status-document.ts";
-import { findRollbackTime, type Need } from "../verdict/concerns.ts";
+import { findRollbackTime, isUpAgain, type Need } from "../verdict/concerns.ts";
+import { isStalled } from "../verdict/stuck-objects.ts";
 import type { Triaged } from "../verdict/triage.ts";
 import { nameAwaitedFix } from "./awaited-fix.ts";
 import { deadlineText, listIncidentNotes, noteText } from "./incidents.ts";
@@ -32,7 +33,14 @@ export function explainTriaged(triaged: Triaged, nowMs?: number): Explanation {
   const { status } = triaged.stack;
   const { cause, state } = describeStack(triaged.stack);
   const isBlind = cause !== "" && status.notEnforcing !== undefined;
-  const notes = listIncidentNotes(status, nowMs).filter(({ label }) => label === "cause");
+  // The next step says whether a person is needed.
+  const faults = (status.faults ?? []).map((each) => {
+    const { needsPerson: _, ...fault } = each;
+    return fault;
+  });
+  const notes = listIncidentNotes({ ...status, faults }, nowMs).filter(
+    ({ label }) => label === "cause",
+  );
   return {
     reasons: [isBlind ? `not syncing: ${cause}` : cause || state, ...notes.map(noteText)],
     next: findNext(triaged, nowMs),
@@ -54,6 +62,10 @@ function advise(status: StackStatus): NoteParts {
   const { name, revertPullRequest, rollback } = status;
   const step = listIncidentNotes(status).findLast(({ label }) => label === "next");
   if (step !== undefined) return step.parts;
+  const failing = rollback && status.objects.find((each) => isStalled(each) && !isUpAgain(each));
+  if (failing) {
+    return [`read the logs and Events of ${failing.id}, which fails despite the rollback`];
+  }
   if (status.needlessRollback) {
     return [
       "the earlier version failed too, so run ",
@@ -75,7 +87,17 @@ function predict(status: StackStatus, nowMs?: number): string {
     ["the hot-fix ends", hotfixes.map(({ until }) => until).toSorted()[0]],
   ] as const;
   const [what, at] = deadlines.find(([, time]) => time) ?? [];
-  return at ? `nothing to do yet: ${what} at ${deadlineText(at, nowMs)}` : "nothing to do but wait";
+  const outlook = at ? `${what} at ${deadlineText(at, nowMs)}` : describeRecovery(status);
+  return outlook === undefined ? "nothing to do but wait" : `nothing to do yet: ${outlook}`;
+}
+
+function describeRecovery({ faults = [], objects, unobserved }: StackStatus): string | undefined {
+  if (unobserved) return "a new leader is about to check it";
+  if (objects.some(isUpAgain)) return "its pods are ready again, and must now stay up";
+  // That is the kubelet's longest back-off.
+  return faults.some(({ recoveredAt }) => recoveredAt)
+    ? "its pods try again within 5 minutes"
+    : undefined;
 }
 
 /** `affects 2 other stacks: cart, web`. */

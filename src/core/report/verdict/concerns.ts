@@ -1,6 +1,6 @@
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { isSelfBlocker } from "../../rollout/verdict.ts";
-import type { StackStatus } from "../documents/status-document.ts";
+import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import { isAllHeld, withoutReady } from "../documents/status-predicates.ts";
 import type { StackVerdict } from "./assessment.ts";
 import { EFFECTS, type Reason } from "./effects.ts";
@@ -17,6 +17,9 @@ export interface Concern {
   /** The id of an object outside the stack, `Stack/<name>` or `OTHER_TEAM`. */
   readonly on?: string | undefined;
 }
+
+/** A container that exits this soon has failed to start. */
+const START_MS = 10_000;
 
 const PERSON = { need: "needs-person" } as const;
 export const AUTOMATIC = { need: "automatic" } as const;
@@ -55,6 +58,7 @@ type Finder = (status: StackStatus, reasons: readonly Reason[]) => readonly Conc
 /** The reasons for which the status says more than `EFFECTS` does. */
 const CONCERNS: Readonly<Partial<Record<Reason, Finder>>> = {
   Throttled: () => [AUTOMATIC],
+  Unobserved: ({ watch }) => (watch?.state === "watched" ? [AUTOMATIC] : []),
   NotEnforcing: ({ parent }, reasons) => (reasons.includes("HeldByParent") ? [wait(parent)] : []),
   HeldByParent: ({ parent }) => [wait(parent)],
   Stalled: listFailures,
@@ -101,15 +105,22 @@ export function findRollbackTime({ onFailure }: StackStatus): string | undefined
   return onFailure?.noRollback === undefined ? onFailure?.actsAt : undefined;
 }
 
+/** Whether pods that crashed at each start are ready now. Those that crash late are ready most of the time. */
+export function isUpAgain({ crashes, outage }: ObjectStatus): boolean {
+  return outage?.down.to !== undefined && (crashes?.longestRunMs ?? Infinity) <= START_MS;
+}
+
 /** A stack is a victim only if blame is sure of it. A doubt stays in sight. */
 function listFailures(status: StackStatus): readonly Concern[] {
   const { checks = [], faults = [], healthChecks = [], objects } = status;
   if (findRollbackTime(status) !== undefined) return [AUTOMATIC];
+  const stalled = withoutReady(objects).filter(isStalled);
   const ids = [
-    ...withoutReady(objects).flatMap((each) => (isStalled(each) ? each.id : [])),
+    ...stalled.flatMap((each) => (isUpAgain(each) ? [] : each.id)),
     ...checks.flatMap(({ name, state }) => (state === "failed" ? `check ${name}` : [])),
   ];
   return [
+    ...stalled.filter(isUpAgain).map(() => AUTOMATIC),
     ...ids.map((id): Concern => {
       const { blame, object, recoveredAt } = faults.find((each) => each.id === id) ?? {};
       if (blame !== "other") return PERSON;

@@ -27,6 +27,12 @@ function stalled(name: string, fault?: Partial<Fault>): Fields {
   return { objects: [objectStatus(id, { phase: "Stalled" })], faults };
 }
 
+/** Its crash loop has not ended, but its pods are ready. */
+function upAgain(longestRunMs: number): Fields {
+  const fields = { crashes: { longestRunMs }, outage: { down: { from: AT, to: AT } } };
+  return { objects: [objectStatus(idOf("web"), { phase: "Stalled", ...fields })] };
+}
+
 function waiting(name: string, to: string, reason = "Stalled"): Fields {
   const blockers = [blockerStatus(to, { reason })];
   return { objects: [objectStatus(idOf(name), { phase: "DelayingChanges", blockers })] };
@@ -140,6 +146,26 @@ test.each<readonly [Fields, string]>([
   [{ ...stalled("web"), onFailure: { actsAt: AT } }, "it rolls back at 2026-03-01 13:00 UTC"],
   [{ window: { ...WINDOW, opensAt: AT } }, "the change is deployed at 2026-03-01 13:00 UTC"],
   [{ suspended: { ...SUSPENDED.suspended, until: AT } }, "it resumes at 2026-03-01 13:00 UTC"],
+  [stalled("web", { recoveredAt: AT }), "its pods try again within 5 minutes"],
+  [upAgain(1_000), "its pods are ready again"],
+  [{ unobserved: true, watch: { state: "watched" } }, "a new leader is about to check it"],
 ])("what is handled automatically says when (%#)", (web, expected) => {
   expect(explainTriaged(run({ web })[0]).next?.[0]).toContain(expected);
+});
+
+test.each<readonly [string, Fields]>([
+  ["is up between late crashes", upAgain(45_000)],
+  ["no agent watches", { unobserved: true, watch: { state: "unwatched" } }],
+])("a stack that %s needs a person", (_, web) => {
+  expect(summarize({ web })).toEqual(["web: needs-person"]);
+});
+
+test("a row that needs nobody does not ask for a person", () => {
+  const [row] = run({ web: stalled("web", { recoveredAt: AT, needsPerson: true }) });
+  expect(explainTriaged(row).reasons.join()).not.toContain("must look");
+});
+
+test("what fails during a rollback comes before its fix", () => {
+  const [row] = run({ web: { ...stalled("web"), rollback: ROLLBACK } });
+  expect(explainTriaged(row).next?.[0]).toContain(`Events of ${idOf("web")}`);
 });
