@@ -223,6 +223,10 @@ function findUnreadSource(
   { snapshot }: Writes,
 ): WatchedWorkload["source"] {
   if (known?.source === undefined || known.source.rollout < known.rollout) return undefined;
+  const { changedAt = "", endedAt, hasNewPods } = known;
+  // Those pods may be gone, because another tool's write is seen only afterwards.
+  const hasRolledSince = Date.parse(changedAt) >= Date.parse(known.source.at);
+  if (hasNewPods && endedAt && hasRolledSince) return undefined;
   const rollouts: ReadonlyMap<string, RolloutStatus> = snapshot.rollouts;
   return hasStartedSince(rollouts.get(known.id), known.source.at) ? undefined : known.source;
 }

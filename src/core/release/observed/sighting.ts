@@ -70,9 +70,11 @@ export function findSighting(
   writes: readonly ToolWrite[],
   { deployed, snapshot }: { readonly deployed: Deployed; readonly snapshot: Snapshot },
 ): Sighting | undefined {
-  const sightings = candidates.flatMap((candidate) => {
+  const sightings = candidates.flatMap((candidate, index) => {
     const explained = writes.flatMap((write) => {
       const [before, after] = [deployed.get(write.key), candidate.manifests.get(write.key)];
+      // A commit that is not fetched yet may share some fields with an earlier one.
+      if (index > 0 && after && !hasPodsOf(after.body, write.live)) return [];
       const signs = after ? listSigns(before?.body, after.body, write.live) : [];
       return signs.includes("old") ? [] : signs.flatMap((each) => (each === "new" ? write : []));
     });
@@ -100,7 +102,11 @@ export function listUnwritten(
 /** Whether the tool has given a workload pods that no candidate explains, as for a commit that is not fetched yet. */
 export function isAhead({ key, live }: ToolWrite, deployed: Deployed): boolean {
   const known = deployed.get(key);
-  return known !== undefined && !isStoredAs(podTemplateOf(known.body) ?? {}, podTemplateOf(live));
+  return known !== undefined && !hasPodsOf(known.body, live);
+}
+
+function hasPodsOf(body: JsonObject, live: JsonObject): boolean {
+  return isStoredAs(podTemplateOf(body) ?? {}, podTemplateOf(live));
 }
 
 /**

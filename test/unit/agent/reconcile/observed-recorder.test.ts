@@ -23,6 +23,24 @@ function api(tag: string): Record<string, string> {
   return { "shop/api.yaml": workload("api", tag, AFTER_DB) };
 }
 
+function apiWith(tag: string, podSpec: JsonObject) {
+  const body = JSON.parse(workload("api", tag, AFTER_DB));
+  Object.assign(body.spec.template.spec, podSpec);
+  return { "shop/api.yaml": JSON.stringify(body) };
+}
+
+/** `api` reads its variables from the ConfigMap `flags`. */
+function withFlags(tag: string) {
+  const metadata = { name: "flags" };
+  const flags = { apiVersion: "v1", kind: "ConfigMap", metadata, data: { level: "debug" } };
+  const container = {
+    name: "main",
+    image: `example/api:${tag}`,
+    envFrom: [{ configMapRef: metadata }],
+  };
+  return { "shop/flags.yaml": JSON.stringify(flags), ...apiWith(tag, { containers: [container] }) };
+}
+
 function db(tag: string): Record<string, string> {
   return { "shop/db.yaml": workload("db", tag) };
 }
@@ -185,6 +203,21 @@ test("a release that the tool writes before its commit is fetched casts no doubt
   const bad = await agent.commit(api("2.0.0"));
   await agent.wait(60);
   expect(agent.history()[0]).toMatchObject({ commit: bad, observed: { rollback: { to: good } } });
+});
+
+test("a commit that is not fetched yet is no return to an earlier one with which it shares a field", async () => {
+  const agent = await observeShop();
+  await agent.release(apiWith("1.1.0", { hostname: "a" }), 70);
+  await agent.sync(api("1.2.0"), 5);
+  await agent.commit(api("1.2.0"));
+  expect(agent.outcomes()).toEqual(["commit succeeded", "commit succeeded", "found succeeded"]);
+});
+
+test("pods that came with a ConfigMap's change have read it, even if they are gone when the next release is seen", async () => {
+  const agent = await observeShop();
+  const good = await agent.release(withFlags("1.1.0"), 70);
+  await agent.release(withFlags("2.0.0"), 240);
+  expect(agent.history()[0]?.observed?.rollback?.to).toBe(good);
 });
 
 test("a release stays in progress until the tool has written all of it", async () => {
