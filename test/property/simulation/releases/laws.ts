@@ -56,8 +56,9 @@ export class ReleaseLaws {
     this.written.add(image);
     if (version < world.versionOf(part)) {
       if (!this.mayRollBack) world.report("Blame", `${part} is rolled back to ${version}`);
-      if (!this.mayReturnTo(part, version))
+      if (!this.mayReturnTo(part, version)) {
         world.report("Last good", `the agent returns to ${image}`);
+      }
       return;
     }
     const { gate } = world.settings;
