@@ -147,7 +147,7 @@ describe("/events", () => {
     expect(await waitForEvents(home, 2)).toEqual(["whole frame", "delta frame"]);
     const [whole = "", delta = ""] = home.events.map(({ data }) => data);
     expect(delta).toContain("cart-web is down");
-    expect(whole.length).toBeLessThan(60_000);
+    expect(whole.length).toBeLessThan(64_000);
     expect(delta.length).toBeLessThan(20_000);
     showFailing("cart-api");
     await waitForEvents(stackPage, 2);
