@@ -112,7 +112,8 @@ const OFFLINE_COMMANDS: ReadonlySet<string> = new Set(["fleet", "graph", "init",
 
 /** The stacks of a command. An agent has a registry for each term. */
 const registry = new StackRegistry();
-let runningStacks = registry;
+/** Weak, because nothing here may keep the stacks of a term that has ended. */
+let runningStacks = new WeakRef(registry);
 
 /** The cluster connection that all stacks share. It is opened on first use. */
 let connection: ReturnType<typeof connectKubernetes> | undefined;
@@ -359,7 +360,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
   const { config, stack, preview, term, registry: others = registry } = request;
   const { cluster, clusterAs, lease, findServer } = await connectOnce(config);
   const options = { ...sourceOptionsOf(config, stack), ...guardOf(request) };
-  if (term !== undefined) runningStacks = others;
+  if (term !== undefined) runningStacks = new WeakRef(others);
   if (options.readSecret !== undefined) credentials.addSecrets(stack, options.readSecret);
   const setup = createSetup(config, stack, {
     ports: {
@@ -534,7 +535,7 @@ function connect(config: AgentConfig, kubeconfig: string | undefined) {
     userAgent: `lockstep/${version}`,
     concurrency,
     countNamespaces: () =>
-      new Set(runningStacks.children.tree.stacks.map((each) => each.namespace)).size,
+      new Set(runningStacks.deref()?.children.tree.stacks.map((each) => each.namespace)).size,
     log,
     clock,
   });

@@ -171,6 +171,8 @@ export function runFakeManager(
     world,
     registry: manager.running,
     stackOf: (name: string) => reconcilers.get(name),
+    /** Lets `stackOf` and `statusOf` forget the stacks, so that only the agent may still refer to them. */
+    forgetStacks: () => reconcilers.clear(),
     statusOf: (name: string) => reconcilers.get(name)?.status,
     /**
      * Declares the stacks, lets them settle, and clears `events`, `passes` and the cluster's

@@ -1,3 +1,6 @@
+import { setImmediate } from "node:timers/promises";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
@@ -141,6 +144,30 @@ test("a standby logs the holder once, and its own takeover once", async () => {
     "another agent holds the stack's Lease: this agent is on standby and takes over when the leader stops",
     "acquired the stack's Lease; this agent is now the leader",
   ]);
+});
+
+test("a former leader keeps neither the stacks of its term nor their registry", async () => {
+  const agent = await runParent(FILES);
+  async function loseLease(): Promise<void> {
+    agent.foreignLeases.add("lockstep-prod");
+    await agent.clock.advance(20_000);
+  }
+  // The fake manager itself keeps the registry of the first term.
+  await loseLease();
+  agent.foreignLeases.clear();
+  await agent.push({ "apps/db/a.yaml": configMapText("a", "2") });
+  const references = [
+    new WeakRef(agent.manager.running),
+    ...["prod", "db", "web"].map((name) => new WeakRef(agent.manager.running.get(name))),
+  ];
+  agent.manager.view.read();
+  await loseLease();
+  agent.forgetStacks();
+  // A weak reference keeps its target until the current task ends.
+  await setImmediate();
+  setFlagsFromString("--expose-gc");
+  runInNewContext("gc()");
+  expect(references.flatMap((each) => each.deref()?.constructor.name ?? [])).toEqual([]);
 });
 
 test("an agent that starts during an outage of the API server notifies of it, and of its end", async () => {
