@@ -143,6 +143,12 @@ export class AgentProcess {
     return readFileSync(join(this.#options.folder, "agent.log"), "utf8");
   }
 
+  /** Suspends the process while `work` runs. */
+  async pauseDuring(work: () => Promise<void>): Promise<void> {
+    this.#child.kill("SIGSTOP");
+    await work().finally(() => this.#child.kill("SIGCONT"));
+  }
+
   async stop(signal: "SIGTERM" | "SIGKILL" = "SIGTERM"): Promise<void> {
     this.memory.stop();
     this.#child.kill(signal);

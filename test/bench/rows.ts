@@ -38,6 +38,7 @@ export const SMALL_ROWS = {
   anonymous: "Peak anonymous memory, with child processes",
   "restart-revert": "Restart to an edit reverted",
   "standby-memory": "Anonymous memory of a standby, relative",
+  "former-leader-memory": "The same of a former leader, relative to a standby",
   "stop-revert": "Leader's shutdown to an edit reverted",
   "kill-revert": "Leader's kill to an edit reverted",
 };

@@ -36,6 +36,7 @@ export const SMALL_TARGETS: Record<SmallRow, Target> = {
   anonymous: NO_WORSE,
   "restart-revert": NO_WORSE,
   "standby-memory": { max: 0.6 },
+  "former-leader-memory": { max: 1.2 },
   "stop-revert": { max: 10_000 },
   "kill-revert": { max: 25_000 },
 };
