@@ -8,8 +8,9 @@ export interface ClockPort {
    * Yields to the event loop, and resumes one caller per iteration. Await it before work that many
    * stacks may start at once, so that they do not starve fetches and Lease renewals. A simulated
    * clock can omit it.
+   * @param isUrgent Whether to wait only behind other urgent callers.
    */
-  takeTurn?(): Promise<void>;
+  takeTurn?(isUrgent?: boolean): Promise<void>;
   /** A number in [0, 1), for jitter. */
   random(): number;
 }

@@ -9,14 +9,15 @@ import type { ClockPort } from "../../ports/clock-port.ts";
 const DELAY_MAX_MS = 2 ** 31 - 1;
 
 const oneAtATime = pLimit(1);
+const oneUrgentAtATime = pLimit(1);
 
 export function createSystemClock(): ClockPort {
   return { now: () => Date.now(), after, takeTurn, random: () => Math.random() };
 }
 
 /** See `ClockPort.takeTurn`. Callers queue up, so that each one resumes in its own iteration of the event loop. */
-export async function takeTurn(): Promise<void> {
-  await oneAtATime(async () => setImmediate());
+export async function takeTurn(isUrgent = false): Promise<void> {
+  await (isUrgent ? oneUrgentAtATime : oneAtATime)(async () => setImmediate());
 }
 
 /** Calls back after a delay, without keeping the process alive. @returns a function that cancels it. */

@@ -135,7 +135,7 @@ export class ClusterCache {
     this.#setup = setup;
     this.#state = state;
     this.#queue = queue;
-    this.watches = new Watches(setup.ports, queue);
+    this.watches = new Watches(setup.ports, queue, setup.rules.manager);
     this.#agentWatches = new Watches({ ...setup.ports, cluster: setup.ports.agentCluster }, queue);
     this.kinds = new MemberKinds(setup.ports, state, this.watches);
     const { kinds, watches } = this;

@@ -1,5 +1,7 @@
 import { Index } from "../../core/model/base/collections.ts";
-import type { JsonObject } from "../../core/model/object/json.ts";
+import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
+import { isJsonEqual, type JsonObject, listAt, textAt } from "../../core/model/object/json.ts";
+import { labelOf } from "../../core/model/object/live-object.ts";
 import { idOfSelection, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import { hasEndedByItself } from "../../core/rollout/crashes/ended-pods.ts";
 import { isStatusWrite } from "../../core/rollout/gates/status-update.ts";
@@ -31,6 +33,7 @@ export class Watches {
   readonly endedPods = new Map<string, JsonObject>();
   readonly #ports: Ports;
   readonly #queue: Pick<WorkQueue, "add" | "requestPass">;
+  readonly #manager: string | undefined;
   readonly #watches = new Map<string, ResourceWatch>();
   /** Keyed by `coverageKey`. */
   readonly #byScope = new Index<ResourceWatch>();
@@ -39,7 +42,9 @@ export class Watches {
   #isDetached = false;
   #onObject: ((object: JsonObject) => void) | undefined;
 
-  constructor(ports: Ports, queue: Pick<WorkQueue, "add" | "requestPass">) {
+  /** @param manager The stack's field manager. Without it, no change is queued as an edit. */
+  constructor(ports: Ports, queue: Pick<WorkQueue, "add" | "requestPass">, manager?: string) {
+    this.#manager = manager;
     this.#ports = ports;
     this.#queue = queue;
   }
@@ -140,7 +145,11 @@ export class Watches {
     if (object !== undefined) this.#onObject?.(object);
     if (object?.["kind"] === "Pod" && hasEndedByItself(object)) this.#keepEndedPod(object);
     const isStatusOnly = object && previous && isStatusWrite(previous, object);
-    this.#queue.add(key, isStatusOnly === true ? "status" : "object");
+    if (isStatusOnly === true) return this.#queue.add(key, "status");
+    const manager = this.#manager;
+    const isEdited =
+      previous !== undefined && manager !== undefined && isEdit(previous, object, manager);
+    this.#queue.add(key, isEdited ? "edit" : "object");
   }
 
   #keepEndedPod(pod: JsonObject): void {
@@ -150,6 +159,21 @@ export class Watches {
     }
     this.endedPods.set(controllerUidOf(pod), pod);
   }
+}
+
+/** Whether an object of a stack was deleted, or another manager has set some of its fields. */
+function isEdit(before: JsonObject, after: JsonObject | undefined, ownManager: string): boolean {
+  if (labelOf(before, CONTROL_KEYS.partOf) === undefined) return false;
+  const earlierEntries = listAt(before, "metadata", "managedFields");
+  return (
+    after === undefined ||
+    listAt(after, "metadata", "managedFields").some(
+      (entry) =>
+        textAt(entry, "manager") !== ownManager &&
+        textAt(entry, "subresource") !== "status" &&
+        !earlierEntries.some((each) => isJsonEqual(each, entry)),
+    )
+  );
 }
 
 /** The key of the object that a selection names, or else its kind and namespace. */

@@ -246,21 +246,30 @@ async function runPass(stack: Reconciler, options: RunOptions): Promise<PassOutc
   return { ...outcome, status: stack.status };
 }
 
-/** Runs a pass, in a slot if `slots` is set. @returns `undefined` if the run was stopped first. */
+/**
+ * Runs a pass, in a slot if `slots` is set. An edit ends the wait for it, so that a revert does not queue behind
+ * the first syncs of other stacks. @returns `undefined` if the run was stopped first.
+ */
 async function passWithSlot(
   stack: Reconciler,
   { beforePass, signal, slots }: RunOptions,
 ): Promise<PassOutcome | undefined> {
   await stack.recorder.deferredWrite;
   await beforePass?.();
-  await stack.setup.ports.clock.takeTurn?.();
+  await stack.setup.ports.clock.takeTurn?.(stack.queue.hasEdit);
   // Run no pass after a stop: a parent would record its stopping children as not in sync.
   if (signal.aborted) return undefined;
   if (slots === undefined) return stack.pass();
   // Read the state first, so that the stacks that start together share the requests. The pass
   // reports API errors.
   await stack.restore().catch(tolerate(ClusterError));
-  return slots.run(async () => (signal.aborted ? undefined : stack.pass()));
+  const slot = slots.acquire();
+  try {
+    await Promise.race([slot, stack.queue.waitForEdit()]);
+    return signal.aborted ? undefined : await stack.pass();
+  } finally {
+    void slot.then((release) => release());
+  }
 }
 
 async function flushStatus({ recorder, setup }: Reconciler): Promise<void> {

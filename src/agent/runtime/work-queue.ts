@@ -1,19 +1,29 @@
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import { Trigger } from "./trigger.ts";
 
-/** What has changed: only the status of an object or of its pods, or anything. */
-export type QueuedChange = "status" | "object";
+/**
+ * What has changed: only the status of an object or of its pods, or anything. An `edit` is a change that is
+ * likely to need a revert.
+ */
+export type QueuedChange = "status" | "object" | "edit";
 
 /** The objects to reconcile in the next pass. A key that is added twice is handled once. */
 export class WorkQueue {
   readonly #trigger = new Trigger();
   #keys = new Set<ObjectKey>();
+  #edit: "none" | "queued" | "taken" = "none";
+  #onEdit: (() => void) | undefined;
   #isPassRequested = false;
   #isWaiting = false;
 
   /** Whether the loop waits, and has no change to look at. */
   get isIdle(): boolean {
     return this.#isWaiting && !this.#isPassRequested && this.#keys.size === 0;
+  }
+
+  /** Whether the running or the next pass handles an edit. */
+  get hasEdit(): boolean {
+    return this.#edit !== "none";
   }
 
   get size(): number {
@@ -28,6 +38,9 @@ export class WorkQueue {
     this.#keys.add(key);
     if (change === "status") this.#trigger.fire();
     else this.requestPass();
+    if (change !== "edit") return;
+    this.#edit = "queued";
+    this.#onEdit?.();
   }
 
   /**
@@ -48,6 +61,7 @@ export class WorkQueue {
    * @param onStatusWrites Called when only statuses have changed. It requests a pass if they need one.
    */
   async wait(onStatusWrites = async (): Promise<void> => this.requestPass()): Promise<void> {
+    if (this.#edit === "taken") this.#edit = "none";
     this.#isWaiting = true;
     await this.#trigger.wait();
     while (!this.#isPassRequested) {
@@ -58,7 +72,16 @@ export class WorkQueue {
     this.#isPassRequested = false;
   }
 
+  /** Resolves once `hasEdit` is true. A call replaces the last one, which then never resolves. */
+  async waitForEdit(): Promise<void> {
+    if (this.hasEdit) return;
+    await new Promise<void>((resolve) => {
+      this.#onEdit = resolve;
+    });
+  }
+
   take(): Set<ObjectKey> {
+    if (this.#edit === "queued") this.#edit = "taken";
     const keys = this.#keys;
     this.#keys = new Set();
     return keys;

@@ -57,3 +57,16 @@ test("`takeTurn` resumes its callers in order, and lets other work run between t
   await Promise.all(turns);
   expect([order[0], order.at(-1)]).toEqual(["first", "third"]);
 });
+
+test("an urgent caller of `takeTurn` does not wait behind the others", async () => {
+  vi.useRealTimers();
+  const clock = createSystemClock();
+  const order: string[] = [];
+  await Promise.all(
+    ["first", "second", "urgent"].map(async (name) => {
+      await clock.takeTurn?.(name === "urgent");
+      order.push(name);
+    }),
+  );
+  expect(order).toEqual(["first", "urgent", "second"]);
+});

@@ -517,7 +517,7 @@ export class PlannerState {
 
   async #planOnce(snapshot: Snapshot): Promise<Plan> {
     // Yield first, so that many stacks planning at once do not starve fetches and Lease renewals.
-    await this.#setup.ports.clock.takeTurn?.();
+    await this.#setup.ports.clock.takeTurn?.(this.#deps.queue.hasEdit);
     const changed = this.#builder.takeChangedKeys();
     const input = withLookupValues(
       await this.#generatedValues.withLiveValues(snapshot, changed),

@@ -55,3 +55,31 @@ test.each([
 test("a status write while the agent was down moves no child ahead", async () => {
   expect((await restartAfter((live) => withStatus(live, { seen: true }))).order[0]).toBe("app0");
 });
+
+test.each([
+  [
+    "an edit ends",
+    (live: JsonObject) => editObject(live, "kubectl-edit", { data: { x: "2" } }),
+    true,
+  ],
+  ["a deletion ends", () => undefined, true],
+  ["a status write does not end", (live: JsonObject) => withStatus(live, { seen: true }), false],
+])("%s a child's wait for the slow passes of its siblings", async (_, change, hasPassed) => {
+  const files = NAMES.map((name) => [`apps/${name}/x.yaml`, configMapText("x", "1")]);
+  const agent = await runParent(Object.fromEntries(files));
+  agent.cluster.onRequest = async (line) => {
+    if (/^apply ConfigMap\/app[0-8]\/z/.test(line)) await pause(agent.clock, 4_000);
+  };
+  const additions = NAMES.map((name) => [`apps/${name}/z.yaml`, configMapText("z", "1")]);
+  agent.commit(Object.fromEntries(additions));
+  await agent.clock.advance(2_000);
+  expect(agent.has("ConfigMap/app9/z")).toBe(false);
+  const changed = change(agent.cluster.objects.get(keyFrom(LAST)) ?? {});
+  if (changed === undefined) agent.cluster.remove(LAST);
+  else agent.cluster.put(changed);
+  await agent.clock.advance(200);
+  expect(agent.cluster.objects.get(keyFrom(LAST))).toMatchObject({ data: { x: "1" } });
+  expect(agent.has("ConfigMap/app9/z")).toBe(hasPassed);
+  await agent.clock.advance(10_000);
+  expect(agent.statusOf("prod")).toMatchObject({ inSync: true });
+});
