@@ -86,13 +86,14 @@ export class HelmRevisions {
   restore(stored: StoredRelease): ReleaseRevision {
     const { revision, counter, clientSideRevision, key, outputDigest, lookups } = stored;
     const options = { ...this.#lookupOptions, toleratesDenials: mayTolerateDenials(stored) };
+    // The keys have the order of a new revision's, or a restart would store the same revision again.
     return {
+      key,
       revision,
       counter,
       clientSideRevision,
-      key,
-      outputDigest,
       lookups: lookups && new Lookups(options, lookups),
+      outputDigest,
     };
   }
 

@@ -87,13 +87,17 @@ describe("after a restart", () => {
     expect(statuses[0].children.total).toBe(2);
   });
 
-  test("nothing is rendered or stored again if later commits changed other files", async () => {
+  test.each([
+    ["there is no new commit", undefined],
+    ["later commits changed other files", { "README.md": "unrelated" }],
+  ])("nothing is rendered or stored again if %s", async (_, changes) => {
     const agent = await runFamily();
-    await agent.push({ "README.md": "unrelated" });
+    if (changes !== undefined) await agent.push(changes);
     agent.registry.renders = 0;
     agent.git.requests.length = 0;
     agent.cluster.requests.length = 0;
-    await agent.restart();
+    await agent.uninstall();
+    await agent.install({ prod: agent.prod });
     await agent.wait();
     expect(agent.registry.renders).toBe(0);
     expect(agent.git.requests).not.toContain("blob");
