@@ -63,13 +63,14 @@ const REPLACED_NAME = new RegExp(String.raw`[\s(|={](?:${NAMES.join("|")}|tpl)\b
 const RANDOM_CALL = new RegExp(String.raw`${BEFORE_NAME}(?:${NAMES.join("|")})\b`);
 /** Names that are not words of prose. They count anywhere, since a chart may assemble a call for `tpl`. */
 const DISTINCT_NAME = new RegExp(NAMES.filter((name) => /^(?:rand|gen|uuid)/.test(name)).join("|"));
-const SORTED_KEYS = /\bkeys [\w$.]+ *\| *sortAlpha\b/g;
+/** The order of these keys has no effect. */
+const SORTED_OR_COUNTED_KEYS = /\bkeys [\w$.]+ *\| *(?:sortAlpha|len)\b/g;
 
 /** Whether a template, a file of values or any other text may lead to a call of a random function. */
 export function mayCallRandom(text: string): boolean {
   if (DISTINCT_NAME.test(text)) return true;
   if (!text.includes("{{")) return false;
-  const unsorted = text.replace(SORTED_KEYS, "");
+  const unsorted = text.replace(SORTED_OR_COUNTED_KEYS, "");
   // In a quoted string of YAML, JSON or Go, an action has escaped quotes and line breaks.
   const unescaped = unsorted.replace(/\\[nrt\n]/g, " ").replaceAll("\\", "");
   return RANDOM_CALL.test(unsorted) || RANDOM_CALL.test(unescaped);

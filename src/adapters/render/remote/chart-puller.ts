@@ -1,5 +1,6 @@
 import { mkdir, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { parseLooseVersion } from "../../../core/model/versions/version.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import {
   findProgram,
@@ -32,8 +33,8 @@ export interface RemoteChart extends Download {
 }
 
 /**
- * Downloads charts by version. To choose an entry of an index, it runs `helm pull` behind a proxy on
- * loopback. `Downloader` sends every request that leaves the machine.
+ * Downloads charts by version. To choose among the entries of an index, it runs `helm pull` behind a
+ * proxy on loopback. `Downloader` sends every request that leaves the machine.
  */
 export class ChartPuller {
   readonly #helm: Program;
@@ -111,6 +112,8 @@ export class ChartPuller {
     const { entries, via } = await this.readIndex(chart);
     const unlisted = `it does not list ${name} ${version}`;
     if (entries.length === 0) throw downloadError(download, unlisted);
+    const exactEntry = findExactEntry(entries, version);
+    if (exactEntry !== undefined) return { entry: exactEntry, via };
     const pullResult = await this.#runHelmPull(chart, filterIndex(entries, name));
     const savedPath = pullResult.ok ? String(pullResult.file) : undefined;
     const entry = entries.find((_, position) => pathOf(position) === savedPath);
@@ -149,6 +152,16 @@ export class ChartPuller {
       return { ok: true, file: await readFile(join(cwd, name)) };
     });
   }
+}
+
+/**
+ * The entry with exactly this version, if it is the only one and usable. It leaves Helm nothing to choose.
+ * Source: `IndexFile.Get` in pkg/repo in github.com/helm/helm.
+ */
+function findExactEntry(entries: readonly IndexEntry[], version: string): IndexEntry | undefined {
+  const [entry, ...others] = entries.filter((each) => each.version === version);
+  const isUsable = entry?.link !== "" && parseLooseVersion(version) !== undefined;
+  return isUsable && others.length === 0 ? entry : undefined;
 }
 
 /**

@@ -1,6 +1,7 @@
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { RequestListener } from "node:http";
 import { gzipSync } from "node:zlib";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { sha256Hex } from "../../../../src/adapters/digest/digests.ts";
 import { HELM } from "../../../../src/adapters/render/helm/program.ts";
 import { RemoteAccess } from "../../../../src/adapters/render/remote/access.ts";
@@ -197,6 +198,22 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     expect(await resolve(">=1.0.0-0, <2.0.0-0")).toBe("1.11.0-rc.1");
     await expect(resolve("3.x")).rejects.toThrow("index.yaml: it does not list db 3.x");
     expect(authorizations).toEqual([BASIC_AUTH, BASIC_AUTH, BASIC_AUTH]);
+  });
+
+  test("starts Helm only if an index leaves it a choice", async () => {
+    const entries = VERSIONS.map((version) => ({ version, urls: ["db.tgz"] }));
+    const { host } = await serve(repositoryOf(entries, ARCHIVE));
+    const downloads = await openDownloads(host);
+    const onStart = vi.fn<() => void>();
+    subscribe("child_process", onStart);
+    onTestFinished(() => void unsubscribe("child_process", onStart));
+    async function pullVersion(version: string): Promise<unknown> {
+      return downloads.chart({ repository: `http://${host}`, name: "db", version }, "here").read();
+    }
+    await pullVersion("1.2.0");
+    expect(onStart).not.toHaveBeenCalled();
+    await pullVersion("1.10.0");
+    expect(onStart).toHaveBeenCalledOnce();
   });
 
   test("lists every page of a registry's tags, on allowed hosts only", async () => {

@@ -34,9 +34,10 @@ test.each([
   expect(mayCallRandom(text)).toBe(true);
 });
 
-test("keys are random unless they are sorted", () => {
+test("keys are random unless they are sorted or counted", () => {
   expect(mayCallRandom("{{ keys .Values.a | first }}")).toBe(true);
   expect(mayCallRandom("{{ keys .Values.a | sortAlpha }}")).toBe(false);
+  expect(mayCallRandom("{{ keys .Values.a | len }}")).toBe(false);
 });
 
 test.each(["{{ ", '{{"', String.raw`{{\"`, "{{/* ", "{{ `", "{{ ("])(
