@@ -3,6 +3,7 @@
 
 import type { Declarations } from "../config/children/declarations.ts";
 import type { Manifest } from "../manifests/manifest.ts";
+import { withSharedSchemas } from "../model/object/crd-schemas.ts";
 import type { ObjectKey } from "../model/object/object-id.ts";
 import type { DesiredState } from "../plan/model/snapshot.ts";
 import type { Checkout } from "./checkout.ts";
@@ -53,7 +54,8 @@ export function decodeObjects(text: string): ManifestGroup {
   const { renderings, manifests, appliedAt } = parseAuthentic<StoredGroup>(text);
   return {
     appliedAt,
-    manifests: manifests.map(({ rendering: index, ...manifest }) => {
+    manifests: manifests.map(({ rendering: index, ...stored }) => {
+      const manifest = { ...stored, body: withSharedSchemas(stored.body, "kept") };
       const rendering = renderings[index ?? -1];
       return rendering === undefined ? manifest : { ...manifest, rendering };
     }),

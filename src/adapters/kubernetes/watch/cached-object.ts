@@ -1,6 +1,9 @@
 import { intern } from "../../../core/model/base/text.ts";
+import { withSharedSchemas } from "../../../core/model/object/crd-schemas.ts";
 import {
+  isJsonEqual,
   isJsonObject,
+  isMarkedCanonical,
   type Json,
   type JsonObject,
   listAt,
@@ -38,7 +41,7 @@ const EMPTY_OBJECT = Object.freeze({});
  * must be newly parsed.
  */
 export function shareEqualParts(fresh: JsonObject, similar: JsonObject | undefined): JsonObject {
-  const shared = shareValue(fresh, similar);
+  const shared = shareValue(withSharedSchemas(fresh, "sorted"), similar);
   return isJsonObject(shared) ? shared : fresh;
 }
 
@@ -46,6 +49,12 @@ function shareValue(fresh: unknown, similar: unknown): unknown {
   // Return `similar`, because two equal strings may still be separate copies in memory.
   if (fresh === similar) return similar;
   if (!isMapOrList(fresh)) return isLongText(fresh) ? intern(fresh) : fresh;
+  if (!isMarkedCanonical(fresh)) return shareMembers(fresh, similar);
+  // Such a schema has other holders, so it must stay as it is.
+  return isJsonObject(similar) && isJsonEqual(fresh, similar) ? similar : fresh;
+}
+
+function shareMembers(fresh: Record<string, unknown>, similar: unknown): unknown {
   const keys = Object.keys(fresh);
   if (keys.length === 0 && !Array.isArray(fresh)) return EMPTY_OBJECT;
   const similarCollection =

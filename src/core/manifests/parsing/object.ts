@@ -2,6 +2,7 @@ import type { Profile } from "../../catalogue/profiles/profiles.ts";
 import { didYouMean, type Problem } from "../../model/base/problem.ts";
 import { suggestKey } from "../../model/base/spelling.ts";
 import { escapeInvisibleCharacters, pathText, quoted, truncate } from "../../model/base/text.ts";
+import { withSharedSchemas } from "../../model/object/crd-schemas.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -268,8 +269,9 @@ function toManifest(value: JsonObject, context: ParseContext): ParsedObjects {
   const apiVersion = textAt(value, "apiVersion") ?? "";
   const name = textAt(value, "metadata", "name") ?? textAt(value, "metadata", "generateName") ?? "";
   const id = { ...idOf(value), name };
+  const body = withSharedSchemas(stripped.body, "kept");
   return {
-    manifests: [{ id, apiVersion, body: stripped.body, location: locationOf(context, []) }],
+    manifests: [{ id, apiVersion, body, location: locationOf(context, []) }],
     warnings: locate(context, stripped.warnings),
     problems: [],
   };

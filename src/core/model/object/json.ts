@@ -95,21 +95,44 @@ export function numberAt(
 /** Deep equality, in which the order of list items matters and the order of keys does not. */
 export function isJsonEqual(a: Json | undefined, b: Json | undefined): boolean {
   if (a === b) return true;
+  if (typeof a !== "object" || typeof b !== "object") return false;
   if (isJsonList(a) && isJsonList(b)) {
     return a.length === b.length && a.every((item, index) => isJsonEqual(item, b[index]));
   }
   if (!isJsonObject(a) || !isJsonObject(b)) return false;
   const keys = Object.keys(a);
-  return (
-    keys.length === Object.keys(b).length &&
-    keys.every((key) => Object.hasOwn(b, key) && isJsonEqual(a[key], b[key]))
-  );
+  if (keys.length !== Object.keys(b).length) return false;
+  for (const key of keys) if (!Object.hasOwn(b, key) || !isJsonEqual(a[key], b[key])) return false;
+  return true;
+}
+
+/** Whether the keys are sorted at every depth, so that `JSON.stringify` gives the canonical text. */
+export function hasSortedKeys(value: Json | undefined): boolean {
+  if (typeof value !== "object" || value === null) return true;
+  if (isJsonList(value)) return value.every(hasSortedKeys);
+  let last = "";
+  for (const key of Object.keys(value)) {
+    if (key < last || !hasSortedKeys(value[key])) return false;
+    last = key;
+  }
+  return true;
+}
+
+const canonicalObjects = new WeakSet<object>();
+
+/** Lets `canonicalText` leave a large object with sorted keys to `JSON.stringify`. Nothing may modify it afterwards. */
+export function markIfCanonical(object: JsonObject): void {
+  if (hasSortedKeys(object)) canonicalObjects.add(object);
+}
+
+export function isMarkedCanonical(object: object): object is JsonObject {
+  return canonicalObjects.has(object);
 }
 
 /** JSON text with sorted keys: equal values give equal text, so it can be hashed. */
 export function canonicalText(value: Json): string {
   if (isJsonList(value)) return `[${value.map(canonicalText).join(",")}]`;
-  if (!isJsonObject(value)) return JSON.stringify(value);
+  if (!isJsonObject(value) || canonicalObjects.has(value)) return JSON.stringify(value);
   // This runs for every object in every pass, so it avoids building an array.
   let members = "";
   for (const key of Object.keys(value).toSorted()) {
