@@ -47,7 +47,7 @@ export class CommitReader {
 
   constructor(store: ObjectStore) {
     this.store = store;
-    this.#trees = new TreeReader(store);
+    this.#trees = new TreeReader(store, (oid) => this.#blobs.delete(oid));
   }
 
   /** Reads a commit, or returns `undefined` if the store does not have it. */

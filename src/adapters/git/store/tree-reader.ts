@@ -16,6 +16,8 @@ const DEPTH_MAX = 200;
 /** The most tree entries that are cached, over all folders. */
 const CACHED_ENTRIES_MAX = 400_000;
 const CACHED_LISTINGS_MAX = 4;
+/** The most versions of one folder that are cached. Otherwise each commit would add to the cache until it is full. */
+const CACHED_VERSIONS_MAX = 16;
 
 interface FolderEntry {
   readonly name: string;
@@ -35,6 +37,7 @@ interface Folder {
 /** Lists the folders of Git trees; equal trees are read once. */
 export class TreeReader {
   readonly #store: ObjectStore;
+  readonly #onSuperseded: (oid: string) => void;
   readonly #entriesByTreeId = new LRUCache<string, readonly FolderEntry[]>({
     maxSize: CACHED_ENTRIES_MAX,
     sizeCalculation: (entries) => entries.length + 1,
@@ -44,25 +47,29 @@ export class TreeReader {
   });
 
   /**
-   * The id of the tree last read at each path. The next version of that tree reuses its unchanged
-   * entries, which saves validation and memory.
+   * The ids of the trees last read at each path, latest first. The next version of a tree reuses the
+   * unchanged entries, which saves validation and memory.
    */
-  readonly #latestTreeByPath = new LRUCache<string, string>({
+  readonly #versionsByPath = new LRUCache<string, readonly string[]>({
     maxSize: FOLDERS_MAX,
     sizeCalculation: () => 1,
   });
 
-  constructor(store: ObjectStore) {
+  /** @param onSuperseded Called for each entry of a dropped version that the latest one does not have. */
+  constructor(store: ObjectStore, onSuperseded: (oid: string) => void) {
     this.#store = store;
+    this.#onSuperseded = onSuperseded;
   }
 
   /** The entry at `path` (`.` is the root), or `undefined`. Symlinks are not followed. */
   async find(root: string, path: string): Promise<FolderEntry | undefined> {
     let found: FolderEntry | undefined = { name: "", kind: "folder", oid: root };
+    let prefix = "";
     for (const name of path.split("/").filter((part) => part !== "" && part !== ".")) {
       if (found?.kind !== "folder") return undefined;
-      const entries = await this.#readFolder({ prefix: "", oid: found.oid, depth: 0 });
+      const entries = await this.#readFolder({ prefix, oid: found.oid, depth: 0 });
       found = entries.find((entry) => entry.name === name);
+      prefix += `${name}/`;
     }
     return found;
   }
@@ -117,8 +124,8 @@ export class TreeReader {
     if (storedEntries === undefined) {
       throw new DamagedStoreError(`tree ${folder.oid} does not parse`);
     }
-    const previousEntries =
-      this.#entriesByTreeId.peek(this.#latestTreeByPath.get(folder.prefix) ?? "") ?? [];
+    const versions = this.#versionsByPath.get(folder.prefix) ?? [];
+    const previousEntries = this.#entriesByTreeId.peek(versions[0] ?? "") ?? [];
     const entries = storedEntries.map(
       (entry, index) =>
         // An added or removed file shifts the later entries, so also try the same position counted
@@ -127,9 +134,19 @@ export class TreeReader {
         reuseIfUnchanged(previousEntries.at(index - storedEntries.length), entry) ??
         toFolderEntry(entry, folder.prefix),
     );
-    this.#latestTreeByPath.set(folder.prefix, folder.oid);
+    const newVersions = [...new Set([folder.oid, ...versions])];
+    for (const oid of newVersions.splice(CACHED_VERSIONS_MAX)) this.#drop(oid, entries);
+    this.#versionsByPath.set(folder.prefix, newVersions);
     this.#entriesByTreeId.set(folder.oid, entries);
     return entries;
+  }
+
+  #drop(treeId: string, latestEntries: readonly FolderEntry[]): void {
+    const kept = new Set(latestEntries.map(({ oid }) => oid));
+    for (const { oid } of this.#entriesByTreeId.peek(treeId) ?? []) {
+      if (!kept.has(oid)) this.#onSuperseded(oid);
+    }
+    this.#entriesByTreeId.delete(treeId);
   }
 }
 
