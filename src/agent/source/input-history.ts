@@ -9,7 +9,13 @@ import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
 import { takeFitting } from "../../core/model/base/encoding.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
-import { canonicalText, type JsonObject, textAt } from "../../core/model/object/json.ts";
+import {
+  canonicalText,
+  isJsonEqual,
+  type JsonObject,
+  objectAt,
+  textAt,
+} from "../../core/model/object/json.ts";
 import { type ObjectId, objectKey } from "../../core/model/object/object-id.ts";
 import type { Observation } from "../../core/model/object/observation.ts";
 import { withPreconditions } from "../../core/plan/desired/request-body.ts";
@@ -103,6 +109,7 @@ export class InputHistory {
    * object is written.
    */
   #digestKey: string | undefined;
+  /** As it was last read or created, but with a digest in place of the history. */
   #secret: JsonObject | undefined;
   #accessError: ClusterError | undefined;
   /** Whether a read since `expire` has found no Secret, and none has been created since. */
@@ -123,16 +130,17 @@ export class InputHistory {
   async read(): Promise<readonly Inputs[]> {
     const id = inputsSecretId(this.#setup.stateId);
     const observation = await this.#readSecret(id);
-    this.#secret = observation.kind === "present" ? observation.object : undefined;
+    const secret = observation.kind === "present" ? observation.object : undefined;
+    this.#secret = secret && this.#withDigest(secret);
     if (observation.kind === "unreadable") {
       this.#accessError = new ClusterError(
         "forbidden",
         `${observation.reason}; a stack with charts, variables or SOPS needs get, create and patch on this Secret`,
       );
-    } else if (this.#secret === undefined) this.#accessError = await this.#loadEarlierNames();
-    else if (isInputsSecret(this.#secret)) {
+    } else if (secret === undefined) this.#accessError = await this.#loadEarlierNames();
+    else if (isInputsSecret(secret)) {
       this.#accessError = undefined;
-      this.#load(this.#secret);
+      this.#load(secret);
     } else {
       this.#accessError = new ClusterError(
         "not-ours",
@@ -256,7 +264,7 @@ export class InputHistory {
   async add(inputs: Inputs): Promise<void> {
     const text = JSON.stringify(historySchema.element.parse(inputs));
     const olderEntries = this.#entries.filter((each) => JSON.stringify(each) !== text);
-    const entries = historySchema.parse([inputs, ...olderEntries]);
+    const entries = parseEntries([inputs, ...olderEntries]);
     const retained = this.#selectEntriesToKeep(entries);
     // If the entry is too large to store, keep it in memory until `read` next loads the Secret.
     this.#entries = retained.length > 0 ? retained : entries.slice(0, RECENT_ENTRIES_MAX);
@@ -270,16 +278,23 @@ export class InputHistory {
     const id = this.#idOf(inputs);
     // Do not add to an empty history, because the first entry counts as the applied one.
     if (entries.length === 0 || entries.some((each) => this.#idOf(each) === id)) return;
-    this.#entries = this.#selectEntriesToKeep(historySchema.parse([...entries, inputs]), id);
+    this.#entries = this.#selectEntriesToKeep(parseEntries([...entries, inputs]), id);
     if (this.#accessError === undefined) await this.#store(this.#entries);
   }
 
   async #store(retained: readonly Inputs[]): Promise<void> {
     const history = Buffer.from(JSON.stringify(retained)).toString("base64");
     const data = { k1: this.#getOrCreateKey(), [HISTORY_KEY]: history };
-    if (Object.entries(data).some(([key, value]) => textAt(this.#secret, "data", key) !== value)) {
-      await this.#write(data);
-    }
+    const wanted = this.#withDigest({ data });
+    const isStored = Object.keys(data).every(
+      (key) => textAt(this.#secret, "data", key) === textAt(wanted, "data", key),
+    );
+    if (!isStored) await this.#write(data);
+  }
+
+  #withDigest(secret: JsonObject): JsonObject {
+    const digest = this.#setup.ports.digest(textAt(secret, "data", HISTORY_KEY) ?? "");
+    return { ...secret, data: { ...objectAt(secret, "data"), [HISTORY_KEY]: digest } };
   }
 
   async #write(data: JsonObject): Promise<void> {
@@ -297,8 +312,9 @@ export class InputHistory {
     const body = { apiVersion: "v1", kind: "Secret", metadata, type: "Opaque", data };
     this.expire();
     try {
-      if (this.#secret === undefined) this.#secret = await cluster.create({ ref, body });
-      else {
+      if (this.#secret === undefined) {
+        this.#secret = this.#withDigest(await cluster.create({ ref, body }));
+      } else {
         await cluster.apply({
           ref,
           body: withPreconditions(body, this.#secret),
@@ -330,10 +346,20 @@ export class InputHistory {
  */
 export function parseInputHistory(text: string): readonly Inputs[] {
   try {
-    return historySchema.parse(JSON.parse(text)).slice(0, ENTRIES_MAX);
+    return parseEntries(JSON.parse(text)).slice(0, ENTRIES_MAX);
   } catch {
     return [];
   }
+}
+
+/** Neighbours share equal capabilities, which list every kind of the cluster and are most of an entry. */
+function parseEntries(value: unknown): readonly Inputs[] {
+  const entries = historySchema.parse(value);
+  for (const [index, entry] of entries.entries()) {
+    const newer = entries[index - 1]?.capabilities;
+    if (newer !== undefined && isJsonEqual(newer, entry.capabilities)) entry.capabilities = newer;
+  }
+  return entries;
 }
 
 function hasSecrets({ secrets = [], variables }: Inputs): boolean {
