@@ -221,6 +221,8 @@ export class KubeClient {
       (response) => listAt(response.body, "resources"),
     );
     this.#resourcesByApiVersion.set(apiVersion, pending);
+    // A request that met a restart of the server must not fail all later ones.
+    pending.catch(() => this.#resourcesByApiVersion.delete(apiVersion));
     return pending;
   }
 }
