@@ -35,6 +35,25 @@ const sharedShapes: Plugin = {
   },
 };
 
+/**
+ * Replaces undici's entry point, which also loads `fetch`, WebSockets, caches and mocks. An import of anything else
+ * fails the build.
+ */
+const undiciDispatchers: Plugin = {
+  name: "undici-dispatchers",
+  load: {
+    filter: { id: /[\\/]node_modules[\\/]undici[\\/]index\.js$/ },
+    handler: () => `
+      import request from "./lib/api/api-request.js";
+      import connect from "./lib/api/api-connect.js";
+      import Dispatcher from "./lib/dispatcher/dispatcher.js";
+      Object.assign(Dispatcher.prototype, { request, connect });
+      export { default as Agent } from "./lib/dispatcher/agent.js";
+      export { default as Pool } from "./lib/dispatcher/pool.js";
+      export { default as ProxyAgent } from "./lib/dispatcher/proxy-agent.js";`,
+  },
+};
+
 /** Collects the licences of the bundled libraries. */
 const licenses: Plugin = {
   name: "licenses",
@@ -66,15 +85,16 @@ export default defineConfig({
     // It starts its threads from its own files.
     "tinypool",
   ],
-  plugins: [sourceUrls, sharedShapes, licenses],
+  plugins: [sourceUrls, sharedShapes, undiciDispatchers, licenses],
   output: {
     dir: "dist",
     cleanDir: true,
     comments: false,
-    // Names and lines stay, for stack traces. V8 keeps all source text in memory, at twice the size unless it is ASCII.
+    // V8 keeps all source text in memory, at twice the size unless it is ASCII. Lines and the names of functions and
+    // classes stay, for stack traces.
     minify: {
       compress: false,
-      mangle: false,
+      mangle: { keepNames: true },
       codegen: { removeWhitespace: false, asciiOnly: true },
     },
   },

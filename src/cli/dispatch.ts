@@ -3,26 +3,7 @@ import { invariant } from "../core/model/base/invariant.ts";
 import type { PageAddress } from "../ports/page-client.ts";
 import type { Command, CommandOf } from "./arguments/command.ts";
 import { SERVER_COMMANDS } from "./arguments/server-options.ts";
-import { adoptDrift } from "./commands/adopt.ts";
-import { showBlame } from "./commands/blame.ts";
-import { runCluster } from "./commands/cluster.ts";
-import { showConsumers } from "./commands/consumers.ts";
-import { runDisown } from "./commands/disown.ts";
-import { showDrift } from "./commands/drift.ts";
-import { showGraph } from "./commands/graph.ts";
-import { showHistory } from "./commands/history.ts";
-import { runHotfix } from "./commands/hotfix.ts";
-import { showPlan } from "./commands/plan.ts";
-import { releaseObjects } from "./commands/release/command.ts";
-import { runRestart, runRetry } from "./commands/restart.ts";
-import { resumeNeedless } from "./commands/resume-needless.ts";
 import { runUntilStopped } from "./commands/run.ts";
-import { showStatus } from "./commands/status.ts";
-import { suspendOrResumeStack } from "./commands/suspend.ts";
-import { suspendOrResumeAll } from "./commands/suspend-all.ts";
-import { syncStacks } from "./commands/sync/command.ts";
-import { validateManifests } from "./commands/validate/command.ts";
-import { waitForStacks } from "./commands/wait/command.ts";
 import { loadAdHocConfig, printAdHocCluster } from "./context/ad-hoc-stack.ts";
 import {
   type ChildSearch,
@@ -33,7 +14,6 @@ import { loadToolRepository } from "./context/children/survey.ts";
 import type { CommandContext } from "./context/command-context.ts";
 import { type LoadedConfig, loadConfig, requireNamedStack } from "./context/config.ts";
 import { withFullIds } from "./context/object-ids.ts";
-import { explainName } from "./explain/command.ts";
 import { Invocation, type InvocationOf } from "./invocation/invocation.ts";
 import { showValidationErrors } from "./output/errors.ts";
 import { explainLocalOnly } from "./remote/links.ts";
@@ -97,8 +77,9 @@ async function runLocally(
   if (command.name === "demo") {
     return (await import("./commands/demo.ts")).runDemo(command, context);
   }
-  // Loading it lazily would split the modules that it shares into more files for every command.
-  if (command.name === "explain") return explainName(command, context);
+  if (command.name === "explain") {
+    return (await import("./explain/command.ts")).explainName(command, context);
+  }
   if (command.name === "init") {
     return (await import("./commands/setup/init/command.ts")).initConfig(command, context);
   }
@@ -109,7 +90,10 @@ async function runLocally(
     return runOnSource(command, context);
   }
   if (command.name === "validate") {
-    return validateManifests(await withStackArgument(command, context), context);
+    return (await import("./commands/validate/command.ts")).validateManifests(
+      await withStackArgument(command, context),
+      context,
+    );
   }
   if (isConfigCommand(command)) return runOnConfig(command, context);
   const acceptsIds = "id" in command || "ids" in command || "target" in command;
@@ -130,30 +114,32 @@ type StackCommandName = Exclude<
   ConfigCommand["name"] | "demo" | "explain" | "fleet" | "init" | "validate" | "login" | "logout"
 >;
 
-/** The commands that run on the selected stacks. */
+/** The commands that run on the selected stacks. Each is loaded when it is used, so that an agent holds none. */
 const HANDLERS: {
   [Name in StackCommandName]: (invocation: InvocationOf<Name>) => Promise<number>;
 } = {
-  adopt: adoptDrift,
-  blame: showBlame,
-  consumers: showConsumers,
-  disown: runDisown,
-  drift: showDrift,
-  graph: showGraph,
-  history: showHistory,
-  hotfix: runHotfix,
-  plan: showPlan,
-  release: releaseObjects,
-  restart: runRestart,
+  adopt: async (each) => (await import("./commands/adopt.ts")).adoptDrift(each),
+  blame: async (each) => (await import("./commands/blame.ts")).showBlame(each),
+  consumers: async (each) => (await import("./commands/consumers.ts")).showConsumers(each),
+  disown: async (each) => (await import("./commands/disown.ts")).runDisown(each),
+  drift: async (each) => (await import("./commands/drift.ts")).showDrift(each),
+  graph: async (each) => (await import("./commands/graph.ts")).showGraph(each),
+  history: async (each) => (await import("./commands/history.ts")).showHistory(each),
+  hotfix: async (each) => (await import("./commands/hotfix.ts")).runHotfix(each),
+  plan: async (each) => (await import("./commands/plan.ts")).showPlan(each),
+  release: async (each) => (await import("./commands/release/command.ts")).releaseObjects(each),
+  restart: async (each) => (await import("./commands/restart.ts")).runRestart(each),
   resume: async (invocation) =>
-    invocation.command.endsNeedless ? resumeNeedless(invocation) : suspendOrResume(invocation),
-  retry: runRetry,
+    invocation.command.endsNeedless
+      ? (await import("./commands/resume-needless.ts")).resumeNeedless(invocation)
+      : suspendOrResume(invocation),
+  retry: async (each) => (await import("./commands/restart.ts")).runRetry(each),
   rollback: async (each) => (await import("./commands/rollback/command.ts")).rollBackStack(each),
-  status: showStatus,
+  status: async (each) => (await import("./commands/status.ts")).showStatus(each),
   suspend: suspendOrResume,
   switch: async (each) => (await import("./commands/switch/command.ts")).switchStacks(each),
-  sync: syncStacks,
-  wait: waitForStacks,
+  sync: async (each) => (await import("./commands/sync/command.ts")).syncStacks(each),
+  wait: async (each) => (await import("./commands/wait/command.ts")).waitForStacks(each),
 };
 
 async function handle<Name extends StackCommandName>(
@@ -165,7 +151,9 @@ async function handle<Name extends StackCommandName>(
 
 async function suspendOrResume(invocation: InvocationOf<"suspend" | "resume">): Promise<number> {
   const isForAll = invocation.command.stack === undefined;
-  return isForAll ? suspendOrResumeAll(invocation) : suspendOrResumeStack(invocation);
+  return isForAll
+    ? (await import("./commands/suspend-all.ts")).suspendOrResumeAll(invocation)
+    : (await import("./commands/suspend.ts")).suspendOrResumeStack(invocation);
 }
 
 function isConfigCommand(command: RunnableCommand): command is ConfigCommand {
@@ -223,7 +211,7 @@ async function planToolRepository(
   const search = { git: {}, readsState: true, preview: loaded.value.preview ?? {} };
   const options = { ...command, namespace: undefined };
   return withSelectedStacksOf(loaded.value, { options, search, context }, async (selected) =>
-    showPlan(new Invocation(command, selected, context)),
+    handle("plan", new Invocation(command, selected, context)),
   );
 }
 
@@ -244,7 +232,7 @@ async function runOnConfig(command: ConfigCommand, context: CommandContext): Pro
     case "run":
       return runUntilStopped(command, loaded, context);
     case "cluster":
-      return runCluster(loaded.config, context);
+      return (await import("./commands/cluster.ts")).runCluster(loaded.config, context);
     case "check":
       return (await import("./commands/setup/check.ts")).checkSetup(command, loaded, context);
     case "install":
