@@ -43,8 +43,10 @@ RUN npm pack --pack-destination /tmp && tar -xzf /tmp/lockstep-*.tgz -C /tmp \
 # Runs under any user id. The root file system may be read-only: /work and /dev/shm are enough.
 FROM node:24-bookworm-slim
 ENV NODE_ENV=production
-# By default, Node limits its heap to half of the container's memory.
-ENV NODE_OPTIONS=--max-old-space-size-percentage=80
+# By default, Node limits its heap to half of the container's memory, and lets the young generation take over 100 MiB.
+ENV NODE_OPTIONS="--max-old-space-size-percentage=80 --max-semi-space-size=8"
+# Otherwise glibc keeps the memory of freed buffers, and a pool of its own for each thread.
+ENV MALLOC_MMAP_THRESHOLD_=32768 MALLOC_ARENA_MAX=2
 # Otherwise the helper for ECR would keep its token on disk, and repeat one that the registry has refused.
 ENV AWS_ECR_DISABLE_CACHE=true
 # A user id that the platform assigns has no home folder of its own.

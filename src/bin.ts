@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 // The executable. Help and the version are printed without loading the rest of the program.
 import { readLockstepVersion } from "./adapters/files/version.ts";
+import { collectWhenIdle } from "./adapters/runtime/idle-collection.ts";
 import { parseArguments } from "./cli/arguments/parser.ts";
 
 process.exitCode = await start();
@@ -17,6 +18,7 @@ async function start(): Promise<number> {
   // As PID 1 in a container, the process ignores SIGTERM unless it has a listener. This one covers
   // the time until `main` adds its own.
   if (command.name === "run") process.on("SIGTERM", exitOnSigterm);
+  if (command.name === "run") collectWhenIdle(process.versions.node);
   const exitCode = (await import("./main.ts")).main(command, version);
   // `main` adds its listener before its first `await`. Removing ours any earlier would drop a
   // signal that is still queued.

@@ -4,6 +4,7 @@ import { closeSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
+import { readMemoryVariables } from "../support/real/image-tools.ts";
 import { pathWith } from "../support/real/programs.ts";
 import { MemorySampler } from "./memory-sampler.ts";
 
@@ -55,7 +56,7 @@ export class AgentProcess {
       {
         cwd: options.folder,
         // oxlint-disable-next-line node/no-process-env -- a user may tune Node through the environment
-        env: { ...process.env, PATH: pathWith("helm") },
+        env: { ...readMemoryVariables(options.main), ...process.env, PATH: pathWith("helm") },
         stdio: ["ignore", log, log, "ipc"],
       },
     );

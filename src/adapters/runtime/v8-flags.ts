@@ -8,8 +8,6 @@ const NEWEST_TESTED_NODE = 26;
 const MEMORY_FLAGS = [
   // By default, the heap grows to four times the live data before it is collected.
   "--heap-growing-percent=40",
-  // Keeps the young generation at its size after start-up. On Node 24, it would grow by about 100 MiB.
-  "--semi-space-growth-factor=1",
   // Keeps V8 from optimizing undici's WebAssembly HTTP parser, which would take about 20 MiB.
   "--no-wasm-tier-up",
   "--no-wasm-dynamic-tiering",
@@ -33,12 +31,16 @@ function flagForLateOptimization(major: number): string {
   return major < 21 ? "--interrupt-budget=250000" : "--invocation-count-for-turbofan=6000";
 }
 
+export function acceptsV8Flags(nodeVersion: string): boolean {
+  return Number.parseInt(nodeVersion, 10) <= NEWEST_TESTED_NODE;
+}
+
 /**
  * Lowers V8's use of memory and CPU. Call it after the imports: once a flag changes, Node can no longer use the
  * precompiled code of its own modules.
  */
 export function tuneV8(nodeVersion: string): void {
+  if (!acceptsV8Flags(nodeVersion)) return;
   const major = Number.parseInt(nodeVersion, 10);
-  if (major > NEWEST_TESTED_NODE) return;
   setFlagsFromString([...MEMORY_FLAGS, ...CPU_FLAGS, flagForLateOptimization(major)].join(" "));
 }

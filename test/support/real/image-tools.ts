@@ -43,3 +43,13 @@ export function imageToolPath(name: string): string {
   if (status !== 0) throw new Error(`Cannot build ${name}, which needs Go on the PATH: ${command}`);
   return path;
 }
+
+/** The variables with which the image of a build tunes its memory. `main` is the build's `dist/main.js`. */
+export function readMemoryVariables(main: string): Record<string, string> {
+  const path = join(main, "../../Dockerfile");
+  const text = existsSync(path) ? readFileSync(path, "utf8") : "";
+  const allocator = [...text.matchAll(/\b(MALLOC_\w+)=(\S+)/g)].map((match) => match.slice(1));
+  // The image's other option needs a newer Node, and only sets a limit.
+  const [youngGeneration = ""] = /--max-semi-space-size=\d+/.exec(text) ?? [];
+  return { ...Object.fromEntries(allocator), NODE_OPTIONS: youngGeneration };
+}

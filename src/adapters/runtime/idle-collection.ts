@@ -1,0 +1,89 @@
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { acceptsV8Flags } from "./v8-flags.ts";
+
+const MIB = 2 ** 20;
+const CHECK_MS = 5_000;
+/** The process is quiet if its event loop has worked for less than this since the last check. */
+const QUIET_WORK_MS_MAX = 100;
+/** Less growth is not worth a collection. */
+const GROWTH_BYTES_MIN = 8 * MIB;
+/** A burst is over after this time, and what it has cached has expired. */
+const REST_MS = 30_000;
+/** A collection blocks for one to two milliseconds for each MiB. Larger heaps are left to V8, which works in steps. */
+const SIZE_BYTES_MAX = 160 * MIB;
+/** Collections take at most one part in this many of the time. */
+const PAUSE_FACTOR = 100;
+
+/** What a collection frees. Code is compiled again when it is next used. */
+type Collected = "garbage" | "garbage and code";
+
+interface Heap {
+  nowMs(): number;
+  /** The time for which the event loop has worked since the process started. */
+  workMs(): number;
+  /** The memory that only a full collection can free. */
+  sizeBytes(): number;
+  collect(what: Collected): void;
+}
+
+/**
+ * Gives memory back after a burst of work. V8 alone waits until the heap has grown by a further 40%, which takes an
+ * idle agent hours.
+ */
+export class IdleCollection {
+  readonly #heap: Heap;
+  #workMs = 0;
+  /** The lowest size since the last collection. */
+  #sizeBytes = 0;
+  #notBeforeMs = 0;
+  #restAtMs = Infinity;
+
+  constructor(heap: Heap) {
+    this.#heap = heap;
+  }
+
+  /** Call it at regular intervals. */
+  check(): void {
+    const heap = this.#heap;
+    const isQuiet = heap.workMs() - this.#workMs < QUIET_WORK_MS_MAX;
+    const [nowMs, sizeBytes] = [heap.nowMs(), heap.sizeBytes()];
+    const hasGrown = sizeBytes - this.#sizeBytes > GROWTH_BYTES_MIN;
+    const isAffordable = nowMs >= this.#notBeforeMs && sizeBytes <= SIZE_BYTES_MAX;
+    this.#sizeBytes = Math.min(this.#sizeBytes, sizeBytes);
+    if (isQuiet && isAffordable && (hasGrown || nowMs >= this.#restAtMs)) {
+      heap.collect(hasGrown ? "garbage" : "garbage and code");
+      this.#sizeBytes = heap.sizeBytes();
+      this.#notBeforeMs = nowMs + PAUSE_FACTOR * (heap.nowMs() - nowMs);
+      this.#restAtMs = hasGrown ? nowMs + REST_MS : Infinity;
+    }
+    this.#workMs = heap.workMs();
+  }
+}
+
+/** Runs until the process ends, which it does not delay. */
+export function collectWhenIdle(nodeVersion: string): void {
+  if (!acceptsV8Flags(nodeVersion)) return;
+  const collection = new IdleCollection({
+    nowMs: () => performance.now(),
+    workMs: () => performance.eventLoopUtilization().active,
+    sizeBytes: measureOldGeneration,
+    collect: compactHeap,
+  });
+  setInterval(() => collection.check(), CHECK_MS).unref();
+}
+
+/** With the buffers outside the heap. */
+function measureOldGeneration(): number {
+  return getHeapSpaceStatistics()
+    .filter(({ space_name: name }) => !name.startsWith("new_"))
+    .reduce((sum, { space_size: size }) => sum + size, getHeapStatistics().external_memory);
+}
+
+function compactHeap(what: Collected): void {
+  const flags = ["expose-gc", "compact-on-every-full-gc"];
+  if (what === "garbage and code") flags.push("flush-baseline-code", "stress-flush-code");
+  setFlagsFromString(flags.map((flag) => `--${flag}`).join(" "));
+  runInNewContext("gc()");
+  setFlagsFromString(flags.map((flag) => `--no-${flag}`).join(" "));
+}
