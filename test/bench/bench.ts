@@ -3,19 +3,26 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { commitFiles, makeRepository } from "../support/git/git-repository.ts";
+import { FIRST_FILES, measureApplications } from "./applications.ts";
 import { withChartRepository } from "./chart-repository.ts";
 import { measureScenario } from "./measurements.ts";
 import { median } from "./median.ts";
 import { measurePlatform, type PlatformRun } from "./platform/measurements.ts";
 import { platformFilesOf, withPlatform } from "./platform/releases.ts";
 import { renderTable } from "./render-table.ts";
-import { type Figure, PLATFORM_ROWS, SMALL_ROWS } from "./rows.ts";
-import { compare, PLATFORM_TARGETS, SMALL_TARGETS, type Target } from "./targets.ts";
+import { APPLICATION_ROWS, type Figure, PLATFORM_ROWS, SMALL_ROWS } from "./rows.ts";
+import {
+  APPLICATION_TARGETS,
+  compare,
+  PLATFORM_TARGETS,
+  SMALL_TARGETS,
+  type Target,
+} from "./targets.ts";
 import { filesOf, parseSize, range, type Size } from "./workload.ts";
 
 const PLATFORM = "platform";
 const SMALL_CHART = join(import.meta.dirname, "../fixtures/charts/bench");
-const ROW_NAMES = Object.keys({ ...PLATFORM_ROWS, ...SMALL_ROWS });
+const ROW_NAMES = Object.keys({ ...PLATFORM_ROWS, ...SMALL_ROWS, ...APPLICATION_ROWS });
 /** It needs root, and a first sync of its own. */
 const OPTIONAL_ROW = "half-core-leases";
 
@@ -48,9 +55,7 @@ const { values } = parseArgs({
 });
 const main = resolve(values.main);
 const baseline = values.baseline && resolve(values.baseline);
-const sizes = values.sizes
-  .split(",")
-  .map((label) => (label === PLATFORM ? label : parseSize(label)));
+const comparisons = values.sizes.split(",").map(parseComparison);
 const rows = new Set(values.rows.split(","));
 for (const row of rows) {
   if (!ROW_NAMES.includes(row)) {
@@ -58,9 +63,24 @@ for (const row of rows) {
   }
 }
 if (values.profile !== undefined) await mkdir(values.profile, { recursive: true });
-for (const size of sizes) {
-  const table = await (size === PLATFORM ? comparePlatform() : compareSmall(size));
-  process.stdout.write(`${renderTable(table)}\n`);
+for (const comparison of comparisons) process.stdout.write(`${renderTable(await comparison())}\n`);
+
+function parseComparison(label: string): () => Promise<string[][]> {
+  if (label === PLATFORM) return comparePlatform;
+  const count = Number(/^applications:([1-9]\d*)$/.exec(label)?.[1] ?? 0);
+  if (count > 0) return async () => compareApplications(label, count);
+  const size = parseSize(label);
+  return async () => compareSmall(size);
+}
+
+async function compareApplications(label: string, count: number): Promise<string[][]> {
+  return compareBuilds({
+    label,
+    titles: APPLICATION_ROWS,
+    targets: APPLICATION_TARGETS,
+    files: FIRST_FILES,
+    measure: async (run) => measureApplications({ ...run, count }),
+  });
 }
 
 async function comparePlatform(): Promise<string[][]> {

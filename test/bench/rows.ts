@@ -43,6 +43,16 @@ export const SMALL_ROWS = {
   "kill-revert": "Leader's kill to an edit reverted",
 };
 
+/** The rows of `applications:N`. */
+export const APPLICATION_ROWS = {
+  tree: "Commit to all in sync",
+  "tree-cpu": "  CPU",
+  block: PLATFORM_ROWS.block,
+  "revert-busy": PLATFORM_ROWS["revert-busy"],
+  anonymous: PLATFORM_ROWS.anonymous,
+};
+
+export type ApplicationRow = keyof typeof APPLICATION_ROWS;
 export type PlatformRow = keyof typeof PLATFORM_ROWS;
 export type SmallRow = keyof typeof SMALL_ROWS;
 

@@ -1,4 +1,4 @@
-import type { Figure, PlatformRow, SmallRow } from "./rows.ts";
+import type { ApplicationRow, Figure, PlatformRow, SmallRow } from "./rows.ts";
 
 /** The limit for a figure, or for its ratio to that of release `5f90722`. */
 export type Target = { readonly max: number } | { readonly ratioMax: number };
@@ -39,6 +39,12 @@ export const SMALL_TARGETS: Record<SmallRow, Target> = {
   "former-leader-memory": { max: 1.2 },
   "stop-revert": { max: 10_000 },
   "kill-revert": { max: 25_000 },
+};
+
+export const APPLICATION_TARGETS: Partial<Record<ApplicationRow, Target>> = {
+  tree: { ratioMax: 1 },
+  block: { max: 250 },
+  "revert-busy": { max: 1_000 },
 };
 
 /** Three cells: the ratio to the baseline, the target and whether it is met. Each is empty if unknown. */

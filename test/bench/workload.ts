@@ -31,7 +31,7 @@ export function parseSize(label: string): Size {
   const [, folders = "1", objects] = /^(?:children:([1-9]\d*)x)?([1-9]\d*0)$/.exec(label) ?? [];
   if (objects === undefined) {
     throw new Error(
-      `--sizes: "${label}" is not platform, charts:N, or [children:Nx]OBJECTS in tens`,
+      `--sizes: "${label}" is not platform, applications:N, charts:N, or [children:Nx]OBJECTS in tens`,
     );
   }
   const shape = label.startsWith("children:") ? "children" : "plain";

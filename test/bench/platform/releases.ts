@@ -90,18 +90,22 @@ export function platformFilesOf(platform: Platform): Record<string, string> {
     interval: "10m",
     url: platform.chartsUrl,
   });
+  return {
+    "apps/charts.yaml": stringify(repository),
+    ...otherStackFiles(),
+    ...Object.fromEntries(platform.releases.map((release) => fileOf(release))),
+    ...largestFileOf(platform, "initial"),
+  };
+}
+
+export function otherStackFiles(): Record<string, string> {
   const configMaps = range(OTHER_CONFIG_MAPS).map((index) => ({
     apiVersion: "v1",
     kind: "ConfigMap",
     metadata: { name: `other-${index}` },
     data: { mode: "initial" },
   }));
-  return {
-    "apps/charts.yaml": stringify(repository),
-    "plain/other/maps.yaml": configMaps.map((each) => stringify(each)).join("---\n"),
-    ...Object.fromEntries(platform.releases.map((release) => fileOf(release))),
-    ...largestFileOf(platform, "initial"),
-  };
+  return { "plain/other/maps.yaml": configMaps.map((each) => stringify(each)).join("---\n") };
 }
 
 /** The largest release, with `mode` in an annotation of its operator's pods. */
