@@ -24,30 +24,47 @@ interface SearchScope {
   readonly concurrency: number;
 }
 
+/** An ApplySet's id has about 55 characters, and proxies limit the length of a URL. */
+const VALUES_MAX = 50;
+
+/** Searches that have not started yet. */
+interface Batch {
+  /** The kinds without any object that has the label. */
+  readonly emptyForLabel: Promise<ReadonlySet<string>>;
+  /** The newest of its groups, and the kinds without any object that has one of these values. */
+  group?: { readonly values: string[]; readonly empty: Promise<ReadonlySet<string>> };
+}
+
 /**
  * Finds the kinds that have objects with a label. On a first start, many stacks search at once.
- * Searches that arrive while another is running wait for it, and then share one search for the
- * label with any value. Each then skips the kinds in which the shared search found nothing.
+ * Searches that arrive while another is running wait for it. They share one search for the label with any
+ * value, and then one for each group of values. Each skips the kinds in which those found nothing.
  */
 export class KindSearch {
   #runningSearch: Promise<unknown> | undefined;
-  /** By label: the shared search that has not started yet. */
-  readonly #queuedSearches = new Map<string, Promise<ReadonlySet<string>>>();
+  /** By label. */
+  readonly #batches = new Map<string, Batch>();
 
   /** @param labelSelector `label=value` or `label in (values)`. */
   async find(labelSelector: string, scope: SearchScope): Promise<KindSearchResult> {
     if (scope.group !== undefined) return findKindsWithLabel(labelSelector, scope);
     if (this.#runningSearch === undefined) return this.#runAndTrack(labelSelector, scope);
-    const label = labelSelector.replace(/[= ].*/, "");
-    const sharedSearch =
-      this.#queuedSearches.get(label) ?? this.#findEmptyKindsAfterRunningSearch(label, scope);
-    this.#queuedSearches.set(label, sharedSearch);
-    const emptyKinds = await sharedSearch;
-    const kinds = scope.discovered.kinds.filter((each) => !emptyKinds.has(kindKey(each)));
-    return findKindsWithLabel(labelSelector, {
-      ...scope,
-      discovered: { ...scope.discovered, kinds },
-    });
+    const [label = "", values = ""] = labelSelector.split(/=| in \(|\)/);
+    const batch = this.#batches.get(label) ?? {
+      emptyForLabel: this.#findEmptyKindsAfterRunningSearch(label, scope),
+    };
+    this.#batches.set(label, batch);
+    if (batch.group === undefined || batch.group.values.length === VALUES_MAX) {
+      const all: string[] = [];
+      const empty = batch.emptyForLabel.then(async (known) =>
+        all.length === 1
+          ? known
+          : findEmptyKinds(`${label} in (${all.join(",")})`, scope, known, findKindsWithLabel),
+      );
+      batch.group = { values: all, empty };
+    }
+    batch.group.values.push(values);
+    return findKindsWithLabel(labelSelector, withoutKinds(scope, await batch.group.empty));
   }
 
   async #findEmptyKindsAfterRunningSearch(
@@ -55,13 +72,8 @@ export class KindSearch {
     scope: SearchScope,
   ): Promise<ReadonlySet<string>> {
     await Promise.allSettled([this.#runningSearch]);
-    this.#queuedSearches.delete(label);
-    const { kinds, forbiddenKinds, unavailableKinds } = await this.#runAndTrack(label, {
-      ...scope,
-      namespaces: [],
-    });
-    const possibleKinds = new Set([...kinds, ...forbiddenKinds, ...unavailableKinds]);
-    return new Set(scope.discovered.kinds.map(kindKey).filter((kind) => !possibleKinds.has(kind)));
+    this.#batches.delete(label);
+    return findEmptyKinds(label, scope, new Set(), async (...args) => this.#runAndTrack(...args));
   }
 
   async #runAndTrack(labelSelector: string, scope: SearchScope): Promise<KindSearchResult> {
@@ -71,6 +83,27 @@ export class KindSearch {
     this.#runningSearch = search;
     return search;
   }
+}
+
+/** Adds the kinds to `known` in which a cluster-wide search finds nothing. */
+async function findEmptyKinds(
+  labelSelector: string,
+  scope: SearchScope,
+  known: ReadonlySet<string>,
+  search: typeof findKindsWithLabel,
+): Promise<ReadonlySet<string>> {
+  const { kinds, forbiddenKinds, unavailableKinds } = await search(labelSelector, {
+    ...withoutKinds(scope, known),
+    namespaces: [],
+  });
+  const possibleKinds = new Set([...kinds, ...forbiddenKinds, ...unavailableKinds]);
+  const searched = scope.discovered.kinds.map(kindKey);
+  return new Set([...known, ...searched.filter((kind) => !possibleKinds.has(kind))]);
+}
+
+function withoutKinds(scope: SearchScope, skipped: ReadonlySet<string>): SearchScope {
+  const kinds = scope.discovered.kinds.filter((each) => !skipped.has(kindKey(each)));
+  return { ...scope, discovered: { ...scope.discovered, kinds } };
 }
 
 /**

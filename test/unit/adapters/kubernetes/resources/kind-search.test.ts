@@ -112,7 +112,7 @@ test.for([
   },
 );
 
-test("ten concurrent searches list an empty kind only twice in total, and each gets its own result", async () => {
+test("concurrent searches share their lists, and each gets its own result", async () => {
   const paths: string[] = [];
   const api = await startScriptedApi((request, response) => {
     const url = decodeURIComponent(request.url ?? "");
@@ -120,7 +120,9 @@ test("ten concurrent searches list an empty kind only twice in total, and each g
     // `K0` is empty, `K1` has an object with the label `a=7`, and `K2` is forbidden.
     if (url.includes("k2?") || request.method === "POST") {
       sendJson(response, { status: 403, body: {} });
-    } else sendJson(response, /k1\?labelSelector=a(=7)?&/.test(url) ? NON_EMPTY_LIST : EMPTY_LIST);
+    } else {
+      sendJson(response, /k1\?labelSelector=a(&|.*\b7\b)/.test(url) ? NON_EMPTY_LIST : EMPTY_LIST);
+    }
   });
   const options = {
     client: api.client,
@@ -129,15 +131,17 @@ test("ten concurrent searches list an empty kind only twice in total, and each g
   };
   const search = new KindSearch();
   const results = await Promise.all(
-    Array.from({ length: 10 }, async (_, labelValue) => search.find(`a=${labelValue}`, options)),
+    Array.from({ length: 101 }, async (_, labelValue) => search.find(`a=${labelValue}`, options)),
   );
   expect(results).toEqual(
-    Array.from({ length: 10 }, (_, labelValue) => ({
+    Array.from({ length: 101 }, (_, labelValue) => ({
       kinds: labelValue === 7 ? ["K1"] : [],
       forbiddenKinds: ["K2"],
       unavailableKinds: [],
     })),
   );
-  // One list is for the first search. The other nine share a search for `a` with any value.
+  // One list is for the first search. The others share a search for `a` with any value.
   expect(paths.filter((path) => path.includes("k0?"))).toHaveLength(2);
+  // Two more are for the groups of 50 values. Only the group with `a=7` then searches value by value.
+  expect(paths.filter((path) => path.includes("k1?"))).toHaveLength(2 + 2 + 50);
 });
