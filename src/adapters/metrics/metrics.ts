@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
 import type {
   InternalErrorMetrics,
@@ -29,7 +30,8 @@ export function createMetrics(): ScrapedMetrics {
   registerProcessMetrics(registry);
   const instruments = createInstruments(registry);
   let readStacks: (() => readonly StackHealth[]) | undefined;
-  registerStackGauges(registry, () => readStacks?.() ?? []);
+  let scrapedStacks: readonly StackHealth[] = [];
+  registerStackGauges(registry, () => scrapedStacks);
   const contestedLabelsByStack = new Map<string, readonly ContestedLabels[]>();
   const reportedPhasesByStack = new Map<string, ReadonlySet<string>>();
   const passStartMsByStack = new Map<string, number>();
@@ -99,11 +101,23 @@ export function createMetrics(): ScrapedMetrics {
       readStacks = read;
     },
     async text() {
-      if (readStacks !== undefined) await removeStoppedStacks(readStacks());
-      return registry.metrics();
+      scrapedStacks = readStacks?.() ?? [];
+      if (readStacks !== undefined) await removeStoppedStacks(scrapedStacks);
+      return formatInSteps(registry);
     },
     contentType: registry.contentType,
   };
+}
+
+/** Like `registry.metrics`, but lets other work run after each metric with many series. */
+async function formatInSteps(registry: Registry): Promise<string> {
+  const texts: string[] = [];
+  for (const { name } of registry.getMetricsAsArray()) {
+    const text = await registry.getSingleMetricAsString(name);
+    texts.push(text);
+    if (text.length > 20_000) await setImmediate();
+  }
+  return `${texts.join("\n\n")}\n`;
 }
 
 /**
