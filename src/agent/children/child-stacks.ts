@@ -7,13 +7,14 @@ import { isLeaf, withLeaf } from "../../core/config/children/leaves.ts";
 import {
   buildStackTree,
   declaresChildren,
+  preloadChildren,
   rootNameOf,
   type StackTree,
   type TreeInput,
 } from "../../core/config/children/tree.ts";
 import { isForeignEnvironment } from "../../core/config/environments/settings.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
-import { Memos, memoize } from "../../core/model/base/memoize.ts";
+import { Memos, memoize, once } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { Slots } from "../../core/model/base/slots.ts";
 import { readStoredState } from "../../core/plan/inventory/state-config-map.ts";
@@ -34,7 +35,7 @@ import type { ClockPort } from "../../ports/clock-port.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { finishInSlices } from "../runtime/turns.ts";
+import { finishInSlices, takeTurnsInGroups } from "../runtime/turns.ts";
 import type { SourceLink } from "../source/tracker.ts";
 import { listFollowers } from "./affected-children.ts";
 import { ArgoWatch } from "./argo-watch.ts";
@@ -47,6 +48,7 @@ import { findMoveWaits, findNewData, type NewData } from "./probable-moves.ts";
 import { PruneTotals } from "./prune-totals.ts";
 import { findRemovalHold, indexTree, type StackLookup } from "./removal-holds.ts";
 import type { RunningStack } from "./running-stack.ts";
+import { StartingRelatives } from "./starting-relatives.ts";
 import { StateWatch } from "./state-watch.ts";
 import { createUpgradeLink } from "./upgrade-link.ts";
 
@@ -61,11 +63,16 @@ export class ChildStacks {
   /** Called when the declarations have changed. It must call `expand` before it returns. */
   onChange: (() => void) | undefined;
   readonly argo = new ArgoWatch(() => this.onChange?.());
+  /** Await it where thousands of children may resume at once. */
+  readonly takeTurn = takeTurnsInGroups();
+  readonly starting: StartingRelatives;
   readonly #feeds = new Map<string, ParentFeed>();
   readonly #memos = new Memos();
   /** A parent summarizes all its children whenever one of them changes. */
   readonly #stateOfStatus = memoize((status: StackStatus) => childStateOf(status.name, status));
   #tree: StackTree = { stacks: [], children: new Map(), byName: new Map(), lastGood: new Map() };
+  /** A new leaf changes nothing in it. */
+  #index = once(() => indexTree(this.#tree));
   /**
    * Each child's state when its parent last summarized it, or was last requeued for it. A change
    * requeues the parent.
@@ -89,7 +96,7 @@ export class ChildStacks {
       isInTransition,
       memos: this.#memos,
       tree: () => this.#tree,
-      index: () => this.#memos.call(indexTree, this.#tree),
+      index: () => this.#index(),
       feedOf: (name) => this.#feeds.get(name),
       recordOf: (name) => this.#feeds.get(name)?.record ?? FIRST_RECORD,
       recordedNames: () => this.#stateWatch?.owners.keys() ?? [],
@@ -97,6 +104,7 @@ export class ChildStacks {
       endedJobs: () => this.#stateWatch?.endedJobs,
     };
     this.#pruneTotals = new PruneTotals(this.#lookup);
+    this.starting = new StartingRelatives(this.#lookup);
   }
 
   /** Whether this process runs children. Only the stack manager, which runs them, sets `onChange`. */
@@ -112,24 +120,21 @@ export class ChildStacks {
   /** The configured stacks, followed by all children that are known so far. */
   expand(configured: readonly StackConfig[], agentNamespace: string): readonly StackConfig[] {
     if (!configured.some(declaresChildren)) this.close();
-    this.#tree = buildStackTree({
-      configured,
-      agentNamespace,
-      memos: this.#memos,
-      ...this.#declarationsInput,
-      isStalled: ({ name }) => this.#lookup.recordOf(name).isStalled,
-      liveArgoOf: (namespace) => this.argo.knownContentOf(namespace),
-      previous: this.#tree,
-    });
-    this.#pruneTotals.requeueWaiters(undefined);
+    this.#tree = buildStackTree({ ...this.#treeInput, configured, agentNamespace });
+    this.#index = once(() => indexTree(this.#tree));
+    this.#onTreeChanged();
     for (const map of [this.#feeds, this.#reportedStates, this.#reportedRollouts]) {
       for (const name of map.keys()) if (!this.#tree.byName.has(name)) map.delete(name);
     }
     return this.#tree.stacks;
   }
 
-  get #declarationsInput(): Pick<TreeInput, "declarationsOf" | "isStarting" | "states"> {
+  get #treeInput(): Omit<TreeInput, "agentNamespace" | "configured"> {
     return {
+      memos: this.#memos,
+      previous: this.#tree,
+      isStalled: ({ name }) => this.#lookup.recordOf(name).isStalled,
+      liveArgoOf: (namespace) => this.argo.knownContentOf(namespace),
       declarationsOf: ({ name }) => this.#lookup.recordOf(name).declarations,
       isStarting: ({ name }) => !this.#lookup.recordOf(name).hasFirstResult,
       states: this.#stateWatch?.owners,
@@ -137,10 +142,22 @@ export class ChildStacks {
   }
 
   #onDeclarationsChanged(name: string, { declarations }: ParentRecord): void {
-    const tree = withLeaf(this.#tree, name, declarations, this.#declarationsInput);
+    const tree = withLeaf(this.#tree, name, declarations, this.#treeInput);
     if (tree === undefined || !this.runsChildren) return this.onChange?.();
     this.#tree = tree;
+    this.#onTreeChanged();
+  }
+
+  #onTreeChanged(): void {
     this.#pruneTotals.requeueWaiters(undefined);
+    this.starting.onProgress();
+  }
+
+  /** Whether the stack is from Argo CD, and is known to have no state, not even under a former name. */
+  isNewApplication({ name, parent }: StackConfig): boolean {
+    if (parent?.tool?.name !== "argocd" || parent.formerName !== undefined) return false;
+    const watch = this.#stateWatch;
+    return watch?.owners.has(name) === false && watch.problem === undefined;
   }
 
   /** The semaphore that limits how many children render and plan a new commit at once. */
@@ -242,24 +259,6 @@ export class ChildStacks {
     return parent?.sharesCommit === true && this.#feeds.get(parent.name)?.isServed === true;
   }
 
-  /**
-   * Names a parent that has not read its first commit yet, and so may still have the AppProject `default`,
-   * `argocd-cm` or a cluster Secret. None need be in Git, so an Application waits only for such a parent.
-   */
-  findParentThatMayConfigureArgo(stack: StackConfig): string | undefined {
-    const { isComplete = true } = this.#tree.toolObjects ?? {};
-    if (stack.parent?.tool?.name !== "argocd" || isComplete) return undefined;
-    return this.#lookup
-      .index()
-      .parents.find(
-        (each) =>
-          rootNameOf(each) === rootNameOf(stack) &&
-          each.parent?.invalid === undefined &&
-          !isForeignEnvironment(each, stack) &&
-          !this.#lookup.recordOf(each.name).hasFirstResult,
-      )?.name;
-  }
-
   /** Connects a stack's source to its parent's, and to those of its children. */
   createSourceLink(
     { agentNamespace, background, config, ports, term }: StackSetup,
@@ -309,6 +308,7 @@ export class ChildStacks {
       onParentFollowed: () => this.#lookup.running(config.parent?.name ?? "")?.queue.requestPass(),
       findTip: async () => {
         const tip = await this.findTip(config, ports.source);
+        if (config.parent !== undefined) await this.takeTurn(ports.clock);
         // An instance that is being replaced keeps its tip, because the new commit may be the one that
         // changed or removed its declaration.
         return isBeingReplaced() ? stack.source.tip : tip;
@@ -326,29 +326,40 @@ export class ChildStacks {
         if (!declaresChildren(config) || config.parent?.invalid?.isParentUnread) return;
         if (this.#lookup.running(config.name) === stack) {
           await this.#watchStates({ agentNamespace, ports });
-          if (this.runsChildren) await this.#prepareInputs(config, stack, ports);
+          await this.#prepareInputs({ agentNamespace, config, ports }, stack);
           this.#updateStates([config.name]);
         }
         const isUpgradeAwaited = this.#stateWatch?.mayAwaitUpgrade !== false;
         await this.feedOf(config.name).publish(stack, ports, isUpgradeAwaited);
+        background.watch(this.starting.search(this.#listNewApplications(config), ports));
       },
     };
   }
 
   /**
    * Starts following what a parent's children depend on outside Git: pull requests, and Argo CD's settings.
-   * Then it reads the YAML that the next `expand` needs.
+   * Then it does the slow parts of the next `expand`, which cannot pause.
    */
   async #prepareInputs(
-    config: StackConfig,
-    { environments, source: { active } }: RunningStack,
-    ports: StackSetup["ports"],
+    { agentNamespace, config, ports }: Pick<StackSetup, "agentNamespace" | "config" | "ports">,
+    { environments, source: { active, held } }: RunningStack,
   ): Promise<void> {
+    if (!this.runsChildren) return;
     if (active !== undefined) await environments?.follow(active.desired.revision);
     const declarations = withEnvironments(active?.declarations, environments?.current);
     await this.argo.watch(config, declarations, ports);
     if (declarations === undefined) return;
     await finishInSlices(preloadEmbeddedYaml(declarations, this.#memos));
+    // Such a parent publishes other declarations than its own.
+    if (held.declarations !== undefined || this.#lookup.recordOf(config.name).isAhead) return;
+    const input = { ...this.#treeInput, agentNamespace };
+    await finishInSlices(preloadChildren(config.name, declarations, input));
+  }
+
+  #listNewApplications({ name }: StackConfig): readonly StackConfig[] {
+    const { stacks = [] } = this.#tree.children.get(name) ?? {};
+    const isAnyStarting = this.#tree.toolObjects?.isComplete === false;
+    return isAnyStarting ? stacks.filter((each) => this.isNewApplication(each)) : [];
   }
 
   /** Lists the recorded children of a parent whose first fetch hangs. */
@@ -422,7 +433,7 @@ export class ChildStacks {
   }
 
   #listChildren({ name }: StackConfig): readonly StackConfig[] {
-    return this.#tree.stacks.filter(({ parent }) => parent?.name === name);
+    return this.#index().byParent.get(name) ?? [];
   }
 
   /**

@@ -27,6 +27,7 @@ export interface StackLookup extends Family {
 
 interface TreeIndex {
   readonly byRoot: ReadonlyMap<string, readonly StackConfig[]>;
+  readonly byParent: ReadonlyMap<string | undefined, readonly StackConfig[]>;
   /** The stacks that may declare children. */
   readonly parents: readonly StackConfig[];
   /** Whether a stack waits for the state ConfigMaps of its former children to be deleted. */
@@ -60,6 +61,7 @@ export function indexTree(tree: StackTree): TreeIndex {
   }
   return {
     byRoot: groupBy(stacks, rootNameOf),
+    byParent: groupBy(stacks, ({ parent }) => parent?.name),
     parents: stacks.filter((each) => declaresChildren(each) && each.parent?.isRemoved !== true),
     anyStackHasFormerChildren: stacks.some(({ parent }) => parent?.hasFormerChildren),
     anyStackIsSuspendedInGit: stacks.some(({ name }) => findSuspensionInGit(name, tree)),

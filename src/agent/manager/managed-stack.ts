@@ -2,6 +2,7 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { pollScheduleOf } from "../../core/config/values/schedule.ts";
 import { AgentError, ClusterError, InternalError } from "../../core/model/base/errors.ts";
+import { once } from "../../core/model/base/memoize.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
@@ -16,7 +17,7 @@ import { pause } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
 import type { LeaseClaim, StackLeases } from "../state/stack-leases.ts";
-import { letChildrenGoFirst } from "./children-first.ts";
+import { letChildrenGoFirst, letRelativesRenderFirst } from "./children-first.ts";
 import { yieldToEarlierLease } from "./earlier-lease.ts";
 import { storeErrorStatus } from "./error-status.ts";
 import type { KeptWatches } from "./kept-watches.ts";
@@ -83,7 +84,8 @@ export class ManagedStack {
   async run(mayStart: Promise<unknown>): Promise<void> {
     try {
       await mayStart;
-      const { clock, leases } = this.#deps;
+      const { clock, leases, registry } = this.#deps;
+      await registry.children.takeTurn(clock);
       const { signal } = this.#abortController;
       for (let count = 1; !signal.aborted && !leases.hasEnded; count += 1) {
         const startedAtMs = clock.now();
@@ -199,16 +201,24 @@ export class ManagedStack {
     const asParent = declaresChildren(this.config) ? this.#serveChildren(stack, signal) : undefined;
     const { name, parent } = this.config;
     const slots = parent && registry.children.sharedPassSlots(clock);
+    const renderFirst = once(async () =>
+      letRelativesRenderFirst(stack, registry.children, { signal, slots }),
+    );
     const removeRoute = this.#routeWebhooks(stack, previews);
     try {
       await yieldToEarlierLease(stack, leases, signal, () => this.#setInTransition(true));
+      await registry.children.takeTurn(clock);
       this.#setInTransition(signal.aborted);
       await runStack(stack, {
         signal,
         schedule,
         fetch: asParent?.fetch,
         beforePass:
-          asParent && (async () => letChildrenGoFirst(stack, asParent.woken, { signal, slots })),
+          asParent &&
+          (async () => {
+            await renderFirst();
+            await letChildrenGoFirst(stack, asParent.woken, { signal, slots });
+          }),
         onSlowStart: () => {
           if (!signal.aborted) registry.children.onSlowStart(stack.setup);
         },

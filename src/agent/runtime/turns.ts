@@ -1,6 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import pLimit from "p-limit";
 import { finishAsync } from "../../core/manifests/yaml/steps.ts";
+import type { ClockPort } from "../../ports/clock-port.ts";
 
 const oneAtATime = pLimit(1);
 
@@ -10,6 +11,23 @@ const oneAtATime = pLimit(1);
  */
 export async function takeTurn(): Promise<void> {
   await oneAtATime(async () => setImmediate());
+}
+
+/** A step of a small stack takes less than a millisecond. */
+const GROUP_SIZE = 32;
+
+/**
+ * A `takeTurn` for a crowd of callers with little work each. They resume in groups, and only one group queues
+ * for a turn, so that other work does not wait behind all of them.
+ */
+export function takeTurnsInGroups(): (clock: ClockPort) => Promise<void> {
+  let count = 0;
+  let turn = Promise.resolve();
+  return async (clock) => {
+    count += 1;
+    if (count % GROUP_SIZE === 0) turn = turn.then(async () => clock.takeTurn?.());
+    await turn;
+  };
 }
 
 /** Long work gives others a turn after this time. */
@@ -32,6 +50,10 @@ export class TimeSlices {
   async next(): Promise<void> {
     await takeTurn();
     this.#startMs = this.#now();
+  }
+
+  async nextIfOver(): Promise<void> {
+    if (this.isOver) await this.next();
   }
 }
 

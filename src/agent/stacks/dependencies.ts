@@ -186,7 +186,7 @@ export class StackDependencies {
   #findProjectWaits(): readonly StackWait[] {
     const { registry, setup } = this.#deps;
     if (!this.#isStarting) return [];
-    const name = registry.children.findParentThatMayConfigureArgo(setup.config);
+    const name = registry.children.starting.findAwaited(setup.config);
     const detail = "it is starting, and may declare the AppProject default or argocd-cm";
     return name === undefined ? [] : [createStackWait(name, "NotObserved", detail)];
   }

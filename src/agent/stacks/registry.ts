@@ -313,24 +313,32 @@ export class StackRegistry {
    * for `waiter` to stop.
    */
   async waitForTransition(name: string, waiter: string, clock: ClockPort): Promise<boolean> {
-    const deadlineMs = clock.now() + START_WAIT_MS;
-    while (clock.now() < deadlineMs && this.#inTransition.has(name)) {
-      if (this.#inTransition.has(waiter)) return false;
-      await pause(clock, POLL_MS);
-    }
-    return true;
+    const isPending = (): boolean => this.#inTransition.has(name);
+    const isSettled = await poll(clock, () => !isPending() || this.#inTransition.has(waiter));
+    return !isSettled || !isPending();
   }
 
   async waitForFirstObservation(name: string, clock: ClockPort): Promise<void> {
     const stack = this.#stacks.get(name);
-    const deadlineMs = clock.now() + START_WAIT_MS;
-    while (clock.now() < deadlineMs && !this.#waits.has(name)) {
-      if (stack === undefined || stack !== this.get(name) || stack.cache.rollouts !== undefined) {
-        return;
-      }
-      await pause(clock, POLL_MS);
-    }
+    if (stack === undefined) return;
+    await poll(
+      clock,
+      () => this.#waits.has(name) || stack !== this.get(name) || stack.cache.rollouts !== undefined,
+    );
   }
+}
+
+/**
+ * Waits up to `START_WAIT_MS`. It polls ever more slowly, because a stack may wait for thousands of others.
+ * @returns whether the condition was met.
+ */
+async function poll(clock: ClockPort, isMet: () => boolean): Promise<boolean> {
+  const startMs = clock.now();
+  for (let waitedMs = 0; waitedMs < START_WAIT_MS; waitedMs = clock.now() - startMs) {
+    if (isMet()) return true;
+    await pause(clock, Math.min(Math.max(POLL_MS, waitedMs / 10), START_WAIT_MS - waitedMs));
+  }
+  return false;
 }
 
 function namesIn(waits: StackWaits | undefined): readonly string[] {

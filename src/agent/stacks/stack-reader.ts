@@ -381,6 +381,8 @@ export class StackReader {
   async #fetch(stack: StackConfig, localStack: RegisteredStack): Promise<void> {
     const { children } = this.#registry;
     const { source } = localStack;
+    await children.takeTurn(this.#setup.ports.clock);
+    if (this.#registry.get(stack.name) !== localStack) return;
     if (stack.parent !== undefined && children.followsParent(stack)) {
       if (!children.feedOf(stack.parent.name).hasPassedOn) return;
       if (!this.#hasParentCommit(stack, localStack)) await source.fetch();

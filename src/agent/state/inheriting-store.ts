@@ -51,6 +51,7 @@ interface RunningStacks {
       publishState(state: PublishedState | undefined): void;
     };
     hasRendered(stack: StackConfig, commit: string): boolean;
+    isNewApplication(stack: StackConfig): boolean;
     findPredecessors(child: StackConfig): readonly string[];
     explainKeptByRename(child: StackConfig): string | undefined;
   };
@@ -297,11 +298,7 @@ export class InheritingStateStore extends StateStore {
       .feedOf(config.name)
       .publishState({ content, rollouts: this.rolloutsOf(content) });
     if (previous === content) return;
-    const mayBeInherited =
-      declaresChildren(config) ||
-      config.parent?.isRemoved === true ||
-      (previous?.suspension ?? content.suspension) !== undefined;
-    if (!mayBeInherited) return;
+    if (!this.#mayBeInherited(previous, content)) return;
     const [before, now] = [previous, content].map((each) =>
       JSON.stringify([
         each?.suspension,
@@ -321,6 +318,19 @@ export class InheritingStateStore extends StateStore {
       if (!(state instanceof InheritingStateStore)) continue;
       if (state.#suspensionSources().includes(config.name)) queue?.requestPass();
     }
+  }
+
+  #mayBeInherited(previous: StoredState | undefined, content: StoredState): boolean {
+    const { config } = this.#setup;
+    const { children } = this.#runningStacks;
+    // Thousands of stacks that could declare children may start together, before any has one.
+    const isStarting =
+      children.isNewApplication(config) && !children.tree.children.has(config.name);
+    return (
+      (declaresChildren(config) && !isStarting) ||
+      config.parent?.isRemoved === true ||
+      (previous?.suspension ?? content.suspension) !== undefined
+    );
   }
 
   /** The stacks whose suspension this one inherits. */

@@ -41,6 +41,7 @@ import { OBJECTS_MAX } from "../../../core/manifests/parsing/assembly.ts";
 import type { ApiUse } from "../../../core/manifests/render/api-use.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { type ObjectId, objectKey } from "../../../core/model/object/object-id.ts";
+import { TimeSlices } from "../../runtime/turns.ts";
 import {
   type ApplicationSetStack,
   isApplicationSetStack,
@@ -401,8 +402,10 @@ async function parseSelection(
   const builtFiles: ParsedFile[] = [];
   const brokenDeclarations: BrokenDeclarations[] = [];
   const unparsedFiles: UnreadDeclaration[] = [];
+  const slices = new TimeSlices(options.now);
   let objectCount = 0;
   for (const output of rendered.files) {
+    await slices.nextIfOver();
     // Stop early: a revision with this many objects is rejected anyway.
     if (objectCount > OBJECTS_MAX) break;
     const { path, text, isBuilt = false } = output;

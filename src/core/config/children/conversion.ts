@@ -78,20 +78,20 @@ export function listConversionWarnings({
  * object if a new conversion equals it, because later steps are memoized by identity.
  */
 function conversionCacheOf(declaration: Declaration): ConversionCache {
-  return { last: { declaration, warnings: [] }, searches: [] };
+  return { last: { declaration, warnings: [] }, inputs: [], searches: [] };
 }
 
 interface ConversionCache {
   last: Conversion;
-  /** The parent with which it was made. Unset if it must not be reused. */
-  parent?: StackConfig | undefined;
+  /** What it was made from, besides `searches`. Empty if it must not be reused. */
+  inputs: readonly unknown[];
   /** The objects that the conversion looked for, with what it found. */
   searches: readonly (readonly [ObjectId, readonly ToolObject[]])[];
 }
 
 /**
  * A HelmRelease or Kustomization depends only on its parent and on the objects that it looks for. So a
- * commit converts just those that it changes. Other kinds also read their siblings or Argo CD's settings.
+ * commit converts just those that it changes. Other kinds also depend on their siblings and Argo CD's settings.
  */
 function convertIfChanged(
   declaration: Declaration,
@@ -99,10 +99,13 @@ function convertIfChanged(
   context: ConversionContext,
   defaultBranch: string | undefined,
 ): Conversion {
-  const { parent, objects, memos } = context;
+  const { parent, objects, memos, siblings, argo, generatedFor } = context;
   const cache = memos.call(conversionCacheOf, declaration);
+  const inputs = ["HelmRelease", "Kustomization"].includes(object.id.kind)
+    ? [parent]
+    : [parent, siblings, argo, generatedFor];
   const isUnchanged =
-    cache.parent === parent &&
+    haveSameItems(cache.inputs, inputs) &&
     cache.searches.every(([id, found]) => haveSameItems(objects.find(id, parent), found));
   if (isUnchanged) return cache.last;
   const searches: [ObjectId, readonly ToolObject[]][] = [];
@@ -117,12 +120,14 @@ function convertIfChanged(
   });
   if (!dequal(cache.last, result)) cache.last = result;
   // Whether an invalid one waits for a missing object depends on other stacks.
-  const isRepeatable =
-    ["HelmRelease", "Kustomization"].includes(object.id.kind) &&
-    result.declaration?.problems.length === 0;
-  cache.parent = isRepeatable ? parent : undefined;
+  cache.inputs = result.declaration?.problems.length === 0 ? inputs : [];
   cache.searches = searches;
   return cache.last;
+}
+
+/** Keeps equal surroundings the same object, because each index of the objects makes its own. */
+function surroundingsCacheOf(_parent: StackConfig): { last?: Surroundings } {
+  return {};
 }
 
 /** Fills in the `spec` of each declaration that is a Flux or Argo CD object. */
@@ -136,7 +141,9 @@ export function convertDeclarations(
   const { toolObjects: siblings = [], defaultBranch, generatedFor } = declarations;
   if (siblings.length === 0) return declarations;
   const parent = memos.call(withDefaultBranch, configuredParent, defaultBranch);
-  const argo = objects.argo.surroundingsOf(parent, argoNamespaceOf(parent, declarations));
+  const cache = memos.call(surroundingsCacheOf, configuredParent);
+  const found = objects.argo.surroundingsOf(parent, argoNamespaceOf(parent, declarations));
+  const argo = (cache.last = cache.last && dequal(cache.last, found) ? cache.last : found);
   const hasArgoObjects = siblings.some(({ tool }) => tool === "argocd");
   const context = { parent, siblings, argo, generatedFor: generatedFor?.name, objects, memos };
   const results = declarations.children.map((declaration): Conversion => {
@@ -152,7 +159,7 @@ export function convertDeclarations(
     children:
       selfDeclaration === undefined
         ? children
-        : children.map((each) => withSelfDeclarationLimits(each, selfDeclaration)),
+        : children.map((each) => memos.call(withSelfDeclarationLimits, each, selfDeclaration)),
     problems: [
       ...(declarations.problems ?? []),
       ...(selfDeclaration?.problems ?? []),

@@ -1,7 +1,7 @@
 import { SecretValues } from "../../manifests/inputs/secret-values.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { invariant } from "../../model/base/invariant.ts";
-import type { Memos } from "../../model/base/memoize.ts";
+import { haveSameItems, type Memos } from "../../model/base/memoize.ts";
 import type { Parsed, Problem } from "../../model/base/problem.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import type { RecordedChild } from "../../plan/inventory/child-record.ts";
@@ -104,27 +104,61 @@ export function buildStackTree(input: TreeInput): StackTree {
 }
 
 function buildWithToolObjects(input: TreeInput): StackTree {
-  const { configured, previous, declarationsOf } = input;
-  function indexToolObjects(
-    stacks: readonly StackConfig[],
-    previousIndex: ToolObjectIndex | undefined,
-  ): ToolObjectIndex {
-    const newIndex = new ToolObjectIndex(
-      stacks.filter((each) => declaresChildren(each) && each.parent?.isRemoved !== true),
-      declarationsOf,
-      input.isStarting,
-      input,
-    );
-    return previousIndex?.equals(newIndex) === true ? previousIndex : newIndex;
-  }
+  const { configured, previous } = input;
   // A Flux or Argo CD object may refer to an object in a stack that this build adds or removes, so
   // build again until the index of objects stops changing.
-  let toolObjects = indexToolObjects(previous?.stacks ?? configured, previous?.toolObjects);
+  let toolObjects = indexToolObjects(previous?.stacks ?? configured, input, previous?.toolObjects);
   for (let round = 1; ; round += 1) {
     const tree = new TreeBuilder(input, toolObjects).build();
-    const newIndex = indexToolObjects(tree.stacks, toolObjects);
+    const newIndex = indexToolObjects(tree.stacks, input, toolObjects);
     if (newIndex === toolObjects || round === ROUNDS_MAX) return { ...tree, toolObjects };
     toolObjects = newIndex;
+  }
+}
+
+function indexToolObjects(
+  stacks: readonly StackConfig[],
+  input: Omit<TreeInput, "configured">,
+  previousIndex?: ToolObjectIndex,
+): ToolObjectIndex {
+  const newIndex = new ToolObjectIndex(
+    stacks.filter((each) => declaresChildren(each) && each.parent?.isRemoved !== true),
+    input.declarationsOf,
+    input.isStarting,
+    input,
+  );
+  return previousIndex?.equals(newIndex) === true ? previousIndex : newIndex;
+}
+
+/** So few declarations are converted in milliseconds. */
+const PRELOAD_COUNT = 50;
+
+/**
+ * Configures the children of a parent's next declarations into `input.memos`, and yields in between. Then
+ * `buildStackTree`, which cannot pause, finds them there.
+ */
+export function* preloadChildren(
+  name: string,
+  next: Declarations,
+  input: Omit<TreeInput, "configured">,
+): Generator<void, void, void> {
+  const { agentNamespace, memos, previous } = input;
+  const parent = previous?.byName.get(name);
+  if (previous === undefined || parent === undefined) return;
+  const { children = [] } = input.declarationsOf(parent) ?? {};
+  if (next.children.length <= PRELOAD_COUNT || haveSameItems(children, next.children)) return;
+  const objects = indexToolObjects(previous.stacks, {
+    ...input,
+    declarationsOf: (each) => (each === parent ? next : input.declarationsOf(each)),
+  });
+  for (let start = 0; start < next.children.length; start += PRELOAD_COUNT) {
+    const part = { ...next, children: next.children.slice(start, start + PRELOAD_COUNT) };
+    convertDeclarations(part, parent, objects, memos);
+    yield;
+  }
+  for (const each of convertDeclarations(next, parent, objects, memos).children) {
+    memos.call(configureChild, each, parent, agentNamespace);
+    yield;
   }
 }
 

@@ -1,0 +1,76 @@
+import { expect, onTestFinished, test } from "vitest";
+import { pause } from "../../../../src/agent/runtime/timers.ts";
+import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import {
+  application,
+  argoObject,
+  REPOSITORY,
+  runArgoParent,
+} from "../../../support/agent/argocd-parent.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+
+const WEB = {
+  "clusters/prod/web.yaml": application("web"),
+  "web/a.yaml": configMapText("web", "1"),
+};
+const PLAIN = { "slow/a.yaml": configMapText("slow", "1") };
+const NO_CONFIG_MAPS = argoObject("AppProject", "default", {
+  sourceRepos: ["*"],
+  destinations: [{ server: "*", namespace: "*" }],
+  namespaceResourceBlacklist: [{ group: "", kind: "ConfigMap" }],
+});
+
+/** Runs a parent whose child `slow` does not start. */
+async function runWithSlowChild(files: Record<string, string>, source: JsonObject = {}) {
+  const agent = await runArgoParent({});
+  const start = new Trigger();
+  agent.hooks.onOpen = async (name) => (name === "slow" ? start.wait() : undefined);
+  onTestFinished(() => start.fire());
+  const slow = application("slow", { source: { ...REPOSITORY, path: "slow", ...source } });
+  await agent.push({ "clusters/prod/slow.yaml": slow, ...files });
+  return agent;
+}
+
+test("an Application does not wait for a starting sibling whose files declare nothing", async () => {
+  const agent = await runWithSlowChild({ ...WEB, ...PLAIN });
+  expect(agent.values()).toEqual({ web: "1" });
+});
+
+test.each<[string, Record<string, string>, JsonObject?]>([
+  ["a project in a subfolder", { "slow/more/b.yaml": NO_CONFIG_MAPS }],
+  ["an Application", { "slow/b.yaml": application("projects") }],
+  ["argocd-cm", { "slow/b.yaml": configMapText("argocd-cm", "1") }],
+  ["an escape", { "slow/b.json": String.raw`{"metadata": {"name": "argocd\u002dcm"}}` }],
+  ["a kustomization", { "slow/kustomization.yaml": "resources: [../projects]" }],
+  ["a chart", { "slow/Chart.yaml": "name: projects" }],
+  ["a program", { "slow/b.jsonnet": "import '../projects.libsonnet'" }],
+  ["an override file", { "slow/.argocd-source.yaml": "kustomize: {components: [../projects]}" }],
+  ["kustomize settings", {}, { kustomize: { components: ["../projects"] } }],
+])("an Application waits for a starting sibling with %s", async (_, files, source) => {
+  const agent = await runWithSlowChild({ ...WEB, ...PLAIN, ...files }, source);
+  expect(agent.statusText("web")).toContain("may declare the AppProject default");
+  expect(agent.values()).toEqual({});
+});
+
+test("a project that a starting sibling gets with a later commit holds from the first write", async () => {
+  const agent = await runWithSlowChild(PLAIN);
+  await agent.push({ ...WEB, "slow/b.yaml": NO_CONFIG_MAPS });
+  expect(agent.values()).toEqual({});
+});
+
+test("a new Application runs no pass while its siblings keep starting", async () => {
+  const agent = await runArgoParent({});
+  const names = ["1", "2", "3", "4"].map((index) => `app-${index}`);
+  agent.hooks.onOpen = async (name) => pause(agent.clock, (names.indexOf(name) + 1) * 1_000);
+  const siblings = names.flatMap((name) => [
+    [`clusters/prod/${name}.yaml`, application(name)],
+    [`${name}/kustomization.yaml`, ""],
+  ]);
+  agent.commit({ ...WEB, ...Object.fromEntries(siblings) });
+  await agent.clock.advance(3_500);
+  const passesMeanwhile = [...agent.passes];
+  await agent.clock.advance(1_500);
+  expect(passesMeanwhile).not.toContain("web");
+  expect(agent.values()).toMatchObject({ web: "1" });
+});
