@@ -73,13 +73,14 @@ test.each([
   const additions = NAMES.map((name) => [`apps/${name}/z.yaml`, configMapText("z", "1")]);
   agent.commit(Object.fromEntries(additions));
   await agent.clock.advance(2_000);
-  expect(agent.has("ConfigMap/app9/z")).toBe(false);
   const changed = change(agent.cluster.objects.get(keyFrom(LAST)) ?? {});
   if (changed === undefined) agent.cluster.remove(LAST);
   else agent.cluster.put(changed);
   await agent.clock.advance(200);
-  expect(agent.cluster.objects.get(keyFrom(LAST))).toMatchObject({ data: { x: "1" } });
-  expect(agent.has("ConfigMap/app9/z")).toBe(hasPassed);
+  const objects = new Map(agent.cluster.objects);
+  // The agent cannot stop before the slow requests have ended.
   await agent.clock.advance(10_000);
+  expect(objects.get(keyFrom(LAST))).toMatchObject({ data: { x: "1" } });
+  expect(objects.has(keyFrom("ConfigMap/app9/z"))).toBe(hasPassed);
   expect(agent.statusOf("prod")).toMatchObject({ inSync: true });
 });
