@@ -384,7 +384,13 @@ export class Builder {
     const { program: path, where, connection } = build;
     const args = [...build.args, ...(connection?.args ?? [])];
     const home = join(cwd, "home");
-    const env = { ...isolatedVariables(home, UNREACHABLE_PROXY), TZ: "UTC", ...clusterEnv };
+    const env = {
+      ...isolatedVariables(home, UNREACHABLE_PROXY),
+      // Helm renders in one thread. On further cores, Go's collector costs CPU time and saves no time.
+      ...(build.hasTemplates && { GOMAXPROCS: "1" }),
+      TZ: "UTC",
+      ...clusterEnv,
+    };
     const invocation = {
       path,
       args,

@@ -19,6 +19,8 @@ const UNPACKED_BYTES_MAX = 32 * 2 ** 20;
 const VALUES_MAX = 250_000;
 /** A longer release is compressed in another thread. */
 const BLOCKING_LENGTH_MAX = 256 * 1024;
+/** In base64, this is a little less than the 1 MiB of a Secret. */
+const COMPRESSED_BYTES_MAX = 760 * 1024;
 
 /**
  * Marks a record as Lockstep's: `<number>.<revision>.<key>.<content>`. Helm copies labels to its next
@@ -140,9 +142,11 @@ function findClosingQuote(text: string, start: number): number {
 }
 
 export async function encodeRelease(release: JsonObject): Promise<string> {
-  const text = JSON.stringify(release);
-  const compress = text.length > BLOCKING_LENGTH_MAX ? promisify(gzip) : gzipSync;
-  const bytes = await compress(text, { level: 9 });
+  const json = Buffer.from(JSON.stringify(release));
+  const compress = json.length > BLOCKING_LENGTH_MAX ? promisify(gzip) : gzipSync;
+  const quick = await compress(json, { level: 6 });
+  // Helm's level takes several times as long, so it is only for a record that would not fit otherwise.
+  const bytes = quick.length > COMPRESSED_BYTES_MAX ? await compress(json, { level: 9 }) : quick;
   return btoa(bytes.toString("base64"));
 }
 
