@@ -88,11 +88,11 @@ describe("after a restart", () => {
   });
 
   test.each([
-    ["there is no new commit", undefined],
+    ["the last commit changed a chart", dbChartAt("2.0.0")],
     ["later commits changed other files", { "README.md": "unrelated" }],
   ])("nothing is rendered or stored again if %s", async (_, changes) => {
     const agent = await runFamily();
-    if (changes !== undefined) await agent.push(changes);
+    await agent.push(changes);
     agent.registry.renders = 0;
     agent.git.requests.length = 0;
     agent.cluster.requests.length = 0;
