@@ -118,7 +118,7 @@ const unpackedCharts = new LRUCache<string, ReadonlyMap<string, Buffer>>({
   maxSize: 16 * 2 ** 20,
   sizeCalculation: (files) =>
     [...files.values()].reduce((sum, { length }) => sum + BLOCK_BYTES + length, 1),
-  ttl: 30_000,
+  ttl: 15_000,
   ttlAutopurge: true,
 });
 

@@ -35,16 +35,16 @@ describe("IdleCollection", () => {
     const { run, collections } = openHeap();
     run(20, { workMs: 2_000, garbageMiB: 20 });
     run(3_600);
-    expect(collections).toEqual(["25 s: garbage", "55 s: garbage and code"]);
+    expect(collections).toEqual(["25 s: garbage", "45 s: garbage and code"]);
   });
 
   it("keeps the code while bursts follow each other", () => {
     const { run, collections } = openHeap();
     for (let burst = 0; burst < 3; burst += 1) {
       run(5, { workMs: 2_000, garbageMiB: 20 });
-      run(15);
+      run(10);
     }
-    expect(collections).toEqual(["10 s: garbage", "30 s: garbage", "50 s: garbage"]);
+    expect(collections).toEqual(["10 s: garbage", "25 s: garbage", "40 s: garbage"]);
   });
 
   it("collects less often if that takes long", () => {
