@@ -89,10 +89,24 @@ export interface RollbackEntry {
   readonly atMs: number;
 }
 
+/**
+ * The end of a long run. From `startMs` on, nothing changes in Git, and the replicas rest twice: first with a standby
+ * that has just started, and then with a former leader.
+ */
+export interface HandoverEntry {
+  readonly type: "handover";
+  readonly startMs: number;
+  readonly freshRestEndMs: number;
+  readonly formerRestEndMs: number;
+  /** What the pod of `lockstep install` requests. */
+  readonly requestBytes: number;
+}
+
 export type JournalEntry =
   | RunEntry
   | FaultEntry
   | RollbackEntry
+  | HandoverEntry
   /** The branch moved to `commit` at some time between `startMs` and `endMs`. */
   | {
       readonly type: "push";

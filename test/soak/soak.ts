@@ -7,7 +7,7 @@ import { judgeRecording } from "./judge/judge.ts";
 import { play } from "./play/play.ts";
 import { RECORDING_FILES } from "./recording.ts";
 
-const USAGE = `Usage: npm run soak:agent -- [--minutes 60] [--seed 1] [--children 50] [--program dist/main.js] [--keep]
+const USAGE = `Usage: npm run soak:agent -- [--minutes 60] [--seed 1] [--children 50] [--pace 1] [--program dist/main.js] [--keep]
        npm run soak:agent -- --judge <recording>`;
 
 function print(text: string): void {
@@ -26,6 +26,7 @@ function readOptions() {
         minutes: { type: "string", default: "60" },
         seed: { type: "string", default: "1" },
         children: { type: "string", default: "50" },
+        pace: { type: "string", default: "1" },
         program: { type: "string", default: join(import.meta.dirname, "../../dist/main.js") },
         keep: { type: "boolean", default: false },
         judge: { type: "string" },
@@ -49,11 +50,13 @@ async function playAndJudge(options: ReturnType<typeof readOptions>): Promise<bo
   if (!(minutes >= 1 && minutes <= 1440)) refuse("--minutes must be from 1 to 1440.");
   if (!/^\d{1,9}$/.test(options.seed)) refuse("--seed must be a whole number of up to 9 digits.");
   if (!/^[1-8]\d$/.test(options.children)) refuse("--children must be from 10 to 89.");
+  if (!/^[1-5]$/.test(options.pace)) refuse("--pace must be from 1 to 5.");
   if (!existsSync(program)) refuse(`${program} does not exist.`);
   const folder = await mkdtemp(join(tmpdir(), `lockstep-soak-${seed}-`));
   print(`Playing seed ${seed} for ${minutes} minutes. Recording in ${folder}`);
   const [durationMs, childCount] = [minutes * 60_000, Number(options.children)];
-  const problems = await play({ folder, seed, program, durationMs, childCount, print });
+  const pace = Number(options.pace);
+  const problems = await play({ folder, seed, program, durationMs, childCount, pace, print });
   const isClean = (await judge(folder)) && problems.length === 0;
   for (const problem of problems) print(problem);
   if (isClean && !options.keep) await rm(folder, { recursive: true });

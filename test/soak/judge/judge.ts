@@ -6,6 +6,7 @@ import { checkDeletes } from "./checks/deletes.ts";
 import { checkHistory } from "./checks/history.ts";
 import { checkHooks } from "./checks/hooks.ts";
 import { checkLeases } from "./checks/leases.ts";
+import { checkMemory } from "./checks/memory.ts";
 import { checkPasswords } from "./checks/passwords.ts";
 import { checkResources } from "./checks/resources.ts";
 import { checkRollbacks } from "./checks/rollbacks.ts";
@@ -24,7 +25,9 @@ import { formatVerdict, hasFailed } from "./verdict.ts";
 export async function judgeRecording(folder: string): Promise<{ text: string; isClean: boolean }> {
   const evidence = await readEvidence(folder);
   const claims = join(folder, RECORDING_FILES.claims);
-  const resources = join(folder, RECORDING_FILES.resources);
+  const resources = await collect(
+    readJsonLines<ResourceSample>(join(folder, RECORDING_FILES.resources)),
+  );
   const verdicts = [
     checkSkew(evidence),
     checkDeletes(evidence),
@@ -36,7 +39,8 @@ export async function judgeRecording(folder: string): Promise<{ text: string; is
     await checkClaims(evidence, readJsonLines<ClaimSample>(claims)),
     checkLeases(evidence),
     await checkConvergence(evidence, readJsonLines<ClaimSample>(claims)),
-    checkResources(evidence, await collect(readJsonLines<ResourceSample>(resources))),
+    checkResources(evidence, resources),
+    checkMemory(evidence, resources),
   ];
   return {
     text: `${verdicts.map(formatVerdict).join("\n")}\n`,

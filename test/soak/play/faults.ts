@@ -28,7 +28,7 @@ export const REPLICA_FAULTS: Faults<Replica> = [
       await replica.start();
     },
   ],
-  ["pause", async (replica) => replica.pause(PAUSE_MS)],
+  ["pause", async (replica) => replica.pauseDuring(async () => delay(PAUSE_MS))],
   [
     "token-expiry",
     async (replica) => {

@@ -2,7 +2,12 @@ import { execFile } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { isJsonObject, type JsonObject, listAt } from "../../../src/core/model/object/json.ts";
+import {
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  textAt,
+} from "../../../src/core/model/object/json.ts";
 import { pathWith } from "../../support/real/programs.ts";
 import type { ChartRepository } from "./charts.ts";
 import type { Cluster } from "./cluster.ts";
@@ -10,7 +15,10 @@ import { type App, PARENT } from "./fleet.ts";
 import type { Forge } from "./forge.ts";
 import type { Recorder } from "./recorder.ts";
 
-export const FETCH_INTERVAL_SECONDS = 5;
+/** It shrinks with the pace, so that the replicas do not skip more commits. */
+export function fetchIntervalSecondsAt(pace: number): number {
+  return Math.ceil(5 / pace);
+}
 
 /** What all replicas have in common. */
 export interface Installation {
@@ -18,6 +26,8 @@ export interface Installation {
   /** The path of the built `main.js`. */
   readonly program: string;
   readonly variables: Readonly<Record<string, string>>;
+  /** The memory that the pod requests. */
+  readonly requestBytes: number;
   readonly config: { readonly cluster: { readonly name: string }; readonly stacks: JsonObject[] };
 }
 
@@ -26,7 +36,7 @@ export interface Installation {
  * It skips the Deployment, because the replicas run as local processes.
  */
 export async function install(
-  { folder, program }: Pick<Installation, "folder" | "program">,
+  { folder, program, pace }: Pick<Installation, "folder" | "program"> & { readonly pace: number },
   {
     charts,
     cluster,
@@ -42,7 +52,7 @@ export async function install(
   const api = `${forge.proxyUrl}/api/v1`;
   const stack = {
     name: PARENT.name,
-    schedule: `*/${FETCH_INTERVAL_SECONDS} * * * * *`,
+    schedule: `*/${fetchIntervalSecondsAt(pace)} * * * * *`,
     source: {
       url: forge.gitUrl,
       path: PARENT.path,
@@ -73,7 +83,15 @@ export async function install(
   for (const object of objects) {
     if (object["kind"] !== "Deployment") await cluster.apply(object);
   }
-  return { folder, program, variables, config };
+  const requestBytes = memoryRequestOf(objects.find(({ kind }) => kind === "Deployment"));
+  return { folder, program, variables, requestBytes, config };
+}
+
+function memoryRequestOf(deployment: JsonObject | undefined): number {
+  const [container] = listAt(deployment, "spec", "template", "spec", "containers");
+  const request = textAt(container, "resources", "requests", "memory") ?? "";
+  if (!/^\d+Mi$/.test(request)) throw new Error(`The memory request ${request} is not in Mi.`);
+  return Number.parseInt(request, 10) * 2 ** 20;
 }
 
 /** A Secret that is not in Git, as an operator for an external store would write it. */

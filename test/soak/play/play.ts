@@ -11,20 +11,25 @@ import { ChartRepository } from "./charts.ts";
 import { AGENT, Cluster } from "./cluster.ts";
 import { PARENT } from "./fleet.ts";
 import { Forge } from "./forge.ts";
-import { externalSecretOf, FETCH_INTERVAL_SECONDS, install, volumeOf } from "./installation.ts";
+import { externalSecretOf, fetchIntervalSecondsAt, install, volumeOf } from "./installation.ts";
 import { Recorder } from "./recorder.ts";
 import { Replica } from "./replica.ts";
 import { BadReleases } from "./rollbacks.ts";
 import { sampleClaims, sampleOutput, sampleResources } from "./samples.ts";
-import { Schedule, type SoakSetup } from "./schedule.ts";
+import { Schedule, type ScheduleOptions, type SoakSetup } from "./schedule.ts";
 
 /** The phases in which the stacks must get in sync, each with its time limit. */
 const INSTALLATION = { name: "the installation", limitMs: 300_000 };
 const FIRST_CHANGE = { name: "the first change", limitMs: 180_000 };
 const RELEASE = { name: "a release", limitMs: 180_000 };
 const QUIET_PERIOD = { name: "the quiet period", limitMs: 180_000 };
+const TAKEOVER = { name: "a takeover", limitMs: 180_000 };
 /** A shorter run, such as that of CI, has no rollbacks, because they make a round half as long again. */
 const ROLLBACKS_FROM_MS = 120_000;
+/** In a shorter run, a leader is still far from its final size. */
+const HANDOVER_FROM_MS = 15 * 60_000;
+/** Long enough for idle connections to close, and for the garbage collection after that. */
+const REST_MS = 90_000;
 /** Each sampling function, with its interval in milliseconds. */
 const SAMPLERS = [
   [sampleClaims, 2_000],
@@ -32,12 +37,9 @@ const SAMPLERS = [
   [sampleOutput, 30_000],
 ] as const;
 
-interface PlayOptions {
+interface PlayOptions extends ScheduleOptions {
   /** An empty folder for the recording. */
   readonly folder: string;
-  readonly seed: number;
-  /** The run's duration from the start of the replicas. The last round may exceed it. */
-  readonly durationMs: number;
   readonly childCount: number;
   readonly program: string;
   readonly print: (line: string) => void;
@@ -64,7 +66,7 @@ export async function play(options: PlayOptions): Promise<readonly string[]> {
     path: PARENT.path,
     agentNamespace: AGENT.namespace,
     agentUser: `system:serviceaccount:${AGENT.namespace}:${AGENT.account}`,
-    fetchIntervalMs: FETCH_INTERVAL_SECONDS * 1000,
+    fetchIntervalMs: fetchIntervalSecondsAt(options.pace) * 1000,
     hasRollbacks: options.durationMs >= ROLLBACKS_FROM_MS,
   });
   const auditPolicy = join(import.meta.dirname, "audit-policy.yaml");
@@ -85,7 +87,7 @@ export async function play(options: PlayOptions): Promise<readonly string[]> {
 }
 
 async function setUp(
-  { seed, program, childCount }: PlayOptions,
+  { seed, program, childCount, pace }: PlayOptions,
   servers: Pick<SoakSetup, "cluster" | "forge" | "recorder">,
 ): Promise<SoakSetup> {
   const { cluster, forge, recorder } = servers;
@@ -99,7 +101,7 @@ async function setUp(
   await Promise.all([forge.open(), deps.charts.open()]);
   const changes = new Changes(seededRandom(seed), childCount, deps);
   await changes.pushAll();
-  const installation = await install({ folder, program }, deps);
+  const installation = await install({ folder, program, pace }, deps);
   for (const app of changes.apps) {
     await cluster.apply(externalSecretOf(app, recorder));
     if (app.hasClaim) await cluster.apply(volumeOf(app));
@@ -115,9 +117,9 @@ async function setUp(
 
 async function playOn(setup: SoakSetup, options: PlayOptions): Promise<readonly string[]> {
   const { replicas, recorder, forge } = setup;
-  const { print, seed, durationMs } = options;
+  const { print, durationMs } = options;
   if (!replicas[0].disk.isMounted) print("A tmpfs cannot be mounted: a file size limit stands in.");
-  const schedule = new Schedule(setup, seed, durationMs);
+  const schedule = new Schedule(setup, options);
   for (const replica of replicas) await replica.start();
   const timers = replicas.flatMap((replica) =>
     SAMPLERS.map(([sample, ms]) => setInterval(() => void sample(replica, recorder), ms)),
@@ -138,6 +140,10 @@ async function playOn(setup: SoakSetup, options: PlayOptions): Promise<readonly 
       while (problems.length === 0 && schedule.remainingMs > 0);
       print(`${forge.commits.length} commits. ${describe("changes", schedule.changeCounts)}`);
       print(describe("faults", schedule.faultCounts));
+    }
+    if (problems.length === 0 && durationMs >= HANDOVER_FROM_MS) {
+      print("The replicas rest, before and after a handover.");
+      problems.push(...(await playHandover(setup, schedule)));
     }
     for (const replica of replicas) await sampleOutput(replica, recorder);
     recorder.append("journal", { type: "end", atMs: Date.now() });
@@ -166,6 +172,25 @@ async function playRound(
   if (problems.length === 0) {
     print(`In sync ${Math.round((Date.now() - roundEndMs) / 1000)} s after a round.`);
   }
+  return problems;
+}
+
+/** Lets a fresh standby and then a former leader rest, so that both show the same stacks. */
+async function playHandover(setup: SoakSetup, schedule: Schedule): Promise<readonly string[]> {
+  const startMs = Date.now();
+  const problems: string[] = [];
+  async function rest(): Promise<number> {
+    problems.push(...(await converge(setup, TAKEOVER)));
+    await delay(REST_MS);
+    return Date.now();
+  }
+  await schedule.replaceStandby();
+  const freshRestEndMs = await rest();
+  await schedule.deposeLeader();
+  const formerRestEndMs = await rest();
+  const { requestBytes } = setup.installation;
+  const entry = { startMs, freshRestEndMs, formerRestEndMs, requestBytes };
+  setup.recorder.append("journal", { type: "handover", ...entry });
   return problems;
 }
 

@@ -2,8 +2,8 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { freePorts } from "../../support/real/free-ports.ts";
+import { readMemoryVariables } from "../../support/real/image-tools.ts";
 import type { ReplicaProcess } from "../recording.ts";
 import type { Cluster } from "./cluster.ts";
 import { AGENT } from "./cluster.ts";
@@ -70,6 +70,7 @@ export class Replica {
       stdio: ["ignore", "pipe", "pipe", "ipc"],
       env: {
         ...variables,
+        ...readMemoryVariables(program),
         TMPDIR: join(this.disk.folder, "tmp"),
         KUBERNETES_SERVICE_HOST: hostname,
         KUBERNETES_SERVICE_PORT: port,
@@ -100,9 +101,9 @@ export class Replica {
     if (child?.kill("SIGKILL")) await once(child, "exit");
   }
 
-  async pause(durationMs: number): Promise<void> {
+  async pauseDuring(wait: () => Promise<void>): Promise<void> {
     this.#process?.kill("SIGSTOP");
-    await delay(durationMs);
+    await wait();
     this.#process?.kill("SIGCONT");
   }
 

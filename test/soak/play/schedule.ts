@@ -1,10 +1,12 @@
 import { setTimeout as delay } from "node:timers/promises";
+import { textAt } from "../../../src/core/model/object/json.ts";
 import { type Random, seededRandom } from "../../property/simulation/random.ts";
 import type { FaultKind } from "../recording.ts";
 import { type Changes, SEQUENCES } from "./changes.ts";
 import type { ChartRepository } from "./charts.ts";
-import type { Cluster } from "./cluster.ts";
+import { AGENT, type Cluster } from "./cluster.ts";
 import { REPLICA_FAULTS, SERVER_FAULTS } from "./faults.ts";
+import { PARENT } from "./fleet.ts";
 import type { Forge } from "./forge.ts";
 import type { Installation } from "./installation.ts";
 import type { Recorder } from "./recorder.ts";
@@ -21,6 +23,17 @@ export interface SoakSetup {
   readonly replicas: readonly [Replica, Replica];
 }
 
+export interface ScheduleOptions {
+  readonly seed: number;
+  /** The run's duration from the start of the replicas. The last round may exceed it. */
+  readonly durationMs: number;
+  /** A round plays its changes this many times, and this many times as fast. */
+  readonly pace: number;
+}
+
+/** How long a replica may take to get the Lease of one that has stopped. */
+const TAKEOVER_LIMIT_MS = 60_000;
+
 /**
  * Runs three sequences concurrently: changes, replica faults and server faults. The seed determines
  * each sequence, but not how they interleave. Every round includes every kind of change and fault,
@@ -31,14 +44,16 @@ export class Schedule {
   readonly faultCounts = new Map<string, number>();
   readonly #setup: SoakSetup;
   readonly #durationMs: number;
+  readonly #pace: number;
   readonly #startMs: number;
   readonly #replicaRandom: Random;
   readonly #serverRandom: Random;
 
-  constructor(setup: SoakSetup, seed: number, durationMs: number) {
+  constructor(setup: SoakSetup, { seed, durationMs, pace }: ScheduleOptions) {
     this.#startMs = Date.now();
     this.#setup = setup;
     this.#durationMs = durationMs;
+    this.#pace = pace;
     // The changes use `seed` itself. These negative seeds differ from it and from each other.
     this.#replicaRandom = seededRandom(-3 * seed - 2);
     this.#serverRandom = seededRandom(-3 * seed - 3);
@@ -58,6 +73,31 @@ export class Schedule {
     ]);
   }
 
+  /** Leaves `a` as the leader, and `b` as a standby that has never led. */
+  async replaceStandby(): Promise<void> {
+    const [a, b] = this.#setup.replicas;
+    await this.#inject(
+      "kill",
+      async () => {
+        await b.kill();
+        await this.#untilLeading(a);
+        await b.start();
+      },
+      b.name,
+    );
+    await a.rotateToken();
+  }
+
+  /** Makes a former leader of `a`. */
+  async deposeLeader(): Promise<void> {
+    const [a, b] = this.#setup.replicas;
+    await this.#inject(
+      "pause",
+      async () => a.pauseDuring(async () => this.#untilLeading(b)),
+      a.name,
+    );
+  }
+
   get remainingMs(): number {
     return this.#startMs + this.#durationMs - Date.now();
   }
@@ -65,11 +105,12 @@ export class Schedule {
   async #playChanges(): Promise<void> {
     const { changes } = this.#setup;
     const { random } = changes;
-    for (const sequence of shuffled(SEQUENCES, random)) {
+    const sequences = Array.from({ length: this.#pace }, () => shuffled(SEQUENCES, random));
+    for (const sequence of sequences.flat()) {
       for (const change of sequence) {
         await changes.play(change);
         count(this.changeCounts, change);
-        await delay(1_000 + random.int(5_000));
+        await delay((1_000 + random.int(5_000)) / this.#pace);
       }
     }
   }
@@ -103,6 +144,21 @@ export class Schedule {
   async #playLateCrash(releases: BadReleases): Promise<void> {
     await delay(releases.crashDelayMs);
     await this.#inject("late-crash", async () => releases.crash());
+  }
+
+  async #untilLeading({ name, pid }: Replica): Promise<void> {
+    const lease = {
+      apiVersion: "coordination.k8s.io/v1",
+      kind: "Lease",
+      namespace: AGENT.namespace,
+      name: `lockstep-${PARENT.name}`,
+    };
+    for (const deadlineMs = Date.now() + TAKEOVER_LIMIT_MS; Date.now() < deadlineMs; ) {
+      const live = await this.#setup.cluster.send(async (admin) => admin.get(lease));
+      if (textAt(live, "spec", "holderIdentity")?.includes(`_${pid}_`)) return;
+      await delay(1_000);
+    }
+    throw new Error(`Replica ${name} did not take over.`);
   }
 
   async #inject(kind: FaultKind, inject: () => Promise<void>, replica?: string): Promise<void> {

@@ -99,7 +99,10 @@ function splitByRole(evidence: Evidence, lifetime: readonly ResourceSample[]): r
 }
 
 /** The leader is the process that last acquired or renewed the parent's Lease. */
-function roleOf({ cluster, journal: { run } }: Evidence, sample: ResourceSample): Series["role"] {
+export function roleOf(
+  { cluster, journal: { run } }: Evidence,
+  sample: ResourceSample,
+): Series["role"] {
   const span = { startMs: sample.atMs, endMs: sample.atMs };
   const isLeader = cluster
     .changesDuring(run.agentNamespace, `leases/lockstep-${run.parent}`, span)
@@ -116,6 +119,6 @@ function minutesOf(samples: readonly ResourceSample[]): number {
   return ((samples.at(-1)?.atMs ?? 0) - (samples[0]?.atMs ?? 0)) / 60_000;
 }
 
-function medianOf(values: readonly number[]): number {
+export function medianOf(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[values.length >>> 1] ?? 0;
 }

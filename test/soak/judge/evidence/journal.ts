@@ -1,6 +1,7 @@
 import type {
   FaultEntry,
   FaultKind,
+  HandoverEntry,
   JournalEntry,
   ReplicaProcess,
   RollbackEntry,
@@ -12,6 +13,7 @@ export interface Journal {
   readonly endMs: number;
   readonly faults: readonly FaultEntry[];
   readonly rollbacks: readonly RollbackEntry[];
+  readonly handover: HandoverEntry | undefined;
   readonly pushes: readonly Extract<JournalEntry, { type: "push" }>[];
   readonly starts: readonly Extract<JournalEntry, { type: "start" }>[];
   readonly secrets: readonly Extract<JournalEntry, { type: "secret" }>[];
@@ -28,6 +30,7 @@ export function parseJournal(entries: readonly JournalEntry[]): Journal {
     endMs: end.atMs,
     faults: entries.filter((each) => each.type === "fault"),
     rollbacks: entries.filter((each) => each.type === "rollback"),
+    handover: entries.find((each) => each.type === "handover"),
     pushes: entries.filter((each) => each.type === "push"),
     starts: entries.filter((each) => each.type === "start"),
     secrets: entries.filter((each) => each.type === "secret"),
