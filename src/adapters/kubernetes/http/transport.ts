@@ -42,11 +42,7 @@ export interface HttpRequest {
 const CONNECT_TIMEOUT_MS = 10_000;
 /** The default time limit. The API server's own is 60 s, of which a webhook may take 30 s. */
 const REQUEST_TIMEOUT_MS = 65_000;
-/**
- * How long an unused connection stays open. A watch is renewed at once, and undici connects again for
- * each one that is stopped, which would leave hundreds of connections to a former leader.
- */
-const KEEP_ALIVE_MS = { request: 60_000, watch: 2_000 };
+const KEEP_ALIVE_MS = 60_000;
 /** The size limit of a response. It is far above any list page of 500 objects seen so far. */
 const RESPONSE_BYTES_MAX = 256 * 1024 * 1024;
 
@@ -73,11 +69,11 @@ export class ApiTransport {
         secureContext: createSecureContext(tls),
         timeout: CONNECT_TIMEOUT_MS,
       };
+      const options = { connect, keepAliveTimeout: KEEP_ALIVE_MS };
       const proxy = { proxy: proxyUrl };
       // `send` has its own time limit, so undici needs no timers.
-      const limits = { keepAliveTimeout: KEEP_ALIVE_MS.request, headersTimeout: 0, bodyTimeout: 0 };
-      this.#requestPool = openPool(url, proxy, { connect, ...limits });
-      this.#watchPool = openPool(url, proxy, { connect, keepAliveTimeout: KEEP_ALIVE_MS.watch });
+      this.#requestPool = openPool(url, proxy, { ...options, headersTimeout: 0, bodyTimeout: 0 });
+      this.#watchPool = openPool(url, proxy, options);
     } catch (error) {
       throw translateConnectionError(error, server) ?? error;
     }

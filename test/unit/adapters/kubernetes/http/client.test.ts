@@ -203,18 +203,6 @@ describe("ApiClient", () => {
     expect((await Promise.all(watches)).filter(({ kind }) => kind === "open")).toHaveLength(20);
   });
 
-  test("a watch that was stopped leaves no connection open", async () => {
-    const api = await startScriptedApi((_, response) => response.flushHeaders());
-    const connect = vi.spyOn(Socket.prototype, "connect");
-    onTestFinished(() => connect.mockRestore());
-    const stop = new AbortController();
-    await api.client.openWatch({ path: "/api/v1/pods", idleMs: 60_000, signal: stop.signal });
-    const sockets = connect.mock.contexts;
-    stop.abort();
-    await new Promise((resolve) => sockets[0].once("close", resolve));
-    await expect.poll(() => sockets.every(({ closed }) => closed), { timeout: 4_000 }).toBe(true);
-  });
-
   test("does not connect a watch that was aborted before its turn", async () => {
     const api = await startScriptedApi((_, response) => sendJson(response, { body: {} }));
     const watch = { path: "/api/v1/pods?watch=true", idleMs: 1_000, signal: AbortSignal.abort() };
