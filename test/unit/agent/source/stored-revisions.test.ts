@@ -102,7 +102,7 @@ describe("after a restart", () => {
     expect(agent.registry.renders).toBe(0);
     expect(agent.git.requests).not.toContain("blob");
     expect(
-      agent.cluster.requests.filter((each) => /^(apply|create).*revisions/.test(each)),
+      agent.cluster.requests.filter((each) => /^(apply|create|patch).*revisions/.test(each)),
     ).toEqual([]);
     expect(agent.statusOf("prod").inSync).toBe(true);
   });
