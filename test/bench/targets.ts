@@ -1,28 +1,28 @@
 import type { ApplicationRow, Figure, PlatformRow, SmallRow } from "./rows.ts";
 
-/** The limit for a figure, or for its ratio to that of release `5f90722`. */
+/** The limit for a figure, or for its ratio to that of release `069eb07`. */
 export type Target = { readonly max: number } | { readonly ratioMax: number };
 
+const NO_WORSE = { ratioMax: 1.1 };
+
 export const PLATFORM_TARGETS: Partial<Record<PlatformRow, Target>> = {
-  sync: { ratioMax: 0.6 },
-  "sync-cpu": { ratioMax: 0.33 },
+  sync: NO_WORSE,
+  "sync-cpu": { ratioMax: 0.85 },
   unreadable: { max: 0 },
   block: { max: 250 },
   "revert-busy": { max: 1_000 },
-  anonymous: { ratioMax: 0.55 },
-  rest: { ratioMax: 0.55 },
-  commit: { ratioMax: 0.35 },
-  "commit-cpu": { ratioMax: 0.35 },
-  "restart-revert": { ratioMax: 0.3 },
-  "restart-cpu": { ratioMax: 0.3 },
+  anonymous: { ratioMax: 0.8 },
+  rest: { ratioMax: 0.65 },
+  commit: NO_WORSE,
+  "commit-cpu": NO_WORSE,
+  "restart-revert": NO_WORSE,
+  "restart-cpu": { ratioMax: 0.5 },
   "restart-helm": { max: 0 },
-  "new-api-revert": { ratioMax: 0.3 },
-  "new-api-cpu": { ratioMax: 0.3 },
+  "new-api-revert": NO_WORSE,
+  "new-api-cpu": NO_WORSE,
   "upgrade-writes": { max: 0 },
   "half-core-leases": { max: 0 },
 };
-
-const NO_WORSE = { ratioMax: 1.1 };
 
 export const SMALL_TARGETS: Record<SmallRow, Target> = {
   sync: NO_WORSE,
