@@ -24,7 +24,7 @@ export async function measureTakeovers(run: ActiveRun): Promise<AgentProcess> {
     ["kill-revert", "SIGKILL", 3],
   ] as const) {
     const standby = await startStandby(run);
-    if (signal === "SIGTERM") await compareMemory(run, standby);
+    if (signal === "SIGTERM" && run.rows.has("standby-memory")) await compareMemory(run, standby);
     const file = size.files - 1;
     const edit = editOf(
       cluster,
@@ -59,14 +59,15 @@ async function measureFormerLeader(run: ActiveRun, former: AgentProcess): Promis
   const leader = await startStandby(run);
   await former.pauseDuring(async () => leader.untilInSync(countStacks(run.size)));
   const fresh = await startStandby(run);
-  await delay(REST_MS);
   await former.untilShownInSync(countStacks(run.size));
+  await delay(REST_MS);
   run.report("former-leader-memory", memoryRatioOf(former, fresh));
   await Promise.all([former.stop(), fresh.stop()]);
   return leader;
 }
 
 async function compareMemory({ agent, report }: ActiveRun, standby: AgentProcess): Promise<void> {
+  await delay(REST_MS);
   const { value, text } = memoryRatioOf(standby, agent);
   const { childCpuMs, processes } = await standby.usage();
   report("standby-memory", { value, text: text + describeProcesses(processes, childCpuMs) });
