@@ -10,8 +10,11 @@ const QUIET_WORK_MS_MAX = 100;
 const GROWTH_BYTES_MIN = 8 * MIB;
 /** A burst is over after this time, and what it has cached has expired. */
 const REST_MS = 20_000;
-/** A collection blocks for one to two milliseconds for each MiB. Larger heaps are left to V8, which works in steps. */
-const SIZE_BYTES_MAX = 160 * MIB;
+/**
+ * A collection blocks for one to two milliseconds for each MiB that survives, which after a burst is about half.
+ * Larger heaps are left to V8, which works in steps.
+ */
+const SIZE_BYTES_MAX = 256 * MIB;
 /** Collections take at most one part in this many of the time. */
 const PAUSE_FACTOR = 100;
 
