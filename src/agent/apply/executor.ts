@@ -164,7 +164,8 @@ export class Executor {
       return isAllowed() && state.allowsWrites && isCurrent;
     }
     const steps = listSteps(plan, onlyReverts);
-    await source.inputs.storeActive(steps.length > 0);
+    const isProvisional = state.isProvisional();
+    if (steps.length > 0 || !isProvisional) await source.inputs.storeActive(steps.length > 0);
     await source.storeRevision(plan, steps.length > 0);
     const plannedScope = scopeOf(
       [...steps.filter((step) => step.isOnlyIfAbsent !== true), ...listMemberOrphans(plan)].map(
@@ -179,7 +180,7 @@ export class Executor {
         hooks: plan.hookState,
         jobs: listJobResults(plan),
         release: source.inputs.storedRelease?.revision.toString(),
-        rollouts: onlyReverts ? undefined : await context.rollouts?.(),
+        rollouts: onlyReverts || isProvisional ? undefined : await context.rollouts?.(),
         images: steps.some(({ why }) => why === "change" || why === "recreate")
           ? this.#deps.history.imagesToStore(plan)
           : undefined,

@@ -57,7 +57,7 @@ export interface SourceLink
 
 interface Deps extends PinDeps, TipDeps, SourceLink {
   readonly queue: TipDeps["queue"];
-  readonly state: PinDeps["state"] & Pick<StateStore, "addToNextWrite">;
+  readonly state: PinDeps["state"] & Pick<StateStore, "addToNextWrite" | "isProvisional">;
   readonly secrets: StackSecrets;
   readonly checkOut: typeof checkOut;
   readonly readManifests: typeof readManifests;
@@ -338,7 +338,8 @@ export class SourceTracker {
     const isOff = this.#setup.config.mode === "off";
     if (isOff && plan.objects.every(({ mode }) => mode.mode === "off")) return;
     const active = activeOf(this.#facts);
-    if (active?.commit === plan.revision && this.#deps.state.isWritable) {
+    const { state } = this.#deps;
+    if (active?.commit === plan.revision && state.isWritable && !state.isProvisional()) {
       await this.#keeper.keep(active, plan, isUrgent);
     }
   }

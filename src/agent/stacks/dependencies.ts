@@ -74,6 +74,7 @@ export class StackDependencies {
   #waits: readonly StackWait[] = [];
   #lastUnblocked: { readonly revision: string; readonly atMs: number } | undefined;
   #passAtMs = 0;
+  #awaitsProject: boolean | undefined;
   /** When the dependencies were first read for a revision. */
   #firstRead: { readonly desired: DesiredState; readonly atMs: number } | undefined;
   readonly #startedAtMs: number;
@@ -89,6 +90,11 @@ export class StackDependencies {
 
   get #awaitedStacks(): readonly string[] {
     return this.#waits.map(({ blocker }) => blocker.to.name);
+  }
+
+  /** Whether the newest pass, or else the first, is held because the Application's project may be unknown. */
+  get awaitsProject(): boolean {
+    return this.#awaitsProject ?? this.#findProjectWaits().length > 0;
   }
 
   /** The stacks whose progress calls for another pass. */
@@ -130,6 +136,8 @@ export class StackDependencies {
   beginPass({ revision }: DesiredState, isRollback: boolean): readonly StackWait[] | "unread" {
     const { config, stacks } = this.#deps.setup;
     this.#passAtMs = this.#deps.setup.ports.clock.now();
+    const projectWaits = isRollback ? [] : this.#findProjectWaits();
+    this.#awaitsProject = projectWaits.length > 0;
     // A rollback goes in reverse order, so it waits only for dependents. A dependency may have
     // failed, or be rolled back too.
     if (isRollback) {
@@ -142,7 +150,7 @@ export class StackDependencies {
     this.#dependencies = stacks.current.withDependencies([config]).slice(1);
     const knownWaits = [
       ...findDependsOnErrors(config, this.#dependencies, stacks.current),
-      ...this.#findProjectWaits(),
+      ...projectWaits,
       ...this.overrides.waits,
       ...this.#deps.registry.children.findMoveWaits(config, this.#isStarting),
     ];

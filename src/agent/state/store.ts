@@ -66,6 +66,11 @@ export type StateChange = (newest: StoredState) => Partial<StoredState>;
 /** Reads, caches and writes a stack's state ConfigMap. Async methods throw `ClusterError`. */
 export class StateStore {
   readonly ref: ObjectRef;
+  /**
+   * Whether the stack's declaration may yet turn out to be invalid. An invalid stack returns to the recorded
+   * revision and settings, so they stay as they are meanwhile.
+   */
+  isProvisional: () => boolean = () => false;
   readonly #setup: StackSetup;
   #current: StateConfigMap | undefined;
   /** Counts invalidations, so that a response from before an invalidation is not cached. */
@@ -192,13 +197,15 @@ export class StateStore {
         return false;
       }
       const changes = change(current.content);
-      const child = chooseRecord(this.#setup.config, current.content.child);
-      const appliedSettings =
-        changes.revision === undefined
+      const kept = this.isProvisional() ? current.content : undefined;
+      const child = kept?.child ?? chooseRecord(this.#setup.config, current.content.child);
+      const revision = kept?.revision ?? changes.revision ?? current.content.revision;
+      const target =
+        kept !== undefined || changes.revision === undefined
           ? current.content.target
           : appliedSettingsKey(this.#setup.config) || undefined;
       const firstPath = current.content.firstPath ?? describeSourcePath(this.#setup.config);
-      const content = { ...current.content, ...changes, child, target: appliedSettings, firstPath };
+      const content = { ...current.content, ...changes, child, revision, target, firstPath };
       if (current.live !== undefined && isSameStoredState(content, current.content)) return false;
       if (Object.keys(changes).length === 0) return false;
       const epoch = this.#epoch;

@@ -250,7 +250,12 @@ class TreeBuilder {
       const { child, lastGood } = resolveChild(parent, declaration, duplicates, this.#input);
       const formerName = findFormerName(child);
       childStacks.push(formerName === undefined ? child : withChildInfo(child, { formerName }));
-      if (lastGood !== undefined) this.#lastGood.set(child.name, lastGood);
+      // A stack that is starting may have a project that rejects a new form of an Application.
+      const isProvisional =
+        child.parent.tool?.name === "argocd" &&
+        !this.#toolObjects.isComplete &&
+        lastGood !== this.#input.previous?.lastGood.get(child.name);
+      if (lastGood !== undefined && !isProvisional) this.#lastGood.set(child.name, lastGood);
     }
     const isComplete = declarations.isComplete && rejected.length === 0;
     const isUndeclared = buildUndeclaredCheck(

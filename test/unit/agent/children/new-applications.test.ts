@@ -74,3 +74,53 @@ test("a new Application runs no pass while its siblings keep starting", async ()
   expect(passesMeanwhile).not.toContain("web");
   expect(agent.values()).toMatchObject({ web: "1" });
 });
+
+function projectFor(...namespaces: readonly string[]): Record<string, string> {
+  const destinations = namespaces.map((namespace) => ({ server: "*", namespace }));
+  return {
+    "slow/b.yaml": argoObject("AppProject", "default", { sourceRepos: ["*"], destinations }),
+  };
+}
+
+/** Runs `slow`, which declares the project. `restart` lets the other Applications start well before it. */
+async function runWithProjectInSibling(files: Record<string, string>) {
+  const slow = application("slow", { destination: { name: "in-cluster", namespace: "argocd" } });
+  const agent = await runArgoParent({ "clusters/prod/slow.yaml": slow, ...files });
+  await agent.clock.advance(10_000);
+  async function restart(): Promise<void> {
+    agent.hooks.onOpen = async (name) => (name === "slow" ? pause(agent.clock, 20_000) : undefined);
+    await agent.restart();
+    await agent.clock.advance(60_000);
+  }
+  return { ...agent, restart };
+}
+
+test("an Application that its project rejects creates nothing after a restart", async () => {
+  const agent = await runWithProjectInSibling({ ...WEB, ...projectFor("argocd") });
+  await agent.restart();
+  await agent.restart();
+  expect(agent.problemsOf("web")).toEqual([expect.stringContaining("does not permit")]);
+  expect(agent.values()).toEqual({});
+});
+
+test.each<[string, Record<string, string>]>([
+  ["a tightened project", projectFor("argocd")],
+  [
+    "a forbidden destination",
+    {
+      "clusters/prod/web.yaml": application("web", {
+        destination: { name: "in-cluster", namespace: "vault" },
+      }),
+    },
+  ],
+])("an Application with %s enforces what it ran, also after a restart", async (_, files) => {
+  const agent = await runWithProjectInSibling({ ...WEB, ...projectFor("argocd", "shop") });
+  await agent.push(files);
+  await agent.push({ "web/a.yaml": configMapText("web", "2") });
+  await agent.restart();
+  await agent.restart();
+  agent.cluster.remove("ConfigMap/shop/web");
+  await agent.clock.advance(10_000);
+  expect(agent.values()).toEqual({ web: "1" });
+  expect(agent.configOf("web")?.namespace).toBe("shop");
+});
