@@ -134,6 +134,10 @@ export class ChildStacks {
       memos: this.#memos,
       previous: this.#tree,
       isStalled: ({ name }) => this.#lookup.recordOf(name).isStalled,
+      hasNeverRun: ({ name }) => {
+        const { state } = this.#lookup.recordOf(name);
+        return state?.content.revision === "" && state.rollouts.length === 0;
+      },
       liveArgoOf: (namespace) => this.argo.knownContentOf(namespace),
       declarationsOf: ({ name }) => this.#lookup.recordOf(name).declarations,
       isStarting: ({ name }) => !this.#lookup.recordOf(name).hasFirstResult,

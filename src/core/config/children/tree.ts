@@ -93,6 +93,8 @@ export interface TreeInput extends NameInput, Pick<ArgoInput, "liveArgoOf"> {
   readonly isStarting?: (parent: StackConfig) => boolean;
   /** Whether a parent that has no declarations is not about to get any. */
   readonly isStalled?: (parent: StackConfig) => boolean;
+  /** Whether a parent is known to have recorded no revision and no rollout. */
+  readonly hasNeverRun?: (parent: StackConfig) => boolean;
 }
 
 export function buildStackTree(input: TreeInput): StackTree {
@@ -282,7 +284,12 @@ class TreeBuilder {
 
   #declarationsOf(parent: StackConfig): ConvertedDeclarations | undefined {
     if (parent.parent?.isRemoved === true) return NO_DECLARATIONS;
-    const { declarationsOf, memos, previous } = this.#input;
+    const { declarationsOf, hasNeverRun, memos, previous } = this.#input;
+    // An Application may have been read before the project that rejects it.
+    const { invalid, tool } = parent.parent ?? {};
+    if (invalid?.hasLastGood === false && tool?.name === "argocd" && hasNeverRun?.(parent)) {
+      return undefined;
+    }
     const declarations = declarationsOf(parent);
     if (declarations === undefined) return undefined;
     const toolObjects = this.#toolObjects;

@@ -103,6 +103,21 @@ test("an Application that its project rejects creates nothing after a restart", 
   expect(agent.values()).toEqual({});
 });
 
+test("an Application that its project rejects starts none of the Applications in it", async () => {
+  const destination = { name: "in-cluster", namespace: "vault" };
+  const agent = await runWithProjectInSibling({
+    ...projectFor("argocd", "shop"),
+    "clusters/prod/apps.yaml": application("apps", { destination }),
+    "apps/web.yaml": application("web"),
+    "web/a.yaml": configMapText("web", "1"),
+  });
+  await agent.restart();
+  await agent.restart();
+  expect(agent.values()).toEqual({});
+  await agent.push({ "clusters/prod/apps.yaml": application("apps") });
+  expect(agent.values()).toEqual({ web: "1" });
+});
+
 test.each<[string, Record<string, string>]>([
   ["a tightened project", projectFor("argocd")],
   [
