@@ -125,7 +125,6 @@ export class Reconciler {
     const announcer = new Announcer(setup, this);
     const deps = { ...base, announcer, cache, otherStacks, source, state };
     this.#dependencies = new StackDependencies(deps);
-    state.isProvisional = () => setup.term !== undefined && this.#dependencies.awaitsProject;
     this.#healthChecks = new HealthChecks({ ...deps, dependencies: this.#dependencies });
     this.hotfixes = new HotfixTracker(deps);
     this.planning = new PlannerState(setup, {

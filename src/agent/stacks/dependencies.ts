@@ -46,6 +46,7 @@ const START_WAIT_MS = 120_000;
 interface Deps {
   readonly setup: StackSetup;
   readonly requests: SlowRequests;
+  readonly state: { isProvisional: () => boolean };
   readonly otherStacks: Pick<
     OtherStacks,
     "readSource" | "readStatus" | "plan" | "findTip" | "progressKey"
@@ -82,6 +83,7 @@ export class StackDependencies {
 
   constructor(deps: Deps) {
     this.#deps = deps;
+    deps.state.isProvisional = () => deps.setup.term !== undefined && this.awaitsProject;
     this.overrides = new SourceOverrides(deps.setup, deps.otherStacks);
     this.cleared = new ClearedCommit(deps);
     this.#rollbackOrder = new RollbackOrder(deps.setup, (name) => deps.registry.get(name));

@@ -190,6 +190,18 @@ export class StateStore {
     return this.update(change, this.#setup.userPortsFor(this.#setup.config).agentCluster);
   }
 
+  #withChanges(stored: StoredState, changes: Partial<StoredState>): StoredState {
+    const { config } = this.#setup;
+    const child = chooseRecord(config, stored.child);
+    const firstPath = stored.firstPath ?? describeSourcePath(config);
+    const content = { ...stored, ...changes, child, target: stored.target, firstPath };
+    if (this.isProvisional()) {
+      return { ...content, child: stored.child ?? child, revision: stored.revision };
+    }
+    if (changes.revision === undefined) return content;
+    return { ...content, target: appliedSettingsKey(config) || undefined };
+  }
+
   protected async update(change: StateChange, cluster: ClusterPort): Promise<boolean> {
     for (let attempt = 0; attempt < CONFLICTS_MAX; attempt += 1) {
       const current = await this.read();
@@ -197,15 +209,7 @@ export class StateStore {
         return false;
       }
       const changes = change(current.content);
-      const kept = this.isProvisional() ? current.content : undefined;
-      const child = kept?.child ?? chooseRecord(this.#setup.config, current.content.child);
-      const revision = kept?.revision ?? changes.revision ?? current.content.revision;
-      const target =
-        kept !== undefined || changes.revision === undefined
-          ? current.content.target
-          : appliedSettingsKey(this.#setup.config) || undefined;
-      const firstPath = current.content.firstPath ?? describeSourcePath(this.#setup.config);
-      const content = { ...current.content, ...changes, child, revision, target, firstPath };
+      const content = this.#withChanges(current.content, changes);
       if (current.live !== undefined && isSameStoredState(content, current.content)) return false;
       if (Object.keys(changes).length === 0) return false;
       const epoch = this.#epoch;

@@ -252,12 +252,7 @@ class TreeBuilder {
       const { child, lastGood } = resolveChild(parent, declaration, duplicates, this.#input);
       const formerName = findFormerName(child);
       childStacks.push(formerName === undefined ? child : withChildInfo(child, { formerName }));
-      // A stack that is starting may have a project that rejects a new form of an Application.
-      const isProvisional =
-        child.parent.tool?.name === "argocd" &&
-        !this.#toolObjects.isComplete &&
-        lastGood !== this.#input.previous?.lastGood.get(child.name);
-      if (lastGood !== undefined && !isProvisional) this.#lastGood.set(child.name, lastGood);
+      if (lastGood !== undefined) this.#keepIfCertain(child, lastGood);
     }
     const isComplete = declarations.isComplete && rejected.length === 0;
     const isUndeclared = buildUndeclaredCheck(
@@ -282,14 +277,24 @@ class TreeBuilder {
     }
   }
 
+  /** A stack that is starting may have a project that rejects a new form of an Application. */
+  #keepIfCertain({ name, parent }: ChildConfig, declaration: Declaration): void {
+    const isNew = declaration !== this.#input.previous?.lastGood.get(name);
+    if (isNew && parent.tool?.name === "argocd" && !this.#toolObjects.isComplete) return;
+    this.#lastGood.set(name, declaration);
+  }
+
+  /** An Application may have been read before the project that rejects it. */
+  #wasNeverAdmitted(stack: StackConfig): boolean {
+    const { invalid, tool } = stack.parent ?? {};
+    const isRejected = invalid?.hasLastGood === false && tool?.name === "argocd";
+    return isRejected && this.#input.hasNeverRun?.(stack) === true;
+  }
+
   #declarationsOf(parent: StackConfig): ConvertedDeclarations | undefined {
     if (parent.parent?.isRemoved === true) return NO_DECLARATIONS;
-    const { declarationsOf, hasNeverRun, memos, previous } = this.#input;
-    // An Application may have been read before the project that rejects it.
-    const { invalid, tool } = parent.parent ?? {};
-    if (invalid?.hasLastGood === false && tool?.name === "argocd" && hasNeverRun?.(parent)) {
-      return undefined;
-    }
+    if (this.#wasNeverAdmitted(parent)) return undefined;
+    const { declarationsOf, memos, previous } = this.#input;
     const declarations = declarationsOf(parent);
     if (declarations === undefined) return undefined;
     const toolObjects = this.#toolObjects;
