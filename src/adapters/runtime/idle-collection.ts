@@ -11,7 +11,7 @@ const GROWTH_BYTES_MIN = 8 * MIB;
 /** A burst is over after this time, and what it has cached has expired. */
 const REST_MS = 20_000;
 /**
- * A collection blocks for one to two milliseconds for each MiB that survives, which after a burst is about half.
+ * A collection blocks for about two milliseconds for each MiB that survives, which after a burst is about half.
  * Larger heaps are left to V8, which works in steps.
  */
 const SIZE_BYTES_MAX = 256 * MIB;
@@ -71,7 +71,7 @@ export function collectWhenIdle(nodeVersion: string): void {
     nowMs: () => performance.now(),
     workMs: () => performance.eventLoopUtilization().active,
     sizeBytes: measureOldGeneration,
-    collect: compactHeap,
+    collect: (what) => compactHeap(what, nodeVersion),
   });
   setInterval(() => collection.check(), CHECK_MS).unref();
 }
@@ -83,10 +83,17 @@ function measureOldGeneration(): number {
     .reduce((sum, { space_size: size }) => sum + size, getHeapStatistics().external_memory);
 }
 
-function compactHeap(what: Collected): void {
-  const flags = ["expose-gc", "compact-on-every-full-gc"];
+/**
+ * Node 22 and later keep the pages that a compaction has emptied, so the process would grow. They release them in a
+ * collection of last resort, which Node 20 does not offer.
+ */
+function compactHeap(what: Collected, nodeVersion: string): void {
+  const isNode20 = nodeVersion.startsWith("20.");
+  const flags = isNode20 ? ["expose-gc", "compact-on-every-full-gc"] : ["expose-gc"];
   if (what === "garbage and code") flags.push("flush-baseline-code", "stress-flush-code");
   setFlagsFromString(flags.map((flag) => `--${flag}`).join(" "));
-  runInNewContext("gc()");
+  runInNewContext(
+    isNode20 ? "gc()" : "gc({ type: 'major', execution: 'sync', flavor: 'last-resort' })",
+  );
   setFlagsFromString(flags.map((flag) => `--no-${flag}`).join(" "));
 }
