@@ -9,10 +9,11 @@ import { describeExit } from "../../rollout/pods/containers.ts";
 import type { StallCause } from "../../rollout/verdict.ts";
 import { planStep } from "../apply/step.ts";
 import type { PlanContext } from "../context/plan-context.ts";
+import { describeStopping, mayHaveRunningPod } from "../desired/hook-deadline.ts";
 import { isTest } from "../desired/hook-tests.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { describeReadinessWait } from "../hooks/readiness.ts";
-import { earliest, type ObjectPlan } from "../model/plan.ts";
+import { type Condition, earliest, type ObjectPlan } from "../model/plan.ts";
 import { describeAnnotating } from "../prune/delete-hooks.ts";
 import { type Decision, NOTHING_DECIDED } from "../result/decision.ts";
 import { findBackoff } from "../rules/apply/backoff.ts";
@@ -77,12 +78,24 @@ function planHook(item: ObjectState, context: PlanContext): ObjectPlan {
   if (item.hook?.retryAtMs !== undefined) {
     return asWaiting(plan, "helm.installRetries runs it again");
   }
-  // As in Helm, a running test fails only by its outcome or its timeout.
-  if (status === "running" && isTest(item) && plan.phase === "Stalled") {
-    return asWaiting(plan, "the test fails at its timeout");
-  }
+  if (status === "running" && plan.phase === "Stalled") return describeLongRun(plan, item, context);
   // A hook Job or Pod has no drift, so keep only the conditions that say what its pod waits for.
-  return { ...plan, conditions: plan.conditions.filter(({ type }) => type === "Waiting") };
+  return { ...plan, conditions: plan.conditions.filter(isWait) };
+}
+
+function isWait({ type }: Condition): boolean {
+  return type === "Waiting";
+}
+
+function describeLongRun(plan: ObjectPlan, item: ObjectState, context: PlanContext): ObjectPlan {
+  // As in Helm, a running test fails only by its outcome or its timeout.
+  if (isTest(item)) return asWaiting(plan, "the test fails at its timeout");
+  const conditions = plan.conditions.filter(isWait);
+  if (item.live === undefined || !mayHaveRunningPod(item.live, context.snapshot)) {
+    return { ...plan, conditions };
+  }
+  const message = `its pod still runs, so no commit or retry replaces it; ${describeStopping(item.ref.id)}`;
+  return { ...plan, conditions: [...conditions, { type: "Waiting", message }] };
 }
 
 function asWaiting(plan: ObjectPlan, outlook: string): ObjectPlan {

@@ -7,8 +7,9 @@ import { type JsonObject, listAt } from "../../model/object/json.ts";
 import { isTerminating, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
 import { type ObjectKey, objectKey, parseObjectId } from "../../model/object/object-id.ts";
 import { because, type Message } from "../../rollout/messages/message.ts";
+import { findFreshQueries } from "../context/endpoints.ts";
 import { type PlanContext, requestQueries } from "../context/plan-context.ts";
-import { isOverdue } from "../desired/hook-runs.ts";
+import { isOverdue } from "../desired/hook-deadline.ts";
 import type { OrphanPlan } from "../model/plan.ts";
 import { findSkip } from "../model/skip.ts";
 import { planClaims } from "../prune/closing.ts";
@@ -18,7 +19,7 @@ import { buildPruneInputs, type PruneInputs } from "../prune/inputs.ts";
 import { withJobResult } from "../prune/job-results.ts";
 import { keepNeeded } from "../prune/kept-dependents.ts";
 import { findOrphans, selectUnreadable } from "../prune/orphans.ts";
-import { findSecretSuccessor } from "../prune/secret-successors.ts";
+import { canHandOverSecret, findSecretSuccessor } from "../prune/secret-successors.ts";
 import { findOrphanWaits } from "../prune/waits.ts";
 import { OVERDUE_HOOK_RULES, PRUNE_RULES, SECRET_HANDOVER_RULES } from "../rules/prune/order.ts";
 import { runRules } from "../rules/rule.ts";
@@ -89,6 +90,8 @@ function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {
   const plan = { ref, blockingStacks: [], ...carryOverHistory(orphan, inputs.context) };
   const { snapshot } = inputs.context;
   const isOverdueHook = isHookTask(object, snapshot.rules.profile) && isOverdue(object, snapshot);
+  // Its pod may have started since the cache saw it.
+  if (isOverdueHook) requestQueries(inputs.context, findFreshQueries(inputs.context, [ref]));
   const successor = findSecretSuccessor(orphan, snapshot);
   const usualRules = successor === undefined ? PRUNE_RULES : SECRET_HANDOVER_RULES;
   const rules = isOverdueHook ? OVERDUE_HOOK_RULES : usualRules;
@@ -106,8 +109,8 @@ function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {
   }
   const cycle = inputs.cyclicComponents.get(key);
   const after = cycle === undefined ? [] : findEarlierInCycle(key, cycle, inputs);
-  const notes =
-    successor === undefined ? explainCycles(orphan, inputs) : [`its Secret stays for ${successor}`];
+  const keepsSecret = successor !== undefined && canHandOverSecret(ref.id, successor);
+  const notes = keepsSecret ? [`its Secret stays for ${successor}`] : explainCycles(orphan, inputs);
   return {
     ...plan,
     action: "prune",
@@ -121,7 +124,7 @@ function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {
       after,
       ...planClaims(orphan, inputs),
       ...((hasOperatorFinalizer(object) || isDeletionIgnored(ref.id)) && { isBackground: true }),
-      ...(successor !== undefined && { keepsDependents: true }),
+      ...(keepsSecret && { keepsDependents: true }),
     },
   };
 }

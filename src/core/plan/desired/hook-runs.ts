@@ -12,7 +12,7 @@ import {
   parseHookState,
   type Run,
 } from "../../manifests/hooks/state.ts";
-import { belongsToRun, findDeadlineMs, taskStatusOf } from "../../manifests/hooks/task.ts";
+import { belongsToRun, taskStatusOf } from "../../manifests/hooks/task.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import type { JsonObject } from "../../model/object/json.ts";
@@ -24,6 +24,7 @@ import { isProtectedKind } from "../policy/keep.ts";
 import { hasEarlierDigest, isHeldAfterUpgrade } from "../policy/upgrade.ts";
 import { digestsOf, serializeManifest, shortDigest } from "./content-digests.ts";
 import { markedReleaseOf } from "./helm-marks.ts";
+import { isOverdue } from "./hook-deadline.ts";
 import { checkStorageEviction } from "./hook-eviction.ts";
 import { countDueRetry, findRejection, isDegraded, isPhaseForbidden } from "./hook-failures.ts";
 import { isRepeatDue, isTest, judgeTestRun } from "./hook-tests.ts";
@@ -432,19 +433,13 @@ function keepRunUnlessRetried(
   { live }: ObjectState,
   { snapshot, isRetry }: RunInputs,
 ): Run | undefined {
-  if (isRetry && hasFailed(run)) return undefined;
-  // A retry is remembered in `isSuperseded`, and interrupts a running task only once it is overdue.
-  const isSuperseded = run.status === "running" && (isRetry || run.isSuperseded === true);
+  // A retry is remembered in `isSuperseded`, until the running task fails or is overdue.
+  const isRetryDue = isRetry || run.isSuperseded === true;
+  if (isRetryDue && hasFailed(run)) return undefined;
+  const isSuperseded = run.status === "running" && isRetryDue;
   return isSuperseded && live !== undefined && isOverdue(live, snapshot)
     ? undefined
     : { ...run, isSuperseded };
-}
-
-/** Whether a task is still running after the progress deadline. */
-export function isOverdue(task: JsonObject, { nowMs, rules }: Snapshot): boolean {
-  return (
-    taskStatusOf(task) === "running" && nowMs >= findDeadlineMs(task, rules.progressDeadlineMs)
-  );
 }
 
 /** Whether a new run during an upgrade repeats a run of the install that never completed. */

@@ -8,6 +8,7 @@ import { listContainers, START_ERRORS } from "../../rollout/pods/containers.ts";
 import { conditionStatus } from "../../rollout/status-fields.ts";
 import { findFreshQueries } from "../context/endpoints.ts";
 import type { PlanContext, Queried } from "../context/plan-context.ts";
+import { isOverdue } from "../desired/hook-deadline.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { DELETE_HASH, type OrphanPlan } from "../model/plan.ts";
 import { findLive } from "../model/snapshot.ts";
@@ -79,6 +80,19 @@ export function findActiveTask(
   if (pods.length === 0 || !pods.every(cannotStart)) return { value: ref.id, queries: [] };
   const queries = findFreshQueries(context, [ref]);
   return queries.length === 0 ? undefined : { value: ref.id, queries };
+}
+
+/** Like `findActiveTask`, but a hook also stops counting once a fresh read confirms that it is overdue. */
+export function findAwaitedHook(
+  key: ObjectKey,
+  context: PlanContext,
+): Queried<ObjectId> | undefined {
+  const object = findLive(key, context.snapshot);
+  const task = findActiveTask(key, context);
+  if (object === undefined || task === undefined || !isOverdue(object, context.snapshot))
+    return task;
+  const queries = findFreshQueries(context, [refOf(object)]);
+  return queries.length === 0 ? undefined : { ...task, queries };
 }
 
 /**

@@ -164,10 +164,11 @@ describe("a post hook that a workload's pods need in order to become ready", () 
   });
 });
 
-/** A stack whose hook `migrate` has just started, and never finishes. */
+/** A stack whose hook `migrate` has just been created, and never finishes. */
 async function openWithHangingHook(
   annotations: JsonObject,
   config: readonly string[] = [],
+  activePods = 0,
 ): Promise<FakeHookStack> {
   const stack = new FakeHookStack(config);
   const job = hookJob("migrate", annotations);
@@ -175,41 +176,78 @@ async function openWithHangingHook(
   await stack.reconciler.source.fetch();
   await stack.reconciler.pass();
   stack.startJob(job);
+  stack.setStatus(stack.find(job), { active: activePods });
   await stack.passes(1);
   stack.writes();
   return stack;
 }
 
-describe("a hook that hangs", () => {
-  // Columns: title, the hanging hook's annotations, the hook in the new commit, that hook's name.
-  test.each([
-    [
-      "changes the hook",
+// Columns: title, the hanging hook's annotations, the hook in the new commit, that hook's name.
+const NEWER_COMMITS = [
+  [
+    "changes the hook",
+    PRE_INSTALL_AND_UPGRADE,
+    hookJob("migrate", PRE_INSTALL_AND_UPGRADE, { tag: "2" }),
+    "migrate",
+  ],
+  [
+    "renames the hook",
+    PRE_INSTALL_AND_UPGRADE,
+    hookJob("migrate-2", PRE_INSTALL_AND_UPGRADE),
+    "migrate-2",
+  ],
+  [
+    "changes only a non-hook object",
+    helmHook("pre-install"),
+    hookJob("migrate", helmHook("pre-install")),
+    "migrate",
+  ],
+] as const;
+
+describe("a hook whose pod runs past the deadline", () => {
+  test.each(NEWER_COMMITS)(
+    "is awaited by a commit that %s, until it is deleted",
+    async (_, annotations, fixedHook, name) => {
+      const stack = await openWithHangingHook(annotations, [], 1);
+      stack.commit(fixedHook, app(2));
+      await stack.passes(1);
+      await stack.clock.advance(2 * DEADLINE_MS);
+      expect(await stack.sync(EXPECT_OUT_OF_SYNC)).toEqual([]);
+      expect(JSON.stringify(stack.reconciler.status)).toContain(
+        "kubectl delete job migrate -n shop",
+      );
+      stack.restart();
+      expect(await stack.sync(EXPECT_OUT_OF_SYNC)).toEqual([]);
+      stack.delete(hookJob("migrate", annotations));
+      expect(await stack.sync()).toEqual([`+jobs/${name}`, "+configmaps/app"]);
+    },
+  );
+
+  test("holds its renamed successor, even if pruning is off", async () => {
+    const stack = await openWithHangingHook(
       PRE_INSTALL_AND_UPGRADE,
-      hookJob("migrate", PRE_INSTALL_AND_UPGRADE, { tag: "2" }),
-      "migrate",
-    ],
-    [
-      "renames the hook",
-      PRE_INSTALL_AND_UPGRADE,
-      hookJob("migrate-2", PRE_INSTALL_AND_UPGRADE),
-      "migrate-2",
-    ],
-    [
-      "changes only a non-hook object",
-      helmHook("pre-install"),
-      hookJob("migrate", helmHook("pre-install")),
-      "migrate",
-    ],
-  ])("is replaced at the deadline by a commit that %s", async (_, annotations, fixedHook, name) => {
-    const stack = await openWithHangingHook(annotations);
-    stack.commit(fixedHook, app(2));
-    await stack.passes(1);
-    await stack.clock.advance(DEADLINE_MS - 20_000);
+      ["prune: { enabled: false }"],
+      1,
+    );
+    stack.commit(hookJob("migrate-2", PRE_INSTALL_AND_UPGRADE), app(1));
+    await stack.clock.advance(2 * DEADLINE_MS);
     expect(await stack.sync(EXPECT_OUT_OF_SYNC)).toEqual([]);
-    stack.restart();
-    expect(await stack.sync()).toEqual(["-jobs/migrate", `+jobs/${name}`, "+configmaps/app"]);
   });
+});
+
+describe("a hook that gets no pod", () => {
+  test.each(NEWER_COMMITS)(
+    "is replaced at the deadline by a commit that %s",
+    async (_, annotations, fixedHook, name) => {
+      const stack = await openWithHangingHook(annotations);
+      stack.commit(fixedHook, app(2));
+      await stack.passes(1);
+      await stack.clock.advance(DEADLINE_MS - 20_000);
+      expect(await stack.sync(EXPECT_OUT_OF_SYNC)).toEqual([]);
+      stack.restart();
+      expect(await stack.sync()).toEqual(["-jobs/migrate", `+jobs/${name}`, "+configmaps/app"]);
+    },
+  );
 
   test("is left alone without a newer commit", async () => {
     const stack = await openWithHangingHook(PRE_INSTALL_AND_UPGRADE);
@@ -244,6 +282,23 @@ describe("a chart whose output differs between Helm revisions", () => {
     stack.commit(hookJob("migrate-3", helmHook("pre-upgrade")), app(3));
     expect(await stack.sync()).toEqual(["+jobs/migrate-3", "~configmaps/app", "-jobs/migrate-2"]);
   });
+
+  test.each([
+    ["a claim", { persistentVolumeClaim: { claimName: "data" } }, []],
+    ["no claim", { emptyDir: {} }, ["-deployments/db"]],
+  ])(
+    "a removed upgrade hook with %s is pruned only if it holds no data",
+    async (_, volume, writes) => {
+      const stack = new FakeHookStack();
+      const metadata = { name: "db", annotations: PRE_INSTALL_AND_UPGRADE };
+      const spec = { template: { spec: { volumes: [{ name: "data", ...volume }] } } };
+      stack.commit({ apiVersion: "apps/v1", kind: "Deployment", metadata, spec }, app(1));
+      await stack.passes(4);
+      stack.writes();
+      stack.commit(app(1));
+      expect(await stack.sync()).toEqual(writes);
+    },
+  );
 
   test("a hook that is removed and added again with the same content runs again", async () => {
     const stack = new FakeHookStack(["prune: { enabled: false }"]);

@@ -79,6 +79,25 @@ describe.each([
     expect(stack.writes().slice(0, 2)).toEqual(writes);
   });
 
+  test.each([
+    ["is awaited past the deadline while it runs", '"phase":"Running"', []],
+    [
+      "is replaced at the deadline if it has not started",
+      '"started":true',
+      [`-${task}`, `+${task}`],
+    ],
+  ])("%s", async (_title, text, writes) => {
+    const hook = hookOf("job-sidecar", annotations, kind);
+    const stack = await stackAfter(hook, until("job-sidecar", text));
+    stack.patch(hook, {
+      metadata: { creationTimestamp: new Date(stack.clock.now()).toISOString() },
+    });
+    stack.commit(fixed(hook), APP);
+    await stack.clock.advance(3_600_000);
+    await stack.passes(4);
+    expect(stack.writes().slice(0, 2)).toEqual(writes);
+  });
+
   test("completes although the sidecar exits with an error", async () => {
     const stack = await stackAfter(
       hookOf("job-sidecar", annotations, kind),
@@ -162,7 +181,7 @@ test("a hook is not replaced while an ordinary container runs, and the wait name
   stack.commit(fixed(hook), APP);
   expect(await stack.sync({ inSync: false })).toEqual([]);
   expect(statusOfHook(stack)?.blockers[0]?.have).toMatch(
-    /^an earlier run has not finished \(pod migrate-1: \w*ImagePull\w*\)$/,
+    /^an earlier run has not finished \(pod migrate-1: \w*ImagePull\w*\); to stop it/,
   );
 });
 

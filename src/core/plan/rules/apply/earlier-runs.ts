@@ -1,25 +1,21 @@
 import { isHookTask } from "../../../manifests/hook-annotations.ts";
-import { findDeadlineMs } from "../../../manifests/hooks/task.ts";
 import { type ObjectId, objectKey } from "../../../model/object/object-id.ts";
 import { findStallCause } from "../../../rollout/health/stall-cause.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
 import { type PlanContext, type Queried, selectOrphan } from "../../context/plan-context.ts";
-import { isOverdue } from "../../desired/hook-runs.ts";
-import { findActiveTask } from "../../hooks/cleanup.ts";
+import { describeStopping, findRecheckTime } from "../../desired/hook-deadline.ts";
+import { findActiveTask, findAwaitedHook } from "../../hooks/cleanup.ts";
 import { findKeepReason } from "../../policy/keep.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 
 /**
  * Holds a hook until earlier runs have finished: its own, and those of hooks that Git has since
- * renamed or removed. Past the progress deadline, the hook's own run is replaced and the other runs
- * are pruned.
+ * renamed or removed. Once overdue, the hook's own run is replaced and the other runs are pruned.
  */
 export function checkEarlierRuns({ item, context }: ObjectSubject): ApplyCheck {
-  const { nowMs, rules } = context.snapshot;
   const orphanedRuns = context.computeOncePerPlan(findActiveOrphans);
-  const deadlineMs = findDeadlineMs(item.live ?? {}, rules.progressDeadlineMs);
-  const ownRun = nowMs < deadlineMs ? findActiveTask(item.key, context) : undefined;
+  const ownRun = findAwaitedHook(item.key, context);
   const runs = ownRun === undefined ? orphanedRuns : [ownRun, ...orphanedRuns];
   if (runs.length === 0) return PASS;
   const blockers = runs.map(
@@ -29,12 +25,12 @@ export function checkEarlierRuns({ item, context }: ObjectSubject): ApplyCheck {
       origin: "hook:earlier-run",
       reason: "NotReady",
       want: "finished",
-      have: `an earlier run has not finished${describeStuckPod(to, context)}`,
+      have: `an earlier run has not finished${describeStuckPod(to, context)}; ${describeStopping(to)}`,
     }),
   );
   return holdWith(
     { blockers },
-    ownRun === undefined || deadlineMs === Infinity ? "event" : deadlineMs,
+    ownRun === undefined ? "event" : findRecheckTime(item.live ?? {}, context.snapshot),
     runs.flatMap(({ queries }) => queries),
   );
 }
@@ -46,16 +42,15 @@ function describeStuckPod(task: ObjectId, { snapshot }: PlanContext): string {
 }
 
 /**
- * The running Jobs and Pods of hooks that Git no longer has. A run is left out if it is past the
- * progress deadline and protected from pruning, because it would hold the other hooks for ever.
+ * The running Jobs and Pods of hooks that Git no longer has. A run is left out if it is overdue
+ * and protected from pruning, because it would hold the other hooks for ever.
  */
 function findActiveOrphans(context: PlanContext): readonly Queried<ObjectId>[] {
   const { snapshot } = context;
   return [...context.select(selectOrphan)]
     .filter(([, object]) => isHookTask(object, snapshot.rules.profile))
-    .filter(
-      ([, object]) =>
-        !isOverdue(object, snapshot) || findKeepReason(object, snapshot) === undefined,
-    )
-    .flatMap(([key]) => findActiveTask(key, context) ?? []);
+    .flatMap(([key, object]) => {
+      const isKept = findKeepReason(object, snapshot) !== undefined;
+      return (isKept ? findAwaitedHook(key, context) : findActiveTask(key, context)) ?? [];
+    });
 }
