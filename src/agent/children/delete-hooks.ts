@@ -13,7 +13,6 @@ import type { PendingDeleteHooks, RemovalStage } from "../../core/plan/model/fam
 import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
 import {
   DELETE_HOOKS_ANNOTATION,
-  findForbiddenHook,
   findNextStage,
   selectPhase,
 } from "../../core/plan/prune/delete-hooks.ts";
@@ -24,8 +23,11 @@ import { type FamilyStack, mayRemove, type RemovalPass } from "./removal.ts";
 
 const PENDING_STAGES = ["due", "pre-delete", "prune", "post-delete"] as const;
 
-/** How long a missing right is remembered. */
+/** How long a missing right is remembered: for a warning, and while a removal waits for it. */
 const RECHECK_MS = 300_000;
+const REMOVAL_RECHECK_MS = 30_000;
+
+const NOT_STORED = "revisions are not stored (history.revisions)";
 
 /** How soon a removal tries again to store its next stage. */
 const RETRY_MS = 5_000;
@@ -46,11 +48,9 @@ export class DeleteHooks {
   #phase:
     | { readonly of: DesiredState; readonly stage: string; readonly desired: DesiredState }
     | undefined;
-  #rights:
-    | { readonly key: string; readonly missing?: string; readonly untilMs: number }
-    | undefined;
+  #rights: { readonly key: string; readonly missing?: string; readonly atMs: number } | undefined;
   /** Why the hooks do not run, as of the last plan. */
-  #obstacle: string | undefined;
+  #skipCause: string | undefined;
   #plannedAnnotation: string | undefined;
   warnings: readonly Warning[] = [];
   retryAtMs = 0;
@@ -74,11 +74,10 @@ export class DeleteHooks {
     this.#plannedAnnotation = annotation;
     this.#last ??= await stack.source.store.readLast();
     const { deleteHooks = stubDeleteHooks(content.deleteHooks), manifests = [] } = this.#last ?? {};
-    this.#obstacle =
-      annotation === "skip"
-        ? `${DELETE_HOOKS_ANNOTATION} is skip`
-        : await this.#findObstacle(stage, deleteHooks);
-    if (this.#obstacle !== undefined || deleteHooks.length === 0) return withoutHooks;
+    this.#skipCause =
+      annotation === "skip" ? `${DELETE_HOOKS_ANNOTATION} is skip` : this.#findSkipCause(stage);
+    if (this.#skipCause !== undefined || deleteHooks.length === 0) return withoutHooks;
+    const obstacle = await this.#findObstacle(stage, deleteHooks);
     const keys = keysToName(deleteHooks);
     const pending: PendingDeleteHooks = {
       stage,
@@ -88,10 +87,10 @@ export class DeleteHooks {
       isConfirmed: keys.every(
         (key) => annotation.split(",").includes(key) || this.#hasTrailer(key, desired),
       ),
-      // The preview of a pull request reads no stored revision.
-      isLost: this.#last === undefined && setup.isUnmerged !== true,
+      obstacle,
     };
-    return { desired: await this.#withPhase(desired, stage), deleteHooks: pending };
+    const planned = obstacle === undefined ? await this.#withPhase(desired, stage) : desired;
+    return { desired: planned, deleteHooks: pending };
   }
 
   /**
@@ -123,7 +122,10 @@ export class DeleteHooks {
       const cause = snapshot.family?.removal?.closing
         ? "the closed environment keeps data, or deletes no main object"
         : "the removal is a move, or deletes no main object";
-      this.#warn(this.#obstacle ?? cause);
+      const { config, ports } = this.#deps.setup;
+      ports.log.warn(`delete hooks are not run: ${this.#skipCause ?? cause}`, {
+        stack: config.name,
+      });
       await this.#store("done", pass);
       return false;
     }
@@ -134,7 +136,7 @@ export class DeleteHooks {
           (name) => lookup.tree().byName.get(name)?.parent?.isRemoved === true,
         )
       : undefined;
-    if (next !== undefined && (await this.#store(next, pass))) this.#logStage(next, pass);
+    if (next !== undefined && (await this.#store(next, pass))) this.#logStage(next);
     return next !== undefined || stage !== "due";
   }
 
@@ -142,19 +144,12 @@ export class DeleteHooks {
     return annotationOf(this.#deps.stack.state.current?.live ?? {}, DELETE_HOOKS_ANNOTATION) ?? "";
   }
 
-  #logStage(next: RemovalStage, { plan, snapshot }: RemovalPass): void {
+  #logStage(next: RemovalStage): void {
     const { config, ports } = this.#deps.setup;
-    const forbidden = findForbiddenHook(plan);
-    if (forbidden !== undefined) this.#warn(`${forbidden} (${snapshot.deleteHooks?.stage})`);
     const keys = keysToName(this.#selectHooks(next)).join(", ");
     if (keys !== "") {
       ports.log.info(`running the ${next} hook ${keys}`, { ...NOTICE, stack: config.name });
     }
-  }
-
-  #warn(cause: string): void {
-    const { config, ports } = this.#deps.setup;
-    ports.log.warn(`delete hooks are not run: ${cause}`, { stack: config.name });
   }
 
   /** @returns whether it is stored. */
@@ -171,11 +166,9 @@ export class DeleteHooks {
 
   /** Also forgets the stage of a removal that was undone. */
   async #recordHooks({ snapshot, mayWrite }: RemovalPass): Promise<void> {
-    const { source, state } = this.#deps.stack;
+    const { state } = this.#deps.stack;
     const { deleteHooks: recorded, removalStage } = state.current?.content ?? {};
-    const deleteHooks = source.store.isEnabled
-      ? formatDeleteHooks(snapshot.desired.deleteHooks ?? [])
-      : undefined;
+    const deleteHooks = formatDeleteHooks(snapshot.desired.deleteHooks ?? []);
     const isRecorded = dequal(deleteHooks, recorded) && removalStage === undefined;
     if (isRecorded || snapshot.rules.mode === "off") return;
     await state.write(() => (mayWrite() ? { deleteHooks, removalStage: undefined } : {}));
@@ -185,23 +178,22 @@ export class DeleteHooks {
     const { setup, stack } = this.#deps;
     this.warnings = [];
     if (hooks.length === 0 || setup.isUnmerged === true) return;
+    // The render has warned of these.
+    if (setup.policy.checkManifests(hooks).length > 0) return;
     const cause = stack.source.store.isEnabled
-      ? await this.#findMissingRight(hooks)
-      : "revisions are not stored (history.revisions)";
+      ? await this.#findMissingRight(hooks, RECHECK_MS)
+      : NOT_STORED;
     if (cause === undefined) return;
-    const what = `a removal of the stack will not run the delete hook ${keysToName(hooks).join(", ")}: ${cause}`;
+    const what = `a removal of the stack will wait for the delete hook ${keysToName(hooks).join(", ")}: ${cause}`;
     this.warnings = [{ where: "permissions", what }];
   }
 
-  async #findObstacle(
-    stage: RemovalStage,
-    hooks: readonly Manifest[],
-  ): Promise<string | undefined> {
+  /** Why the removal is no uninstall. */
+  #findSkipCause(stage: RemovalStage): string | undefined {
     const { setup, stack, lookup } = this.#deps;
     const { name, parent } = setup.config;
     if (stack.source.target.isRollback) return "a rollback runs no hooks";
-    const [violation] = setup.policy.checkManifests(hooks);
-    if (violation !== undefined || stage !== "due") return violation?.what;
+    if (stage !== "due") return undefined;
     // An Application that loses one of its sources is not deleted.
     const successor = lookup
       .tree()
@@ -211,15 +203,38 @@ export class DeleteHooks {
           other.isRemoved !== true &&
           (other.formerName === name || (other.tool && dequal(other.tool.id, parent?.tool?.id))),
       );
-    return successor ? `it goes on as stack ${successor.name}` : this.#findMissingRight(hooks);
+    return successor && `it goes on as stack ${successor.name}`;
+  }
+
+  async #findObstacle(
+    stage: RemovalStage,
+    hooks: readonly Manifest[],
+  ): Promise<string | undefined> {
+    const { setup, stack } = this.#deps;
+    const [violation] = setup.policy.checkManifests(hooks);
+    if (violation !== undefined) return violation.what;
+    // The preview of a pull request reads no stored revision.
+    if (this.#last === undefined && setup.isUnmerged !== true) {
+      const cause = stack.source.store.isEnabled
+        ? "its stored revision cannot be read"
+        : NOT_STORED;
+      return `${cause}; declare the stack again to store it`;
+    }
+    if (stage !== "due") return undefined;
+    const missing = await this.#findMissingRight(hooks, REMOVAL_RECHECK_MS);
+    if (missing !== undefined) this.retryAtMs = (this.#rights?.atMs ?? 0) + REMOVAL_RECHECK_MS;
+    return missing;
   }
 
   /** Asks before the hooks are planned: a kind that cannot be listed would never leave the inventory. */
-  async #findMissingRight(hooks: readonly Manifest[]): Promise<string | undefined> {
+  async #findMissingRight(
+    hooks: readonly Manifest[],
+    maxAgeMs: number,
+  ): Promise<string | undefined> {
     const { clock, cluster } = this.#deps.setup.ports;
     const scopes = hooks.map(({ id }) => (id.namespace === "" ? id : { ...id, name: "" }));
     const key = scopes.map(objectKey).join();
-    if (this.#rights?.key === key && clock.now() < this.#rights.untilMs) {
+    if (this.#rights?.key === key && clock.now() < this.#rights.atMs + maxAgeMs) {
       return this.#rights.missing;
     }
     for (const id of uniqueBy(scopes, objectKey)) {
@@ -228,12 +243,13 @@ export class DeleteHooks {
       if (resource === undefined) continue;
       for (const verb of ["list", "patch"]) {
         if (await cluster.isAllowed({ group, namespace, name, resource, verb })) continue;
-        const missing = `the stack may not ${verb} ${kindKey(id)}; run lockstep check, and grant what it lists`;
-        this.#rights = { key, missing, untilMs: clock.now() + RECHECK_MS };
+        const scope = namespace === "" ? name : `in namespace ${namespace}`;
+        const missing = `the stack may not ${verb} ${kindKey(id)} ${scope}; run lockstep check, and grant what it lists`;
+        this.#rights = { key, missing, atMs: clock.now() };
         return missing;
       }
     }
-    this.#rights = { key, untilMs: Infinity };
+    this.#rights = { key, atMs: Infinity };
     return undefined;
   }
 

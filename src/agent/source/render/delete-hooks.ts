@@ -8,7 +8,7 @@ interface Options {
   readonly policy?: Pick<AccessPolicy, "checkManifests"> | undefined;
 }
 
-/** The delete hooks of a revision, or the warnings that say why they will not run. */
+/** The delete hooks of a revision, and the warnings that say why they cannot run. */
 export function reviewDeleteHooks(
   { deleteHooks = [] }: { readonly deleteHooks?: readonly Manifest[] },
   { stack, policy }: Options,
@@ -25,7 +25,7 @@ export function reviewDeleteHooks(
   }
   const warnings = (policy?.checkManifests(deleteHooks) ?? []).map(({ where, what }) => ({
     where,
-    what: `no delete hook will run, because ${what}`,
+    what: `a removal of the stack will wait for its delete hooks, because ${what}`,
   }));
-  return warnings.length > 0 ? { warnings } : { deleteHooks, warnings };
+  return { deleteHooks, warnings };
 }

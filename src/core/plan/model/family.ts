@@ -51,8 +51,8 @@ export interface PendingDeleteHooks {
   readonly appliedIds: readonly ObjectId[];
   /** Whether a user's confirmation names each of `keys`. */
   readonly isConfirmed: boolean;
-  /** The stored revision that has the hooks cannot be read. */
-  readonly isLost: boolean;
+  /** Why the hooks cannot run, and what would let them. The removal waits meanwhile. */
+  readonly obstacle: string | undefined;
 }
 
 interface ChildRemoval {

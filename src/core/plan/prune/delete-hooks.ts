@@ -63,13 +63,13 @@ export function isUninstall(
   );
 }
 
-export function explainLostHooks(snapshot: Snapshot): string | undefined {
-  const { isLost, keys = [] } = snapshot.deleteHooks ?? {};
-  if (isLost !== true) return undefined;
-  return `the stored revision with the delete hook ${keys.join(", ")} cannot be read; declare the stack again to store it, or, to go on without the hook, ${describeAnnotating("skip", snapshot)}`;
+export function explainBlockedHooks(snapshot: Snapshot): string | undefined {
+  const { obstacle, keys = [] } = snapshot.deleteHooks ?? {};
+  if (obstacle === undefined) return undefined;
+  return `the delete hook ${keys.join(", ")} cannot run: ${obstacle}. To go on without it, ${describeAnnotating("skip", snapshot)}`;
 }
 
-/** What no orphan's reason shows: the hooks in a preview, and their loss after the last prune. */
+/** What no orphan's reason shows: the hooks in a preview, and an obstacle after the last prune. */
 export function warnOfDeleteHooks(
   orphans: Plan["orphans"],
   snapshot: Snapshot,
@@ -77,7 +77,7 @@ export function warnOfDeleteHooks(
   const isPreviewed = orphans.some(({ startsDeleteHooks, step }) => startsDeleteHooks && step);
   const what = isPreviewed
     ? `the removal runs ${snapshot.deleteHooks?.keys.join(", ")}`
-    : explainLostHooks(snapshot);
+    : explainBlockedHooks(snapshot);
   return what === undefined ? [] : [{ where: "delete hooks", what }];
 }
 
@@ -87,7 +87,7 @@ function findEndangered(
   orphans: readonly Orphan[],
   snapshot: Snapshot,
 ): string | undefined {
-  if (hooks.stage !== "due" || hooks.isConfirmed || hooks.isLost) return undefined;
+  if (hooks.stage !== "due" || hooks.isConfirmed) return undefined;
   const pruned = new Set(orphans.flatMap(({ key, keepReason }) => (keepReason ? [] : key)));
   const [kept] = [
     ...findAbandonedData(orphans, snapshot)
@@ -106,7 +106,7 @@ export function explainUnconfirmedHooks(
   snapshot: Snapshot,
 ): string | undefined {
   const hooks = snapshot.deleteHooks;
-  if (hooks === undefined) return undefined;
+  if (hooks === undefined || hooks.obstacle !== undefined) return undefined;
   const kept = findEndangered(hooks, orphans, snapshot);
   if (kept === undefined || !isUninstall(hooks, orphans, snapshot)) return undefined;
   const trailers = hooks.keys.map((key) => `"${PRUNE_TRAILER}: ${key}"`).join(" and ");
@@ -147,19 +147,10 @@ export function findNextStage(
   }
 }
 
-/** The error of a hook that the stack may not write. Its phase is then skipped. */
-export function findForbiddenHook({ objects }: Plan): string | undefined {
-  if (objects.some(({ isActiveHook }) => isActiveHook)) return undefined;
-  return objects.find(({ error }) => error?.code === "forbidden")?.error?.message;
-}
-
 function hasPhaseEnded(plan: Plan, { deleteHooks, desired }: Snapshot): boolean {
-  if (deleteHooks?.isLost === true) return false;
+  if (deleteHooks?.obstacle !== undefined) return false;
   const hooks = new Map(desired.manifests.map(({ id, hook }) => [objectKey(id), hook]));
-  return (
-    findForbiddenHook(plan) !== undefined ||
-    plan.objects.every((each) => hasEnded(each, hooks.get(objectKey(each.ref.id))))
-  );
+  return plan.objects.every((each) => hasEnded(each, hooks.get(objectKey(each.ref.id))));
 }
 
 /** Argo CD waits until a support object is healthy, and Helm only until it exists. */

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import {
   CLAIM,
@@ -25,9 +26,9 @@ const CRD = {
 };
 
 /** Runs the child `db`, which has the ConfigMap `db` and these objects. */
-async function runChild(objects: readonly (JsonObject | string)[], spec: JsonObject = {}) {
+async function runChild(objects: readonly (JsonObject | string)[], spec: JsonObject = {}, settings: JsonObject = {}) {
   const texts = objects.map((each) => (typeof each === "string" ? each : JSON.stringify(each)));
-  const agent = await runParent({ ...child("db", spec), "db/more.yaml": texts.join("\n---\n") });
+  const agent = await runParent({ ...child("db", spec), "db/more.yaml": texts.join("\n---\n") }, settings);
   const writes: string[] = [];
   agent.cluster.onRequest = (line) => {
     const [, verb, name] = /^(apply|delete) \S+\/shop\/(.+)$/.exec(line) ?? [];
@@ -178,18 +179,61 @@ describe("no hook runs", () => {
     await agent.push(WITHOUT_DB);
     expect(agent.writes()).toBe("+web");
   });
+});
 
-  test("without the right to it, which is only a warning", async () => {
+describe("a hook that lacks a right", () => {
+  async function removeWithoutRight() {
     const agent = await runChild([PRE]);
     agent.cluster.allows = ({ resource }) => resource !== "jobs";
     await agent.restart();
     expect(agent.statusOf("db")).toMatchObject({
       inSync: true,
-      lints: [{ what: expect.stringContaining(`will not run the delete hook ${BACKUP}`) }],
+      lints: [{ what: expect.stringContaining(`will wait for the delete hook ${BACKUP}`) }],
     });
     await agent.push(WITHOUT_DB);
-    expect([agent.writes(), agent.has(STATE)]).toEqual(["-db", false]);
+    expect(agent.writes()).toBe("");
+    return agent;
+  }
+
+  test("holds the removal until the right, which it names, is granted", async () => {
+    const agent = await removeWithoutRight();
+    expect(agent.statusOf("db")?.orphans[0]?.reason).toContain(
+      "may not list Job.batch in namespace shop",
+    );
+    agent.cluster.allows = () => true;
+    await agent.clock.advance(31_000);
+    expect(agent.writes()).toBe("+backup");
   });
+
+  test("can be skipped", async () => {
+    const agent = await removeWithoutRight();
+    await agent.annotate("delete-hooks", "skip");
+    expect(agent.writes()).toBe("-db");
+  });
+
+  test("holds the removal if only its write is refused", async () => {
+    const agent = await runChild([PRE]);
+    agent.cluster.onRequest = (line) => {
+      if (line === `apply ${BACKUP}`) throw new ClusterError("forbidden", "cannot create jobs");
+    };
+    await agent.push(WITHOUT_DB);
+    await agent.clock.advance(60_000);
+    expect(agent.has("ConfigMap/shop/db")).toBe(true);
+    expect(JSON.stringify(agent.statusOf("db")?.objects)).toMatch(
+      /(?=.*cannot create jobs).*hooks=skip/,
+    );
+  });
+});
+
+test.each<[string, JsonObject, JsonObject]>([
+  ["allow.kinds", { allow: { kinds: ["ConfigMap"] } }, {}],
+  ["history.revisions", {}, { history: { revisions: 0 } }],
+])("a hook that %s rules out holds the removal until it is skipped", async (cause, spec, settings) => {
+  const agent = await runChild([PRE], spec, settings);
+  await agent.push(WITHOUT_DB);
+  expect(agent.statusOf("db")?.orphans[0]?.reason).toContain(cause);
+  await agent.annotate("delete-hooks", "skip");
+  expect(agent.writes()).toBe("-db");
 });
 
 test("a lost revision holds the removal until the hook is skipped", async () => {
@@ -199,7 +243,7 @@ test("a lost revision holds the removal until the hook is skipped", async () => 
     if (key.includes("lockstep-db.revisions")) agent.cluster.remove(key);
   }
   await agent.restart(WITHOUT_DB);
-  expect(agent.statusOf("db")?.orphans[0]?.reason).toContain(`${BACKUP} cannot be read`);
+  expect(agent.statusOf("db")?.orphans[0]?.reason).toContain("its stored revision cannot be read");
   await agent.annotate("delete-hooks", "skip");
   expect([agent.writes(), agent.has(STATE)]).toEqual(["-db", false]);
 });

@@ -1,6 +1,6 @@
 import { kindKey } from "../../../model/object/object-id.ts";
 import { heldFor } from "../../../rollout/messages/message.ts";
-import { explainLostHooks } from "../../prune/delete-hooks.ts";
+import { explainBlockedHooks } from "../../prune/delete-hooks.ts";
 import { holdWith, PASS } from "../rule.ts";
 import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 
@@ -11,9 +11,10 @@ import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 export function checkDeleteHooks(subject: PruneSubject): PruneCheck {
   const { deleteHooks } = subject.context.snapshot;
   if (deleteHooks === undefined) return PASS;
-  const { stage, keys, hasPostHooks, isLost } = deleteHooks;
+  const { stage, keys, hasPostHooks } = deleteHooks;
   if (stage === "due" && !subject.inputs.isUninstall) return PASS;
-  if (isLost) return holdFor(heldFor(explainLostHooks(subject.context.snapshot)), "event");
+  const obstacle = explainBlockedHooks(subject.context.snapshot);
+  if (obstacle !== undefined) return holdFor(heldFor(obstacle), "event");
   const wait = { why: { code: "DeleteHooks", name: keys.join(", ") }, endsByItself: true } as const;
   const start = holdWith({ ...wait, startsDeleteHooks: true } as const, "event");
   switch (stage) {
