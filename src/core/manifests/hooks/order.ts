@@ -7,11 +7,13 @@ import {
   type Edge,
   type HookOrder,
   makeEdge,
+  mergeEdges,
   type RolloutPosition,
 } from "../../rollout/graph/model/edge.ts";
 import { isFoundByLabels, isPodSetupEdge } from "../../rollout/graph/structure/edges.ts";
 import { PHASE_RANK, phaseNameOf, waveOf } from "../hook-annotations.ts";
 import type { Manifest } from "../manifest.ts";
+import { findServiceEdges, isHookPrerequisite, type Placement } from "./services.ts";
 
 /**
  * Sorts objects into stages by phase and weight. A dependency moves to the stage of its earliest
@@ -34,29 +36,47 @@ export function orderHooks(
     if (isToHook && isFoundByLabels(edge)) return false;
     return !(isPodSetupEdge(edge) && (isToHook || hookKeys.has(objectKey(edge.dependent))));
   });
-  const edges = [...relevantEdges, ...findBindingEdges(relevantEdges, hookKeys)];
-  const dependencies = groupBy(
+  const ownEdges = [...relevantEdges, ...findBindingEdges(relevantEdges, hookKeys)];
+  const dependencies = indexDependencies(ownEdges);
+  const draft = place(positions, dependencies);
+  const serviceEdges = mergeEdges(findServiceEdges(manifests, draft, dependencies));
+  const edges = [...ownEdges, ...serviceEdges];
+  const placements = [
+    ...(serviceEdges.length === 0 ? draft : place(positions, indexDependencies(edges))).values(),
+  ];
+  const stagedPositions = placements.map(({ own, root }) => ({ ...own, stage: root.stage }));
+  return {
+    stages: [...groupBy(stagedPositions, ({ stage }) => stage).values()],
+    hookPrerequisites: new Set([
+      ...manifests
+        .filter((each) => findTwinRank(each) !== undefined)
+        .map(({ id }) => objectKey(id)),
+      ...placements.filter(isHookPrerequisite).map(({ own }) => own.key),
+    ]),
+    edges,
+  };
+}
+
+function indexDependencies(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {
+  return groupBy(
     edges.filter((edge) => !edge.informational),
     (edge) => objectKey(edge.dependent),
   );
+}
+
+/** The placements by key, in the order of the rollout. */
+function place(
+  positions: readonly RolloutPosition[],
+  dependencies: ReadonlyMap<ObjectKey, readonly Edge[]>,
+): ReadonlyMap<ObjectKey, Placement> {
   const unplaced = new Map(positions.map((position) => [position.key, position]));
-  const hookPrerequisites = new Set(
-    manifests.filter((each) => findTwinRank(each) !== undefined).map(({ id }) => objectKey(id)),
+  return new Map(
+    positions.flatMap((root) =>
+      takeWithDependencies(root, unplaced, dependencies).map(
+        (own) => [own.key, { own, root }] as const,
+      ),
+    ),
   );
-  const stagedPositions = positions.flatMap((root) => {
-    const dependencyOrder = takeWithDependencies(root, unplaced, dependencies);
-    for (const { key, hook, stage } of dependencyOrder) {
-      if (root.hook !== undefined && hook === undefined && stage > root.stage) {
-        hookPrerequisites.add(key);
-      }
-    }
-    return dependencyOrder.map((position) => ({ ...position, stage: root.stage }));
-  });
-  return {
-    stages: [...groupBy(stagedPositions, ({ stage }) => stage).values()],
-    hookPrerequisites,
-    edges,
-  };
 }
 
 function isFailureHook({ hook }: RolloutPosition): boolean {

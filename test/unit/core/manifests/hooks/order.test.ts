@@ -15,6 +15,7 @@ import {
   syncWave,
 } from "../../../../support/manifests/hook-manifests.ts";
 import { configMapManifest } from "../../../../support/manifests/kube-manifests.ts";
+import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
 
 const PRE_SYNC_HOOK = argoHook("PreSync");
 
@@ -47,6 +48,39 @@ it("generated names are unique and fit in a label value", () => {
     "a-pre-3",
     `${"x".repeat(59)}-pre`,
   ]);
+});
+
+it.each<[string, JsonObject, JsonObject, boolean]>([
+  ["selects the hook's target", { app: "db" }, {}, true],
+  ["follows the target", { app: "db" }, { "lockstep.dev/after": "StatefulSet.apps/db" }, true],
+  ["selects another workload", { app: "web" }, {}, false],
+  ["has no selector", {}, {}, false],
+  ["is in a later wave", { app: "db" }, syncWave(1), false],
+  ["follows the hook", { app: "db" }, { "lockstep.dev/after": "Job.batch/migrate" }, false],
+  ["follows a main object", { app: "db" }, { "lockstep.dev/after": "StatefulSet.apps/web" }, false],
+])("a Service that %s (%j, %j) goes before a pre-hook: %s", (_, selector, annotations, isAhead) => {
+  const { tiers } = graphOf([
+    hookJob("migrate", { ...PRE_SYNC_HOOK, "lockstep.dev/after": "StatefulSet.apps/db" }),
+    ...["db", "web"].map((name) => ({
+      apiVersion: "apps/v1",
+      kind: "StatefulSet",
+      metadata: { name },
+      spec: { template: { metadata: { labels: { app: name } } } },
+    })),
+    {
+      apiVersion: "v1",
+      kind: "Service",
+      metadata: { name: "db", annotations },
+      spec: { selector },
+    },
+  ]);
+  const [hook = NaN, service = NaN, web = NaN] = [
+    "Job.batch/shop/migrate",
+    "Service/shop/db",
+    "StatefulSet.apps/shop/web",
+  ].map((key) => tiers.get(keyFrom(key)));
+  expect(Math.sign(hook - service)).toBe(isAhead ? 1 : -1);
+  expect(web).toBeGreaterThan(hook);
 });
 
 it("rejects a misspelt hook instead of skipping the migration", () => {
