@@ -8,7 +8,7 @@ import {
   warnOfUnwatchedSources,
   warnOfWatchLabelMismatch,
 } from "../rollout/restart/warnings.ts";
-import { planExpiredJobDeletes } from "./cleanup/expired-jobs.ts";
+import { planExpiredJobDeletes, withJobExpiry } from "./cleanup/expired-jobs.ts";
 import { planStuckPodDeletes } from "./cleanup/stuck-pods.ts";
 import { type PlanContext, requestQueries, selectOrphan } from "./context/plan-context.ts";
 import { decidePrune } from "./decisions/prune.ts";
@@ -119,7 +119,7 @@ function decideAll(state: PlanState): PlanDecisions {
   const stuckPods = planStuckPodDeletes(context);
   requestQueries(context, stuckPods.queries);
   const orphans = [
-    ...decidePrune(context),
+    ...decidePrune(context).map((each) => withJobExpiry(each, context)),
     ...planHookDeletes(context),
     ...planExpiredJobDeletes(context),
     ...stuckPods.value,

@@ -24,6 +24,9 @@ const RUN_ID_ANNOTATION = "lockstep.dev/hook-run";
  */
 const TTL_SECONDS_MIN = 7 * 24 * 60 * 60;
 
+/** On a Job whose TTL the agent has raised: the TTL in seconds that its manifest asks for. */
+export const TTL_ANNOTATION = "lockstep.dev/ttl-seconds";
+
 /** The Job or Pod to create for a run. */
 export function buildRunTask(body: JsonObject, run: Run, inGit: JsonObject): JsonObject {
   const annotated = setField(body, ["metadata", "annotations", RUN_ID_ANNOTATION], run.id);
@@ -46,10 +49,12 @@ function defaultLabelsOf(task: JsonObject): JsonObject {
   };
 }
 
-/** Raises a Job's TTL to `TTL_SECONDS_MIN`. */
+/** Raises a Job's TTL to `TTL_SECONDS_MIN`, and records its own. */
 export function withLongTtl(body: JsonObject): JsonObject {
-  if (shortTtlMsOf(body) === undefined) return body;
-  return setField(body, ["spec", "ttlSecondsAfterFinished"], TTL_SECONDS_MIN);
+  const ttlMs = shortTtlMsOf(body);
+  if (ttlMs === undefined) return body;
+  const annotated = setField(body, ["metadata", "annotations", TTL_ANNOTATION], `${ttlMs / 1_000}`);
+  return setField(annotated, ["spec", "ttlSecondsAfterFinished"], TTL_SECONDS_MIN);
 }
 
 /** The Job's `ttlSecondsAfterFinished` in milliseconds, if it is below `TTL_SECONDS_MIN`. */

@@ -1,8 +1,14 @@
-import type { ObjectKey } from "../../model/object/object-id.ts";
+import { isHookTask } from "../../manifests/hook-annotations.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { PlanContext } from "../context/plan-context.ts";
-import { findJobExpiryMs } from "../desired/job-expiry.ts";
+import { findJobExpiryMs, findTtlEndMs } from "../desired/job-expiry.ts";
 import { findJobResultsToStore } from "../desired/job-result.ts";
-import type { OrphanPlan } from "../model/plan.ts";
+import { chooseMode } from "../model/mode.ts";
+import { earliest, type OrphanPlan } from "../model/plan.ts";
+import { findSkip } from "../model/skip.ts";
+import { findLive, type Snapshot } from "../model/snapshot.ts";
+import { findDeleteProtection } from "../policy/keep.ts";
 import { planCleanup } from "./deletion.ts";
 
 const CAUSE = {
@@ -24,4 +30,40 @@ export function planExpiredJobDeletes(context: PlanContext): readonly OrphanPlan
 function selectExpiry(key: ObjectKey, { states }: PlanContext): number | undefined {
   const item = states.get(key);
   return item && findJobExpiryMs(item);
+}
+
+/** Enforces the TTL of a Job that Git no longer has and that is not pruned, as Kubernetes would have. */
+export function withJobExpiry(plan: OrphanPlan, { snapshot }: PlanContext): OrphanPlan {
+  if (plan.action !== "keep" || kindKey(plan.ref.id) !== "Job.batch") return plan;
+  const job = findLive(objectKey(plan.ref.id), snapshot);
+  const expiryMs = job && findTtlEndMs(job);
+  if (job === undefined || expiryMs === undefined) return plan;
+  if (mayStillBeDeclared(plan, snapshot) || !mayDelete(job, plan, snapshot)) return plan;
+  return expiryMs > snapshot.nowMs
+    ? { ...plan, requeueAtMs: earliest([plan.requeueAtMs, expiryMs]) }
+    : planCleanup(job, CAUSE, snapshot);
+}
+
+/** Such a Job is the only record that it has run. */
+function mayStillBeDeclared({ movingTo, ref }: OrphanPlan, snapshot: Snapshot): boolean {
+  const { desired, isRollback, isSourceUnread, mayBeBehind, unparsed } = snapshot;
+  return (
+    movingTo !== undefined ||
+    unparsed.length > 0 ||
+    desired.skipped?.has(objectKey(ref.id)) === true ||
+    [isRollback, isSourceUnread, mayBeBehind].includes(true)
+  );
+}
+
+function mayDelete(job: JsonObject, plan: OrphanPlan, snapshot: Snapshot): boolean {
+  const { family, nowMs, rules, staleState, upgrade } = snapshot;
+  if ((staleState ?? family?.removal ?? plan.keptAs ?? plan.unproven) !== undefined) return false;
+  if (upgrade?.isHeld === true || findSkip(job, rules, nowMs).skip !== undefined) return false;
+  if (isHookTask(job, rules.profile) && findDeleteProtection(job) !== undefined) return false;
+  const { mode } = chooseMode(
+    plan.ref.id,
+    plan.ownMode === "none" ? undefined : plan.ownMode,
+    rules,
+  );
+  return mode !== "observe" && mode !== "off";
 }

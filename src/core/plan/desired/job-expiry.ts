@@ -1,9 +1,9 @@
+import { TTL_ANNOTATION } from "../../manifests/hooks/task.ts";
 import { parseTime } from "../../model/base/time.ts";
-import { textAt } from "../../model/object/json.ts";
+import { type JsonObject, textAt } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
 import { conditionOf, conditionStatus } from "../../rollout/status-fields.ts";
 import { isPlainJob } from "./job-result.ts";
-import { TTL_ANNOTATION } from "./job-ttl.ts";
 import type { ObjectState } from "./object-state.ts";
 
 /**
@@ -17,6 +17,11 @@ export function findJobExpiryMs(item: ObjectState): number | undefined {
   if (mode.mode === "observe" || mode.mode === "off" || skipStatus.skip !== undefined) {
     return undefined;
   }
+  return findTtlEndMs(live);
+}
+
+/** When the TTL from Git ends, for a finished Job that was created with a longer one. */
+export function findTtlEndMs(live: JsonObject): number | undefined {
   const seconds = annotationOf(live, TTL_ANNOTATION) ?? "";
   const type = ["Complete", "Failed"].find((each) => conditionStatus(live, each) === "True");
   if (type === undefined || !/^\d+$/.test(seconds)) return undefined;

@@ -1,12 +1,9 @@
-import { shortTtlMsOf, withLongTtl } from "../../manifests/hooks/task.ts";
+import { TTL_ANNOTATION, withLongTtl } from "../../manifests/hooks/task.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
-import { type DesiredObject, withMetadata } from "./desired-object.ts";
+import type { DesiredObject } from "./desired-object.ts";
 import { isPlainJob } from "./job-result.ts";
-
-/** On a Job whose TTL the agent has raised: the TTL in seconds that its manifest asks for. */
-export const TTL_ANNOTATION = "lockstep.dev/ttl-seconds";
 
 /**
  * Raises the short TTL of a plain Job, so that Kubernetes does not remove the Job before its outcome is stored.
@@ -20,11 +17,10 @@ export function withRaisedTtl(
   if (!isPlainJob(manifest)) return desired;
   if (live !== undefined && annotationOf(live, TTL_ANNOTATION) === undefined) return desired;
   const { body, created, expected } = desired;
-  return { ...desired, body: raise(body), created: raise(created), expected: raise(expected) };
-}
-
-function raise(body: JsonObject): JsonObject {
-  const ttlMs = shortTtlMsOf(body);
-  if (ttlMs === undefined) return body;
-  return withMetadata(withLongTtl(body), "annotations", { [TTL_ANNOTATION]: `${ttlMs / 1_000}` });
+  return {
+    ...desired,
+    body: withLongTtl(body),
+    created: withLongTtl(created),
+    expected: withLongTtl(expected),
+  };
 }

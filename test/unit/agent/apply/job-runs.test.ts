@@ -3,9 +3,11 @@ import { formatTime } from "../../../../src/core/model/base/time.ts";
 import { numberAt } from "../../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
+import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { requestRollback, setStateText, stateText } from "../../../support/agent/pins.ts";
 import { withStatus } from "../../../support/agent/server-side-apply.ts";
+import { helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const ID = "Job.batch/web/migrate";
@@ -93,6 +95,33 @@ describe("a Job with a short TTL", () => {
     await agent.restart(job("2", 0));
     expect(agent.phase()).toBe("ApplyingChanges");
     expect(uidOf(agent.live() ?? {})).not.toBe(uid);
+  });
+});
+
+describe.each([
+  ["Job", {}],
+  ["hook Job", helmHook("pre-install,pre-upgrade")],
+])("with pruning off, a %s that Git has replaced", (_, annotations) => {
+  test.each([
+    ["goes after its own TTL", 60, {}, ["-jobs/run-1"]],
+    ["stays without a TTL", undefined, {}, []],
+    ["stays if it is skipped", 60, { "lockstep.dev/skip-reconciliation": "true" }, []],
+  ])("%s", async (_title, ttlSecondsAfterFinished, labels, writes) => {
+    const stack = new FakeHookStack(["prune: { enabled: false }"]);
+    const spec = ttlSecondsAfterFinished === undefined ? {} : { ttlSecondsAfterFinished };
+    const first = hookJob("run-1", annotations, { spec });
+    stack.commit(first);
+    await stack.passes(1);
+    const lastTransitionTime = formatTime(stack.clock.now());
+    stack.setStatus(stack.find(first), {
+      conditions: [{ type: "Complete", status: "True", lastTransitionTime }],
+    });
+    await stack.sync();
+    stack.commit(hookJob("run-2", annotations));
+    expect(await stack.sync()).toEqual(["+jobs/run-2"]);
+    stack.patch(first, { metadata: { labels } });
+    await stack.clock.advance(30_000);
+    expect(await stack.sync()).toEqual(writes);
   });
 });
 
