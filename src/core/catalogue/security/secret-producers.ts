@@ -13,6 +13,8 @@ export interface SecretProducer {
   readonly mayHoldPassword?: true;
   /** The content comes from a service, which may itself be a consumer that can start without it. */
   readonly isFetched?: true;
+  /** An expression that is true if the operator has written the Secret once, and has seen the last change. */
+  readonly hasWritten?: string;
   /**
    * The association that names the resource's issuer, and an expression that is true for an issuer that
    * never needs a consumer to run first.
@@ -24,6 +26,10 @@ export interface SecretProducer {
     readonly typeField?: readonly string[];
     /** The type that it writes if that field is not set. By default, it keeps the Secret's. */
     readonly defaultType?: string;
+    /** While `when` is true, it refuses a Secret that it has not created. `advice` says what to change. */
+    readonly refuses?: { readonly when: string; readonly advice: string };
+    /** It never takes a Secret that another resource of its API group has created. */
+    readonly refusesSiblings?: true;
     /**
      * The Secret needs one of these annotations, with the value `true`. `isMissing` is an expression that
      * is true once the operator has refused, and `retry` says how to make it try again.
@@ -34,8 +40,28 @@ export interface SecretProducer {
       readonly retry: string;
     };
   };
-  /** While `when` is true, the operator itself deletes the Secret with the resource. `patch` ends that. */
+  /** While `when` is true, the operator itself deletes or revokes the Secret with the resource. `patch` ends that. */
   readonly deletesSecret?: { readonly when: string; readonly patch: JsonObject };
+}
+
+/**
+ * A failed refresh looks like a failed first read, so `written` must be a field that only a success sets.
+ * @see https://github.com/hashicorp/vault-secrets-operator/blob/HEAD/helpers/secrets.go
+ * @see https://github.com/hashicorp/vault-secrets-operator/tree/HEAD/controllers
+ */
+function vaultProducer(written: string): SecretProducer {
+  return {
+    nameField: ["spec", "destination", "name"],
+    isFetched: true,
+    hasWritten: `${written} && status.lastGeneration == metadata.generation`,
+    takeOver: {
+      refuses: {
+        when: "spec.destination.create && !(exists(spec.destination.overwrite) && spec.destination.overwrite)",
+        advice: "set spec.destination.overwrite: true",
+      },
+      refusesSiblings: true,
+    },
+  };
 }
 
 /** By `Kind.group`. */
@@ -85,6 +111,27 @@ export const SECRET_PRODUCERS: ReadonlyMap<string, SecretProducer> = new Map<
       issuer: {
         field: "spec.issuerRef",
         isIndependent: "exists(spec.ca) || exists(spec.selfSigned)",
+      },
+    },
+  ],
+  ...["VaultStaticSecret", "HCPVaultSecretsApp"].map(
+    (kind) =>
+      [
+        `${kind}.secrets.hashicorp.com`,
+        { ...vaultProducer("exists(status.secretMAC)"), mayHoldPassword: true },
+      ] as const,
+  ),
+  [
+    "VaultDynamicSecret.secrets.hashicorp.com",
+    { ...vaultProducer("status.lastRenewalTime > 0"), mayHoldPassword: true },
+  ],
+  [
+    "VaultPKISecret.secrets.hashicorp.com",
+    {
+      ...vaultProducer("exists(status.serialNumber)"),
+      deletesSecret: {
+        when: "spec.revoke || spec.clear",
+        patch: { spec: { revoke: false, clear: false } },
       },
     },
   ],

@@ -1,5 +1,8 @@
-import { generationOf } from "../../model/object/live-object.ts";
-import { objectKey } from "../../model/object/object-id.ts";
+import { isEntryTrue } from "../../catalogue/schema/entries.ts";
+import { SECRET_PRODUCERS } from "../../catalogue/security/secret-producers.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { generationOf, idOf } from "../../model/object/live-object.ts";
+import { kindKey, objectKey } from "../../model/object/object-id.ts";
 import {
   mayPrecedeProducer,
   waitsForSecretContent,
@@ -29,10 +32,14 @@ function mayDeadlock(edge: Edge, { decided, states }: PlanContext): boolean {
 function withSecretWait(edge: Edge, { states }: PlanContext): Edge {
   if (edge.gate.kind !== "exists" || !waitsForSecretContent(edge)) return edge;
   const { live, isPending } = states.get(objectKey(edge.target)) ?? {};
-  const isWritten =
-    live !== undefined &&
-    isPending === false &&
-    (findSyncedGeneration(live) ?? -1) >= (generationOf(live) ?? 0) &&
-    findUnansweredChange(live) === undefined;
+  const isWritten = live !== undefined && isPending === false && hasAnswered(live);
   return isWritten ? edge : { ...edge, gate: { kind: "ready" } };
+}
+
+function hasAnswered(live: JsonObject): boolean {
+  if (isEntryTrue(SECRET_PRODUCERS.get(kindKey(idOf(live)))?.hasWritten, live)) return true;
+  return (
+    (findSyncedGeneration(live) ?? -1) >= (generationOf(live) ?? 0) &&
+    findUnansweredChange(live) === undefined
+  );
 }

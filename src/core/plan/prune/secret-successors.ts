@@ -8,7 +8,13 @@ import {
 import type { Manifest } from "../../manifests/manifest.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
 import { annotationOf, idOf } from "../../model/object/live-object.ts";
-import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import {
+  kindKey,
+  type ObjectId,
+  type ObjectKey,
+  objectKey,
+  parseObjectId,
+} from "../../model/object/object-id.ts";
 import { findStatusQueries, isLiveRolledOut } from "../context/endpoints.ts";
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import type { KeepReason } from "../model/plan.ts";
@@ -30,6 +36,12 @@ export function findSecretSuccessor(
   const secret = findProducedSecret(ref.id, object);
   const provider = secret && findProvider(objectKey(secret), snapshot);
   return provider && objectKey(provider.manifest.id);
+}
+
+/** Whether the successor can take the orphan's Secret. If not, the Secret goes, and the successor creates it again. */
+export function canHandOverSecret(orphan: ObjectId, successor: ObjectKey): boolean {
+  const { refusesSiblings } = SECRET_PRODUCERS.get(kindKey(orphan))?.takeOver ?? {};
+  return refusesSiblings !== true || parseObjectId(successor)?.group !== orphan.group;
 }
 
 /**
@@ -60,7 +72,11 @@ export function explainHandover(
 
 /** Why the operator cannot take the Secret over, and what to do. */
 function findObstacle(secret: JsonObject, { id, body }: Manifest): string | undefined {
-  const { typeField, defaultType, consent } = SECRET_PRODUCERS.get(kindKey(id))?.takeOver ?? {};
+  const { typeField, defaultType, consent, refuses } =
+    SECRET_PRODUCERS.get(kindKey(id))?.takeOver ?? {};
+  if (refuses !== undefined && isEntryTrue(refuses.when, body)) {
+    return `to let the operator overwrite it, ${refuses.advice}`;
+  }
   if (consent?.annotations.every((key) => annotationOf(secret, key) !== "true") === true) {
     return describeConsent(id, body);
   }

@@ -12,5 +12,8 @@ export function checkSecretDeletion({ orphan: { ref, object } }: PruneSubject): 
   const { kind, name, namespace } = ref.id;
   const patch = JSON.stringify(deletesSecret.patch);
   const command = `kubectl patch ${kind.toLowerCase()} ${name} -n ${namespace} --type merge -p '${patch}'`;
-  return holdFor(heldFor(`its operator would delete the Secret with it; run: ${command}`), "event");
+  return holdFor(
+    heldFor(`its operator would delete or revoke the Secret with it; run: ${command}`),
+    "event",
+  );
 }

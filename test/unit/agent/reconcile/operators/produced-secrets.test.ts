@@ -131,3 +131,15 @@ test("a replaced producer leaves its Secret to the successor, for which the cons
   ]);
   expect(stack.rollouts()).toBe(0);
 });
+
+test.each([
+  ["has never read its secret", {}, false],
+  ["only fails to refresh", { secretMAC: "bWFj" }, true],
+])("the consumer of a VaultStaticSecret that %s (%j) starts: %s", async (_, fields, starts) => {
+  const kind = "VaultStaticSecret.secrets.hashicorp.com";
+  const stack = new OperatedStack();
+  await stack.commit(web(), resource(kind, "a", { destination: { name: "db", create: true } }));
+  const conditions = [{ type: "Ready", status: "False" }];
+  await stack.report(`${kind}/shop/a`, { conditions, lastGeneration: 1, ...fields });
+  expect(stack.cluster.writes().includes("apply StatefulSet.apps/shop/web")).toBe(starts);
+});

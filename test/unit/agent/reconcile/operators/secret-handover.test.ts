@@ -7,6 +7,8 @@ import { consumer } from "../../../../support/restarts/fake-restart-stack.ts";
 
 const SEALED = "SealedSecret.bitnami.com";
 const EXTERNAL = "ExternalSecret.external-secrets.io";
+const VAULT = "VaultStaticSecret.secrets.hashicorp.com";
+const DESTINATION = { name: "db", create: true };
 const KEY = "Secret/shop/db";
 const SECRET = { apiVersion: "v1", kind: "Secret", metadata: { name: "db" }, data: { a: "YQ==" } };
 const WEB = consumer("web", "db");
@@ -29,6 +31,7 @@ test.each([
   [EXTERNAL, {}, []],
   [SEALED, {}, []],
   ["Certificate.cert-manager.io", { secretName: "db" }, []],
+  [VAULT, { destination: { ...DESTINATION, overwrite: true } }, []],
   [EXTERNAL, {}, [[WEB]]],
   [EXTERNAL, {}, [[WEB, SECRET, resource(EXTERNAL, "db")]]],
 ])("a Secret is released once %s has taken it over (%#)", async (kind, spec, earlierCommits) => {
@@ -80,6 +83,7 @@ test.each([{ target: { name: "other" } }, { target: { manifest: { kind: "ConfigM
 
 test.each([
   [SEALED, {}, {}, "kubectl annotate secret db -n shop sealedsecrets.bitnami.com/managed=true"],
+  [VAULT, { destination: DESTINATION }, {}, "set spec.destination.overwrite: true"],
   [EXTERNAL, {}, { immutable: true }, "it is immutable"],
   [EXTERNAL, { target: { template: { type: "kubernetes.io/tls" } } }, {}, "its type cannot change"],
 ])("the status says why %s %j cannot take over %j", async (kind, spec, fields, advice) => {
@@ -119,4 +123,14 @@ test("a revert takes the Secret back, and waits while the operator would delete 
     { ref: { id: { kind: "ExternalSecret" } }, keepsDependents: true },
   ]);
   expect([objectAt(stack.live(KEY), "data"), stack.status.inSync]).toEqual([SECRET.data, true]);
+});
+
+test.each([
+  [VAULT, { destination: DESTINATION }, undefined],
+  [EXTERNAL, { target: { name: "db" } }, true],
+])("a VaultStaticSecret leaves its Secret to a new %s %j: %s", async (kind, spec, keepsSecret) => {
+  const stack = new OperatedStack();
+  await stack.commit(resource(VAULT, "old", { destination: DESTINATION }));
+  await stack.commit(resource(kind, "new", spec));
+  expect(stack.deletes.map(({ keepsDependents }) => keepsDependents)).toEqual([keepsSecret]);
 });
