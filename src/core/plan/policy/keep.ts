@@ -2,6 +2,7 @@ import { findOperators } from "../../catalogue/delivery/operators.ts";
 import { describeMark, findProtection } from "../../catalogue/protections/matching.ts";
 import type { Effect } from "../../catalogue/protections/protections.ts";
 import { findPlatformEntry } from "../../drift/unmanaged/platform-objects.ts";
+import { hookEventsOf } from "../../manifests/hook-annotations.ts";
 import { retentionOf } from "../../manifests/hooks/retention.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { maskedExcerpt } from "../../model/base/masking.ts";
@@ -15,7 +16,8 @@ import type { KeepReason } from "../model/plan.ts";
 import { findSkip } from "../model/skip.ts";
 import { findLive, findStackWithKey, keysOf, type Snapshot } from "../model/snapshot.ts";
 import { isNeededBy } from "./account-rights.ts";
-import { DATA_LOSS_BY_KIND } from "./data-loss.ts";
+import { hasClaim } from "./claimed-data.ts";
+import { DATA_LOSS_BY_KIND, holdsData } from "./data-loss.ts";
 import { findOtherGitOpsTool } from "./owner.ts";
 
 /** Why an orphan is kept instead of pruned; `undefined` if it may be pruned. */
@@ -40,9 +42,22 @@ export function findKeepReason(object: JsonObject, snapshot: Snapshot): KeepReas
   const reason =
     explainPlatformOwner(object, snapshot) ??
     explainProtection(object, snapshot) ??
+    explainHookData(object, snapshot) ??
     explainOperatorUse(object, snapshot) ??
     explainOwnRights(object, snapshot);
   return reason === undefined ? undefined : { reason };
+}
+
+/** Neither Helm nor Argo CD prunes a hook, so a chart may stop rendering a database that it still uses. */
+function explainHookData(object: JsonObject, { family, rules }: Snapshot): string | undefined {
+  if (hookEventsOf(object, rules.profile).length === 0 || family?.removal?.closing)
+    return undefined;
+  // `prune.allowKinds` has decided for a protected kind.
+  if (retentionOf(object, rules.profile) !== "ordinary" || isProtectedKind(idOf(object)))
+    return undefined;
+  return holdsData(object, rules) || hasClaim(object)
+    ? "it is a hook that may hold data; delete it by hand"
+    : undefined;
 }
 
 /** A removal cannot finish without its rights, so they stay if no later stack could delete them. */
