@@ -1,4 +1,5 @@
 import { findReachable } from "../../model/base/collections.ts";
+import { listText } from "../../model/base/text.ts";
 import { type OwnerReference, ownersOf } from "../../model/object/claim-owners.ts";
 import { claimTemplatesOf, findPodOfClaim } from "../../model/object/claim-templates.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
@@ -21,6 +22,11 @@ export type ClaimLoss =
   | { readonly kind: "expected" }
   | { readonly kind: "unreadable"; readonly namespace: string };
 
+type Inputs = Pick<PruneInputs, "context" | "orphans">;
+
+/** The maximum number of claims that one message names. */
+const NAMES_MAX = 3;
+
 type Listed = Exclude<ListedClaims, string>;
 
 const NO_CLAIMS: ListedClaims = { claims: [], owners: new Map() };
@@ -31,7 +37,7 @@ export function isUsualClaimOwner({ object, ref }: Orphan): boolean {
 }
 
 /** Finds the claims that Kubernetes or an operator would delete with the orphan. */
-export function findClaimLoss(orphan: Orphan, inputs: PruneInputs): Queried<ClaimLoss> {
+export function findClaimLoss(orphan: Orphan, inputs: Inputs): Queried<ClaimLoss> {
   const { snapshot } = inputs.context;
   const lists = listNamespaces(orphan, inputs).map((namespace) => ({
     namespace,
@@ -53,8 +59,14 @@ export function findClaimLoss(orphan: Orphan, inputs: PruneInputs): Queried<Clai
   return { value: { kind: isExpected ? "expected" : "none" }, queries };
 }
 
+export function describeClaims(loss: Extract<ClaimLoss, { kind: "claims" | "expected" }>): string {
+  if (loss.kind === "expected") return "claims, which the agent may not list,";
+  const names = loss.claims.map((each) => idOf(each).name).toSorted();
+  return `the ${names.length === 1 ? "claim" : "claims"} ${listText(names, NAMES_MAX)}`;
+}
+
 /** A cluster-scoped object may own claims anywhere, so its search is limited to the stack's namespaces. */
-function listNamespaces(orphan: Orphan, { context, orphans }: PruneInputs): readonly string[] {
+function listNamespaces(orphan: Orphan, { context, orphans }: Inputs): readonly string[] {
   if (orphan.ref.id.namespace !== "") return [orphan.ref.id.namespace];
   if (!isUsualClaimOwner(orphan)) return [];
   const members = [
@@ -83,7 +95,7 @@ export function findTemplateClaims(
     : undefined;
 }
 
-function goesWith(claim: JsonObject, orphan: Orphan, listed: Listed, inputs: PruneInputs): boolean {
+function goesWith(claim: JsonObject, orphan: Orphan, listed: Listed, inputs: Inputs): boolean {
   const owners = ownersOf(claim);
   const uids = findReachable(
     owners.map(({ uid }) => uid),
@@ -117,7 +129,7 @@ function isDeletedWith(
 function hasLastingOwner(
   object: JsonObject,
   listed: Listed,
-  inputs: PruneInputs,
+  inputs: Inputs,
   visited: Set<string>,
 ): boolean {
   const pruned = [...inputs.orphans.values()].filter(({ keepReason }) => keepReason === undefined);

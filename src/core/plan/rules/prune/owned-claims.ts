@@ -1,18 +1,18 @@
-import { listText } from "../../../model/base/text.ts";
-import { idOf } from "../../../model/object/live-object.ts";
 import { explainSplitTraffic } from "../../apply/shared-service.ts";
 import { isConfirmed } from "../../policy/confirmation.ts";
 import { explainUnsettledData } from "../../prune/closing.ts";
 import { findCycleMembers } from "../../prune/inputs.ts";
 import { requestFor } from "../../prune/limit.ts";
-import { type ClaimLoss, findClaimLoss, isUsualClaimOwner } from "../../prune/owned-claims.ts";
+import {
+  type ClaimLoss,
+  describeClaims,
+  findClaimLoss,
+  isUsualClaimOwner,
+} from "../../prune/owned-claims.ts";
 import { POD_USE_RECHECK_MS } from "../../prune/pod-use.ts";
 import { holdWith, needs, PASS } from "../rule.ts";
 import { holdUntilConfirmed } from "./confirmation.ts";
 import type { PruneCheck, PruneSubject } from "./subject.ts";
-
-/** The maximum number of claims that one message names. */
-const NAMES_MAX = 3;
 
 /** No watch reports that a claim has lost its owner. */
 const CLAIMS_RECHECK_MS = 60_000;
@@ -64,10 +64,4 @@ function explainLoss(
   return loss.kind === "none"
     ? undefined
     : `${describeClaims(loss)} would be deleted with ${owner}`;
-}
-
-function describeClaims(loss: Extract<ClaimLoss, { kind: "claims" | "expected" }>): string {
-  if (loss.kind === "expected") return "claims, which the agent may not list,";
-  const names = loss.claims.map((each) => idOf(each).name).toSorted();
-  return `the ${names.length === 1 ? "claim" : "claims"} ${listText(names, NAMES_MAX)}`;
 }
