@@ -1,4 +1,4 @@
-import { mayReadStack } from "../../../core/config/access/policy.ts";
+import { AccessPolicy, mayReadStack } from "../../../core/config/access/policy.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { ownAndInheritedTools } from "../../../core/config/children/tools.ts";
 import { listHealthCheckRefs } from "../../../core/config/health-checks.ts";
@@ -89,11 +89,15 @@ export function permissionsOf(
   const own = permissionsOfManifests(content, agent, resources, otherStacks);
   const { desired, recordedHooks = [] } = content;
   const hooks = [...(desired.deleteHooks ?? []), ...recordedHooks];
-  if (hooks.length === 0) return own;
+  const policy = new AccessPolicy(
+    { agent, stacks: otherStacks.map(({ stack }) => stack) },
+    content.stack,
+  );
+  if (hooks.length === 0 || policy.checkManifests(hooks).length > 0) return own;
   const manifests = [...desired.manifests, ...hooks];
   const removal = { ...content, desired: { ...desired, manifests } };
   const all = permissionsOfManifests(removal, agent, resources, otherStacks);
-  // Without its rights, a delete hook is skipped with a warning.
+  // Only a removal needs these rights, and it waits for them.
   return {
     agent: [...own.agent, ...all.agent.map((each) => ({ ...each, isOptional: true }))],
     tenant: [...own.tenant, ...all.tenant.map((each) => ({ ...each, isOptional: true }))],
