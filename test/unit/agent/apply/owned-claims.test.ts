@@ -98,6 +98,35 @@ test.each<[string, Case]>([
   expect((await removeFromGit(each)).exists()).toBe(false);
 });
 
+test.each([
+  ["is not recreated if it owns a claim", true],
+  ["is recreated if it owns none", false],
+])("an object of any kind %s", async (_, ownsClaim) => {
+  const stack = openFakeStack({ config: ["apply: { force: true }"] });
+  const { clock, cluster, reconciler, source } = stack;
+  const key = objectKey(idOf(CUSTOM));
+  function commit(size: number): void {
+    source.commit({
+      "store.yaml": JSON.stringify({ ...CUSTOM, metadata: { name: "store" }, spec: { size } }),
+    });
+  }
+  commit(1);
+  runFakeStack(stack);
+  await clock.advance(2_000);
+  const live = cluster.objects.get(key) ?? {};
+  cluster.put(ownsClaim ? owned(CLAIM, live) : CLAIM);
+  cluster.onRequest = (line) => {
+    const isUpdate = line === `dry-run ${key}` && cluster.objects.has(key);
+    if (isUpdate) throw new ClusterError("immutable", "spec.size is immutable");
+  };
+  commit(2);
+  await reconciler.source.fetch();
+  reconciler.queue.requestPass();
+  await clock.advance(5_000);
+  expect(cluster.writes().includes(`delete ${key}`)).toBe(!ownsClaim);
+  expect(JSON.stringify(reconciler.status).includes("data-db-0 would be deleted")).toBe(ownsClaim);
+});
+
 test("a prune waits while the list of claims fails", async () => {
   const { status } = await removeFromGit({ removed: SERVICE, listError: "unreachable" });
   expect(status().orphans).toMatchObject([
