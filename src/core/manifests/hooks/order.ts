@@ -13,7 +13,7 @@ import {
 import { isFoundByLabels, isPodSetupEdge } from "../../rollout/graph/structure/edges.ts";
 import { PHASE_RANK, phaseNameOf, waveOf } from "../hook-annotations.ts";
 import type { Manifest } from "../manifest.ts";
-import { findServiceEdges, isHookPrerequisite, type Placement } from "./services.ts";
+import { findServiceEdges, isHookPrerequisite, type Placement } from "./service-edges.ts";
 
 /**
  * Sorts objects into stages by phase and weight. A dependency moves to the stage of its earliest

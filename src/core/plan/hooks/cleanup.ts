@@ -89,10 +89,9 @@ export function findAwaitedHook(
 ): Queried<ObjectId> | undefined {
   const object = findLive(key, context.snapshot);
   const task = findActiveTask(key, context);
-  if (object === undefined || task === undefined || !isOverdue(object, context.snapshot))
-    return task;
+  if (object === undefined || !isOverdue(object, context.snapshot)) return task;
   const queries = findFreshQueries(context, [refOf(object)]);
-  return queries.length === 0 ? undefined : { ...task, queries };
+  return task === undefined || queries.length === 0 ? undefined : { ...task, queries };
 }
 
 /**

@@ -39,22 +39,27 @@ export function findKeepReason(object: JsonObject, snapshot: Snapshot): KeepReas
   if (exclusion !== undefined) {
     return { reason: `${exclusion}, so it is released instead`, keptAs: "released" };
   }
-  const reason =
+  const reason = explainNeed(object, snapshot);
+  return reason === undefined ? undefined : { reason };
+}
+
+function explainNeed(object: JsonObject, snapshot: Snapshot): string | undefined {
+  return (
     explainPlatformOwner(object, snapshot) ??
     explainProtection(object, snapshot) ??
     explainHookData(object, snapshot) ??
     explainOperatorUse(object, snapshot) ??
-    explainOwnRights(object, snapshot);
-  return reason === undefined ? undefined : { reason };
+    explainOwnRights(object, snapshot)
+  );
 }
 
 /** Neither Helm nor Argo CD prunes a hook, so a chart may stop rendering a database that it still uses. */
 function explainHookData(object: JsonObject, { family, rules }: Snapshot): string | undefined {
-  if (hookEventsOf(object, rules.profile).length === 0 || family?.removal?.closing)
-    return undefined;
-  // `prune.allowKinds` has decided for a protected kind.
-  if (retentionOf(object, rules.profile) !== "ordinary" || isProtectedKind(idOf(object)))
-    return undefined;
+  const { profile } = rules;
+  const isPrunedHook =
+    hookEventsOf(object, profile).length > 0 && retentionOf(object, profile) === "ordinary";
+  // `prune.allowKinds` decides for a protected kind, and a closed environment has its own rules.
+  if (!isPrunedHook || isProtectedKind(idOf(object)) || family?.removal?.closing) return undefined;
   return holdsData(object, rules) || hasClaim(object)
     ? "it is a hook that may hold data; delete it by hand"
     : undefined;

@@ -26,9 +26,16 @@ const CRD = {
 };
 
 /** Runs the child `db`, which has the ConfigMap `db` and these objects. */
-async function runChild(objects: readonly (JsonObject | string)[], spec: JsonObject = {}, settings: JsonObject = {}) {
+async function runChild(
+  objects: readonly (JsonObject | string)[],
+  spec: JsonObject = {},
+  settings: JsonObject = {},
+) {
   const texts = objects.map((each) => (typeof each === "string" ? each : JSON.stringify(each)));
-  const agent = await runParent({ ...child("db", spec), "db/more.yaml": texts.join("\n---\n") }, settings);
+  const agent = await runParent(
+    { ...child("db", spec), "db/more.yaml": texts.join("\n---\n") },
+    settings,
+  );
   const writes: string[] = [];
   agent.cluster.onRequest = (line) => {
     const [, verb, name] = /^(apply|delete) \S+\/shop\/(.+)$/.exec(line) ?? [];
@@ -181,7 +188,6 @@ describe("no hook runs", () => {
   });
 });
 
-describe("a hook that lacks a right", () => {
   async function removeWithoutRight() {
     const agent = await runChild([PRE]);
     agent.cluster.allows = ({ resource }) => resource !== "jobs";
@@ -195,6 +201,7 @@ describe("a hook that lacks a right", () => {
     return agent;
   }
 
+describe("a hook that lacks a right", () => {
   test("holds the removal until the right, which it names, is granted", async () => {
     const agent = await removeWithoutRight();
     expect(agent.statusOf("db")?.orphans[0]?.reason).toContain(
@@ -228,13 +235,16 @@ describe("a hook that lacks a right", () => {
 test.each<[string, JsonObject, JsonObject]>([
   ["allow.kinds", { allow: { kinds: ["ConfigMap"] } }, {}],
   ["history.revisions", {}, { history: { revisions: 0 } }],
-])("a hook that %s rules out holds the removal until it is skipped", async (cause, spec, settings) => {
-  const agent = await runChild([PRE], spec, settings);
-  await agent.push(WITHOUT_DB);
-  expect(agent.statusOf("db")?.orphans[0]?.reason).toContain(cause);
-  await agent.annotate("delete-hooks", "skip");
-  expect(agent.writes()).toBe("-db");
-});
+])(
+  "a hook that %s rules out holds the removal until it is skipped",
+  async (cause, spec, settings) => {
+    const agent = await runChild([PRE], spec, settings);
+    await agent.push(WITHOUT_DB);
+    expect(agent.statusOf("db")?.orphans[0]?.reason).toContain(cause);
+    await agent.annotate("delete-hooks", "skip");
+    expect(agent.writes()).toBe("-db");
+  },
+);
 
 test("a lost revision holds the removal until the hook is skipped", async () => {
   const agent = await runChild([PRE]);
