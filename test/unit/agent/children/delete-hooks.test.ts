@@ -188,18 +188,18 @@ describe("no hook runs", () => {
   });
 });
 
-  async function removeWithoutRight() {
-    const agent = await runChild([PRE]);
-    agent.cluster.allows = ({ resource }) => resource !== "jobs";
-    await agent.restart();
-    expect(agent.statusOf("db")).toMatchObject({
-      inSync: true,
-      lints: [{ what: expect.stringContaining(`will wait for the delete hook ${BACKUP}`) }],
-    });
-    await agent.push(WITHOUT_DB);
-    expect(agent.writes()).toBe("");
-    return agent;
-  }
+async function removeWithoutRight() {
+  const agent = await runChild([PRE]);
+  agent.cluster.allows = ({ resource }) => resource !== "jobs";
+  await agent.restart();
+  expect(agent.statusOf("db")).toMatchObject({
+    inSync: true,
+    lints: [{ what: expect.stringContaining(`will wait for the delete hook ${BACKUP}`) }],
+  });
+  await agent.push(WITHOUT_DB);
+  expect(agent.writes()).toBe("");
+  return agent;
+}
 
 describe("a hook that lacks a right", () => {
   test("holds the removal until the right, which it names, is granted", async () => {
