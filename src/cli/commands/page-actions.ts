@@ -55,8 +55,8 @@ import { PLAIN } from "../terminal/palette.ts";
 import { actAsCommand } from "./page-commands.ts";
 import { type ActionStacks, findActionStacks } from "./page-stacks.ts";
 import { prepareRollback } from "./rollback/command.ts";
-import { listDowngraded } from "./rollback/downgrades.ts";
 import { listPreview } from "./rollback/output.ts";
+import { describeRisks } from "./rollback/risks.ts";
 import { renderSuspension, resume, suspensionOf } from "./suspend.ts";
 
 const LIMITS = {
@@ -243,10 +243,8 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
       await requestRollback(stack, prepared.value.request, choice.rollback);
       return done(`${request.stack}: rolling back to ${nameRollout(choice.target)}`);
     });
-    const asks = result.outcome !== "done" && listDowngraded(preview).length > 0;
-    return asks
-      ? { ...result, consent: "Downgrade what the warnings name, although that may damage data" }
-      : result;
+    const consent = result.outcome === "done" ? undefined : describeRisks(preview);
+    return consent === undefined ? result : { ...result, consent };
   },
 
   async sync(run) {

@@ -15,11 +15,15 @@ import { recordedCommit } from "../../core/report/documents/named-commit.ts";
 import { OTHER_TEAM } from "../../core/report/documents/other-team.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
+import { emptyStatus } from "../../core/report/status/empty-status.ts";
+import { withSuspension } from "../../core/report/status/suspension.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import type { InvocationOf } from "../invocation/invocation.ts";
 import { renderJson } from "../output/document.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
+import { canAsk } from "../output/question.ts";
 import { printable } from "../terminal/line.ts";
+import { confirmResume } from "./resume-question.ts";
 
 /**
  * Suspends or resumes the named stack. The change takes effect on its leader immediately.
@@ -35,13 +39,35 @@ export async function suspendOrResumeStack(
   // and keep their own when the parent is resumed.
   const [outcome] = await invocation.topmost.withEachStack(async ({ stack }) => {
     await requireStackInCluster([identityOfStack(stack.setup)]);
-    if (suspension === undefined) return resume(stack);
+    if (suspension === undefined) {
+      return (await mayResume(stack, invocation)) ? resume(stack) : undefined;
+    }
     await suspendStack(stack, suspension);
     return {};
   });
+  if (outcome === undefined) return EXIT_CODES.notInSync;
   const result = { stack: command.stack ?? "", suspension, ...outcome };
   context.stdout(renderSuspension(result, command.output));
   return EXIT_CODES.success;
+}
+
+/** The stored status may be older than a suspension or a rollback, so those come from the state. */
+async function mayResume(
+  { setup, state }: Reconciler,
+  invocation: InvocationOf<"suspend" | "resume">,
+): Promise<boolean> {
+  if (!canAsk(invocation)) return true;
+  const { content } = await state.read();
+  const { rollback: _, ...stored } = readStatus(content.status) ?? emptyStatus(setup.config.name);
+  const rollback = parseRollback(content.rollback);
+  const status = { ...withSuspension(stored, state.suspension), ...(rollback && { rollback }) };
+  const isConfirmed = await confirmResume(
+    status,
+    invocation,
+    (rollback ?? content.keptRollbacks) !== undefined,
+  );
+  state.invalidate();
+  return isConfirmed;
 }
 
 /**

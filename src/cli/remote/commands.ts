@@ -6,6 +6,7 @@ import type { SERVER_COMMANDS } from "../arguments/server-options.ts";
 import { showHotfix } from "../commands/hotfix.ts";
 import { showOutcome } from "../commands/restart.ts";
 import { endNeedlessRollbacks } from "../commands/resume-needless.ts";
+import { confirmResume } from "../commands/resume-question.ts";
 import { printStatuses } from "../commands/status.ts";
 import { renderSuspension } from "../commands/suspend.ts";
 import { printAllSuspensions, type StackSuspension } from "../commands/suspend-all.ts";
@@ -13,6 +14,7 @@ import type { CommandContext } from "../context/command-context.ts";
 import { showDocument } from "../output/document.ts";
 import { showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
+import { canAsk } from "../output/question.ts";
 import { renderHistory } from "../status/history.ts";
 import { RemoteAgent, type RemoteRun } from "./agent.ts";
 import { renderLogLinks } from "./links.ts";
@@ -106,6 +108,7 @@ async function suspendOrResume(run: RemoteRun<"suspend" | "resume">): Promise<nu
       ? await readSelection(run)
       : ({ ok: true, value: [stack] } as const);
   if (!selection.ok) return showValidationErrors(command, selection.problems, context);
+  if (!(await mayResume(run))) return EXIT_CODES.notInSync;
   const request = { ...fields, command: { isForAll: stack === undefined } };
   const [own, children]: [StackSuspension[], StackSuspension[]] = [[], []];
   const failures: unknown[] = [];
@@ -128,6 +131,15 @@ async function suspendOrResume(run: RemoteRun<"suspend" | "resume">): Promise<nu
     if (named?.ok === false) return showValidationErrors(command, named.problems, context);
   }
   return printAllSuspensions({ own, children, failures }, run);
+}
+
+/** A user may have the verb `resume` without `get`. There is then nothing to show, and no question. */
+async function mayResume(run: RemoteRun<"suspend" | "resume">): Promise<boolean> {
+  const { name: verb, stack, namespace } = run.command;
+  if (verb !== "resume" || stack === undefined || !canAsk(run)) return true;
+  const found = await run.agent.query("status", { stack, namespace }).catch(tolerate(ServerError));
+  const status = found?.ok ? found.value.stacks.find(({ name }) => name === stack) : undefined;
+  return status === undefined || confirmResume(status, run);
 }
 
 async function resumeNeedless(run: RemoteRun<"resume">): Promise<number> {

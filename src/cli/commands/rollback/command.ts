@@ -13,6 +13,7 @@ import { withDeadline } from "../../../agent/runtime/timers.ts";
 import { declaresChildren } from "../../../core/config/children/tree.ts";
 import { ServerError, tolerate } from "../../../core/model/base/errors.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
+import { listText } from "../../../core/model/base/text.ts";
 import {
   type ChosenRollback,
   chooseRollback,
@@ -41,9 +42,9 @@ import {
   listStatuses,
   readDescendantStates,
 } from "./children.ts";
-import { confirmDowngrades } from "./downgrades.ts";
 import { describeActiveHooks, describeChoice, renderOutcome, renderPreview } from "./output.ts";
 import { addPlans, withStoredObstacles } from "./plans.ts";
+import { confirmRisks } from "./risks.ts";
 import { explainUnappliedCommit, findUnappliedCommit } from "./unapplied.ts";
 
 /**
@@ -174,10 +175,8 @@ export async function carryOutRollback(
   if (command.isDryRun || command.output === "text") {
     showDocument(command, preview, context, renderPreview);
   }
-  if (command.isDryRun) {
-    return (preview.obstacles ?? preview.keptVersions) ? EXIT_CODES.notInSync : EXIT_CODES.success;
-  }
-  const isConfirmed = await confirmDowngrades(preview, run);
+  if (command.isDryRun) return endDryRun(preview, run);
+  const isConfirmed = await confirmRisks(preview, run);
   if (!isConfirmed || context.signal.aborted) return EXIT_CODES.notInSync;
   const stored = await steps.request();
   if (!stored.ok) return showValidationErrors(command, stored.problems, context);
@@ -190,6 +189,23 @@ export async function carryOutRollback(
   const result = describeResult({ ...planned, rollback: stored.value }, progress, children);
   showDocument(command, result, context, renderOutcome);
   return chooseExitCode(result.outcome, progress.status, stored.value);
+}
+
+/** A dry run succeeds only if it has planned every stack, and found no obstacle. */
+function endDryRun(preview: RollbackDocument, { context }: CommandRun<"rollback">): number {
+  const { children = [], keptVersions, name, obstacles, plan, target } = preview;
+  const unplanned = [
+    // A rollback that is under way has no target, and needs no plan.
+    ...(target !== undefined && plan === undefined ? [name] : []),
+    ...children.flatMap((child) => (child.planError === undefined ? [] : child.name)),
+  ];
+  if (unplanned.length === 0) {
+    return (obstacles ?? keptVersions) ? EXIT_CODES.notInSync : EXIT_CODES.success;
+  }
+  context.log.error(
+    `the dry run could not plan ${listText(unplanned, 5)}; the agent may still be able to roll back`,
+  );
+  return EXIT_CODES.notInSync;
 }
 
 function describeResult(

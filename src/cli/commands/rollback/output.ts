@@ -28,7 +28,7 @@ import { renderStatus } from "../../status/report.ts";
 import { findingLine } from "../../status/summary.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";
 import type { View } from "../../terminal/palette.ts";
-import { listUnplannedDowngrades } from "./downgrades.ts";
+import { listUnplannedDowngrades, mayRestoreChildren } from "./risks.ts";
 
 const CHILDREN_SHOWN_MAX = 50;
 const OBSTACLES_SHOWN_MAX = 10;
@@ -75,16 +75,12 @@ function warnOfActiveHooks(
     .map((id) => findingLine("warning", noteText(noteActiveHook(id)), "wait"));
 }
 
-/** Without a plan, the history shows only that the declarations differ. */
 function warnOfRestoredChildren(document: RollbackDocument): readonly Line[] {
-  const { restoredChildren, target, undone } = document;
   const need =
     "only while the agent can read Git; it is installed afresh, so deleted data and generated values do not come back";
-  const mayRestore =
-    target?.declarations !== undefined && target.declarations !== undone[0]?.declarations;
   const texts =
-    restoredChildren?.map((name) => `stack ${name} was removed, and returns ${need}`) ??
-    (mayRestore ? [`if a child has been removed since, it returns ${need}`] : []);
+    document.restoredChildren?.map((name) => `stack ${name} was removed, and returns ${need}`) ??
+    (mayRestoreChildren(document) ? [`if a child has been removed since, it returns ${need}`] : []);
   return texts.slice(0, CHILDREN_SHOWN_MAX).map((text) => findingLine("warning", text, "wait"));
 }
 
@@ -276,9 +272,7 @@ function explainOutcome(document: RollbackDocument): string {
       if (unappliedCommit !== undefined) {
         return `${subject} is complete; "lockstep resume ${name}" ends it once ${shortCommit(unappliedCommit)} is fixed in Git`;
       }
-      return stacks[0]?.window === undefined
-        ? `${subject} is complete; now fix or revert ${describeCause(document)}`
-        : `${subject} is complete, and ends when the window opens; if the held change is not a fix, push one before then`;
+      return `${subject} is complete; now fix or revert ${describeCause(document)}`;
     case "failed":
       return `${subject} makes no progress; it continues once the cause above is fixed`;
     case "ended":

@@ -50,3 +50,24 @@ test("with --server, it resumes each such stack by name, unless that would end a
     { name: "mail", rolledBackTo: "a" },
   ]);
 });
+
+test("with --server, `resume` of a parent asks before it ends its children's rollbacks", async () => {
+  const stacks = [{ name: "prod", children: { onHold: { rollback: 2 } } }];
+  const methods: string[] = [];
+  async function send({ method }: { method: string }) {
+    methods.push(method);
+    return { status: 200, body: { protocol: COMMAND_PROTOCOL, ok: true, value: { stacks } } };
+  }
+  const { stdout } = await runFakeCommand(
+    openFakeStack(),
+    "resume prod --server http://127.0.0.1:1",
+    {
+      overrides: {
+        ask: async () => "",
+        openPage: async () => ({ send, close: async () => undefined }),
+      },
+    },
+  );
+  expect(stdout).toContain("the rollback of 2 child stacks");
+  expect(methods).toEqual(["GET"]);
+});

@@ -8,7 +8,7 @@ import { readStatus } from "../../../../src/core/plan/inventory/stored-status.ts
 import { rollbackDocumentSchema } from "../../../../src/core/report/documents/rollback-document.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
-import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { removeRevisions, setStateText, stateText } from "../../../support/agent/pins.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { rollOut, workload } from "../../../support/agent/workload-parent.ts";
@@ -75,6 +75,56 @@ test("a dry run exits with 1 if a change would be refused", async () => {
     code: 1,
     stdout: expect.stringContaining("not everything can go back: ConfigMap/shop/a\n"),
   });
+});
+
+test("a dry run exits with 1 only if it cannot plan", async () => {
+  const { fake, run } = await openAfterTwoCommits();
+  fake.source.error = new SourceError("unreachable", "no route to the repository");
+  expect((await run("rollback shop --dry-run")).code).toBe(0);
+  removeRevisions(fake.cluster);
+  expect(await run("rollback shop --dry-run")).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("could not plan shop"),
+  });
+});
+
+/** Runs a command at a terminal, and gives this answer to each question. */
+async function runAsked(fake: FakeStack, line: string, answer: string, config: string[] = []) {
+  const prompts: string[] = [];
+  async function ask(prompt: string): Promise<string> {
+    prompts.push(prompt);
+    return answer;
+  }
+  return { ...(await runFakeCommand(fake, line, { config, overrides: { ask } })), prompts };
+}
+
+test.each([
+  [{ secrets: ["Secret/shop/db"] }, ["earlier values of Secret/shop/db"]],
+  [{ startedHooks: true, migrations: ["Job.batch/shop/up"] }, ["the work of Job.batch/shop/up"]],
+  [{ startedHooks: true, migrations: [] }, []],
+  [{}, []],
+])("the rollback of a rollout with %j asks about %j", async (fields, topics) => {
+  const { fake } = await openAfterTwoCommits();
+  const [newest, good] = parseRollouts(stateText(fake.cluster, "shop", "rollouts"));
+  const records = [{ ...newest, ...fields }, good].map((each) => JSON.stringify(each));
+  setStateText(fake.cluster, "shop", "rollouts", records.join("\n"));
+  const { prompts } = await runAsked(fake, "rollback shop", "n");
+  expect(prompts).toEqual(topics.map((each) => expect.stringContaining(each)));
+  expect(stateText(fake.cluster, "shop", "rollback") === "").toBe(topics.length > 0);
+});
+
+test("`resume` asks at a terminal before it ends a rollback, but not a suspension", async () => {
+  const { fake, run } = await openAfterTwoCommits();
+  await run("rollback shop");
+  await run("suspend shop");
+  expect(await runAsked(fake, "resume shop", "n")).toMatchObject({ code: 0, prompts: [] });
+  expect(await runAsked(fake, "resume shop", "n")).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining(`commit ${fake.source.tip.slice(0, 7)} was taken back`),
+  });
+  expect(stateText(fake.cluster, "shop", "rollback")).not.toBe("");
+  expect((await runAsked(fake, "resume shop", "y")).code).toBe(0);
+  expect(stateText(fake.cluster, "shop", "rollback")).toBe("");
 });
 
 test("a parent's plan lists the versions of its children, in the published schema", async () => {
@@ -305,6 +355,13 @@ test("a parent's plan names a child that needs Git to come back, and the result 
   await fake.clock.advance(60_000);
   const result = await run("rollback shop");
   expect(result.stdout).toMatch(/\nold: [^]*no route to the repository[^]*makes no progress/);
+});
+
+test("a rollback asks before it installs a removed child again", async () => {
+  const { fake } = await runAfterRemoval();
+  const children = 'children: { folders: ["/apps/*"] }';
+  const { prompts } = await runAsked(fake, "rollback shop", "n", [children]);
+  expect(prompts).toEqual([expect.stringContaining("installs old afresh")]);
 });
 
 test("a parent that still pins a child lists a later release, and undoes it", async () => {

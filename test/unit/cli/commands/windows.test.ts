@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 import { parseArguments } from "../../../../src/cli/arguments/parser.ts";
-import { renderOutcome } from "../../../../src/cli/commands/rollback/output.ts";
 import { parseConfigFile } from "../../../../src/cli/context/config.ts";
 import { ConfigWatcher } from "../../../../src/cli/context/config-watcher.ts";
 import { renderStatusOrOverview } from "../../../../src/cli/status/overview.ts";
@@ -63,16 +62,6 @@ test("the overview of many stacks names a closed window and a rejected configura
   expect(text).toContain(`prod: ${CLOSED_WINDOW_TEXT}`);
   expect(text).toContain("the previous one stays active");
   expect(await render(false)).not.toContain("the previous one stays active");
-});
-
-test("if a closed window holds a change, the output says that the rollback ends when the window opens", () => {
-  // Unlike `closedWindow`, `window` is set only while a change is held.
-  const stacks = [stackStatus({ window: { ...closedWindow, mayOverride: false } })];
-  const rollback = { to: "aaa", from: "bbb", since: "", reason: "" };
-  const document = { name: "shop", outcome: "rolled-back", rollback, undone: [], stacks };
-  expect(renderOutcome(document, { nowMs: 0, palette: PLAIN })).toContain(
-    "ends when the window opens",
-  );
 });
 
 test("the configuration watcher reports that a file is rejected, and then that it is valid again", async () => {

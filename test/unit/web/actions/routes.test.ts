@@ -75,7 +75,9 @@ test.each([
     for (const stack of ["web", "prod"]) {
       const form = await read(`GET /stacks/${stack}/rollback`);
       expect(form).toContain('name="plan"');
-      expect(/type="checkbox" required[^>]*>Downgrade/.test(form)).toBe(asks);
+      expect(/type="checkbox" required[^>]*>Roll back, although it downgrades/.test(form)).toBe(
+        asks,
+      );
     }
   },
 );

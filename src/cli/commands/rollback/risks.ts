@@ -1,0 +1,70 @@
+import { listText } from "../../../core/model/base/text.ts";
+import { isDatabaseDowngrade } from "../../../core/plan/policy/downgrade.ts";
+import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
+import { findMigration } from "../../../core/report/documents/rollout-record.ts";
+import type { CommandRun } from "../../invocation/invocation.ts";
+import { askToGoOn, canAsk } from "../../output/question.ts";
+import { printable } from "../../terminal/line.ts";
+
+const NAMES_MAX = 5;
+
+/** A plan has its own warnings, so only the history of the other objects is searched. */
+export function listUnplannedDowngrades(document: RollbackDocument): RollbackDocument["versions"] {
+  const stacks = [document, ...(document.children ?? [])];
+  const planned = new Set(stacks.flatMap(({ plan }) => plan?.objects.map(({ id }) => id) ?? []));
+  const failed = new Set(document.undone[0]?.stalls?.map(({ id }) => id));
+  return stacks
+    .flatMap(({ versions }) => versions)
+    .filter((each) => {
+      const { after, before, hasClaim, id } = each;
+      const isOverData = hasClaim === true && before !== null && after !== null && !failed.has(id);
+      return !planned.has(id) && (isOverData || isDatabaseDowngrade(each));
+    });
+}
+
+/** The ids of the objects that a rollback downgrades, and an automatic one would keep for their data. */
+function listDowngraded(document: RollbackDocument): readonly string[] {
+  const planned = [document, ...(document.children ?? [])]
+    .flatMap(({ plan }) => plan?.lints ?? [])
+    .flatMap(({ code, where }) => (code === "Downgrade" ? where : []));
+  return [...new Set([...planned, ...listUnplannedDowngrades(document).map(({ id }) => id)])];
+}
+
+/** Without a plan, the history shows only that the declarations of children differ. */
+export function mayRestoreChildren({ target, undone }: RollbackDocument): boolean {
+  return target?.declarations !== undefined && target.declarations !== undone[0]?.declarations;
+}
+
+/** What a person must agree to before a new rollback, as in `Roll back, although it downgrades …`. */
+export function describeRisks(document: RollbackDocument): string | undefined {
+  const { restoredChildren, rollback, target, undone } = document;
+  if (target === undefined) return undefined;
+  const [downgraded, secrets, migrations, restored] = [
+    listDowngraded(document),
+    rollback.secrets ?? [],
+    [...new Set(undone.flatMap((each) => findMigration(each) ?? []))],
+    restoredChildren ?? [],
+  ].map((names) => listText(names, NAMES_MAX));
+  const risks = [
+    downgraded && `downgrades ${downgraded}, which may damage data`,
+    secrets && `brings back earlier values of ${secrets}, which may be revoked`,
+    migrations && `does not undo the work of ${migrations}`,
+    restored && `installs ${restored} afresh, which runs hooks and Jobs`,
+    restoredChildren === undefined &&
+      mayRestoreChildren(document) &&
+      "may install a removed child afresh, which runs hooks and Jobs",
+  ].filter(Boolean);
+  return risks.length === 0 ? undefined : `Roll back, although it ${risks.join(", and ")}`;
+}
+
+/** Asks a person at a terminal whether to go on. A script gets only the warnings. */
+export async function confirmRisks(
+  document: RollbackDocument,
+  run: CommandRun<"rollback">,
+): Promise<boolean> {
+  const risks = describeRisks(document);
+  if (risks === undefined || !canAsk(run)) return true;
+  const isConfirmed = await askToGoOn(`${printable(risks)}?`, run);
+  if (!isConfirmed) run.context.stdout(`${document.name}: nothing was rolled back\n`);
+  return isConfirmed;
+}
