@@ -1,6 +1,11 @@
 import { LRUCache } from "lru-cache";
+import type { Manifest } from "../../core/manifests/manifest.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
-import { bringsFix, findAwaitedFix } from "../../core/release/response/awaited-fix.ts";
+import {
+  bringsFix,
+  findAwaitedFix,
+  keepsUndoneChange,
+} from "../../core/release/response/awaited-fix.ts";
 import type { AwaitedFix } from "../../core/report/documents/incident-status.ts";
 import type { ChangedStacks, CommitWithInputs } from "../../core/target/facts.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -110,17 +115,36 @@ export class Comparer {
     from: CommitWithInputs,
     failed: readonly string[],
   ): Promise<AwaitedFix | undefined> {
-    const read = async (at: CommitWithInputs): Promise<Checkout | string | undefined> =>
-      this.#renderOrRestore(
-        [at.commit, await this.#deps.inputs.find(at.inputs), at],
-        from.commit,
-      ).catch(tolerate(SourceError));
-    const [good, bad] = [await read(to), await read(from)];
+    const [good, bad] = [
+      await this.#readManifests(to, from),
+      await this.#readManifests(from, from),
+    ];
     // The objects that failed are enough, as after a force-push has removed the target.
-    const substitute = failed.length > 0 ? [] : undefined;
-    const earlier = typeof good === "object" ? good.desired.manifests : substitute;
-    if (earlier === undefined || typeof bad !== "object") return undefined;
-    return findAwaitedFix([earlier, bad.desired.manifests], failed, this.#setup.rules);
+    const earlier = good ?? (failed.length > 0 ? [] : undefined);
+    return earlier && bad && findAwaitedFix([earlier, bad], failed, this.#setup.rules);
+  }
+
+  /** Whether `tip` still has all that a rollback took back of its cause. `undefined` if a revision cannot be read. */
+  async keepsUndoneChange(
+    { to, from, tip }: Record<"to" | "from" | "tip", CommitWithInputs>,
+    fix: AwaitedFix,
+  ): Promise<boolean | undefined> {
+    const good = await this.#readManifests(to, from);
+    const bad = await this.#readManifests(from, from);
+    const later = await this.#readManifests(tip, from);
+    return good && bad && later && keepsUndoneChange([good, bad], later, fix, this.#setup.rules);
+  }
+
+  /** @param suffixOf Gives its commit to `helm.versionSuffix`, so that this makes no difference. */
+  async #readManifests(
+    at: CommitWithInputs,
+    suffixOf: CommitWithInputs,
+  ): Promise<readonly Manifest[] | undefined> {
+    const checkout = await this.#renderOrRestore(
+      [at.commit, await this.#deps.inputs.find(at.inputs), at],
+      suffixOf.commit,
+    ).catch(tolerate(SourceError));
+    return typeof checkout === "object" ? checkout.desired.manifests : undefined;
   }
 
   async #compare(

@@ -232,6 +232,7 @@ export class Pins {
     const reviewed = await this.#withoutInvalidTip(adjusted, rendered);
     const updatedRollback = await this.#rollbackReview.assess(reviewed, tip, rendered, {
       onlyChildren: await this.#findPinnedScope(rollback),
+      parentPin: this.#deps.parentPin(),
       isHeldByWindow: async () => (await this.#decideWindow(rendered)).kind === "held",
     });
     if (updatedRollback === adjusted) return false;

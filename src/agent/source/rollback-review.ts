@@ -4,13 +4,16 @@ import type { Warning } from "../../core/manifests/manifest.ts";
 import { splitDigest } from "../../core/manifests/render/published-chart.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
+import { parseHotfixes } from "../../core/plan/hotfixes/records.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { listFailed } from "../../core/plan/inventory/stored-failure.ts";
 import type { InputsBaseline, StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import { isCauseHotfixed } from "../../core/report/documents/incident-status.ts";
 import type {
   ChangedStacks,
   CommitWithInputs,
   DeclarationsOrigin,
+  PinForChildren,
 } from "../../core/target/facts.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StateStore } from "../state/store.ts";
@@ -30,15 +33,16 @@ type TipRecord = NonNullable<StoredRollback["seen"]> & { readonly baseline: Inpu
 
 /**
  * What happens to the rollback. `held`: the tip would end it, but waits for a window. `undecided`: a
- * comparison has no result yet.
+ * comparison has no result yet. `hot-fixed`: the tip changes the cause, but only as a hot-fix would.
  */
-type Verdict = "ends" | "held" | "continues" | "undecided";
+type Verdict = "ends" | "held" | "continues" | "hot-fixed" | "undecided";
 
 /** Whose changes may end the rollback. */
 type Scope = Pick<CompareOptions, "awaitedFix" | "onlyChildren">;
 
 interface ReviewOptions extends Pick<Scope, "onlyChildren"> {
   readonly isHeldByWindow: () => Promise<boolean>;
+  readonly parentPin: PinForChildren | undefined;
 }
 
 interface Deps {
@@ -116,7 +120,7 @@ export class RollbackReview {
       inputs: currentBaseline.inputs,
       baseline: currentBaseline,
     };
-    const recordedTip: TipRecord = { ...currentTip, ...rollback.seen };
+    const recordedTip = await this.#readRecordedTip(rollback, currentTip, options);
     const verdict = rendered && (await this.#decide(rollback, recordedTip, currentTip, options));
     if (verdict === "ends") return undefined;
     const updatedTip = updateTipRecord(recordedTip, verdict, currentTip);
@@ -179,9 +183,30 @@ export class RollbackReview {
   }
 
   /**
-   * Decides whether the tip ends the rollback. A commit that predates the rollback counts only if a
-   * window held it. Otherwise a commit that was waiting for another reason, such as a suspension,
-   * would end the rollback before anything was rolled back.
+   * What Git had when the rollback began. An ancestor's window keeps the newest commit and declaration
+   * from a child, so they take that place when they arrive.
+   */
+  async #readRecordedTip(
+    { awaitedFix, seen, to, toInputs }: StoredRollback,
+    tip: TipRecord,
+    { onlyChildren, parentPin = {} }: ReviewOptions,
+  ): Promise<TipRecord> {
+    if (seen === undefined) return withHeldChange(tip, this.#setup.config, parentPin);
+    const { isBehindTip, isReleased, isSourceUnread } = parentPin;
+    const { heldAbove, ...recorded } = { ...tip, ...seen };
+    if (heldAbove === undefined || isBehindTip || isSourceUnread) return { ...tip, ...seen };
+    const scope = { awaitedFix, onlyChildren };
+    const isRevert = isKnownUnchanged(
+      await this.#compare({ commit: to, inputs: toInputs }, tip, scope),
+    );
+    // The held declaration is not known, so a new one counts only as a revert, or if a trailer names the child.
+    const { baseline } = isRevert || isReleased ? recorded : tip;
+    return { ...recorded, baseline: { ...baseline, commit: heldAbove } };
+  }
+
+  /**
+   * Decides whether the tip ends the rollback. A commit that predates the rollback does not count, whether a
+   * window or a suspension has held it: it was not written as a fix.
    */
   async #decide(
     rollback: StoredRollback,
@@ -191,18 +216,26 @@ export class RollbackReview {
   ): Promise<Verdict> {
     const scope = { onlyChildren, awaitedFix: rollback.awaitedFix };
     const verdict = await this.#assessLaterChanges(rollback, recordedTip, tip, scope);
-    if (verdict === "ends") return (await isHeldByWindow()) ? "held" : "ends";
-    if (verdict === "undecided" || recordedTip.isHeld === false) return verdict;
-    const changeSinceBadCommit = await this.#compare(
-      { commit: rollback.from, inputs: tip.inputs },
-      tip,
-      scope,
+    if (verdict !== "ends") return verdict;
+    // A fix that was waiting for its window before the hot-fix began stays a fix.
+    const isHotfix = recordedTip.isHeld !== true && (await this.#isOnlyHotfix(rollback, tip));
+    if (isHotfix !== false) return isHotfix ? "hot-fixed" : "undecided";
+    return (await isHeldByWindow()) ? "held" : "ends";
+  }
+
+  /**
+   * A hot-fix is made on the earlier version, so its commit says nothing for the one that was rolled back.
+   * A render may spread an edit over other fields, so this asks only whether the undone change is still there.
+   */
+  async #isOnlyHotfix(rollback: StoredRollback, tip: TipRecord): Promise<boolean | undefined> {
+    const { awaitedFix, from, fromInputs, to, toInputs } = rollback;
+    const { records } = parseHotfixes((await this.#deps.state.read()).content.hotfixes);
+    const active = records.filter(({ end }) => end === undefined);
+    if (awaitedFix === undefined || !isCauseHotfixed(awaitedFix, active)) return false;
+    return this.#deps.comparer.keepsUndoneChange(
+      { to: { commit: to, inputs: toInputs }, from: { commit: from, inputs: fromInputs }, tip },
+      awaitedFix,
     );
-    if (!isKnownChanged(changeSinceBadCommit)) {
-      return isKnownUnchanged(changeSinceBadCommit) ? "continues" : "undecided";
-    }
-    if (await isHeldByWindow()) return "held";
-    return recordedTip.isHeld === true ? "ends" : "continues";
   }
 
   /**
@@ -290,6 +323,17 @@ export class RollbackReview {
   }
 }
 
+/** Adds the commit that an ancestor's window holds, if it may change this child. */
+function withHeldChange(
+  tip: TipRecord,
+  { name, parent }: StackConfig,
+  { isBehindTip, window }: PinForChildren,
+): TipRecord {
+  const mayBeChanged = window === undefined || window.mayChangeAll || window.stacks.has(name);
+  const heldAbove = (parent?.sharesCommit === true ? window?.commit : undefined) ?? tip.commit;
+  return isBehindTip && mayBeChanged ? { ...tip, heldAbove } : tip;
+}
+
 function comparedCommitOf({ baseline, commit }: TipRecord): string {
   return baseline.commit ?? commit;
 }
@@ -318,12 +362,11 @@ function updateTipRecord(
   { commit, baseline }: TipRecord,
 ): TipRecord {
   if (verdict === "held") return { ...recordedTip, isHeld: true };
-  if (verdict !== "continues") return recordedTip;
-  return {
-    ...recordedTip,
-    isHeld: false,
-    baseline: nextBaseline(recordedTip.baseline, baseline, commit),
-  };
+  if (verdict !== "continues" && verdict !== "hot-fixed") return recordedTip;
+  const next = nextBaseline(recordedTip.baseline, baseline, commit);
+  // The commit of a hot-fix must not count later either, when the hot-fix has expired.
+  const skipped = verdict === "hot-fixed" && { commit };
+  return { ...recordedTip, isHeld: false, baseline: { ...next, ...skipped } };
 }
 
 /** The inputs that the next review compares with, so that it sees only later changes. */

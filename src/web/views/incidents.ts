@@ -1,7 +1,11 @@
 import { shortCommit } from "../../core/model/base/text.ts";
 import { findConfirmation } from "../../core/report/documents/actions.ts";
 import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
-import { findWaitingCommit, nameAwaitedFix } from "../../core/report/messages/awaited-fix.ts";
+import {
+  findWaitingCommit,
+  isFixHeldByWindow,
+  nameAwaitedFix,
+} from "../../core/report/messages/awaited-fix.ts";
 import { type IncidentNote, listIncidentNotes } from "../../core/report/messages/incidents.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId, labelledItem } from "../html/elements.ts";
@@ -63,7 +67,7 @@ function splitRollbackNote(note: IncidentNote, stack: PageStack): readonly Incid
   const { automatic, from, fromChange = from, reason, since } = rollback;
   const origin = `${automatic ? "started automatically" : "requested"} at ${since}`;
   const waiting = findWaitingCommit(stack.status);
-  const advice = stack.status.window
+  const advice = isFixHeldByWindow(stack.status)
     ? "the held change ends the rollback when the window opens. If it is not a fix, push one"
     : `push a fix for ${shortCommit(fromChange)}. The rollback ends when Git changes ${nameAwaitedFix(stack.status)}${waiting ? `. Commit ${shortCommit(waiting)} waits until then` : ""}`;
   return [

@@ -9,6 +9,7 @@ import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import { countPlannedPrunes, type PruneCount } from "../../../core/plan/prune/limit.ts";
 import { bringsFix } from "../../../core/release/response/awaited-fix.ts";
 import { type Review, reviewPlan } from "../../../core/report/diff/review.ts";
+import { isCauseHotfixed } from "../../../core/report/documents/incident-status.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { explainMergeInRollback } from "../../../core/report/messages/awaited-fix.ts";
 import { PullRequestComparison } from "../../../core/report/previews/comparison.ts";
@@ -228,7 +229,8 @@ export class PreviewPlanner {
     const change = [active.value.desired.manifests, merged.value.desired.manifests] as const;
     const isFix = fix.objects.length === 0 || bringsFix(change, fix, setup.rules);
     const wait = haveSamePlaceholders(active, merged) ? "waits" : "unknown";
-    const note = explainMergeInRollback(status, isFix ? "ends" : wait);
+    const end = isCauseHotfixed(fix, status.hotfixes) ? "unknown" : "ends";
+    const note = explainMergeInRollback(status, isFix ? end : wait);
     return { ...preview, review: { ...review, notes: [note, ...review.notes] } };
   }
 

@@ -80,7 +80,7 @@ function renderChanges(edited: readonly AdoptedDrift<ProposedDrift>[]): readonly
 function pinWarnings({ pin: { rollback, window }, isBehindTip }: HotfixContent): readonly string[] {
   const warnings = [
     rollback &&
-      "The stack is rolled back, and the fix stays live for up to 7 days after a merge. **A change to the spec of what caused the rollback, other than its scale, ends it**, and deploys the commits that it left.",
+      "The stack is rolled back, and the fix stays live for up to 7 days after a merge. Merging does not end the rollback, unless this changes a field that went back.",
     window &&
       "A window holds the stack's changes. After a merge, the fix stays live for up to 7 days, until one opens.",
     isBehindTip && "This is based on the commit that runs, and may conflict with later ones.",

@@ -10,7 +10,7 @@ import { rollbackSchema } from "../../report/documents/incident-status.ts";
 const baselineSchema = z.object({
   /** The id of all inputs, including values from the cluster's ConfigMaps and Secrets. */
   inputs: z.string(),
-  /** The tip when `inputs` last changed. Earlier commits may be invalid with them. */
+  /** The tip when `inputs` last changed, since earlier commits may be invalid with them, or one that did not count. */
   commit: z.string().exactOptional(),
   /** The id of the inputs that Git and the configuration declare. */
   declared: z.string(),
@@ -39,7 +39,7 @@ const storedRollbackSchema = rollbackSchema.omit({ toChange: true, fromChange: t
   follows: z.string().exactOptional(),
   /**
    * The tip and its inputs when the leader first saw the rollback. They may be newer than `from`.
-   * Later checks update only `baseline` and `isHeld`.
+   * Later checks update only `baseline` and `isHeld`, and remove `heldAbove`.
    */
   seen: z
     .object({
@@ -51,6 +51,8 @@ const storedRollbackSchema = rollbackSchema.omit({ toChange: true, fromChange: t
        * until that commit has been compared with `from`.
        */
       isHeld: z.boolean().exactOptional(),
+      /** Set while an ancestor's window holds a change that is older than the rollback: its commit. */
+      heldAbove: z.string().exactOptional(),
     })
     .exactOptional(),
 });

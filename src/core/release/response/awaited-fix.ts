@@ -8,7 +8,10 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
+  membersOf,
   objectAt,
+  type PathSegment,
+  textAt,
 } from "../../model/object/json.ts";
 import { isBuiltInKind, mayDeclareVersion } from "../../model/object/kind-family.ts";
 import { kindKey, objectKey } from "../../model/object/object-id.ts";
@@ -64,6 +67,50 @@ export function findAwaitedFix(
 /** Whether a change is one that a rollback waits for. */
 export function bringsFix(change: Change, fix: AwaitedFix, rules: Rules): boolean {
   return listChanged(change, fix, rules).length > 0;
+}
+
+/** Whether a later revision still has every field of the awaited objects that the rollback took back. */
+export function keepsUndoneChange(
+  undone: Change,
+  later: readonly Manifest[],
+  { objects }: AwaitedFix,
+  rules: Rules,
+): boolean {
+  const revisions = [...undone, later].map((each) => indexRevision(each, rules));
+  return objects.every((id) => {
+    const [good, bad, now] = revisions.map((revision): Json | undefined => {
+      const manifest = revision.find(id);
+      if (manifest === undefined) return undefined;
+      const isSpecOnly = mayDeclareVersion(kindKey(manifest.id));
+      // A checksum follows the content that is read, which is compared itself.
+      return [essenceOf(manifest, { isSpecOnly, isRelabelled: true }), revision.listRead(manifest)];
+    });
+    return keepsDifference(good, bad, now);
+  });
+}
+
+/** Whether `now` equals `bad` wherever that differs from `good`. */
+function keepsDifference(
+  good: Json | undefined,
+  bad: Json | undefined,
+  now: Json | undefined,
+): boolean {
+  if (isJsonEqual(good, bad) || isJsonEqual(bad, now)) return true;
+  if (typeof bad !== "object" || typeof now !== "object") return false;
+  const [ofGood, ofBad, ofNow] = [partsOf(good), partsOf(bad), partsOf(now)];
+  return [...ofGood.keys(), ...ofBad.keys()].every((key) =>
+    keepsDifference(ofGood.get(key), ofBad.get(key), ofNow.get(key)),
+  );
+}
+
+/** A list item with a name, such as a variable, is found wherever it has moved. */
+function partsOf(value: Json | undefined): ReadonlyMap<PathSegment, Json> {
+  return new Map(
+    membersOf(value).map(([key, each]) => [
+      isJsonList(value) ? (textAt(each, "name") ?? key) : key,
+      each,
+    ]),
+  );
 }
 
 /** A rollback runs no hook or Job. */

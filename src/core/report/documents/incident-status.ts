@@ -14,6 +14,18 @@ const awaitedFixSchema = z.object({
 });
 export type AwaitedFix = ReadonlyOutput<typeof awaitedFixSchema>;
 
+/** Whether one of these active hot-fixes has edited what a rollback waits for, or what that may read. */
+export function isCauseHotfixed(
+  fix: AwaitedFix | undefined,
+  hotfixes: readonly { readonly id: string; readonly edits?: number }[] = [],
+): boolean {
+  if (fix === undefined || fix.objects.length === 0 || fix.anyField) return false;
+  return hotfixes.some(
+    ({ edits = 0, id }) =>
+      edits > 0 && (fix.objects.includes(id) || /^(?:ConfigMap|Secret)\//.test(id)),
+  );
+}
+
 /** A return to an earlier commit. It lasts until Git changes its cause, or until `lockstep resume`. */
 export const rollbackSchema = z.object({
   /** The commit that the stack stays at. */

@@ -38,6 +38,11 @@ export function findWaitingCommit(stack: StackStatus): string | undefined {
   return [rollback.from, rollback.fromChange].includes(commit) ? undefined : commit;
 }
 
+/** Whether a window holds the commit that ends a rollback. What an ancestor's window holds is not compared yet. */
+export function isFixHeldByWindow({ window }: StackStatus): boolean {
+  return window !== undefined && window.inheritedFrom === undefined;
+}
+
 /** For the preview of a pull request, in Markdown. Its effect is `unknown` if it changes encrypted values. */
 export function explainMergeInRollback(
   stack: StackStatus,

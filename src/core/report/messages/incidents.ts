@@ -4,10 +4,11 @@ import { timeText } from "../../model/base/time.ts";
 import { parseObjectId } from "../../model/object/object-id.ts";
 import { describeAction, describeActor } from "../documents/actions.ts";
 import { type ChildrenStatus, HOLDS, type Hold } from "../documents/children-status.ts";
-import type {
-  HotfixStatus,
-  RollbackStatus,
-  WindowHoldStatus,
+import {
+  type HotfixStatus,
+  isCauseHotfixed,
+  type RollbackStatus,
+  type WindowHoldStatus,
 } from "../documents/incident-status.ts";
 import type { FaultStatus } from "../documents/judgement.ts";
 import { type ChangedStack, nameChange } from "../documents/named-commit.ts";
@@ -19,7 +20,12 @@ import {
   listFailedHooks,
   withoutReady,
 } from "../documents/status-predicates.ts";
-import { explainUndone, findWaitingCommit, nameAwaitedFix } from "./awaited-fix.ts";
+import {
+  explainUndone,
+  findWaitingCommit,
+  isFixHeldByWindow,
+  nameAwaitedFix,
+} from "./awaited-fix.ts";
 import {
   adviseOnCause,
   adviseOnFix,
@@ -71,7 +77,7 @@ export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly 
   const undone = explainUndone(stack);
   const notes: readonly (IncidentNote | undefined)[] = [
     undone === undefined ? undefined : { label: "cause", parts: [undone] },
-    rollback && noteRollback(rollback, stack, window !== undefined),
+    rollback && noteRollback(rollback, stack, isFixHeldByWindow(stack)),
     ...warnOfSecrets(rollback).map((text) => ({ label: "rollback", parts: [text] }) as const),
     ...listLeftoverHooks(stack).map(noteActiveHook),
     window
@@ -192,6 +198,9 @@ export function noteRollback(
     (rollback.awaitedFix ?? inheritedFrom) === undefined
       ? ". Push a fix to end it"
       : `. Push a fix: it ends${inheritedFrom === undefined ? "" : " here"} when Git changes ${nameAwaitedFix(stack)}`,
+    isCauseHotfixed(rollback.awaitedFix, stack.hotfixes)
+      ? ". During the hot-fix, only a change of a field that went back counts"
+      : "",
     waiting === undefined ? "" : `. Commit ${shortCommit(waiting)} waits until then`,
   ].join("");
   return {

@@ -126,10 +126,7 @@ export function findRollbackChange(
       commit: to,
       summary: `is rolling back${how} from commit ${shortCommit(fromChange ?? from)} to ${shortCommit(toChange ?? to)}`,
       details: withoutEmpty(reason, ...warnOfSecrets(rollback)),
-      next:
-        windowHoldText === undefined
-          ? `push a fix, which ends the rollback; run lockstep resume ${name} only to deploy the same change again`
-          : `${windowHoldText}, and then ends the rollback; if it is not a fix, push one before then`,
+      next: `push a fix, which ends the rollback; run lockstep resume ${name} only to deploy the same change again`,
     },
   ];
 }

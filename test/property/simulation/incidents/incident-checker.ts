@@ -241,10 +241,6 @@ export class IncidentChecker {
         "a rollback ends although Git has changed none of the pods that it took back",
       );
     }
-    // If a closed window was holding a newer commit when the rollback was requested, that commit ends
-    // the rollback once the window opens, although no commit was added since the request.
-    const tipDiffersFromRolledBackCommit = tip?.content !== this.#findCommit(from)?.content;
-    if (this.#policy.window !== undefined && tipDiffersFromRolledBackCommit) return;
     const commitsSinceRollback = commits.slice(
       commits.findIndex((each) => each === this.#tipAtRollback),
     );

@@ -77,7 +77,7 @@ describe("while the stack is rolled back", () => {
       expect(newestProposal(agent)).toEqual({
         base: agent.tip,
         text: manifest("new", "fix"),
-        body: expect.stringContaining("other than its scale, ends it"),
+        body: expect.stringContaining("does not end the rollback"),
       });
       expect(newestProposal(agent).body).not.toContain("conflict");
     },

@@ -32,6 +32,11 @@ function scaled(tag: string): Record<string, string> {
   return { "apps/web/mill.yaml": workload("mill", tag).replace('"replicas": 1', '"replicas": 3') };
 }
 
+function delayed(tag: string): Record<string, string> {
+  const text = workload("mill", tag).replace('"replicas"', '"minReadySeconds": 5, "replicas"');
+  return { "apps/web/mill.yaml": text };
+}
+
 function declare(vars: JsonObject): Record<string, string> {
   const spec = { source: { path: "web" }, namespace: "shop", substitute: { vars } };
   return { "clusters/prod/web.yaml": stackDocument("web", spec) };
@@ -95,6 +100,31 @@ test("a hot-fix expires after all if the commit that ends the rollback drops its
   await agent.wait();
   expect(agent.find("web/mill")).toMatchObject({ spec: { replicas: 1 } });
 });
+
+test.each([
+  { isHotfixed: true, running: "1.0.0" },
+  { isHotfixed: false, running: "1.1.0" },
+])(
+  "a commit that keeps the undone image runs $running (hot-fix: $isHotfixed)",
+  async ({ isHotfixed, running }) => {
+    const agent = await runWeb({ onFailure: {} });
+    await agent.deploy(tags({ mill: "1.1.0" }));
+    requestRollback(agent.cluster, "web", agent.clock.now());
+    await agent.wait();
+    if (isHotfixed) {
+      await agent.hotfix("web/mill");
+      await agent.edit("web/mill", { spec: { minReadySeconds: 5 } });
+    }
+    await agent.deploy(delayed("1.1.0"));
+    expect(agent.find("web/mill")).toMatchObject({ spec: { minReadySeconds: 5 } });
+    expect(agent.notes().includes("During the hot-fix")).toBe(isHotfixed);
+    await agent.hotfix("web/mill", "end");
+    await agent.deploy({ "apps/web/README.md": "" });
+    expect(agent.tagOf("web/mill")).toBe(running);
+    await agent.deploy(delayed("1.2.0"));
+    expect(agent.tagOf("web/mill")).toBe("1.2.0");
+  },
+);
 
 test("a hot-fix keeps a rollback from starting only until Git has its edits", async () => {
   const agent = await runWeb();

@@ -50,20 +50,19 @@ async function runRolledBackWithHeldFix() {
   const prod = await runProd();
   await prod.push(app("web", "bad"));
   await prod.advanceToFreeze();
-  const fixCommit = await prod.push(app("web", "fixed"));
-  prod.takeNotifications();
   await prod.setRollback(true);
+  prod.takeNotifications();
+  const fixCommit = await prod.push(app("web", "fixed"));
   return { ...prod, fixCommit };
 }
 
-describe("a fix that a window holds when the stack is rolled back", () => {
+describe("a fix that a window holds after the stack was rolled back", () => {
   test("is still reported as waiting, and deploys when the window opens", async () => {
     const prod = await runRolledBackWithHeldFix();
     const fixWaitingText = `${prod.fixCommit.slice(0, 7)} ${WAITING_TEXT}`;
-    expect(prod.takeNotifications()).toMatchObject([
-      { event: "rollback", next: expect.stringContaining(fixWaitingText) },
-      { event: "held", summary: `child web: ${fixWaitingText}` },
-    ]);
+    expect(prod.takeNotifications()).toContainEqual(
+      expect.objectContaining({ event: "held", summary: `child web: ${fixWaitingText}` }),
+    );
     await prod.restart();
     const { status } = prod.stack();
     expect(prod.values()).toEqual(["1", "1"]);
@@ -100,6 +99,61 @@ describe("a fix that a window holds when the stack is rolled back", () => {
       },
     ]);
   });
+});
+
+function declared(value: string) {
+  const spec = { source: { path: "web" }, namespace: "web", substitute: { vars: { X: value } } };
+  return {
+    "clusters/prod/site.yaml": stackDocument("site", spec),
+    "web/b.yaml": configMapText("b", "${X}"),
+  };
+}
+
+function own(value: string) {
+  return { "clusters/prod/c.yaml": configMapText("c", value) };
+}
+
+describe.each([
+  ["a stack's own object", "prod", "shop/c", own],
+  ["a child's files", "web", "web/a", (value: string) => app("web", value)],
+  ["a child's files, with its parent", "prod", "web/a", (value: string) => app("web", value)],
+  ["a child's declaration", "site", "web/b", declared],
+])("a change of %s that a window held before the rollback", (_, stack, id, files) => {
+  async function runPastFreeze(held: string) {
+    const prod = await runProd(undefined, files("good"));
+    await prod.push(files("bad"));
+    await prod.advanceToFreeze();
+    await prod.push(files(held));
+    requestRollback(prod.cluster, stack, prod.clock.now());
+    await prod.clock.advance(10_000);
+    await prod.restart(app("db", "2"));
+    await prod.advancePastFreeze();
+    return prod;
+  }
+
+  test("does not end it when the window opens, but a later fix does", async () => {
+    const prod = await runPastFreeze("still-bad");
+    expect(liveValue(prod.cluster, id)).toBe("good");
+    await prod.push(files("fixed"));
+    expect(liveValue(prod.cluster, id)).toBe("fixed");
+  });
+
+  test("ends it if it is a revert", async () => {
+    const prod = await runPastFreeze("good");
+    expect(prod.stack().status.inSync).toBe(true);
+  });
+});
+
+test("a child's fix counts even if its parent's window also holds a change from before the rollback", async () => {
+  const prod = await runProd();
+  await prod.push(app("web", "bad"));
+  await prod.advanceToFreeze();
+  await prod.push(app("web", "still-bad"));
+  requestRollback(prod.cluster, "web", prod.clock.now());
+  await prod.clock.advance(10_000);
+  await prod.push(app("web", "fixed"));
+  await prod.advancePastFreeze();
+  expect(prod.values()).toEqual(["1", "fixed"]);
 });
 
 test("the end of a suspension says that a rollback remains", async () => {

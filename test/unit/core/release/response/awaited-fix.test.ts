@@ -2,7 +2,11 @@ import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../../src/core/model/object/live-object.ts";
-import { bringsFix, findAwaitedFix } from "../../../../../src/core/release/response/awaited-fix.ts";
+import {
+  bringsFix,
+  findAwaitedFix,
+  keepsUndoneChange,
+} from "../../../../../src/core/release/response/awaited-fix.ts";
 import { rulesOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const MILL = "Deployment.apps/shop/mill";
@@ -211,4 +215,31 @@ test.each([
   ["a custom resource's Secret", true, [search({}), secret("a")], [search({}), secret("b")]],
 ])("%s ends a rollback: %s", (_, isFix, before, after) => {
   expect(bringsFix([before, after], { objects: [MILL, SEARCH] }, rulesOf())).toBe(isFix);
+});
+
+function withEnv(...names: string[]): Manifest[] {
+  const env = names.map((name) => ({ name, value: "1" }));
+  return [mill({ pod: { containers: [{ name: "mill", env }] } })];
+}
+
+function withFlags(tag: string, name: string, data: JsonObject): Manifest[] {
+  const pod = { volumes: [{ name: "v", configMap: { name } }] };
+  return [mill({ tag, pod }), configMap(data, name)];
+}
+
+describe("whether a later commit keeps the undone change", () => {
+  const flags = [withFlags("1", "f", { a: "1" }), withFlags("1", "f", { a: "2" })] as const;
+  const image = [withFlags("1", "f-1", { a: "1" }), withFlags("2", "f-1", { a: "1" })] as const;
+
+  test.each([
+    ["another variable", [withEnv(), withEnv("A")], withEnv("B", "A"), true],
+    ["the variable removed", [withEnv(), withEnv("A")], withEnv("B"), false],
+    ["another key", flags, withFlags("1", "f", { a: "2", b: "1" }), true],
+    ["the same key", flags, withFlags("1", "f", { a: "3" }), false],
+    ["a generated ConfigMap", image, withFlags("2", "f-2", { a: "2" }), true],
+    ["another image", image, withFlags("3", "f-1", { a: "1" }), false],
+    ["the workload removed", image, [], false],
+  ] as const)("%s", (_, undone, later, isKept) => {
+    expect(keepsUndoneChange(undone, later, { objects: [MILL] }, rulesOf())).toBe(isKept);
+  });
 });
