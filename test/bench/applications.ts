@@ -1,12 +1,12 @@
 // One commit adds Argo CD Applications of one ConfigMap each to a running agent.
 
-import { copyFile } from "node:fs/promises";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { commitFiles, git } from "../support/git/git-repository.ts";
 import type { AgentOptions, AgentProcess } from "./agent-process.ts";
 import { BenchCluster, describeRequests } from "./cluster.ts";
 import { withEvents } from "./latencies.ts";
+import { keepLogs } from "./platform/measurements.ts";
 import { editOtherStack } from "./platform/observers.ts";
 import { otherStackFiles } from "./platform/releases.ts";
 import { type ApplicationRow, type Figure, mebibytes, seconds } from "./rows.ts";
@@ -40,10 +40,7 @@ export async function measureApplications(run: ApplicationsRun): Promise<void> {
       const agent = await cluster.runStacks({ main, profilePrefix }, stacks);
       await agent.untilInSync(OTHER_STACKS);
       await measureCommit(run, cluster, agent);
-      if (profilePrefix === undefined) return;
-      for (const name of ["audit.log", "agent.log"]) {
-        await copyFile(join(cluster.address.folder, name), `${profilePrefix}-${name}`);
-      }
+      await keepLogs({ cluster, profilePrefix });
     },
     { hasControllers: false, auditPolicy },
   );

@@ -77,7 +77,10 @@ export async function measurePlatform(run: PlatformRun): Promise<void> {
   });
 }
 
-async function keepLogs({ cluster, profilePrefix }: ActiveRun): Promise<void> {
+export async function keepLogs({
+  cluster,
+  profilePrefix,
+}: Pick<ActiveRun, "cluster" | "profilePrefix">): Promise<void> {
   if (profilePrefix === undefined) return;
   for (const name of ["audit.log", "agent.log"]) {
     await copyFile(join(cluster.address.folder, name), `${profilePrefix}-${name}`);

@@ -1,4 +1,4 @@
-import { intern } from "../../../core/model/base/text.ts";
+import { internIfLong } from "../../../core/model/base/text.ts";
 import { withSharedSchemas } from "../../../core/model/object/crd-schemas.ts";
 import {
   isJsonEqual,
@@ -48,7 +48,7 @@ export function shareEqualParts(fresh: JsonObject, similar: JsonObject | undefin
 function shareValue(fresh: unknown, similar: unknown): unknown {
   // Return `similar`, because two equal strings may still be separate copies in memory.
   if (fresh === similar) return similar;
-  if (!isMapOrList(fresh)) return isLongText(fresh) ? intern(fresh) : fresh;
+  if (!isMapOrList(fresh)) return typeof fresh === "string" ? internIfLong(fresh) : fresh;
   if (!isMarkedCanonical(fresh)) return shareMembers(fresh, similar);
   // Such a schema has other holders, so it must stay as it is.
   return isJsonObject(similar) && isJsonEqual(fresh, similar) ? similar : fresh;
@@ -72,11 +72,6 @@ function shareMembers(fresh: Record<string, unknown>, similar: unknown): unknown
   return isEqual && Object.keys(similarCollection ?? {}).length === keys.length
     ? similarCollection
     : fresh;
-}
-
-/** A long text is kept once, such as a stack's stored status, or a description that CRDs and their manifests repeat. */
-function isLongText(value: unknown): value is string {
-  return typeof value === "string" && value.length > 64;
 }
 
 function isMapOrList(value: unknown): value is Record<string, unknown> {

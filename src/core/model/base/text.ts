@@ -130,6 +130,11 @@ export function intern(text: string): string {
   return Object.keys({ __proto__: null, [text]: true })[0] ?? text;
 }
 
+/** Shares only a text that is long enough to be worth it, such as a description that CRDs repeat. */
+export function internIfLong(text: string): string {
+  return text.length > 64 ? intern(text) : text;
+}
+
 /** Spreads texts evenly, and must never change: FNV-1a, with the high bits folded into the low ones. */
 export function hashOf(text: string): number {
   let hash = 0x81_1c_9d_c5;

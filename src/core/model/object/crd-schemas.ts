@@ -1,7 +1,7 @@
 // The schemas of CRDs are most of the JSON of a platform. Each occurs in a manifest, in stored revisions and in
 // every state of the live object, and repeats large parts of itself. Here equal ones become one value.
 
-import { intern } from "../base/text.ts";
+import { internIfLong } from "../base/text.ts";
 import {
   hasSortedKeys,
   isJsonEqual,
@@ -18,7 +18,6 @@ import {
 const SCHEMAS_MAX = 10_000;
 /** A part is compared with this many earlier parts of the same name. */
 const CANDIDATES_MAX = 8;
-const LONG_TEXT_LENGTH = 64;
 
 /** These say little about their value, so their part is named after its parent too. */
 const KEYWORDS: ReadonlySet<string> = new Set(["properties", "items", "required"]);
@@ -71,7 +70,7 @@ class SharedParts {
   }
 
   #share(value: Json, name: string): Json {
-    if (typeof value === "string") return value.length > LONG_TEXT_LENGTH ? intern(value) : value;
+    if (typeof value === "string") return internIfLong(value);
     if (typeof value !== "object" || value === null) return value;
     const candidates = this.#byName.get(name) ?? [];
     const known = candidates.find((each) => isJsonEqual(each, value));
