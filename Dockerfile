@@ -45,8 +45,6 @@ FROM node:24-bookworm-slim
 ENV NODE_ENV=production
 # By default, Node limits its heap to half of the container's memory, and lets the young generation take over 100 MiB.
 ENV NODE_OPTIONS="--max-old-space-size-percentage=80 --max-semi-space-size=8"
-# Otherwise glibc keeps the memory of freed buffers, and a pool of its own for each thread.
-ENV MALLOC_MMAP_THRESHOLD_=32768 MALLOC_ARENA_MAX=2
 # Otherwise the helper for ECR would keep its token on disk, and repeat one that the registry has refused.
 ENV AWS_ECR_DISABLE_CACHE=true
 # A user id that the platform assigns has no home folder of its own.
@@ -57,8 +55,11 @@ RUN groupadd --gid 65532 lockstep \
     && install -d -o 65532 -g 65532 -m 1777 /work
 # ssh and ssh-keygen refuse to run as a user that has no passwd entry. libnss-unknown supplies one for any user id.
 RUN apt-get update \
-    && apt-get install --yes --no-install-recommends ca-certificates git gnupg gpgv libnss-unknown openssh-client tini \
+    && apt-get install --yes --no-install-recommends ca-certificates git gnupg gpgv libjemalloc2 libnss-unknown \
+        openssh-client tini \
     && rm -rf /var/lib/apt/lists/*
+# glibc's allocator keeps freed memory, such as the buffers of closed watches. jemalloc returns it at once.
+ENV LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=narenas:2,dirty_decay_ms:0,thp:never
 COPY --from=tools /tools/ /usr/local/bin/
 WORKDIR /app
 COPY --from=build --chown=root:root /app/node_modules ./node_modules

@@ -44,6 +44,7 @@ import { openCloneCache } from "./adapters/render/process/clone-cache.ts";
 import { abortRenders } from "./adapters/render/process/exit-handlers.ts";
 import { CredentialHelpers } from "./adapters/render/remote/credential-helpers.ts";
 import { openCommandRenderers, openRenderers } from "./adapters/render/renderers.ts";
+import { expectGarbage } from "./adapters/runtime/idle-collection.ts";
 import { openPrompt } from "./adapters/runtime/prompt.ts";
 import { Shutdown } from "./adapters/runtime/shutdown.ts";
 import { tuneV8 } from "./adapters/runtime/v8-flags.ts";
@@ -219,8 +220,7 @@ function createCommandContext(): CommandContext {
     },
     async openManagerPorts(config) {
       const { lease } = await connectOnce(config);
-      const { digest } = digests;
-      return { clock, digest, lease, log, mask, metrics, registry, schedule: cronSchedule };
+      return { ...sharedPorts, expectGarbage, lease, log, mask, registry, schedule: cronSchedule };
     },
     async openStack(config, stack, preview, place) {
       const request = { config, stack, preview, ...place };

@@ -31,7 +31,7 @@ interface Heap {
 }
 
 /**
- * Gives memory back after a burst of work. V8 alone waits until the heap has grown by a further 40%, which takes an
+ * Gives memory back after a burst of work. V8 alone waits until the heap has grown by a further quarter, which takes an
  * idle agent hours.
  */
 export class IdleCollection {
@@ -44,6 +44,11 @@ export class IdleCollection {
 
   constructor(heap: Heap) {
     this.#heap = heap;
+  }
+
+  /** Much has become garbage, which the heap's size does not show. */
+  expectGarbage(): void {
+    this.#sizeBytes = 0;
   }
 
   /** Call it at regular intervals. */
@@ -64,6 +69,13 @@ export class IdleCollection {
   }
 }
 
+let running: IdleCollection | undefined;
+
+/** Tells the process's collection, if it has one. */
+export function expectGarbage(): void {
+  running?.expectGarbage();
+}
+
 /** Runs until the process ends, which it does not delay. */
 export function collectWhenIdle(nodeVersion: string): void {
   if (!acceptsV8Flags(nodeVersion)) return;
@@ -73,6 +85,7 @@ export function collectWhenIdle(nodeVersion: string): void {
     sizeBytes: measureOldGeneration,
     collect: (what) => compactHeap(what, nodeVersion),
   });
+  running = collection;
   setInterval(() => collection.check(), CHECK_MS).unref();
 }
 
@@ -90,7 +103,7 @@ function measureOldGeneration(): number {
 function compactHeap(what: Collected, nodeVersion: string): void {
   const isNode20 = nodeVersion.startsWith("20.");
   const flags = isNode20 ? ["expose-gc", "compact-on-every-full-gc"] : ["expose-gc"];
-  if (what === "garbage and code") flags.push("flush-baseline-code", "stress-flush-code");
+  if (what === "garbage and code") flags.push("stress-flush-code");
   setFlagsFromString(flags.map((flag) => `--${flag}`).join(" "));
   runInNewContext(
     isNode20 ? "gc()" : "gc({ type: 'major', execution: 'sync', flavor: 'last-resort' })",

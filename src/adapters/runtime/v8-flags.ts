@@ -7,7 +7,9 @@ const NEWEST_TESTED_NODE = 26;
 
 const MEMORY_FLAGS = [
   // By default, the heap grows to four times the live data before it is collected.
-  "--heap-growing-percent=40",
+  "--heap-growing-percent=25",
+  // Otherwise a function that has baseline code, as all do here, is never dropped when it falls out of use.
+  "--flush-baseline-code",
   // Keeps V8 from optimizing undici's WebAssembly HTTP parser, which would take about 20 MiB.
   "--no-wasm-tier-up",
   "--no-wasm-dynamic-tiering",

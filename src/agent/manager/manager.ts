@@ -17,6 +17,8 @@ export interface ManagerPorts
   readonly digest: Digest;
   readonly mask: OutputMask;
   readonly metrics?: InternalErrorMetrics;
+  /** Call it when the stacks of a term have been dropped, so that their memory is given back. */
+  readonly expectGarbage?: () => void;
 }
 
 export interface ManagerCallbacks extends Pick<ManagedStackDeps, "onStartError" | "onStatus"> {

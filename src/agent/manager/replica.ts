@@ -153,6 +153,7 @@ export class Replica {
       this.#run = this.#prepareRun();
       this.setStacks(this.#configs, this.#selected);
       this.setConfigRejected(isConfigRejected);
+      this.#options.expectGarbage?.();
     }
   }
 

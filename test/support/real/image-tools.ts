@@ -48,7 +48,9 @@ export function imageToolPath(name: string): string {
 export function readMemoryVariables(main: string): Record<string, string> {
   const path = join(main, "../../Dockerfile");
   const text = existsSync(path) ? readFileSync(path, "utf8") : "";
-  const allocator = [...text.matchAll(/\b(MALLOC_\w+)=(\S+)/g)].map((match) => match.slice(1));
+  const allocator = [...text.matchAll(/\b(LD_PRELOAD|MALLOC_\w+)=(\S+)/g)].map((match) =>
+    match.slice(1),
+  );
   // The image's other option needs a newer Node, and only sets a limit.
   const [youngGeneration = ""] = /--max-semi-space-size=\d+/.exec(text) ?? [];
   return { ...Object.fromEntries(allocator), NODE_OPTIONS: youngGeneration };

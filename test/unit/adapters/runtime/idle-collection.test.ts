@@ -27,7 +27,7 @@ function openHeap({ liveMiB = 60, pauseMs = 40 } = {}) {
       collection.check();
     }
   }
-  return { run, collections };
+  return { run, collections, collection };
 }
 
 describe("IdleCollection", () => {
@@ -45,6 +45,14 @@ describe("IdleCollection", () => {
       run(10);
     }
     expect(collections).toEqual(["10 s: garbage", "25 s: garbage", "40 s: garbage"]);
+  });
+
+  it("collects what was dropped, although the heap has not grown", () => {
+    const { run, collections, collection } = openHeap();
+    run(60);
+    collection.expectGarbage();
+    run(60);
+    expect(collections.slice(2)).toEqual(["65 s: garbage", "85 s: garbage and code"]);
   });
 
   it("collects less often if that takes long", () => {
