@@ -1,6 +1,7 @@
 import { isOwnEntry } from "../../drift/ownership/fields/manager-entry.ts";
 import { fieldPath } from "../../drift/ownership/fields/path.ts";
 import { wasReleased } from "../../drift/ownership/release.ts";
+import { isPersonLike } from "../../drift/ownership/rules/field-managers.ts";
 import { fileAndLine, type Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
@@ -11,9 +12,16 @@ import { findFieldOwners } from "../inventory/membership.ts";
 import type { Snapshot, StackRules } from "../model/snapshot.ts";
 import type { OwnedObject, TakeOver } from "../policy/owner.ts";
 import type { Sharing } from "../policy/shared-namespace.ts";
+import { findMissingChanges } from "./missing-change.ts";
 import { findNarrowing } from "./narrowing.ts";
 
-type ExistingObject = OwnedObject & { readonly live: JsonObject };
+interface Subject extends OwnedObject {
+  readonly takeOver: TakeOver;
+  /** The manifest that the stack last applied, if there is one. */
+  readonly applied: Manifest | "lost" | undefined;
+}
+
+type ExistingObject = Subject & { readonly live: JsonObject };
 
 /**
  * Decides what happens to an existing CRD of a chart. Helm never updates one from `crds/`. By
@@ -24,7 +32,7 @@ type ExistingObject = OwnedObject & { readonly live: JsonObject };
  */
 export function findSharedCrd(
   manifest: Manifest,
-  subject: OwnedObject & { readonly takeOver: TakeOver },
+  subject: Subject,
   snapshot: Snapshot,
 ): Sharing | undefined {
   const { live, owner, takeOver } = subject;
@@ -44,11 +52,7 @@ export function findSharedCrd(
 }
 
 function leaveExisting(manifest: Manifest, live: JsonObject, { memos, rules }: Snapshot): Sharing {
-  const setting =
-    rules.tools?.helmRelease === undefined
-      ? "helm.crds to replace"
-      : "spec.upgrade.crds of the HelmRelease to CreateReplace";
-  const reason = `the chart's copy differs; to apply it, set ${setting}`;
+  const reason = `the chart's copy differs; to apply it, set ${describePolicy("replace", rules)}`;
   return asReadOnly(manifest, memos.call(areEquivalent, live, manifest.body) ? undefined : reason);
 }
 
@@ -70,14 +74,17 @@ function shareWithStack(
 function guardAgainstNarrowing(
   manifest: Manifest,
   subject: ExistingObject,
-  { rules, memos }: Snapshot,
+  snapshot: Snapshot,
 ): Sharing | undefined {
+  const { rules, memos } = snapshot;
   const { live, owner } = subject;
   const isOurs = wasAppliedByStack(subject, rules);
   const hasSharedAnnotation = annotationOf(live, CONTROL_KEYS.shared) !== undefined;
   if (isOurs && !hasSharedAnnotation && ownsVersions(live, rules)) return undefined;
   const narrowedPart = memos.call(findNarrowing, live, manifest.body);
   if (narrowedPart !== undefined) {
+    const missing = findUnappliedChange(manifest, subject, snapshot);
+    if (missing !== undefined) return asHeld(manifest, missing, narrowedPart, rules);
     const reason = `someone else installed or changed it, and the chart's copy would remove or restrict ${narrowedPart}; to apply that copy, set helm.takeOverCrds: true`;
     return asReadOnly(manifest, reason);
   }
@@ -86,6 +93,45 @@ function guardAgainstNarrowing(
     return asReadOnly(manifest);
   }
   return { isReadOnly: false, isMarked: hasSharedAnnotation || isInstalledByOthers, warnings: [] };
+}
+
+/**
+ * Names a change that Git has made since the last apply, and that the live CRD lacks. What only another
+ * installer's copy still has does not count, because that is how a newer CRD looks.
+ */
+function findUnappliedChange(
+  { body }: Manifest,
+  { applied, live }: ExistingObject,
+  { isRollback, memos, rules }: Snapshot,
+): string | undefined {
+  if (applied === undefined || isRollback === true) return undefined;
+  if (applied === "lost") return memos.call(findNarrowing, body, live);
+  const isEdited = findFieldOwners(live, VERSIONS_PATH).some(({ manager }) =>
+    isPersonLike(manager, rules.people ?? []),
+  );
+  const changes = memos.call(findMissingChanges, applied.body, body, live);
+  const change = changes.find(({ isRemoval }) => isEdited || !isRemoval);
+  return change?.path.replace(".schema.openAPIV3Schema", "").replaceAll(".properties.", ".");
+}
+
+function asHeld(
+  { id, location }: Manifest,
+  missing: string,
+  narrowedPart: string,
+  rules: StackRules,
+): Sharing {
+  const problem = {
+    where: fileAndLine(location),
+    what: `${objectKey(id)}: Git's change to ${missing} is not applied: someone else installed or changed the CRD, and the chart's copy would remove or restrict ${narrowedPart}`,
+    expected: `that edit undone or added to the chart, or Git's change made in the live CRD. To overwrite the CRD, set ${describePolicy("replace", rules)}; to leave it to others, set ${describePolicy("create", rules)}`,
+  };
+  return { isReadOnly: false, isMarked: false, warnings: [], problem };
+}
+
+function describePolicy(policy: "create" | "replace", { tools }: StackRules): string {
+  if (tools?.helmRelease === undefined) return `helm.crds.upgrade to ${policy}`;
+  const value = policy === "create" ? "Create" : "CreateReplace";
+  return `spec.upgrade.crds of the HelmRelease to ${value}`;
 }
 
 function areEquivalent(a: JsonObject, b: JsonObject): boolean {

@@ -221,9 +221,10 @@ export function buildObjectState(
   const chosenMode = modeOf(manifest, snapshot.rules);
   const takeOver = findTakeOver(manifest, { live, owner, history: storedHistory }, snapshot);
   const subject = { live, owner, history: storedHistory, takeOver };
-  const sharing =
-    findSharedCrd(manifest, subject, snapshot) ?? findSharedNamespace(manifest, subject, snapshot);
   const { applied, revision, digest } = findLastApply(manifest, subject, snapshot);
+  const sharing =
+    findSharedCrd(manifest, { ...subject, applied: manifestOf(applied) }, snapshot) ??
+    findSharedNamespace(manifest, subject, snapshot);
   const { wanted, lastApplied, unmanaged, warnings, ownsUnmanagedPaths } = buildDesiredObjects(
     { manifest, applied, live, sharing },
     snapshot,
@@ -307,6 +308,11 @@ type AppliedManifest =
       readonly revision: string;
       readonly formerRules?: StackRules;
     };
+
+function manifestOf(applied: AppliedManifest | undefined): Manifest | "lost" | undefined {
+  if (applied === undefined || applied.kind === "none") return undefined;
+  return applied.kind === "known" ? applied.manifest : "lost";
+}
 
 function findLastApply(
   manifest: Manifest,

@@ -1,6 +1,7 @@
 import { wasReleased } from "../../drift/ownership/release.ts";
 import { fileAndLine, type Manifest, type Warning } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import type { Problem } from "../../model/base/problem.ts";
 import { isJsonEqual, type JsonObject, objectAt } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
 import { kindKey, objectKey } from "../../model/object/object-id.ts";
@@ -15,6 +16,8 @@ export interface Sharing {
   /** Whether to set `lockstep.dev/shared`, which keeps the object from being pruned. */
   readonly isMarked: boolean;
   readonly warnings: readonly Warning[];
+  /** Why Git's change cannot be applied. It holds the object and its dependents. */
+  readonly problem?: Problem;
 }
 
 /**

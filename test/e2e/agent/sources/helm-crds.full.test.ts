@@ -87,6 +87,25 @@ describeReal("the CRDs of a chart", () => {
     },
   );
 
+  test("a commit that changes an edited CRD is held until the edit is undone", async () => {
+    const { crd, chart, liveFields } = newRouteKind();
+    const stack = await openTestStack();
+    await stack.commit(chart("host"));
+    await stack.sync();
+    await admin().apply(crd("auth", "host"), { fieldManager: "kubectl", force: true });
+    await stack.commit(chart("host", "path"));
+    const held = await (await openTestStack({ reuseFrom: stack })).sync();
+    expect(held.inSync).toBe(false);
+    expect(held.refusals[0]?.message).toMatch(/spec\.path is not applied.*spec\.auth/);
+    expect(await liveFields()).toEqual(["auth", "host"]);
+
+    await admin().apply(crd("host"), { fieldManager: "kubectl", force: true });
+    expect(await (await openTestStack({ reuseFrom: stack })).sync()).toMatchObject({
+      inSync: true,
+    });
+    expect(await liveFields()).toEqual(["host", "path"]);
+  });
+
   test("two stacks share a CRD that two aliases of a subchart render, and the second stack takes it over when the first drops it", async () => {
     const { target, chart } = newRouteKind();
     const { "crds/routes.yaml": crd, ...parent } = chart("host");

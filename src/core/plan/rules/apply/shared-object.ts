@@ -3,14 +3,17 @@ import { idOf } from "../../../model/object/live-object.ts";
 import { findStatusQueries } from "../../context/endpoints.ts";
 import { findNarrowing } from "../../crds/narrowing.ts";
 import { holdWith, PASS } from "../rule.ts";
+import { rejectionOf } from "./manifest.ts";
 import type { ApplyCheck, ObjectSubject, WriteSubject } from "./subject.ts";
 
 /**
  * Skips the write of a shared CRD or Namespace that is read-only for this stack. The hold names no blocker, so
- * it delays no other object.
+ * it delays no other object. A change to a CRD that would be lost this way is an error.
  */
 export function checkSharedObject({ item, context }: ObjectSubject): ApplyCheck {
-  if (item.sharing?.isReadOnly !== true) return PASS;
+  const { isReadOnly, problem } = item.sharing ?? {};
+  if (problem !== undefined) return holdWith({ error: rejectionOf([problem]) }, "event");
+  if (isReadOnly !== true) return PASS;
   return holdWith({}, "event", findStatusQueries(context, [item.manifest.id]));
 }
 

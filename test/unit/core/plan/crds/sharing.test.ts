@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import { withoutCrdCopies } from "../../../../../src/core/manifests/parsing/crd-copies.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { annotationOf } from "../../../../../src/core/model/object/live-object.ts";
 import { applyObject, editObject } from "../../../../support/agent/server-side-apply.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
@@ -147,6 +148,46 @@ test.each<[string, string, SnapshotOptions]>([
   ],
 ])("%s: %s", (_, outcome, options) => {
   expect(outcomeOf(options)).toBe(outcome);
+});
+
+/** A CRD whose only version has these fields. */
+function crdWith(fields: JsonObject): Manifest {
+  const version = { name: "v1", schema: { openAPIV3Schema: { properties: fields } } };
+  const base = crd(1);
+  return { ...base, body: { ...base.body, spec: { versions: [version, {}] } } };
+}
+
+const [a, b, c] = [{ a: { type: "string" } }, { b: { type: "string" } }, { c: { type: "string" } }];
+
+// Columns: the case, the outcome, who wrote the live schema, and the fields as applied, in Git and live.
+test.each<[string, string, string, JsonObject, JsonObject, JsonObject]>([
+  ["no change in Git", "keep warned", "kubectl-edit", a, a, { ...a, ...c }],
+  ["a new field", "hold", "kubectl-edit", a, { ...a, ...b }, { ...a, ...c }],
+  ["a new field that another owner lacks", "hold", "helm", a, { ...a, ...b }, { ...a, ...c }],
+  ["a new field that is live", "keep warned", "helm", a, { ...a, ...b }, { ...a, ...b, ...c }],
+  ["a new field, and the edit", "apply", "kubectl-edit", a, { ...a, ...b, ...c }, { ...a, ...c }],
+  ["a removed field", "hold", "kubectl-edit", { ...a, ...b }, a, { ...a, ...b, ...c }],
+  ["a field that another owner keeps", "keep warned", "helm", { ...a, ...b }, a, { ...a, ...b }],
+  [
+    "a new value of an edited enum",
+    "hold",
+    "kubectl-edit",
+    { a: { enum: ["x"] } },
+    { a: { enum: ["x", "y"] } },
+    { a: { enum: ["x", "z"] } },
+  ],
+  [
+    "a rule that a newer CRD has changed again",
+    "keep warned",
+    "helm",
+    { a: { pattern: "1" } },
+    { a: { pattern: "2", nullable: false } },
+    { a: { pattern: "3" } },
+  ],
+])("a CRD that someone changed, and %s: %s", (...[, outcome, manager, before, git, fields]) => {
+  const spec = crdWith({ ...fields, ...(manager === "helm" && c) }).body["spec"];
+  const live = editObject(appliedAt(crdWith(before)), manager, { spec });
+  expect(outcomeOf({ before: [crdWith(before)], git: [crdWith(git)], live: [live] })).toBe(outcome);
 });
 
 test("a held upgrade is not replaced by a revert that would remove a version of the CRD", () => {
