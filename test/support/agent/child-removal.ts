@@ -1,7 +1,8 @@
-import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
+import { uidOf } from "../../../src/core/model/object/live-object.ts";
 import { keyFrom } from "../plan/snapshot-builder.ts";
 import { stackDocument } from "./child-stacks.ts";
-import type { FakeManager } from "./fake-manager.ts";
+import { type FakeManager, runFakeManager } from "./fake-manager.ts";
 import { configMapText } from "./fake-stack.ts";
 
 /** The settings that let a child stack declare children of its own, as `Stack` documents. */
@@ -23,4 +24,18 @@ export function child(name: string, spec: JsonObject = {}, folder = "clusters/pr
     [`${folder}/${name}.yaml`]: stackDocument(name, { source: { path: name }, ...spec }),
     [`${name}/a.yaml`]: configMapText(name, "1"),
   };
+}
+
+/** A manager on a cluster that sets creation times. */
+export function runWithCreationTimes(): FakeManager {
+  const manager = runFakeManager();
+  const { clock, cluster } = manager;
+  const put = cluster.put.bind(cluster);
+  const createdAt = new Map<string, string>();
+  cluster.put = (object) => {
+    const creationTimestamp = createdAt.get(uidOf(object)) ?? new Date(clock.now()).toISOString();
+    createdAt.set(uidOf(object), creationTimestamp);
+    return put({ ...object, metadata: { ...objectAt(object, "metadata"), creationTimestamp } });
+  };
+  return manager;
 }

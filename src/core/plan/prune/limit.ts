@@ -31,7 +31,7 @@ export interface ConfirmationRequest {
 }
 
 /**
- * Why the prune needs confirmation: Git has no objects, a child with data is removed or replaced, a move has
+ * Why the prune needs confirmation: Git has no objects, a stack with data is removed or replaced, a move has
  * turned pruning on, or the prune limit is exceeded. A wrong path, a renamed folder or truncated generator output
  * looks just like an intended removal.
  */

@@ -5,7 +5,7 @@ import { groupBy } from "../../model/base/group-by.ts";
 import { claimTemplatesOf } from "../../model/object/claim-templates.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { isCrd } from "../../model/object/kind-family.ts";
-import { createdAt } from "../../model/object/live-object.ts";
+import { createdAt, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import type { KeepReason, Plan } from "../model/plan.ts";
@@ -31,10 +31,9 @@ function findDataHolders(orphans: readonly Orphan[], snapshot: Snapshot): readon
 }
 
 /**
- * The orphans that hold data, if their stack is a removed or replaced child. A change of namespace,
- * path or release can replace a child's objects. A child counts as replaced in a namespace if it
- * has a prunable orphan there, and each desired object there is absent or newer than all orphans
- * there.
+ * The orphans that hold data, if their stack is removed or replaced. A change of namespace, path or Helm
+ * release can replace a stack's objects. A stack counts as replaced in a namespace if it has a prunable
+ * orphan there, and each desired object there is absent or newer than all orphans there.
  */
 export function findAbandonedData(
   orphans: readonly Orphan[],
@@ -42,23 +41,47 @@ export function findAbandonedData(
 ): readonly Orphan[] {
   const { desired, family } = snapshot;
   // A rollback abandons no data: it keeps every object with data, and the objects that those need.
-  if (family === undefined || snapshot.isRollback === true) return [];
+  if (snapshot.isRollback === true) return [];
   const holders = findDataHolders(orphans, snapshot);
-  if (family.removal !== undefined) return holders;
+  if (family?.removal !== undefined) return holders;
   return [...groupBy(holders, ({ ref }) => ref.id.namespace)].flatMap(
     ([namespace, namespaceHolders]) => {
       const namespaceOrphans = orphans.filter(({ ref }) => ref.id.namespace === namespace);
-      const isReplaced =
-        namespaceOrphans.some(({ keepReason }) => keepReason === undefined) &&
-        desired.manifests.every(
-          (each) =>
-            each.id.namespace !== namespace ||
-            namespaceOrphans.every(({ object }) => isAbsentOrNewer(each, object, snapshot)),
-        );
-      return isReplaced ? namespaceHolders : [];
+      if (namespaceOrphans.every(({ keepReason }) => keepReason !== undefined)) return [];
+      const isReplaced = desired.manifests.every(
+        (each) =>
+          each.id.namespace !== namespace ||
+          namespaceOrphans.every(({ object }) => isAbsentOrNewer(each, object, snapshot)),
+      );
+      return namespaceHolders.filter(
+        (each) =>
+          (isReplaced && (family !== undefined || hasSuccessor(each, snapshot))) ||
+          isOfFormerRelease(each, desired),
+      );
     },
   );
 }
+
+/** A top-level stack may span many applications, so it can drop a whole namespace without being replaced. */
+function hasSuccessor({ object, ref }: Orphan, snapshot: Snapshot): boolean {
+  return snapshot.desired.manifests.some(
+    (each) => kindKey(each.id) === kindKey(ref.id) && isAbsentOrNewer(each, object, snapshot),
+  );
+}
+
+/**
+ * Finds a renamed Helm release even if some of its objects keep their names.
+ * @see https://helm.sh/docs/chart_best_practices/labels/#standard-labels
+ */
+function isOfFormerRelease({ object, ref }: Orphan, { manifests }: Snapshot["desired"]): boolean {
+  const releases = manifests
+    .filter(({ id, rendering }) => rendering?.isInRelease && kindKey(id) === kindKey(ref.id))
+    .flatMap(({ body }) => labelOf(body, RELEASE_LABEL) ?? []);
+  const release = labelOf(object, RELEASE_LABEL);
+  return release !== undefined && releases.length > 0 && !releases.includes(release);
+}
+
+const RELEASE_LABEL = "app.kubernetes.io/instance";
 
 function isAbsentOrNewer({ id }: Manifest, orphan: JsonObject, snapshot: Snapshot): boolean {
   const live = findLive(objectKey(id), snapshot);
@@ -107,7 +130,7 @@ const PASSWORD_REASON: KeepReason = {
 
 /**
  * Keeps the rendered Secrets that may have the password of data that stays: all those of a removed or
- * replaced child, and in any stack those that a workload uses together with the data. A generated
+ * replaced stack, and in any stack those that a workload uses together with the data. A generated
  * password exists only in its Secret, and a chart that is installed again would generate another.
  */
 export function keepPasswords(orphans: readonly Orphan[], context: PlanContext): readonly Orphan[] {

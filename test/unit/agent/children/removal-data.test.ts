@@ -2,8 +2,8 @@ import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { describe, expect, test } from "vitest";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
-import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
-import { labelOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { labelOf } from "../../../../src/core/model/object/live-object.ts";
 import type { Renderer } from "../../../../src/ports/renderer.ts";
 import {
   CLAIM,
@@ -11,10 +11,10 @@ import {
   child,
   live,
   PARENT,
+  runWithCreationTimes,
   WITHOUT_DB,
 } from "../../../support/agent/child-removal.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
-import { type FakeManager, runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { codesOf } from "../../../support/plan/message-codes.ts";
 
@@ -52,20 +52,6 @@ function statefulSet(whenDeleted: "Retain" | "Delete"): string {
     volumeClaimTemplates: [{ metadata: { name: "data" } }],
     persistentVolumeClaimRetentionPolicy: { whenDeleted },
   });
-}
-
-/** A manager on a cluster that sets creation times. */
-function runWithCreationTimes(): FakeManager {
-  const manager = runFakeManager();
-  const { clock, cluster } = manager;
-  const put = cluster.put.bind(cluster);
-  const createdAt = new Map<string, string>();
-  cluster.put = (object) => {
-    const creationTimestamp = createdAt.get(uidOf(object)) ?? new Date(clock.now()).toISOString();
-    createdAt.set(uidOf(object), creationTimestamp);
-    return put({ ...object, metadata: { ...objectAt(object, "metadata"), creationTimestamp } });
-  };
-  return manager;
 }
 
 /** Runs the child `db`, whose chart has a generated password and the given manifest. */
