@@ -77,6 +77,8 @@ export interface SourcePort {
   verifySignedCommit?(commit: string, signed: string): Promise<void>;
   /** How `commit` relates to `other`. `ancestor` means that `commit` comes before `other`. */
   relate(commit: string, other: string): Promise<CommitRelation>;
+  /** Whether any tag of the repository names the commit. */
+  isTagged?(commit: string): Promise<boolean | undefined>;
   /**
    * Up to 500 commits that lead to `tip`. A shallow clone is deepened once, unless that is too large.
    * An artifact or a local folder has none.

@@ -86,6 +86,7 @@ export function openSource(config: SourceConfig, options: SourceOptions): Reposi
       readVerified(commit, async ({ store }) => verifier?.copy(store, commit)),
     verifySignedCommit: async (commit, signed) => verifier?.verifyCopy(commit, signed),
     relate: async (commit, other) => repository.relate(commit, other),
+    isTagged: async (commit) => repository.isTagged(commit),
     async readHistory(tip) {
       async function readCommits(): ReturnType<CommitReader["readHistory"]> {
         return readVerified(tip, async (reader) => reader.readHistory(tip));

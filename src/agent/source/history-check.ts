@@ -1,13 +1,17 @@
 import type { SourceConfig, StackConfig } from "../../core/config/agent-config.ts";
-import { followsBranch } from "../../core/config/git/ref.ts";
+import { followsBranch, rangeOf } from "../../core/config/git/ref.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
+import { readStoredState, stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import { readStateObject } from "../state/store.ts";
+
+type Setup = Pick<StackSetup, "config" | "ports" | "stateId">;
 
 /** Detects a commit that does not descend from the one that the cluster records. */
 export class HistoryCheck {
-  readonly #setup: Pick<StackSetup, "config" | "ports">;
+  readonly #setup: Setup;
   #lastAcceptedCommit = "";
   /**
    * Whether a tip has passed this check since this replica became the leader. Until then, the repository
@@ -18,7 +22,7 @@ export class HistoryCheck {
     | { readonly recordedRevision: string; readonly commit: string; readonly error: SourceError }
     | undefined;
 
-  constructor(setup: Pick<StackSetup, "config" | "ports">) {
+  constructor(setup: Setup) {
     this.#setup = setup;
   }
 
@@ -56,6 +60,7 @@ export class HistoryCheck {
   ): Promise<SourceError | undefined> {
     if (recordedRevision === "" || recordedRevision === commit) return undefined;
     if (leavesHistoryToParent(this.#setup.config)) return undefined;
+    if (await this.#isRecordedByParent(commit)) return undefined;
     const lastFailure = this.#failure;
     // Searching for a missing commit is too costly to repeat in each pass.
     if (
@@ -69,13 +74,7 @@ export class HistoryCheck {
       return await this.#checkRewrite(recordedRevision, commit, isTip);
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
-      // Block only if waiting may help: the error is temporary, or a mirror may be lagging. A
-      // signature error is not lag: the commit is there, but its key may no longer be trusted.
-      const mayLag =
-        this.#setup.config.source.mirror === true && error.code !== "unverified-commit";
-      if (this.#hasCaughtUpWithCluster || (error.retry !== "after-wait" && !mayLag)) {
-        return undefined;
-      }
+      if (!this.#mayWaitingHelp(error, isTip)) return undefined;
       return new SourceError(
         error.code,
         `nothing is applied until commit ${shortCommit(recordedRevision)}, which the cluster records, can be read: ${error.message}`,
@@ -84,7 +83,34 @@ export class HistoryCheck {
   }
 
   /**
-   * Warns if history was rewritten, or returns an error if a mirror may be lagging.
+   * Waiting may help if the error is temporary, or a mirror may be lagging. A signature error is not lag: the
+   * commit is there, but its key may no longer be trusted.
+   */
+  #mayWaitingHelp(error: SourceError, isTip: boolean): boolean {
+    const { source } = this.#setup.config;
+    const mayLag = source.mirror === true && error.code !== "unverified-commit";
+    const mayBeOlder = !this.#hasCaughtUpWithCluster || (isTip && mayStepBack(source));
+    return mayBeOlder && (error.retry === "after-wait" || mayLag);
+  }
+
+  /** A narrower range, or a higher tag on an older commit, goes back on purpose, and leaves the running tag in place. */
+  async #isTagGone(recordedRevision: string): Promise<boolean> {
+    const { config, ports } = this.#setup;
+    if (rangeOf(config.source) === undefined) return false;
+    return (await ports.source.isTagged?.(recordedRevision)) === false;
+  }
+
+  /** A parent records a commit once it has passed this check, or a user has confirmed it for the whole family. */
+  async #isRecordedByParent(commit: string): Promise<boolean> {
+    const { config, ports, stateId } = this.#setup;
+    if (config.parent?.sharesCommit !== true) return false;
+    const id = stateConfigMapId(config.parent.name, stateId.namespace);
+    const state = await readStateObject(ports.agentCluster, id);
+    return state !== undefined && readStoredState(state).revision === commit;
+  }
+
+  /**
+   * Warns if history was rewritten, or returns an error if a mirror may be lagging or a tag was deleted.
    * @throws {SourceError} if the recorded revision cannot be read.
    */
   async #checkRewrite(
@@ -95,23 +121,44 @@ export class HistoryCheck {
     const { config, ports } = this.#setup;
     // Tags and pinned commits need not descend from one another.
     const isBranch = followsBranch(config.source);
-    if (!isBranch && this.#hasCaughtUpWithCluster) return undefined;
+    const isTagGone = isTip && (await this.#isTagGone(recordedRevision));
+    if (!isBranch && !isTagGone && this.#hasCaughtUpWithCluster) return undefined;
     const rewrite = await findRewrite(ports.source, { recordedRevision, commit }, config.source);
     if (rewrite === undefined) return undefined;
-    if (!this.#hasCaughtUpWithCluster && mayBeMirrorLag(rewrite, config.source)) {
-      return new SourceError(
-        "behind-cluster",
-        `nothing is applied: commit ${shortCommit(commit)} may be older than ${shortCommit(recordedRevision)}, which the cluster records. Waiting for the mirror to catch up. After a force-push or a change of source, run: lockstep sync --stack ${config.name} --confirm-reset ${shortCommit(commit)}`,
-      );
+    if ((isTip || !this.#hasCaughtUpWithCluster) && mayBeMirrorLag(rewrite, config.source)) {
+      const advice = "Waiting for the mirror to catch up. After a force-push or a change of source";
+      return behindCluster(config, { recordedRevision, commit }, advice);
+    }
+    if (isTagGone && rewrite !== "replaced") {
+      const advice = "That commit has no tag, so restore its tag, or push a higher one. To go back";
+      return behindCluster(config, { recordedRevision, commit }, advice);
     }
     // A revision that stands in for an unusable tip may be older than the recorded one.
-    if (!isBranch || !isTip || rewrite === "unproven") return undefined;
+    if (isBranch && isTip) this.#warn(rewrite, recordedRevision, commit);
+    return undefined;
+  }
+
+  #warn(rewrite: Rewrite, recordedRevision: string, commit: string): void {
+    if (rewrite === "unproven") return;
+    const { config, ports } = this.#setup;
     ports.log.warn(
       `commit ${shortCommit(commit)} is not a descendant of the previous revision ${shortCommit(recordedRevision)}: ${REWRITE_DESCRIPTIONS[rewrite]}`,
       { stack: config.name, commit, before: recordedRevision },
     );
-    return undefined;
   }
+}
+
+/** @param advice It ends with the case in which to confirm the commit. */
+function behindCluster(
+  { name, parent }: StackConfig,
+  { recordedRevision, commit }: { readonly recordedRevision: string; readonly commit: string },
+  advice: string,
+): SourceError {
+  const stack = parent?.sharesCommit === true ? parent.name : name;
+  return new SourceError(
+    "behind-cluster",
+    `nothing is applied: commit ${shortCommit(commit)} may be older than ${shortCommit(recordedRevision)}, which the cluster records. ${advice}, run: lockstep sync --stack ${stack} --confirm-reset ${shortCommit(commit)}`,
+  );
 }
 
 /**
@@ -119,7 +166,12 @@ export class HistoryCheck {
  * fetch its own old commit.
  */
 function leavesHistoryToParent({ parent, source }: StackConfig): boolean {
-  return parent?.sharesCommit === true && source.mirror !== true;
+  return parent?.sharesCommit === true && !mayStepBack(source);
+}
+
+/** Whether the tip can become an older commit without anyone asking for that. */
+function mayStepBack(source: SourceConfig): boolean {
+  return source.mirror === true || rangeOf(source) !== undefined;
 }
 
 /** Why a commit does not descend from the revision before it. */

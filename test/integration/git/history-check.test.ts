@@ -2,7 +2,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { HistoryCheck } from "../../../src/agent/source/history-check.ts";
 import { openFakeStack } from "../../support/agent/fake-stack.ts";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
-import { commitFiles } from "../../support/git/git-repository.ts";
+import { commitFiles, git } from "../../support/git/git-repository.ts";
 
 let fixture: ServedFixture;
 beforeAll(async () => {
@@ -14,7 +14,9 @@ afterEach(() => {
 afterAll(async () => fixture.close());
 
 /** A new leader with an empty work directory. Its branch has three commits, which were made in the same second. */
-async function openNewLeader(settings: { readonly mirror?: boolean } = {}) {
+async function openNewLeader(
+  settings: { readonly mirror?: boolean; readonly semver?: string } = {},
+) {
   const { folder, url } = await fixture.makeRepository();
   const first = await commitFiles(folder, { files: { "a.yaml": "1" } });
   await commitFiles(folder, { files: { "a.yaml": "2" } });
@@ -61,6 +63,26 @@ test("a mirror is held only while its history cannot be fetched", async () => {
   failFetchesOfHistory();
   expect(await history.check(first, tip, true)).toMatchObject({ code: "unreachable" });
   fixture.server.intercept = () => false;
+  expect(await history.check(first, tip, true)).toBeUndefined();
+});
+
+test("a running agent does not follow a mirror back", async () => {
+  const { first, tip, history } = await openNewLeader({ mirror: true });
+  await history.check(tip, tip, true);
+  expect(await history.check(tip, first, true)).toMatchObject({ code: "behind-cluster" });
+});
+
+test("a range goes back to an older commit only while the running one keeps a tag", async () => {
+  const { folder, first, tip, history } = await openNewLeader({ semver: "1.x" });
+  await history.check(tip, tip, true);
+  expect(await history.check(tip, first, true)).toMatchObject({ code: "behind-cluster" });
+  await git(folder, ["-c", "user.name=a", "-c", "user.email=a@b", "tag", "-m", "2", "v2.0.0", tip]);
+  history.clearFailure();
+  expect(await history.check(tip, first, true)).toBeUndefined();
+});
+
+test("a range follows a newer commit, even if the running tag is gone", async () => {
+  const { first, tip, history } = await openNewLeader({ semver: "1.x" });
   expect(await history.check(first, tip, true)).toBeUndefined();
 });
 

@@ -1,13 +1,13 @@
 import { basename, join } from "node:path";
 import type { SourceRef } from "../../../core/config/git/ref.ts";
-import { SourceError } from "../../../core/model/base/errors.ts";
+import { SourceError, tolerate } from "../../../core/model/base/errors.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { CommitRelation } from "../../../ports/source-port.ts";
 import { needsSeeding } from "../example/repository.ts";
 import { CommitReader } from "../store/commit-reader.ts";
 import { DamagedStoreError } from "../store/errors.ts";
 import { ObjectStore } from "../store/object-store.ts";
-import { findRef, missingRefError, peelRef, readCommitTimeIn } from "../store/refs.ts";
+import { findRef, missingRefError, peelRef, readCommitTimeIn, TAGS } from "../store/refs.ts";
 import { expandCommit, shortCommitOf } from "../store/short-commit.ts";
 import { findGitdir } from "./gitdir.ts";
 import { BROKEN_REF_ID, listLocalRefs, readRef, readTextOrEmpty } from "./ref-files.ts";
@@ -78,6 +78,15 @@ export class LocalRepository {
 
   async relate(commit: string, other: string): Promise<CommitRelation> {
     return await this.read(undefined, async (reader) => reader.relate(commit, other));
+  }
+
+  async isTagged(commit: string): Promise<boolean> {
+    return await this.read(undefined, async ({ store }) => {
+      for (const tag of await listLocalRefs(store.gitdir, TAGS)) {
+        if ((await peelRef(store, tag).catch(tolerate(SourceError))) === commit) return true;
+      }
+      return false;
+    });
   }
 
   watch(onChange: () => void): () => void {

@@ -151,6 +151,10 @@ export class RemoteClone {
     );
   }
 
+  async listTags(): Promise<readonly GitRef[]> {
+    return await this.#exclusively(async () => listRemoteRefs(this.#remote, TAGS));
+  }
+
   async buildMissingRefError(): Promise<SourceError> {
     const { url, ref } = this.#options;
     // Protocol version 1, because a SHA-256 repository sends nothing at all in version 2.

@@ -66,6 +66,10 @@ export class RemoteRepository {
     return relateLocally();
   }
 
+  async isTagged(commit: string): Promise<boolean> {
+    return (await this.#clone.listTags()).some(({ oid, peeled = oid }) => peeled === commit);
+  }
+
   /** @returns whether the clone now has more history. */
   async deepen(): Promise<boolean> {
     return await this.#clone.deepen();

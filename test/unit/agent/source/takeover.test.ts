@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { confirmReset } from "../../../../src/agent/operations/controls.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import { child, live, PARENT } from "../../../support/agent/child-removal.ts";
+import { runParent } from "../../../support/agent/child-stacks.ts";
 import { FakeSource } from "../../../support/agent/fake-source.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { loseLease } from "../../../support/agent/leadership.ts";
@@ -125,3 +127,17 @@ test.each(["descendant", "diverged", "unknown"])(
     expect(next.warnings).toContainEqual(expect.stringContaining("is not a descendant"));
   },
 );
+
+test("a deleted tag holds a parent and its child, and one confirmation releases both", async () => {
+  const source = { url: "https://git.example/team/prod", path: "clusters/prod", semver: "*" };
+  const agent = await runParent(child("db"), { ...PARENT, source });
+  const repository = agent.repository("prod");
+  await agent.push({ "db/a.yaml": configMapText("db", "new") });
+  Object.assign(repository, { isTagged: async () => false, relation: "descendant" });
+  const older = await agent.push({ "db/a.yaml": configMapText("db", "old") });
+  expect(live(agent, "ConfigMap/shop/db")).toMatchObject({ data: { x: "new" } });
+  expect(agent.statusOf("prod")?.refusals).toMatchObject([{ code: "behind-cluster" }]);
+  await agent.editState("prod", { revision: older });
+  await agent.clock.advance(60_000);
+  expect(live(agent, "ConfigMap/shop/db")).toMatchObject({ data: { x: "old" } });
+});
