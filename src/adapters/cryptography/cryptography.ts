@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { createHash, generateKeyPairSync } from "node:crypto";
 import { compare, getRounds, getSalt, hash as hashWithSalt } from "bcryptjs";
 import { LRUCache } from "lru-cache";
 import pLimit from "p-limit";
@@ -32,6 +32,7 @@ export function createCryptography(): Cryptography {
     readCertificate: cached(readCertificate),
     publicKeyOf: cached(publicKeyOf),
     isIssuedBy: (certificate, issuer) => cachedIsIssuedBy(certificate, issuer) === true,
+    inventKey: cached(generateKey),
     issue: cached(issue),
     findHashedParts: async (...args) => cachedFindHashedParts(...args),
     matchesHash: async (password, existingHash) =>
@@ -39,6 +40,12 @@ export function createCryptography(): Cryptography {
     hashWithSaltOf: async (password, existingHash) =>
       (await cachedHashWithSaltOf(password, existingHash)) ?? existingHash,
   };
+}
+
+/** The type and size that Helm's `genCA` uses. */
+function generateKey(): string {
+  const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
+  return privateKey.export({ type: "pkcs8", format: "pem" }).toString();
 }
 
 async function matchesHash(password: string, hash: string): Promise<boolean> {

@@ -19,6 +19,8 @@ const recordSchema = z.object({
   unchanged: z.object({ content: z.string().optional(), pending: z.array(z.string()) }).optional(),
   /** The commits that were applied before the upgrade, newest first, each with the id of its inputs. */
   commits: z.array(z.tuple([z.string(), z.string()])).optional(),
+  /** When a version that renews certificates before they expire first planned the stack's generated values. */
+  renewsSinceMs: z.number().optional(),
 });
 
 type DigestRecord = z.output<typeof recordSchema>;
@@ -50,7 +52,11 @@ export class EarlierDigests {
     this.#deps = deps;
   }
 
-  async review(active: LoadedRevision): Promise<Snapshot["earlierDigests"]> {
+  get renewsSinceMs(): number | undefined {
+    return this.#record?.renewsSinceMs;
+  }
+
+  async review(active: LoadedRevision, nowMs: number): Promise<Snapshot["earlierDigests"]> {
     const { loader, state } = this.#deps;
     const { content: stored } = await state.read();
     if (stored.digests !== this.#storedText) {
@@ -62,6 +68,7 @@ export class EarlierDigests {
       return undefined;
     }
     this.#record ??= await this.#migrate(stored, active);
+    this.#record.renewsSinceMs ??= nowMs;
     const { unchanged, ...ended } = this.#record;
     if (unchanged !== undefined && !desired.manifests.some(lacksPatterns)) {
       const content = loader.digestContent(desired);

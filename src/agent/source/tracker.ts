@@ -329,7 +329,11 @@ export class SourceTracker {
   async readGeneratedState(): Promise<Snapshot["earlierDigests"]> {
     await this.keptValues.load();
     const active = activeOf(this.#facts);
-    return active && this.#earlierDigests.review(active);
+    return active && this.#earlierDigests.review(active, this.#setup.ports.clock.now());
+  }
+
+  get renewsSinceMs(): number | undefined {
+    return this.#earlierDigests.renewsSinceMs;
   }
 
   /** Stores the plan's revision, and drops those that are no longer needed. @throws {ClusterError} */

@@ -125,6 +125,8 @@ export interface Manifest {
    * change, which `digest` cannot show because it leaves them out.
    */
   readonly asApplied?: Manifest;
+  /** Set with `asApplied` if a certificate is due for renewal. */
+  readonly isRenewal?: boolean;
 }
 
 /** A likely mistake that does not stop the sync. */

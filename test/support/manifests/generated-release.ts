@@ -50,6 +50,7 @@ interface SyncOptions {
   /** The agent stops after it has written this many objects. */
   readonly writesMax?: number;
   readonly nowMs?: number;
+  readonly renewsSinceMs?: number;
   /** The name of a Secret in `create-only` mode. */
   readonly createOnly?: string;
   /** The name of a Secret that cannot be read from the cluster. */
@@ -149,6 +150,7 @@ export class GeneratedRelease {
       const { desired } = await generatedValues.withLiveValues(
         this.#observe(gitManifests, options),
         new Set(),
+        options.renewsSinceMs,
       );
       this.warnings = generatedValues.commit().map(({ what }) => what);
       if (this.#storesValues) this.#storedValues = store.text;

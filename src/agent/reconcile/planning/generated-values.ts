@@ -78,6 +78,12 @@ export class GeneratedValues {
     this.#store = store;
   }
 
+  /** When the next certificate is due or expires. */
+  get renewAtMs(): number {
+    const { renewAtMs = Infinity } = this.#chosen ?? {};
+    return Number.isFinite(renewAtMs) ? renewAtMs : 0;
+  }
+
   /**
    * Updates the second copy of the values. Call it only for a complete plan, which knows the applied manifests.
    * @param willWrite Until the stack writes, a restore may still show that a new value is wrong, so none is kept.
@@ -105,8 +111,13 @@ export class GeneratedValues {
   /**
    * Returns the snapshot with live values in its generated fields. Objects whose values differ from
    * the previous call are added to `changedKeys`.
+   * @param renewsSinceMs See `findRenewalTime`.
    */
-  async withLiveValues(snapshot: Snapshot, changedKeys: Set<ObjectKey>): Promise<Snapshot> {
+  async withLiveValues(
+    snapshot: Snapshot,
+    changedKeys: Set<ObjectKey>,
+    renewsSinceMs = 0,
+  ): Promise<Snapshot> {
     const { desired } = snapshot;
     if (this.#active?.desired !== desired) {
       this.#active = {
@@ -125,7 +136,7 @@ export class GeneratedValues {
       this.#checkEarlierUse(this.#toRenderedObject(each, snapshot), snapshot),
     );
     const isEmpty = earlier.length + current.length === 0;
-    this.#chosen = isEmpty ? undefined : await this.#keepValues(current, snapshot);
+    this.#chosen = isEmpty ? undefined : await this.#keepValues(current, snapshot, renewsSinceMs);
     this.#updateReads(current, snapshot);
     if (this.#chosen === undefined) return snapshot;
     const { objects, held } = this.#chosen;
@@ -198,6 +209,7 @@ export class GeneratedValues {
   async #keepValues(
     objects: readonly RenderedObject[],
     snapshot: Snapshot,
+    renewsSinceMs: number,
   ): ReturnType<typeof chooseGeneratedValues> {
     const { desired, digest, memos, nowMs } = snapshot;
     const byManifest = new Map(objects.map((each) => [each.manifest, each]));
@@ -213,6 +225,7 @@ export class GeneratedValues {
       cryptography: this.#cryptography,
       digest,
       nowMs,
+      renewsSinceMs,
       fixedTexts,
       matchesRecord: async () => this.#compareRecord(desired.revision),
       writerOf: ({ object, path }) => findWriter(object, path, snapshot),
@@ -248,7 +261,7 @@ export class GeneratedValues {
  */
 function toDesiredCopy(
   object: RenderedObject,
-  { body, outdated }: KeptObject,
+  { body, isRenewal, outdated }: KeptObject,
   snapshot: Snapshot,
 ): Manifest {
   const digest = findEarlierDigest(object, snapshot);
@@ -262,12 +275,13 @@ function toDesiredCopy(
     (result, { path, live }) => setField(result, path, live),
     body,
   );
-  return { ...manifest, body, asApplied: { ...manifest, body: appliedBody } };
+  return { ...manifest, body, isRenewal, asApplied: { ...manifest, body: appliedBody } };
 }
 
 function isSameCopy(before: Manifest | undefined, copy: Manifest): boolean {
   return (
     before?.digest === copy.digest &&
+    before?.isRenewal === copy.isRenewal &&
     isJsonEqual(before?.body, copy.body) &&
     isJsonEqual(before?.asApplied?.body, copy.asApplied?.body)
   );

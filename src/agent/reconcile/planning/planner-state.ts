@@ -8,6 +8,7 @@ import { annotationOf, labelOf } from "../../../core/model/object/live-object.ts
 import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/model/object/object-id.ts";
 import { isNamespaceMissing } from "../../../core/plan/apply/preflight.ts";
 import { queryKey } from "../../../core/plan/context/plan-context.ts";
+import { withBlankValuesHeld } from "../../../core/plan/desired/blank-values.ts";
 import { withLookupValues } from "../../../core/plan/desired/live-release.ts";
 import { ownedDigest } from "../../../core/plan/drift/detection.ts";
 import { findHistoryUpdates } from "../../../core/plan/history.ts";
@@ -197,6 +198,7 @@ export class PlannerState {
       this.stateAge.retryAtMs,
       this.family.deleteHooks.retryAtMs,
       this.#generatedValues.retryAtMs,
+      this.#generatedValues.renewAtMs,
     ];
   }
 
@@ -519,10 +521,10 @@ export class PlannerState {
     // Yield first, so that many stacks planning at once do not starve fetches and Lease renewals.
     await this.#setup.ports.clock.takeTurn?.(this.#deps.queue.hasEdit);
     const changed = this.#builder.takeChangedKeys();
-    const input = withLookupValues(
-      await this.#generatedValues.withLiveValues(snapshot, changed),
-      this.#deps.source.inputs.release?.lookups?.responses ?? [],
-    );
+    const { inputs, renewsSinceMs } = this.#deps.source;
+    const kept = await this.#generatedValues.withLiveValues(snapshot, changed, renewsSinceMs);
+    const lookups = inputs.release?.lookups?.responses ?? [];
+    const input = withBlankValuesHeld(withLookupValues(kept, lookups), lookups);
     this.plannedManifests = input.desired.manifests;
     for (const key of changed) this.#changedKeys.add(key);
     const isFull = this.#needsFullPlan;

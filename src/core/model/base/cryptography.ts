@@ -29,6 +29,8 @@ export interface Cryptography {
   /** The public key that belongs to a private key, in the form of `Certificate.publicKey`. */
   publicKeyOf(privateKey: string): string | undefined;
   isIssuedBy(certificate: string, issuer: string): boolean;
+  /** A random private key for a certificate whose own is not kept. It is the same only within one process. */
+  inventKey(certificate: string): string | undefined;
   /** Returns `undefined` if the issuer's key cannot sign. */
   issue(request: CertificateRequest): string | undefined;
   /**

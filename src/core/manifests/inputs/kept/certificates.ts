@@ -2,17 +2,25 @@ import type { Certificate, Cryptography } from "../../../model/base/cryptography
 import { decodeBase64Utf8 } from "../../../model/base/encoding.ts";
 import { isJsonEqual, type Json, listAt, parseJson, textAt } from "../../../model/object/json.ts";
 import { fillPemBlocks, findPemBlocks, PEM } from "../generated/embedded.ts";
+import { withOverlap } from "./ca-bundles.ts";
+import type { WriterOf } from "./copies.ts";
 import {
   chooseSurroundingText,
   type FixedTextsOf,
   type GeneratedText,
   type HoldReason,
 } from "./rendered-strings.ts";
+import { findNewValidity, findRenewalTime } from "./renewal.ts";
 
 interface Context {
   readonly cryptography: Cryptography;
   readonly nowMs: number;
+  /** See `findRenewalTime`. */
+  readonly renewsSinceMs: number;
+  /** Set if a chain cannot be renewed early, so that its certificates stay until they expire. */
+  readonly waitsForExpiry?: boolean;
   readonly fixedTexts: FixedTextsOf;
+  readonly writerOf: WriterOf;
 }
 
 /** A generated field that contains PEM blocks. */
@@ -54,39 +62,112 @@ type Choices = readonly (readonly [GeneratedCertificate, KeyPair])[];
 
 /**
  * Chooses one value for each certificate that a chart generates, for all fields that contain it. A live
- * certificate is kept if it has the chart's names, has not expired, matches its key and verifies
+ * certificate is kept if it has the chart's names, is not due for renewal, matches its key and verifies
  * against its CA. Otherwise a new one is used. The result depends only on the render and the cluster,
  * so a CA and its certificates converge even if only some were written.
+ * @returns `renewAtMs` is when the choice changes by itself.
  */
 export function keepCertificates(
   texts: readonly GeneratedText[],
   context: Context,
-): readonly GeneratedText[] {
+): { readonly texts: readonly GeneratedText[]; readonly renewAtMs: number } {
   const pemFields = texts.flatMap((field) => toPemField(field, context.cryptography));
   const certificates = findGeneratedCertificates(pemFields, context);
-  const roots = certificates.filter(
-    ({ issuer }) => !certificates.some(({ pem }) => pem === issuer),
-  );
-  const choices = roots.flatMap((root) => {
-    const issuer = root.issuer === undefined ? undefined : { pem: root.issuer, key: undefined };
-    return choosePairs(root, issuer, certificates, context) ?? [];
-  });
+  const chains = certificates
+    .filter(({ issuer }) => !certificates.some(({ pem }) => pem === issuer))
+    .map((root) => chooseChain(root, certificates, context));
+  const choices = new Map(chains.flatMap((each) => each.choices));
   const results = new Map(
-    pemFields.map((each) => [each.field, fillChosenBlocks(each, certificates, new Map(choices))]),
+    pemFields.map((each) => [each.field, fillChosenBlocks(each, certificates, choices)]),
   );
-  for (const root of roots) {
-    const chainFields = fieldsOfChain(root, certificates).map(({ field }) => field);
-    const holdReason = findChainHoldReason(chainFields.flatMap((each) => results.get(each) ?? []));
-    if (holdReason === undefined) continue;
-    for (const field of chainFields) {
-      const result = results.get(field) ?? field;
-      const canBeHeld = ["writable", "install-only"].includes(field.object.access);
-      if (!canBeHeld || result.text === field.live) continue;
-      const isDependent = holdReason === "lost" && field.live !== undefined;
-      results.set(field, { ...field, holdReason: isDependent ? "unknown-source" : holdReason });
-    }
+  for (const chain of chains) {
+    const fields = [...new Set(chain.pemFields.map(({ field }) => field))];
+    const filled = fields.map((each) => results.get(each) ?? each);
+    const finished = finishChain(filled, chain, context);
+    for (const [index, field] of fields.entries()) results.set(field, finished[index] ?? field);
   }
-  return texts.map((field) => results.get(field) ?? field);
+  const times = chains.flatMap(({ live }) =>
+    live.flatMap((each) => [findRenewalTime(each, context.renewsSinceMs), each.notAfterMs + 1]),
+  );
+  return {
+    texts: texts.map((field) => results.get(field) ?? field),
+    renewAtMs: Math.min(...times.filter((atMs) => atMs > context.nowMs)),
+  };
+}
+
+/** A certificate and all that it signs. */
+interface Chain {
+  readonly pemFields: readonly PemField[];
+  readonly live: readonly Certificate[];
+  readonly choices: Choices;
+  /** `blocked` if a live certificate is due, but not all of the chain can change. */
+  readonly renewal: "none" | "due" | "blocked";
+}
+
+/** A renewal that is not possible holds nothing while the live certificates are valid. */
+function chooseChain(
+  root: GeneratedCertificate,
+  certificates: readonly GeneratedCertificate[],
+  context: Context,
+): Chain {
+  const members = listChain(root, certificates);
+  const pemFields = members.flatMap((each) => each.pemFields);
+  const live = members
+    .flatMap(({ liveCertificates }) => liveCertificates)
+    .flatMap((pem) => context.cryptography.readCertificate(pem) ?? []);
+  const issuer = findGivenIssuer(root, context.cryptography);
+  const choices = choosePairs(root, issuer, certificates, context) ?? [];
+  if (live.every((each) => isCurrent(each, context)) && choices.length > 0) {
+    return { pemFields, live, choices, renewal: "none" };
+  }
+  const chosen = new Map(choices);
+  const filled = pemFields.map((each) => fillChosenBlocks(each, members, chosen));
+  if (choices.length > 0 && findChainHoldReason(filled) === undefined) {
+    return { pemFields, live, choices, renewal: "due" };
+  }
+  const kept = choosePairs(root, issuer, certificates, { ...context, waitsForExpiry: true }) ?? [];
+  return { pemFields, live, choices: kept, renewal: "blocked" };
+}
+
+function isCurrent(certificate: Certificate, context: Context): boolean {
+  const { nowMs, renewsSinceMs, waitsForExpiry } = context;
+  return waitsForExpiry === true
+    ? nowMs <= certificate.notAfterMs
+    : nowMs < findRenewalTime(certificate, renewsSinceMs);
+}
+
+/** A CA that the chart does not generate. Its key is among the arguments of the call that it signs. */
+function findGivenIssuer(
+  { issuer, markers: [marker], pem: signed }: GeneratedCertificate,
+  cryptography: Cryptography,
+): KeyPair | undefined {
+  const given = argumentsOf(marker).find((each) =>
+    cryptography.isIssuedBy(signed, textAt(each, "Cert") ?? ""),
+  );
+  const pem = issuer ?? textAt(given, "Cert");
+  return pem === undefined ? undefined : { pem, key: textAt(given, "Key") };
+}
+
+/** Holds the fields of a chain that cannot change together, and marks those of a renewal. */
+function finishChain(
+  fields: readonly GeneratedText[],
+  { live, renewal }: Chain,
+  context: Context,
+): readonly GeneratedText[] {
+  const texts = withOverlap(fields, renewal === "due", context);
+  const holdReason = findChainHoldReason(texts);
+  const due = renewal === "blocked" ? live.filter((each) => !isCurrent(each, context)) : [];
+  return texts.map((text, index): GeneratedText => {
+    if (holdReason === undefined) {
+      if (renewal === "due") return { ...text, isRenewal: true };
+      if (index > 0 || due.length === 0) return text;
+      return { ...text, expiresAtMs: Math.min(...due.map(({ notAfterMs }) => notAfterMs)) };
+    }
+    const canBeHeld = ["writable", "install-only"].includes(text.object.access);
+    if (!canBeHeld || text.text === text.live) return text;
+    const isDependent = holdReason === "lost" && text.live !== undefined;
+    return { ...text, holdReason: isDependent ? "unknown-source" : holdReason };
+  });
 }
 
 function toPemField(field: GeneratedText, cryptography: Cryptography): readonly PemField[] {
@@ -176,12 +257,12 @@ function isOptional({ field }: PemField): boolean {
   return field.object.access === "optional";
 }
 
-function fieldsOfChain(
+function listChain(
   parent: GeneratedCertificate,
   certificates: readonly GeneratedCertificate[],
-): readonly PemField[] {
+): readonly GeneratedCertificate[] {
   const children = certificates.filter(({ issuer }) => issuer === parent.pem);
-  return [...parent.pemFields, ...children.flatMap((child) => fieldsOfChain(child, certificates))];
+  return [parent, ...children.flatMap((child) => listChain(child, certificates))];
 }
 
 /**
@@ -209,14 +290,14 @@ function choosePairs(
 
 /**
  * The usable pairs of certificate and key, least disruptive first: the live pair, a certificate
- * reissued for the live key, and the newly rendered pair.
+ * reissued for the live key, the newly rendered pair, and a CA with a new key.
  */
 function* listUsablePairs(
   generated: GeneratedCertificate,
   issuer: KeyPair | undefined,
   context: Context,
 ): Generator<KeyPair> {
-  const { cryptography, nowMs } = context;
+  const { cryptography } = context;
   const live = generated.liveCertificates.flatMap((pem) => {
     const certificate = cryptography.readCertificate(pem);
     if (certificate === undefined) return [];
@@ -226,13 +307,13 @@ function* listUsablePairs(
     const key = generated.liveKeys.find(
       (each) => cryptography.publicKeyOf(each) === certificate.publicKey,
     );
-    return { pem, key, matchesChart, isValid: nowMs <= certificate.notAfterMs };
+    return { pem, key, matchesChart, isValid: isCurrent(certificate, context) };
   });
   yield* live.filter(
     ({ key, matchesChart, isValid }) =>
       matchesChart && isValid && (key !== undefined || !generated.needsKey),
   );
-  // An expired or missing certificate is reissued for the live key, so the key does not change.
+  // A certificate that is due or missing is reissued for the live key, so the key does not change.
   for (const key of generated.liveKeys.filter((each) => each !== generated.key)) {
     const current = live.find((each) => each.key === key);
     if (current?.matchesChart === false && !generated.sharesKey) continue;
@@ -240,9 +321,21 @@ function* listUsablePairs(
     yield* issue(generated, { pem, key }, issuer, context);
   }
   const isRenderedUsable =
-    nowMs <= generated.certificate.notAfterMs &&
+    isCurrent(generated.certificate, context) &&
     (issuer === undefined || cryptography.isIssuedBy(generated.pem, issuer.pem));
   yield* isRenderedUsable ? [generated] : issue(generated, generated, issuer, context);
+  if (generated.key !== undefined) return;
+  // The chart drops this CA's key, so a cached render has nothing to sign with.
+  const key = findGivenKey(generated) ?? cryptography.inventKey(generated.pem);
+  if (key !== undefined) yield* issue(generated, { pem: generated.pem, key }, issuer, context);
+}
+
+/** The private key that the chart passes to a function such as `genCAWithKey`, unless it is random. */
+function findGivenKey({ markers }: GeneratedCertificate): string | undefined {
+  const [low = [], high = []] = markers.map(argumentsOf);
+  return low
+    .map((each, index) => (each === high[index] ? textAt(each) : undefined))
+    .find((each) => each?.includes("PRIVATE KEY-----"));
 }
 
 /**
@@ -257,18 +350,21 @@ function matchesFixedProperties(live: Certificate, generated: GeneratedCertifica
   function isRandomName(name: string): boolean {
     return !isJsonEqual(names, otherNames) && !fixedNames.some((each) => name.endsWith(each));
   }
-  const hasFixedKey = low.some(
-    (each, index) => textAt(each)?.includes("PRIVATE KEY-----") === true && each === high[index],
-  );
-  const hasFixedIssuer =
-    generated.issuer === undefined &&
-    !generated.isSelfSigned &&
-    low.every((each, index) => textAt(each, "Cert") === textAt(high, index, "Cert"));
   return (
     live.names.length === certificate.names.length &&
     certificate.names.every((name) => live.names.includes(name) || isRandomName(name)) &&
-    (!hasFixedKey || live.publicKey === certificate.publicKey) &&
-    (!hasFixedIssuer || live.issuer === certificate.issuer)
+    (findGivenKey(generated) === undefined || live.publicKey === certificate.publicKey) &&
+    (!hasFixedIssuer(generated) || live.issuer === certificate.issuer)
+  );
+}
+
+/** Whether its CA is not in the render, and is the same in each. */
+function hasFixedIssuer({ isSelfSigned, issuer, markers }: GeneratedCertificate): boolean {
+  const [low = [], high = []] = markers.map(argumentsOf);
+  return (
+    issuer === undefined &&
+    !isSelfSigned &&
+    low.every((each, index) => textAt(each, "Cert") === textAt(high, index, "Cert"))
   );
 }
 
@@ -285,23 +381,19 @@ function namesIn(call: readonly Json[]): readonly string[] {
   return texts.filter((each) => !each.startsWith("-----"));
 }
 
-/**
- * Signs the certificate again, if the issuer's key is known. A cached render may be older than its
- * certificates' lifetime, so the dates must move forward. They move by whole lifetimes, so that
- * each pass gets the same result.
- */
+/** Signs the certificate again, if the issuer's key is known. */
 function issue(
-  { certificate, isSelfSigned }: GeneratedCertificate,
+  generated: GeneratedCertificate,
   { pem: template, key }: KeyPair,
   issuer: KeyPair | undefined,
   { cryptography, nowMs }: Context,
 ): readonly KeyPair[] {
-  const issuerKey = isSelfSigned ? key : issuer?.key;
-  const lifetimeMs = certificate.notAfterMs - certificate.notBeforeMs;
-  if (issuerKey === undefined || lifetimeMs <= 0) return [];
-  const elapsedLifetimes = Math.max(0, Math.floor((nowMs - certificate.notBeforeMs) / lifetimeMs));
-  const notBeforeMs = certificate.notBeforeMs + elapsedLifetimes * lifetimeMs;
-  const dates = { notBeforeMs, notAfterMs: notBeforeMs + lifetimeMs };
+  const { certificate, isSelfSigned } = generated;
+  // Nobody can trust a random CA that the chart stores nowhere, so its own signature is as good.
+  const signsItself = isSelfSigned || (issuer === undefined && !hasFixedIssuer(generated));
+  const issuerKey = signsItself ? key : issuer?.key;
+  if (issuerKey === undefined || certificate.notAfterMs <= certificate.notBeforeMs) return [];
+  const dates = findNewValidity(certificate, nowMs);
   const pem = cryptography.issue({ template, key, issuer: issuer?.pem, issuerKey, ...dates });
   return pem === undefined ? [] : [{ pem, key }];
 }

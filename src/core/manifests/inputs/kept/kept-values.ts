@@ -4,6 +4,7 @@ import type { Digest } from "../../../model/base/digest.ts";
 import { groupBy } from "../../../model/base/group-by.ts";
 import type { Problem } from "../../../model/base/problem.ts";
 import { pathText } from "../../../model/base/text.ts";
+import { formatTime, timeText } from "../../../model/base/time.ts";
 import {
   isJsonEqual,
   type Json,
@@ -42,6 +43,7 @@ interface Context {
   readonly cryptography: Cryptography;
   readonly digest: Digest;
   readonly nowMs: number;
+  readonly renewsSinceMs: number;
   readonly fixedTexts: FixedTextsOf;
   readonly writerOf: WriterOf;
   /** Whether the deployed Helm release has Git's chart version and values, if it has a record. */
@@ -54,6 +56,7 @@ export interface KeptObject {
   readonly outdated: readonly { readonly path: readonly PathSegment[]; readonly live: Json }[];
   /** The second copy of its generated values, by `fieldIdOf`. */
   readonly kept: ReadonlyMap<string, KeptField>;
+  readonly isRenewal: boolean;
 }
 
 export interface KeptValues {
@@ -61,6 +64,8 @@ export interface KeptValues {
   /** The objects to hold, because the correct value of a generated field is unknown. */
   readonly held: ReadonlyMap<ObjectKey, readonly Problem[]>;
   readonly warnings: readonly Warning[];
+  /** When the next certificate is due or expires. */
+  readonly renewAtMs: number;
 }
 
 /**
@@ -80,7 +85,7 @@ export async function chooseGeneratedValues(
   const edited = propagatePasswordEdits(read, context.writerOf);
   const withCopies = checkNewHoles(holdLostValues(fillCopies(edited, context)), context.digest);
   const checked = await checkInheritedHashes(await holdSharedHashes(withCopies, context), context);
-  const withCertificates = keepCertificates(checked, context);
+  const { texts: withCertificates, renewAtMs } = keepCertificates(checked, context);
   const hashed = await keepHashes(withCertificates, listKeptValues(withCertificates), context);
   const texts = [
     ...hashed.texts.map((text, index) =>
@@ -99,7 +104,11 @@ export async function chooseGeneratedValues(
   return {
     objects: new Map(results),
     held: new Map([...problems].map(([key, each]) => [key, each.map(({ problem }) => problem)])),
-    warnings: texts.filter((each) => each.isStale ?? each.isUnverified).map(warnOfStaleField),
+    warnings: [
+      ...texts.filter((each) => each.isStale ?? each.isUnverified).map(warnOfStaleField),
+      ...texts.flatMap(warnOfExpiry),
+    ],
+    renewAtMs,
   };
 }
 
@@ -145,6 +154,12 @@ function warnOfStaleField({ object: { manifest }, path, isStale }: GeneratedText
   };
 }
 
+function warnOfExpiry({ expiresAtMs, object: { manifest }, path }: GeneratedText): Warning[] {
+  if (expiresAtMs === undefined) return [];
+  const what = `${objectKey(manifest.id)}: ${pathText(path)} belongs to a certificate that expires at ${timeText(formatTime(expiresAtMs))}. It is not renewed, because an object that contains it or its CA is not updated, such as an install hook or one in another mode than enforce`;
+  return [{ where: manifest.location.file, what }];
+}
+
 const HASH_INPUTS_PATH = ["metadata", "annotations", CONTROL_KEYS.hashInputs];
 
 function toKeptObject(
@@ -167,7 +182,7 @@ function toKeptObject(
     const copy = isTask(text.object) ? undefined : toSecondCopy(text);
     return copy === undefined ? [] : [[id, copy] as const];
   });
-  return { body, outdated, kept: new Map(copies) };
+  return { body, outdated, kept: new Map(copies), isRenewal: texts.some((each) => each.isRenewal) };
 }
 
 /**

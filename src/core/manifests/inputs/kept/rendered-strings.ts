@@ -103,6 +103,10 @@ export interface GeneratedText extends ObjectText {
   readonly isStale?: true;
   /** Another tool wrote the live text, from values that are not known. */
   readonly isUnverified?: true;
+  /** It belongs to a chain of certificates that is being renewed. */
+  readonly isRenewal?: true;
+  /** Set on one field of a chain that is due for renewal, and cannot be renewed. */
+  readonly expiresAtMs?: number;
   /**
    * Other fields that show the reason to hold, such as a reordered list of user names. Their
    * objects are held too, because applying them would hide the mismatch from the next pass.

@@ -8,14 +8,14 @@ import { PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, selfBlocker, type WriteSubject } from "./subject.ts";
 
 /**
- * After an upgrade of the agent, holds the changes that only its new rules ask for. Reverts and
- * restarts go on. Whether a hook Job or Pod runs is decided with its run.
+ * After an upgrade of the agent, holds the changes that only its new rules ask for. Reverts,
+ * restarts and renewals of certificates go on. Whether a hook Job or Pod runs is decided with its run.
  */
 export function checkUpgradeHold({ item, write, context }: WriteSubject): ApplyCheck {
   const { snapshot } = context;
   if (!isHeldAfterUpgrade(item.key, snapshot) || item.manifest.hook?.isTask === true) return PASS;
   // Such an object is written only while a hook that needs it is due.
-  if (isSideHook(item.manifest.hook)) return PASS;
+  if (isSideHook(item.manifest.hook) || item.manifest.isRenewal === true) return PASS;
   if (item.live === undefined) return checkCreate(item, snapshot);
   // Earlier rules left what an operator had set, even after its resource was gone.
   if ((item.unmanaged.exemptions?.formerOperators ?? []).length > 0) {

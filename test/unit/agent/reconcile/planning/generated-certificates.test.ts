@@ -28,7 +28,9 @@ async function generateCertificate(
 ): Promise<CertificateAndKey> {
   const letter = findPinnedLetter();
   if (letter !== undefined) {
-    const body = btoa(JSON.stringify([letter, "genSignedCert", name, hosts, { Cert: ca?.cert }]));
+    const body = btoa(
+      JSON.stringify([letter, "genSignedCert", name, hosts, { Cert: ca?.cert, Key: ca?.key }]),
+    );
     const [cert = "", key = ""] = ["CERTIFICATE", "RSA PRIVATE KEY"].map(
       (label) => `-----BEGIN ${label}-----\n${body}\n-----END ${label}-----\n`,
     );
@@ -75,6 +77,11 @@ function caSignedChart(
   };
 }
 
+async function webhookChart() {
+  const { ca, web } = await caSignedChart({ web: "w" })();
+  return { web, hook: { caBundle: ca.cert } };
+}
+
 function selfSignedChart(name: () => string, hosts?: string[]): Chart {
   return async () => {
     const { cert, key } = await generateCertificate(name(), undefined, hosts);
@@ -93,6 +100,10 @@ function verifyLeaf(release: GeneratedRelease, name: string, caName = "ca"): str
   if (!leaf.verify(ca.publicKey) || !leaf.checkIssued(ca)) return "wrong CA";
   if (name !== caName && release.read(name, "ca") !== release.read("ca", "cert")) return "old copy";
   return leaf.subjectAltName?.replaceAll("DNS:", "");
+}
+
+function inDays(days: number): number {
+  return Date.now() + days * DAY_MS;
 }
 
 async function install(chart: Chart): Promise<GeneratedRelease> {
@@ -124,17 +135,26 @@ describe("a self-signed certificate", () => {
     );
   });
 
-  test("is renewed with the same key once it has expired, even if the rendered one has expired too", async () => {
+  test("is renewed with the same key in the last third of its life, even if the rendered one is as old", async () => {
     const chart = selfSignedChart(() => "web");
     const release = await install(chart);
     const key = release.read("web", "key");
-    expect(await release.sync(chart, { nowMs: Date.now() + 9 * DAY_MS })).toEqual(UNCHANGED);
-    const nowMs = Date.now() + 25 * DAY_MS;
+    expect(await release.sync(chart, { nowMs: Date.now() + 6.6 * DAY_MS })).toEqual(UNCHANGED);
+    const nowMs = Date.now() + 6.7 * DAY_MS;
     expect(await release.sync(chart, { nowMs })).toEqual({ written: ["web"], held: {} });
     const { validFrom, validTo } = new X509Certificate(release.read("web", "cert"));
     expect([Date.parse(validFrom) < nowMs, nowMs < Date.parse(validTo)]).toEqual([true, true]);
     expect([release.read("web", "key"), verifyLeaf(release, "web", "web")]).toEqual([key, "web"]);
     expect(await release.sync(chart, { nowMs })).toEqual(UNCHANGED);
+  });
+
+  test("that was due before the agent's upgrade is renewed only when it is about to expire", async () => {
+    const chart = selfSignedChart(() => "web");
+    const release = await install(chart);
+    const renewsSinceMs = inDays(7);
+    expect(await release.sync(chart, { renewsSinceMs, nowMs: inDays(8.9) })).toEqual(UNCHANGED);
+    const { written } = await release.sync(chart, { renewsSinceMs, nowMs: inDays(9.1) });
+    expect(written).toEqual(["web"]);
   });
 
   test("that is damaged is issued again for the live key", async () => {
@@ -206,6 +226,36 @@ describe("without the CA's key", () => {
     },
   );
 
+  test("a renewal that a create-only Secret prevents holds nothing, and names the expiry", async () => {
+    const chart = caSignedChart({ web: "w" });
+    const release = await install(chart);
+    expect(await release.sync(chart, { createOnly: "ca", nowMs: inDays(7) })).toEqual(UNCHANGED);
+    expect(release.warnings).toEqual([expect.stringContaining("It is not renewed")]);
+  });
+
+  test("a renewal first adds the new CA to a caBundle, which keeps the one before", async () => {
+    const chart = webhookChart;
+    const release = await install(chart);
+    function trusts(pem: string): boolean {
+      const cas = release.read("hook", "caBundle").split(/(?=-----BEGIN)/);
+      return cas.some((ca) => new X509Certificate(pem).verify(new X509Certificate(ca).publicKey));
+    }
+    const first = release.read("web", "cert");
+    for (const nowMs of [inDays(7), inDays(14)]) {
+      const before = release.read("web", "cert");
+      expect(await release.sync(chart, { nowMs })).toEqual({ written: ["hook", "web"], held: {} });
+      expect(trusts(before)).toBe(true);
+      expect(trusts(release.read("web", "cert"))).toBe(true);
+      expect(await release.sync(chart, { nowMs })).toEqual(UNCHANGED);
+    }
+    expect(trusts(first)).toBe(false);
+
+    const [current] = release.read("hook", "caBundle").split(/(?=-----BEGIN)/);
+    release.edit("hook", "caBundle", current + (await generateCertificate("ca")).cert);
+    await release.sync(chart, { nowMs: inDays(14) });
+    expect(release.read("hook", "caBundle")).toBe(current);
+  });
+
   test("a wrong CA certificate is restored from the copy in the leaf's Secret", async () => {
     const release = await install(caSignedChart({ web: "w" }));
     release.edit("ca", "cert", (await generateCertificate("ca")).cert);
@@ -239,6 +289,23 @@ test.each([
     expect(await release.sync(chartOf(ca))).toEqual(UNCHANGED);
   },
 );
+
+test.each([
+  ["is in the values", true],
+  ["the chart discards", false],
+])("a leaf is renewed if its CA %s", async (_, isGiven) => {
+  const ca = isGiven ? await generateCertificate("ca") : undefined;
+  async function chart() {
+    const { web } = await caSignedChart({ web: "w" }, { ca })();
+    return { web: { ...web, ca: "" } };
+  }
+  const release = await install(chart);
+  const nowMs = inDays(7);
+  expect(await release.sync(chart, { nowMs })).toEqual({ written: ["web"], held: {} });
+  const leaf = new X509Certificate(release.read("web", "cert"));
+  expect(leaf.verify(ca ? new X509Certificate(ca.cert).publicKey : leaf.publicKey)).toBe(true);
+  expect(await release.sync(chart, { nowMs })).toEqual(UNCHANGED);
+});
 
 function bundleChart(...names: string[]): Chart {
   return async () => {

@@ -197,7 +197,7 @@ test("a new release records the version of its digests before it writes its pass
     if (line === `apply ${SECRET}`) recorded = stateText(cluster, CHILD, "digests");
   };
   await agent.push(release([LOGIN]));
-  expect(recorded).toBe('{"version":2}');
+  expect(JSON.parse(recorded)).toMatchObject({ version: 2 });
 });
 
 function declare(path, manifests = []) {

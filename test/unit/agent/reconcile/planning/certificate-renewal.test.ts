@@ -1,0 +1,84 @@
+import { KeyObject, webcrypto } from "node:crypto";
+import { expect, test } from "vitest";
+import { textAt } from "../../../../../src/core/model/object/json.ts";
+import type { Renderer } from "../../../../../src/ports/renderer.ts";
+import { live } from "../../../../support/agent/child-removal.ts";
+import { runParent } from "../../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import { heldIn, prepareUpgrade, start } from "../../../../support/agent/upgrades.ts";
+
+await import("reflect-metadata");
+const x509 = await import("@peculiar/x509");
+
+const MINUTE_MS = 60_000;
+const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
+const MAP = "clusters/prod/map.yaml";
+const FILES = {
+  "clusters/prod/tls.yaml":
+    "{ apiVersion: v1, kind: Secret, metadata: { name: tls }, data: { cert: CERT, key: KEY } }",
+  [MAP]: configMapText("map", "1"),
+};
+
+function marker(label: string, letter: string): string {
+  return `-----BEGIN ${label}-----\n${btoa(`["${letter}"]`)}\n-----END ${label}-----`;
+}
+
+/** Runs a chart whose certificate is valid for half an hour. Each render has the same one, as from a cache. */
+async function install() {
+  const manager = runFakeManager();
+  const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
+  const certificate = await x509.X509CertificateGenerator.createSelfSigned({
+    name: "CN=web",
+    notBefore: new Date(manager.clock.now()),
+    notAfter: new Date(manager.clock.now() + 30 * MINUTE_MS),
+    signingAlgorithm: ALGORITHM,
+    keys,
+    extensions: [new x509.BasicConstraintsExtension(false)],
+  });
+  const key = KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" }).toString();
+  const pairs = [
+    [certificate.toString("pem"), key.trim()],
+    ...["q", "z"].map((letter) => [marker("CERTIFICATE", letter), marker("PRIVATE KEY", letter)]),
+  ];
+  const renderer: Renderer = {
+    markers: [],
+    prepare: async ({ path, entry }, { source }) => ({
+      key: entry.oid,
+      async run() {
+        const template = Buffer.from(await source.readBytes(entry.oid)).toString();
+        const [text = "", ...pinnedTexts] = pairs.map((pair) =>
+          template.replace(/CERT|KEY/g, (name) => btoa(pair[name === "CERT" ? 0 : 1])),
+        );
+        return [{ path, text, hasExternalInputs: true, ...(text !== template && { pinnedTexts }) }];
+      },
+    }),
+  };
+  manager.hooks.renderers = [renderer];
+  const agent = await runParent(FILES, { children: undefined }, manager);
+  const first = textAt(live(agent, "Secret/shop/tls"), "data", "cert");
+  return {
+    agent,
+    isRenewed: () => textAt(live(agent, "Secret/shop/tls"), "data", "cert") !== first,
+  };
+}
+
+test("a running agent renews a certificate when its last third begins", async () => {
+  const { agent, isRenewed } = await install();
+  await agent.clock.advance(19 * MINUTE_MS);
+  expect(isRenewed()).toBe(false);
+  await agent.clock.advance(2 * MINUTE_MS);
+  expect(isRenewed()).toBe(true);
+  expect(agent.statusOf("prod")).toMatchObject({ inSync: true, drift: [] });
+});
+
+test("after an upgrade, a certificate is renewed when it is about to expire, even under a hold", async () => {
+  const { agent, isRenewed } = await install();
+  await prepareUpgrade(agent, { [MAP]: configMapText("map", "2") }, undefined);
+  live(agent, "ConfigMap/agents/lockstep-prod").data.digests = '{"version":2}';
+  await agent.clock.advance(22 * MINUTE_MS);
+  expect(await start(agent)).toEqual([]);
+  await agent.clock.advance(6 * MINUTE_MS);
+  expect(isRenewed()).toBe(true);
+  expect(heldIn(agent, "prod")).toEqual(["ConfigMap/shop/map"]);
+});
