@@ -276,6 +276,15 @@ export const REASONS = {
     becomesStalled: false,
     message: summaryWithDetail("it could not be read"),
   },
+  MissingRight: {
+    label: "lacks a right",
+    cause: "An object of the commit needs a right that the stack lacks, so the whole commit waits.",
+    nextStep: "Grant what `lockstep check` lists.",
+    endsBy: "user",
+    failsPreview: "never",
+    becomesStalled: false,
+    message: summaryWithDetail("it needs a missing right, so the whole commit is held"),
+  },
   NotServed: {
     label: "needs a missing API",
     cause: "The cluster does not serve the kind.",

@@ -48,6 +48,8 @@ export class FakeCluster implements ClusterPort {
   readonly unservedKinds = new ObservedSet(() => this.#notifyStateChange());
   /** Kinds whose list currently fails. */
   readonly unlistableKinds = new ObservedSet(() => this.#notifyStateChange());
+  /** The message of such a failure, if it is more than the code. */
+  listErrorMessage: string | undefined;
   #listErrorCode: "forbidden" | "unreachable" = "forbidden";
   /**
    * Groups whose aggregated API server does not respond. Their kinds must also be in `unservedKinds`.
@@ -340,7 +342,7 @@ class FakeWatch implements ResourceWatch {
     const code = kind === "unreadable" ? this.#cluster.listErrorCode : undefined;
     return {
       kind,
-      reason: code ?? "",
+      reason: code ? (this.#cluster.listErrorMessage ?? code) : "",
       code,
       objects: this.#objects,
       deletedJobs: this.#deletedJobs,

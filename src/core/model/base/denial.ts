@@ -23,7 +23,7 @@ export interface Denial {
   readonly rule?: string | undefined;
 }
 
-/** The RBAC denial that a message quotes, if any. It is for advice only: decisions use error codes. */
+/** The RBAC denial that a message quotes, if any. No code tells it from other refusals with status 403. */
 export function parseDenial(message: string): Denial | undefined {
   const [, rbacResource, writer] = ESCALATION.exec(message) ?? [];
   if (writer !== undefined) {

@@ -15,7 +15,7 @@ import type { Mode } from "../../model/base/mode.ts";
 import type { JobResult } from "../../model/object/job-result.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { idOf, labelOf } from "../../model/object/live-object.ts";
-import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { kindKey, type ObjectKey, objectKey, parseObjectId } from "../../model/object/object-id.ts";
 import type { Observation } from "../../model/object/observation.ts";
 import type { OutageStatus } from "../../report/documents/judgement.ts";
 import type { CrashLog } from "../../rollout/crashes/streak.ts";
@@ -425,6 +425,12 @@ const PREFLIGHT_PREFIX = "preflight";
 /** The key of the dry run that precedes a change. */
 export function preflightKey(key: ObjectKey, desiredHash: string): string {
   return `${PREFLIGHT_PREFIX}\n${key}\n${desiredHash}`;
+}
+
+/** The object of a key from `preflightKey`; `undefined` for any other key. */
+export function objectOfPreflightKey(key: string): ObjectKey | undefined {
+  const id = isPreflightKey(key) ? parseObjectId(key.split("\n")[1] ?? "") : undefined;
+  return id && objectKey(id);
 }
 
 export function isPreflightKey(key: string): boolean {

@@ -14,6 +14,7 @@ export const ORDINARY_WAITS = {
     `waits for ${object} in stack ${stack}, which still depends on it (${name})`,
   UnreadableDependent: ({ object, quote }: With<"object" | "quote">) =>
     `waits for ${object}, which cannot be read (${quote}) and may depend on it`,
+  MissingRight: ({ object }: With<"object">) => `waits for ${object}, which needs a missing right`,
   MoreWaits: ({ count }: With<"count">) => `and for ${count} more`,
   Deadlock: ({ detail }: With<"detail">) => detail,
   UsedByPod: ({ object }: With<"object">) =>

@@ -13,6 +13,7 @@ import { checkHookSkipped } from "./hook-skipped.ts";
 import { checkImplicitNamespace } from "./implicit-namespace.ts";
 import { checkKindServed } from "./kind-served.ts";
 import { checkManifest } from "./manifest.ts";
+import { checkMissingRights } from "./missing-rights.ts";
 import { checkModeOff } from "./mode-off.ts";
 import { checkOwner, checkOwnerOfWrite } from "./owner.ts";
 import { checkPendingConfigSources } from "./pending-sources.ts";
@@ -88,6 +89,7 @@ export const WRITE_RULES: RuleList<WriteSubject, ApplyHold> = {
 export const GATE_RULES: RuleList<GateSubject, ApplyHold> = {
   stopAt: [],
   rules: [
+    checkMissingRights,
     checkStackDependencies,
     checkDependencyGates,
     checkVersionSkew,

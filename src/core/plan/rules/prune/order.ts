@@ -7,6 +7,7 @@ import { checkFailedLists } from "./failed-lists.ts";
 import { checkChildRemoval, checkFamilyPlans, checkReplacingStack } from "./family.ts";
 import { checkForbiddenLists } from "./forbidden-lists.ts";
 import { checkInvalidOrder } from "./invalid-order.ts";
+import { checkMissingRights } from "./missing-rights.ts";
 import { checkLeavingAccounts, checkOtherStacks } from "./other-stacks.ts";
 import { checkOwnedClaims, checkUsualClaimOwner } from "./owned-claims.ts";
 import { checkPendingHooks } from "./pending-hooks.ts";
@@ -35,6 +36,7 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
     checkFailedLists,
     checkUnparsedFiles,
     checkUnreadableObjects,
+    checkMissingRights,
     checkInvalidOrder,
     checkRunningHook,
     checkPendingHooks,
